@@ -3,9 +3,12 @@ import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import { type Application, createApplication } from '../../src/whole-release/application.ts';
 
-/** A machine whose programs answer as `answer` says. Every path is an empty file, and no folder has manifests. */
-export const fakeTools = (answer: (program: Program, args: readonly string[]) => ProgramResult): Tools => {
-  const run: Tools['run'] = async (program, args) => answer(program, args);
+/**
+ * Mocks the runner's programs, whose results come from `respond`. Every path is an empty file, and no folder has
+ * manifests.
+ */
+export const fakeTools = (respond: (program: Program, args: readonly string[]) => ProgramResult): Tools => {
+  const run: Tools['run'] = async (program, args) => respond(program, args);
   return {
     environment: {},
     node: 'node',
@@ -23,7 +26,7 @@ export const fakeTools = (answer: (program: Program, args: readonly string[]) =>
   };
 };
 
-/** Of a job without `helm`, `apply` or `followers`. */
+/** Creates the `Application` of a job without `helm`, `apply` or `followers`. */
 export const noApplication = (cluster: Cluster, clock: Clock): Application =>
   createApplication({
     cluster,

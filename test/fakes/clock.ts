@@ -1,11 +1,14 @@
 import type { Clock } from '../../src/ports/clock.ts';
 
 export interface FakeClock extends Clock {
-  /** What sleepers do not do by themselves. */
+  /** Moves the clock forward without sleeping. */
   advance(ms: number): void;
 }
 
-/** Time passes only by sleeping: a sleep ends in the next turn, with the clock moved on to its end. */
+/**
+ * Creates a clock that sleeping moves forward. A sleep ends in the next turn of the event loop, with the clock set to
+ * its wake time.
+ */
 export const fakeClock = (start = Date.parse('2026-03-01T10:00:00Z')): FakeClock => {
   let now = start;
   return {
@@ -13,10 +16,10 @@ export const fakeClock = (start = Date.parse('2026-03-01T10:00:00Z')): FakeClock
     advance: (ms) => {
       now += ms;
     },
-    sleepUntil: async (at, signal) => {
+    sleepUntil: async (wakeTime, signal) => {
       await new Promise((resolve) => setImmediate(resolve));
       signal.throwIfAborted();
-      now = Math.max(now, at);
+      now = Math.max(now, wakeTime);
     },
   };
 };

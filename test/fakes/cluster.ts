@@ -4,9 +4,9 @@ import type { AccessReviewRequest, CallProblem, CallResult, Cluster, WatchEvent 
 import { patched } from './json-patch.ts';
 
 type Verb = 'read' | 'list' | 'watch' | WriteRequest['verb'];
-type PlannedProvider = KubeObject & { readonly metadata: { readonly uid: string; readonly resourceVersion: string } };
+type StoredObject = KubeObject & { readonly metadata: { readonly uid: string; readonly resourceVersion: string } };
 
-/** Answers instead of the cluster; undefined: the cluster answers. */
+/** Returns an error that replaces the cluster's response, or undefined to let the call through. */
 export type Interference = (
   verb: Verb,
   ref: ObjectRef | ListRef,
@@ -15,9 +15,9 @@ export type Interference = (
 
 export interface FakeClusterOptions {
   readonly objects?: readonly (KubeObject & { readonly metadata: { readonly namespace?: string } })[];
-  /** `apiVersion` and `plural` that are not served; everything else is. */
+  /** The resource types that the API server does not serve. It serves all others. */
   readonly absent?: readonly { readonly apiVersion: string; readonly plural: string }[];
-  readonly allowed?: (question: AccessReviewRequest) => boolean;
+  readonly allowed?: (review: AccessReviewRequest) => boolean;
   readonly proxy?: (path: string) => { status: number; body: string };
   readonly podProxy?: (
     pod: Parameters<Cluster['podProxy']>[0],
@@ -26,63 +26,69 @@ export interface FakeClusterOptions {
 }
 
 export interface FakeCluster extends Cluster {
-  /** Every write that was asked for, dry ones too, in order. */
+  /** Every write request in order, including dry runs. */
   readonly writes: readonly { readonly request: WriteRequest; readonly dryRun: boolean; readonly result: string }[];
   get(ref: ObjectRef): KubeObject | null;
-  /** As somebody else would: uid kept, resourceVersion moved on, generation too when the spec differs. */
+  /**
+   * Writes an object as another client would. Keeps its uid and bumps its resourceVersion, and its generation if the
+   * spec differs.
+   */
   put(ref: ObjectRef, object: KubeObject): void;
   remove(ref: ObjectRef): void;
-  /** null ends it. Runs before each call. */
-  interfere(interference: Interference | null): void;
+  /** Sets the fault injector that runs before each read, list, watch and write. Pass null to remove it. */
+  interfere(faultInjector: Interference | null): void;
 }
 
 /**
- * An API server in memory: uid, resourceVersion and generation, JSON Patch with `test`, merge patch, preconditions, dry
- * run, label selectors, watches. No controllers, no admission, no defaults.
+ * Creates an in-memory API server with uid, resourceVersion and generation, JSON Patch with `test`, merge patch,
+ * preconditions, dry runs, label selectors and watches. It has no controllers, admission or defaulting.
  */
 export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
-  const objects = new Map<string, PlannedProvider>();
+  const objects = new Map<string, StoredObject>();
   const writes: { request: WriteRequest; dryRun: boolean; result: string }[] = [];
   const watchers = new Set<(event: WatchEvent) => void>();
-  let version = 1000;
-  let interference: Interference | null = null;
-  const isAbsent = (ref: ListRef | ObjectRef): boolean =>
+  let lastResourceVersion = 1000;
+  let faultInjector: Interference | null = null;
+  const isKindNotServed = (ref: ListRef | ObjectRef): boolean =>
     options.absent?.some((kind) => kind.apiVersion === ref.apiVersion && kind.plural === ref.plural) ?? false;
-  const next = (): string => {
-    version += 1;
-    return String(version);
+  const nextResourceVersion = (): string => {
+    lastResourceVersion += 1;
+    return String(lastResourceVersion);
   };
-  const tell = (type: WatchEvent['type'], object: KubeObject): void => {
+  const notifyWatchers = (type: WatchEvent['type'], object: KubeObject): void => {
     for (const watcher of watchers) watcher({ type, object });
   };
-  const store = (key: string, object: KubeObject, old: PlannedProvider | undefined): PlannedProvider => {
-    const moved = stamped(object, old, next());
-    objects.set(key, moved);
-    tell(old === undefined ? 'ADDED' : 'MODIFIED', moved);
-    return moved;
+  const storeObject = (key: string, object: KubeObject, existing: StoredObject | undefined): StoredObject => {
+    const storedObject = withServerMetadata(object, existing, nextResourceVersion());
+    objects.set(key, storedObject);
+    notifyWatchers(existing === undefined ? 'ADDED' : 'MODIFIED', storedObject);
+    return storedObject;
   };
   for (const object of options.objects ?? []) {
     const { namespace = '', name } = object.metadata;
-    store(`${object.apiVersion}/${object.kind}/${namespace}/${name}`, object, undefined);
+    storeObject(`${object.apiVersion}/${object.kind}/${namespace}/${name}`, object, undefined);
   }
-  const list = (ref: ListRef): readonly KubeObject[] =>
+  const listObjects = (ref: ListRef): readonly KubeObject[] =>
     [...objects.values()].filter(
       (object) =>
         object.apiVersion === ref.apiVersion &&
         object.kind === ref.kind &&
         (ref.namespace === '' || object.metadata.namespace === ref.namespace) &&
-        isListed(ref, object),
+        matchesListSelectors(ref, object),
     );
-  const apply = (request: WriteRequest, dryRun: boolean): CallResult<KubeObject> => {
+  const applyWrite = (request: WriteRequest, dryRun: boolean): CallResult<KubeObject> => {
     const key = toCacheKey(request.ref);
-    const old = objects.get(key);
-    const planned = plan(request, old);
-    if (planned.kind !== 'ok') return planned;
+    const existing = objects.get(key);
+    const writeResult = computeWriteResult(request, existing);
+    if (writeResult.kind !== 'ok') return writeResult;
     if (dryRun)
-      return { kind: 'ok', value: planned.value ?? old ?? { ...request.ref, metadata: { name: request.ref.name } } };
-    if (planned.value !== null) return { kind: 'ok', value: store(key, planned.value, old) };
+      return {
+        kind: 'ok',
+        value: writeResult.value ?? existing ?? { ...request.ref, metadata: { name: request.ref.name } },
+      };
+    if (writeResult.value !== null) return { kind: 'ok', value: storeObject(key, writeResult.value, existing) };
     objects.delete(key);
-    if (old !== undefined) tell('DELETED', old);
+    if (existing !== undefined) notifyWatchers('DELETED', existing);
     return { kind: 'ok', value: { apiVersion: 'v1', kind: 'Status', metadata: { name: '' } } };
   };
   return {
@@ -90,31 +96,34 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
     server: 'https://cluster.example',
     writes,
     get: (ref) => objects.get(toCacheKey(ref)) ?? null,
-    put: (ref, object) => void store(toCacheKey(ref), object, objects.get(toCacheKey(ref))),
+    put: (ref, object) => void storeObject(toCacheKey(ref), object, objects.get(toCacheKey(ref))),
     remove: (ref) => {
-      const old = objects.get(toCacheKey(ref));
+      const existing = objects.get(toCacheKey(ref));
       objects.delete(toCacheKey(ref));
-      if (old !== undefined) tell('DELETED', old);
+      if (existing !== undefined) notifyWatchers('DELETED', existing);
     },
-    interfere: (next) => {
-      interference = next;
+    interfere: (injector) => {
+      faultInjector = injector;
     },
     read: async (ref) => {
-      const trouble = interference?.('read', ref, null);
-      if (trouble !== undefined) return trouble;
-      const found = isAbsent(ref) ? undefined : objects.get(toCacheKey(ref));
-      return found === undefined ? missing(ref) : { kind: 'ok', value: structuredClone(found) };
+      const injectedFault = faultInjector?.('read', ref, null);
+      if (injectedFault !== undefined) return injectedFault;
+      const object = isKindNotServed(ref) ? undefined : objects.get(toCacheKey(ref));
+      return object === undefined ? buildNotFoundError(ref) : { kind: 'ok', value: structuredClone(object) };
     },
     list: async (ref) => {
-      const trouble = interference?.('list', ref, null);
-      if (trouble !== undefined) return trouble;
-      return isAbsent(ref) ? missing(ref) : { kind: 'ok', value: structuredClone(list(ref)) };
+      const injectedFault = faultInjector?.('list', ref, null);
+      if (injectedFault !== undefined) return injectedFault;
+      return isKindNotServed(ref) ? buildNotFoundError(ref) : { kind: 'ok', value: structuredClone(listObjects(ref)) };
     },
     watch: (ref, signal) =>
-      interference?.('watch', ref, null) === undefined ? watch(() => list(ref), watchers, ref, signal) : nothing(),
+      faultInjector?.('watch', ref, null) === undefined
+        ? watchObjects(() => listObjects(ref), watchers, ref, signal)
+        : createEmptyWatch(),
     send: async (request, { dryRun }) => {
-      const trouble = interference?.(request.verb, request.ref, request);
-      const result = trouble ?? (isAbsent(request.ref) ? missing(request.ref) : apply(request, dryRun));
+      const injectedFault = faultInjector?.(request.verb, request.ref, request);
+      const result =
+        injectedFault ?? (isKindNotServed(request.ref) ? buildNotFoundError(request.ref) : applyWrite(request, dryRun));
       writes.push({ request, dryRun, result: result.kind });
       return result.kind === 'ok' ? { kind: 'ok', value: structuredClone(result.value) } : result;
     },
@@ -123,11 +132,11 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
         ? { kind: 'unreachable', message: 'no endpoints available for service' }
         : { kind: 'ok', value: options.proxy(path) },
     podProxy: async (pod, path) => {
-      const answer = options.podProxy?.(pod, path) ?? { kind: 'unreachable' as const, message: 'connection refused' };
-      return 'kind' in answer ? answer : { kind: 'ok', value: answer };
+      const response = options.podProxy?.(pod, path) ?? { kind: 'unreachable' as const, message: 'connection refused' };
+      return 'kind' in response ? response : { kind: 'ok', value: response };
     },
     podRequest: async () => ({ kind: 'ok', value: null }),
-    can: async (questions) => ({ kind: 'ok', value: questions.map((question) => options.allowed?.(question) ?? true) }),
+    can: async (reviews) => ({ kind: 'ok', value: reviews.map((review) => options.allowed?.(review) ?? true) }),
     kinds: async () => ({ kind: 'ok', value: [] }),
     discover: async (types) => ({
       kind: 'ok',
@@ -140,99 +149,109 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
   };
 };
 
-const stamped = (object: KubeObject, old: PlannedProvider | undefined, resourceVersion: string): PlannedProvider => {
-  const isSameSpec = JSON.stringify(object['spec']) === JSON.stringify(old?.['spec']);
-  const generation = old === undefined ? 1 : (old.metadata.generation ?? 1) + (isSameSpec ? 0 : 1);
-  const uid = old?.metadata.uid ?? object.metadata.uid ?? `uid-${resourceVersion}`;
+const withServerMetadata = (
+  object: KubeObject,
+  existing: StoredObject | undefined,
+  resourceVersion: string,
+): StoredObject => {
+  const isSameSpec = JSON.stringify(object['spec']) === JSON.stringify(existing?.['spec']);
+  const generation = existing === undefined ? 1 : (existing.metadata.generation ?? 1) + (isSameSpec ? 0 : 1);
+  const uid = existing?.metadata.uid ?? object.metadata.uid ?? `uid-${resourceVersion}`;
   return { ...structuredClone(object), metadata: { ...object.metadata, uid, resourceVersion, generation } };
 };
 
-const missing = (ref: ObjectRef | ListRef): CallProblem => ({
+const buildNotFoundError = (ref: ObjectRef | ListRef): CallProblem => ({
   kind: 'missing',
   message: `${ref.plural} ${'name' in ref ? JSON.stringify(ref.name) : ''} not found`,
 });
-const conflict = (message: string): CallProblem => ({ kind: 'conflict', message });
+const buildConflictError = (message: string): CallProblem => ({ kind: 'conflict', message });
 
-/** What the object would be; null: gone. */
-const plan = (request: WriteRequest, old: PlannedProvider | undefined): CallResult<KubeObject | null> => {
+/** Computes the object as it would be after the write. The value is null after a delete. */
+const computeWriteResult = (
+  request: WriteRequest,
+  existing: StoredObject | undefined,
+): CallResult<KubeObject | null> => {
   const { verb, ref, contentType } = request;
   const body = structuredClone(request.body);
   if (verb === 'create') {
-    return old === undefined && isObject(body)
+    return existing === undefined && isJsonObject(body)
       ? { kind: 'ok', value: body }
-      : conflict(`${ref.plural} "${ref.name}" already exists`);
+      : buildConflictError(`${ref.plural} "${ref.name}" already exists`);
   }
-  if (old === undefined) return missing(ref);
+  if (existing === undefined) return buildNotFoundError(ref);
   if (verb === 'delete') {
-    const { uid = old.metadata.uid, resourceVersion = old.metadata.resourceVersion } = preconditionsIn(body);
-    const holds = uid === old.metadata.uid && resourceVersion === old.metadata.resourceVersion;
-    return holds ? { kind: 'ok', value: null } : conflict('the preconditions do not hold');
+    const { uid = existing.metadata.uid, resourceVersion = existing.metadata.resourceVersion } =
+      readDeletePreconditions(body);
+    const arePreconditionsMet = uid === existing.metadata.uid && resourceVersion === existing.metadata.resourceVersion;
+    return arePreconditionsMet ? { kind: 'ok', value: null } : buildConflictError('the preconditions do not hold');
   }
   if (contentType === 'application/merge-patch+json') {
-    const merged = merge(structuredClone(old), body);
-    return isObject(merged) ? { kind: 'ok', value: merged } : conflict('a merge patch must leave an object');
+    const merged = applyMergePatch(structuredClone(existing), body);
+    return isJsonObject(merged)
+      ? { kind: 'ok', value: merged }
+      : buildConflictError('a merge patch must leave an object');
   }
   try {
-    return { kind: 'ok', value: patched(old, body) };
+    return { kind: 'ok', value: patched(existing, body) };
   } catch {
-    return conflict('the object is not as it was when the change was planned');
+    return buildConflictError('the object is not as it was when the change was planned');
   }
 };
 
-const isObject = (value: unknown): value is KubeObject =>
+const isJsonObject = (value: unknown): value is KubeObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-const preconditionsIn = (body: unknown): { uid?: string; resourceVersion?: string } =>
-  isObject(body) ? Object(body['preconditions']) : {};
+const readDeletePreconditions = (body: unknown): { uid?: string; resourceVersion?: string } =>
+  isJsonObject(body) ? Object(body['preconditions']) : {};
 
-/** RFC 7396. */
-const merge = (target: unknown, patch: unknown): unknown => {
-  if (!isObject(patch)) return patch;
-  const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
+/** Applies a JSON merge patch (RFC 7396). */
+const applyMergePatch = (target: unknown, patch: unknown): unknown => {
+  if (!isJsonObject(patch)) return patch;
+  const result: Record<string, unknown> = isJsonObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
-    else result[key] = merge(result[key], value);
+    else result[key] = applyMergePatch(result[key], value);
   }
   return result;
 };
 
-/** `a=b`, `a==b`, `a!=b`, `a in (b,c)`, `a notin (b)`, `a`, `!a`, joined by commas. */
-const matches = (selector: string, labels: Readonly<Record<string, string>>): boolean =>
-  (selector.match(/[^,(]+(\([^)]*\))?/g) ?? []).every((rule) => {
-    const set = /^\s*(\S+)\s+(in|notin)\s+\(([^)]*)\)/.exec(rule);
-    if (set !== null) {
-      const values = (set[3] ?? '').split(',').map((value) => value.trim());
-      const value = labels[set[1] ?? ''];
-      return (value !== undefined && values.includes(value)) === (set[2] === 'in');
+/** Supports the label selectors `a=b`, `a==b`, `a!=b`, `a in (b,c)`, `a notin (b)`, `a` and `!a`, joined by commas. */
+const matchesLabelSelector = (selector: string, labels: Readonly<Record<string, string>>): boolean =>
+  (selector.match(/[^,(]+(\([^)]*\))?/g) ?? []).every((requirement) => {
+    const setMatch = /^\s*(\S+)\s+(in|notin)\s+\(([^)]*)\)/.exec(requirement);
+    if (setMatch !== null) {
+      const values = (setMatch[3] ?? '').split(',').map((value) => value.trim());
+      const value = labels[setMatch[1] ?? ''];
+      return (value !== undefined && values.includes(value)) === (setMatch[2] === 'in');
     }
-    const [, key = '', operator = '', value = ''] = /^\s*!?([^=!\s]+)\s*(==?|!=)?\s*(\S*)/.exec(rule) ?? [];
-    if (operator === '') return Object.hasOwn(labels, key) !== rule.trim().startsWith('!');
+    const [, key = '', operator = '', value = ''] = /^\s*!?([^=!\s]+)\s*(==?|!=)?\s*(\S*)/.exec(requirement) ?? [];
+    if (operator === '') return Object.hasOwn(labels, key) !== requirement.trim().startsWith('!');
     return (labels[key] === value) === (operator !== '!=');
   });
 
-const isListed = ({ labelSelector, fieldSelector }: ListRef, { metadata }: KubeObject): boolean =>
-  matches(labelSelector, metadata.labels ?? {}) &&
+const matchesListSelectors = ({ labelSelector, fieldSelector }: ListRef, { metadata }: KubeObject): boolean =>
+  matchesLabelSelector(labelSelector, metadata.labels ?? {}) &&
   (fieldSelector === undefined || fieldSelector === `metadata.name=${metadata.name}`);
 
-async function* nothing(): AsyncGenerator<never> {}
+async function* createEmptyWatch(): AsyncGenerator<never> {}
 
-async function* watch(
-  list: () => readonly KubeObject[],
+async function* watchObjects(
+  listObjects: () => readonly KubeObject[],
   watchers: Set<(event: WatchEvent) => void>,
   ref: ListRef,
   signal: AbortSignal,
 ): AsyncGenerator<WatchEvent> {
-  const queue: WatchEvent[] = list().map((object) => ({ type: 'ADDED', object }));
+  const queue: WatchEvent[] = listObjects().map((object) => ({ type: 'ADDED', object }));
   let wake = (): void => {};
   const watcher = (event: WatchEvent): void => {
     const { apiVersion, kind, metadata } = event.object;
-    const isOurs = apiVersion === ref.apiVersion && kind === ref.kind && metadata.namespace === ref.namespace;
-    if (isOurs && isListed(ref, event.object)) queue.push(event);
+    const isWatchedKind = apiVersion === ref.apiVersion && kind === ref.kind && metadata.namespace === ref.namespace;
+    if (isWatchedKind && matchesListSelectors(ref, event.object)) queue.push(event);
     wake();
   };
-  const stop = (): void => wake();
+  const onAbort = (): void => wake();
   watchers.add(watcher);
-  signal.addEventListener('abort', stop, { once: true });
+  signal.addEventListener('abort', onAbort, { once: true });
   try {
     while (!signal.aborted) {
       const event = queue.shift();
@@ -245,6 +264,6 @@ async function* watch(
     }
   } finally {
     watchers.delete(watcher);
-    signal.removeEventListener('abort', stop);
+    signal.removeEventListener('abort', onAbort);
   }
 }

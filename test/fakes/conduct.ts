@@ -1,6 +1,6 @@
 import type { RolloutPolicy } from '../../src/model/spec.ts';
 
-/** Nobody is asked, nothing is waited for. */
+/** A rollout policy without approvers and without an `until` gate. */
 export const CONDUCT: RolloutPolicy = {
   until: null,
   holdMs: 3_600_000,

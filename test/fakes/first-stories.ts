@@ -3,7 +3,7 @@ import type { Story } from './stories.ts';
 
 const subject = { namespace: 'shop', deployment: 'checkout', images: ['ghcr.io/acme/checkout:1.4.2'] } as const;
 
-/** Of a Deployment that did not exist. */
+/** Report fixtures for the first release of a Deployment that did not exist yet. */
 export const FIRST_STORIES: Readonly<Record<string, Story>> = {
   'first-release': {
     now: at('10:02:00'),

@@ -1,15 +1,15 @@
 import type { Manifest } from '../../src/model/spec.ts';
 import type { Json } from '../../src/util/units.ts';
 
-type Members = { readonly [member: string]: Json };
+type JsonObject = { readonly [member: string]: Json };
 
-export const POD_TEMPLATE: Members = {
+export const POD_TEMPLATE: JsonObject = {
   metadata: { labels: { app: 'checkout' } },
   spec: { containers: [{ name: 'app', image: 'app:2', env: [{ name: 'LEVEL', value: 'debug' }] }] },
 };
 
-/** A manifest of `checkout` as the config hands it on; `spec` replaces members of the Deployment's. */
-export const aManifest = (spec: Members = {}, changes: Partial<Manifest> = {}): Manifest => ({
+/** Builds a parsed manifest of the Deployment `checkout`. `spec` overrides fields of the Deployment's spec. */
+export const aManifest = (spec: JsonObject = {}, changes: Partial<Manifest> = {}): Manifest => ({
   file: 'k8s/checkout.yaml',
   deployment: {
     apiVersion: 'apps/v1',

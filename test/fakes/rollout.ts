@@ -6,7 +6,7 @@ import { formatRate } from '../../src/util/format.ts';
 import type { VersionRole } from '../../src/util/units.ts';
 import { CONDUCT } from './conduct.ts';
 
-/** Instants of the stories told in tests: 2026-03-01, `at('10:02:05')` UTC. */
+/** Converts a UTC time such as `10:02:05` to a timestamp on 2026-03-01, the date of all fixtures. */
 export const at = (time: string): number => Date.parse(`2026-03-01T${time}Z`);
 
 const CONTAINER = 'checkout';
@@ -136,12 +136,16 @@ export const aPlan = (changes: Partial<Plan> = {}): Plan => ({
   ...changes,
 });
 
-const tally = (requests: number, failures: number): RequestCounts => ({ requests, failures });
+const buildRequestCounts = (requests: number, failures: number): RequestCounts => ({ requests, failures });
 
-type Counts = readonly [failures: number, requests: number];
+type FailuresAndRequests = readonly [failures: number, requests: number];
 
-/** `errors` as `[failures, requests]` of each arm. */
-export const counted = (canary: Counts, stable: Counts, changes: Partial<StepMetric> = {}): StepMetric => ({
+/** Builds a step's `errors` metric from the `[failures, requests]` of each version. */
+export const counted = (
+  canary: FailuresAndRequests,
+  stable: FailuresAndRequests,
+  changes: Partial<StepMetric> = {},
+): StepMetric => ({
   name: 'errors',
   verdict: 'pass',
   canary: canary[1] === 0 ? null : canary[0] / canary[1],
@@ -171,7 +175,9 @@ export const latency = (
   ...changes,
 });
 
-/** A step of 60 s that begins at `start` and is verified 1 s later; passed unless told otherwise. */
+/**
+ * Builds the record of a 60s step that begins at `start` and is verified 1s later. Its verdict is `passed` by default.
+ */
 export const aStep = (weight: number, start: string, changes: Partial<StepRecord> = {}): StepRecord => ({
   weight,
   intervalMs: 60_000,
@@ -212,16 +218,16 @@ export const anObservation = (changes: Partial<Observation> = {}): Observation =
   ...changes,
 });
 
-const total = (steps: readonly StepRecord[], name: string, arm: VersionRole): RequestCounts =>
+const sumStepCounts = (steps: readonly StepRecord[], name: string, version: VersionRole): RequestCounts =>
   steps
     .flatMap(({ metrics }) => metrics.filter((metric) => metric.name === name))
     .reduce(
       (sum, { requests, failures }) =>
-        tally(sum.requests + (requests?.[arm] ?? 0), sum.failures + (failures?.[arm] ?? 0)),
-      tally(0, 0),
+        buildRequestCounts(sum.requests + (requests?.[version] ?? 0), sum.failures + (failures?.[version] ?? 0)),
+      buildRequestCounts(0, 0),
     );
 
-/** A healthy rollout in its third step; totals follow from the steps. */
+/** Builds a healthy rollout in its third step. The metric totals are summed from the steps. */
 export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
   const plan = changes.plan ?? aPlan();
   const steps = changes.steps ?? [
@@ -229,10 +235,10 @@ export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
     aStep(1000, '10:03:12'),
     aStep(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
   ];
-  const wanted = toWeightOnlyTraffic(steps.at(-1)?.weight ?? 0);
-  const start = createInitialRollout(plan, at('10:02:00'));
+  const desiredTraffic = toWeightOnlyTraffic(steps.at(-1)?.weight ?? 0);
+  const initialRollout = createInitialRollout(plan, at('10:02:00'));
   return {
-    ...start,
+    ...initialRollout,
     phase: 'progressing',
     stage: {
       name: 'bake',
@@ -249,15 +255,18 @@ export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
     },
     step: steps.length - 1,
     traffic: {
-      ...start.traffic,
-      wanted,
-      verified: wanted,
+      ...initialRollout.traffic,
+      wanted: desiredTraffic,
+      verified: desiredTraffic,
       rung: 'V1',
       firstAt: steps.length === 0 ? null : at('10:02:10'),
     },
-    metrics: start.metrics.map((metric) => ({
+    metrics: initialRollout.metrics.map((metric) => ({
       ...metric,
-      total: { stable: total(steps, metric.name, 'stable'), canary: total(steps, metric.name, 'canary') },
+      total: {
+        stable: sumStepCounts(steps, metric.name, 'stable'),
+        canary: sumStepCounts(steps, metric.name, 'canary'),
+      },
       verdict: { kind: 'pass', odds: null, explanation: '' },
     })),
     steps,

@@ -1,7 +1,7 @@
 import type { Spec } from '../../src/model/spec.ts';
 import { CONDUCT } from './conduct.ts';
 
-/** A release of one image in one step, judged by nothing. */
+/** Builds the spec of a release with one image, one step and no metrics. */
 export const aSpec = (changes: Partial<Spec> = {}): Spec => ({
   command: 'run',
   manifest: null,

@@ -7,7 +7,7 @@ import type { PodNote } from '../../src/ports/reporter.ts';
 import { FIRST_STORIES } from './first-stories.ts';
 import { anObservation, aPlan, aRollout, aStep, at, counted, latency } from './rollout.ts';
 
-/** What a report can be about, with the instant it is told at. */
+/** The input of a report: a running rollout or the outcome of a run, and the time at which the report is rendered. */
 export interface Story {
   readonly situation: { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
   readonly now: number;
@@ -15,17 +15,22 @@ export interface Story {
   readonly pods?: readonly PodNote[];
 }
 
-const running = (rollout: Rollout, now = '10:04:39'): Story => ({
+const buildRunningFixture = (rollout: Rollout, now = '10:04:39'): Story => ({
   situation: { kind: 'running', rollout },
   now: at(now),
 });
-const finished = (rollout: Rollout, extras: Partial<Story> = {}): Story => ({
+const buildFinishedFixture = (rollout: Rollout, extras: Partial<Story> = {}): Story => ({
   situation: { kind: 'finished', rollout },
   now: rollout.finishedAt ?? 0,
   ...extras,
 });
 
-const entry = (time: string, group: string, text: string, level: JournalEntry['level'] = 'info'): JournalEntry => ({
+const buildJournalEntry = (
+  time: string,
+  group: string,
+  text: string,
+  level: JournalEntry['level'] = 'info',
+): JournalEntry => ({
   at: at(time),
   group,
   level,
@@ -33,20 +38,20 @@ const entry = (time: string, group: string, text: string, level: JournalEntry['l
 });
 
 export const JOURNAL: readonly JournalEntry[] = [
-  entry('10:02:00', 'prepare', 'checked 24 rights, 9 planned writes and 2 metrics; all fine'),
-  entry('10:02:01', 'prepare', 'created Service shop/checkout-canary'),
-  entry('10:02:01', 'prepare', 'created Deployment shop/checkout-canary with 1 pod'),
-  entry('10:02:10', 'step 1 of 5: 5%', 'weight 5% written to httproute/checkout'),
-  entry('10:02:15', 'step 1 of 5: 5%', 'errors 0.08% · 0.09%, p99 212 ms · 208 ms', 'info'),
+  buildJournalEntry('10:02:00', 'prepare', 'checked 24 rights, 9 planned writes and 2 metrics; all fine'),
+  buildJournalEntry('10:02:01', 'prepare', 'created Service shop/checkout-canary'),
+  buildJournalEntry('10:02:01', 'prepare', 'created Deployment shop/checkout-canary with 1 pod'),
+  buildJournalEntry('10:02:10', 'step 1 of 5: 5%', 'weight 5% written to httproute/checkout'),
+  buildJournalEntry('10:02:15', 'step 1 of 5: 5%', 'errors 0.08% · 0.09%, p99 212 ms · 208 ms', 'info'),
 ];
 
-const failedErrors = counted([31, 1204], [4, 4811], {
+const failedErrorMetric = counted([31, 1204], [4, 4811], {
   verdict: 'failed',
   explanation:
     'canary 2.6% (31/1,204), stable 0.083% (4/4,811) since step 3. Evidence score over a million; rollback threshold 30',
 });
 
-const back = {
+const rolledBackTraffic = {
   wanted: toWeightOnlyTraffic(0),
   verified: toWeightOnlyTraffic(0),
   rung: 'V1',
@@ -65,16 +70,16 @@ export const rolledBack = aRollout({
       endedAt: at('10:04:24') + 420,
       heldMs: 10_400,
       verdict: 'failed',
-      metrics: [failedErrors, latency(0.214, 0.209)],
+      metrics: [failedErrorMetric, latency(0.214, 0.209)],
     }),
   ],
-  traffic: back,
-  reason: { code: 'metric-failed', text: `errors: ${failedErrors.explanation}`, metric: 'errors' },
+  traffic: rolledBackTraffic,
+  reason: { code: 'metric-failed', text: `errors: ${failedErrorMetric.explanation}`, metric: 'errors' },
   observation: anObservation(),
   finishedAt: at('10:04:58'),
 });
 
-const slow = latency(0.812, 0.209, {
+const failedLatencyMetric = latency(0.812, 0.209, {
   verdict: 'failed',
   explanation: 'canary value 812 ms exceeds the threshold of 500 ms',
 });
@@ -90,7 +95,7 @@ const promotedSteps = [
 export const promoted = aRollout({
   phase: 'promoted',
   steps: promotedSteps,
-  traffic: { ...back, wayBackSentAt: null, wayBackDoneAt: null },
+  traffic: { ...rolledBackTraffic, wayBackSentAt: null, wayBackDoneAt: null },
   committedAt: at('10:07:30'),
   reason: { code: 'completed', text: 'The new version serves all traffic.', metric: null },
   observation: anObservation(),
@@ -99,7 +104,7 @@ export const promoted = aRollout({
 
 const subject = { namespace: 'shop', deployment: 'checkout', images: ['ghcr.io/acme/checkout:1.4.2'] };
 
-const ROLE = `apiVersion: rbac.authorization.k8s.io/v1
+const ROLE_YAML = `apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: canary-rollout
@@ -124,8 +129,8 @@ const podNotes: readonly PodNote[] = [
 
 export const STORIES: Readonly<Record<string, Story>> = {
   ...FIRST_STORIES,
-  running: { ...running(aRollout()), journal: JOURNAL },
-  preparing: running(
+  running: { ...buildRunningFixture(aRollout()), journal: JOURNAL },
+  preparing: buildRunningFixture(
     aRollout({
       phase: 'preparing',
       steps: [],
@@ -134,7 +139,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     }),
     '10:02:05',
   ),
-  'held-no-data': running(
+  'held-no-data': buildRunningFixture(
     aRollout({
       steps: [
         aStep(500, '10:02:10'),
@@ -150,7 +155,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     }),
     '10:03:40',
   ),
-  'held-too-few-requests': running(
+  'held-too-few-requests': buildRunningFixture(
     aRollout({
       steps: [
         aStep(500, '10:02:10', {
@@ -169,29 +174,36 @@ export const STORIES: Readonly<Record<string, Story>> = {
     }),
     '10:03:40',
   ),
-  'rolling-back': running(
+  'rolling-back': buildRunningFixture(
     {
       ...rolledBack,
       phase: 'rolling-back',
       finishedAt: null,
-      traffic: { ...back, verified: null, wayBackDoneAt: null },
+      traffic: { ...rolledBackTraffic, verified: null, wayBackDoneAt: null },
     },
     '10:04:24',
   ),
-  'rolled-back-counted': finished(rolledBack, { journal: JOURNAL }),
-  'rolled-back-measured': finished({
+  'rolled-back-counted': buildFinishedFixture(rolledBack, { journal: JOURNAL }),
+  'rolled-back-measured': buildFinishedFixture({
     ...rolledBack,
     plan: aPlan({ metrics: aPlan().metrics.slice(1) }),
     metrics: rolledBack.metrics.slice(1),
-    steps: [aStep(500, '10:02:10', { endedAt: at('10:02:40'), heldMs: 29_000, verdict: 'failed', metrics: [slow] })],
-    reason: { code: 'metric-failed', text: `p99: ${slow.explanation}`, metric: 'p99' },
+    steps: [
+      aStep(500, '10:02:10', {
+        endedAt: at('10:02:40'),
+        heldMs: 29_000,
+        verdict: 'failed',
+        metrics: [failedLatencyMetric],
+      }),
+    ],
+    reason: { code: 'metric-failed', text: `p99: ${failedLatencyMetric.explanation}`, metric: 'p99' },
   }),
-  'canary-never-ready': finished(
+  'canary-never-ready': buildFinishedFixture(
     {
       ...rolledBack,
       steps: [],
       step: -1,
-      traffic: { ...back, firstAt: null, wayBackSentAt: null, wayBackDoneAt: null },
+      traffic: { ...rolledBackTraffic, firstAt: null, wayBackSentAt: null, wayBackDoneAt: null },
       reason: {
         code: 'canary-not-ready',
         text: 'The canary did not become ready within 5m: CrashLoopBackOff on 1 of 1 pods',
@@ -201,12 +213,12 @@ export const STORIES: Readonly<Record<string, Story>> = {
     },
     { pods: podNotes },
   ),
-  promoted: finished(promoted, { journal: JOURNAL }),
-  'promoted-with-warnings': finished({
+  promoted: buildFinishedFixture(promoted, { journal: JOURNAL }),
+  'promoted-with-warnings': buildFinishedFixture({
     ...promoted,
     warnings: ['interval 5s is below 10s: few metrics are sampled that often', 'httproute/checkout has no `timeouts`'],
   }),
-  'halted-promoting': finished({
+  'halted-promoting': buildFinishedFixture({
     ...promoted,
     phase: 'halted',
     reopensAs: 'promoting',
@@ -228,7 +240,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       canary: { ...anObservation().stable, uid: 'u2' } as never,
     }),
   }),
-  'aborted-by-cancel': finished({
+  'aborted-by-cancel': buildFinishedFixture({
     ...rolledBack,
     steps: rolledBack.steps.map((step, index) =>
       index === 2 ? { ...step, verdict: 'aborted', metrics: promotedSteps[2]?.metrics ?? [] } : step,
@@ -285,7 +297,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
           code: 'forbidden',
           message: 'may not `patch` `httproutes.gateway.networking.k8s.io` in `shop`; this Role allows it:',
           where: 'HTTPRoute shop/checkout',
-          advice: ROLE,
+          advice: ROLE_YAML,
         },
       ],
     },
@@ -338,7 +350,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
             fields: ['/spec/rules/0/backendRefs', '/metadata/annotations'],
           },
         ],
-        role: ROLE,
+        role: ROLE_YAML,
         watchdogRole: null,
         peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
         foresight: null,
@@ -347,29 +359,29 @@ export const STORIES: Readonly<Record<string, Story>> = {
   },
 };
 
-/** A story with every text that others write replaced by this one. */
-export const hostileStory = (evil: string): Story => {
+/** Builds a report fixture in which every untrusted text, such as a name or a log line, is `hostileText`. */
+export const hostileStory = (hostileText: string): Story => {
   const plan = aPlan();
   const target = {
     ...plan.target,
-    namespace: evil,
-    deployment: evil,
-    canaryDeployment: evil,
-    canaryService: evil,
-    router: evil,
-    routes: plan.target.routes.map((route) => ({ ...route, kind: evil, name: evil })),
-    images: [{ container: evil, image: evil }],
+    namespace: hostileText,
+    deployment: hostileText,
+    canaryDeployment: hostileText,
+    canaryService: hostileText,
+    router: hostileText,
+    routes: plan.target.routes.map((route) => ({ ...route, kind: hostileText, name: hostileText })),
+    images: [{ container: hostileText, image: hostileText }],
   };
   const metrics = plan.metrics.map((metric) =>
     metric.kind === 'counted'
-      ? { ...metric, name: `${evil}1`, requests: evil, failures: evil }
-      : { ...metric, name: `${evil}2`, query: evil, unit: evil },
+      ? { ...metric, name: `${hostileText}1`, requests: hostileText, failures: hostileText }
+      : { ...metric, name: `${hostileText}2`, query: hostileText, unit: hostileText },
   );
   const step = aStep(500, '10:02:10', {
     verdict: 'failed',
     metrics: [
-      counted([3, 10], [1, 20], { name: `${evil}1`, verdict: 'failed', explanation: evil }),
-      latency(1.5, 1, { name: `${evil}2`, unit: evil, explanation: evil }),
+      counted([3, 10], [1, 20], { name: `${hostileText}1`, verdict: 'failed', explanation: hostileText }),
+      latency(1.5, 1, { name: `${hostileText}2`, unit: hostileText, explanation: hostileText }),
     ],
   });
   const rollout = aRollout({
@@ -377,17 +389,19 @@ export const hostileStory = (evil: string): Story => {
     plan: aPlan({
       target,
       metrics,
-      fromImages: [{ container: evil, image: `${evil}0` }],
-      run: { ...plan.run, id: evil, url: evil },
+      fromImages: [{ container: hostileText, image: `${hostileText}0` }],
+      run: { ...plan.run, id: hostileText, url: hostileText },
     }),
     steps: [step],
-    reason: { code: 'promote-failed', text: evil, metric: null },
-    observation: anObservation({ stable: { ...anObservation().stable, imageIds: [evil], problem: evil } as never }),
-    warnings: [evil],
+    reason: { code: 'promote-failed', text: hostileText, metric: null },
+    observation: anObservation({
+      stable: { ...anObservation().stable, imageIds: [hostileText], problem: hostileText } as never,
+    }),
+    warnings: [hostileText],
     finishedAt: at('10:05:00'),
   });
-  return finished(rollout, {
-    journal: [{ at: at('10:02:00'), group: evil, level: 'error', text: evil }],
-    pods: [{ pod: evil, state: evil, lines: [evil, evil] }],
+  return buildFinishedFixture(rollout, {
+    journal: [{ at: at('10:02:00'), group: hostileText, level: 'error', text: hostileText }],
+    pods: [{ pod: hostileText, state: hostileText, lines: [hostileText, hostileText] }],
   });
 };

@@ -10,10 +10,10 @@ import { cases } from '../../many.ts';
 import { baking, evidenceOf, fold, inStep, metricOf } from '../rollout/folding.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
 
-/** fast-check prints the seed with a failure. */
-const SEEDED = { seed: 20_261_227, numRuns: cases(150, 1_500) };
+/** The seed is fixed, and fast-check prints it when a property fails. */
+const PROPERTY_OPTIONS = { seed: 20_261_227, numRuns: cases(150, 1_500) };
 
-const BLUNTED: Calibration = { phi: 1e6, tolerance: 2, bounds: [], part: 1, history: null };
+const INSENSITIVE_CALIBRATION: Calibration = { phi: 1e6, tolerance: 2, bounds: [], part: 1, history: null };
 
 const anyCalibration: fc.Arbitrary<Calibration> = fc.record(
   {
@@ -27,15 +27,22 @@ const anyCalibration: fc.Arbitrary<Calibration> = fc.record(
   { requiredKeys: ['phi', 'tolerance', 'part', 'bounds', 'history'] },
 );
 
-const begin = (calibration: Calibration, spec: CountedSpec = ERRORS): Rollout =>
+const buildCalibratedRollout = (calibration: Calibration, spec: CountedSpec = ERRORS): Rollout =>
   fold(baking({ metrics: [spec], judgement: { ...JUDGEMENT, metrics: { errors: calibration } } }), 1, {
     canary: [0, 0],
     stable: [0, 0],
   });
 
-/** Folds one poll a second at a weight of 5%, and returns the canary's requests until the rollback, or Infinity. */
-const countUntilRollback = (calibration: Calibration, canaryRate: number, stableRate: number, perPoll = 1): number => {
-  let rollout = begin(calibration);
+/**
+ * Records one poll a second at a weight of 5%. Returns the number of canary requests until the rollback, or Infinity.
+ */
+const countRequestsUntilRollback = (
+  calibration: Calibration,
+  canaryRate: number,
+  stableRate: number,
+  perPoll = 1,
+): number => {
+  let rollout = buildCalibratedRollout(calibration);
   for (let poll = 1; poll * perPoll <= 300; poll += 1) {
     const [canary, stable] = [poll * perPoll, 19 * poll * perPoll];
     const totals = { canary: [canaryRate * canary, canary], stable: [stableRate * stable, stable] } as const;
@@ -45,24 +52,29 @@ const countUntilRollback = (calibration: Calibration, canaryRate: number, stable
   return Number.POSITIVE_INFINITY;
 };
 
-describe('whatever was estimated', () => {
-  test('a difference d of 15 points or more is rolled back after 5/d² compared requests', () => {
+describe('the obvious-failure rule under any calibration', () => {
+  test("rolls back an error rate that is d ≥ 15 points above stable's after 5/d² compared requests", () => {
     const percent = (min: number, max: number) => fc.integer({ min, max }).map((value) => value / 100);
     const anyRates = percent(0, 85).chain((stable) =>
       fc.tuple(fc.constant(stable), percent(15, Math.round(100 - 100 * stable))),
     );
     fc.assert(
-      fc.property(anyCalibration, anyRates, fc.integer({ min: 1, max: 20 }), (calibration, [stable, more], perPoll) => {
-        const requests = countUntilRollback(calibration, stable + more, stable, perPoll);
+      fc.property(
+        anyCalibration,
+        anyRates,
+        fc.integer({ min: 1, max: 20 }),
+        (calibration, [stable, difference], perPoll) => {
+          const requests = countRequestsUntilRollback(calibration, stable + difference, stable, perPoll);
 
-        // At a weight of 5%, a canary request counts as 0.95 compared requests.
-        expect(requests).toBeLessThanOrEqual(5 / more ** 2 / 0.95 + perPoll + 1);
-      }),
-      SEEDED,
+          // At a weight of 5%, a canary request counts as 0.95 compared requests.
+          expect(requests).toBeLessThanOrEqual(5 / difference ** 2 / 0.95 + perPoll + 1);
+        },
+      ),
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('the forecast expects a total failure to cost what the analysis takes', () => {
+  test('forecasts the cost of a total failure to within one request of the real analysis', () => {
     const steps = [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 }));
     const schedule = { steps, judgement: JUDGEMENT, sampleMs: 100, scrapeMs: 0 };
     fc.assert(
@@ -74,14 +86,14 @@ describe('whatever was estimated', () => {
           const forecast = estimateTotalFailureCost(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
 
           expect(forecast).toBeLessThanOrEqual(25);
-          expect(Math.abs(forecast - countUntilRollback(calibration, 1, failureRatio))).toBeLessThanOrEqual(1);
+          expect(Math.abs(forecast - countRequestsUntilRollback(calibration, 1, failureRatio))).toBeLessThanOrEqual(1);
         },
       ),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('equal error rates pass, however an outage and the weights coincide', () => {
+  test('never rolls back equal error rates, however outages and weights coincide', () => {
     const anyPoll = fc.record({
       canary: fc.integer({ min: 1, max: 5_000 }),
       stable: fc.integer({ min: 1, max: 5_000 }),
@@ -89,7 +101,7 @@ describe('whatever was estimated', () => {
     });
     fc.assert(
       fc.property(fc.array(anyPoll, { minLength: 1, maxLength: 20 }), (polls) => {
-        let rollout = begin(BLUNTED);
+        let rollout = buildCalibratedRollout(INSENSITIVE_CALIBRATION);
         let totals = { canary: [0, 0], stable: [0, 0] } as Record<'canary' | 'stable', [number, number]>;
         for (const [index, { canary, stable, rate }] of polls.entries()) {
           totals = {
@@ -101,62 +113,78 @@ describe('whatever was estimated', () => {
           expect(metricOf(rollout).verdict.kind).not.toBe('failed');
         }
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 });
 
-describe('the backstop', () => {
+describe('the obvious-failure rule', () => {
   test.each([
     [1, 0.004, 6],
     [1, 0.2, 9],
     [0.5, 0.004, 22],
     [0.2, 0.004, 138],
     [0.09, 0, Number.POSITIVE_INFINITY],
-  ])('rolls back an error rate of %f beside %f after %f requests', (canary, stable, requests) => {
-    expect(countUntilRollback(BLUNTED, canary, stable)).toBe(requests);
-  });
+  ])(
+    'with an error rate of %f on the canary and %f on stable, rolls back after %f requests',
+    (canary, stable, requests) => {
+      expect(countRequestsUntilRollback(INSENSITIVE_CALIBRATION, canary, stable)).toBe(requests);
+    },
+  );
 
-  test("leaves an error rate below the user's `floor` alone", () => {
+  test("does not roll back an error rate below the user's `floor`", () => {
     const verdictWith = (floor: number): string =>
-      metricOf(fold(begin(BLUNTED, { ...ERRORS, floor }), 2, { canary: [200, 1_000], stable: [0, 19_000] })).verdict
-        .kind;
+      metricOf(
+        fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION, { ...ERRORS, floor }), 2, {
+          canary: [200, 1_000],
+          stable: [0, 19_000],
+        }),
+      ).verdict.kind;
 
     expect([verdictWith(0.1), verdictWith(0.3)]).toEqual(['failed', 'pass']);
   });
 
-  test('is not diluted by healthy steps before the failure', () => {
-    const healthy = fold(begin(BLUNTED), 2, { canary: [0, 5_000], stable: [0, 95_000] });
+  test('rolls back an obvious failure even after a long healthy step', () => {
+    const healthy = fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, {
+      canary: [0, 5_000],
+      stable: [0, 95_000],
+    });
     const failing = fold(inStep(healthy, 1), 3, { canary: [10, 5_010], stable: [0, 95_090] });
 
     expect(metricOf(failing).verdict).toMatchObject({ kind: 'failed', explanation: expect.stringContaining('10/10') });
   });
 
   test("compares with stable's earlier counts when the canary has all traffic", () => {
-    const healthy = inStep(fold(begin(BLUNTED), 2, { canary: [0, 50], stable: [4, 950] }), 1);
-    const alone = { ...healthy, traffic: { ...healthy.traffic, wanted: toWeightOnlyTraffic(10_000) } };
+    const healthy = inStep(
+      fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [0, 50], stable: [4, 950] }),
+      1,
+    );
+    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, wanted: toWeightOnlyTraffic(10_000) } };
 
-    expect(metricOf(fold(alone, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind).toBe('failed');
+    expect(metricOf(fold(allOnCanary, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind).toBe('failed');
   });
 
-  test('is saved with the rollout', () => {
-    const rollout = fold(begin(BLUNTED), 2, { canary: [4, 4], stable: [0, 76] });
-    const place = { namespace: 'shop', deployment: 'checkout', routeKinds: [] };
+  test('saves and restores the risk difference with the rollout', () => {
+    const rollout = fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [4, 4], stable: [0, 76] });
+    const stateBounds = { namespace: 'shop', deployment: 'checkout', routeKinds: [] };
     const starts = [{ difference: { weight: 3.8, sum: 3.8 } }];
 
     expect(evidenceOf(rollout).starts).toMatchObject(starts);
-    expect(deserialiseRollout(serialiseRollout(rollout, { id: 'run', runUrl: null }), place)).toMatchObject({
+    expect(deserialiseRollout(serialiseRollout(rollout, { id: 'run', runUrl: null }), stateBounds)).toMatchObject({
       rollout: { metrics: [{ streams: [{ evidence: { starts } }] }] },
     });
   });
 });
 
-describe('a large burst size', () => {
+describe('the warning about large error bursts', () => {
   test.each([
     [9, 0],
     [40, 1],
-  ])('of %i gives %i warnings in a run', (phi, count) => {
-    const rollout = fold(begin({ ...BLUNTED, phi }), 2, { canary: [0, 5], stable: [0, 95] });
+  ])('a burst size of %i produces %i warnings', (phi, count) => {
+    const rollout = fold(buildCalibratedRollout({ ...INSENSITIVE_CALIBRATION, phi }), 2, {
+      canary: [0, 5],
+      stable: [0, 95],
+    });
 
     expect(rollout.warnings).toEqual(Array(count).fill(expect.stringContaining(`bursts of about ${phi}`)));
   });

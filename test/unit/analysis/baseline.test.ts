@@ -9,13 +9,13 @@ import { targetOf } from '../routers/routes.ts';
 
 const target = targetOf([], { selectors: { stable: { app: 'checkout' }, canary: { app: 'checkout-canary' } } });
 
-const via = (service: string, label = 'service'): Series => ({
+const buildServiceSeries = (service: string, label = 'service'): Series => ({
   id: JSON.stringify([[label, service]]),
   pod: 'checkout-canary-7d9f6-aaaaa',
   points: [[1_000, 5]],
 });
 
-const sampleOf = (...series: readonly Series[]): Sample => ({
+const buildCanarySample = (...series: readonly Series[]): Sample => ({
   metric: 'errors',
   arm: 'canary',
   kind: 'counters',
@@ -24,22 +24,32 @@ const sampleOf = (...series: readonly Series[]): Sample => ({
 });
 
 describe('canary pods behind a switched Service', () => {
-  test.each(['service', 'kubernetes_name'])('are counted once if both Services are scraped (label %s)', (label) => {
-    const twice = sampleOf(via('checkout', label), via('checkout-canary', label));
+  test.each(['service', 'kubernetes_name'])(
+    'counts a canary pod once if both Services are scraped (label %s)',
+    (label) => {
+      const duplicatedSample = buildCanarySample(
+        buildServiceSeries('checkout', label),
+        buildServiceSeries('checkout-canary', label),
+      );
 
-    expect(withoutDuplicateScrapes(target, twice)).toEqual(sampleOf(via('checkout-canary', label)));
-  });
+      expect(withoutDuplicateScrapes(target, duplicatedSample)).toEqual(
+        buildCanarySample(buildServiceSeries('checkout-canary', label)),
+      );
+    },
+  );
 
-  test('keep the series of the only Service that is scraped', () => {
-    expect(withoutDuplicateScrapes(target, sampleOf(via('checkout')))).toEqual(sampleOf(via('checkout')));
+  test('keeps the series if only one Service is scraped', () => {
+    expect(withoutDuplicateScrapes(target, buildCanarySample(buildServiceSeries('checkout')))).toEqual(
+      buildCanarySample(buildServiceSeries('checkout')),
+    );
   });
 });
 
 describe("the test against stable's baseline", () => {
   const ROLLBACK_ODDS = 30;
 
-  /** The highest evidence score over the polls. */
-  const highest = (baseline: RequestCounts, polls: readonly RequestCounts[], phi = 1): number => {
+  /** Returns the highest evidence score that any of the polls reaches. */
+  const computePeakScore = (baseline: RequestCounts, polls: readonly RequestCounts[], phi = 1): number => {
     const settings = { steps: 2, tolerance: 1.1, phi, ceiling: null, floor: null };
     let stream: EvidenceStream = {
       ...createEvidenceStream(null),
@@ -57,22 +67,22 @@ describe("the test against stable's baseline", () => {
     return Math.max(...scores);
   };
 
-  test('rolls back a version that fails half of its requests, with a small baseline and bursts allowed for', () => {
+  test('rolls back a version that fails half of its requests, despite a small baseline and a phi of 5', () => {
     const polls = Array.from({ length: 10 }, () => ({ requests: 20, failures: 10 }));
 
-    expect(highest({ requests: 77, failures: 0 }, polls, 5)).toBeGreaterThan(ROLLBACK_ODDS);
+    expect(computePeakScore({ requests: 77, failures: 0 }, polls, 5)).toBeGreaterThan(ROLLBACK_ODDS);
   });
 
   test.each([0.002, 0.05])('rolls back at most 1 in 30 good versions at an error rate of %f, over 40 polls', (rate) => {
     const random = randomStream(38);
-    const drawn = (requests: number): RequestCounts => ({
+    const drawCounts = (requests: number): RequestCounts => ({
       requests,
-      failures: Array.from({ length: requests }, random).filter((luck) => luck < rate).length,
+      failures: Array.from({ length: requests }, random).filter((draw) => draw < rate).length,
     });
     const runs = Array.from({ length: 300 }, () =>
-      highest(
-        drawn(500),
-        Array.from({ length: 40 }, () => drawn(125)),
+      computePeakScore(
+        drawCounts(500),
+        Array.from({ length: 40 }, () => drawCounts(125)),
       ),
     );
 

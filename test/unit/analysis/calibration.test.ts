@@ -5,9 +5,23 @@ import type { BucketSeries, Sample } from '../../../src/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
 import { bucketsOf, countersOf, type Past } from '../rollout/past.ts';
 
-const common = { onNoData: 'wait', dryRun: false, replicaLabels: [], ceiling: null, floor: null, slo: null } as const;
-const ERRORS: CountedSpec = { ...common, kind: 'counted', name: 'errors', requests: 'a', failures: 'b' };
-const LATENCY: LatencySpec = { ...common, kind: 'latency', name: 'latency', histogram: 'c', bound: null, unit: 's' };
+const COMMON_METRIC_FIELDS = {
+  onNoData: 'wait',
+  dryRun: false,
+  replicaLabels: [],
+  ceiling: null,
+  floor: null,
+  slo: null,
+} as const;
+const ERRORS: CountedSpec = { ...COMMON_METRIC_FIELDS, kind: 'counted', name: 'errors', requests: 'a', failures: 'b' };
+const LATENCY: LatencySpec = {
+  ...COMMON_METRIC_FIELDS,
+  kind: 'latency',
+  name: 'latency',
+  histogram: 'c',
+  bound: null,
+  unit: 's',
+};
 const CPU: MetricSpec = {
   name: 'cpu',
   onNoData: 'wait',
@@ -25,23 +39,27 @@ const CPU: MetricSpec = {
 };
 
 const SEEDS = Array.from({ length: 30 }, (_, seed) => seed);
-const TRAFFIC = [
+const TRAFFIC_LEVELS = [
   { rate: 100, base: 0.001 },
   { rate: 100, base: 0.01 },
   { rate: 1_000, base: 0.01 },
 ] as const;
 
-const byTraffic = (some: Omit<Past, 'seed' | 'rate' | 'base'>): readonly (readonly Omit<Calibration, 'part'>[])[] =>
-  TRAFFIC.map((traffic) => SEEDS.map((seed) => calibrateMetric(ERRORS, countersOf({ seed, ...traffic, ...some }), 1)));
+const calibrateAtEachTrafficLevel = (
+  historyOptions: Omit<Past, 'seed' | 'rate' | 'base'>,
+): readonly (readonly Omit<Calibration, 'part'>[])[] =>
+  TRAFFIC_LEVELS.map((traffic) =>
+    SEEDS.map((seed) => calibrateMetric(ERRORS, countersOf({ seed, ...traffic, ...historyOptions }), 1)),
+  );
 
-const middle = (numbers: readonly number[]): number =>
+const computeMedian = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? Number.NaN;
 
-describe('phi', () => {
-  test.each([3, 10])('is 1 for failures that come one by one, on %i pods', (pods) => {
-    for (const found of byTraffic({ pods })) {
-      expect(found.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
-      expect(Math.max(...found.map(({ phi }) => phi))).toBeLessThan(2);
+describe('calibration of the burst size (phi)', () => {
+  test.each([3, 10])('estimates a phi of 1 for independent failures on %i pods', (pods) => {
+    for (const calibrations of calibrateAtEachTrafficLevel({ pods })) {
+      expect(calibrations.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
+      expect(Math.max(...calibrations.map(({ phi }) => phi))).toBeLessThan(2);
     }
   });
 
@@ -52,93 +70,109 @@ describe('phi', () => {
     [2, 10],
     [3, 10],
     [5, 10],
-  ])('is about %i for clumps of so many, on %i pods', (clump, pods) => {
-    for (const found of byTraffic({ pods, clump })) {
-      const phis = found.map(({ phi }) => phi);
+  ])('estimates phi close to the real burst size of %i, on %i pods', (clump, pods) => {
+    for (const calibrations of calibrateAtEachTrafficLevel({ pods, clump })) {
+      const phis = calibrations.map(({ phi }) => phi);
 
-      expect(middle(phis)).toBeGreaterThan(0.93 * clump);
-      expect(middle(phis)).toBeLessThan(1.1 * clump);
+      expect(computeMedian(phis)).toBeGreaterThan(0.93 * clump);
+      expect(computeMedian(phis)).toBeLessThan(1.1 * clump);
       expect(Math.min(...phis)).toBeGreaterThan(0.75 * clump);
     }
   });
 
-  test('is 1 through an incident that all pods share', () => {
-    for (const found of byTraffic({ pods: 10, incident: 8 }))
-      expect(found.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
+  test('estimates a phi of 1 despite an incident that hits all pods', () => {
+    for (const calibrations of calibrateAtEachTrafficLevel({ pods: 10, incident: 8 }))
+      expect(calibrations.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
   });
 
-  test('of a single pod, or of series without one, counts bursts and leaves out an incident', () => {
-    const past = { seed: 5, pods: 1, rate: 100, base: 0.01 };
-    const nameless = (sample: Sample): Sample =>
+  test('detects bursts and ignores an incident, with a single pod or series without pod names', () => {
+    const historyOptions = { seed: 5, pods: 1, rate: 100, base: 0.01 };
+    const withoutPodNames = (sample: Sample): Sample =>
       sample.kind === 'counters'
         ? {
             ...sample,
-            requests: sample.requests.map((one) => ({ ...one, pod: null })),
-            failures: sample.failures.map((one) => ({ ...one, pod: null })),
+            requests: sample.requests.map((series) => ({ ...series, pod: null })),
+            failures: sample.failures.map((series) => ({ ...series, pod: null })),
           }
         : sample;
 
-    const [calm, clumps, incident] = [{}, { clump: 3 }, { incident: 8 }].map(
-      (trouble) => calibrateMetric(ERRORS, countersOf({ ...past, ...trouble }), 1).phi,
+    const [steadyPhi, burstPhi, incidentPhi] = [{}, { clump: 3 }, { incident: 8 }].map(
+      (disturbance) => calibrateMetric(ERRORS, countersOf({ ...historyOptions, ...disturbance }), 1).phi,
     );
 
-    expect(calm).toBe(1);
-    expect(clumps).toBeGreaterThan(2.3);
-    expect(incident).toBe(1);
-    expect(calibrateMetric(ERRORS, nameless(countersOf({ ...past, pods: 3, incident: 8 })), 1).phi).toBe(1);
+    expect(steadyPhi).toBe(1);
+    expect(burstPhi).toBeGreaterThan(2.3);
+    expect(incidentPhi).toBe(1);
+    expect(
+      calibrateMetric(ERRORS, withoutPodNames(countersOf({ ...historyOptions, pods: 3, incident: 8 })), 1).phi,
+    ).toBe(1);
   });
 
-  test('sees clumps through scrapes that are longer than its blocks', () => {
-    const past = { seed: 3, pods: 4, rate: 200, base: 0.01, scrapeMs: 15_000 };
+  test('detects bursts with a scrape interval of 15s', () => {
+    const historyOptions = { seed: 3, pods: 4, rate: 200, base: 0.01, scrapeMs: 15_000 };
 
-    expect(calibrateMetric(ERRORS, countersOf(past), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, countersOf({ ...past, clump: 4 }), 1).phi).toBeGreaterThan(3);
+    expect(calibrateMetric(ERRORS, countersOf(historyOptions), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, countersOf({ ...historyOptions, clump: 4 }), 1).phi).toBeGreaterThan(3);
   });
 
-  test('is 1 with single failures, but not where a handful came at once in one of three pods', () => {
-    const lone = (...at: readonly (readonly [pod: number, scrape: number, failures: number])[]): Sample => {
+  test('estimates a phi of 1 for a few isolated failures, and above 4 for two bursts of five', () => {
+    const buildSparseHistory = (
+      ...bursts: readonly (readonly [pod: number, scrape: number, failures: number])[]
+    ): Sample => {
       const pods = [0, 1, 2];
       const scrapes = Array.from({ length: 180 }, (_, index) => index);
-      const points = (of: (scrape: number) => number): readonly (readonly [number, number])[] =>
-        scrapes.map((scrape) => [scrape * 5_000, of(scrape)]);
-      const failed = (pod: number, until: number): number =>
-        at.reduce((sum, [on, scrape, failures]) => sum + (on === pod && scrape <= until ? failures : 0), 0);
+      const points = (valueAtScrape: (scrape: number) => number): readonly (readonly [number, number])[] =>
+        scrapes.map((scrape) => [scrape * 5_000, valueAtScrape(scrape)]);
+      const countFailuresUntil = (pod: number, until: number): number =>
+        bursts.reduce(
+          (sum, [burstPod, scrape, failures]) => sum + (burstPod === pod && scrape <= until ? failures : 0),
+          0,
+        );
       return {
         metric: 'errors',
         arm: 'stable',
         kind: 'counters',
         requests: pods.map((pod) => ({ id: `${pod}`, pod: `${pod}`, points: points((scrape) => scrape * 17) })),
-        failures: pods.map((pod) => ({ id: `${pod}`, pod: `${pod}`, points: points((scrape) => failed(pod, scrape)) })),
+        failures: pods.map((pod) => ({
+          id: `${pod}`,
+          pod: `${pod}`,
+          points: points((scrape) => countFailuresUntil(pod, scrape)),
+        })),
       };
     };
 
-    expect(calibrateMetric(ERRORS, lone(), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, lone([0, 9, 1], [1, 50, 1], [0, 80, 1], [2, 120, 1]), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, lone([0, 9, 5], [2, 80, 5]), 1).phi).toBeGreaterThan(4);
+    expect(calibrateMetric(ERRORS, buildSparseHistory(), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, buildSparseHistory([0, 9, 1], [1, 50, 1], [0, 80, 1], [2, 120, 1]), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, buildSparseHistory([0, 9, 5], [2, 80, 5]), 1).phi).toBeGreaterThan(4);
   });
 });
 
-describe('the tolerance', () => {
-  test('stays at 1.1 where pods are alike, with clumps too', () => {
-    const found = [...byTraffic({ pods: 10 }), ...byTraffic({ pods: 10, clump: 3 })].flat();
+describe('calibration of the tolerance', () => {
+  test('keeps the tolerance at 1.1 if stable’s pods are alike, even with bursts', () => {
+    const calibrations = [
+      ...calibrateAtEachTrafficLevel({ pods: 10 }),
+      ...calibrateAtEachTrafficLevel({ pods: 10, clump: 3 }),
+    ].flat();
 
-    expect(found.filter(({ tolerance }) => tolerance === 1.1).length).toBeGreaterThan(0.95 * found.length);
+    expect(calibrations.filter(({ tolerance }) => tolerance === 1.1).length).toBeGreaterThan(
+      0.95 * calibrations.length,
+    );
   });
 
-  test('rises by how much pods differ, less with more canary pods, and leaves phi alone', () => {
+  test('raises the tolerance, but not phi, if stable’s pods differ, and less so with more canary pods', () => {
     const factors = [0.6, 1.4, 0.7, 1.3, 0.8, 1.2, 0.9, 1.1, 0.75, 1.25];
     const history = countersOf({ seed: 1, pods: 10, rate: 1_000, base: 0.01, factors });
-    // Standard deviation of the factors.
+    // The standard deviation of `factors`.
     const deviation = 0.284;
 
-    const [one, five] = [1, 5].map((pods) => calibrateMetric(ERRORS, history, pods));
+    const [withOnePod, withFivePods] = [1, 5].map((pods) => calibrateMetric(ERRORS, history, pods));
 
-    expect(one?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 + 1 / 10), 1);
-    expect(five?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 / 5 + 1 / 10), 1);
-    expect(one?.phi).toBe(1);
+    expect(withOnePod?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 + 1 / 10), 1);
+    expect(withFivePods?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 / 5 + 1 / 10), 1);
+    expect(withOnePod?.phi).toBe(1);
   });
 
-  test('does not follow one broken pod of stable', () => {
+  test('caps the tolerance at 2 if one stable pod is broken', () => {
     const factors = [1, 1, 1, 40, 1, 1, 1, 1];
     const history = countersOf({ seed: 1, pods: 8, rate: 400, base: 0.01, factors });
 
@@ -146,9 +180,9 @@ describe('the tolerance', () => {
   });
 });
 
-describe('bounds of a latency', () => {
-  const past = { seed: 9, pods: 3, rate: 300, base: 0 };
-  const slower = {
+describe('selection of latency bounds', () => {
+  const historyOptions = { seed: 9, pods: 3, rate: 300, base: 0 };
+  const shareAboveBound = {
     0.005: 1,
     0.01: 0.9,
     0.025: 0.25,
@@ -161,26 +195,30 @@ describe('bounds of a latency', () => {
     5: 0,
   };
 
-  test('are at most six that some of stable’s requests exceed, over the whole range', () => {
-    expect(calibrateMetric(LATENCY, bucketsOf(past, slower), 1).bounds).toEqual([0.05, 0.1, 0.25, 0.5, 1, 2.5]);
-    expect(calibrateMetric(LATENCY, bucketsOf(past, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds).toEqual([0.5]);
+  test('selects at most six latency bounds that some of stable’s requests exceed, over the whole range', () => {
+    expect(calibrateMetric(LATENCY, bucketsOf(historyOptions, shareAboveBound), 1).bounds).toEqual([
+      0.05, 0.1, 0.25, 0.5, 1, 2.5,
+    ]);
+    expect(calibrateMetric(LATENCY, bucketsOf(historyOptions, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds).toEqual([
+      0.5,
+    ]);
   });
 
-  test('are the metric’s own alone, where it has one', () => {
-    const history = bucketsOf(past, slower);
+  test('uses only the metric’s `bound` if it has one', () => {
+    const history = bucketsOf(historyOptions, shareAboveBound);
 
     expect(calibrateMetric({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5]);
     expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5]);
   });
 
-  test('leave out those that the same requests exceed', () => {
-    const history = bucketsOf(past, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
+  test('skips latency bounds that the same requests exceed', () => {
+    const history = bucketsOf(historyOptions, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
 
     expect(calibrateMetric(LATENCY, history, 1).bounds).toEqual([0.1, 0.2, 1]);
   });
 
-  test('have the lowest that stable keeps beside an own one that it always exceeds', () => {
-    const history = bucketsOf(past, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
+  test('adds the lowest bound that stable meets if stable always exceeds the metric’s `bound`', () => {
+    const history = bucketsOf(historyOptions, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
 
     expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, history, 1).bounds).toEqual([0.1, 0.25]);
     expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, null, 1, history).bounds).toEqual([0.1, 0.25]);
@@ -190,8 +228,8 @@ describe('bounds of a latency', () => {
   test.each([
     ['minutes', 300_000],
     ['seconds', 860_000],
-  ])('have the lowest that stable keeps again, %s after an incident that filled much of its past', (_, end) => {
-    const history = bucketsOf(past, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
+  ])('selects the lowest latency bound that stable meets again, %s after a long incident', (_, end) => {
+    const history = bucketsOf(historyOptions, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
     const afterIncident = (series: BucketSeries): BucketSeries => {
       const missed = series.points.findLast(([at]) => at < end)?.[1] ?? 0;
       const points = series.points.map(([at, value]) => [at, Math.max(0, value - missed)] as const);
@@ -202,14 +240,14 @@ describe('bounds of a latency', () => {
     expect(calibrateMetric(LATENCY, { ...history, kind: 'buckets', buckets }, 1).bounds).toEqual([0.025, 1]);
   });
 
-  test('are the metric’s own without a history, or none', () => {
+  test('uses the metric’s `bound`, or no bound, if there is no history', () => {
     expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, null, 1).bounds).toEqual([0.5]);
     expect(calibrateMetric(LATENCY, null, 1).bounds).toEqual([]);
   });
 });
 
-describe('the history', () => {
-  test('says how long it is, and what stable does', () => {
+describe('the summary of stable’s history', () => {
+  test('reports the history’s length, request rate and error rate', () => {
     const { history } = calibrateMetric(ERRORS, countersOf({ seed: 2, pods: 3, rate: 100, base: 0.01 }), 1);
 
     expect(history?.ms).toBeGreaterThan(895_000);
@@ -218,18 +256,22 @@ describe('the history', () => {
     expect(history?.failureRatio).toBeCloseTo(0.01, 2);
   });
 
-  test('of a latency counts by its first bound', () => {
-    const past = { seed: 9, pods: 3, rate: 300, base: 0 };
+  test('reports the share of requests above the first bound as a latency metric’s failure ratio', () => {
+    const historyOptions = { seed: 9, pods: 3, rate: 300, base: 0 };
 
-    const { history } = calibrateMetric({ ...LATENCY, bound: 0.5 }, bucketsOf(past, { 0.1: 0.2, 0.5: 0.05 }), 1);
+    const { history } = calibrateMetric(
+      { ...LATENCY, bound: 0.5 },
+      bucketsOf(historyOptions, { 0.1: 0.2, 0.5: 0.05 }),
+      1,
+    );
 
     expect(history?.failureRatio).toBeCloseTo(0.05, 3);
   });
 
-  test('is known where the metric’s own bound is not one of the histogram’s', () => {
-    const past = { seed: 9, pods: 3, rate: 300, base: 0 };
+  test('reports the request rate even if the metric’s `bound` is not a bucket of the histogram', () => {
+    const historyOptions = { seed: 9, pods: 3, rate: 300, base: 0 };
 
-    const { bounds, history } = calibrateMetric({ ...LATENCY, bound: 0.7 }, bucketsOf(past, { 0.1: 0.2 }), 1);
+    const { bounds, history } = calibrateMetric({ ...LATENCY, bound: 0.7 }, bucketsOf(historyOptions, { 0.1: 0.2 }), 1);
 
     expect(bounds).toEqual([0.7]);
     expect(history?.requestsPerSecond).toBeCloseTo(300, -1);
@@ -240,7 +282,7 @@ describe('the history', () => {
     ['no data', { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' }],
     ['no series', { metric: 'errors', arm: 'stable', kind: 'counters', requests: [], failures: [] }],
     ['no traffic', countersOf({ seed: 1, pods: 2, rate: 0, base: 0 })],
-  ])('is none with %s, and how failures come is left to be learnt', (_, history) => {
+  ])('reports no history with %s, and leaves phi to be estimated during the rollout', (_, history) => {
     expect(calibrateMetric(ERRORS, history, 1)).toEqual({
       phi: 1,
       tolerance: 1.1,
@@ -251,8 +293,8 @@ describe('the history', () => {
   });
 });
 
-describe('parts of the evidence', () => {
-  const named = (metric: MetricSpec, name: string, dryRun = false): MetricSpec => ({ ...metric, name, dryRun });
+describe('metric weights in the evidence score', () => {
+  const withName = (metric: MetricSpec, name: string, dryRun = false): MetricSpec => ({ ...metric, name, dryRun });
 
   test.each<[string, readonly MetricSpec[], Record<string, number>]>([
     ['a single metric is all', [ERRORS], { errors: 1 }],
@@ -260,24 +302,24 @@ describe('parts of the evidence', () => {
     ['errors have two thirds', [ERRORS, LATENCY], { errors: 2 / 3, latency: 1 / 3 }],
     [
       'metrics of one kind share alike',
-      [named(ERRORS, 'a'), named(ERRORS, 'b'), named(LATENCY, 'c'), named(LATENCY, 'd'), CPU],
+      [withName(ERRORS, 'a'), withName(ERRORS, 'b'), withName(LATENCY, 'c'), withName(LATENCY, 'd'), CPU],
       { a: 1 / 3, b: 1 / 3, c: 1 / 6, d: 1 / 6 },
     ],
     [
       'a dry run has no part, and stands for itself',
-      [named(ERRORS, 'a', true), named(LATENCY, 'b'), named(LATENCY, 'c', true)],
+      [withName(ERRORS, 'a', true), withName(LATENCY, 'b'), withName(LATENCY, 'c', true)],
       { a: 1, b: 1, c: 1 },
     ],
-    ['a dry run alone', [named(ERRORS, 'a', true)], { a: 1 }],
+    ['a dry run alone', [withName(ERRORS, 'a', true)], { a: 1 }],
     ['measured ones have none', [CPU], {}],
-  ])('%s', (_, metrics, parts) => {
-    const found = computeMetricWeights(metrics);
+  ])('weights the metrics: %s', (_, metrics, expectedWeights) => {
+    const weights = computeMetricWeights(metrics);
 
-    expect(Object.keys(found)).toEqual(Object.keys(parts));
-    for (const [name, part] of Object.entries(parts)) expect(found[name]).toBeCloseTo(part, 12);
+    expect(Object.keys(weights)).toEqual(Object.keys(expectedWeights));
+    for (const [name, weight] of Object.entries(expectedWeights)) expect(weights[name]).toBeCloseTo(weight, 12);
   });
 
-  test('are by name, whatever the name', () => {
-    expect(Object.entries(computeMetricWeights([named(ERRORS, '__proto__')]))).toEqual([['__proto__', 1]]);
+  test('keys the weights by metric name, even `__proto__`', () => {
+    expect(Object.entries(computeMetricWeights([withName(ERRORS, '__proto__')]))).toEqual([['__proto__', 1]]);
   });
 });

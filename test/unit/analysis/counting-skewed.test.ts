@@ -11,12 +11,12 @@ import { aPlan } from '../rollout/plan.ts';
 import { seeded } from '../rollout/random.ts';
 
 const START = 1_000_000;
-const SECONDS = 240;
-const SCRAPE = 5_000;
-const ARMS = ['stable', 'canary'] as const;
+const DURATION_SECONDS = 240;
+const SCRAPE_INTERVAL_MS = 5_000;
+const VERSIONS = ['stable', 'canary'] as const;
 
-/** A pod's own counters, second by second, and when it begins anew. */
-interface Pod {
+/** A pod's real counter values for each second, and the second at which it restarts. */
+interface SimulatedPod {
   readonly name: string;
   readonly arm: VersionRole;
   readonly restartsAt: number | null;
@@ -24,67 +24,87 @@ interface Pod {
   readonly failures: readonly number[];
 }
 
-/** Whose clock is ahead by `skew`, and that scrapes each pod in its own moment. */
-interface StateStore {
+/** A Prometheus replica whose clock is `skew` ahead, and whose scrapes are offset by `phase`. */
+interface PrometheusReplica {
   readonly skew: Ms;
   readonly phase: Ms;
 }
 
-interface Case {
-  readonly stores: readonly StateStore[];
-  /** Both stores in one answer, as one series: they differ in replica labels only. */
+interface ReplicaScenario {
+  readonly stores: readonly PrometheusReplica[];
+  /** True if each response merges both replicas into one series, because they differ only in replica labels. */
   readonly merged: boolean;
   readonly restarts: boolean;
   readonly failing: number;
 }
 
-const aPod = (name: string, arm: VersionRole, random: () => number, { restarts, failing }: Case): Pod => {
+const buildSimulatedPod = (
+  name: string,
+  arm: VersionRole,
+  random: () => number,
+  { restarts, failing }: ReplicaScenario,
+): SimulatedPod => {
   const restartsAt = restarts && name === 'canary-0' ? 120 : null;
   const [requests, failures]: [number[], number[]] = [[0], [0]];
-  for (let second = 1; second <= SECONDS; second += 1) {
-    const begins = second === restartsAt;
-    const more = Math.floor(random() * 20);
+  for (let second = 1; second <= DURATION_SECONDS; second += 1) {
+    const isRestart = second === restartsAt;
+    const newRequests = Math.floor(random() * 20);
     let failed = 0;
-    for (let one = 0; one < more; one += 1) failed += Number(random() < failing);
-    requests.push((begins ? 0 : (requests[second - 1] ?? 0)) + more);
-    failures.push((begins ? 0 : (failures[second - 1] ?? 0)) + failed);
+    for (let request = 0; request < newRequests; request += 1) failed += Number(random() < failing);
+    requests.push((isRestart ? 0 : (requests[second - 1] ?? 0)) + newRequests);
+    failures.push((isRestart ? 0 : (failures[second - 1] ?? 0)) + failed);
   }
   return { name, arm, restartsAt, requests, failures };
 };
 
-const scraped = (counts: readonly number[], store: StateStore, until: Ms): Series['points'] =>
-  Array.from({ length: Math.floor((until - store.phase) / SCRAPE) + 1 }, (_, index) => {
-    const at = store.phase + index * SCRAPE;
-    return [START + at + store.skew, counts[Math.floor(at / 1_000)] ?? 0] as const;
+const buildScrapedPoints = (counts: readonly number[], replica: PrometheusReplica, until: Ms): Series['points'] =>
+  Array.from({ length: Math.floor((until - replica.phase) / SCRAPE_INTERVAL_MS) + 1 }, (_, index) => {
+    const at = replica.phase + index * SCRAPE_INTERVAL_MS;
+    return [START + at + replica.skew, counts[Math.floor(at / 1_000)] ?? 0] as const;
   }).filter(([at]) => at <= START + until && at > START + until - 60_000);
 
-const answer = (pods: readonly Pod[], asked: readonly StateStore[], until: Ms, arm: VersionRole): Sample => {
-  const series = (of: 'requests' | 'failures'): readonly Series[] =>
+const buildQuerySample = (
+  pods: readonly SimulatedPod[],
+  queriedReplicas: readonly PrometheusReplica[],
+  until: Ms,
+  arm: VersionRole,
+): Sample => {
+  const series = (counter: 'requests' | 'failures'): readonly Series[] =>
     pods
       .filter((pod) => pod.arm === arm)
       .map((pod, index) => {
-        const moved = asked.map(({ skew, phase }) => ({ skew, phase: (phase + index * 300) % SCRAPE }));
-        const points = moved.flatMap((store) => scraped(pod[of], store, until)).toSorted(([a], [b]) => a - b);
+        const staggeredReplicas = queriedReplicas.map(({ skew, phase }) => ({
+          skew,
+          phase: (phase + index * 300) % SCRAPE_INTERVAL_MS,
+        }));
+        const points = staggeredReplicas
+          .flatMap((replica) => buildScrapedPoints(pod[counter], replica, until))
+          .toSorted(([a], [b]) => a - b);
         return { id: pod.name, pod: pod.name, points };
       });
   return { metric: 'errors', arm, kind: 'counters', requests: series('requests'), failures: series('failures') };
 };
 
-const baking = (): Rollout => {
+const buildBakingRollout = (): Rollout => {
   const rollout = createInitialRollout(aPlan(), START);
   return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
 };
 
-const opened = (rollout: Rollout, effect: Effect): Rollout => ({ ...rollout, open: [effect] });
+const withOpenEffect = (rollout: Rollout, effect: Effect): Rollout => ({ ...rollout, open: [effect] });
 
-const lookedAt = (rollout: Rollout, pods: readonly Pod[], now: Ms): Rollout => {
-  const lives = (arm: VersionRole) =>
+const recordPodPoll = (rollout: Rollout, pods: readonly SimulatedPod[], now: Ms): Rollout => {
+  const getContainerInstances = (arm: VersionRole) =>
     Object.fromEntries(
       pods
         .filter((pod) => pod.arm === arm)
         .map(({ name, restartsAt }) => [name, restartsAt !== null && now >= restartsAt * 1_000 ? 'u/1/' : 'u/0/']),
     );
-  const observation = { ...LOOK, at: START + now, stable: seen(lives('stable')), canary: seen(lives('canary')) };
+  const observation = {
+    ...LOOK,
+    at: START + now,
+    stable: seen(getContainerInstances('stable')),
+    canary: seen(getContainerInstances('canary')),
+  };
   const effect: Effect = {
     kind: 'observe',
     id: 1,
@@ -93,7 +113,7 @@ const lookedAt = (rollout: Rollout, pods: readonly Pod[], now: Ms): Rollout => {
     stage: null,
     depth: 'pods',
   };
-  return recordRolloutEvent(opened(rollout, effect), {
+  return recordRolloutEvent(withOpenEffect(rollout, effect), {
     kind: 'observed',
     effect: 1,
     now: START + now + 20,
@@ -101,95 +121,118 @@ const lookedAt = (rollout: Rollout, pods: readonly Pod[], now: Ms): Rollout => {
   });
 };
 
-interface Ran {
+interface SimulationResult {
   readonly rollout: Rollout;
   readonly failed: boolean;
-  readonly pods: readonly Pod[];
+  readonly pods: readonly SimulatedPod[];
 }
 
-const run = (seed: number, scene: Case): Ran => {
+const runCountingSimulation = (seed: number, scenario: ReplicaScenario): SimulationResult => {
   const random = seeded(seed);
-  const pods = ARMS.flatMap((arm) => [0, 1, 2].map((index) => aPod(`${arm}-${index}`, arm, random, scene)));
-  let rollout = lookedAt(baking(), pods, 0);
+  const pods = VERSIONS.flatMap((arm) =>
+    [0, 1, 2].map((index) => buildSimulatedPod(`${arm}-${index}`, arm, random, scenario)),
+  );
+  let rollout = recordPodPoll(buildBakingRollout(), pods, 0);
   let failed = false;
-  for (let now = 5_000; now <= SECONDS * 1_000; now += 5_000) {
-    const asked = scene.merged
-      ? scene.stores
-      : [scene.stores[Math.floor(random() * scene.stores.length)] ?? { skew: 0, phase: 0 }];
-    const samples = ARMS.map((arm) => answer(pods, asked, now, arm));
+  for (let now = 5_000; now <= DURATION_SECONDS * 1_000; now += 5_000) {
+    const queriedReplicas = scenario.merged
+      ? scenario.stores
+      : [scenario.stores[Math.floor(random() * scenario.stores.length)] ?? { skew: 0, phase: 0 }];
+    const samples = VERSIONS.map((arm) => buildQuerySample(pods, queriedReplicas, now, arm));
     const effect: Effect = { kind: 'query', id: 1, since: START, metrics: ['errors'], windowMs: 0, from: 0 };
-    rollout = recordRolloutEvent(opened(rollout, effect), { kind: 'sampled', effect: 1, now: START + now, samples });
+    rollout = recordRolloutEvent(withOpenEffect(rollout, effect), {
+      kind: 'sampled',
+      effect: 1,
+      now: START + now,
+      samples,
+    });
     failed ||= rollout.metrics[0]?.verdict.kind === 'failed';
-    if (rollout.metrics.some(({ doubts }) => doubts.length > 0)) rollout = lookedAt(rollout, pods, now + 1_000);
+    if (rollout.metrics.some(({ doubts }) => doubts.length > 0)) rollout = recordPodPoll(rollout, pods, now + 1_000);
   }
   return { rollout, failed, pods };
 };
 
-/** All that the pods of an arm ever counted up to a second. */
-const truth = (pods: readonly Pod[], arm: VersionRole, of: 'requests' | 'failures', second: number): number =>
+/** Returns the real total of a version's pods up to `second`, including their counts before a restart. */
+const countTrueTotal = (
+  pods: readonly SimulatedPod[],
+  arm: VersionRole,
+  counter: 'requests' | 'failures',
+  second: number,
+): number =>
   pods
     .filter((pod) => pod.arm === arm)
     .reduce((sum, pod) => {
-      const before = pod.restartsAt !== null && second >= pod.restartsAt ? (pod[of][pod.restartsAt - 1] ?? 0) : 0;
-      return sum + before + (pod[of][second] ?? 0);
+      const before = pod.restartsAt !== null && second >= pod.restartsAt ? (pod[counter][pod.restartsAt - 1] ?? 0) : 0;
+      return sum + before + (pod[counter][second] ?? 0);
     }, 0);
 
-const SKEWED: readonly StateStore[] = [
+const SKEWED_REPLICAS: readonly PrometheusReplica[] = [
   { skew: 0, phase: 0 },
   { skew: 3_400, phase: 2_100 },
 ];
 
-const CASES: readonly (readonly [string, Case])[] = [
-  ['one store', { stores: SKEWED.slice(0, 1), merged: false, restarts: false, failing: 0.02 }],
+const SCENARIOS: readonly (readonly [string, ReplicaScenario])[] = [
+  ['one store', { stores: SKEWED_REPLICAS.slice(0, 1), merged: false, restarts: false, failing: 0.02 }],
   [
     'one store and a pod that begins anew',
-    { stores: SKEWED.slice(0, 1), merged: false, restarts: true, failing: 0.02 },
+    { stores: SKEWED_REPLICAS.slice(0, 1), merged: false, restarts: true, failing: 0.02 },
   ],
-  ['two stores asked in turn', { stores: SKEWED, merged: false, restarts: false, failing: 0.02 }],
+  ['two stores asked in turn', { stores: SKEWED_REPLICAS, merged: false, restarts: false, failing: 0.02 }],
   [
     'two stores asked in turn and a pod that begins anew',
-    { stores: SKEWED, merged: false, restarts: true, failing: 0.02 },
+    { stores: SKEWED_REPLICAS, merged: false, restarts: true, failing: 0.02 },
   ],
-  ['two stores in every answer', { stores: SKEWED, merged: true, restarts: false, failing: 0.02 }],
+  ['two stores in every answer', { stores: SKEWED_REPLICAS, merged: true, restarts: false, failing: 0.02 }],
   [
     'two stores in every answer and a pod that begins anew',
-    { stores: SKEWED, merged: true, restarts: true, failing: 0.02 },
+    { stores: SKEWED_REPLICAS, merged: true, restarts: true, failing: 0.02 },
   ],
 ];
 
 const SEEDS = Array.from({ length: cases(8, 40) }, (_, index) => index + 1);
 
-const caseOf = (name: string): Case => {
-  const found = CASES.find(([title]) => title === name);
-  if (found === undefined) throw new Error(`no case ${name}`);
-  return found[1];
+const getScenarioByName = (name: string): ReplicaScenario => {
+  const entry = SCENARIOS.find(([title]) => title === name);
+  if (entry === undefined) throw new Error(`no case ${name}`);
+  return entry[1];
 };
 
-describe('counting through', () => {
-  test.each(CASES)('%s never counts more than there was, misses little, and rolls no good release back', (_, scene) => {
-    for (const seed of SEEDS) {
-      const { rollout, failed, pods } = run(seed, scene);
-      const [metric] = rollout.metrics;
-      const at = `seed ${seed}`;
+describe('counting through Prometheus replicas with skewed clocks', () => {
+  test.each(SCENARIOS)(
+    'never overcounts, misses few requests and does not roll back a good release: %s',
+    (_, scenario) => {
+      for (const seed of SEEDS) {
+        const { rollout, failed, pods } = runCountingSimulation(seed, scenario);
+        const [metric] = rollout.metrics;
+        const label = `seed ${seed}`;
 
-      expect(failed, at).toBe(false);
-      for (const arm of ARMS)
-        for (const what of ['requests', 'failures'] as const) {
-          const [counted, all] = [metric?.total[arm][what] ?? 0, truth(pods, arm, what, SECONDS)];
-          expect(counted, `${at}: ${what} of ${arm}, of ${all}`).toBeLessThanOrEqual(all);
-        }
-      const [counted, most] = [metric?.total.canary.requests ?? 0, truth(pods, 'canary', 'requests', SECONDS - 30)];
-      expect(counted, at).toBeGreaterThanOrEqual(scene.restarts ? 0.9 * most : most);
-    }
-  });
+        expect(failed, label).toBe(false);
+        for (const arm of VERSIONS)
+          for (const counter of ['requests', 'failures'] as const) {
+            const [counted, trueTotal] = [
+              metric?.total[arm][counter] ?? 0,
+              countTrueTotal(pods, arm, counter, DURATION_SECONDS),
+            ];
+            expect(counted, `${label}: ${counter} of ${arm}, of ${trueTotal}`).toBeLessThanOrEqual(trueTotal);
+          }
+        const [counted, totalUntilLast30s] = [
+          metric?.total.canary.requests ?? 0,
+          countTrueTotal(pods, 'canary', 'requests', DURATION_SECONDS - 30),
+        ];
+        expect(counted, label).toBeGreaterThanOrEqual(scenario.restarts ? 0.9 * totalUntilLast30s : totalUntilLast30s);
+      }
+    },
+  );
 
-  test('two stores that differ is told once', () => {
-    const { rollout } = run(1, caseOf('two stores asked in turn'));
+  test('warns once that counters decreased if two Prometheus replicas disagree', () => {
+    const { rollout } = runCountingSimulation(1, getScenarioByName('two stores asked in turn'));
 
     expect(rollout.warnings).toEqual([expect.stringMatching(/^Counters decreased .*\(pod canary-0\)/)]);
   });
 
-  test('one store is nothing to tell of, also when a pod begins anew', () => {
-    expect(run(1, caseOf('one store and a pod that begins anew')).rollout.warnings).toEqual([]);
+  test('does not warn with a single Prometheus replica, even if a pod restarts', () => {
+    expect(
+      runCountingSimulation(1, getScenarioByName('one store and a pod that begins anew')).rollout.warnings,
+    ).toEqual([]);
   });
 });

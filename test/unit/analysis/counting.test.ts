@@ -3,13 +3,13 @@ import { recordObservedContainerInstances } from '../../../src/analysis/counting
 import { createMetricState } from '../../../src/analysis/metric-state.ts';
 import { analysed, buckets, countAll, counters, living, NEW, type Points, seen } from '../rollout/counting.ts';
 
-const rising: Points = [
+const RISING_POINTS: Points = [
   [1_000, 50],
   [2_000, 60],
 ];
 
-describe('what an arm counted', () => {
-  test('begins with the second point of a pod: what was counted before is not judged', () => {
+describe('request counts of a version', () => {
+  test('treats a pod’s first point as the start, and does not analyse earlier requests', () => {
     const [first, second] = countAll([
       [counters({ a: [[[1_000, 500]], [[1_000, 9]]] })],
       [counters({ a: [[[2_000, 510]], [[2_000, 10]]], b: [[[2_000, 700]], [[2_000, 70]]] })],
@@ -19,23 +19,23 @@ describe('what an arm counted', () => {
     expect(analysed(second)).toEqual([{ requests: 10, failures: 1 }]);
   });
 
-  test('before it was first seen is harm all the same, when the pods are the canary’s own', () => {
-    const stable = countAll([[counters({ a: [rising] }, 'stable'), { arm: 'stable' }]]);
+  test('includes a new canary pod’s first point in the totals, but not a stable pod’s', () => {
+    const stable = countAll([[counters({ a: [RISING_POINTS] }, 'stable'), { arm: 'stable' }]]);
 
-    expect(countAll([[counters({ a: [rising] }), { isNew: () => true }]])[0]?.all).toEqual({
+    expect(countAll([[counters({ a: [RISING_POINTS] }), { isNew: () => true }]])[0]?.all).toEqual({
       requests: 60,
       failures: 0,
     });
     expect(stable[0]?.all).toEqual({ requests: 10, failures: 0 });
   });
 
-  test('before the rollout began is no harm, as that of an earlier canary', () => {
-    const [counted] = countAll([[counters({ a: [rising] }), { since: 1_500, isNew: () => true }]]);
+  test('leaves requests from before the rollout, such as an earlier canary’s, out of the totals', () => {
+    const [counted] = countAll([[counters({ a: [RISING_POINTS] }), { since: 1_500, isNew: () => true }]]);
 
     expect(counted?.all).toEqual({ requests: 10, failures: 0 });
   });
 
-  test('in its first scrape is analysed by a preset', () => {
+  test('analyses the requests in a new pod’s first scrape for a preset', () => {
     const [counted] = countAll([
       [counters({ a: [[[1_000, 21]], [[1_000, 21]]] }), { isNew: () => true, firstSince: 0 }],
     ]);
@@ -43,37 +43,39 @@ describe('what an arm counted', () => {
     expect(analysed(counted)).toEqual([{ requests: 21, failures: 21 }]);
   });
 
-  test('is nothing new when no point is', () => {
-    const again = countAll([[counters({ a: [rising] })], [counters({ a: [rising] })]]);
+  test('counts nothing if a response has no new points', () => {
+    const polls = countAll([[counters({ a: [RISING_POINTS] })], [counters({ a: [RISING_POINTS] })]]);
 
-    expect(analysed(again[1])).toEqual([]);
+    expect(analysed(polls[1])).toEqual([]);
   });
 
-  test('has failures whose requests come with the next answer', () => {
+  test('counts failures whose requests only arrive with the next response', () => {
     const [, late] = countAll([
-      [counters({ a: [rising, rising] })],
-      [counters({ a: [rising, [...rising, [3_000, 62]]] })],
+      [counters({ a: [RISING_POINTS, RISING_POINTS] })],
+      [counters({ a: [RISING_POINTS, [...RISING_POINTS, [3_000, 62]]] })],
     ]);
 
     expect(analysed(late)).toEqual([{ requests: 0, failures: 2 }]);
   });
 
-  test('in the first seconds of each pod is not judged, but counted', () => {
-    const every = (from: number): Points =>
+  test('counts each pod’s requests during `ignore-first`, but does not analyse them', () => {
+    const buildPointsFrom = (from: number): Points =>
       [0, 1, 2, 3].map((second) => [from + second * 10_000, second * 10] as const);
-    const [all] = countAll([[counters({ a: [every(10_000)], b: [every(30_000)] }), { ignoreFirstMs: 15_000 }]]);
+    const [counted] = countAll([
+      [counters({ a: [buildPointsFrom(10_000)], b: [buildPointsFrom(30_000)] }), { ignoreFirstMs: 15_000 }],
+    ]);
 
-    expect(analysed(all)).toEqual([{ requests: 40, failures: 0 }]);
-    expect(all?.step).toEqual({ requests: 60, failures: 0 });
+    expect(analysed(counted)).toEqual([{ requests: 40, failures: 0 }]);
+    expect(counted?.step).toEqual({ requests: 60, failures: 0 });
   });
 
-  test('is told by pod where it failed', () => {
-    const [all] = countAll([
+  test('attributes failures to the pod on which they happened', () => {
+    const [counted] = countAll([
       [
         counters({
-          a: [rising, rising],
+          a: [RISING_POINTS, RISING_POINTS],
           b: [
-            rising,
+            RISING_POINTS,
             [
               [1_000, 3],
               [2_000, 3],
@@ -83,68 +85,81 @@ describe('what an arm counted', () => {
       ],
     ]);
 
-    expect(all?.failuresByPod).toEqual({ a: 10 });
+    expect(counted?.failuresByPod).toEqual({ a: 10 });
   });
 
-  test.each(['__proto__', 'constructor', ''])('is counted for a pod called %j as for any other', (name) => {
-    const pods = Object.fromEntries([[name, [rising, rising]]]) as Record<string, readonly [Points, Points]>;
+  test.each(['__proto__', 'constructor', ''])('counts a pod named %j like any other', (name) => {
+    const pods = Object.fromEntries([[name, [RISING_POINTS, RISING_POINTS]]]) as Record<
+      string,
+      readonly [Points, Points]
+    >;
     const low = Object.fromEntries([[name, [[[3_000, 4]]]]]) as Record<string, readonly [Points]>;
-    const [all, fell, known] = countAll([
+    const [counted, afterDecrease, afterPodPoll] = countAll([
       [counters(pods)],
       [counters(low), { now: 10 }],
       [counters(low), { podStatus: seen({}), podStatusAt: 20, now: 30 }],
     ]);
 
-    expect(analysed(all)).toEqual([{ requests: 10, failures: 10 }]);
-    expect(Object.entries(all?.failuresByPod ?? {})).toEqual([[name, 10]]);
-    expect(fell?.doubts.map(({ pod }) => pod)).toEqual([name]);
-    expect(known?.dropped).toEqual([name]);
+    expect(analysed(counted)).toEqual([{ requests: 10, failures: 10 }]);
+    expect(Object.entries(counted?.failuresByPod ?? {})).toEqual([[name, 10]]);
+    expect(afterDecrease?.doubts.map(({ pod }) => pod)).toEqual([name]);
+    expect(afterPodPoll?.dropped).toEqual([name]);
     expect(Object.keys(Object.prototype)).toEqual([]);
   });
 });
 
-describe('a counter that went down', () => {
-  const before = counters({ a: [rising, [[2_000, 5]]], b: [rising] });
+describe('a counter that decreased', () => {
+  const before = counters({ a: [RISING_POINTS, [[2_000, 5]]], b: [RISING_POINTS] });
   const after = counters({ a: [[[3_000, 7]], [[3_000, 2]]], b: [[[3_000, 66]]] });
-  const fall = { now: 3_100 } as const;
+  const decreaseOptions = { now: 3_100 } as const;
 
-  test('keeps its pod waiting until the pod was looked at, and no other', () => {
-    const [, fell] = countAll([[before], [after, fall]], living({ a: 'uid/0/' }));
+  test('stops counting only the pod whose counter decreased, until the next pod poll', () => {
+    const [, afterDecrease] = countAll([[before], [after, decreaseOptions]], living({ a: 'uid/0/' }));
 
-    expect(analysed(fell)).toEqual([{ requests: 6, failures: 0 }]);
-    expect(fell?.doubts).toEqual([{ arm: 'canary', pod: 'a', since: 3_100 }]);
+    expect(analysed(afterDecrease)).toEqual([{ requests: 6, failures: 0 }]);
+    expect(afterDecrease?.doubts).toEqual([{ arm: 'canary', pod: 'a', since: 3_100 }]);
   });
 
-  test('keeps it waiting when the look began before, or read no pods', () => {
-    const looks = [
+  test('keeps a counter decrease unresolved if the pod poll began before it or read no pods', () => {
+    const podPolls = [
       { seen: seen({ a: 'uid/1/' }), seenAt: 3_100 },
       { seen: seen(null), seenAt: 3_200 },
       { seen: null, seenAt: 0 },
     ];
-    const kinds = looks.map(
-      (look) =>
-        countAll([[before], [after, fall], [after, { ...look, now: 8_100 }]], living({ a: 'uid/0/' }))[2]?.doubts,
+    const doubtsByPoll = podPolls.map(
+      (podPoll) =>
+        countAll([[before], [after, decreaseOptions], [after, { ...podPoll, now: 8_100 }]], living({ a: 'uid/0/' }))[2]
+          ?.doubts,
     );
 
-    expect(kinds).toEqual(looks.map(() => [{ arm: 'canary', pod: 'a', since: 3_100 }]));
+    expect(doubtsByPoll).toEqual(podPolls.map(() => [{ arm: 'canary', pod: 'a', since: 3_100 }]));
   });
 
-  test('counts from zero when the pod began anew, with its other counters', () => {
-    const look = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
-    const [, , known] = countAll([[before], [after, fall], [after, look]], living({ a: 'uid/0/' }));
+  test('counts all of a pod’s counters from zero if the pod restarted', () => {
+    const podPoll = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
+    const [, , afterPodPoll] = countAll(
+      [[before], [after, decreaseOptions], [after, podPoll]],
+      living({ a: 'uid/0/' }),
+    );
 
-    expect(analysed(known)).toEqual([{ requests: 7, failures: 2 }]);
-    expect([known?.doubts, known?.dropped]).toEqual([[], []]);
-    expect(known?.lives).toEqual({ 'canary|a': 'uid/1/' });
+    expect(analysed(afterPodPoll)).toEqual([{ requests: 7, failures: 2 }]);
+    expect([afterPodPoll?.doubts, afterPodPoll?.dropped]).toEqual([[], []]);
+    expect(afterPodPoll?.lives).toEqual({ 'canary|a': 'uid/1/' });
   });
 
-  test('only a little is of a store that lags, even if the pod begins anew at that time', () => {
-    const little = counters({ a: [[[3_000, 57]], [[3_000, 5]]] });
-    const look = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
-    const then = { seen: seen({ a: 'uid/1/' }), seenAt: 9_200, now: 13_100 };
+  test('attributes a slight decrease to a lagging Prometheus replica, even if the pod restarts then', () => {
+    const slightlyLower = counters({ a: [[[3_000, 57]], [[3_000, 5]]] });
+    const podPoll = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
+    const laterPodPoll = { seen: seen({ a: 'uid/1/' }), seenAt: 9_200, now: 13_100 };
     const low = counters({ a: [[[9_000, 3]], [[9_000, 1]]] });
     const counted = countAll(
-      [[before], [little, fall], [little, look], [low, { now: 9_100 }], [low, then]],
+      [
+        [before],
+        [slightlyLower, decreaseOptions],
+        [slightlyLower, podPoll],
+        [low, { now: 9_100 }],
+        [low, laterPodPoll],
+      ],
       living({ a: 'uid/0/' }),
     );
 
@@ -156,16 +171,16 @@ describe('a counter that went down', () => {
     ['did not begin anew', living({ a: 'uid/0/' }), { a: 'uid/0/' }],
     ['is gone', living({ a: 'uid/0/' }), {}],
     ['was never looked at before', NEW, { a: 'uid/1/' }],
-  ])('counts nothing, and is told, when the pod %s', (_, metric, lives) => {
-    const look = { seen: seen(lives), seenAt: 3_200, now: 8_100 };
-    const counted = countAll([[before], [after, fall], [after, look]], metric);
+  ])('ignores and reports a counter decrease if the pod %s', (_, metric, lives) => {
+    const podPoll = { seen: seen(lives), seenAt: 3_200, now: 8_100 };
+    const counted = countAll([[before], [after, decreaseOptions], [after, podPoll]], metric);
 
     expect(analysed(counted[2])).toEqual([]);
     expect(counted[2]?.dropped).toEqual(['a']);
   });
 
-  test('counts again as soon as it is above all before', () => {
-    const look = { seen: seen({ a: 'uid/0/' }), seenAt: 3_200, now: 8_100 };
+  test('resumes counting once a decreased counter exceeds its previous maximum', () => {
+    const podPoll = { seen: seen({ a: 'uid/0/' }), seenAt: 3_200, now: 8_100 };
     const later = counters({
       a: [
         [
@@ -179,7 +194,7 @@ describe('a counter that went down', () => {
       ],
     });
     const counted = countAll(
-      [[before], [after, fall], [after, look], [later, { now: 9_100 }]],
+      [[before], [after, decreaseOptions], [after, podPoll], [later, { now: 9_100 }]],
       living({ a: 'uid/0/' }),
     );
 
@@ -187,13 +202,13 @@ describe('a counter that went down', () => {
     expect(counted[3]?.doubts).toEqual([]);
   });
 
-  test('is a doubt no more when the pod is gone from the answers', () => {
-    const counted = countAll([[before], [after, fall], [counters({ b: [[[4_000, 70]]] }), { now: 8_000 }]]);
+  test('forgets a counter decrease once the pod disappears from the responses', () => {
+    const counted = countAll([[before], [after, decreaseOptions], [counters({ b: [[[4_000, 70]]] }), { now: 8_000 }]]);
 
     expect(counted[2]?.doubts).toEqual([]);
   });
 
-  test('of one arm leaves the doubts of the other', () => {
+  test('keeps stable’s unresolved counter decreases when the canary is counted', () => {
     const doubt = { arm: 'stable', pod: 'a', since: 5 } as const;
     const [counted] = countAll([[before]], { ...NEW, doubts: [doubt] });
 
@@ -201,15 +216,15 @@ describe('a counter that went down', () => {
   });
 });
 
-describe('the life that a pod is counted in', () => {
-  test('is the newest that was seen before anything was counted', () => {
+describe('the container instance that a pod’s counters belong to', () => {
+  test('records the newest container instance while nothing has been counted for the pod', () => {
     const metric = recordObservedContainerInstances(living({ a: 'uid/0/' }), 'canary', { a: 'uid/1/' });
 
     expect(metric.lives).toEqual({ 'canary|a': 'uid/1/' });
   });
 
-  test('stays while it is counted, until its counters are seen to go down', () => {
-    const [counted] = countAll([[counters({ a: [rising] })]], living({ a: 'uid/0/' }));
+  test('keeps a pod’s container instance once counting has begun', () => {
+    const [counted] = countAll([[counters({ a: [RISING_POINTS] })]], living({ a: 'uid/0/' }));
     const metric = { ...NEW, cursors: counted?.cursors ?? {}, lives: counted?.lives ?? {} };
 
     expect(recordObservedContainerInstances(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).lives).toEqual({
@@ -218,8 +233,8 @@ describe('the life that a pod is counted in', () => {
     });
   });
 
-  test('is taken from the next look where none was known when it was first counted', () => {
-    const [counted] = countAll([[counters({ a: [rising] })]]);
+  test('takes the container instance from the next pod poll if none was known at the first count', () => {
+    const [counted] = countAll([[counters({ a: [RISING_POINTS] })]]);
 
     expect(
       recordObservedContainerInstances({ ...NEW, cursors: counted?.cursors ?? {} }, 'canary', { a: 'uid/1/' }).lives,
@@ -228,7 +243,7 @@ describe('the life that a pod is counted in', () => {
     });
   });
 
-  test('is not known from a look that read no pods, and not asked of a measured metric', () => {
+  test('records no container instance if the poll read no pods, or for a threshold metric', () => {
     const measured = createMetricState('p99', []);
 
     expect(recordObservedContainerInstances(NEW, 'canary', null)).toBe(NEW);
@@ -236,18 +251,18 @@ describe('the life that a pod is counted in', () => {
   });
 });
 
-describe('a latency', () => {
+describe('counting of latency histograms', () => {
   const bounds = [0.1, 0.5];
   const latency = createMetricState('latency', bounds);
-  const both = (fast: Points, middle: Points, all: Points) =>
+  const buildHistogram = (fast: Points, middle: Points, total: Points) =>
     buckets([
       [0.1, fast],
       [0.5, middle],
-      [Number.POSITIVE_INFINITY, all],
+      [Number.POSITIVE_INFINITY, total],
     ]);
 
-  test('counts what is slower than each bound', () => {
-    const answer = both(
+  test('counts the requests slower than each bound as failures', () => {
+    const sample = buildHistogram(
       [
         [1_000, 10],
         [2_000, 90],
@@ -261,7 +276,7 @@ describe('a latency', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countAll([[answer, { bounds }]], latency);
+    const [counted] = countAll([[sample, { bounds }]], latency);
 
     expect(analysed(counted)).toEqual([
       { requests: 100, failures: 20 },
@@ -270,8 +285,8 @@ describe('a latency', () => {
     expect([counted?.step, counted?.failuresByPod]).toEqual([{ requests: 100, failures: 20 }, {}]);
   });
 
-  test('without a bound counts nothing, and does not fall over', () => {
-    const answer = both(
+  test('counts nothing, and does not throw, for a histogram without bounds', () => {
+    const sample = buildHistogram(
       [[1_000, 10]],
       [[1_000, 20]],
       [
@@ -279,14 +294,14 @@ describe('a latency', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countAll([[answer, { bounds: [] }]], createMetricState('latency', []));
+    const [counted] = countAll([[sample, { bounds: [] }]], createMetricState('latency', []));
 
     expect([analysed(counted), counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
   });
 
-  test('waits as a whole when one of its buckets went down', () => {
-    const first = both([[1_000, 10]], [[1_000, 20]], [[1_000, 20]]);
-    const second = both([[2_000, 9]], [[2_000, 25]], [[2_000, 30]]);
+  test('stops counting a pod’s whole histogram if one of its buckets decreased', () => {
+    const first = buildHistogram([[1_000, 10]], [[1_000, 20]], [[1_000, 20]]);
+    const second = buildHistogram([[2_000, 9]], [[2_000, 25]], [[2_000, 30]]);
     const counted = countAll(
       [
         [first, { bounds }],

@@ -7,16 +7,22 @@ import type { Calibration } from '../../../src/model/plan.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
 import { aCalibration, aPast, countersOf, ERRORS, JUDGEMENT, NOW, type Traffic } from '../rollout/stable-past.ts';
 
-const course: BacktestPlan = {
+const BACKTEST_PLAN: BacktestPlan = {
   steps: [60_000, 60_000, 60_000, 60_000, 60_000].map((ms) => ({ ms })),
   sampleMs: 5_000,
   judgement: JUDGEMENT,
 };
 
-const HOURS_3 = 3 * 3_600;
-const quiet: Traffic = { pods: 6, requestsPerSecond: 100, failureRatio: 0.01, seconds: HOURS_3, seed: 1 };
+const THREE_HOURS_IN_SECONDS = 3 * 3_600;
+const STEADY_TRAFFIC: Traffic = {
+  pods: 6,
+  requestsPerSecond: 100,
+  failureRatio: 0.01,
+  seconds: THREE_HOURS_IN_SECONDS,
+  seed: 1,
+};
 
-const metric = (
+const buildMetricHistory = (
   traffic: Traffic,
   calibration: Partial<Calibration> = {},
   spec: Partial<CountedSpec> = {},
@@ -26,51 +32,60 @@ const metric = (
   streams: [{ bound: null, ticks: aPast(traffic) }],
 });
 
-type Replayed = Extract<Backtest, { kind: 'replayed' }>;
+type ReplayedBacktest = Extract<Backtest, { kind: 'replayed' }>;
 
-const replayed = (past: readonly MetricHistory[], changes: Partial<BacktestPlan> = {}): Replayed => {
-  const placebo = runBacktest(past, { ...course, ...changes });
-  if (placebo.kind !== 'replayed') throw new Error(`could not be replayed: ${placebo.why}`);
-  return placebo;
+const runBacktestOrThrow = (
+  histories: readonly MetricHistory[],
+  changes: Partial<BacktestPlan> = {},
+): ReplayedBacktest => {
+  const backtest = runBacktest(histories, { ...BACKTEST_PLAN, ...changes });
+  if (backtest.kind !== 'replayed') throw new Error(`could not be replayed: ${backtest.why}`);
+  return backtest;
 };
 
-describe('the placebo', () => {
-  test('replays each pod in each window as long as the plan', () => {
-    expect(replayed([metric(quiet)])).toMatchObject({ pods: 6, windowMs: 300_000, releases: 6 * 35 });
+describe('runBacktest', () => {
+  test('replays each stable pod in each window of the plan’s length', () => {
+    expect(runBacktestOrThrow([buildMetricHistory(STEADY_TRAFFIC)])).toMatchObject({
+      pods: 6,
+      windowMs: 300_000,
+      releases: 6 * 35,
+    });
   });
 
-  test('finds next to no false alarm where failures are independent', () => {
-    const rolledBack = [1, 2, 3, 4].map((seed) => replayed([metric({ ...quiet, seed })]).rolledBack);
+  test('finds almost no false positives if failures are independent', () => {
+    const rolledBack = [1, 2, 3, 4].map(
+      (seed) => runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, seed })]).rolledBack,
+    );
 
-    // The simulator's rate is below 1 in 100; 840 pseudo-releases.
-    expect(rolledBack.reduce((sum, one) => sum + one)).toBeLessThanOrEqual(8);
+    // The four seeds give 840 A/A runs, and the simulated false positive rate is below 1 in 100.
+    expect(rolledBack.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(8);
   });
 
-  test('finds many where failures come in clumps that phi does not know of, and few where it does', () => {
-    const clumped = { ...quiet, clump: 5 };
-    const blind = replayed([metric(clumped)]);
-    const corrected = replayed([metric(clumped, { phi: 5 })]);
+  test('finds many false positives for bursts that phi does not account for, and few if it does', () => {
+    const burstyTraffic = { ...STEADY_TRAFFIC, clump: 5 };
+    const uncorrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
+    const corrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic, { phi: 5 })]);
 
-    expect(blind.rolledBack / blind.releases).toBeGreaterThan(0.1);
-    expect(blind.byMetric).toEqual({ errors: blind.rolledBack });
+    expect(uncorrected.rolledBack / uncorrected.releases).toBeGreaterThan(0.1);
+    expect(uncorrected.byMetric).toEqual({ errors: uncorrected.rolledBack });
     expect(corrected.rolledBack / corrected.releases).toBeLessThanOrEqual(1 / 30);
     expect(corrected.remedies).toEqual([]);
   });
 
-  test('finds few with the phi and tolerance that 15 minutes of that past give', () => {
-    for (const clump of [1, 3, 5]) {
-      const ticks = aPast({ ...quiet, clump, seed: 10 + clump });
+  test('finds few false positives with the phi and tolerance calibrated from the last 15 minutes', () => {
+    for (const burstSize of [1, 3, 5]) {
+      const ticks = aPast({ ...STEADY_TRAFFIC, clump: burstSize, seed: 10 + burstSize });
       const recent = countersOf(ticks.filter(({ from }) => from >= NOW - 15 * 60_000));
       const calibration = { ...calibrateMetric(ERRORS, recent, 1), part: 1 };
-      const placebo = replayed([{ spec: ERRORS, calibration, streams: [{ bound: null, ticks }] }]);
+      const backtest = runBacktestOrThrow([{ spec: ERRORS, calibration, streams: [{ bound: null, ticks }] }]);
 
-      expect(placebo.rolledBack / placebo.releases).toBeLessThanOrEqual(1 / 30);
+      expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
     }
   });
 
-  test('names the mildest remedies that were enough, each tried on the same past', () => {
-    const clumped = { ...quiet, clump: 5 };
-    const { remedies, releases } = replayed([metric(clumped)]);
+  test('suggests a phi and a `floor` that each reduce false positives enough on the same history', () => {
+    const burstyTraffic = { ...STEADY_TRAFFIC, clump: 5 };
+    const { remedies, releases } = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
     const phi = remedies.find((remedy) => remedy.kind === 'phi');
     const floor = remedies.find((remedy) => remedy.kind === 'floor');
     if (phi?.kind !== 'phi' || floor?.kind !== 'floor') throw new Error('remedies are missing');
@@ -78,92 +93,101 @@ describe('the placebo', () => {
     expect(remedies.every(({ rolledBack }) => rolledBack <= releases / 30)).toBe(true);
     expect(phi.phi).toBeGreaterThanOrEqual(1.5);
     expect(phi.phi).toBeLessThanOrEqual(6);
-    expect(replayed([metric(clumped, { phi: phi.phi })]).rolledBack).toBe(phi.rolledBack);
-    expect(replayed([metric(clumped, {}, { floor: floor.floor })]).rolledBack).toBe(floor.rolledBack);
+    expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, { phi: phi.phi })]).rolledBack).toBe(phi.rolledBack);
+    expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, {}, { floor: floor.floor })]).rolledBack).toBe(
+      floor.rolledBack,
+    );
   });
 
-  test('cries at a pod that is worse than the others, and says which metric did', () => {
-    const [sick, well] = [
-      metric(quiet, { part: 0.5 }),
-      metric({ ...quiet, seed: 2 }, { part: 0.5 }, { name: 'other' }),
+  test('rolls back a pod that is worse than the others, and names the metric that failed', () => {
+    const [unevenMetric, healthyMetric] = [
+      buildMetricHistory(STEADY_TRAFFIC, { part: 0.5 }),
+      buildMetricHistory({ ...STEADY_TRAFFIC, seed: 2 }, { part: 0.5 }, { name: 'other' }),
     ];
-    const ticks = (sick.streams[0]?.ticks ?? []).map((tick) =>
+    const ticks = (unevenMetric.streams[0]?.ticks ?? []).map((tick) =>
       tick.pod.endsWith('-3') ? { ...tick, failures: Math.min(tick.requests, 5 * tick.failures) } : tick,
     );
-    const placebo = replayed([{ ...sick, streams: [{ bound: null, ticks }] }, well]);
+    const backtest = runBacktestOrThrow([{ ...unevenMetric, streams: [{ bound: null, ticks }] }, healthyMetric]);
 
-    expect(placebo.rolledBack).toBeGreaterThanOrEqual(30);
-    expect(placebo.byMetric['errors']).toBeGreaterThanOrEqual(30);
-    expect(placebo.byMetric['other'] ?? 0).toBeLessThanOrEqual(2);
+    expect(backtest.rolledBack).toBeGreaterThanOrEqual(30);
+    expect(backtest.byMetric['errors']).toBeGreaterThanOrEqual(30);
+    expect(backtest.byMetric['other'] ?? 0).toBeLessThanOrEqual(2);
   });
 
-  test('counts what a dry-run metric says without rolling anything back', () => {
-    const placebo = replayed([metric({ ...quiet, clump: 5 }, {}, { dryRun: true })]);
+  test('counts a dry-run metric’s failures without rolling anything back', () => {
+    const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 5 }, {}, { dryRun: true })]);
 
-    expect(placebo).toMatchObject({ rolledBack: 0, held: 0, remedies: [] });
-    expect(placebo.byMetric['errors']).toBeGreaterThan(10);
+    expect(backtest).toMatchObject({ rolledBack: 0, held: 0, remedies: [] });
+    expect(backtest.byMetric['errors']).toBeGreaterThan(10);
   });
 
-  test('is not misled by an incident that hits all pods alike', () => {
-    const incident = (at: number): boolean => at > NOW - 3_600_000 && at < NOW - 3_300_000;
-    const calm = metric(quiet);
-    const ticks = (calm.streams[0]?.ticks ?? []).map((tick) =>
-      incident(tick.to)
+  test('finds few false positives during an incident that hits all pods equally', () => {
+    const isDuringIncident = (at: number): boolean => at > NOW - 3_600_000 && at < NOW - 3_300_000;
+    const steadyMetric = buildMetricHistory(STEADY_TRAFFIC);
+    const ticks = (steadyMetric.streams[0]?.ticks ?? []).map((tick) =>
+      isDuringIncident(tick.to)
         ? { ...tick, failures: Math.min(tick.requests, 8 * tick.failures + (tick.requests > 3 ? 1 : 0)) }
         : tick,
     );
-    const placebo = replayed([{ ...calm, calibration: aCalibration({ phi: 8 }), streams: [{ bound: null, ticks }] }]);
+    const backtest = runBacktestOrThrow([
+      { ...steadyMetric, calibration: aCalibration({ phi: 8 }), streams: [{ bound: null, ticks }] },
+    ]);
 
-    expect(placebo.rolledBack / placebo.releases).toBeLessThanOrEqual(1 / 30);
+    expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
   });
 
-  test('holds a few, at the end of a step: most suspicions fade or become a rollback before', () => {
-    const { held, rolledBack } = replayed([metric({ ...quiet, clump: 2 })]);
+  test('holds some A/A runs at the end of a step, but fewer than it rolls back', () => {
+    const { held, rolledBack } = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 2 })]);
 
     expect(held).toBeGreaterThan(0);
     expect(held).toBeLessThan(rolledBack);
   });
 
-  test('pods that are scraped rarely, each in its own moment, lose no counts', () => {
-    const rare = replayed([metric({ ...quiet, clump: 5, scrapeMs: 15_000 })]);
+  test('still detects bursts in pods that are scraped every 15s at different offsets', () => {
+    const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 5, scrapeMs: 15_000 })]);
 
-    expect(rare.rolledBack / rare.releases).toBeGreaterThan(0.1);
+    expect(backtest.rolledBack / backtest.releases).toBeGreaterThan(0.1);
   });
 
-  test('cannot be done with one pod', () => {
-    expect(runBacktest([metric({ ...quiet, pods: 1 })], course)).toEqual({ kind: 'impossible', why: 'pods' });
+  test('reports that a backtest is impossible with one pod', () => {
+    expect(runBacktest([buildMetricHistory({ ...STEADY_TRAFFIC, pods: 1 })], BACKTEST_PLAN)).toEqual({
+      kind: 'impossible',
+      why: 'pods',
+    });
   });
 
-  test('cannot be done without traffic or without a past', () => {
-    const idle = metric({ ...quiet, requestsPerSecond: 0 });
-    const none: MetricHistory = { ...idle, streams: [{ bound: null, ticks: [] }] };
+  test('reports that a backtest is impossible without traffic or history', () => {
+    const idle = buildMetricHistory({ ...STEADY_TRAFFIC, requestsPerSecond: 0 });
+    const emptyHistory: MetricHistory = { ...idle, streams: [{ bound: null, ticks: [] }] };
 
-    expect(runBacktest([idle], course)).toEqual({ kind: 'impossible', why: 'short' });
-    expect(runBacktest([none], course)).toEqual({ kind: 'impossible', why: 'short' });
-    expect(runBacktest([], course)).toEqual({ kind: 'impossible', why: 'short' });
+    expect(runBacktest([idle], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
+    expect(runBacktest([emptyHistory], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
+    expect(runBacktest([], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
   });
 
-  test('a plan longer than the past is replayed on its first part', () => {
+  test('replays only the first part of a plan that is longer than the history', () => {
     const steps = [3_600_000, 3_600_000, 3_600_000, 3_600_000].map((ms) => ({ ms }));
-    const placebo = replayed([metric(quiet)], { steps });
+    const backtest = runBacktestOrThrow([buildMetricHistory(STEADY_TRAFFIC)], { steps });
 
-    expect(placebo.releases).toBe(6);
-    expect(placebo.windowMs).toBeGreaterThan(2.9 * 3_600_000);
+    expect(backtest.releases).toBe(6);
+    expect(backtest.windowMs).toBeGreaterThan(2.9 * 3_600_000);
   });
 
-  test('pods that came or went within a window are left out of it', () => {
-    const traffic = metric(quiet);
-    const late = (traffic.streams[0]?.ticks ?? []).filter(
+  test('leaves a pod out of the windows that it does not fully cover', () => {
+    const traffic = buildMetricHistory(STEADY_TRAFFIC);
+    const ticksWithLatePod = (traffic.streams[0]?.ticks ?? []).filter(
       ({ pod, from }) => !pod.endsWith('-0') || from > NOW - 1_800_000,
     );
 
-    expect(replayed([{ ...traffic, streams: [{ bound: null, ticks: late }] }]).releases).toBe(5 * 35 + 6);
+    expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, ticks: ticksWithLatePod }] }]).releases).toBe(
+      5 * 35 + 6,
+    );
   });
 
-  test('very many pods are thinned out to what can be computed', () => {
-    const placebo = replayed([metric({ ...quiet, pods: 150, requestsPerSecond: 300 })]);
+  test('replays only 75 of 150 pods, to limit the computation', () => {
+    const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, pods: 150, requestsPerSecond: 300 })]);
 
-    expect(placebo.pods).toBe(75);
-    expect(placebo.releases).toBe(75 * 35);
+    expect(backtest.pods).toBe(75);
+    expect(backtest.releases).toBe(75 * 35);
   });
 });

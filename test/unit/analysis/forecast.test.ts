@@ -7,84 +7,98 @@ import type { LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
 import { aPlan, LATENCY as MEASURED } from '../rollout/plan.ts';
 import { aCalibration, aPast, bucketsOf, countersOf, ERRORS, JUDGEMENT, type Traffic } from '../rollout/stable-past.ts';
 
-const SLOW: LatencySpec = { ...ERRORS, kind: 'latency', name: 'slow', histogram: 'h', bound: 0.5, unit: 's' };
-const THREE_HOURS = 3 * 3_600_000;
+const LATENCY_METRIC: LatencySpec = { ...ERRORS, kind: 'latency', name: 'slow', histogram: 'h', bound: 0.5, unit: 's' };
+const THREE_HOURS_MS = 3 * 3_600_000;
 
-const traffic: Traffic = { pods: 4, requestsPerSecond: 100, failureRatio: 0.01, seconds: 3_600, seed: 3 };
+const STEADY_TRAFFIC: Traffic = { pods: 4, requestsPerSecond: 100, failureRatio: 0.01, seconds: 3_600, seed: 3 };
 
-const aCourse = (metrics: readonly MetricSpec[], changes: Partial<Plan> = {}, all: Partial<Calibration> = {}): Plan =>
+const buildCalibratedPlan = (
+  metrics: readonly MetricSpec[],
+  changes: Partial<Plan> = {},
+  calibration: Partial<Calibration> = {},
+): Plan =>
   aPlan({
     metrics,
     judgement: {
       ...JUDGEMENT,
       metrics: Object.fromEntries(
-        metrics.map(({ name }) => [name, aCalibration({ part: 1 / metrics.length, ...all })]),
+        metrics.map(({ name }) => [name, aCalibration({ part: 1 / metrics.length, ...calibration })]),
       ),
     },
     ...changes,
   });
 
-const foreseen = (plan: Plan, samples: readonly Sample[]): Forecast => {
-  const foresight = buildPlanForecast(plan, samples, THREE_HOURS);
-  if (foresight === null) throw new Error('nothing to foresee');
-  return foresight;
+const buildForecastOrThrow = (plan: Plan, samples: readonly Sample[]): Forecast => {
+  const forecast = buildPlanForecast(plan, samples, THREE_HOURS_MS);
+  if (forecast === null) throw new Error('nothing to foresee');
+  return forecast;
 };
 
-const knownOf = ({ metrics }: Forecast, name: string): MetricPowerAnalysis => {
-  const metric = metrics.find((one) => one.name === name);
+const getPowerAnalysis = ({ metrics }: Forecast, name: string): MetricPowerAnalysis => {
+  const metric = metrics.find((candidate) => candidate.name === name);
   if (metric?.kind !== 'known') throw new Error(`${name} is not known`);
   return metric;
 };
 
-describe('foresight', () => {
-  test('tells traffic and failures of the past, and what was calibrated', () => {
-    const known = knownOf(
-      foreseen(aCourse([ERRORS], {}, { phi: 1.7, tolerance: 1.25 }), [countersOf(aPast(traffic))]),
+describe('buildPlanForecast', () => {
+  test('reports the history’s request rate and error rate, and the calibrated phi and tolerance', () => {
+    const analysis = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([ERRORS], {}, { phi: 1.7, tolerance: 1.25 }), [
+        countersOf(aPast(STEADY_TRAFFIC)),
+      ]),
       'errors',
     );
 
-    expect(known).toMatchObject({ phi: 1.7, tolerance: 1.25, unit: null });
-    expect(known.requestsPerSecond).toBeGreaterThan(97);
-    expect(known.requestsPerSecond).toBeLessThan(103);
-    expect(known.rates).toHaveLength(1);
-    expect(known.rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
-    expect(known.ms).toBeGreaterThan(3_500_000);
+    expect(analysis).toMatchObject({ phi: 1.7, tolerance: 1.25, unit: null });
+    expect(analysis.requestsPerSecond).toBeGreaterThan(97);
+    expect(analysis.requestsPerSecond).toBeLessThan(103);
+    expect(analysis.rates).toHaveLength(1);
+    expect(analysis.rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
+    expect(analysis.ms).toBeGreaterThan(3_500_000);
   });
 
-  test('has a row for each step of the plan and one for all of it', () => {
-    const known = knownOf(foreseen(aCourse([ERRORS]), [countersOf(aPast(traffic))]), 'errors');
+  test('estimates detection for each step and for the whole plan', () => {
+    const analysis = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([ERRORS]), [countersOf(aPast(STEADY_TRAFFIC))]),
+      'errors',
+    );
 
-    expect(known.steps.map(({ weight, ms }) => [weight, ms])).toEqual([
+    expect(analysis.steps.map(({ weight, ms }) => [weight, ms])).toEqual([
       [500, 30_000],
       [2_000, 30_000],
       [5_000, 30_000],
     ]);
-    expect(known.whole.map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 3, 5, 10, 'all']);
-    expect(known.cost?.requests).toBeGreaterThan(20);
+    expect(analysis.whole.map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 3, 5, 10, 'all']);
+    expect(analysis.cost?.requests).toBeGreaterThan(20);
   });
 
-  test('replays and foretells a latency by the requests above its bounds', () => {
-    const foresight = foreseen(aCourse([SLOW], {}, { bounds: [0.5] }), [bucketsOf(aPast(traffic))]);
+  test('backtests and forecasts a latency metric by the requests above its bounds', () => {
+    const forecast = buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC], {}, { bounds: [0.5] }), [
+      bucketsOf(aPast(STEADY_TRAFFIC)),
+    ]);
 
-    expect(knownOf(foresight, 'slow')).toMatchObject({ unit: 's', rates: [{ bound: 0.5 }] });
-    expect(knownOf(foresight, 'slow').rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
-    expect(foresight.placebo).toMatchObject({ kind: 'replayed', pods: 4 });
+    expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', rates: [{ bound: 0.5 }] });
+    expect(getPowerAnalysis(forecast, 'slow').rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
+    expect(forecast.placebo).toMatchObject({ kind: 'replayed', pods: 4 });
   });
 
-  test('metrics that share the evidence see later than alone', () => {
-    const errors = countersOf(aPast(traffic));
-    const alone = knownOf(foreseen(aCourse([ERRORS]), [errors]), 'errors');
-    const shared = knownOf(foreseen(aCourse([ERRORS, SLOW], {}, { bounds: [0.5] }), [errors]), 'errors');
-    const time = (known: MetricPowerAnalysis): number =>
-      known.whole.find(({ worse }) => worse === 3)?.ms ?? Number.POSITIVE_INFINITY;
+  test('never estimates an earlier detection when two metrics share the evidence score', () => {
+    const errors = countersOf(aPast(STEADY_TRAFFIC));
+    const alone = getPowerAnalysis(buildForecastOrThrow(buildCalibratedPlan([ERRORS]), [errors]), 'errors');
+    const shared = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([ERRORS, LATENCY_METRIC], {}, { bounds: [0.5] }), [errors]),
+      'errors',
+    );
+    const getTimeToDetect3x = (analysis: MetricPowerAnalysis): number =>
+      analysis.whole.find(({ worse }) => worse === 3)?.ms ?? Number.POSITIVE_INFINITY;
 
-    expect(time(shared)).toBeGreaterThanOrEqual(time(alone));
-    expect(time(alone)).toBeLessThan(Number.POSITIVE_INFINITY);
+    expect(getTimeToDetect3x(shared)).toBeGreaterThanOrEqual(getTimeToDetect3x(alone));
+    expect(getTimeToDetect3x(alone)).toBeLessThan(Number.POSITIVE_INFINITY);
   });
 
-  test('says why a metric has no past', () => {
-    const idle = countersOf(aPast({ ...traffic, requestsPerSecond: 0 }));
-    const refused: Sample = {
+  test('reports why a metric has no usable history', () => {
+    const idle = countersOf(aPast({ ...STEADY_TRAFFIC, requestsPerSecond: 0 }));
+    const errorSample: Sample = {
       metric: 'errors',
       arm: 'stable',
       kind: 'error',
@@ -92,36 +106,52 @@ describe('foresight', () => {
       message: '503',
       retryAfterMs: null,
     };
-    const none: Sample = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
-    const why = (samples: readonly Sample[]) => foreseen(aCourse([ERRORS]), samples).metrics[0];
+    const emptySample: Sample = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
+    const forecastFirstMetric = (samples: readonly Sample[]) =>
+      buildForecastOrThrow(buildCalibratedPlan([ERRORS]), samples).metrics[0];
 
-    expect(why([idle])).toMatchObject({ kind: 'unknown', why: { kind: 'idle' } });
-    expect(why([none])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
-    expect(foreseen(aCourse([SLOW]), [bucketsOf(aPast(traffic))]).metrics).toMatchObject([{ why: { kind: 'bounds' } }]);
-    expect(why([])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
-    expect(why([refused])).toMatchObject({ kind: 'unknown', why: { kind: 'error', message: '503' } });
-    expect(foreseen(aCourse([ERRORS]), [none])).toMatchObject({ placebo: null, advice: [] });
+    expect(forecastFirstMetric([idle])).toMatchObject({ kind: 'unknown', why: { kind: 'idle' } });
+    expect(forecastFirstMetric([emptySample])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
+    expect(
+      buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC]), [bucketsOf(aPast(STEADY_TRAFFIC))]).metrics,
+    ).toMatchObject([{ why: { kind: 'bounds' } }]);
+    expect(forecastFirstMetric([])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
+    expect(forecastFirstMetric([errorSample])).toMatchObject({
+      kind: 'unknown',
+      why: { kind: 'error', message: '503' },
+    });
+    expect(buildForecastOrThrow(buildCalibratedPlan([ERRORS]), [emptySample])).toMatchObject({
+      placebo: null,
+      advice: [],
+    });
   });
 
-  test('a plan without anything judged on evidence has no foresight', () => {
-    expect(buildPlanForecast(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS)).toBeNull();
+  test('returns no forecast for a plan with only threshold metrics', () => {
+    expect(buildPlanForecast(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS_MS)).toBeNull();
   });
 
-  test('is the same for the same past', () => {
-    const samples = [countersOf(aPast(traffic))];
+  test('returns the same forecast for the same history', () => {
+    const samples = [countersOf(aPast(STEADY_TRAFFIC))];
 
-    expect(foreseen(aCourse([ERRORS]), samples)).toEqual(foreseen(aCourse([ERRORS]), samples));
+    expect(buildForecastOrThrow(buildCalibratedPlan([ERRORS]), samples)).toEqual(
+      buildForecastOrThrow(buildCalibratedPlan([ERRORS]), samples),
+    );
   });
 });
 
-describe('advice', () => {
-  const steps = (weights: readonly number[], intervalMs: number): Plan['steps'] =>
+describe('advice in the forecast', () => {
+  const buildSteps = (weights: readonly number[], intervalMs: number): Plan['steps'] =>
     weights.map((weight) => ({ asked: weight, weight, intervalMs, canaryReplicas: 1, approval: false }));
-  const adviceFor = (changes: Partial<Plan>, past: Partial<Traffic>) =>
-    foreseen(aCourse([ERRORS], changes), [countersOf(aPast({ ...traffic, ...past }))]).advice;
+  const computeAdvice = (changes: Partial<Plan>, trafficChanges: Partial<Traffic>) =>
+    buildForecastOrThrow(buildCalibratedPlan([ERRORS], changes), [
+      countersOf(aPast({ ...STEADY_TRAFFIC, ...trafficChanges })),
+    ]).advice;
 
-  test('a busy service can begin with a smaller weight', () => {
-    const advice = adviceFor({ steps: steps([500, 2_000, 5_000], 60_000) }, { requestsPerSecond: 2_000, seconds: 600 });
+  test('advises a smaller first weight for a busy service', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 2_000, 5_000], 60_000) },
+      { requestsPerSecond: 2_000, seconds: 600 },
+    );
     const first = advice.find(({ kind }) => kind === 'first-weight');
     if (first?.kind !== 'first-weight') throw new Error('no such advice');
 
@@ -129,51 +159,57 @@ describe('advice', () => {
     expect(first.better.requests).toBeLessThan(first.now.requests / 4);
   });
 
-  test('no smaller first weight where pods are what is split', () => {
+  test('does not advise a smaller first weight if traffic is split by pods', () => {
     const { abilities } = aPlan();
     const pods = { ...abilities, unit: 'pods' as const };
-    const advice = adviceFor(
-      { steps: steps([2_500, 5_000], 60_000), abilities: pods },
+    const advice = computeAdvice(
+      { steps: buildSteps([2_500, 5_000], 60_000), abilities: pods },
       { requestsPerSecond: 2_000, seconds: 600 },
     );
 
     expect(advice.filter(({ kind }) => kind === 'first-weight')).toEqual([]);
   });
 
-  test('intervals that see no 2x are made long enough, and not longer', () => {
-    const advice = adviceFor({ steps: steps([500, 1_000, 2_000, 5_000, 8_000], 20_000) }, { requestsPerSecond: 100 });
+  test('advises an interval just long enough to detect a 2x regression', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], 20_000) },
+      { requestsPerSecond: 100 },
+    );
     const longer = advice.find(({ kind }) => kind === 'interval');
     if (longer?.kind !== 'interval') throw new Error('no such advice');
-    const then = { steps: steps([500, 1_000, 2_000, 5_000, 8_000], longer.firstMs) };
+    const advisedPlan = { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], longer.firstMs) };
 
     expect(longer.now).toBe(3);
     expect(longer.better).toBe(2);
     expect(longer.firstMs).toBeLessThanOrEqual(100_000);
-    expect(adviceFor(then, {}).filter(({ kind }) => kind === 'interval')).toEqual([]);
+    expect(computeAdvice(advisedPlan, {}).filter(({ kind }) => kind === 'interval')).toEqual([]);
   });
 
-  test('where no sensible interval shows even 5x, it says that there is too little traffic', () => {
-    const advice = adviceFor(
-      { steps: steps([500, 2_000, 5_000], 60_000) },
+  test('reports low traffic if no reasonable interval detects even a 5x regression', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 2_000, 5_000], 60_000) },
       { requestsPerSecond: 0.5, failureRatio: 0.002, seconds: 10_800 },
     );
 
     expect(advice).toContainEqual({ kind: 'little-traffic', worse: 5 });
   });
 
-  test('a plan that sees 2x and begins small gets none', () => {
-    const advice = adviceFor(
-      { steps: steps([100, 500, 2_000, 5_000, 8_000], 60_000) },
+  test('gives no advice for a plan that starts small and detects a 2x regression', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([100, 500, 2_000, 5_000, 8_000], 60_000) },
       { requestsPerSecond: 1_000, seconds: 600 },
     );
 
     expect(advice).toEqual([]);
   });
 
-  test('a slow scrape is named where reading the pods would save requests', () => {
+  test('advises direct scraping if a slow scrape interval would cost requests', () => {
     const { timings } = aPlan();
-    const slow = { ...timings, sampleMs: 15_000, minWindowMs: 60_000 };
-    const advice = adviceFor({ steps: steps([500, 5_000], 120_000), timings: slow }, { scrapeMs: 15_000 });
+    const slowTimings = { ...timings, sampleMs: 15_000, minWindowMs: 60_000 };
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 5_000], 120_000), timings: slowTimings },
+      { scrapeMs: 15_000 },
+    );
 
     expect(advice.map(({ kind }) => kind)).toContain('sooner');
   });

@@ -6,18 +6,18 @@ import { cases } from '../../many.ts';
 import { seeded } from '../rollout/random.ts';
 import { poisson } from '../rollout/stable-past.ts';
 
-/** fast-check prints the seed with a failure. */
-const SEEDED = { seed: 20_261_228, numRuns: cases(150, 1_500) };
+/** The seed is fixed, and fast-check prints it when a property fails. */
+const PROPERTY_OPTIONS = { seed: 20_261_228, numRuns: cases(150, 1_500) };
 const HISTORY_SECONDS = 900;
 
-interface Service {
+interface SimulatedService {
   readonly seed: number;
   readonly pods: number;
   readonly scrapeSeconds: number;
   readonly rps: number;
   /** Each failure is followed by this many failed retries. */
   readonly retries?: number;
-  /** The retries go to the same pod. By default each goes to any pod. */
+  /** True if the retries go to the same pod. By default each goes to a random pod. */
   readonly staysOnPod?: boolean;
 }
 
@@ -27,12 +27,12 @@ interface Incident {
   readonly errorRate: number;
 }
 
-/** Draws 15 minutes with an error rate of 0.4%. Each pod is scraped at its own offset. */
-const drawHistory = (service: Service, incidents: readonly Incident[] = []): readonly PodInterval[] => {
+/** Generates 15 minutes of history with an error rate of 0.4%. Each pod is scraped at its own offset. */
+const generateHistory = (service: SimulatedService, incidents: readonly Incident[] = []): readonly PodInterval[] => {
   const { seed, pods, scrapeSeconds, rps, retries = 0, staysOnPod = false } = service;
   const random = seeded(seed);
   const ticks = new Map<string, { pod: string; from: number; to: number; requests: number; failures: number }>();
-  const count = (pod: number, second: number, requests: number, failures: number): void => {
+  const addCounts = (pod: number, second: number, requests: number, failures: number): void => {
     const offset = Math.floor((pod * scrapeSeconds) / pods);
     const from = Math.floor((second - offset) / scrapeSeconds) * scrapeSeconds + offset;
     const empty = { pod: `pod-${pod}`, from: from * 1000, to: (from + scrapeSeconds) * 1000, requests: 0, failures: 0 };
@@ -43,23 +43,25 @@ const drawHistory = (service: Service, incidents: readonly Incident[] = []): rea
     const errorRate = incidents.find(({ from, seconds }) => second >= from && second < from + seconds)?.errorRate ?? 0;
     for (let pod = 0; pod < pods; pod += 1) {
       const failures = poisson(random, (rps / pods) * errorRate);
-      count(pod, second, failures + poisson(random, (rps / pods) * (1 - errorRate)), failures);
+      addCounts(pod, second, failures + poisson(random, (rps / pods) * (1 - errorRate)), failures);
       for (let left = poisson(random, (rps / pods) * 0.004); left > 0; left -= 1)
         for (let attempt = 0; attempt <= retries; attempt += 1)
-          count(attempt === 0 || staysOnPod ? pod : Math.floor(random() * pods), second, 1, 1);
+          addCounts(attempt === 0 || staysOnPod ? pod : Math.floor(random() * pods), second, 1, 1);
     }
   }
   return [...ticks.values()];
 };
 
-const estimate = (service: Service, incidents?: readonly Incident[]): number =>
-  estimateDispersionAndTolerance(drawHistory(service, incidents), 1).phi;
+const estimateBurstSize = (service: SimulatedService, incidents?: readonly Incident[]): number =>
+  estimateDispersionAndTolerance(generateHistory(service, incidents), 1).phi;
 
-const medianOverSeeds = (service: Omit<Service, 'seed'>, incidents?: readonly Incident[]): number =>
-  Array.from({ length: 21 }, (_, seed) => estimate({ ...service, seed }, incidents)).sort((a, b) => a - b)[10] ?? 0;
+const computeMedianBurstSize = (service: Omit<SimulatedService, 'seed'>, incidents?: readonly Incident[]): number =>
+  Array.from({ length: 21 }, (_, seed) => estimateBurstSize({ ...service, seed }, incidents)).sort(
+    (a, b) => a - b,
+  )[10] ?? 0;
 
-describe('the burst size', () => {
-  test('stays below the warning threshold after up to three incidents that fill up to 5 of the 15 minutes', () => {
+describe('the burst size estimated from a history with incidents', () => {
+  test('phi stays below the warning threshold after up to three incidents within 5 of the 15 minutes', () => {
     const anyService = fc.record({
       seed: fc.nat(),
       pods: fc.constantFrom(1, 3, 10),
@@ -76,30 +78,30 @@ describe('the burst size', () => {
     });
     fc.assert(
       fc.property(anyService, anyIncidents, (service, incidents) => {
-        expect(estimate(service, incidents)).toBeLessThan(10);
+        expect(estimateBurstSize(service, incidents)).toBeLessThan(10);
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test.each([15, 30])("includes a proxy's two retries on other pods, with %is scrapes", (scrapeSeconds) => {
+  test.each([15, 30])("phi includes a proxy's two retries on other pods, with %is scrapes", (scrapeSeconds) => {
     const service = { pods: 3, scrapeSeconds, rps: 30 };
     const incident = { from: 300, seconds: 120, errorRate: 0.5 };
 
-    expect(medianOverSeeds(service)).toBe(1);
-    expect(medianOverSeeds({ ...service, retries: 2 })).toBeGreaterThan(2);
-    expect(medianOverSeeds({ ...service, retries: 2 }, [incident])).toBeGreaterThan(2);
+    expect(computeMedianBurstSize(service)).toBe(1);
+    expect(computeMedianBurstSize({ ...service, retries: 2 })).toBeGreaterThan(2);
+    expect(computeMedianBurstSize({ ...service, retries: 2 }, [incident])).toBeGreaterThan(2);
   });
 
-  test('is 1 after an incident that fills most of the history', () => {
+  test('phi is 1 after an incident that fills most of the history', () => {
     const incident = { from: 200, seconds: 600, errorRate: 0.5 };
 
-    expect(medianOverSeeds({ pods: 3, scrapeSeconds: 15, rps: 12 }, [incident])).toBe(1);
+    expect(computeMedianBurstSize({ pods: 3, scrapeSeconds: 15, rps: 12 }, [incident])).toBe(1);
   });
 
-  test('includes large bursts that recur', () => {
+  test('phi includes large bursts that recur', () => {
     const service = { pods: 3, scrapeSeconds: 15, rps: 100, retries: 29, staysOnPod: true };
 
-    expect(medianOverSeeds(service)).toBeGreaterThan(20);
+    expect(computeMedianBurstSize(service)).toBeGreaterThan(20);
   });
 });

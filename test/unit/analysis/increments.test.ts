@@ -10,100 +10,122 @@ import {
 } from '../../../src/analysis/increments.ts';
 import type { Series } from '../../../src/model/sample.ts';
 
-const SCRAPE = 1_000;
-const scope = { scope: 'requests|canary', podScope: 'pod|canary', since: 0, scrapeMs: SCRAPE, falls: new Map() };
-const series = (id: string, pod: string | null, ...points: (readonly [number, number])[]): Series => ({
+const SCRAPE_INTERVAL_MS = 1_000;
+const OPTIONS = {
+  scope: 'requests|canary',
+  podScope: 'pod|canary',
+  since: 0,
+  scrapeMs: SCRAPE_INTERVAL_MS,
+  falls: new Map(),
+};
+const buildSeries = (id: string, pod: string | null, ...points: (readonly [number, number])[]): Series => ({
   id,
   pod,
   points,
 });
 
-const total = (cursors: Cursors, ...all: Series[]): number =>
-  sumIncrements(extractCounterIncrements(cursors, all, scope).increments);
+const sumExtractedIncrements = (cursors: Cursors, ...allSeries: Series[]): number =>
+  sumIncrements(extractCounterIncrements(cursors, allSeries, OPTIONS).increments);
 
-describe('increments of counters', () => {
+describe('extractCounterIncrements', () => {
   test.each<[string, Series[], number]>([
-    ['nothing from one point', [series('a', 'p', [1_000, 50])], 0],
-    ['the differences between points', [series('a', 'p', [1_000, 50], [2_000, 53], [3_000, 60])], 10],
-    ['nothing of what no counter can show', [series('a', 'p', [1_000, 5], [2_000, Number.NaN], [3_000, 1e300])], 0],
-    ['nothing of a counter that stands', [series('a', 'p', [1_000, 50], [9_000, 50])], 0],
-    ['nothing from no points', [series('a', 'p')], 0],
+    ['nothing from one point', [buildSeries('a', 'p', [1_000, 50])], 0],
+    ['the differences between points', [buildSeries('a', 'p', [1_000, 50], [2_000, 53], [3_000, 60])], 10],
+    [
+      'nothing of what no counter can show',
+      [buildSeries('a', 'p', [1_000, 5], [2_000, Number.NaN], [3_000, 1e300])],
+      0,
+    ],
+    ['nothing of a counter that stands', [buildSeries('a', 'p', [1_000, 50], [9_000, 50])], 0],
+    ['nothing from no points', [buildSeries('a', 'p')], 0],
     [
       'a later series of a known pod from zero',
-      [series('200', 'p', [1_000, 50], [4_000, 60]), series('500', 'p', [4_000, 3])],
+      [buildSeries('200', 'p', [1_000, 50], [4_000, 60]), buildSeries('500', 'p', [4_000, 3])],
       13,
     ],
     [
       'the same in whatever order the series come',
-      [series('500', 'p', [4_000, 3]), series('200', 'p', [1_000, 50], [4_000, 60])],
+      [buildSeries('500', 'p', [4_000, 3]), buildSeries('200', 'p', [1_000, 50], [4_000, 60])],
       13,
     ],
     [
       'only the start of a second target in the pod that is scraped at another moment',
-      [series('app', 'p', [1_000, 50], [2_000, 51]), series('sidecar', 'p', [1_900, 900], [2_900, 902])],
+      [buildSeries('app', 'p', [1_000, 50], [2_000, 51]), buildSeries('sidecar', 'p', [1_900, 900], [2_900, 902])],
       3,
     ],
-    ['only the start of a new pod', [series('a', 'p', [1_000, 50], [9_000, 51]), series('b', 'q', [9_000, 700])], 1],
+    [
+      'only the start of a new pod',
+      [buildSeries('a', 'p', [1_000, 50], [9_000, 51]), buildSeries('b', 'q', [9_000, 700])],
+      1,
+    ],
     [
       'series without a pod as those of one',
-      [series('a', null, [1_000, 5], [5_000, 6]), series('b', null, [5_000, 2])],
+      [buildSeries('a', null, [1_000, 5], [5_000, 6]), buildSeries('b', null, [5_000, 2])],
       3,
     ],
-  ])('are %s', (_, all, expected) => {
-    expect(total({}, ...all)).toBe(expected);
+  ])('counts %s', (_, allSeries, expected) => {
+    expect(sumExtractedIncrements({}, ...allSeries)).toBe(expected);
   });
 
-  test('of a pod that has come since the last answer are all that it counted, where pods come and go', () => {
-    const born = (at: number) =>
-      extractCounterIncrements({}, [series('a', 'p', [at, 3], [at + 1_000, 5])], { ...scope, bornAfter: 4_000 });
+  test('counts a new pod from zero only if it first appears after `bornAfter`', () => {
+    const extractFromNewPod = (at: number) =>
+      extractCounterIncrements({}, [buildSeries('a', 'p', [at, 3], [at + 1_000, 5])], { ...OPTIONS, bornAfter: 4_000 });
 
-    expect(sumIncrements(born(5_000).increments)).toBe(5);
-    expect(sumIncrements(born(4_000).increments)).toBe(2);
+    expect(sumIncrements(extractFromNewPod(5_000).increments)).toBe(5);
+    expect(sumIncrements(extractFromNewPod(4_000).increments)).toBe(2);
   });
 
-  test('go on from the cursor, and take no point twice', () => {
-    const first = extractCounterIncrements({}, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
-    const again = extractCounterIncrements(first.cursors, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
-    const more = extractCounterIncrements(again.cursors, [series('a', 'p', [1_000, 1], [2_000, 5], [3_000, 7])], scope);
+  test('continues from the cursor, and never counts a point twice', () => {
+    const first = extractCounterIncrements({}, [buildSeries('a', 'p', [1_000, 1], [2_000, 5])], OPTIONS);
+    const again = extractCounterIncrements(first.cursors, [buildSeries('a', 'p', [1_000, 1], [2_000, 5])], OPTIONS);
+    const more = extractCounterIncrements(
+      again.cursors,
+      [buildSeries('a', 'p', [1_000, 1], [2_000, 5], [3_000, 7])],
+      OPTIONS,
+    );
 
     expect([first, again, more].map(({ increments }) => sumIncrements(increments))).toEqual([4, 0, 2]);
   });
 
-  test('see a pod that comes with a second answer as new', () => {
-    const first = extractCounterIncrements({}, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
+  test('does not count the starting value of a pod that first appears in a later response', () => {
+    const first = extractCounterIncrements({}, [buildSeries('a', 'p', [1_000, 1], [2_000, 5])], OPTIONS);
 
-    const next = extractCounterIncrements(first.cursors, [series('b', 'q', [60_000, 1_000], [61_000, 1_001])], scope);
+    const next = extractCounterIncrements(
+      first.cursors,
+      [buildSeries('b', 'q', [60_000, 1_000], [61_000, 1_001])],
+      OPTIONS,
+    );
 
     expect(sumIncrements(next.increments)).toBe(1);
   });
 
-  test('leave out what lies before the start, but count the interval in which it lies', () => {
-    const points = series('a', 'p', [1_000, 0], [2_000, 10], [3_000, 30], [4_000, 60]);
+  test('skips intervals before the start time, but counts the interval that contains it', () => {
+    const points = buildSeries('a', 'p', [1_000, 0], [2_000, 10], [3_000, 30], [4_000, 60]);
 
-    const taken = extractCounterIncrements({}, [points], { ...scope, since: 2_500 });
+    const extracted = extractCounterIncrements({}, [points], { ...OPTIONS, since: 2_500 });
 
-    expect(taken.increments).toEqual([
+    expect(extracted.increments).toEqual([
       { from: 2_000, to: 3_000, amount: 20, pod: 'p', id: 'a' },
       { from: 3_000, to: 4_000, amount: 30, pod: 'p', id: 'a' },
     ]);
   });
 
-  test('of failures share the pods that the requests showed', () => {
-    const requests = extractCounterIncrements({}, [series('200', 'p', [1_000, 5], [4_000, 9])], scope);
+  test('counts a new failure series from zero if its pod is known from the request series', () => {
+    const requests = extractCounterIncrements({}, [buildSeries('200', 'p', [1_000, 5], [4_000, 9])], OPTIONS);
 
-    const failures = extractCounterIncrements(requests.cursors, [series('500', 'p', [4_000, 2])], {
-      ...scope,
+    const failures = extractCounterIncrements(requests.cursors, [buildSeries('500', 'p', [4_000, 2])], {
+      ...OPTIONS,
       scope: 'failures|canary',
     });
 
     expect(sumIncrements(failures.increments)).toBe(2);
   });
 
-  test('keep arms apart', () => {
-    const canary = extractCounterIncrements({}, [series('a', 'p', [1_000, 5], [4_000, 9])], scope);
+  test('does not treat a stable pod as known because the canary has a pod of that name', () => {
+    const canary = extractCounterIncrements({}, [buildSeries('a', 'p', [1_000, 5], [4_000, 9])], OPTIONS);
 
-    const stable = extractCounterIncrements(canary.cursors, [series('b', 'p', [4_000, 800])], {
-      ...scope,
+    const stable = extractCounterIncrements(canary.cursors, [buildSeries('b', 'p', [4_000, 800])], {
+      ...OPTIONS,
       scope: 'requests|stable',
       podScope: 'pod|stable',
     });
@@ -111,73 +133,84 @@ describe('increments of counters', () => {
     expect(sumIncrements(stable.increments)).toBe(0);
   });
 
-  describe('of a pod in which something began anew, though no container did', () => {
+  describe('a pod whose counters restarted without a container restart', () => {
     const falls: ReadonlyMap<string, CounterDecrease> = new Map([['p', 'restart']]);
-    const high = [series('a', 'p', [1_000, 500], [2_000, 510])];
-    const low = [series('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9], [5_000, 15])];
+    const high = [buildSeries('a', 'p', [1_000, 500], [2_000, 510])];
+    const low = [buildSeries('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9], [5_000, 15])];
 
-    test('go on from where they are', () => {
-      const { cursors } = extractCounterIncrements({}, high, scope);
-      const taken = extractCounterIncrements(resumeRestartedCounters(cursors, low, { ...scope, falls }), low, scope);
+    test('resumes counting from the restarted counter’s value, and reports the gap', () => {
+      const { cursors } = extractCounterIncrements({}, high, OPTIONS);
+      const extracted = extractCounterIncrements(
+        resumeRestartedCounters(cursors, low, { ...OPTIONS, falls }),
+        low,
+        OPTIONS,
+      );
 
-      expect(taken.increments.map(({ amount }) => amount)).toEqual([5, 6]);
-      expect(detectCountingGap(cursors, taken.cursors, low, { ...scope, falls })).toBe('lost');
+      expect(extracted.increments.map(({ amount }) => amount)).toEqual([5, 6]);
+      expect(detectCountingGap(cursors, extracted.cursors, low, { ...OPTIONS, falls })).toBe('lost');
     });
 
     test.each([
       ['of several scrapes', low, true],
-      ['of two', [series('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9])], false],
+      ['of two', [buildSeries('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9])], false],
       [
         'that is no more of a counter in a second store',
-        [series('a', 'p', [2_000, 510], [3_000, 504], [3_100, 520])],
+        [buildSeries('a', 'p', [2_000, 510], [3_000, 504], [3_100, 520])],
         false,
       ],
-      ['in an answer that never shows it high', [series('a', 'p', [3_000, 4], [4_000, 9], [5_000, 15])], false],
-    ])('are told by a fall %s: %#', (_, answer, isTold) => {
-      const { cursors } = extractCounterIncrements({}, high, scope);
+      ['in an answer that never shows it high', [buildSeries('a', 'p', [3_000, 4], [4_000, 9], [5_000, 15])], false],
+    ])('decides whether a counter drop is sustained, for a drop %s (case %#)', (_, response, isSustained) => {
+      const { cursors } = extractCounterIncrements({}, high, OPTIONS);
 
-      expect(findCounterDrops(cursors, answer, scope).map((fall) => fall.hasSustainedDrop)).toEqual([isTold]);
+      expect(findCounterDrops(cursors, response, OPTIONS).map((drop) => drop.hasSustainedDrop)).toEqual([isSustained]);
     });
   });
 
-  describe('of a pod whose counters went down', () => {
-    const at = (falls: ReadonlyMap<string, CounterDecrease>) => ({ ...scope, falls });
-    const reset = at(new Map([['p', 'reset']]));
-    const skewed = at(new Map([['p', 'drop']]));
+  describe('a pod whose counters decreased', () => {
+    const withDecreases = (falls: ReadonlyMap<string, CounterDecrease>) => ({ ...OPTIONS, falls });
+    const reset = withDecreases(new Map([['p', 'reset']]));
+    const skewed = withDecreases(new Map([['p', 'drop']]));
 
-    test('are what it counted before, and all since it began anew', () => {
-      const points = series('a', 'p', [1_000, 50], [2_000, 53], [3_000, 4], [4_000, 6]);
+    test('counts the increase before a counter reset, and everything after it', () => {
+      const points = buildSeries('a', 'p', [1_000, 50], [2_000, 53], [3_000, 4], [4_000, 6]);
 
       expect(sumIncrements(extractCounterIncrements({}, [points], reset).increments)).toBe(3 + 6);
     });
 
-    test('are never more than that, where a second store is late to see it', () => {
-      const points = series('a', 'p', [1_000, 50], [2_000, 4], [2_100, 52], [3_000, 6], [3_100, 5]);
+    test('does not overcount a counter reset that a second Prometheus replica sees late', () => {
+      const points = buildSeries('a', 'p', [1_000, 50], [2_000, 4], [2_100, 52], [3_000, 6], [3_100, 5]);
 
       expect(sumIncrements(extractCounterIncrements({}, [points], reset).increments)).toBe(5);
     });
 
-    test('are those of its other counters too, which began anew without going down', () => {
-      const all = [series('200', 'p', [1_000, 50], [2_000, 4]), series('500', 'p', [1_000, 1], [2_000, 3])];
+    test('also counts a restarted pod’s other series, which reset without decreasing', () => {
+      const allSeries = [
+        buildSeries('200', 'p', [1_000, 50], [2_000, 4]),
+        buildSeries('500', 'p', [1_000, 1], [2_000, 3]),
+      ];
 
-      expect(extractCounterIncrements({}, all, reset).increments.map(({ amount }) => amount)).toEqual([4, 2]);
+      expect(extractCounterIncrements({}, allSeries, reset).increments.map(({ amount }) => amount)).toEqual([4, 2]);
     });
 
-    test('are not taken while it is not known why', () => {
-      const before = extractCounterIncrements({}, [series('a', 'p', [1_000, 50], [2_000, 60])], scope).cursors;
+    test('counts nothing while the cause of a counter decrease is unknown', () => {
+      const before = extractCounterIncrements({}, [buildSeries('a', 'p', [1_000, 50], [2_000, 60])], OPTIONS).cursors;
 
-      const taken = extractCounterIncrements(before, [series('a', 'p', [3_000, 4])], at(new Map([['p', 'wait']])));
+      const extracted = extractCounterIncrements(
+        before,
+        [buildSeries('a', 'p', [3_000, 4])],
+        withDecreases(new Map([['p', 'wait']])),
+      );
 
-      expect([taken.increments, taken.cursors]).toEqual([[], before]);
+      expect([extracted.increments, extracted.cursors]).toEqual([[], before]);
     });
 
-    test('are only what rises above all before, when two stores tell it differently', () => {
-      const points = series('a', 'p', [1_000, 50], [2_000, 60], [3_000, 57], [4_000, 59], [5_000, 64]);
+    test('counts only increases above the previous maximum if two Prometheus replicas disagree', () => {
+      const points = buildSeries('a', 'p', [1_000, 50], [2_000, 60], [3_000, 57], [4_000, 59], [5_000, 64]);
 
       expect(sumIncrements(extractCounterIncrements({}, [points], skewed).increments)).toBe(14);
     });
 
-    test('are the same in whatever answers they come', () => {
+    test('counts the same total if the points arrive in separate responses', () => {
       const points = [
         [1_000, 50],
         [2_000, 60],
@@ -189,19 +222,23 @@ describe('increments of counters', () => {
       let cursors: Cursors = {};
       let counted = 0;
       for (const point of points) {
-        const taken = extractCounterIncrements(cursors, [series('a', 'p', point)], skewed);
-        counted += sumIncrements(taken.increments);
-        cursors = taken.cursors;
+        const extracted = extractCounterIncrements(cursors, [buildSeries('a', 'p', point)], skewed);
+        counted += sumIncrements(extracted.increments);
+        cursors = extracted.cursors;
       }
 
       expect(counted).toBe(30);
     });
 
-    test('go on from where they are when they stay low for a minute: something in the pod began anew', () => {
+    test('resumes counting from the lower value once a counter has stayed low for a minute', () => {
       const low = Array.from({ length: 70 }, (_, index) => [3_000 + index * 1_000, 2 + index] as const);
-      const taken = extractCounterIncrements({}, [series('a', 'p', [1_000, 500], [2_000, 510], ...low)], skewed);
+      const extracted = extractCounterIncrements(
+        {},
+        [buildSeries('a', 'p', [1_000, 500], [2_000, 510], ...low)],
+        skewed,
+      );
 
-      expect(sumIncrements(taken.increments)).toBe(8);
+      expect(sumIncrements(extracted.increments)).toBe(8);
     });
   });
 });

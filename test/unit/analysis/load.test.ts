@@ -4,7 +4,7 @@ import { type LoadResult, type LoadState, loadStateSchema, type PlannedRequest }
 import type { VersionRole } from '../../../src/util/units.ts';
 import { randomStream } from '../../sandbox/random.ts';
 
-interface Reply {
+interface MockResponse {
   readonly status?: number;
   readonly bytes?: number;
   readonly ms?: number;
@@ -14,35 +14,38 @@ const REQUEST: PlannedRequest = {
   ...{ method: 'GET', path: '/a', port: '80', scheme: 'http', rate: 5 },
   ...{ status: null, withinMs: 5_000, minSize: null, comparesLatency: true },
 };
-const JUDGEMENT = { rollbackOdds: 30, minFailures: 3, ignoreFirstMs: 0 };
+const ANALYSIS_SETTINGS = { rollbackOdds: 30, minFailures: 3, ignoreFirstMs: 0 };
 
-/** Six minutes of load, or until it fails. */
-const play = (reply: (arm: VersionRole, second: number) => Reply, change: Partial<PlannedRequest> = {}): LoadState => {
+/** Runs six minutes of generated load, and stops early if the analysis fails. */
+const runLoad = (
+  respond: (version: VersionRole, second: number) => MockResponse,
+  change: Partial<PlannedRequest> = {},
+): LoadState => {
   const request = { ...REQUEST, ...change };
   let state = INITIAL_LOAD_STATE;
   for (let second = 0; second < 360 && state.failure === null; second += 1) {
     const results = Array.from({ length: 2 * request.rate }, (_, slot): LoadResult => {
-      const arm = slot % 2 === 0 ? 'canary' : 'stable';
-      const { status = 200, bytes = 1_000, ms = 40 } = reply(arm, second);
-      const podAgeMs = arm === 'canary' ? second * 1_000 : Number.POSITIVE_INFINITY;
-      return { request: 0, arm, ms, podAgeMs, response: { kind: 'response', status, bytes } };
+      const version = slot % 2 === 0 ? 'canary' : 'stable';
+      const { status = 200, bytes = 1_000, ms = 40 } = respond(version, second);
+      const podAgeMs = version === 'canary' ? second * 1_000 : Number.POSITIVE_INFINITY;
+      return { request: 0, arm: version, ms, podAgeMs, response: { kind: 'response', status, bytes } };
     });
-    const scope = {
+    const options = {
       load: { requests: [request], rounds: 60 },
-      judgement: JUDGEMENT,
+      judgement: ANALYSIS_SETTINGS,
       step: Math.floor(second / 60) - 1,
     };
-    state = applyLoadRound(state, { at: second * 1_000, results, trouble: null }, scope);
+    state = applyLoadRound(state, { at: second * 1_000, results, trouble: null }, options);
   }
   return state;
 };
 
-const versions =
-  (canary: Reply, stable: Reply = {}) =>
-  (arm: VersionRole): Reply =>
-    arm === 'canary' ? canary : stable;
+const respondByVersion =
+  (canary: MockResponse, stable: MockResponse = {}) =>
+  (version: VersionRole): MockResponse =>
+    version === 'canary' ? canary : stable;
 
-test.each<[string, Reply, Reply, Partial<PlannedRequest>, string | null]>([
+test.each<[string, MockResponse, MockResponse, Partial<PlannedRequest>, string | null]>([
   ['a 404', { status: 404 }, {}, {}, 'errors'],
   ['an expected 404', { status: 404 }, { status: 404 }, { status: 404 }, null],
   ['a redirect instead of a page', { status: 302, bytes: 0 }, {}, {}, 'size'],
@@ -58,31 +61,34 @@ test.each<[string, Reply, Reply, Partial<PlannedRequest>, string | null]>([
   ['300 ms instead of 40', { ms: 300 }, {}, {}, 'latency'],
   ['300 ms with `latency: false`', { ms: 300 }, {}, { comparesLatency: false }, null],
   ['a fix of a stable that fails', {}, { status: 500 }, {}, null],
-])('%s', (_what, canary, stable, request, signal) => {
-  const state = play(versions(canary, stable), request);
+])('compares the versions’ responses to generated load, given %s', (_what, canary, stable, request, signal) => {
+  const state = runLoad(respondByVersion(canary, stable), request);
 
   expect(state.failure?.signal ?? null).toBe(signal);
   expect(loadStateSchema.parse(JSON.parse(JSON.stringify(state)))).toEqual(state);
 });
 
-test('a canary that fails everything is caught within 6 rounds', () => {
-  expect(play(versions({ status: 500 })).rounds).toBeLessThanOrEqual(6);
+test('detects a canary that fails every load request within 6 rounds', () => {
+  expect(runLoad(respondByVersion({ status: 500 })).rounds).toBeLessThanOrEqual(6);
 });
 
-test('a cold start and one pause of two seconds are no failure', () => {
-  expect(play((arm, second) => (arm === 'canary' && second < 30 ? { ms: 900 } : {})).failure).toBeNull();
-  const isPaused = (arm: VersionRole, second: number): boolean => arm === 'canary' && (second === 70 || second === 71);
-  expect(play((arm, second) => (isPaused(arm, second) ? { status: 503 } : {}), { rate: 25 }).failure).toBeNull();
+test('does not fail the canary for a cold start or a single two-second pause', () => {
+  expect(runLoad((version, second) => (version === 'canary' && second < 30 ? { ms: 900 } : {})).failure).toBeNull();
+  const isPaused = (version: VersionRole, second: number): boolean =>
+    version === 'canary' && (second === 70 || second === 71);
+  expect(
+    runLoad((version, second) => (isPaused(version, second) ? { status: 503 } : {}), { rate: 25 }).failure,
+  ).toBeNull();
 });
 
-test('rounds in which both versions fail everything are not analysed', () => {
-  expect(play(() => ({ status: 502 }))).toMatchObject({ rounds: 0, answeredAt: null, failure: null });
+test('does not analyse load rounds in which both versions fail every request', () => {
+  expect(runLoad(() => ({ status: 502 }))).toMatchObject({ rounds: 0, answeredAt: null, failure: null });
 });
 
-test('fewer than 1 in 30 equal versions fail, with errors, a long latency tail and bodies of any size', () => {
+test('fails fewer than 1 in 30 A/A runs with errors, a long latency tail and bodies of any size', () => {
   const failed = Array.from({ length: 150 }, (_, seed) => {
     const random = randomStream(seed + 1);
-    return play(() => ({
+    return runLoad(() => ({
       status: random() < 0.05 ? 500 : 200,
       ms: 20 / (1 - random()),
       bytes: Math.floor(10_000 * random() ** 3),

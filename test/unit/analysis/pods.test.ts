@@ -11,7 +11,7 @@ import type { PodsState } from '../../../src/model/pods-state.ts';
 
 const LIMITS = { rollbackOdds: 30, minFailures: 3 };
 
-const pod = ({
+const buildPod = ({
   name = 'c',
   restartCount = 0,
   ready = 'True',
@@ -32,47 +32,50 @@ const pod = ({
   };
 };
 
-const stable = readPodHealth([...'123456789'].map((name) => pod({ name })));
+const stableHealth = readPodHealth([...'123456789'].map((name) => buildPod({ name })));
 
-const seenAs = (looks: readonly KubeObject[], share = 0.05): PodsState =>
-  looks.reduce(
-    (state, one, at) => updatePodHealthEvidence(state, { stable, canary: readPodHealth([one]) }, share, at),
+const recordCanaryPodPolls = (polls: readonly KubeObject[], share = 0.05): PodsState =>
+  polls.reduce(
+    (state, canaryPod, at) =>
+      updatePodHealthEvidence(state, { stable: stableHealth, canary: readPodHealth([canaryPod]) }, share, at),
     INITIAL_PODS_STATE,
   );
 
-const FLAPPING = ['t0', 't1', 't2', 't3'].map((since) => pod({ since }));
+const FLAPPING_POD_POLLS = ['t0', 't1', 't2', 't3'].map((since) => buildPod({ since }));
 
-describe("the canary's pods", () => {
+describe("health of the canary's pods", () => {
   test.each([
-    ['restarts before it was first ready', [pod({ ready: 'False' }), pod({ restartCount: 4, since: 't1' })]],
-    ['an eviction', [pod(), pod({ ready: 'False', phase: 'Failed' })]],
-    ['a node that is lost', [pod(), pod({ node: 'False' })]],
-  ])('are not blamed for %s', (_, looks) => expect(describePodFailures(seenAs(looks))).toBeNull());
+    ['restarts before it was first ready', [buildPod({ ready: 'False' }), buildPod({ restartCount: 4, since: 't1' })]],
+    ['an eviction', [buildPod(), buildPod({ ready: 'False', phase: 'Failed' })]],
+    ['a node that is lost', [buildPod(), buildPod({ node: 'False' })]],
+  ])('does not blame the canary for %s', (_, polls) =>
+    expect(describePodFailures(recordCanaryPodPolls(polls))).toBeNull(),
+  );
 
-  test('have one crash counted once, however many looks and containers show it', () => {
+  test('counts one crash once, however many polls and containers show it', () => {
     const down = { ready: 'False', since: 't1' };
-    const state = seenAs([
-      pod(),
-      pod(down),
-      pod(down),
-      pod({ ...down, restartCount: 1 }),
-      pod({ restartCount: 1, since: 't2' }),
+    const state = recordCanaryPodPolls([
+      buildPod(),
+      buildPod(down),
+      buildPod(down),
+      buildPod({ ...down, restartCount: 1 }),
+      buildPod({ restartCount: 1, since: 't2' }),
     ]);
 
     expect(describePodFailures(state)).toBe('canary pods restarted once (last: OOMKilled), stable pods stayed up');
     expect(findPodHealthRollbackReason(state, LIMITS)).toBeNull();
   });
 
-  test('fail on evidence when their probes fail again and again, also between two looks', () => {
-    expect(findPodHealthRollbackReason(seenAs(FLAPPING), LIMITS)).toMatch(
+  test('rolls back a canary pod that keeps becoming unready, even between two polls', () => {
+    expect(findPodHealthRollbackReason(recordCanaryPodPolls(FLAPPING_POD_POLLS), LIMITS)).toMatch(
       /became unready 3 times, stable pods stayed up\. Evidence score \d+/,
     );
   });
 
-  test('may have most of the trouble while they have most of the traffic, but no crash loop', () => {
-    expect(findPodHealthRollbackReason(seenAs(FLAPPING, 0.8), LIMITS)).toBeNull();
-    expect(findPodHealthRollbackReason(seenAs([pod(), pod({ restartCount: 3 })], 0.8), LIMITS)).toContain(
-      'c is in a crash loop',
-    );
+  test('tolerates unready canary pods at a weight of 80%, but not a crash loop', () => {
+    expect(findPodHealthRollbackReason(recordCanaryPodPolls(FLAPPING_POD_POLLS, 0.8), LIMITS)).toBeNull();
+    expect(
+      findPodHealthRollbackReason(recordCanaryPodPolls([buildPod(), buildPod({ restartCount: 3 })], 0.8), LIMITS),
+    ).toContain('c is in a crash loop');
   });
 });

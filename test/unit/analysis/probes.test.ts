@@ -12,27 +12,27 @@ const SIGNALS: Signals = {
   probes: [{ route: null, everyMs: 10_000, isStartup: false }],
 };
 
-/** One reading every 15 s, by its successes and 503s. */
-const readings = (all: readonly (readonly [ok: number, unavailable?: number])[]): readonly ScrapeReading[] =>
-  all.map(([ok, failed = 0], index) => ({
+/** Builds one reading every 15s from its numbers of successes and 503s. */
+const buildReadings = (counts: readonly (readonly [ok: number, unavailable?: number])[]): readonly ScrapeReading[] =>
+  counts.map(([ok, failed = 0], index) => ({
     ...{ pod: 'c', from: index * 15_000, to: (index + 1) * 15_000, requests: ok + failed, failures: [failed] },
     counts: { 'requests ': ok + failed, '200 ': ok, '503 ': failed, 'failed ': failed },
   }));
 
-const users = (all: readonly ScrapeReading[], options = {}) =>
-  withoutProbeRequests(all, {}, { arm: 'canary', signals: SIGNALS, ...options }).readings.map(
+const countUserRequests = (scrapeReadings: readonly ScrapeReading[], options = {}) =>
+  withoutProbeRequests(scrapeReadings, {}, { arm: 'canary', signals: SIGNALS, ...options }).readings.map(
     ({ requests, failures }) => [requests, failures[0]],
   );
 
-describe('without a path label', () => {
-  test('probes alone are no users, whichever scrape they fall into', () => {
-    expect(users(readings([[2], [1], [2], [2], [1], [1], [2]])).flat()).toEqual(Array(14).fill(0));
+describe('subtraction of probe requests without a path label', () => {
+  test('counts no user requests if there are only probes, whichever scrape they fall into', () => {
+    expect(countUserRequests(buildReadings([[2], [1], [2], [2], [1], [1], [2]])).flat()).toEqual(Array(14).fill(0));
   });
 
-  test('failed readiness probes are no failures before the first user, and 503s after it are', () => {
+  test('ignores failed readiness probes before the first user request, but counts later 503s', () => {
     expect(
-      users(
-        readings([
+      countUserRequests(
+        buildReadings([
           [0, 2],
           [0, 1],
           [40, 1],
@@ -42,17 +42,21 @@ describe('without a path label', () => {
     ).toEqual([0, 0, 0, 10]);
   });
 
-  test('a check of the action is subtracted once', () => {
+  test('subtracts a smoke test request once', () => {
     const checks = { at: 20_000, requests: [{ path: '/pay', status: null }] };
     const signals = { ...SIGNALS, probes: [] };
 
-    expect(users(readings([[5], [5], [5]]), { signals, checks }).map(([all]) => all)).toEqual([5, 4, 5]);
+    expect(
+      countUserRequests(buildReadings([[5], [5], [5]]), { signals, checks }).map(([requestCount]) => requestCount),
+    ).toEqual([5, 4, 5]);
   });
 
-  test('scrapes are subtracted until a reading shows that the app does not count them', () => {
+  test('subtracts scrape requests until a reading shows that the app does not count them', () => {
     const signals = { ...SIGNALS, probes: [], scrapes: 'maybe' };
 
-    expect(users(readings([[1], [3], [0], [3]]), { signals }).map(([all]) => all)).toEqual([0, 2, 0, 3]);
+    expect(
+      countUserRequests(buildReadings([[1], [3], [0], [3]]), { signals }).map(([requestCount]) => requestCount),
+    ).toEqual([0, 2, 0, 3]);
   });
 });
 
@@ -66,7 +70,7 @@ test.each([
   ['/ping', false],
   ['/api/metrics', false],
   ['/health/records', false],
-])('%s is a route of probes alone: %s', (route, expected) => {
+])('decides whether the route %s serves only probes: %s', (route, expected) => {
   expect(isProbeRoute(route)).toBe(expected);
 });
 
@@ -75,11 +79,11 @@ test.each([
   [{ endpoint: 'http', exported_endpoint: '/pay' }, ['exported_endpoint']],
   [{ controller: 'orders', action: 'show' }, ['controller', 'action']],
   [{ endpoint: 'http', code: '200' }, []],
-])('the route of %o is in %o', (labels, expected) => {
+])('detects the route labels of %o as %o', (labels, expected) => {
   expect(detectRouteLabels([new Map(Object.entries(labels))])).toEqual(expected);
 });
 
-test('the probes of a pod are those that send it a request', () => {
+test('lists only the probes that send an HTTP request to the pod', () => {
   const container = {
     name: 'app',
     readinessProbe: { httpGet: { path: '/ready?full=1' }, periodSeconds: 5 },
@@ -96,12 +100,12 @@ test('the probes of a pod are those that send it a request', () => {
 });
 
 test.each([
-  ['three workers', (at: number) => [900, 300, 600][(at * at + (at >> 2)) % 3] ?? 0, true],
+  ['three workers', (scrape: number) => [900, 300, 600][(scrape * scrape + (scrape >> 2)) % 3] ?? 0, true],
   ['one process', () => 900, false],
-  ['one restart', (at: number) => (at < 30 ? 900 : -290), false],
-  ['two Prometheus replicas in turns', (at: number) => 900 - 25 * (at % 2), false],
-])('a metrics port with %s', (_, offset, isWarned) => {
-  const points = Array.from({ length: 60 }, (_, at) => [at * 15_000, offset(at) + 10 * at] as const);
+  ['one restart', (scrape: number) => (scrape < 30 ? 900 : -290), false],
+  ['two Prometheus replicas in turns', (scrape: number) => 900 - 25 * (scrape % 2), false],
+])('warns only about counters from several workers, given a metrics port with %s', (_, offset, expectsWarning) => {
+  const points = Array.from({ length: 60 }, (_, scrape) => [scrape * 15_000, offset(scrape) + 10 * scrape] as const);
   const history = {
     metric: 'm',
     arm: 'stable',
@@ -110,5 +114,5 @@ test.each([
     failures: [],
   } as const;
 
-  expect(checkMultiWorkerCounters('m', history) !== null).toBe(isWarned);
+  expect(checkMultiWorkerCounters('m', history) !== null).toBe(expectsWarning);
 });

@@ -6,7 +6,7 @@ import {
 } from '../../../src/analysis/threshold.ts';
 import { LATENCY } from '../rollout/plan.ts';
 
-describe('a measurement', () => {
+describe('a measurement checked against thresholds', () => {
   const limits = { ...LATENCY, max: null, min: null, maxIncrease: null };
 
   test.each([
@@ -27,7 +27,7 @@ describe('a measurement', () => {
     ['without stable shows no decrease', { maxDecrease: 0.5 }, 1, null, 'unknown'],
     ['within the increase fails on the decrease', { maxIncrease: 0.5, maxDecrease: 0.1 }, 0.8, 1, 'failed'],
     ['above the maximum fails whatever stable has', { max: 0.5, maxIncrease: 0.5 }, 1, null, 'failed'],
-  ])('%s', (_, change, canary, stable, kind) => {
+  ])('a canary value %s', (_, change, canary, stable, kind) => {
     expect(checkValueAgainstThresholds({ ...limits, ...change }, canary, stable).kind).toBe(kind);
   });
 
@@ -36,16 +36,19 @@ describe('a measurement', () => {
     [1, 0, 'pass'],
     [3, 2, 'pass'],
     [4, 3, 'failed'],
-  ] as const)('of %i with %i failed under a limit of 2 is %s', (measurements, failed, kind) => {
-    const spec = { ...limits, failureLimit: 2 };
+  ] as const)(
+    'with `failure-limit: 2`, %i measurements with %i failures give the verdict %s',
+    (measurements, failed, kind) => {
+      const spec = { ...limits, failureLimit: 2 };
 
-    expect(
-      analyseThresholdMetric(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind,
-    ).toBe(kind);
-  });
+      expect(
+        analyseThresholdMetric(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind,
+      ).toBe(kind);
+    },
+  );
 });
 
-const seen = (change: Partial<MeasurementCounts>): MeasurementCounts => ({
+const buildMeasurementCounts = (change: Partial<MeasurementCounts>): MeasurementCounts => ({
   measurements: 1,
   failed: 0,
   failedInAll: 0,
@@ -54,43 +57,48 @@ const seen = (change: Partial<MeasurementCounts>): MeasurementCounts => ({
   ...change,
 });
 
-const BAD = '800 ms exceeds the threshold of 500 ms';
+const BREACH_TEXT = '800 ms exceeds the threshold of 500 ms';
 
-describe('what a threshold says', () => {
-  const tolerant = { ...LATENCY, failureLimit: 2 };
+describe('the explanation of a threshold verdict', () => {
+  const specWithFailureLimit = { ...LATENCY, failureLimit: 2 };
 
   test.each<[string, typeof LATENCY, Partial<MeasurementCounts>, string]>([
     ['before the first measurement', LATENCY, { measurements: 0 }, 'not measured yet'],
     ['when all is well', LATENCY, {}, 'within its thresholds'],
-    ['when it failed', LATENCY, { failed: 1, why: BAD }, `canary value ${BAD}`],
-    ['of the updated stable', LATENCY, { failed: 1, why: BAD, subject: 'stable' }, `stable value ${BAD}`],
-    ['while it is tolerated', tolerant, { failed: 2, why: BAD }, '2 of 2 tolerated failures'],
+    ['when it failed', LATENCY, { failed: 1, why: BREACH_TEXT }, `canary value ${BREACH_TEXT}`],
+    [
+      'of the updated stable',
+      LATENCY,
+      { failed: 1, why: BREACH_TEXT, subject: 'stable' },
+      `stable value ${BREACH_TEXT}`,
+    ],
+    ['while it is tolerated', specWithFailureLimit, { failed: 2, why: BREACH_TEXT }, '2 of 2 tolerated failures'],
     [
       'when it is too often',
-      tolerant,
-      { failed: 3, why: BAD },
-      `canary value ${BAD} (3 failed measurements, 2 tolerated)`,
+      specWithFailureLimit,
+      { failed: 3, why: BREACH_TEXT },
+      `canary value ${BREACH_TEXT} (3 failed measurements, 2 tolerated)`,
     ],
     [
       'after it was too often, where nobody acted on it',
-      tolerant,
+      specWithFailureLimit,
       { failed: 3 },
       'canary value was outside its thresholds earlier (3 failed measurements, 2 tolerated)',
     ],
-  ])('%s', (_, spec, change, sentence) => {
-    expect(analyseThresholdMetric(spec, seen(change)).explanation).toBe(sentence);
+  ])('explains the threshold verdict %s', (_, spec, change, explanation) => {
+    expect(analyseThresholdMetric(spec, buildMeasurementCounts(change)).explanation).toBe(explanation);
   });
 });
 
-describe('checks that may fail so many times in a whole rollout', () => {
+describe('`failed-checks`', () => {
   const spec = { ...LATENCY, failedChecks: 3 };
 
   test.each<[string, Partial<MeasurementCounts>, string, string]>([
     [
       'hold the weight while one fails',
-      { failed: 1, failedInAll: 1, why: BAD },
+      { failed: 1, failedInAll: 1, why: BREACH_TEXT },
       'held',
-      `canary value ${BAD} (failed check 1 of 3)`,
+      `canary value ${BREACH_TEXT} (failed check 1 of 3)`,
     ],
     [
       'let it go on when the next is fine',
@@ -106,9 +114,9 @@ describe('checks that may fail so many times in a whole rollout', () => {
     ],
     [
       'roll back with the last one, at once',
-      { failed: 1, failedInAll: 3, why: BAD },
+      { failed: 1, failedInAll: 3, why: BREACH_TEXT },
       'failed',
-      `canary value ${BAD} (failed check 3 of 3)`,
+      `canary value ${BREACH_TEXT} (failed check 3 of 3)`,
     ],
     ['are fine when none failed', {}, 'pass', 'within its thresholds'],
     ['say nothing before the first', { measurements: 0 }, 'pending', 'not measured yet'],
@@ -118,7 +126,7 @@ describe('checks that may fail so many times in a whole rollout', () => {
       'pending',
       'not measured yet',
     ],
-  ])('%s', (_, change, kind, sentence) => {
-    expect(analyseThresholdMetric(spec, seen(change))).toEqual({ kind, odds: null, explanation: sentence });
+  ])('thresholds with `failed-checks: 3` %s', (_, change, kind, explanation) => {
+    expect(analyseThresholdMetric(spec, buildMeasurementCounts(change))).toEqual({ kind, odds: null, explanation });
   });
 });

@@ -6,8 +6,8 @@ import { naming } from '../providers/findings.ts';
 
 const MINUTE = 60_000;
 
-/** One pod's counter over 15 minutes. */
-const past = (perMinute: number, minutes = 15): Sample => ({
+/** Builds the history of one pod's request counter, by default over 15 minutes. */
+const buildHistory = (perMinute: number, minutes = 15): Sample => ({
   metric: 'errors',
   arm: 'stable',
   kind: 'counters',
@@ -15,28 +15,28 @@ const past = (perMinute: number, minutes = 15): Sample => ({
     {
       id: 'a',
       pod: 'a',
-      points: Array.from({ length: minutes + 1 }, (_, at) => [at * MINUTE, at * perMinute] as const),
+      points: Array.from({ length: minutes + 1 }, (_, minute) => [minute * MINUTE, minute * perMinute] as const),
     },
   ],
   failures: [],
 });
 
 const { judgement } = aSpec({});
-const plan = (minRequests = 20) => ({
+const buildStepSettings = (minRequests = 20) => ({
   steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
   judgement: { ...judgement, minRequests, isPerStep: true as const },
   noDataTimeoutMs: 5 * MINUTE,
 });
 
-describe('without `min-requests`', () => {
-  const byDefault = { ...plan(), judgement };
+describe('low traffic without `min-requests`', () => {
+  const byDefault = { ...buildStepSettings(), judgement };
 
-  test('a step with too little traffic is no finding', () => {
-    expect(checkTrafficIsSufficient('metric "errors"', past(12), byDefault)).toBeNull();
+  test('does not warn about a step with little traffic if `min-requests` is unset', () => {
+    expect(checkTrafficIsSufficient('metric "errors"', buildHistory(12), byDefault)).toBeNull();
   });
 
-  test.each([0, 4])('%i requests a minute are too few for the whole rollout', (perMinute) => {
-    expect(checkTrafficIsSufficient('metric "errors"', past(perMinute), byDefault)).toMatchObject({
+  test.each([0, 4])('warns that %i requests a minute are too few for the whole rollout', (perMinute) => {
+    expect(checkTrafficIsSufficient('metric "errors"', buildHistory(perMinute), byDefault)).toMatchObject({
       severity: 'warning',
       code: 'metric-no-data',
       cannotSucceed: true,
@@ -45,28 +45,28 @@ describe('without `min-requests`', () => {
   });
 });
 
-describe('traffic that cannot fill a step', () => {
-  test('is told with what would do', () => {
-    const found = checkTrafficIsSufficient('metric "errors"', past(12), plan());
+describe('traffic that is too low for `min-requests`', () => {
+  test('warns about low traffic, and suggests a weight, an interval and `min-requests`', () => {
+    const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(12), buildStepSettings());
 
-    expect(found).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
-    expect(found?.message).toEqual(naming('12', '5%', '3', '20'));
-    expect(found?.advice).toEqual(naming('28', '34m', '`min-requests: 3`'));
+    expect(finding).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
+    expect(finding?.message).toEqual(naming('12', '5%', '3', '20'));
+    expect(finding?.advice).toEqual(naming('28', '34m', '`min-requests: 3`'));
   });
 
-  test('is told where there is none at all', () => {
-    const found = checkTrafficIsSufficient('metric "errors"', past(0), plan());
+  test('suggests `on-no-data: ignore` if there is no traffic at all', () => {
+    const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(0), buildStepSettings());
 
-    expect(found?.message).toEqual(naming('5%', ' 0 ', '20'));
-    expect(found?.advice).toContain('`on-no-data: ignore`');
+    expect(finding?.message).toEqual(naming('5%', ' 0 ', '20'));
+    expect(finding?.advice).toContain('`on-no-data: ignore`');
   });
 
   test.each([
-    ['there is enough', past(100), plan()],
-    ['fewer are asked for', past(12), plan(3)],
-    ['the past is too short to tell', past(12, 1), plan()],
-    ['there is no past', null, plan()],
-  ])('is none where %s', (_, sample, asked) => {
-    expect(checkTrafficIsSufficient('metric "errors"', sample, asked)).toBeNull();
+    ['there is enough', buildHistory(100), buildStepSettings()],
+    ['fewer are asked for', buildHistory(12), buildStepSettings(3)],
+    ['the past is too short to tell', buildHistory(12, 1), buildStepSettings()],
+    ['there is no past', null, buildStepSettings()],
+  ])('does not warn about low traffic if %s', (_, sample, settings) => {
+    expect(checkTrafficIsSufficient('metric "errors"', sample, settings)).toBeNull();
   });
 });

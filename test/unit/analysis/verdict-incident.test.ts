@@ -8,72 +8,80 @@ import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
 import { seeded } from '../rollout/random.ts';
 
 const WEIGHTS = [0.05, 0.1, 0.2, 0.5, 0.8];
-const TICKS_A_STEP = 12;
-const TICK_SECONDS = 5;
+const POLLS_PER_STEP = 12;
+const POLL_SECONDS = 5;
 const INCIDENT_SECONDS = 60;
 
-const CEILING = { ...ERRORS, ceiling: 0.02 };
+const METRIC_WITH_CEILING = { ...ERRORS, ceiling: 0.02 };
 const CALIBRATION = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
-const SETTINGS = buildEvidenceSettings(CEILING, CALIBRATION, WEIGHTS.length, null);
-const NOTHING: RequestCounts = { requests: 0, failures: 0 };
-const ENOUGH: RequestCounts = { requests: 99, failures: 0 };
+const SETTINGS = buildEvidenceSettings(METRIC_WITH_CEILING, CALIBRATION, WEIGHTS.length, null);
+const NO_REQUESTS: RequestCounts = { requests: 0, failures: 0 };
+const ENOUGH_REQUESTS: RequestCounts = { requests: 99, failures: 0 };
 
-/** How many of so many events of such a chance happen; Poisson, as requests come. */
-const drawn = (random: () => number, mean: number): number => {
+/** Draws a count from a Poisson distribution with this mean. */
+const drawPoisson = (random: () => number, mean: number): number => {
   let [count, product] = [0, random()];
   for (; product > Math.exp(-mean); count += 1) product *= random();
   return count;
 };
 
-interface Schedule {
+interface IncidentScenario {
   readonly requestsPerSecond: number;
   readonly failing: number;
-  /** How many times as often both fail while there is an incident; and the canary, always. */
+  /** The factor by which both versions' error rates rise during the incident. */
   readonly incident: number;
+  /** The factor by which the canary's error rate always exceeds stable's. */
   readonly canary: number;
 }
 
-const isFailed = (evidence: Evidence, step: number): boolean => {
+const isVerdictFailed = (evidence: Evidence, step: number): boolean => {
   const stream = {
     bound: null,
     pending: { stable: null, canary: null },
-    total: { stable: NOTHING, canary: NOTHING },
+    total: { stable: NO_REQUESTS, canary: NO_REQUESTS },
     evidence,
   };
-  const state = { streams: [stream], step: { stable: ENOUGH, canary: ENOUGH }, failuresByPod: {} };
+  const state = { streams: [stream], step: { stable: ENOUGH_REQUESTS, canary: ENOUGH_REQUESTS }, failuresByPod: {} };
   const judgement = { ...JUDGEMENT, metrics: { errors: CALIBRATION } };
-  return analyseMetrics([{ spec: CEILING, state }], { ...BENCH, judgement, step })[0]?.kind === 'failed';
+  return analyseMetrics([{ spec: METRIC_WITH_CEILING, state }], { ...BENCH, judgement, step })[0]?.kind === 'failed';
 };
 
-const rollsBack = (seed: number, { requestsPerSecond, failing, incident, canary }: Schedule): boolean => {
+const isReleaseRolledBack = (
+  seed: number,
+  { requestsPerSecond, failing, incident, canary }: IncidentScenario,
+): boolean => {
   const random = seeded(seed);
-  const begins = random() * WEIGHTS.length * TICKS_A_STEP * TICK_SECONDS;
+  const incidentStart = random() * WEIGHTS.length * POLLS_PER_STEP * POLL_SECONDS;
   let evidence = NO_EVIDENCE;
-  for (let tick = 0; tick < WEIGHTS.length * TICKS_A_STEP; tick += 1) {
-    const [step, now] = [Math.floor(tick / TICKS_A_STEP), tick * TICK_SECONDS];
-    const isOn = now >= begins && now < begins + INCIDENT_SECONDS;
-    const arm = (part: number, worse: number): RequestCounts => {
-      const requests = drawn(random, requestsPerSecond * TICK_SECONDS * part);
-      const failures = drawn(random, requests * failing * worse * (isOn ? incident : 1));
+  for (let tick = 0; tick < WEIGHTS.length * POLLS_PER_STEP; tick += 1) {
+    const [step, now] = [Math.floor(tick / POLLS_PER_STEP), tick * POLL_SECONDS];
+    const isDuringIncident = now >= incidentStart && now < incidentStart + INCIDENT_SECONDS;
+    const drawCounts = (part: number, worse: number): RequestCounts => {
+      const requests = drawPoisson(random, requestsPerSecond * POLL_SECONDS * part);
+      const failures = drawPoisson(random, requests * failing * worse * (isDuringIncident ? incident : 1));
       return { requests, failures: Math.min(requests, failures) };
     };
     const part = WEIGHTS[step] ?? 0;
-    const counts = { step, subject: arm(part, canary), reference: arm(1 - part, 1), frozen: null };
+    const counts = { step, subject: drawCounts(part, canary), reference: drawCounts(1 - part, 1), frozen: null };
     evidence = updateEvidence(evidence, counts, SETTINGS);
-    if (isFailed(evidence, step)) return true;
+    if (isVerdictFailed(evidence, step)) return true;
   }
   return false;
 };
 
-const share = (scene: Schedule): number => {
-  const runs = Array.from({ length: 400 }, (_, index) => rollsBack(index + 1, scene));
+const computeRollbackRate = (scenario: IncidentScenario): number => {
+  const runs = Array.from({ length: 400 }, (_, index) => isReleaseRolledBack(index + 1, scenario));
   return runs.filter(Boolean).length / runs.length;
 };
 
-test('with a ceiling, an incident of both versions rolls hardly a good release back', () => {
-  expect(share({ requestsPerSecond: 10, failing: 0.01, incident: 8, canary: 1 })).toBeLessThanOrEqual(0.02);
+test('with a `ceiling`, an incident that hits both versions rolls back at most 2% of good releases', () => {
+  expect(computeRollbackRate({ requestsPerSecond: 10, failing: 0.01, incident: 8, canary: 1 })).toBeLessThanOrEqual(
+    0.02,
+  );
 });
 
-test('with a ceiling, a new version that fails five times as often is rolled back as without an incident', () => {
-  expect(share({ requestsPerSecond: 10, failing: 0.01, incident: 1, canary: 5 })).toBeGreaterThanOrEqual(0.95);
+test('with a `ceiling`, a canary with five times stable’s error rate is rolled back in at least 95% of runs', () => {
+  expect(computeRollbackRate({ requestsPerSecond: 10, failing: 0.01, incident: 1, canary: 5 })).toBeGreaterThanOrEqual(
+    0.95,
+  );
 });

@@ -6,122 +6,161 @@ import type { MetricVerdict } from '../../../src/model/rollout.ts';
 import { type Counts, SLOW, type Told, verdictsOn } from '../rollout/bench.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
 
-type Row = readonly [title: string, told: Told | readonly Told[], change?: Partial<AnalysisContext>];
+type VerdictCase = readonly [title: string, told: Told | readonly Told[], change?: Partial<AnalysisContext>];
 
-const on = (
+const buildPollCounts = (
   [k, n]: readonly [number, number],
-  [m, all]: readonly [number, number],
+  [m, total]: readonly [number, number],
   change: Partial<Counts> = {},
-): Counts => ({ subject: [k, n], reference: [m, all], ...change });
-const saw = (
+): Counts => ({ subject: [k, n], reference: [m, total], ...change });
+const buildSinglePollMetric = (
   canary: readonly [number, number],
   stable: readonly [number, number],
   change: Partial<Told> = {},
 ): Told => ({
-  ticks: [on(canary, stable)],
+  ticks: [buildPollCounts(canary, stable)],
   ...change,
 });
 
-const CEILING = { ...ERRORS, ceiling: 0.02 };
-const SLO = { ...ERRORS, ceiling: 0.0144, slo: { objective: 0.999, burnRate: 14.4 } };
-const FLOOR = { ...ERRORS, floor: 0.005 };
-const DRY = { ...ERRORS, dryRun: true };
-const TWO = { errors: { ...ERRORS }, slow: { ...SLOW } };
-const asks: Partial<AnalysisContext> = { judgement: { ...JUDGEMENT, requireEvidence: 3 }, isLast: true };
-const long: Partial<AnalysisContext> = { isHeldLongEnough: true };
-const stable: Partial<AnalysisContext> = { subject: 'stable', steps: 2 };
-const INCIDENT = on([8, 100], [152, 1_900]);
+const METRIC_WITH_CEILING = { ...ERRORS, ceiling: 0.02 };
+const METRIC_WITH_SLO = { ...ERRORS, ceiling: 0.0144, slo: { objective: 0.999, burnRate: 14.4 } };
+const METRIC_WITH_FLOOR = { ...ERRORS, floor: 0.005 };
+const DRY_RUN_METRIC = { ...ERRORS, dryRun: true };
+const TWO_METRICS = { errors: { ...ERRORS }, slow: { ...SLOW } };
+const REQUIRES_EVIDENCE: Partial<AnalysisContext> = { judgement: { ...JUDGEMENT, requireEvidence: 3 }, isLast: true };
+const HELD_LONG_ENOUGH: Partial<AnalysisContext> = { isHeldLongEnough: true };
+const UPDATED_STABLE: Partial<AnalysisContext> = { subject: 'stable', steps: 2 };
+const INCIDENT_POLL = buildPollCounts([8, 100], [152, 1_900]);
 
-const late = [on([1, 732], [8, 5_267]), on([67, 234], [1, 266], { step: 2 })];
+const LATE_FAILURE_POLLS = [buildPollCounts([1, 732], [8, 5_267]), buildPollCounts([67, 234], [1, 266], { step: 2 })];
 
-const ROWS: readonly Row[] = [
-  ['low traffic', saw([0, 12], [0, 228])],
-  ['low traffic that failed', saw([1, 12], [0, 228])],
+const VERDICT_CASES: readonly VerdictCase[] = [
+  ['low traffic', buildSinglePollMetric([0, 12], [0, 228])],
+  ['low traffic that failed', buildSinglePollMetric([1, 12], [0, 228])],
   ['nothing yet', { ticks: [] }],
   ['stable missing', { ticks: [], had: 40 }],
-  ['the first seconds of pods do not count', saw([0, 12], [0, 380], { had: 40 }), ignoring(30_000)],
-  ['stable lags behind', { ticks: [on([0, 600], [2, 5_400])], had: 340 }, { step: 1 }],
-  ['no failures at all', saw([0, 1_500], [0, 28_500])],
-  ['no failures of the canary', saw([0, 1_500], [30, 28_500])],
-  ['no failures, in clumps', saw([0, 1_500], [30, 28_500], { calibration: { phi: 3 } })],
-  ['one failure of many', saw([1, 400], [0, 7_600])],
-  ['as good as stable', saw([10, 9_900], [20, 20_100])],
-  ['as good as stable, surely', saw([100, 99_000], [200, 201_000])],
-  ['stable is worse', saw([2, 1_500], [300, 28_500])],
-  ['held', saw([2, 100], [2, 1_900])],
-  ['held with two failures beyond all doubt', saw([2, 100], [0, 99_900])],
-  ['held long enough', saw([2, 100], [2, 1_900]), long],
-  ['held in clumps', saw([6, 100], [4, 1_900], { calibration: { phi: 3 } })],
-  ['failed', saw([3, 125], [2, 2_375])],
-  ['failed, nothing on stable', saw([50, 100], [0, 1_900])],
-  ['failed, though it was held long enough', saw([50, 100], [0, 1_900]), long],
-  ['failed in clumps', saw([16, 125], [4, 2_375], { calibration: { phi: 3 } })],
-  ['failed beyond a wide tolerance', saw([9, 125], [10, 2_375], { calibration: { tolerance: 1.5 } })],
+  [
+    'the first seconds of pods do not count',
+    buildSinglePollMetric([0, 12], [0, 380], { had: 40 }),
+    buildIgnoreFirstContext(30_000),
+  ],
+  ['stable lags behind', { ticks: [buildPollCounts([0, 600], [2, 5_400])], had: 340 }, { step: 1 }],
+  ['no failures at all', buildSinglePollMetric([0, 1_500], [0, 28_500])],
+  ['no failures of the canary', buildSinglePollMetric([0, 1_500], [30, 28_500])],
+  ['no failures, in clumps', buildSinglePollMetric([0, 1_500], [30, 28_500], { calibration: { phi: 3 } })],
+  ['one failure of many', buildSinglePollMetric([1, 400], [0, 7_600])],
+  ['as good as stable', buildSinglePollMetric([10, 9_900], [20, 20_100])],
+  ['as good as stable, surely', buildSinglePollMetric([100, 99_000], [200, 201_000])],
+  ['stable is worse', buildSinglePollMetric([2, 1_500], [300, 28_500])],
+  ['held', buildSinglePollMetric([2, 100], [2, 1_900])],
+  ['held with two failures beyond all doubt', buildSinglePollMetric([2, 100], [0, 99_900])],
+  ['held long enough', buildSinglePollMetric([2, 100], [2, 1_900]), HELD_LONG_ENOUGH],
+  ['held in clumps', buildSinglePollMetric([6, 100], [4, 1_900], { calibration: { phi: 3 } })],
+  ['failed', buildSinglePollMetric([3, 125], [2, 2_375])],
+  ['failed, nothing on stable', buildSinglePollMetric([50, 100], [0, 1_900])],
+  ['failed, though it was held long enough', buildSinglePollMetric([50, 100], [0, 1_900]), HELD_LONG_ENOUGH],
+  ['failed in clumps', buildSinglePollMetric([16, 125], [4, 2_375], { calibration: { phi: 3 } })],
+  ['failed beyond a wide tolerance', buildSinglePollMetric([9, 125], [10, 2_375], { calibration: { tolerance: 1.5 } })],
   [
     'failed on one pod',
-    saw([4, 125], [2, 2_375], { failuresByPod: { 'checkout-canary-x2kqv': 4 } }),
+    buildSinglePollMetric([4, 125], [2, 2_375], { failuresByPod: { 'checkout-canary-x2kqv': 4 } }),
     { canaryPods: 4 },
   ],
   [
     'failed on two pods',
-    saw([4, 125], [2, 2_375], { failuresByPod: { 'checkout-canary-x2kqv': 3, 'checkout-canary-8fz2p': 1 } }),
+    buildSinglePollMetric([4, 125], [2, 2_375], {
+      failuresByPod: { 'checkout-canary-x2kqv': 3, 'checkout-canary-8fz2p': 1 },
+    }),
     { canaryPods: 4 },
   ],
-  ['failed on the only pod', saw([4, 125], [2, 2_375], { failuresByPod: { 'checkout-canary-x2kqv': 4 } })],
-  ['failed since a later step', { ticks: late }],
-  ['held since a later step', { ticks: [on([0, 700], [1, 5_300]), on([5, 90], [3, 360], { step: 1 })] }],
+  [
+    'failed on the only pod',
+    buildSinglePollMetric([4, 125], [2, 2_375], { failuresByPod: { 'checkout-canary-x2kqv': 4 } }),
+  ],
+  ['failed since a later step', { ticks: LATE_FAILURE_POLLS }],
+  [
+    'held since a later step',
+    { ticks: [buildPollCounts([0, 700], [1, 5_300]), buildPollCounts([5, 90], [3, 360], { step: 1 })] },
+  ],
   [
     'failed with all traffic, against the past',
-    { ticks: [on([0, 5_000], [6, 5_000]), on([25, 900], [0, 0], { step: 1, frozen: 0.004 })] },
+    {
+      ticks: [buildPollCounts([0, 5_000], [6, 5_000]), buildPollCounts([25, 900], [0, 0], { step: 1, frozen: 0.004 })],
+    },
   ],
-  ['failed by the ceiling alone', saw([70, 2_000], [114, 6_000], { spec: CEILING })],
-  ['failed by the ceiling, with nothing to compare with', saw([60, 1_500], [0, 0], { spec: CEILING })],
+  ['failed by the ceiling alone', buildSinglePollMetric([70, 2_000], [114, 6_000], { spec: METRIC_WITH_CEILING })],
+  [
+    'failed by the ceiling, with nothing to compare with',
+    buildSinglePollMetric([60, 1_500], [0, 0], { spec: METRIC_WITH_CEILING }),
+  ],
   [
     'above the ceiling, and hardly worse',
-    saw([100, 3_000], [57, 3_000], { spec: CEILING, calibration: { tolerance: 1.5 } }),
+    buildSinglePollMetric([100, 3_000], [57, 3_000], { spec: METRIC_WITH_CEILING, calibration: { tolerance: 1.5 } }),
   ],
   [
     'above the ceiling for so long',
-    saw([100, 3_000], [57, 3_000], { spec: CEILING, calibration: { tolerance: 1.5 } }),
-    long,
+    buildSinglePollMetric([100, 3_000], [57, 3_000], { spec: METRIC_WITH_CEILING, calibration: { tolerance: 1.5 } }),
+    HELD_LONG_ENOUGH,
   ],
-  ['failed by the ceiling, and worse', saw([60, 1_500], [40, 28_500], { spec: CEILING })],
-  ['failed by the ceiling of an objective', saw([53, 2_000], [82, 6_000], { spec: SLO })],
-  ['both above the ceiling', saw([60, 1_500], [1_200, 28_500], { spec: CEILING })],
-  ['both above the ceiling of an objective', saw([60, 1_500], [1_200, 28_500], { spec: SLO })],
+  ['failed by the ceiling, and worse', buildSinglePollMetric([60, 1_500], [40, 28_500], { spec: METRIC_WITH_CEILING })],
+  ['failed by the ceiling of an objective', buildSinglePollMetric([53, 2_000], [82, 6_000], { spec: METRIC_WITH_SLO })],
+  ['both above the ceiling', buildSinglePollMetric([60, 1_500], [1_200, 28_500], { spec: METRIC_WITH_CEILING })],
+  [
+    'both above the ceiling of an objective',
+    buildSinglePollMetric([60, 1_500], [1_200, 28_500], { spec: METRIC_WITH_SLO }),
+  ],
   [
     'both above the ceiling since a later step',
-    { spec: CEILING, ticks: [on([4, 500], [95, 9_500]), { ...on([40, 500], [158, 2_000]), step: 2 }] },
+    {
+      spec: METRIC_WITH_CEILING,
+      ticks: [buildPollCounts([4, 500], [95, 9_500]), { ...buildPollCounts([40, 500], [158, 2_000]), step: 2 }],
+    },
   ],
-  ['both above the ceiling, held long enough', saw([60, 1_500], [1_200, 28_500], { spec: CEILING }), long],
-  ['an incident of both', { spec: CEILING, ticks: [INCIDENT] }],
-  ['worse, but below the floor', saw([3, 1_000], [2, 19_000], { spec: FLOOR })],
-  ['worse, and above the floor', saw([30, 1_000], [20, 19_000], { spec: FLOOR })],
-  ['dry run', saw([3, 125], [2, 2_375], { spec: DRY })],
-  ['dry run, suspicious', saw([2, 100], [2, 1_900], { spec: DRY })],
-  ['evidence is required, and there is too little', saw([1, 400], [8, 7_600]), asks],
-  ['evidence is required, and there is none', saw([1, 400], [0, 7_600]), asks],
-  ['evidence is required, and nothing ever fails', saw([0, 4_000], [0, 76_000]), asks],
-  ['evidence is required, and there is enough', saw([10, 9_900], [20, 20_100]), asks],
-  ['evidence is required, and nothing fails near the floor', saw([0, 4_000], [0, 76_000], { spec: FLOOR }), asks],
-  ['evidence is required, but not before the last step', saw([1, 400], [8, 7_600]), { ...asks, isLast: false }],
-  ['evidence is required, but not of a dry run', saw([1, 400], [8, 7_600], { spec: DRY }), asks],
-  ['the updated stable is worse', saw([5, 20], [0, 80]), stable],
-  ['the updated stable is as good', saw([1, 2_000], [5, 8_000]), stable],
-  ['the updated stable had too little', saw([0, 12], [0, 80]), stable],
+  [
+    'both above the ceiling, held long enough',
+    buildSinglePollMetric([60, 1_500], [1_200, 28_500], { spec: METRIC_WITH_CEILING }),
+    HELD_LONG_ENOUGH,
+  ],
+  ['an incident of both', { spec: METRIC_WITH_CEILING, ticks: [INCIDENT_POLL] }],
+  ['worse, but below the floor', buildSinglePollMetric([3, 1_000], [2, 19_000], { spec: METRIC_WITH_FLOOR })],
+  ['worse, and above the floor', buildSinglePollMetric([30, 1_000], [20, 19_000], { spec: METRIC_WITH_FLOOR })],
+  ['dry run', buildSinglePollMetric([3, 125], [2, 2_375], { spec: DRY_RUN_METRIC })],
+  ['dry run, suspicious', buildSinglePollMetric([2, 100], [2, 1_900], { spec: DRY_RUN_METRIC })],
+  ['evidence is required, and there is too little', buildSinglePollMetric([1, 400], [8, 7_600]), REQUIRES_EVIDENCE],
+  ['evidence is required, and there is none', buildSinglePollMetric([1, 400], [0, 7_600]), REQUIRES_EVIDENCE],
+  ['evidence is required, and nothing ever fails', buildSinglePollMetric([0, 4_000], [0, 76_000]), REQUIRES_EVIDENCE],
+  ['evidence is required, and there is enough', buildSinglePollMetric([10, 9_900], [20, 20_100]), REQUIRES_EVIDENCE],
+  [
+    'evidence is required, and nothing fails near the floor',
+    buildSinglePollMetric([0, 4_000], [0, 76_000], { spec: METRIC_WITH_FLOOR }),
+    REQUIRES_EVIDENCE,
+  ],
+  [
+    'evidence is required, but not before the last step',
+    buildSinglePollMetric([1, 400], [8, 7_600]),
+    { ...REQUIRES_EVIDENCE, isLast: false },
+  ],
+  [
+    'evidence is required, but not of a dry run',
+    buildSinglePollMetric([1, 400], [8, 7_600], { spec: DRY_RUN_METRIC }),
+    REQUIRES_EVIDENCE,
+  ],
+  ['the updated stable is worse', buildSinglePollMetric([5, 20], [0, 80]), UPDATED_STABLE],
+  ['the updated stable is as good', buildSinglePollMetric([1, 2_000], [5, 8_000]), UPDATED_STABLE],
+  ['the updated stable had too little', buildSinglePollMetric([0, 12], [0, 80]), UPDATED_STABLE],
   [
     'the updated stable is worse, with all traffic',
-    { ticks: [on([0, 20], [1, 80]), on([9, 100], [0, 0], { step: 1, frozen: 0.02 })] },
-    stable,
+    { ticks: [buildPollCounts([0, 20], [1, 80]), buildPollCounts([9, 100], [0, 0], { step: 1, frozen: 0.02 })] },
+    UPDATED_STABLE,
   ],
-  ['slower', { spec: SLOW, streams: [{ bound: 0.25, ticks: [on([10, 250], [42, 4_750])] }] }],
+  ['slower', { spec: SLOW, streams: [{ bound: 0.25, ticks: [buildPollCounts([10, 250], [42, 4_750])] }] }],
   [
     'slower at one bound of two',
     {
       spec: SLOW,
       streams: [
-        { bound: 0.1, ticks: [on([80, 250], [1_300, 4_750])] },
-        { bound: 1, ticks: [on([8, 250], [3, 4_750])] },
+        { bound: 0.1, ticks: [buildPollCounts([80, 250], [1_300, 4_750])] },
+        { bound: 1, ticks: [buildPollCounts([8, 250], [3, 4_750])] },
       ],
     },
   ],
@@ -130,8 +169,8 @@ const ROWS: readonly Row[] = [
     {
       spec: { ...SLOW, bound: 0.5 },
       streams: [
-        { bound: 0.1, ticks: [on([60, 250], [1_300, 4_750])] },
-        { bound: 0.5, ticks: [on([7, 250], [21, 4_750])] },
+        { bound: 0.1, ticks: [buildPollCounts([60, 250], [1_300, 4_750])] },
+        { bound: 0.5, ticks: [buildPollCounts([7, 250], [21, 4_750])] },
       ],
     },
   ],
@@ -140,152 +179,181 @@ const ROWS: readonly Row[] = [
     {
       spec: SLOW,
       streams: [
-        { bound: 0.1, ticks: [on([130, 2_500], [2_500, 47_500])] },
-        { bound: 1, ticks: [on([0, 2_500], [6, 47_500])] },
+        { bound: 0.1, ticks: [buildPollCounts([130, 2_500], [2_500, 47_500])] },
+        { bound: 1, ticks: [buildPollCounts([0, 2_500], [6, 47_500])] },
       ],
     },
   ],
-  ['none slow', { spec: { ...SLOW, unit: null }, streams: [{ bound: 250, ticks: [on([0, 2_500], [0, 47_500])] }] }],
+  [
+    'none slow',
+    { spec: { ...SLOW, unit: null }, streams: [{ bound: 250, ticks: [buildPollCounts([0, 2_500], [0, 47_500])] }] },
+  ],
   ['no bound tells anything', { spec: SLOW, streams: [] }],
   [
     'two metrics, one failed',
     [
-      saw([9, 125], [2, 2_375], { spec: TWO.errors, calibration: { part: 2 / 3 } }),
-      { spec: TWO.slow, streams: [{ bound: 0.25, ticks: [on([1, 125], [20, 2_375])] }], calibration: { part: 1 / 3 } },
+      buildSinglePollMetric([9, 125], [2, 2_375], { spec: TWO_METRICS.errors, calibration: { part: 2 / 3 } }),
+      {
+        spec: TWO_METRICS.slow,
+        streams: [{ bound: 0.25, ticks: [buildPollCounts([1, 125], [20, 2_375])] }],
+        calibration: { part: 1 / 3 },
+      },
     ],
   ],
   [
     'two metrics, suspicious together',
     [
-      saw([3, 125], [3, 2_375], { spec: TWO.errors, calibration: { part: 2 / 3 } }),
-      { spec: TWO.slow, streams: [{ bound: 0.25, ticks: [on([5, 125], [20, 2_375])] }], calibration: { part: 1 / 3 } },
+      buildSinglePollMetric([3, 125], [3, 2_375], { spec: TWO_METRICS.errors, calibration: { part: 2 / 3 } }),
+      {
+        spec: TWO_METRICS.slow,
+        streams: [{ bound: 0.25, ticks: [buildPollCounts([5, 125], [20, 2_375])] }],
+        calibration: { part: 1 / 3 },
+      },
     ],
   ],
 ];
 
-function ignoring(ignoreFirstMs: number): Partial<AnalysisContext> {
+function buildIgnoreFirstContext(ignoreFirstMs: number): Partial<AnalysisContext> {
   return { judgement: { ...JUDGEMENT, ignoreFirstMs } };
 }
 
-const lineOf = ({ kind, odds, explanation }: MetricVerdict): string =>
+const formatVerdictLine = ({ kind, odds, explanation }: MetricVerdict): string =>
   `  ${kind.padEnd(8)} ${odds === null ? '' : `${formatEvidenceScore(odds)}: `}${explanation}`;
 
-const verdictsOf = ([, told, change]: Row): readonly MetricVerdict[] =>
-  verdictsOn('length' in told ? told : [told], change);
+const analyseCase = ([, metric, change]: VerdictCase): readonly MetricVerdict[] =>
+  verdictsOn('length' in metric ? metric : [metric], change);
 
-test('every verdict has a sentence of its own', async () => {
-  const text = ROWS.map((row) => [row[0], ...verdictsOf(row).map(lineOf)].join('\n')).join('\n\n');
+test('the explanation of every verdict matches the snapshot', async () => {
+  const text = VERDICT_CASES.map((row) => [row[0], ...analyseCase(row).map(formatVerdictLine)].join('\n')).join('\n\n');
 
   await expect(`${text}\n`).toMatchFileSnapshot('verdicts.txt');
 });
 
-const one = (told: Told, change?: Partial<AnalysisContext>): MetricVerdict => {
-  const [verdict] = verdictsOn([told], change);
+const analyseSingleMetric = (metric: Told, change?: Partial<AnalysisContext>): MetricVerdict => {
+  const [verdict] = verdictsOn([metric], change);
   if (verdict === undefined) throw new Error('one metric has one verdict');
   return verdict;
 };
 
-test('a stable that fails everything does not excuse a canary that does so too, once the weight has stood for it', () => {
-  const both = (failures: number): Told => saw([failures, 200], [3_800, 3_800], { spec: CEILING });
+test('rolls back a canary that fails everything after the hold, even if stable fails everything too', () => {
+  const buildBothFailing = (failures: number): Told =>
+    buildSinglePollMetric([failures, 200], [3_800, 3_800], { spec: METRIC_WITH_CEILING });
 
-  expect([one(both(200)).kind, one(both(200), long).kind]).toEqual(['held', 'failed']);
-  expect(one(both(200), long).explanation).toContain('exceeding the ceiling of 2%');
-  expect(one(both(20), long).kind).toBe('pass');
+  expect([
+    analyseSingleMetric(buildBothFailing(200)).kind,
+    analyseSingleMetric(buildBothFailing(200), HELD_LONG_ENOUGH).kind,
+  ]).toEqual(['held', 'failed']);
+  expect(analyseSingleMetric(buildBothFailing(200), HELD_LONG_ENOUGH).explanation).toContain(
+    'exceeding the ceiling of 2%',
+  );
+  expect(analyseSingleMetric(buildBothFailing(20), HELD_LONG_ENOUGH).kind).toBe('pass');
 });
 
-const kindsOf = (told: readonly Told[], change?: Partial<AnalysisContext>): readonly string[] =>
-  verdictsOn(told, change).map(({ kind }) => kind);
+const listVerdictKinds = (metrics: readonly Told[], change?: Partial<AnalysisContext>): readonly string[] =>
+  verdictsOn(metrics, change).map(({ kind }) => kind);
 
-const BAD: Told = saw([50, 100], [0, 1_900]);
-const FINE: Told = { spec: SLOW, streams: [{ bound: 0.25, ticks: [on([1, 100], [20, 1_900])] }] };
+const FAILING_METRIC: Told = buildSinglePollMetric([50, 100], [0, 1_900]);
+const HEALTHY_LATENCY: Told = {
+  spec: SLOW,
+  streams: [{ bound: 0.25, ticks: [buildPollCounts([1, 100], [20, 1_900])] }],
+};
 
-describe('several metrics', () => {
-  test('that only report are judged each by itself, and change nothing for the others', () => {
-    const dry = { ...BAD, spec: { ...ERRORS, name: 'dry', dryRun: true } };
+describe('analysis of several metrics', () => {
+  test('analyses a dry-run metric alone, without affecting the other metrics', () => {
+    const dry = { ...FAILING_METRIC, spec: { ...ERRORS, name: 'dry', dryRun: true } };
 
-    expect(kindsOf([dry, FINE])).toEqual(['failed', 'pass']);
-    expect(one(FINE)).toEqual(verdictsOn([dry, FINE])[1]);
-    expect(one({ ...dry, spec: DRY })).toEqual(verdictsOn([dry, FINE])[0]);
+    expect(listVerdictKinds([dry, HEALTHY_LATENCY])).toEqual(['failed', 'pass']);
+    expect(analyseSingleMetric(HEALTHY_LATENCY)).toEqual(verdictsOn([dry, HEALTHY_LATENCY])[1]);
+    expect(analyseSingleMetric({ ...dry, spec: DRY_RUN_METRIC })).toEqual(verdictsOn([dry, HEALTHY_LATENCY])[0]);
   });
 
-  test('that only report take nothing from one that decides and is bad too', () => {
-    const dry = { ...saw([90, 100], [0, 1_900]), spec: { ...ERRORS, name: 'dry', dryRun: true } };
+  test('fails a bad metric even if a dry-run metric is worse', () => {
+    const dry = { ...buildSinglePollMetric([90, 100], [0, 1_900]), spec: { ...ERRORS, name: 'dry', dryRun: true } };
 
-    expect(kindsOf([dry, BAD])).toEqual(['failed', 'failed']);
+    expect(listVerdictKinds([dry, FAILING_METRIC])).toEqual(['failed', 'failed']);
   });
 
-  test('that only report may all be bad at once', () => {
-    const dry = ['a', 'b'].map((name) => ({ ...BAD, spec: { ...ERRORS, name, dryRun: true } }));
+  test('fails several dry-run metrics at once', () => {
+    const dry = ['a', 'b'].map((name) => ({ ...FAILING_METRIC, spec: { ...ERRORS, name, dryRun: true } }));
 
-    expect(kindsOf(dry)).toEqual(['failed', 'failed']);
+    expect(listVerdictKinds(dry)).toEqual(['failed', 'failed']);
   });
 
-  test('count by their parts', () => {
+  test('averages the metrics’ evidence scores by their weights', () => {
     const half = { calibration: { part: 0.5 } };
-    const [alone] = verdictsOn([saw([3, 125], [2, 2_375])]);
+    const [alone] = verdictsOn([buildSinglePollMetric([3, 125], [2, 2_375])]);
     const [merged, other] = verdictsOn([
-      { ...saw([3, 125], [2, 2_375]), ...half },
-      { ...FINE, ...half },
+      { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
+      { ...HEALTHY_LATENCY, ...half },
     ]);
 
     expect([alone?.kind, merged?.kind, other?.kind]).toEqual(['failed', 'held', 'pass']);
     expect(merged?.odds).toBeCloseTo(((alone?.odds ?? 0) + (other?.odds ?? 0)) / 2, 10);
   });
 
-  test('name the one that says most, even where another is bad too', () => {
+  test('fails only the metric with the strongest evidence, even if another is bad too', () => {
     const half = { calibration: { part: 0.5 } };
-    const worse = { ...saw([90, 100], [0, 1_900]), spec: { ...ERRORS, name: 'worse' }, ...half };
+    const worse = { ...buildSinglePollMetric([90, 100], [0, 1_900]), spec: { ...ERRORS, name: 'worse' }, ...half };
 
-    expect(kindsOf([{ ...saw([9, 100], [3, 1_900]), ...half }, worse])).toEqual(['pass', 'failed']);
+    expect(listVerdictKinds([{ ...buildSinglePollMetric([9, 100], [3, 1_900]), ...half }, worse])).toEqual([
+      'pass',
+      'failed',
+    ]);
   });
 
-  test('may be none', () => {
+  test('returns no verdicts without metrics', () => {
     expect(verdictsOn([])).toEqual([]);
   });
 });
 
-describe('a latency', () => {
-  test("is limited at the user's bound only: where many are slow by nature, the others have no ceiling", () => {
+describe('analysis of a latency metric', () => {
+  test("applies the ceiling only to the user's `bound`, not to the automatic bounds", () => {
     const spec = { ...SLOW, bound: 1, ceiling: 0.144, slo: { objective: 0.99, burnRate: 14.4 } };
-    const both = [
-      { bound: 1, ticks: [on([1, 1_000], [19, 19_000])] },
-      { bound: 0.1, ticks: [on([200, 1_000], [3_800, 19_000])] },
+    const streams = [
+      { bound: 1, ticks: [buildPollCounts([1, 1_000], [19, 19_000])] },
+      { bound: 0.1, ticks: [buildPollCounts([200, 1_000], [3_800, 19_000])] },
     ];
 
-    expect(verdictsOn([{ spec, streams: both }])[0]?.kind).toBe('pass');
+    expect(verdictsOn([{ spec, streams }])[0]?.kind).toBe('pass');
   });
 
-  const bounds = (fast: number, slow: number): Told['streams'] => [
-    { bound: 0.1, ticks: [on([fast, 250], [1_300, 4_750])] },
-    { bound: 0.5, ticks: [on([slow, 250], [21, 4_750])] },
-    { bound: 2, ticks: [on([0, 250], [2, 4_750])] },
+  const buildStreams = (fast: number, slow: number): Told['streams'] => [
+    { bound: 0.1, ticks: [buildPollCounts([fast, 250], [1_300, 4_750])] },
+    { bound: 0.5, ticks: [buildPollCounts([slow, 250], [21, 4_750])] },
+    { bound: 2, ticks: [buildPollCounts([0, 250], [2, 4_750])] },
   ];
-  const oddsAt = (index: number): number => {
-    const stream = bounds(60, 5)?.[index];
-    return one({ spec: SLOW, streams: stream === undefined ? [] : [stream] }).odds ?? 0;
+  const getScoreOfBound = (index: number): number => {
+    const stream = buildStreams(60, 5)?.[index];
+    return analyseSingleMetric({ spec: SLOW, streams: stream === undefined ? [] : [stream] }).odds ?? 0;
   };
 
-  test('is the mean over its bounds', () => {
-    const mean = (oddsAt(0) + oddsAt(1) + oddsAt(2)) / 3;
+  test('scores a latency metric as the mean over its bounds', () => {
+    const mean = (getScoreOfBound(0) + getScoreOfBound(1) + getScoreOfBound(2)) / 3;
 
-    expect(one({ spec: SLOW, streams: bounds(60, 5) ?? [] }).odds).toBeCloseTo(mean, 10);
+    expect(analyseSingleMetric({ spec: SLOW, streams: buildStreams(60, 5) ?? [] }).odds).toBeCloseTo(mean, 10);
   });
 
-  test('has half of its evidence from the bound that was named', () => {
-    const mean = oddsAt(1) / 2 + (oddsAt(0) + oddsAt(2)) / 4;
+  test('gives the user’s `bound` half of the weight in the latency score', () => {
+    const mean = getScoreOfBound(1) / 2 + (getScoreOfBound(0) + getScoreOfBound(2)) / 4;
 
-    expect(one({ spec: { ...SLOW, bound: 0.5 }, streams: bounds(60, 5) ?? [] }).odds).toBeCloseTo(mean, 10);
+    expect(analyseSingleMetric({ spec: { ...SLOW, bound: 0.5 }, streams: buildStreams(60, 5) ?? [] }).odds).toBeCloseTo(
+      mean,
+      10,
+    );
   });
 
-  test('that is not judged holds nothing up beside a metric that is', () => {
-    expect(kindsOf([saw([0, 500], [0, 9_500]), { spec: SLOW, streams: [] }])).toEqual(['pass', 'ignored']);
+  test('ignores a latency metric without bounds, and passes the other metric', () => {
+    expect(listVerdictKinds([buildSinglePollMetric([0, 500], [0, 9_500]), { spec: SLOW, streams: [] }])).toEqual([
+      'pass',
+      'ignored',
+    ]);
   });
 
-  test('that is not judged says nothing, which is one to one', () => {
+  test('counts a latency metric without bounds as a score of 1', () => {
     const half = { calibration: { part: 0.5 } };
-    const alone = one(saw([3, 125], [2, 2_375])).odds ?? 0;
+    const alone = analyseSingleMetric(buildSinglePollMetric([3, 125], [2, 2_375])).odds ?? 0;
     const [merged] = verdictsOn([
-      { ...saw([3, 125], [2, 2_375]), ...half },
+      { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
       { spec: SLOW, streams: [], ...half },
     ]);
 
@@ -293,20 +361,23 @@ describe('a latency', () => {
   });
 });
 
-describe('a verdict', () => {
-  const counts = fc.nat(2_000).chain((all) => fc.tuple(fc.nat(Math.min(all, 40)), fc.constant(all)));
+describe('robustness of verdicts', () => {
+  const counts = fc.nat(2_000).chain((total) => fc.tuple(fc.nat(Math.min(total, 40)), fc.constant(total)));
   const ticks = fc.array(fc.record({ subject: counts, reference: counts, step: fc.nat(4) }), { maxLength: 12 });
   const limits = fc.record({
     ceiling: fc.option(fc.constantFrom(0.001, 0.02, 0.5)),
     floor: fc.option(fc.constantFrom(0.0001, 0.01)),
   });
 
-  test('is never a rollback for fewer than three failures, and its number always fits into JSON', () => {
+  test('never rolls back for fewer than three failures, and every verdict survives a JSON round trip', () => {
     fc.assert(
-      fc.property(ticks, limits, fc.boolean(), (some, limit, isHeldLongEnough) => {
-        const rising = some.toSorted((a, b) => a.step - b.step);
-        const verdict = one({ spec: { ...ERRORS, ...limit }, ticks: rising }, { isHeldLongEnough });
-        const failures = rising.reduce((sum, { subject }) => sum + subject[0], 0);
+      fc.property(ticks, limits, fc.boolean(), (polls, limit, isHeldLongEnough) => {
+        const sortedPolls = polls.toSorted((a, b) => a.step - b.step);
+        const verdict = analyseSingleMetric(
+          { spec: { ...ERRORS, ...limit }, ticks: sortedPolls },
+          { isHeldLongEnough },
+        );
+        const failures = sortedPolls.reduce((sum, { subject }) => sum + subject[0], 0);
 
         expect(verdict.kind === 'failed' && failures < 3).toBe(false);
         expect(verdict.kind === 'held' && isHeldLongEnough).toBe(false);
@@ -317,27 +388,30 @@ describe('a verdict', () => {
     );
   });
 
-  test('names no pod by a label that is no name of one', () => {
-    const told = (pod: string): string => one({ ...BAD, failuresByPod: { [pod]: 50 } }, { canaryPods: 3 }).explanation;
+  test('names the failing pod only if its label is a valid pod name', () => {
+    const explainFailuresOnPod = (pod: string): string =>
+      analyseSingleMetric({ ...FAILING_METRIC, failuresByPod: { [pod]: 50 } }, { canaryPods: 3 }).explanation;
 
-    expect(told('checkout-canary-1')).toContain('All failures were on checkout-canary-1, one of 3 pods');
+    expect(explainFailuresOnPod('checkout-canary-1')).toContain(
+      'All failures were on checkout-canary-1, one of 3 pods',
+    );
     for (const label of ['', 'a\n::error::b', '<b>', 'p'.repeat(300)])
-      expect(told(label)).not.toContain('all failures');
+      expect(explainFailuresOnPod(label)).not.toContain('all failures');
   });
 
-  test('is by a calibration of its own, or by none', () => {
+  test('uses the default calibration for a metric that has none, even one named `constructor`', () => {
     expect(getMetricCalibration(JUDGEMENT, 'constructor')).toMatchObject({ phi: 1, tolerance: 1.1, part: 1 });
   });
 
-  test.each(['constructor', '__proto__', 'toString'])('of a metric named %s is as of any other', (name) => {
-    const named = { spec: { ...ERRORS, name }, ticks: BAD.ticks ?? [] };
+  test.each(['constructor', '__proto__', 'toString'])('analyses a metric named %s like any other', (name) => {
+    const named = { spec: { ...ERRORS, name }, ticks: FAILING_METRIC.ticks ?? [] };
 
-    expect(one(named)).toEqual(one(BAD));
-    expect(verdictsOf(['', named]).map(({ odds }) => Number.isFinite(odds))).toEqual([true]);
+    expect(analyseSingleMetric(named)).toEqual(analyseSingleMetric(FAILING_METRIC));
+    expect(analyseCase(['', named]).map(({ odds }) => Number.isFinite(odds))).toEqual([true]);
   });
 
-  test('survives counts beyond all measure', () => {
-    const verdict = one(saw([1e15, 1e15], [0, 1e15]));
+  test('caps the score at 1e12 for extremely large counts', () => {
+    const verdict = analyseSingleMetric(buildSinglePollMetric([1e15, 1e15], [0, 1e15]));
 
     expect([verdict.kind, verdict.odds]).toEqual(['failed', 1e12]);
   });

@@ -12,29 +12,29 @@ import { inCluster } from './cluster-stories.ts';
 import { OPEN_STORIES } from './stories.ts';
 
 const NOW = at('10:20:00');
-const said = (situation: ReportSubject | undefined): string =>
-  situation === undefined ? '' : formatCommitStatusDescription(situation, NOW, 'eu-west');
+const formatStatusInCluster = (reportSubject: ReportSubject | undefined): string =>
+  reportSubject === undefined ? '' : formatCommitStatusDescription(reportSubject, NOW, 'eu-west');
 
-describe('the name of a cluster', () => {
-  test('stands in the first line of a run that began no rollout', () => {
+describe('the cluster name in reports', () => {
+  test('names the cluster in the commit status of a run that started no rollout', () => {
     const subject = { namespace: 'shop', deployment: 'checkout', images: [] };
     const issue = createConfigFinding('invalid-steps', getInputPosition('weights'), 'no');
 
     expect(
       [
-        said(buildInvalidConfigRejection([issue])),
-        said(buildRejection('cluster-unreachable', 'no answer', subject)),
-        said({
+        formatStatusInCluster(buildInvalidConfigRejection([issue])),
+        formatStatusInCluster(buildRejection('cluster-unreachable', 'no answer', subject)),
+        formatStatusInCluster({
           kind: 'unchanged',
           reason: { code: 'already-running', text: 'it runs', metric: null },
           subject,
           findings: [],
         }),
-        said(STORIES['first-release']?.situation),
-        said(OPEN_STORIES['status']?.situation),
-        said(OPEN_STORIES['status-of-none']?.situation),
-        said(OPEN_STORIES['sweep']?.situation),
-        said(OPEN_STORIES['sweep-failed']?.situation),
+        formatStatusInCluster(STORIES['first-release']?.situation),
+        formatStatusInCluster(OPEN_STORIES['status']?.situation),
+        formatStatusInCluster(OPEN_STORIES['status-of-none']?.situation),
+        formatStatusInCluster(OPEN_STORIES['sweep']?.situation),
+        formatStatusInCluster(OPEN_STORIES['sweep-failed']?.situation),
       ].join('\n'),
     ).toMatchInlineSnapshot(`
       "⚪ canary-rollout in eu-west: nothing was touched: 1 error in the configuration
@@ -48,23 +48,27 @@ describe('the name of a cluster', () => {
     `);
   });
 
-  test('is the one that the rollout began with, whatever this run calls it', () => {
-    expect(said({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toMatch(/^🔴 checkout in us-east: /);
-    expect(said({ kind: 'finished', rollout: rolledBack })).toMatch(/^🔴 checkout: /);
+  test('uses the cluster name that the rollout started with, not the current run’s', () => {
+    expect(formatStatusInCluster({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toMatch(
+      /^🔴 checkout in us-east: /,
+    );
+    expect(formatStatusInCluster({ kind: 'finished', rollout: rolledBack })).toMatch(/^🔴 checkout: /);
   });
 
-  test('is in the result', () => {
-    const nowhere = { commentUrl: null, reportPath: null };
-    const clusterIn = (situation: Parameters<typeof buildActionOutputs>[0]): unknown =>
-      JSON.parse(buildActionOutputs(situation, { ...nowhere, cluster: 'eu-west' }).result).rollout.cluster;
+  test('includes the cluster name in `result`', () => {
+    const noLinks = { commentUrl: null, reportPath: null };
+    const getResultCluster = (reportSubject: Parameters<typeof buildActionOutputs>[0]): unknown =>
+      JSON.parse(buildActionOutputs(reportSubject, { ...noLinks, cluster: 'eu-west' }).result).rollout.cluster;
 
-    expect(clusterIn({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toBe('us-east');
-    expect(clusterIn({ kind: 'finished', rollout: rolledBack })).toBeUndefined();
-    expect(clusterIn(STORIES['first-release']?.situation as Parameters<typeof buildActionOutputs>[0])).toBe('eu-west');
+    expect(getResultCluster({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toBe('us-east');
+    expect(getResultCluster({ kind: 'finished', rollout: rolledBack })).toBeUndefined();
+    expect(getResultCluster(STORIES['first-release']?.situation as Parameters<typeof buildActionOutputs>[0])).toBe(
+      'eu-west',
+    );
   });
 });
 
-describe('a report beside that of another cluster', () => {
+describe('a report for a Deployment that is also released in another cluster', () => {
   const others: readonly OtherClusterReport[] = [
     {
       kind: 'comment',
@@ -80,20 +84,20 @@ describe('a report beside that of another cluster', () => {
   ];
   const extras = { now: NOW, journal: [], pods: [], podLines: false };
 
-  test('says below its first line where the other is, and how to tell them apart', async () => {
+  test('points to the other cluster’s report, and explains how to tell the two apart', async () => {
     const summary = renderJobSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
 
     await expect(summary).toMatchFileSnapshot('golden/cluster-without-name.golden.md');
   });
 
-  test('does not insist on another cluster: this one may have been made anew, or its namespace', () => {
+  test('mentions a recreated namespace as an alternative to another cluster', () => {
     const summary = renderJobSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
 
     for (const text of [summary, ...others.map(formatOtherClusterWarning)])
       expect(text).toMatch(/also released in another cluster, or its namespace was recreated/);
   });
 
-  test('says nothing of it where there is none', () => {
+  test('does not mention another cluster if there is none', () => {
     expect(renderPullRequestComment({ kind: 'finished', rollout: rolledBack }, { ...extras, others: [] })).toBe(
       renderPullRequestComment({ kind: 'finished', rollout: rolledBack }, extras),
     );

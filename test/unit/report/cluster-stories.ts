@@ -8,7 +8,7 @@ export const inCluster = (rollout: Rollout, cluster: string): Rollout => ({
   plan: { ...rollout.plan, run: { ...rollout.plan.run, cluster } },
 });
 
-/** Rollouts whose workflow gave the cluster a name. */
+/** Report fixtures for rollouts whose workflow gave the cluster a name. */
 export const CLUSTER_STORIES: Readonly<Record<string, Story>> = {
   'cluster-promoted': finished(inCluster(promoted, 'eu-west')),
   'cluster-rolled-back': finished(inCluster(rolledBack, 'us-east/production')),

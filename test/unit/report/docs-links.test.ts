@@ -4,33 +4,33 @@ import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { getActionSourceUrl, withDocsLinks } from '../../../src/report/docs-links.ts';
 import { STORIES } from '../../fakes/stories.ts';
 
-const RUNNER = {
+const RUNNER_ENV = {
   GITHUB_SERVER_URL: 'https://git.example',
   GITHUB_ACTION_REPOSITORY: 'platform/canary',
   GITHUB_ACTION_REF: 'releases/v1',
 };
-const BASE = 'https://git.example/platform/canary/blob/releases/v1';
+const SOURCE_URL = 'https://git.example/platform/canary/blob/releases/v1';
 
-describe("the URL of the action's files", () => {
-  test('is that of the repository and ref that run', () => {
-    expect(getActionSourceUrl(RUNNER)).toBe(BASE);
+describe('getActionSourceUrl', () => {
+  test('builds the source URL from the running action’s repository and ref', () => {
+    expect(getActionSourceUrl(RUNNER_ENV)).toBe(SOURCE_URL);
   });
 
-  test.each(Object.keys(RUNNER))('is unknown without %s', (name) => {
-    expect(getActionSourceUrl({ ...RUNNER, [name]: '' })).toBeNull();
+  test.each(Object.keys(RUNNER_ENV))('returns no source URL without %s', (name) => {
+    expect(getActionSourceUrl({ ...RUNNER_ENV, [name]: '' })).toBeNull();
   });
 
-  test('cannot end a Markdown link early', () => {
-    expect(getActionSourceUrl({ ...RUNNER, GITHUB_ACTION_REF: 'a)#b' })).toMatch(/\/blob\/a%29%23b$/);
+  test('escapes a ref that would end a Markdown link early', () => {
+    expect(getActionSourceUrl({ ...RUNNER_ENV, GITHUB_ACTION_REF: 'a)#b' })).toMatch(/\/blob\/a%29%23b$/);
   });
 });
 
-describe('a page of the manual in a report', () => {
+describe('docs pages named in reports', () => {
   test.each([
-    ['See docs/operate/halted.md.', `See [docs/operate/halted.md](${BASE}/docs/operate/halted.md).`],
-    ['(`docs/a/b.md#limits`)', `([docs/a/b.md#limits](${BASE}/docs/a/b.md#limits))`],
-  ])('is linked: %s', (text, linked) => {
-    expect(withDocsLinks(text, BASE)).toBe(linked);
+    ['See docs/operate/halted.md.', `See [docs/operate/halted.md](${SOURCE_URL}/docs/operate/halted.md).`],
+    ['(`docs/a/b.md#limits`)', `([docs/a/b.md#limits](${SOURCE_URL}/docs/a/b.md#limits))`],
+  ])('links the docs page in: %s', (text, linked) => {
+    expect(withDocsLinks(text, SOURCE_URL)).toBe(linked);
   });
 
   test.each([
@@ -41,22 +41,22 @@ describe('a page of the manual in a report', () => {
     'k8s/docs/a.md',
     'docs/../a.md',
     'docs/a.mdx',
-  ])('is not linked in %j', (text) => {
-    expect(withDocsLinks(text, BASE)).toBe(text);
+  ])('does not link the path in %j', (text) => {
+    expect(withDocsLinks(text, SOURCE_URL)).toBe(text);
   });
 
-  test('is linked in a rollback report only if the repository is known', () => {
-    const story = STORIES['rolled-back-counted'];
-    if (story === undefined) throw new Error('the story is missing');
-    const extras = { now: story.now, journal: [], pods: [], podLines: false };
+  test('links the docs in a rollback report only if the action’s repository is known', () => {
+    const fixture = STORIES['rolled-back-counted'];
+    if (fixture === undefined) throw new Error('the story is missing');
+    const extras = { now: fixture.now, journal: [], pods: [], podLines: false };
 
-    expect(renderPullRequestComment(story.situation, { ...extras, actionUrl: BASE })).toContain(
-      `](${BASE}/docs/operate/rolled-back.md)`,
+    expect(renderPullRequestComment(fixture.situation, { ...extras, actionUrl: SOURCE_URL })).toContain(
+      `](${SOURCE_URL}/docs/operate/rolled-back.md)`,
     );
-    expect(renderPullRequestComment(story.situation, extras)).toContain(' docs/operate/rolled-back.md.');
+    expect(renderPullRequestComment(fixture.situation, extras)).toContain(' docs/operate/rolled-back.md.');
   });
 
-  test('exists, whichever message names it', () => {
+  test('every docs page that a message in src/ names exists', () => {
     const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     // Comments also cite the manuals of other projects.
     const code = files.map((name) => readFileSync(`src/${name}`, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, ''));

@@ -10,7 +10,7 @@ import {
   truncateWithEllipsis,
 } from '../../../src/report/escape.ts';
 
-describe('text in Markdown', () => {
+describe('escaping of text for Markdown', () => {
   test.each([
     ['a|b', 'a&#124;b'],
     ['`x`', '&#96;x&#96;'],
@@ -34,54 +34,54 @@ describe('text in Markdown', () => {
     ['\u001b[31mred\u001b[0m', 'red'],
     ['\ud83d', '\ufffd'],
     ['plain-text 1.4.2, 5 % (ok)', 'plain-text 1.4.2, 5 % (ok)'],
-  ])('%j becomes %j', (hostile, safe) => {
+  ])('escapes %j as %j', (hostile, safe) => {
     expect(escapeMarkdownText(hostile)).toBe(safe);
   });
 
-  test('long text is cut with a mark and never inside a surrogate pair', () => {
+  test('truncates long text with an ellipsis, and never inside a surrogate pair', () => {
     expect(truncateWithEllipsis('abcdef', 4)).toBe('abc…');
     expect(truncateWithEllipsis('ab😀cd', 4)).toBe('ab…');
     expect(toSafeSingleLine('x'.repeat(1000))).toHaveLength(400);
   });
 });
 
-describe('inline code', () => {
-  test('is plain backticks where nothing can go wrong', () => {
+describe('toMarkdownInlineCode', () => {
+  test('uses plain backticks for inline code without a backtick or pipe', () => {
     expect(toMarkdownInlineCode('ghcr.io/acme/checkout:1.4.2')).toBe('`ghcr.io/acme/checkout:1.4.2`');
     expect(toMarkdownInlineCode('<img>')).toBe('`<img>`');
     expect(toMarkdownInlineCode('@mona #1')).toBe('`@mona #1`');
   });
 
-  test('is entities where a backtick or a table bar would end it', () => {
+  test('uses <code> with HTML entities for inline code that contains a backtick or pipe', () => {
     expect(toMarkdownInlineCode('a`b|c')).toBe('<code>a&#96;b&#124;c</code>');
     expect(toMarkdownInlineCode('`</code><img>')).toBe('<code>&#96;&#60;/code&#62;&#60;img&#62;</code>');
   });
 
-  test('is nothing when there is nothing to show', () => {
+  test('renders blank inline code as an empty string', () => {
     expect(toMarkdownInlineCode(' \n ')).toBe('');
   });
 });
 
-describe('fences', () => {
-  test('are longer than any run of backticks inside', () => {
+describe('code blocks', () => {
+  test('uses a code fence longer than any run of backticks inside it', () => {
     expect(toMarkdownCodeBlock('a\n````\nb')).toBe('`````\na\n````\nb\n`````');
     expect(toMarkdownCodeBlock('a', 'sh')).toBe('```sh\na\n```');
   });
 
-  test('keep lines and show what is invisible', () => {
+  test('keeps line breaks and reveals invisible characters', () => {
     expect(revealInvisibleCharacters('a\r\nb\u2028c')).toBe('a\nb⟨U+2028⟩c');
   });
 });
 
-describe('addresses and markers', () => {
-  test('only web addresses become links, and cannot end the link early', () => {
+describe('link URLs and comment markers', () => {
+  test('links only web URLs, and encodes characters that would end the link early', () => {
     expect(toSafeLinkUrl('javascript:alert(1)')).toBeNull();
     expect(toSafeLinkUrl('not a url')).toBeNull();
     expect(toSafeLinkUrl('https://a.invalid/x)](y <z>|`')).toBe('https://a.invalid/x%29%5D%28y%20%3Cz%3E%7C%60');
     expect(toSafeLinkUrl('https://a.invalid/o_r/runs/1')).toBe('https://a.invalid/o_r/runs/1');
   });
 
-  test('a marker cannot be closed from inside, and different names stay different', () => {
+  test('escapes text that would close a comment marker, and keeps different names distinct', () => {
     expect(escapeCommentMarkerText('shop/checkout-v2')).toBe('shop/checkout-v2');
     expect(escapeCommentMarkerText('a--><img>')).not.toMatch(/-->|[<>]/);
     expect(escapeCommentMarkerText('a>b')).not.toBe(escapeCommentMarkerText('a<b'));

@@ -12,17 +12,37 @@ import { renderJobSummary, renderPullRequestComment } from '../../../src/report/
 import { buildResultOutput } from '../../../src/report/result.ts';
 import { aPlan, at } from '../../fakes/rollout.ts';
 
-const sights = (...seen: readonly (readonly [RegressionFactor, number | null, boolean])[]): readonly Detection[] =>
-  seen.map(([worse, seconds, isSure]) => ({ worse, ms: seconds === null ? null : seconds * 1000, isSure }));
+const buildDetections = (
+  ...rows: readonly (readonly [RegressionFactor, number | null, boolean])[]
+): readonly Detection[] =>
+  rows.map(([worse, seconds, isSure]) => ({ worse, ms: seconds === null ? null : seconds * 1000, isSure }));
 
-const FIRST = sights([1.3, null, false], [2, null, false], [5, 30, false], [10, 10, true], ['all', 5, true]);
-const LATER = sights([1.3, null, false], [2, 50, true], [5, 10, true], [10, 5, true], ['all', 5, true]);
-const WHOLE = sights([1.3, null, false], [2, 180, true], [5, 30, true], [10, 10, true], ['all', 5, true]);
+const EARLY_STEP_DETECTIONS = buildDetections(
+  [1.3, null, false],
+  [2, null, false],
+  [5, 30, false],
+  [10, 10, true],
+  ['all', 5, true],
+);
+const LATE_STEP_DETECTIONS = buildDetections(
+  [1.3, null, false],
+  [2, 50, true],
+  [5, 10, true],
+  [10, 5, true],
+  ['all', 5, true],
+);
+const WHOLE_PLAN_DETECTIONS = buildDetections(
+  [1.3, null, false],
+  [2, 180, true],
+  [5, 30, true],
+  [10, 10, true],
+  ['all', 5, true],
+);
 
-const steps = (first: readonly Detection[], later: readonly Detection[]): MetricPowerAnalysis['steps'] =>
+const buildStepDetections = (first: readonly Detection[], later: readonly Detection[]): MetricPowerAnalysis['steps'] =>
   [500, 1000, 2000, 5000, 8000].map((weight) => ({ weight, ms: 60_000, sights: weight < 2000 ? first : later }));
 
-const errors: MetricForecast & MetricPowerAnalysis = {
+const errorsForecast: MetricForecast & MetricPowerAnalysis = {
   name: 'errors',
   dryRun: false,
   kind: 'known',
@@ -33,13 +53,13 @@ const errors: MetricForecast & MetricPowerAnalysis = {
   requestsPerSecond: 100,
   rates: [{ bound: null, failures: 10_790, failureRatio: 0.01 }],
   unit: null,
-  steps: steps(FIRST, LATER),
-  whole: WHOLE,
+  steps: buildStepDetections(EARLY_STEP_DETECTIONS, LATE_STEP_DETECTIONS),
+  whole: WHOLE_PLAN_DETECTIONS,
   cost: { ms: 5_000, requests: 25, mostRequests: 50 },
 };
 
-const slow: MetricForecast & MetricPowerAnalysis = {
-  ...errors,
+const latencyForecast: MetricForecast & MetricPowerAnalysis = {
+  ...errorsForecast,
   name: 'p99 | latency',
   dryRun: true,
   phi: 2.34,
@@ -52,7 +72,7 @@ const slow: MetricForecast & MetricPowerAnalysis = {
   cost: { ms: 10_000, requests: 50, mostRequests: 50 },
 };
 
-const calm: Backtest = {
+const cleanBacktest: Backtest = {
   kind: 'replayed',
   pods: 4,
   windowMs: 300_000,
@@ -78,15 +98,15 @@ const advice: readonly ForecastAdvice[] = [
   },
 ];
 
-const foresight = (changes: Partial<Forecast> = {}): Forecast => ({
+const buildForecast = (changes: Partial<Forecast> = {}): Forecast => ({
   askedMs: 10_800_000,
-  metrics: [errors],
-  placebo: calm,
+  metrics: [errorsForecast],
+  placebo: cleanBacktest,
   advice: [],
   ...changes,
 });
 
-const planned = (told: Forecast | null, plan = aPlan()) =>
+const buildPlannedOutcome = (forecast: Forecast | null, plan = aPlan()) =>
   ({
     kind: 'planned',
     reason: { code: 'planned', text: 'The plan was made and nothing was written.', metric: null },
@@ -98,25 +118,25 @@ const planned = (told: Forecast | null, plan = aPlan()) =>
       role: 'kind: Role',
       watchdogRole: null,
       peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
-      foresight: told,
+      foresight: forecast,
     },
   }) as const;
 
-const extras = { now: at('10:02:00'), journal: [], pods: [], podLines: false };
+const RENDER_OPTIONS = { now: at('10:02:00'), journal: [], pods: [], podLines: false };
 
-const unknown = (why: Extract<MetricForecast, { kind: 'unknown' }>['why']): MetricForecast => ({
+const buildUnknownForecast = (why: Extract<MetricForecast, { kind: 'unknown' }>['why']): MetricForecast => ({
   name: 'errors',
   dryRun: false,
   kind: 'unknown',
   why,
 });
 
-const STORIES: Readonly<Record<string, Forecast>> = {
-  calm: foresight({ metrics: [errors, slow] }),
-  'false-alarms': foresight({
-    metrics: [{ ...errors, phi: 1.2 }, slow],
+const FORECAST_FIXTURES: Readonly<Record<string, Forecast>> = {
+  calm: buildForecast({ metrics: [errorsForecast, latencyForecast] }),
+  'false-alarms': buildForecast({
+    metrics: [{ ...errorsForecast, phi: 1.2 }, latencyForecast],
     placebo: {
-      ...calm,
+      ...cleanBacktest,
       rolledBack: 12,
       held: 9,
       byMetric: { errors: 12, 'p99 | latency': 3 },
@@ -128,80 +148,90 @@ const STORIES: Readonly<Record<string, Forecast>> = {
     },
     advice,
   }),
-  'no-remedy': foresight({
-    placebo: { ...calm, releases: 12, rolledBack: 6, held: 0, byMetric: { errors: 6 } },
+  'no-remedy': buildForecast({
+    placebo: { ...cleanBacktest, releases: 12, rolledBack: 6, held: 0, byMetric: { errors: 6 } },
     advice: [{ kind: 'little-traffic', worse: 5 }],
   }),
-  'never-failed': foresight({
+  'never-failed': buildForecast({
     metrics: [
       {
-        ...errors,
+        ...errorsForecast,
         rates: [{ bound: null, failures: 0, failureRatio: 0 }],
         requestsPerSecond: 0.36,
-        steps: steps(sights(['all', null, false]), sights(['all', 40, true])),
-        whole: sights(['all', 130, true]),
+        steps: buildStepDetections(buildDetections(['all', null, false]), buildDetections(['all', 40, true])),
+        whole: buildDetections(['all', 130, true]),
         cost: { ms: 130_000, requests: 3.1, mostRequests: 3.2 },
       },
     ],
     placebo: { kind: 'impossible', why: 'short' },
   }),
-  'one-pod': foresight({ metrics: [{ ...errors, cost: null }], placebo: { kind: 'impossible', why: 'pods' } }),
-  'no-past': foresight({ metrics: [unknown({ kind: 'empty' })], placebo: null }),
-  'past-refused': foresight({
+  'one-pod': buildForecast({
+    metrics: [{ ...errorsForecast, cost: null }],
+    placebo: { kind: 'impossible', why: 'pods' },
+  }),
+  'no-past': buildForecast({ metrics: [buildUnknownForecast({ kind: 'empty' })], placebo: null }),
+  'past-refused': buildForecast({
     metrics: [
-      unknown({ kind: 'error', message: 'no answer within 20s' }),
-      unknown({ kind: 'idle' }),
-      unknown({ kind: 'bounds' }),
+      buildUnknownForecast({ kind: 'error', message: 'no answer within 20s' }),
+      buildUnknownForecast({ kind: 'idle' }),
+      buildUnknownForecast({ kind: 'bounds' }),
     ],
     placebo: null,
   }),
 };
 
-describe('the foresight of a plan', () => {
-  for (const [name, told] of Object.entries(STORIES))
-    test(`"${name}" reads as its golden file`, async () => {
-      await expect(renderPullRequestComment(planned(told), extras)).toMatchFileSnapshot(
+describe('the forecast in a plan report', () => {
+  for (const [name, forecast] of Object.entries(FORECAST_FIXTURES))
+    test(`the "${name}" forecast matches its golden file`, async () => {
+      await expect(renderPullRequestComment(buildPlannedOutcome(forecast), RENDER_OPTIONS)).toMatchFileSnapshot(
         `golden/foresight-${name}.golden.md`,
       );
     });
 
-  test('is in the summary and on the console too', () => {
-    expect(renderJobSummary(planned(foresight()), extras)).toContain('**Forecast from the last 3h of stable');
+  test('includes the forecast in the job summary', () => {
+    expect(renderJobSummary(buildPlannedOutcome(buildForecast()), RENDER_OPTIONS)).toContain(
+      '**Forecast from the last 3h of stable',
+    );
   });
 
-  test('intervals that differ are advised on in words', () => {
+  test('advises a factor for uneven intervals, and an `interval` value for equal ones', () => {
     const [first, ...rest] = aPlan().steps;
     const uneven = aPlan({ steps: [{ ...first, intervalMs: 30_000 } as never, ...rest] });
 
-    expect(renderPullRequestComment(planned(foresight({ advice }), uneven), extras)).toContain(
+    expect(renderPullRequestComment(buildPlannedOutcome(buildForecast({ advice }), uneven), RENDER_OPTIONS)).toContain(
       'Intervals 3 times as long',
     );
-    expect(renderPullRequestComment(planned(foresight({ advice })), extras)).toContain('`interval: 3m`');
+    expect(renderPullRequestComment(buildPlannedOutcome(buildForecast({ advice })), RENDER_OPTIONS)).toContain(
+      '`interval: 3m`',
+    );
   });
 
-  test('hostile names and messages read as text', async () => {
-    const evil = 'a|b `c` <img src=x> @mona #12 [l](https://evil.invalid) **b** \u202e';
+  test('escapes hostile metric names and error messages in the forecast', async () => {
+    const hostileText = 'a|b `c` <img src=x> @mona #12 [l](https://evil.invalid) **b** \u202e';
     const comment = renderPullRequestComment(
-      planned(
-        foresight({
-          metrics: [{ ...slow, name: evil, unit: evil }, unknown({ kind: 'error', message: evil })],
+      buildPlannedOutcome(
+        buildForecast({
+          metrics: [
+            { ...latencyForecast, name: hostileText, unit: hostileText },
+            buildUnknownForecast({ kind: 'error', message: hostileText }),
+          ],
           placebo: {
-            ...calm,
+            ...cleanBacktest,
             rolledBack: 9,
-            byMetric: { [evil]: 9 },
-            remedies: [{ kind: 'phi', metric: evil, phi: 3, rolledBack: 1 }],
+            byMetric: { [hostileText]: 9 },
+            remedies: [{ kind: 'phi', metric: hostileText, phi: 3, rolledBack: 1 }],
           },
         }),
       ),
-      extras,
+      RENDER_OPTIONS,
     );
 
     await expect(comment).toMatchFileSnapshot('golden/foresight-hostile.golden.md');
   });
 
-  test('many metrics fit a comment: four have a column, and the rest is counted', () => {
-    const many = Array.from({ length: 50 }, (_, index) => ({ ...errors, name: `errors ${index}` }));
-    const comment = renderPullRequestComment(planned(foresight({ metrics: many })), extras);
+  test('fits 50 metrics in a comment by giving four a column and counting the rest', () => {
+    const many = Array.from({ length: 50 }, (_, index) => ({ ...errorsForecast, name: `errors ${index}` }));
+    const comment = renderPullRequestComment(buildPlannedOutcome(buildForecast({ metrics: many })), RENDER_OPTIONS);
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('46 more metrics are analysed but not in this table');
@@ -209,8 +239,10 @@ describe('the foresight of a plan', () => {
     expect(comment).toContain('30 more metrics are not listed');
   });
 
-  test('the result has its numbers', () => {
-    expect(buildResultOutput(planned(foresight({ metrics: [errors, slow] }))).foresight).toMatchInlineSnapshot(`
+  test('includes the forecast’s numbers in `result`', () => {
+    expect(
+      buildResultOutput(buildPlannedOutcome(buildForecast({ metrics: [errorsForecast, latencyForecast] }))).foresight,
+    ).toMatchInlineSnapshot(`
       {
         "metrics": [
           {
@@ -253,6 +285,6 @@ describe('the foresight of a plan', () => {
         },
       }
     `);
-    expect(buildResultOutput(planned(null)).foresight).toBeNull();
+    expect(buildResultOutput(buildPlannedOutcome(null)).foresight).toBeNull();
   });
 });

@@ -6,50 +6,50 @@ import { hostileStory, STORIES, type Story } from '../../fakes/stories.ts';
 import { hostileOpen, OPEN_STORIES } from './stories.ts';
 import { hostileWorkflows } from './workflow-stories.ts';
 
-const EVIL =
+const HOSTILE_TEXT =
   'a|b `c` ```d <img src=x onerror=alert(1)> ::error::x ##[error]y\n# @mona #12 GH-3 https://evil.invalid/o/r/issues/1 [l](https://evil.invalid) **b** "];\u202egpj.exe\u200b -->';
 
-const extras = (story: Story) => ({
-  now: story.now,
-  journal: story.journal ?? [],
-  pods: story.pods ?? [],
+const buildRenderOptions = (fixture: Story) => ({
+  now: fixture.now,
+  journal: fixture.journal ?? [],
+  pods: fixture.pods ?? [],
   podLines: true,
 });
 
-describe('reports', () => {
-  for (const [name, story] of Object.entries({ ...STORIES, ...OPEN_STORIES })) {
-    test(`the comment of "${name}" reads as its golden file`, async () => {
-      await expect(renderPullRequestComment(story.situation, extras(story))).toMatchFileSnapshot(
+describe('golden files of reports', () => {
+  for (const [name, fixture] of Object.entries({ ...STORIES, ...OPEN_STORIES })) {
+    test(`the pull request comment for "${name}" matches its golden file`, async () => {
+      await expect(renderPullRequestComment(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
         `golden/${name}.golden.md`,
       );
     });
   }
 
-  test('the summary of a rollback unfolds the details', async () => {
-    const story = STORIES['rolled-back-counted'] as Story;
+  test('the job summary of a rollback shows the details expanded', async () => {
+    const fixture = STORIES['rolled-back-counted'] as Story;
 
-    await expect(renderJobSummary(story.situation, extras(story))).toMatchFileSnapshot(
+    await expect(renderJobSummary(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
       'golden/summary-rolled-back.golden.md',
     );
   });
 
-  test('hostile names everywhere read as text', async () => {
-    const story = hostileStory(EVIL);
+  test('escapes hostile names everywhere in the comment', async () => {
+    const fixture = hostileStory(HOSTILE_TEXT);
 
-    await expect(renderPullRequestComment(story.situation, extras(story))).toMatchFileSnapshot(
+    await expect(renderPullRequestComment(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
       'golden/hostile.golden.md',
     );
   });
 
-  test('hostile senders, approvers, notes and addresses read as text', async () => {
-    const comments = [...hostileOpen(EVIL), hostileWorkflows(EVIL)].map((story) =>
-      renderPullRequestComment(story.situation, extras(story)),
+  test('escapes hostile senders, approvers, notes and URLs', async () => {
+    const comments = [...hostileOpen(HOSTILE_TEXT), hostileWorkflows(HOSTILE_TEXT)].map((fixture) =>
+      renderPullRequestComment(fixture.situation, buildRenderOptions(fixture)),
     );
 
     await expect(comments.join('\n')).toMatchFileSnapshot('golden/hostile-open.golden.md');
   });
 
-  test('first lines and status descriptions answer whether it is fine', async () => {
+  test('headlines and commit status descriptions match their golden file', async () => {
     const lines = Object.entries({ ...STORIES, ...OPEN_STORIES }).map(
       ([name, { situation, now }]) =>
         `${name}\n  ${inlineTextToPlain(buildReportHeadline(situation, now))}\n  ${formatCommitStatusDescription(situation, now)}\n`,

@@ -5,12 +5,12 @@ import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import { aPlan } from '../rollout/plan.ts';
 import { target } from '../routers/ksvc.ts';
 
-const halted = (changes: Partial<Rollout>): string =>
+const renderHaltedAdvice = (changes: Partial<Rollout>): string =>
   renderHaltedRolloutAdvice({ ...createInitialRollout(aPlan({ target }), 0), phase: 'halted', ...changes }).join('\n');
 
-describe('a release to Knative that halted', () => {
-  test('on its way back names the revision that serves, and warns of the latest one', () => {
-    const text = halted({ reopensAs: 'rolling-back' });
+describe('the report of a halted Knative rollout', () => {
+  test('after a halted rollback, names the safe revision and warns against routing to the latest one', () => {
+    const text = renderHaltedAdvice({ reopensAs: 'rolling-back' });
 
     expect(text).toContain('`checkout-00007` is safe to use');
     expect(text).toContain('do not route traffic to the latest revision');
@@ -18,8 +18,8 @@ describe('a release to Knative that halted', () => {
     expect(text).not.toMatch(/Deployment|kubectl.*deployment/);
   });
 
-  test('past the point of no return says that the new one serves everybody', () => {
-    const text = halted({ reopensAs: 'promoting', committedAt: 1 });
+  test('after the point of no return, reports that the new revision serves all traffic', () => {
+    const text = renderHaltedAdvice({ reopensAs: 'promoting', committedAt: 1 });
 
     expect(text).toContain('`checkout-00008` serves all traffic, pinned by name');
     expect(text).toContain('`command: promote`');

@@ -5,12 +5,15 @@ import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { anObservation, aPlan } from '../../fakes/rollout.ts';
 import { arm, canary, finished, halted, left } from './open-rollouts.ts';
 
-const HPA = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
-const KEDA = createObjectRef(SCALED_OBJECT, 'shop', 'checkout');
-const PAUSED = '/metadata/annotations/autoscaling.keda.sh~1paused';
+const HPA_REF = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+const SCALED_OBJECT_REF = createObjectRef(SCALED_OBJECT, 'shop', 'checkout');
+const PAUSED_ANNOTATION_PATH = '/metadata/annotations/autoscaling.keda.sh~1paused';
 
-/** By hand is the only way out: stable was changed, and no abort is taken. */
-const commentWith = (changes: Partial<Target>): string => {
+/**
+ * Renders the comment of a halted rollout that only manual cleanup can undo, because stable was changed and `abort` is
+ * rejected.
+ */
+const renderHaltedComment = (changes: Partial<Target>): string => {
   const plan = aPlan({ target: { ...aPlan().target, ...changes } as Target });
   const observation = anObservation({
     restored: false,
@@ -21,71 +24,81 @@ const commentWith = (changes: Partial<Target>): string => {
   return renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 };
 
-test('a halted rollout says that the autoscaler stays held, and what it had', () => {
-  const comment = commentWith({ autoscaler: { ref: HPA, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] } });
+test('a halted rollout reports that the autoscaler stays pinned, and its original value', () => {
+  const comment = renderHaltedComment({
+    autoscaler: { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] },
+  });
 
   expect(comment).toContain('HorizontalPodAutoscaler `checkout` stays pinned until the rollout ends');
   expect(comment).toContain('`minReplicas` at `5` (before: `2`)');
-  expect(commentWith({})).not.toContain('stays held');
+  expect(renderHaltedComment({})).not.toContain('stays held');
 });
 
-test('who undoes by hand gives the autoscaler its bounds back and removes the copies before the state goes', () => {
-  const comment = commentWith({
+test('manual cleanup deletes the copies, and restores the autoscaler’s bounds before it deletes the state', () => {
+  const comment = renderHaltedComment({
     autoscaler: {
-      ref: HPA,
+      ref: HPA_REF,
       fields: [
         { path: '/spec/minReplicas', was: null, held: 5 },
         { path: '/spec/maxReplicas', was: 9, held: 5 },
       ],
     },
-    companions: [{ ref: { ...HPA, name: 'checkout-canary' }, body: {} }],
+    companions: [{ ref: { ...HPA_REF, name: 'checkout-canary' }, body: {} }],
   });
-  const back = comment.indexOf(
+  const restoreIndex = comment.indexOf(
     `patch horizontalpodautoscalers.autoscaling/checkout --type merge -p '{"spec":{"minReplicas":null,"maxReplicas":9}}'`,
   );
 
   expect(comment).toMatch(/delete [^\n]*horizontalpodautoscalers\.autoscaling\/checkout-canary/);
-  expect(back).toBeGreaterThan(0);
-  expect(comment.indexOf('delete configmap/')).toBeGreaterThan(back);
+  expect(restoreIndex).toBeGreaterThan(0);
+  expect(comment.indexOf('delete configmap/')).toBeGreaterThan(restoreIndex);
 });
 
-test('the copy of a Service is removed by a name that kubectl knows', () => {
-  const ref = { ...HPA, apiVersion: 'v1', kind: 'Service', plural: 'services', name: 'checkout-metrics-canary' };
+test('manual cleanup deletes a copied Service by a resource name that kubectl accepts', () => {
+  const ref = { ...HPA_REF, apiVersion: 'v1', kind: 'Service', plural: 'services', name: 'checkout-metrics-canary' };
 
-  expect(commentWith({ companions: [{ ref, body: {} }] })).toMatch(/delete [^\n]* services\/checkout-metrics-canary/);
+  expect(renderHaltedComment({ companions: [{ ref, body: {} }] })).toMatch(
+    /delete [^\n]* services\/checkout-metrics-canary/,
+  );
 });
 
-test('a paused ScaledObject gets its annotation back', () => {
-  const withWas = (was: string | null): string =>
-    commentWith({ autoscaler: { ref: KEDA, fields: [{ path: PAUSED, was, held: 'true' }] } });
+test('manual cleanup restores the original annotation of a paused ScaledObject', () => {
+  const renderWithOriginalValue = (was: string | null): string =>
+    renderHaltedComment({
+      autoscaler: { ref: SCALED_OBJECT_REF, fields: [{ path: PAUSED_ANNOTATION_PATH, was, held: 'true' }] },
+    });
 
-  expect(withWas(null)).toContain('annotate scaledobjects.keda.sh/checkout autoscaling.keda.sh/paused- --overwrite');
-  expect(withWas('false')).toContain('autoscaling.keda.sh/paused=false --overwrite');
+  expect(renderWithOriginalValue(null)).toContain(
+    'annotate scaledobjects.keda.sh/checkout autoscaling.keda.sh/paused- --overwrite',
+  );
+  expect(renderWithOriginalValue('false')).toContain('autoscaling.keda.sh/paused=false --overwrite');
 });
 
-test('a value that a shell would read is never in a command', () => {
-  const comment = commentWith({ autoscaler: { ref: KEDA, fields: [{ path: PAUSED, was: '$(id)', held: 'true' }] } });
+test('manual cleanup commands never contain a value that a shell would expand', () => {
+  const comment = renderHaltedComment({
+    autoscaler: { ref: SCALED_OBJECT_REF, fields: [{ path: PAUSED_ANNOTATION_PATH, was: '$(id)', held: 'true' }] },
+  });
 
   expect(comment).not.toContain('paused=$(id)');
   expect(comment).not.toContain('delete configmap/');
 });
 
-test('so does one that was left on purpose', () => {
-  const autoscaler = { ref: HPA, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] };
+test('a rollout paused by `until` also reports that the autoscaler stays pinned', () => {
+  const autoscaler = { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] };
   const plan = { ...left.plan, target: { ...left.plan.target, autoscaler } };
-  const comment = ({ situation, now }: ReturnType<typeof finished>): string =>
+  const renderComment = ({ situation, now }: ReturnType<typeof finished>): string =>
     renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 
-  expect(comment(finished({ ...left, plan }))).toContain('`checkout` stays pinned until the rollout ends');
-  expect(comment(finished(left))).not.toContain('stays held');
+  expect(renderComment(finished({ ...left, plan }))).toContain('`checkout` stays pinned until the rollout ends');
+  expect(renderComment(finished(left))).not.toContain('stays held');
 });
 
-test('who undoes by hand removes what the router made before the canary goes', () => {
-  const made = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses', namespace: 'shop' };
-  const comment = commentWith({ made: [{ ...made, name: 'checkout-canary' }] });
-  const removal = comment.indexOf('delete ingresses.networking.k8s.io/checkout-canary');
+test('manual cleanup deletes the router’s canary Ingress before the canary Deployment', () => {
+  const ingressKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses', namespace: 'shop' };
+  const comment = renderHaltedComment({ made: [{ ...ingressKind, name: 'checkout-canary' }] });
+  const removalIndex = comment.indexOf('delete ingresses.networking.k8s.io/checkout-canary');
 
   expect(comment).toContain('get ingresses.networking.k8s.io checkout-canary -o yaml');
-  expect(removal).toBeGreaterThan(0);
-  expect(comment.indexOf('delete deployment/checkout-canary')).toBeGreaterThan(removal);
+  expect(removalIndex).toBeGreaterThan(0);
+  expect(comment.indexOf('delete deployment/checkout-canary')).toBeGreaterThan(removalIndex);
 });

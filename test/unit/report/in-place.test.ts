@@ -11,12 +11,12 @@ import { arm, canary, finished, halted, planWith } from './open-rollouts.ts';
 import { planned } from './stories.ts';
 
 const plan = aPlan({ promoteAt: 'last-step' });
-const half = { ...promoted.traffic, wanted: toWeightOnlyTraffic(5_000), verified: toWeightOnlyTraffic(5_000) };
+const halfTraffic = { ...promoted.traffic, wanted: toWeightOnlyTraffic(5_000), verified: toWeightOnlyTraffic(5_000) };
 
-/** Stable could not be updated: its old pods and the canary serve. */
-const stuck = halted('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
+/** A rollout that halted because stable could not be updated. Stable's old pods and the canary both serve traffic. */
+const haltedInPlace = halted('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
   plan,
-  traffic: half,
+  traffic: halfTraffic,
   observation: anObservation({
     traffic: toWeightOnlyTraffic(5_000),
     restored: false,
@@ -25,41 +25,47 @@ const stuck = halted('promote-failed', 'waited 5m for stable: `ImagePullBackOff`
   }),
 });
 
-const passed: Rollout = {
+const rolloutWithBypassTraffic: Rollout = {
   ...promoted,
   plan: { ...promoted.plan, beside: ['HTTPRoute shop/admin'] },
   outside: { requests: 120, ms: 30_000 },
 };
-const promotedPast: Rollout = { ...passed, warnings: [describeBypassTraffic(passed) ?? ''] };
+const promotedWithBypassWarning: Rollout = {
+  ...rolloutWithBypassTraffic,
+  warnings: [describeBypassTraffic(rolloutWithBypassTraffic) ?? ''],
+};
 
-const STORIES: Readonly<Record<string, Story>> = {
-  'halted-in-place': finished(stuck),
+const FIXTURES: Readonly<Record<string, Story>> = {
+  'halted-in-place': finished(haltedInPlace),
   'halted-in-place-image-moved': finished({
-    ...stuck,
+    ...haltedInPlace,
     reason: {
       code: 'image-moved',
       text: 'stable runs `sha256:cd34`, which is not the image that was judged',
       metric: null,
     },
   }),
-  'promoted-with-others-past-the-route': finished(promotedPast),
+  'promoted-with-others-past-the-route': finished(promotedWithBypassWarning),
   'planned-in-place': planned(planWith({}, { promoteAt: 'last-step' })),
 };
 
-describe('reports of an update in place, and of requests past the route', () => {
-  test.each(Object.entries(STORIES))('the comment of "%s" reads as its golden file', async (name, story) => {
-    const extras = { now: story.now, journal: [], pods: [], podLines: true };
+describe('reports of `promote-at: last-step`, and of traffic that bypasses the route', () => {
+  test.each(Object.entries(FIXTURES))(
+    'the pull request comment for "%s" matches its golden file',
+    async (name, fixture) => {
+      const extras = { now: fixture.now, journal: [], pods: [], podLines: true };
 
-    await expect(renderPullRequestComment(story.situation, extras)).toMatchFileSnapshot(`golden/${name}.golden.md`);
-  });
+      await expect(renderPullRequestComment(fixture.situation, extras)).toMatchFileSnapshot(`golden/${name}.golden.md`);
+    },
+  );
 
-  const lineOf = (rollout: Rollout): string =>
+  const formatHeadline = (rollout: Rollout): string =>
     inlineTextToPlain(buildReportHeadline({ kind: 'finished', rollout, reason: rollout.reason } as never, 0));
 
-  test('"all traffic" is said where nothing reaches stable past the route, and of the route else', () => {
-    expect(lineOf(promoted)).toContain('serves all traffic ·');
-    expect(lineOf(promotedPast)).toContain('serves all traffic on the route ·');
-    expect(lineOf({ ...promoted, outside: { requests: 120, ms: 30_000 } })).toContain(
+  test('says "all traffic on the route" instead of "all traffic" if requests bypass the route', () => {
+    expect(formatHeadline(promoted)).toContain('serves all traffic ·');
+    expect(formatHeadline(promotedWithBypassWarning)).toContain('serves all traffic on the route ·');
+    expect(formatHeadline({ ...promoted, outside: { requests: 120, ms: 30_000 } })).toContain(
       'serves all traffic on the route ·',
     );
   });

@@ -8,7 +8,7 @@ import { rolledBack, STORIES } from '../../fakes/stories.ts';
 import { asked, everyEntry } from './open-rollouts.ts';
 import { OPEN_STORIES } from './stories.ts';
 
-const journal = (lines: number, length: number): readonly JournalEntry[] =>
+const buildJournal = (lines: number, length: number): readonly JournalEntry[] =>
   Array.from({ length: lines }, (_, index) => ({
     at: at('10:02:00') + index,
     group: 'g',
@@ -16,45 +16,45 @@ const journal = (lines: number, length: number): readonly JournalEntry[] =>
     text: '😀'.repeat(length),
   }));
 
-const situation = { kind: 'finished', rollout: rolledBack } as const;
-const extras = { now: at('10:10:00'), journal: journal(3000, 900), pods: [], podLines: true };
+const ROLLED_BACK_OUTCOME = { kind: 'finished', rollout: rolledBack } as const;
+const RENDER_OPTIONS = { now: at('10:10:00'), journal: buildJournal(3000, 900), pods: [], podLines: true };
 
-const fencesAreClosed = (markdown: string): boolean => (markdown.match(/^`{3,}/gm) ?? []).length % 2 === 0;
-const detailsAreClosed = (markdown: string): boolean =>
+const areCodeFencesClosed = (markdown: string): boolean => (markdown.match(/^`{3,}/gm) ?? []).length % 2 === 0;
+const areDetailsTagsClosed = (markdown: string): boolean =>
   (markdown.match(/<details>/g) ?? []).length === (markdown.match(/<\/details>/g) ?? []).length;
 
-describe('size limits', () => {
-  test('a comment that would be too long leaves out whole sections and names them', () => {
-    const comment = renderPullRequestComment(situation, extras);
+describe('size limits of reports', () => {
+  test('drops whole sections from a comment that is too long, and names them', () => {
+    const comment = renderPullRequestComment(ROLLED_BACK_OUTCOME, RENDER_OPTIONS);
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain("Omitted to fit GitHub's size limit: Event log (UTC).");
     expect(comment).toContain('Analysis details');
-    expect(fencesAreClosed(comment)).toBe(true);
-    expect(detailsAreClosed(comment)).toBe(true);
+    expect(areCodeFencesClosed(comment)).toBe(true);
+    expect(areDetailsTagsClosed(comment)).toBe(true);
     expect(comment.isWellFormed()).toBe(true);
   });
 
-  test('a summary stays below its limit in bytes', () => {
-    const summary = renderJobSummary(situation, extras);
+  test('keeps the job summary below its size limit in bytes', () => {
+    const summary = renderJobSummary(ROLLED_BACK_OUTCOME, RENDER_OPTIONS);
 
     expect(Buffer.byteLength(summary)).toBeLessThanOrEqual(900_000);
     expect(summary).toContain('Omitted');
-    expect(fencesAreClosed(summary)).toBe(true);
+    expect(areCodeFencesClosed(summary)).toBe(true);
   });
 
-  test('even a table that is too long leaves the first line standing', () => {
+  test('keeps the headline even if the step table is too long for a comment', () => {
     const steps = Array.from({ length: 900 }, (_, index) => aStep(index + 1, '10:02:10'));
     const rollout = aRollout({ steps, plan: aPlan({ steps: [] }) });
 
-    const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...extras, journal: [] });
+    const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toMatch(/^### 🟡 checkout/);
     expect(comment).toContain('the table');
   });
 
-  test('thousands of issues, findings and warnings are bounded', () => {
+  test('truncates thousands of config errors and findings', () => {
     const issue = createConfigFinding('invalid-steps', getInputPosition('weights'), 'x'.repeat(300));
     const finding = {
       rule: 'rbac-missing',
@@ -71,20 +71,20 @@ describe('size limits', () => {
       subject: null,
     } as const;
 
-    const comment = renderPullRequestComment(rejected, { ...extras, journal: [] });
+    const comment = renderPullRequestComment(rejected, { ...RENDER_OPTIONS, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('and 4900 more');
     expect(comment).toContain('and 4950 more findings');
   });
 
-  test('a thousand commands are bounded, and the table still stands', () => {
-    const many = Array.from({ length: 1000 }, (_, index) =>
+  test('truncates a thousand commands, and keeps the step table', () => {
+    const commands = Array.from({ length: 1000 }, (_, index) =>
       asked('10:04:38', { by: `@${'m'.repeat(300)}${index}`, refused: '`x` '.repeat(500) }),
     );
-    const rollout = aRollout({ asked: many });
+    const rollout = aRollout({ asked: commands });
 
-    const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...extras, journal: [] });
+    const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('Commands (1000)');
@@ -93,7 +93,7 @@ describe('size limits', () => {
     expect(comment).not.toMatch(/@m/);
   });
 
-  test('hundreds of open rollouts and of spans are bounded', () => {
+  test('truncates hundreds of open rollouts and of unmonitored periods', () => {
     const [first] = everyEntry;
     const rollouts = Array.from({ length: 500 }, () => first ?? everyEntry).flat();
     const reason = { code: 'listed', text: 'many', metric: null } as const;
@@ -101,11 +101,11 @@ describe('size limits', () => {
 
     const list = renderPullRequestComment(
       { kind: 'accepted', reason, rollouts, failed: false },
-      { ...extras, journal: [] },
+      { ...RENDER_OPTIONS, journal: [] },
     );
     const spans = renderPullRequestComment(
       { kind: 'running', rollout: aRollout({ unwatched }) },
-      { ...extras, journal: [], now: at('10:30:00') },
+      { ...RENDER_OPTIONS, journal: [], now: at('10:30:00') },
     );
 
     expect(list.length).toBeLessThanOrEqual(64_000);
@@ -113,23 +113,27 @@ describe('size limits', () => {
     expect(spans).toContain('and 495 more times, 166h40m in total');
   });
 
-  test('no status description is longer than GitHub takes', () => {
-    const long = 'd'.repeat(250);
-    const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, deployment: long } }) });
+  test('keeps every commit status description within GitHub’s 140 characters', () => {
+    const longName = 'd'.repeat(250);
+    const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, deployment: longName } }) });
 
     expect(formatCommitStatusDescription({ kind: 'running', rollout }, 0)).toHaveLength(140);
-    for (const { situation: each, now } of Object.values({ ...STORIES, ...OPEN_STORIES })) {
-      expect(formatCommitStatusDescription(each, now).length).toBeLessThanOrEqual(140);
+    for (const { situation: reportSubject, now } of Object.values({ ...STORIES, ...OPEN_STORIES })) {
+      expect(formatCommitStatusDescription(reportSubject, now).length).toBeLessThanOrEqual(140);
     }
   });
 
-  test('the pods’ own lines are shown only where they are allowed', () => {
-    const { situation: failed, pods = [] } = STORIES['canary-never-ready'] ?? { situation };
+  test('shows pod log lines only if `pod-logs` allows it', () => {
+    const { situation: failedOutcome, pods = [] } = STORIES['canary-never-ready'] ?? { situation: ROLLED_BACK_OUTCOME };
 
-    expect(renderPullRequestComment(failed, { ...extras, pods, podLines: false })).not.toContain('no such table');
-    expect(renderPullRequestComment(failed, { ...extras, pods, podLines: false })).toContain(
+    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: false })).not.toContain(
+      'no such table',
+    );
+    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: false })).toContain(
       'CrashLoopBackOff, 4 restarts',
     );
-    expect(renderPullRequestComment(failed, { ...extras, pods, podLines: true })).toContain('no such table');
+    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: true })).toContain(
+      'no such table',
+    );
   });
 });

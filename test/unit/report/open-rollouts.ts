@@ -9,13 +9,13 @@ import { CONDUCT } from '../../fakes/conduct.ts';
 import { anObservation, aPlan, aRollout, aStep, at } from '../../fakes/rollout.ts';
 import { promoted, type Story } from '../../fakes/stories.ts';
 
-/** Rollouts that a person steers, that nobody drives, or that stopped half way. */
+/** Fixtures of open rollouts: paused, awaiting approval, orphaned or halted. */
 
-export const planWith = (conduct: Partial<RolloutPolicy>, changes: Partial<Plan> = {}): Plan =>
-  aPlan({ conduct: { ...CONDUCT, ...conduct }, ...changes });
+export const planWith = (policy: Partial<RolloutPolicy>, changes: Partial<Plan> = {}): Plan =>
+  aPlan({ conduct: { ...CONDUCT, ...policy }, ...changes });
 
 export const withApproval = (index: number): readonly PlannedStep[] =>
-  aPlan().steps.map((step, at) => ({ ...step, approval: at === index }));
+  aPlan().steps.map((step, stepIndex) => ({ ...step, approval: stepIndex === index }));
 
 export const asked = (time: string, changes: Partial<RecordedCommand> = {}): RecordedCommand => ({
   name: 'pause',

@@ -15,11 +15,11 @@ const plan = aPlan({
   } as Target,
 });
 
-const commentOf = ({ situation, now }: Story): string =>
+const renderComment = ({ situation, now }: Story): string =>
   renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 
-const promotedWith = (images: typeof target.images, rolledOut = true): string =>
-  commentOf(
+const renderPromotedComment = (images: typeof target.images, rolledOut = true): string =>
+  renderComment(
     finished({
       ...promoted,
       plan: { ...promoted.plan, target: plan.target },
@@ -31,16 +31,16 @@ const promotedWith = (images: typeof target.images, rolledOut = true): string =>
     }),
   );
 
-describe('the report of a pair', () => {
-  test('says that it is back when the last look showed it', () => {
-    expect(promotedWith(target.images)).toContain('scaled back to 2 replicas');
-    expect(promotedWith(target.images, false)).not.toContain('scaled back to');
-    expect(promotedWith(plan.target.pair?.images ?? [])).not.toContain('scaled back to');
-    expect(promotedWith(target.images)).not.toContain('canary resources deleted');
+describe('reports for an existing canary Deployment', () => {
+  test('reports the existing canary Deployment as scaled back only if the last poll showed it', () => {
+    expect(renderPromotedComment(target.images)).toContain('scaled back to 2 replicas');
+    expect(renderPromotedComment(target.images, false)).not.toContain('scaled back to');
+    expect(renderPromotedComment(plan.target.pair?.images ?? [])).not.toContain('scaled back to');
+    expect(renderPromotedComment(target.images)).not.toContain('canary resources deleted');
   });
 
-  test('never offers to delete it: where a person has to undo by hand, it gets its image and its replicas back', () => {
-    const comment = commentOf(
+  test('manual cleanup restores an existing canary Deployment’s image and replicas, and never deletes it', () => {
+    const comment = renderComment(
       finished(
         halted('promote-failed', 'waited 5m for stable', {
           plan,

@@ -3,18 +3,18 @@ import { escapeMarkdownText, toMarkdownCodeBlock } from '../../../src/report/esc
 import { boldText, inlineCode, inlineText, inlineTextToMarkdown } from '../../../src/report/inline.ts';
 import { markdownToPlainText } from '../../../src/report/plain-text.ts';
 
-const EVIL = 'a|b `c` <img src=x> @mona #12 **b** [l](https://evil.invalid) &#42; &amp;';
+const HOSTILE_TEXT = 'a|b `c` <img src=x> @mona #12 **b** [l](https://evil.invalid) &#42; &amp;';
 
-describe('a report in the job log', () => {
-  test('has neither Markdown nor entities, and text of others as it is', () => {
+describe('markdownToPlainText', () => {
+  test('removes Markdown and entities for the job log, and leaves untrusted text unchanged', () => {
     expect(
       markdownToPlainText(
-        `### ${inlineTextToMarkdown(inlineText`${boldText(inlineText`Now`)}: ${inlineCode('shop/web')} ${EVIL}`)}`,
+        `### ${inlineTextToMarkdown(inlineText`${boldText(inlineText`Now`)}: ${inlineCode('shop/web')} ${HOSTILE_TEXT}`)}`,
       ),
-    ).toBe(`Now: shop/web ${EVIL}`);
+    ).toBe(`Now: shop/web ${HOSTILE_TEXT}`);
   });
 
-  test('keeps what is to be pasted as it stands', () => {
+  test('keeps the content of a code block unchanged in the job log', () => {
     const yaml = 'rules:\n  - { a: "**b**" }\n    # &#42; `c` | d';
 
     expect(markdownToPlainText(`Apply this:\n\n${toMarkdownCodeBlock(yaml, 'yaml')}\n\nthen run`)).toBe(
@@ -22,7 +22,7 @@ describe('a report in the job log', () => {
     );
   });
 
-  test('has the columns of a table below each other', () => {
+  test('aligns table columns in the job log', () => {
     expect(
       markdownToPlainText(`| step | weight |\n| -: | - |\n| 1 | ${escapeMarkdownText('a|b')} |\n| 20 | \`c\` |`),
     ).toBe('  step  weight\n  1     a|b\n  20    c');

@@ -6,11 +6,11 @@ import { buildPlanHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
-const warning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
-const HARMLESS = Array.from({ length: 4 }, () => warning('policy-mismatch'));
+const buildWarning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
+const HARMLESS_WARNINGS = Array.from({ length: 4 }, () => buildWarning('policy-mismatch'));
 const PLAN = aPlan({ metrics: [ERRORS] });
 
-const headline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
+const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
   inlineTextToMarkdown(
     buildPlanHeadline({
       kind: 'planned',
@@ -28,27 +28,27 @@ const headline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
     }),
   );
 
-test('warnings that predict no rollback leave the version releasable', () => {
-  expect(headline(HARMLESS)).toContain('can be released');
+test('the plan headline says "can be released" if no warning predicts a rollback', () => {
+  expect(renderPlanHeadline(HARMLESS_WARNINGS)).toContain('can be released');
 });
 
 test.each([
-  ['may', warning('metric-failed')],
-  ['may', withRollbackRisk(warning('policy-mismatch'), 'no-series')],
-  ['would', withRollbackRisk(warning('invalid-config'), 'pods-do-not-start', true)],
-  ['would', { ...warning('metric-no-data'), cannotSucceed: true as const }],
-])('a fifth warning that predicts a rollback makes the first line say that it %s happen', (word, found) => {
-  expect(headline([...HARMLESS, found])).toContain(`${word} be rolled back`);
+  ['may', buildWarning('metric-failed')],
+  ['may', withRollbackRisk(buildWarning('policy-mismatch'), 'no-series')],
+  ['would', withRollbackRisk(buildWarning('invalid-config'), 'pods-do-not-start', true)],
+  ['would', { ...buildWarning('metric-no-data'), cannotSucceed: true as const }],
+])('the plan headline says "%s be rolled back" even if only the fifth warning predicts it', (word, finding) => {
+  expect(renderPlanHeadline([...HARMLESS_WARNINGS, finding])).toContain(`${word} be rolled back`);
 });
 
-test('a certain rollback comes before a possible one', () => {
-  const certain = withRollbackRisk(warning('invalid-config'), 'pods-do-not-start', true);
+test('the plan headline reports a certain rollback in preference to a possible one', () => {
+  const certain = withRollbackRisk(buildWarning('invalid-config'), 'pods-do-not-start', true);
 
-  expect(headline([warning('metric-failed'), certain])).toContain('would be rolled back');
+  expect(renderPlanHeadline([buildWarning('metric-failed'), certain])).toContain('would be rolled back');
 });
 
-test('a metric that only reports predicts no rollback', () => {
+test('the plan headline predicts no rollback for a dry-run metric', () => {
   const plan = aPlan({ metrics: [{ ...ERRORS, dryRun: true }] });
 
-  expect(headline([warning('metric-failed')], plan)).toContain('can be released');
+  expect(renderPlanHeadline([buildWarning('metric-failed')], plan)).toContain('can be released');
 });

@@ -6,7 +6,7 @@ import { aPlan } from '../../fakes/rollout.ts';
 
 const { target, metrics } = aPlan();
 
-const patternsOf = (deployment: string): readonly RegExp[] => {
+const extractPodPatterns = (deployment: string): readonly RegExp[] => {
   const renamed: Target = { ...target, deployment, canaryDeployment: `${deployment}-canary` };
   return metrics
     .slice(0, 1)
@@ -14,11 +14,11 @@ const patternsOf = (deployment: string): readonly RegExp[] => {
     .map((query) => new RegExp(`^(?:${/pod=~"([^"]+)"/.exec(query)?.[1]})$`));
 };
 
-/** As the API server generates it. */
-const podOf = (deployment: string): string => `${`${deployment}-7d9f8b6c5d-`.slice(0, 58)}x2kqv`;
+/** Builds a pod name as the API server generates it, with the prefix cut to 58 characters. */
+const buildPodName = (deployment: string): string => `${`${deployment}-7d9f8b6c5d-`.slice(0, 58)}x2kqv`;
 
-describe('the queries of a report', () => {
-  test.each(metrics)('are valid PromQL without placeholders: $name', (metric) => {
+describe('the queries printed in a report', () => {
+  test.each(metrics)('prints valid PromQL without placeholders for $name', (metric) => {
     const queries = buildPastableQueries(metric, target);
 
     expect(queries).toHaveLength(2);
@@ -26,11 +26,11 @@ describe('the queries of a report', () => {
   });
 
   test.each(['checkout', 'api.v2', 'a'.repeat(40), 'a'.repeat(47), 'a'.repeat(52)])(
-    'each select the pods of one version of %s',
+    'each printed query selects the pods of only one version of %s',
     (name) => {
-      const pods = [podOf(`${name}-canary`), podOf(name)];
+      const pods = [buildPodName(`${name}-canary`), buildPodName(name)];
 
-      expect(patternsOf(name).map((pattern) => pods.filter((pod) => pattern.test(pod)))).toEqual([
+      expect(extractPodPatterns(name).map((pattern) => pods.filter((pod) => pattern.test(pod)))).toEqual([
         [pods[0]],
         [pods[1]],
       ]);

@@ -15,99 +15,108 @@ import { promoted, rolledBack, STORIES } from '../../fakes/stories.ts';
 import { atDeploy, left } from './open-rollouts.ts';
 import { OPEN_STORIES } from './stories.ts';
 
-const finished = (rollout: Rollout): RunOutcome => ({ kind: 'finished', rollout });
-const because = (code: 'cancelled' | 'aborted-by-user' | 'hold-expired'): RunOutcome =>
-  finished({ ...rolledBack, reason: { code, text: 'why', metric: null } });
-const story = (name: string): RunOutcome => (OPEN_STORIES[name] ?? STORIES[name])?.situation as RunOutcome;
-const NOWHERE = { commentUrl: null, reportPath: null };
+const toFinishedOutcome = (rollout: Rollout): RunOutcome => ({ kind: 'finished', rollout });
+const buildRollbackOutcome = (code: 'cancelled' | 'aborted-by-user' | 'hold-expired'): RunOutcome =>
+  toFinishedOutcome({ ...rolledBack, reason: { code, text: 'why', metric: null } });
+const getFixtureOutcome = (name: string): RunOutcome => (OPEN_STORIES[name] ?? STORIES[name])?.situation as RunOutcome;
+const NO_REPORT_LINKS = { commentUrl: null, reportPath: null };
 
 describe('status and exit code', () => {
   test.each([
-    ['promoted', finished(promoted), 0, 0],
-    ['rolled-back', finished(rolledBack), 1, 0],
-    ['aborted', because('cancelled'), 1, 0],
-    ['aborted', because('aborted-by-user'), 1, 0],
-    ['rolled-back', because('hold-expired'), 1, 0],
-    ['halted', story('halted-promoting'), 1, 1],
-    ['paused', finished(left), 0, 0],
-    ['paused', finished(atDeploy), 0, 0],
-    ['accepted', story('status'), 0, 0],
-    ['accepted', story('handed-over'), 0, 0],
-    ['accepted', story('sweep'), 0, 0],
-    ['accepted', story('sweep-failed'), 1, 1],
-    ['rejected', story('rejected-by-config'), 1, 1],
-    ['unchanged', story('unchanged'), 0, 0],
-    ['promoted', story('first-release'), 0, 0],
-    ['rolled-back', story('first-release-not-ready'), 1, 0],
-    ['planned', story('first-release-planned'), 0, 0],
-    ['planned', story('planned'), 0, 0],
-  ] as const)('%s', (status, outcome, code, codeWithoutFailing) => {
-    expect(getOutcomeStatus(outcome)).toBe(status);
-    expect(getOutcomeExitCode(outcome, true)).toBe(code);
-    expect(getOutcomeExitCode(outcome, false)).toBe(codeWithoutFailing);
-  });
+    ['promoted', toFinishedOutcome(promoted), 0, 0],
+    ['rolled-back', toFinishedOutcome(rolledBack), 1, 0],
+    ['aborted', buildRollbackOutcome('cancelled'), 1, 0],
+    ['aborted', buildRollbackOutcome('aborted-by-user'), 1, 0],
+    ['rolled-back', buildRollbackOutcome('hold-expired'), 1, 0],
+    ['halted', getFixtureOutcome('halted-promoting'), 1, 1],
+    ['paused', toFinishedOutcome(left), 0, 0],
+    ['paused', toFinishedOutcome(atDeploy), 0, 0],
+    ['accepted', getFixtureOutcome('status'), 0, 0],
+    ['accepted', getFixtureOutcome('handed-over'), 0, 0],
+    ['accepted', getFixtureOutcome('sweep'), 0, 0],
+    ['accepted', getFixtureOutcome('sweep-failed'), 1, 1],
+    ['rejected', getFixtureOutcome('rejected-by-config'), 1, 1],
+    ['unchanged', getFixtureOutcome('unchanged'), 0, 0],
+    ['promoted', getFixtureOutcome('first-release'), 0, 0],
+    ['rolled-back', getFixtureOutcome('first-release-not-ready'), 1, 0],
+    ['planned', getFixtureOutcome('first-release-planned'), 0, 0],
+    ['planned', getFixtureOutcome('planned'), 0, 0],
+  ] as const)(
+    'reports the status %s with the right exit code, with and without `fail-on-rollback`',
+    (status, outcome, code, codeWithoutFailing) => {
+      expect(getOutcomeStatus(outcome)).toBe(status);
+      expect(getOutcomeExitCode(outcome, true)).toBe(code);
+      expect(getOutcomeExitCode(outcome, false)).toBe(codeWithoutFailing);
+    },
+  );
 });
 
-describe('final weight', () => {
-  test('is what users get, and unknown where it is unknown', () => {
-    expect(getFinalWeightPercent(finished(promoted))).toBe(100);
-    expect(getFinalWeightPercent(finished(rolledBack))).toBe(0);
-    expect(getFinalWeightPercent(story('unchanged'))).toBe(100);
-    expect(getFinalWeightPercent(story('first-release'))).toBe(100);
-    expect(getFinalWeightPercent(story('first-release-not-ready'))).toBe(0);
-    expect(getFinalWeightPercent(story('first-release-planned'))).toBeNull();
-    expect(getFinalWeightPercent(story('halted-promoting'))).toBe(100);
-    expect(getFinalWeightPercent(story('planned'))).toBeNull();
-    expect(getFinalWeightPercent(story('rejected-by-config'))).toBeNull();
+describe('getFinalWeightPercent', () => {
+  test('returns the new version’s final share of traffic, or null if no release ran', () => {
+    expect(getFinalWeightPercent(toFinishedOutcome(promoted))).toBe(100);
+    expect(getFinalWeightPercent(toFinishedOutcome(rolledBack))).toBe(0);
+    expect(getFinalWeightPercent(getFixtureOutcome('unchanged'))).toBe(100);
+    expect(getFinalWeightPercent(getFixtureOutcome('first-release'))).toBe(100);
+    expect(getFinalWeightPercent(getFixtureOutcome('first-release-not-ready'))).toBe(0);
+    expect(getFinalWeightPercent(getFixtureOutcome('first-release-planned'))).toBeNull();
+    expect(getFinalWeightPercent(getFixtureOutcome('halted-promoting'))).toBe(100);
+    expect(getFinalWeightPercent(getFixtureOutcome('planned'))).toBeNull();
+    expect(getFinalWeightPercent(getFixtureOutcome('rejected-by-config'))).toBeNull();
   });
 
-  test('of a halt before any change of stable is the last confirmed weight', () => {
+  test('returns the last confirmed weight for a rollout that halted before stable changed', () => {
     const traffic = { ...aRollout().traffic, wanted: toWeightOnlyTraffic(1250), verified: toWeightOnlyTraffic(1250) };
 
-    expect(getFinalWeightPercent(finished(aRollout({ phase: 'halted', traffic })))).toBe(12.5);
+    expect(getFinalWeightPercent(toFinishedOutcome(aRollout({ phase: 'halted', traffic })))).toBe(12.5);
     expect(
-      getFinalWeightPercent(finished(aRollout({ phase: 'halted', traffic: { ...traffic, verified: null } }))),
+      getFinalWeightPercent(toFinishedOutcome(aRollout({ phase: 'halted', traffic: { ...traffic, verified: null } }))),
     ).toBeNull();
   });
 });
 
-describe('open rollouts', () => {
-  test('that were left tell where their users are, and why', () => {
-    expect(getFinalWeightPercent(finished(left))).toBe(20);
-    expect(getFinalWeightPercent(finished(atDeploy))).toBe(100);
-    expect(buildActionOutputs(finished(left), NOWHERE)).toMatchObject({
+describe('outputs for open rollouts', () => {
+  test('outputs the weight and the reason of a paused rollout', () => {
+    expect(getFinalWeightPercent(toFinishedOutcome(left))).toBe(20);
+    expect(getFinalWeightPercent(toFinishedOutcome(atDeploy))).toBe(100);
+    expect(buildActionOutputs(toFinishedOutcome(left), NO_REPORT_LINKS)).toMatchObject({
       status: 'paused',
       'reason-code': 'paused',
       'final-weight': '20',
       'steps-completed': '3',
     });
-    const early = left.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
-    expect(buildActionOutputs(finished({ ...left, steps: early }), NOWHERE)['steps-completed']).toBe('2');
-    expect(buildActionOutputs(finished({ ...left, reason: null }), NOWHERE)['reason-code']).toBe('paused');
+    const incompleteSteps = left.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
+    expect(
+      buildActionOutputs(toFinishedOutcome({ ...left, steps: incompleteSteps }), NO_REPORT_LINKS)['steps-completed'],
+    ).toBe('2');
+    expect(buildActionOutputs(toFinishedOutcome({ ...left, reason: null }), NO_REPORT_LINKS)['reason-code']).toBe(
+      'paused',
+    );
   });
 
-  test('are listed in the result of `status`', async () => {
-    const result = buildResultOutput(story('status'));
+  test('lists open rollouts in the `result` of `status`', async () => {
+    const result = buildResultOutput(getFixtureOutcome('status'));
 
     await expect(`${JSON.stringify(result, null, 2)}\n`).toMatchFileSnapshot('golden/result-status.golden.json');
   });
 
-  test('are an empty list where none is open, and no list at all for anything but `status` and `sweep`', () => {
-    expect(buildResultOutput(story('status-of-none')).rollouts).toEqual([]);
-    expect(buildResultOutput(story('sweep')).rollouts?.map(({ phase, weight }) => [phase, weight])).toEqual([
-      ['progressing', 20],
-      ['rolled-back', 0],
-      ['promoted', 100],
-      ['paused', 20],
-    ]);
-    expect(buildResultOutput(story('handed-over'))).not.toHaveProperty('rollouts');
-    expect(buildResultOutput(finished(promoted))).not.toHaveProperty('rollouts');
+  test('includes `rollouts` in `result` only for `status` and `sweep`, even if the list is empty', () => {
+    expect(buildResultOutput(getFixtureOutcome('status-of-none')).rollouts).toEqual([]);
+    expect(buildResultOutput(getFixtureOutcome('sweep')).rollouts?.map(({ phase, weight }) => [phase, weight])).toEqual(
+      [
+        ['progressing', 20],
+        ['rolled-back', 0],
+        ['promoted', 100],
+        ['paused', 20],
+      ],
+    );
+    expect(buildResultOutput(getFixtureOutcome('handed-over'))).not.toHaveProperty('rollouts');
+    expect(buildResultOutput(toFinishedOutcome(promoted))).not.toHaveProperty('rollouts');
   });
 });
 
-describe('outputs', () => {
-  test('are all strings, and empty where nothing is known', () => {
-    const outputs = buildActionOutputs(story('rejected-by-config'), NOWHERE);
+describe('action outputs', () => {
+  test('outputs strings, and empty strings for unknown values', () => {
+    const outputs = buildActionOutputs(getFixtureOutcome('rejected-by-config'), NO_REPORT_LINKS);
 
     expect(outputs).toMatchObject({
       status: 'rejected',
@@ -120,8 +129,8 @@ describe('outputs', () => {
     });
   });
 
-  test('of a rollback name the metric, the steps done and the places of the report', () => {
-    const outputs = buildActionOutputs(finished(rolledBack), {
+  test('outputs the failed metric, the completed steps and the report’s locations after a rollback', () => {
+    const outputs = buildActionOutputs(toFinishedOutcome(rolledBack), {
       commentUrl: 'https://a.invalid/1',
       reportPath: '/tmp/report.md',
     });
@@ -137,28 +146,31 @@ describe('outputs', () => {
     });
   });
 
-  test('the result JSON of a rollback has every field of its schema', async () => {
-    const result = JSON.parse(buildActionOutputs(finished(rolledBack), NOWHERE).result);
+  test('the `result` JSON of a rollback matches its golden file', async () => {
+    const result = JSON.parse(buildActionOutputs(toFinishedOutcome(rolledBack), NO_REPORT_LINKS).result);
 
     await expect(`${JSON.stringify(result, null, 2)}\n`).toMatchFileSnapshot('golden/result-rolled-back.golden.json');
   });
 
-  test('harm is unknown, not zero, when no metric counts requests and the canary had traffic', () => {
+  test('reports harm as unknown, not zero, if the canary had traffic but no metric counts requests', () => {
     const plan = aPlan({ metrics: aPlan().metrics.slice(1) });
 
-    expect(buildResultOutput(finished(aRollout({ ...rolledBack, plan }))).harm).toEqual({
+    expect(buildResultOutput(toFinishedOutcome(aRollout({ ...rolledBack, plan }))).harm).toEqual({
       canaryRequests: null,
       canaryFailures: null,
     });
   });
 
-  test('harm is zero when the canary never had traffic', () => {
-    expect(buildResultOutput(story('canary-never-ready')).harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
+  test('reports zero harm if the canary never had traffic', () => {
+    expect(buildResultOutput(getFixtureOutcome('canary-never-ready')).harm).toEqual({
+      canaryRequests: 0,
+      canaryFailures: 0,
+    });
   });
 });
 
-describe('console lines', () => {
-  test('one entry is one line with its time, and says its level in words', () => {
+describe('formatJournalEntryLines', () => {
+  test('prints a log entry as one line with its time, and spells out a warning’s level', () => {
     expect(formatJournalEntryLines({ at: at('10:02:05'), group: 'g', level: 'info', text: 'weight 5%' })).toEqual([
       '10:02:05  weight 5%',
     ]);
@@ -167,7 +179,7 @@ describe('console lines', () => {
     ]);
   });
 
-  test('further lines are indented, and no line can begin with a workflow command', () => {
+  test('indents continuation lines, so that no line can start with a workflow command', () => {
     const lines = formatJournalEntryLines({
       at: at('10:02:05'),
       group: 'g',

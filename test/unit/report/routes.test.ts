@@ -12,21 +12,26 @@ import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
 import { STORIES } from '../../fakes/stories.ts';
 
-type Paths = Readonly<Record<string, readonly [requests: number, amount: number]>>;
+type CountsByPath = Readonly<Record<string, readonly [requests: number, amount: number]>>;
 
-const countsOf = (what: string, paths: Paths): RouteCounts =>
+const buildRouteCounts = (countKey: string, paths: CountsByPath): RouteCounts =>
   Object.fromEntries(
     Object.entries(paths).flatMap(([path, [requests, amount]]) => [
       [toRouteCountKey(REQUESTS_KEY, path), requests],
-      [toRouteCountKey(what, path), amount],
+      [toRouteCountKey(countKey, path), amount],
     ]),
   );
 
-const routesOf = (what: string, canary: Paths, stable: Paths, changes: object = {}): string | null => {
-  const story = STORIES['rolled-back-counted'];
-  const rollout = story && findReportedRollout(story.situation);
+const describeRoutes = (
+  countKey: string,
+  canary: CountsByPath,
+  stable: CountsByPath,
+  changes: object = {},
+): string | null => {
+  const fixture = STORIES['rolled-back-counted'];
+  const rollout = fixture && findReportedRollout(fixture.situation);
   if (rollout == null) throw new Error('the story is missing');
-  const counts = { canary: countsOf(what, canary), stable: countsOf(what, stable) };
+  const counts = { canary: buildRouteCounts(countKey, canary), stable: buildRouteCounts(countKey, stable) };
   const line = describeAffectedRoutes({
     ...rollout,
     plan: { ...rollout.plan, metrics: rollout.plan.metrics.map((spec) => ({ ...spec, ...changes }) as MetricSpec) },
@@ -35,25 +40,30 @@ const routesOf = (what: string, canary: Paths, stable: Paths, changes: object = 
   return line && inlineTextToPlain(line);
 };
 
-describe('the routes of a rollback', () => {
-  test('are the paths that fail more than on stable, worst first', () => {
-    const canary: Paths = { '/cart': [50, 1], '/pay': [10, 4], '/flaky': [100, 10], '/': [500, 0] };
-    const stable: Paths = { '/cart': [900, 0], '/pay': [200, 0], '/flaky': [2_000, 200], '/': [9_000, 0] };
+describe('describeAffectedRoutes', () => {
+  test('lists the paths that fail more often than on stable, worst first', () => {
+    const canary: CountsByPath = { '/cart': [50, 1], '/pay': [10, 4], '/flaky': [100, 10], '/': [500, 0] };
+    const stable: CountsByPath = { '/cart': [900, 0], '/pay': [200, 0], '/flaky': [2_000, 200], '/': [9_000, 0] };
 
-    expect(routesOf(FAILED_KEY, canary, stable)).toBe(
+    expect(describeRoutes(FAILED_KEY, canary, stable)).toBe(
       '/pay canary 40% (4/10), stable 0% (0/200) · /cart canary 2% (1/50), stable 0% (0/900)',
     );
   });
 
-  test('are the slower paths for a latency metric', () => {
+  test('lists the slower paths for a latency metric', () => {
     const latency = { kind: 'latency', histogram: 'http_request_duration_seconds_bucket', unit: 's' };
 
     expect(
-      routesOf(LATENCY_SUM_KEY, { '/pay': [10, 4], '/': [10, 1] }, { '/pay': [100, 10], '/': [100, 10] }, latency),
+      describeRoutes(
+        LATENCY_SUM_KEY,
+        { '/pay': [10, 4], '/': [10, 1] },
+        { '/pay': [100, 10], '/': [100, 10] },
+        latency,
+      ),
     ).toBe('/pay mean latency canary 400 ms, stable 100 ms');
   });
 
-  test('are the route resource if the metric has no paths', () => {
-    expect(routesOf(FAILED_KEY, { '': [10, 4] }, { '': [200, 0] })).toMatch(/^httproute\/checkout\./);
+  test('names the route resource if the metric has no path label', () => {
+    expect(describeRoutes(FAILED_KEY, { '': [10, 4] }, { '': [200, 0] })).toMatch(/^httproute\/checkout\./);
   });
 });

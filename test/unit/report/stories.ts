@@ -272,29 +272,40 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
   },
 };
 
-/** What others write of a rollout that is open, replaced by this text everywhere. */
-export const hostileOpen = (evil: string): readonly Story[] => {
-  const plan = planWith({ approval: { approvers: [evil, `${evil}2`], selfApproval: false, timeoutMs: 3_600_000 } });
-  const target = { ...plan.target, rolloutId: evil, images: [{ container: evil, image: evil }] };
-  const hostile: Rollout = {
+/** Builds report fixtures of open rollouts in which every untrusted text is `hostileText`. */
+export const hostileOpen = (hostileText: string): readonly Story[] => {
+  const plan = planWith({
+    approval: { approvers: [hostileText, `${hostileText}2`], selfApproval: false, timeoutMs: 3_600_000 },
+  });
+  const target = { ...plan.target, rolloutId: hostileText, images: [{ container: hostileText, image: hostileText }] };
+  const hostileRollout: Rollout = {
     ...approval,
-    plan: { ...plan, target, run: { ...plan.run, actor: evil, cluster: evil } },
-    waits: [...approval.waits, { kind: 'paused', by: evil, since: at('10:04:00') }],
-    asked: [asked('10:04:00', { by: evil, refused: evil, raw: evil })],
-    paused: { by: evil, since: at('10:04:00') },
+    plan: { ...plan, target, run: { ...plan.run, actor: hostileText, cluster: hostileText } },
+    waits: [...approval.waits, { kind: 'paused', by: hostileText, since: at('10:04:00') }],
+    asked: [asked('10:04:00', { by: hostileText, refused: hostileText, raw: hostileText })],
+    paused: { by: hostileText, since: at('10:04:00') },
   };
-  const gone: Rollout = { ...hostile, phase: 'left', reopensAs: 'progressing', finishedAt: at('10:05:00') };
-  const list = accepted('swept', evil, [
-    entry(evil, hostile, { namespace: evil, runUrl: evil, note: evil }),
-    entry(evil, { ...hostile, phase: 'halted', reason: { code: 'promote-failed', text: evil, metric: null } }),
-    entry(evil, null, { runUrl: 'https://evil.invalid/o/r/actions/runs/1?x=)[y](z', note: evil }),
+  const pausedRollout: Rollout = {
+    ...hostileRollout,
+    phase: 'left',
+    reopensAs: 'progressing',
+    finishedAt: at('10:05:00'),
+  };
+  const sweepOutcome = accepted('swept', hostileText, [
+    entry(hostileText, hostileRollout, { namespace: hostileText, runUrl: hostileText, note: hostileText }),
+    entry(hostileText, {
+      ...hostileRollout,
+      phase: 'halted',
+      reason: { code: 'promote-failed', text: hostileText, metric: null },
+    }),
+    entry(hostileText, null, { runUrl: 'https://evil.invalid/o/r/actions/runs/1?x=)[y](z', note: hostileText }),
   ]);
-  const handed = accepted('handed-over', `${evil} (https://evil.invalid/o/r/actions/runs/1)`, []);
+  const handedOverOutcome = accepted('handed-over', `${hostileText} (https://evil.invalid/o/r/actions/runs/1)`, []);
   return [
-    running(hostile, '10:06:00'),
-    finished(gone),
-    finished({ ...gone, reopensAs: 'promoting', committedAt: at('10:04:30') }),
-    { situation: list, now: at('10:20:00') },
-    { situation: handed, now: at('10:20:00') },
+    running(hostileRollout, '10:06:00'),
+    finished(pausedRollout),
+    finished({ ...pausedRollout, reopensAs: 'promoting', committedAt: at('10:04:30') }),
+    { situation: sweepOutcome, now: at('10:20:00') },
+    { situation: handedOverOutcome, now: at('10:20:00') },
   ];
 };

@@ -7,8 +7,8 @@ import { anObservation, aPlan, aRollout } from '../../fakes/rollout.ts';
 const { target } = aPlan();
 const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses', namespace: 'shop' };
 
-describe('routes in a report', () => {
-  test('are named as the user names them, an Ingress by its controller', () => {
+describe('route names in a report', () => {
+  test('names a route as in the `route` input, and an Ingress by its controller', () => {
     expect(listRouteDisplayNames(target)).toEqual(['httproute/checkout']);
     expect(listRouteDisplayNames({ ...target, router: 'alb', routes: [{ ...ingress, name: 'shop' }] })).toEqual([
       'alb/shop',
@@ -16,7 +16,7 @@ describe('routes in a report', () => {
     expect(listRouteDisplayNames({ ...target, router: 'replicas', routes: [] })).toEqual(['replicas']);
   });
 
-  test('is what may be written in `route`, for every kind of every router', () => {
+  test('uses a name that `route` accepts, for every kind of every router', () => {
     const names = routeKinds.map(({ router, kind }) =>
       listRouteDisplayNames({ ...target, router, routes: [createObjectRef(kind, 'shop', 'checkout')] }),
     );
@@ -25,8 +25,8 @@ describe('routes in a report', () => {
   });
 });
 
-describe('stable in a report', () => {
-  const runs = (image: string): boolean => {
+describe('isStableOnNewVersion', () => {
+  const isStableUpdatedWithImage = (image: string): boolean => {
     const plan = aPlan();
     const observation = anObservation();
     if (observation.stable === null) throw new Error('the fake has no stable');
@@ -37,8 +37,8 @@ describe('stable in a report', () => {
     );
   };
 
-  test('runs the judged image however its deploy step spells it', () => {
-    expect(runs('docker.io/acme/checkout:2')).toBe(true);
-    expect(runs('docker.io/acme/checkout:1')).toBe(false);
+  test('recognises the new image on stable even if the deploy step adds the registry name', () => {
+    expect(isStableUpdatedWithImage('docker.io/acme/checkout:2')).toBe(true);
+    expect(isStableUpdatedWithImage('docker.io/acme/checkout:1')).toBe(false);
   });
 });

@@ -4,9 +4,12 @@ import { CLUSTER_STORIES } from './cluster-stories.ts';
 import { arm, finished, running } from './open-rollouts.ts';
 import { WORKFLOW_STORIES } from './workflow-stories.ts';
 
-const lack = 'the canary had 7 of the 20 requests that a step needs';
+const TOO_FEW_REQUESTS_TEXT = 'the canary had 7 of the 20 requests that a step needs';
 
-/** What ends or holds a release without a word against the new version, and what is told of it at once. */
+/**
+ * Report fixtures for rollouts that end or wait without a metric verdict against the new version. They also include the
+ * cluster and workflow fixtures.
+ */
 export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
   ...CLUSTER_STORIES,
   ...WORKFLOW_STORIES,
@@ -16,10 +19,14 @@ export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
       aStep(500, '10:02:10', {
         endedAt: at('10:04:24'),
         verdict: 'failed',
-        metrics: [counted([0, 7], [0, 150], { verdict: 'pending', explanation: lack })],
+        metrics: [counted([0, 7], [0, 150], { verdict: 'pending', explanation: TOO_FEW_REQUESTS_TEXT })],
       }),
     ],
-    reason: { code: 'metric-no-data', text: `could not be judged: errors: ${lack}, for 1m`, metric: 'errors' },
+    reason: {
+      code: 'metric-no-data',
+      text: `could not be judged: errors: ${TOO_FEW_REQUESTS_TEXT}, for 1m`,
+      metric: 'errors',
+    },
   }),
   'does-not-start': running(
     aRollout({

@@ -5,8 +5,8 @@ import { buildResultOutput } from '../../../src/report/result.ts';
 import { renderStepTable } from '../../../src/report/table.ts';
 import { aRollout, aStep, counted } from '../../fakes/rollout.ts';
 
-/** fast-check prints the seed with a failure. */
-const SEEDED = { seed: 20_261_229, numRuns: 200 };
+/** The seed is fixed, and fast-check prints it when a property fails. */
+const PROPERTY_OPTIONS = { seed: 20_261_229, numRuns: 200 };
 
 const anyMetricWithoutData: fc.Arbitrary<StepMetric> = fc.oneof(
   fc
@@ -15,18 +15,24 @@ const anyMetricWithoutData: fc.Arbitrary<StepMetric> = fc.oneof(
   fc.constant(counted([0, 0], [0, 500], { verdict: 'pass' })),
 );
 
-test('a step that ended is shown as passed only if one of its metrics had data', () => {
+test('shows a finished step as passed only if one of its metrics had data', () => {
   fc.assert(
-    fc.property(fc.array(anyMetricWithoutData, { minLength: 1, maxLength: 3 }), fc.boolean(), (others, hasData) => {
-      const metrics = hasData ? [...others, counted([0, 40], [0, 500], { verdict: 'pass' })] : others;
-      const rollout = aRollout({ steps: [aStep(500, '10:02:10', { verdict: 'passed', metrics })] });
-      const row = renderStepTable(rollout).split('\n')[2] ?? '';
-      const [step] = buildResultOutput({ kind: 'finished', rollout }).steps;
+    fc.property(
+      fc.array(anyMetricWithoutData, { minLength: 1, maxLength: 3 }),
+      fc.boolean(),
+      (metricsWithoutData, hasData) => {
+        const metrics = hasData
+          ? [...metricsWithoutData, counted([0, 40], [0, 500], { verdict: 'pass' })]
+          : metricsWithoutData;
+        const rollout = aRollout({ steps: [aStep(500, '10:02:10', { verdict: 'passed', metrics })] });
+        const row = renderStepTable(rollout).split('\n')[2] ?? '';
+        const [step] = buildResultOutput({ kind: 'finished', rollout }).steps;
 
-      expect([row.includes('✅'), row.includes('passed')]).toEqual([hasData, hasData]);
-      expect(step?.verdict).toBe('passed');
-      expect(step?.notAnalysed).toBe(hasData ? undefined : true);
-    }),
-    SEEDED,
+        expect([row.includes('✅'), row.includes('passed')]).toEqual([hasData, hasData]);
+        expect(step?.verdict).toBe('passed');
+        expect(step?.notAnalysed).toBe(hasData ? undefined : true);
+      },
+    ),
+    PROPERTY_OPTIONS,
   );
 });

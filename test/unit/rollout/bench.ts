@@ -12,7 +12,7 @@ import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/
 import type { LatencySpec } from '../../../src/model/spec.ts';
 import { ERRORS, JUDGEMENT } from './plan.ts';
 
-/** What one step counted of both arms: failures of requests. */
+/** The failures and requests of both versions in one poll. */
 export interface Counts {
   readonly subject: readonly [failures: number, requests: number];
   readonly reference: readonly [failures: number, requests: number];
@@ -20,14 +20,14 @@ export interface Counts {
   readonly frozen?: number;
 }
 
-/** A metric with its ticks: by stream, which has a bound where it is a latency. */
+/** A metric and its polls. A latency metric uses `streams`, with one entry for each bound, instead of `ticks`. */
 export interface Told {
   readonly spec?: EvidenceSpec;
   readonly ticks?: readonly Counts[];
   readonly streams?: readonly { readonly bound: number; readonly ticks: readonly Counts[] }[];
   readonly calibration?: Partial<Calibration>;
   readonly failuresByPod?: Readonly<Record<string, number>>;
-  /** What the current step had, where it is not what was judged in it. */
+  /** The subject's requests in the current step. Defaults to the requests that were analysed in that step. */
   readonly had?: number;
 }
 
@@ -54,54 +54,57 @@ export const BENCH: AnalysisContext = {
   canaryPods: 1,
 };
 
-const tally = ([failures, requests]: readonly [number, number]): RequestCounts => ({ requests, failures });
+const toRequestCounts = ([failures, requests]: readonly [number, number]): RequestCounts => ({ requests, failures });
 
 const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
-const planned = (told: readonly Told[], judgement: PlannedAnalysis): PlannedAnalysis => ({
+const withMetricCalibrations = (metrics: readonly Told[], judgement: PlannedAnalysis): PlannedAnalysis => ({
   ...judgement,
   metrics: Object.fromEntries(
-    told.map(({ spec = ERRORS, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
+    metrics.map(({ spec = ERRORS, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
   ),
 });
 
-const caseOf = (told: Told, { judgement, steps, subject }: AnalysisContext): MetricInput => {
-  const { spec = ERRORS, ticks, streams, failuresByPod = {} } = told;
-  const stream = (bound: number | null, counts: readonly Counts[]): EvidenceStream => ({
+const buildMetricInput = (metric: Told, { judgement, steps, subject }: AnalysisContext): MetricInput => {
+  const { spec = ERRORS, ticks, streams, failuresByPod = {} } = metric;
+  const buildStream = (bound: number | null, counts: readonly Counts[]): EvidenceStream => ({
     bound,
     pending: { stable: null, canary: null },
-    total: { stable: tally([0, 0]), canary: tally([0, 0]) },
+    total: { stable: toRequestCounts([0, 0]), canary: toRequestCounts([0, 0]) },
     evidence: counts.reduce(
-      (evidence, { subject: mine, reference, step = 0, frozen = null }) =>
+      (evidence, { subject: subjectCounts, reference, step = 0, frozen = null }) =>
         updateEvidence(
           evidence,
-          { step, subject: tally(mine), reference: tally(reference), frozen },
+          { step, subject: toRequestCounts(subjectCounts), reference: toRequestCounts(reference), frozen },
           buildEvidenceSettings(spec, getMetricCalibration(judgement, spec.name), steps, bound),
         ),
       NO_EVIDENCE,
     ),
   });
-  const all = ticks === undefined ? (streams ?? []) : [{ bound: null, ticks }];
-  const last = all[0]?.ticks.at(-1)?.step ?? 0;
-  const inStep = (all[0]?.ticks ?? []).filter(({ step = 0 }) => step === last);
-  const had = told.had ?? inStep.reduce((sum, one) => sum + one.subject[1], 0);
-  const idle = tally([0, 0]);
+  const allStreams = ticks === undefined ? (streams ?? []) : [{ bound: null, ticks }];
+  const lastStep = allStreams[0]?.ticks.at(-1)?.step ?? 0;
+  const lastStepTicks = (allStreams[0]?.ticks ?? []).filter(({ step = 0 }) => step === lastStep);
+  const stepRequests = metric.had ?? lastStepTicks.reduce((sum, tick) => sum + tick.subject[1], 0);
+  const noRequests = toRequestCounts([0, 0]);
   return {
     spec,
     state: {
-      streams: all.map(({ bound, ticks: counts }) => stream(bound, counts)),
-      step: { stable: idle, canary: idle, [subject]: tally([0, had]) },
+      streams: allStreams.map(({ bound, ticks: counts }) => buildStream(bound, counts)),
+      step: { stable: noRequests, canary: noRequests, [subject]: toRequestCounts([0, stepRequests]) },
       failuresByPod,
     },
   };
 };
 
-/** Verdicts of metrics that saw such counts, as the judge of the rollout gives them. */
-export const verdictsOn = (told: readonly Told[], change: Partial<AnalysisContext> = {}): readonly MetricVerdict[] => {
-  const bench = { ...BENCH, ...change };
-  const complete = { ...bench, judgement: planned(told, bench.judgement) };
+/** Returns the verdicts that the canary analysis gives for metrics with these counts. */
+export const verdictsOn = (
+  metrics: readonly Told[],
+  change: Partial<AnalysisContext> = {},
+): readonly MetricVerdict[] => {
+  const context = { ...BENCH, ...change };
+  const calibratedContext = { ...context, judgement: withMetricCalibrations(metrics, context.judgement) };
   return analyseMetrics(
-    told.map((one) => caseOf(one, complete)),
-    complete,
+    metrics.map((metric) => buildMetricInput(metric, calibratedContext)),
+    calibratedContext,
   );
 };

@@ -25,7 +25,7 @@ export const SCOPE: CountingOptions = {
   now: 0,
 };
 
-export const seen = (lives: VersionStatus['lives']): VersionStatus => ({
+export const seen = (containerInstances: VersionStatus['lives']): VersionStatus => ({
   uid: 'u',
   replicas: 1,
   ready: 1,
@@ -35,52 +35,54 @@ export const seen = (lives: VersionStatus['lives']): VersionStatus => ({
   images: [],
   imageIds: [],
   problem: null,
-  lives,
+  lives: containerInstances,
 });
 
-type Answer = Extract<Sample, { kind: 'counters' | 'buckets' }>;
+type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
-const series = (pod: string | null, points: Points): Series => ({ id: pod ?? '', pod, points });
+const buildPodSeries = (pod: string | null, points: Points): Series => ({ id: pod ?? '', pod, points });
 
-/** By pod: requests, and failures where there are any. */
+/** Builds a counter sample from each pod's request points and optional failure points. */
 export const counters = (
   pods: Readonly<Record<string, readonly [requests: Points, failures?: Points]>>,
-  arm: VersionRole = 'canary',
-): Answer => ({
+  version: VersionRole = 'canary',
+): CounterSample => ({
   metric: 'errors',
-  arm,
+  arm: version,
   kind: 'counters',
-  requests: Object.entries(pods).map(([pod, [requests]]) => series(pod, requests)),
+  requests: Object.entries(pods).map(([pod, [requests]]) => buildPodSeries(pod, requests)),
   failures: Object.entries(pods).flatMap(([pod, [, failures]]) =>
-    failures === undefined ? [] : [series(pod, failures)],
+    failures === undefined ? [] : [buildPodSeries(pod, failures)],
   ),
 });
 
-/** Buckets of one pod. */
-export const buckets = (bounds: readonly (readonly [bound: number, points: Points])[]): Answer => ({
+/** Builds a histogram sample of a single pod. */
+export const buckets = (bounds: readonly (readonly [bound: number, points: Points])[]): CounterSample => ({
   metric: 'latency',
   arm: 'canary',
   kind: 'buckets',
-  buckets: bounds.map(([bound, points]): BucketSeries => ({ ...series('p', points), bound })),
+  buckets: bounds.map(([bound, points]): BucketSeries => ({ ...buildPodSeries('p', points), bound })),
 });
 
-/** One answer after the other, each with what differs then. */
+/** Counts the samples one after another, each with its own overrides of the counting options. */
 export const countAll = (
-  answers: readonly (readonly [answer: Answer, change?: Partial<CountingOptions>])[],
-  before: MetricState = NEW,
+  samples: readonly (readonly [answer: CounterSample, change?: Partial<CountingOptions>])[],
+  initialState: MetricState = NEW,
 ): readonly PollCounts[] => {
-  let metric = before;
-  return answers.map(([answer, change]) => {
-    const counted = countVersionRequests(metric, answer, { ...SCOPE, ...change });
+  let metric = initialState;
+  return samples.map(([sample, change]) => {
+    const counted = countVersionRequests(metric, sample, { ...SCOPE, ...change });
     metric = { ...metric, cursors: counted.cursors, doubts: counted.doubts, lives: counted.lives };
     return counted;
   });
 };
 
-/** A metric that knows in which life its pods are counted. */
-export const living = (lives: Readonly<Record<string, string>>, arm: VersionRole = 'canary'): MetricState =>
-  recordObservedContainerInstances(NEW, arm, lives);
+/** Builds a metric state that has recorded the container instance of each pod. */
+export const living = (
+  containerInstances: Readonly<Record<string, string>>,
+  version: VersionRole = 'canary',
+): MetricState => recordObservedContainerInstances(NEW, version, containerInstances);
 
-/** By stream, what may be analysed of an answer; []: it brought no new scrape. */
+/** Sums the analysed readings of a poll for each stream. Returns [] if the poll had no new scrape. */
 export const analysed = (counted: PollCounts | undefined) =>
   (counted?.readings[0]?.failures ?? []).map((_, stream) => sumReadings(counted?.analysed ?? [], stream));

@@ -3,7 +3,7 @@ import { groupCanaryLogErrors } from '../../../../src/analysis/pods/error-lines.
 import type { PodDiagnostics } from '../../../../src/model/pod-diagnostics.ts';
 import { buildLogErrorsSection } from '../../../../src/report/pod-diagnostics.ts';
 
-describe('a line of a log', () => {
+describe('detection of error lines in pod logs', () => {
   test.each([
     '{"level":"error","msg":"no route"}',
     '{"level":50,"msg":"no route"}',
@@ -17,7 +17,7 @@ describe('a line of a log', () => {
     'panic: runtime error: index out of range',
     "TypeError: Cannot read properties of undefined (reading 'id')",
     'java.lang.NullPointerException',
-  ])('is an error: %j', (line) => expect(groupCanaryLogErrors([line], [])).toHaveLength(1));
+  ])('recognises an error line: %j', (line) => expect(groupCanaryLogErrors([line], [])).toHaveLength(1));
 
   test.each([
     '{"level":"info","msg":"ERROR rate is fine","error":null}',
@@ -25,40 +25,42 @@ describe('a line of a log', () => {
     '10.0.0.1 "GET /error HTTP/1.1" 200',
     '    at handleError (/app/index.js:1:1)',
     'finished with 0 errors',
-  ])('is none: %j', (line) => expect(groupCanaryLogErrors([line], [])).toEqual([]));
+  ])('does not take this log line for an error: %j', (line) => expect(groupCanaryLogErrors([line], [])).toEqual([]));
 });
 
-describe('kinds of errors', () => {
+describe('grouping of log errors', () => {
   test.each([
     ['10:00 ERROR user "ann" has no cart 9f3a-77', '10:01 ERROR user "bob" has no cart 0b1c-12', false],
     ['{"level":"error","msg":"timeout","user":"ann"}', '{"level":"error","msg":"timeout","user":"bob"}', false],
     ['{"level":"error","msg":"timeout"}', '{"level":"error","msg":"no column"}', true],
     ['level=error msg="failed" err="timeout"', 'level=error msg="failed" err="no column"', true],
-  ])('%s beside %s is new: %s', (line, stable, isNew) => {
+  ])('compares the canary’s log line %s with stable’s %s, and sets isNew to %s', (line, stable, isNew) => {
     expect(groupCanaryLogErrors([line], [stable])).toEqual([{ line, count: 1, isNew }]);
   });
 
-  test('that are new come first, counted over all pods', () => {
+  test('lists new errors first, and counts them over all pods', () => {
     expect(groupCanaryLogErrors(['ERROR old\nERROR new 1', 'ERROR new 2'], ['ERROR old'])).toEqual([
       { line: 'ERROR new 1', count: 2, isNew: true },
       { line: 'ERROR old', count: 1, isNew: false },
     ]);
   });
 
-  test("are not called new where stable's log could not be read", () => {
+  test("does not mark errors as new if stable's log could not be read", () => {
     expect(groupCanaryLogErrors(['ERROR x'], [])[0]?.isNew).toBeNull();
   });
 
-  test('are quoted only where `pod-logs` allows it, in a fence that they cannot close', () => {
-    const signs: PodDiagnostics = {
+  test('quotes log errors only if `pod-logs` allows it, in a code fence that they cannot close', () => {
+    const diagnostics: PodDiagnostics = {
       weight: 0,
       usage: { stable: null, canary: null },
       errors: groupCanaryLogErrors(['ERROR ``` hunter2'], ['']),
     };
 
-    expect(buildLogErrorsSection({ phase: 'rolled-back' }, signs, false)?.body).toMatch(
+    expect(buildLogErrorsSection({ phase: 'rolled-back' }, diagnostics, false)?.body).toMatch(
       /^The canary logged errors [^2]*$/,
     );
-    expect(buildLogErrorsSection({ phase: 'rolled-back' }, signs, true)?.body).toMatch(/\n````\n.*hunter2\n````$/);
+    expect(buildLogErrorsSection({ phase: 'rolled-back' }, diagnostics, true)?.body).toMatch(
+      /\n````\n.*hunter2\n````$/,
+    );
   });
 });
