@@ -7,29 +7,32 @@ import { loadSavedRun, saveRunForPostStep } from '../../../src/action/runner/sta
 import { buildActionOutputs } from '../../../src/report/result.ts';
 import { rolledBack } from '../../fakes/stories.ts';
 
-const NAMES = ['GITHUB_OUTPUT', 'GITHUB_STATE', 'STATE_rollout'];
+const RUNNER_VARIABLES = ['GITHUB_OUTPUT', 'GITHUB_STATE', 'STATE_rollout'];
 
 afterEach(() => {
-  for (const name of NAMES) delete process.env[name];
+  for (const name of RUNNER_VARIABLES) delete process.env[name];
 });
 
-const emptyFile = (): string => {
+const createEmptyFile = (): string => {
   const path = join(mkdtempSync(join(tmpdir(), 'runner-')), 'file');
   writeFileSync(path, '');
   return path;
 };
 
-/** `name<<delimiter`, value, `delimiter`: as the runner reads them. */
-const parsed = (path: string): Record<string, string> => {
+/**
+ * Parses a GITHUB_OUTPUT or GITHUB_STATE file as the runner does. Each entry is `name<<delimiter`, the value, and the
+ * delimiter.
+ */
+const parseRunnerFile = (path: string): Record<string, string> => {
   const values: Record<string, string> = {};
   for (const [, name = '', , value = ''] of readFileSync(path, 'utf8').matchAll(/^(.+)<<(.+)\n([\s\S]*?)\n\2$/gm))
     values[name] = value;
   return values;
 };
 
-describe('the runner’s files', () => {
-  test('get every output, also one with newlines and delimiters', () => {
-    const path = emptyFile();
+describe('GITHUB_OUTPUT and GITHUB_STATE', () => {
+  test('writes every output to GITHUB_OUTPUT, even a value with newlines and delimiters', () => {
+    const path = createEmptyFile();
     process.env['GITHUB_OUTPUT'] = path;
     const reason = { code: 'metric-failed', text: 'a\nstatus=promoted\nstatus<<x\n', metric: 'e|`r' } as const;
     const outputs = buildActionOutputs(
@@ -39,11 +42,11 @@ describe('the runner’s files', () => {
 
     writeOutputs(outputs);
 
-    expect(parsed(path)).toEqual(outputs);
+    expect(parseRunnerFile(path)).toEqual(outputs);
   });
 
-  test('carry what the post step needs', () => {
-    const path = emptyFile();
+  test('passes the saved run to the post step through GITHUB_STATE', () => {
+    const path = createEmptyFile();
     process.env['GITHUB_STATE'] = path;
     const state = {
       target: { namespace: 'shop', deployment: 'checkout' },
@@ -53,12 +56,12 @@ describe('the runner’s files', () => {
     };
 
     saveRunForPostStep(state);
-    process.env['STATE_rollout'] = parsed(path)['rollout'] ?? '';
+    process.env['STATE_rollout'] = parseRunnerFile(path)['rollout'] ?? '';
 
     expect(loadSavedRun()).toEqual(state);
   });
 
-  test('that hold nothing, or nonsense, mean that there is nothing to do', () => {
+  test("loads no saved run if the post step's state is missing, malformed or incomplete", () => {
     expect(loadSavedRun()).toBeNull();
     process.env['STATE_rollout'] = '{"target":{}';
     expect(loadSavedRun()).toBeNull();

@@ -6,14 +6,14 @@ import { readConfigForPostStep } from '../../../src/action/step-inputs.ts';
 import { getParsedSpec, loadConfiguration } from '../../../src/bootstrap/configure.ts';
 import type { Invocation } from '../../../src/bootstrap/invocation.ts';
 
-const processWith = (values: Readonly<Record<string, string>>): Invocation =>
+const buildInvocation = (values: Readonly<Record<string, string>>): Invocation =>
   ({
     context: { workspace: mkdtempSync(join(tmpdir(), 'post-')) },
     inputs: { values, unknown: [] },
     mask: () => undefined,
   }) as unknown as Invocation;
 
-const INPUTS = {
+const INPUTS_WITH_MISSING_MANIFEST = {
   command: 'run',
   deployment: 'checkout',
   namespace: 'shop',
@@ -21,17 +21,17 @@ const INPUTS = {
   manifest: 'gone.yml',
 };
 
-test('the post step can finish a rollout whose manifest is gone from the workspace by then', () => {
-  expect(getParsedSpec(loadConfiguration(processWith(INPUTS)))).toBeNull();
-  expect(getParsedSpec(readConfigForPostStep(processWith(INPUTS)))).toMatchObject({
+test('the post step still reads the config if the manifest is gone from the workspace', () => {
+  expect(getParsedSpec(loadConfiguration(buildInvocation(INPUTS_WITH_MISSING_MANIFEST)))).toBeNull();
+  expect(getParsedSpec(readConfigForPostStep(buildInvocation(INPUTS_WITH_MISSING_MANIFEST)))).toMatchObject({
     deployment: 'checkout',
     namespace: 'shop',
   });
 });
 
-test('what main could read is read as main did', () => {
-  const { manifest: _manifest, ...inputs } = INPUTS;
-  const spec = getParsedSpec(readConfigForPostStep(processWith({ ...inputs, image: 'checkout:2' })));
+test('the post step keeps the `image` input of a valid config', () => {
+  const { manifest: _manifest, ...inputs } = INPUTS_WITH_MISSING_MANIFEST;
+  const spec = getParsedSpec(readConfigForPostStep(buildInvocation({ ...inputs, image: 'checkout:2' })));
 
   expect(spec).toMatchObject({ images: [{ image: 'checkout:2' }] });
 });

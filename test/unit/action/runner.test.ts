@@ -22,7 +22,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-const contextOf = (payload: unknown, environment: Record<string, string> = {}) => {
+const readContextForEvent = (payload: unknown, environment: Record<string, string> = {}) => {
   const path = join(mkdtempSync(join(tmpdir(), 'event-')), 'event.json');
   writeFileSync(path, JSON.stringify(payload));
   return readRunContext({
@@ -36,7 +36,7 @@ const contextOf = (payload: unknown, environment: Record<string, string> = {}) =
   });
 };
 
-test('a reader of the output that goes away ends nothing', () => {
+test('ignores EPIPE on the output stream', () => {
   const output = new EventEmitter();
 
   ignoreStreamErrors([output]);
@@ -44,7 +44,7 @@ test('a reader of the output that goes away ends nothing', () => {
   expect(() => output.emit('error', new Error('write EPIPE'))).not.toThrow();
 });
 
-test("a runner's file that cannot be written is a warning", () => {
+test('warns if a runner file, such as GITHUB_OUTPUT, cannot be written', () => {
   const warnings: string[] = [];
 
   tryWriteRunnerFile({ warning: (text) => warnings.push(text) }, 'outputs', () => {
@@ -54,8 +54,8 @@ test("a runner's file that cannot be written is a warning", () => {
   expect(warnings).toEqual([expect.stringMatching(/outputs.*ENOSPC/)]);
 });
 
-describe('inputs', () => {
-  test('are read by their hyphened names, trimmed, and empty ones are absent', () => {
+describe('action inputs', () => {
+  test('reads inputs by their hyphenated names, trims them, and omits empty ones', () => {
     const environment = { 'INPUT_FAIL-ON-ROLLBACK': ' false\n', INPUT_IMAGE: '', INPUT_WEIGHTS: '5, 10' };
     const [names, values] = [
       ['fail-on-rollback', 'image', 'weights'],
@@ -63,7 +63,8 @@ describe('inputs', () => {
     ];
     for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
 
-    // The first bundle masks what it finds, so it must find what the toolkit does.
+    // The entry bundle masks secrets in the inputs that it reads, so it must read the same values as the Actions
+    // toolkit.
     expect(readInputsFromEnvironment({ ...environment, input_image: 'a', PATH: '/bin' }, names)).toEqual({
       values,
       unknown: [],
@@ -71,19 +72,22 @@ describe('inputs', () => {
     expect(readActionInputs(names)).toEqual(values);
   });
 
-  test('that the action does not have are found', () => {
+  test('reports an input that the action does not define as unknown', () => {
     expect(readInputsFromEnvironment({ INPUT_WEIGHT: '5' }, ['weights']).unknown).toEqual(['weight']);
   });
 });
 
-describe('the event', () => {
-  const head = (repository: string | null) => ({
+describe('the run context', () => {
+  const buildHead = (repository: string | null) => ({
     sha: 'head',
     repo: repository === null ? null : { full_name: repository },
   });
 
-  test('of a pull request gives its head, not the merge commit', () => {
-    const context = contextOf({ pull_request: { number: 7, head: head('acme/shop') }, repository: { private: true } });
+  test('uses the head commit of a pull request, not the merge commit', () => {
+    const context = readContextForEvent({
+      pull_request: { number: 7, head: buildHead('acme/shop') },
+      repository: { private: true },
+    });
 
     expect(context).toMatchObject({
       sha: 'head',
@@ -95,8 +99,8 @@ describe('the event', () => {
   });
 
   test.each([
-    ['a fork’s pull request', { pull_request: { number: 7, head: head('mallory/shop') } }, 'fork'],
-    ['a deleted fork’s pull request', { pull_request: { number: 7, head: head(null) } }, 'fork'],
+    ['a fork’s pull request', { pull_request: { number: 7, head: buildHead('mallory/shop') } }, 'fork'],
+    ['a deleted fork’s pull request', { pull_request: { number: 7, head: buildHead(null) } }, 'fork'],
     [
       'a fork’s workflow run',
       { workflow_run: { head_sha: 'h', head_repository: { full_name: 'mallory/shop' } } },
@@ -106,32 +110,32 @@ describe('the event', () => {
     ['a comment on a pull request', { comment: {}, issue: { number: 7, pull_request: {} } }, 'unknown'],
     ['a comment on an issue', { comment: {}, issue: { number: 7 } }, 'same'],
     ['a push', { ref: 'refs/heads/main' }, 'same'],
-  ])('of %s says where it comes from', (_, payload, origin) => {
-    expect(contextOf(payload).origin).toBe(origin);
+  ])('detects whether an event comes from a fork: %s', (_, payload, origin) => {
+    expect(readContextForEvent(payload).origin).toBe(origin);
   });
 
-  test('of a push is the pushed commit, and a broken event file is no event', () => {
-    expect(contextOf({})).toMatchObject({ sha: 'merge', pullRequest: null, isPrivate: null });
+  test('uses GITHUB_SHA for a push, and tolerates a missing event file', () => {
+    expect(readContextForEvent({})).toMatchObject({ sha: 'merge', pullRequest: null, isPrivate: null });
     expect(readRunContext({ GITHUB_EVENT_PATH: '/does/not/exist' })).toMatchObject({ sha: null, repository: null });
   });
 
-  test('of a merge queue is about the pull request that its branch names', () => {
+  test('reads the pull request number from the branch name of a merge queue', () => {
     const head_ref = `refs/heads/gh-readonly-queue/release/1.x/pr-42-${'a1'.repeat(20)}`;
 
-    expect(contextOf({ merge_group: { head_sha: 'queued', head_ref } })).toMatchObject({
+    expect(readContextForEvent({ merge_group: { head_sha: 'queued', head_ref } })).toMatchObject({
       sha: 'queued',
       pullRequest: 42,
       origin: 'same',
     });
-    expect(contextOf({ ref: head_ref }).pullRequest).toBe(42);
-    expect(contextOf({ ref: 'refs/heads/pr-42-fix' }).pullRequest).toBeNull();
+    expect(readContextForEvent({ ref: head_ref }).pullRequest).toBe(42);
+    expect(readContextForEvent({ ref: 'refs/heads/pr-42-fix' }).pullRequest).toBeNull();
   });
 
-  test('of a comment tells who wrote what where, and only as a comment’s event', () => {
+  test("reads a comment's author, body and pull request, but only from an `issue_comment` event", () => {
     const comment = { id: 11, body: '/canary abort', user: { login: 'mona', id: 1, type: 'User' } };
     const payload = { action: 'created', issue: { number: 7, pull_request: {} }, comment, sender: comment.user };
 
-    expect(contextOf(payload, { GITHUB_EVENT_NAME: 'issue_comment' }).comment).toEqual({
+    expect(readContextForEvent(payload, { GITHUB_EVENT_NAME: 'issue_comment' }).comment).toEqual({
       action: 'created',
       sender: comment.user,
       isOnPullRequest: true,
@@ -145,8 +149,8 @@ describe('the event', () => {
         issue: 7,
       },
     });
-    expect(contextOf(payload, { GITHUB_EVENT_NAME: 'discussion_comment' }).comment).toBeNull();
-    expect(contextOf({}, { GITHUB_EVENT_NAME: 'issue_comment' }).comment).toBeNull();
+    expect(readContextForEvent(payload, { GITHUB_EVENT_NAME: 'discussion_comment' }).comment).toBeNull();
+    expect(readContextForEvent({}, { GITHUB_EVENT_NAME: 'issue_comment' }).comment).toBeNull();
   });
 
   test.each([
@@ -160,11 +164,11 @@ describe('the event', () => {
     ],
     ['dynamic/pages/build', null],
     ['', null],
-  ])('of the workflow %j says where it can be started', (ref, url) => {
-    expect(contextOf({}, { GITHUB_WORKFLOW_REF: ref }).workflowUrl).toBe(url);
+  ])("derives the workflow's URL from GITHUB_WORKFLOW_REF %j", (ref, url) => {
+    expect(readContextForEvent({}, { GITHUB_WORKFLOW_REF: ref }).workflowUrl).toBe(url);
   });
 
-  test('of a public or unknown repository keeps pod logs to itself', () => {
+  test('turns pod logs off by default unless the repository is known to be private', () => {
     expect(resolvePodLogsMode('auto', aContext({ isPrivate: true }))).toBe('summary');
     expect(resolvePodLogsMode('auto', aContext({ isPrivate: false }))).toBe('off');
     expect(resolvePodLogsMode('auto', aContext({ isPrivate: null }))).toBe('off');
@@ -172,19 +176,19 @@ describe('the event', () => {
   });
 });
 
-describe('the log', () => {
-  const logged = (act: (log: ReturnType<typeof createActionLog>) => void): readonly string[] => {
+describe('the action log', () => {
+  const captureLog = (writeLog: (log: ReturnType<typeof createActionLog>) => void): readonly string[] => {
     const lines: string[] = [];
-    act(createActionLog((line) => lines.push(line)));
+    writeLog(createActionLog((line) => lines.push(line)));
     return lines;
   };
-  const entry = (group: string, text: string) => ({ at: at('10:02:05'), group, level: 'info' as const, text });
+  const buildEntry = (group: string, text: string) => ({ at: at('10:02:05'), group, level: 'info' as const, text });
 
-  test('folds lines by group and puts the end outside', () => {
-    const lines = logged((log) => {
-      log.entry(entry('prepare', 'a'));
-      log.entry(entry('step 1', 'b'));
-      log.entry(entry('step 1', 'c'));
+  test('folds log lines into groups, and prints the headline outside them', () => {
+    const lines = captureLog((log) => {
+      log.entry(buildEntry('prepare', 'a'));
+      log.entry(buildEntry('step 1', 'b'));
+      log.entry(buildEntry('step 1', 'c'));
       log.headline('🟢 done');
     });
 
@@ -200,17 +204,17 @@ describe('the log', () => {
     ]);
   });
 
-  test('lets no text act as a workflow command', () => {
+  test('escapes log text that would act as a workflow command', () => {
     expect(toSafeLogLine('  ::error::x')).toBe('  : :error::x');
     expect(toSafeLogLine('a ##[error]x')).toBe('a # #[error]x');
     expect(toSafeLogLine('a\r::error::x')).toBe('a ::error::x');
     expect(toSafeLogLine('10:02:05  x')).toBe('10:02:05  x');
-    expect(logged((log) => log.headline('::set-output name=a::b'))).toEqual([': :set-output name=a::b']);
-    expect(logged((log) => log.entry(entry('g\n::error::x', 'b')))[0]).toBe('::group::g ::error::x');
+    expect(captureLog((log) => log.headline('::set-output name=a::b'))).toEqual([': :set-output name=a::b']);
+    expect(captureLog((log) => log.entry(buildEntry('g\n::error::x', 'b')))[0]).toBe('::group::g ::error::x');
   });
 
-  test('keeps the indentation of what may be pasted, and lets nothing there act either', () => {
-    expect(logged((log) => log.block('the plan', 'rules:\n  - a\n\n  ::error::x'))).toEqual([
+  test('keeps the indentation of a log block, and escapes workflow commands in it', () => {
+    expect(captureLog((log) => log.block('the plan', 'rules:\n  - a\n\n  ::error::x'))).toEqual([
       '::group::the plan',
       'rules:',
       '  - a',
@@ -220,29 +224,29 @@ describe('the log', () => {
     ]);
   });
 
-  test('annotates ten warnings and prints the others as lines', () => {
-    const lines = logged((log) => Array.from({ length: 12 }, (_, index) => log.warning(`w${index}`)));
+  test('annotates the first ten warnings, and prints the rest as plain lines', () => {
+    const lines = captureLog((log) => Array.from({ length: 12 }, (_, index) => log.warning(`w${index}`)));
 
     expect(lines.filter((line) => line.startsWith('::warning::'))).toHaveLength(10);
     expect(lines.at(-1)).toBe('warning: w11');
   });
 
-  test('annotates an error after ten warnings', () => {
-    const lines = logged((log) => [...Array.from({ length: 10 }, () => log.warning('w')), log.error('e')]);
+  test('still annotates an error after ten warnings', () => {
+    const lines = captureLog((log) => [...Array.from({ length: 10 }, () => log.warning('w')), log.error('e')]);
 
     expect(lines.at(-1)).toBe('::error::e');
   });
 });
 
-describe('annotations', () => {
-  const annotated = (outcome: RunOutcome, fails = true): readonly string[] => {
+describe('workflow annotations', () => {
+  const captureAnnotations = (outcome: RunOutcome, fails = true): readonly string[] => {
     const lines: string[] = [];
     printOutcomeAnnotations(outcome, { now: at('10:20:00'), fails }, (line) => lines.push(line));
     return lines;
   };
 
-  test('stand at their place in the config file; those of inputs have the name as title; the log has it too', () => {
-    const lines = annotated(STORIES['rejected-by-config']?.situation as RunOutcome);
+  test("annotates a config error at its file and line, and an input error with the input's name", () => {
+    const lines = captureAnnotations(STORIES['rejected-by-config']?.situation as RunOutcome);
 
     expect(lines[0]).toBe(
       '::error title=weights::weights: `10, 5`: weights must rise; did you mean `5, 10`? [invalid-steps]',
@@ -252,29 +256,29 @@ describe('annotations', () => {
     );
   });
 
-  test('are at most ten, the last saying how many more there are', () => {
+  test('prints at most ten annotations, and the last one counts the omitted findings', () => {
     const issue = createConfigFinding('invalid-steps', getInputPosition('a'), 'm');
     const reason = { code: 'invalid-config', text: 't', metric: null } as const;
     const issues = Array.from({ length: 30 }, () => issue);
-    const lines = annotated({ kind: 'rejected', reason, findings: issues, subject: null });
+    const lines = captureAnnotations({ kind: 'rejected', reason, findings: issues, subject: null });
 
     expect(lines).toHaveLength(10);
     expect(lines[9]).toMatch(/^::error::\D*21\D*$/);
   });
 
-  test('are escaped', () => {
+  test('escapes the title and message of an annotation', () => {
     expect(formatWorkflowCommand('error', 'a%\n::b', { title: 'x:y,z\r' })).toBe(
       '::error title=x%3Ay%2Cz%0D::a%25%0A::b',
     );
   });
 
-  test('of a rejection without issues or findings is the reason', () => {
-    expect(annotated(STORIES['lock-held']?.situation as RunOutcome)).toEqual([
+  test('annotates the reason of a rejection that has no findings', () => {
+    expect(captureAnnotations(STORIES['lock-held']?.situation as RunOutcome)).toEqual([
       '::error::another rollout has held the lock since 10:01 UTC (run 811). Wait for that run, or set `lock-wait`',
     ]);
   });
 
-  test('say the next step, and where the text to paste stands', () => {
+  test('adds the next step to an annotation, and refers to the job summary for snippets', () => {
     const finding = { rule: 'rbac-missing', severity: 'error', code: 'forbidden', where: 'w', message: 'm.' } as const;
     const reason = { code: 'forbidden', text: 'm', metric: null } as const;
     const findings = [
@@ -283,28 +287,28 @@ describe('annotations', () => {
       { ...finding, advice: null },
     ];
 
-    expect(annotated({ kind: 'rejected', reason, findings, subject: null })).toEqual([
+    expect(captureAnnotations({ kind: 'rejected', reason, findings, subject: null })).toEqual([
       '::error title=w::m [rbac-missing] → Apply this (the snippet is in the job summary)',
       '::error title=w::m [rbac-missing] → Ask',
       '::error title=w::m [rbac-missing] → Grant this RBAC permission to the user or ServiceAccount of the kubeconfig, and run again',
     ]);
   });
 
-  test('tell of a rollback too, as a warning where it does not fail the job', () => {
+  test('annotates a rollback as an error, or as a warning if it does not fail the job', () => {
     const rolledBack = STORIES['rolled-back-counted']?.situation as RunOutcome;
 
-    expect(annotated(rolledBack)).toEqual([
+    expect(captureAnnotations(rolledBack)).toEqual([
       expect.stringMatching(
         /^::error::🔴 checkout: 1\.4\.2 rolled back at 20%25 .*error rate too high \(errors\)\. Find the cause/,
       ),
     ]);
-    expect(annotated(rolledBack, false)[0]).toMatch(/^::warning::/);
-    expect(annotated({ kind: 'finished', rollout: promoted })).toEqual([]);
+    expect(captureAnnotations(rolledBack, false)[0]).toMatch(/^::warning::/);
+    expect(captureAnnotations({ kind: 'finished', rollout: promoted })).toEqual([]);
   });
 });
 
 describe('the job summary', () => {
-  test('is replaced as a whole, and lies as a file for later steps', async () => {
+  test('overwrites the job summary on each report, and saves a copy for later steps', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'summary-'));
     const summaryPath = join(folder, 'summary.md');
     writeFileSync(summaryPath, '');
@@ -324,7 +328,7 @@ describe('the job summary', () => {
     expect(readFileSync(reporter.path() ?? '', 'utf8')).toBe(readFileSync(summaryPath, 'utf8'));
   });
 
-  test('that cannot be written is one warning', async () => {
+  test('warns only once if the job summary cannot be written', async () => {
     const warnings: string[] = [];
     vi.stubEnv('GITHUB_STEP_SUMMARY', '/does/not/exist/summary.md');
     const reporter = createJobSummaryReporter({
@@ -341,28 +345,28 @@ describe('the job summary', () => {
   });
 });
 
-describe('the small parts', () => {
-  test('a write that throws does not stop later ones', async () => {
-    const written: number[] = [];
+describe('the coalescing writer and the signal handler', () => {
+  test('the coalescing writer keeps writing after a failed write', async () => {
+    const writtenValues: number[] = [];
     const submit = createCoalescingWriter<number>(async (value) => {
       if (value === 1) throw new Error('no');
-      written.push(value);
+      writtenValues.push(value);
     });
 
     await expect(submit(1)).rejects.toThrow('no');
     await submit(2);
 
-    expect(written).toEqual([2]);
+    expect(writtenValues).toEqual([2]);
   });
 
-  test('a signal reaches the handler until it stops listening', () => {
-    const heard: string[] = [];
-    const before = process.listenerCount('SIGHUP');
-    const stop = onCancelSignal((signal) => heard.push(signal));
+  test('passes a cancel signal to the handler, and removes the listener when stopped', () => {
+    const receivedSignals: string[] = [];
+    const listenersBefore = process.listenerCount('SIGHUP');
+    const stop = onCancelSignal((signal) => receivedSignals.push(signal));
     process.emit('SIGHUP', 'SIGHUP');
     stop();
 
-    expect(heard).toEqual(['SIGHUP']);
-    expect(process.listenerCount('SIGHUP')).toBe(before);
+    expect(receivedSignals).toEqual(['SIGHUP']);
+    expect(process.listenerCount('SIGHUP')).toBe(listenersBefore);
   });
 });

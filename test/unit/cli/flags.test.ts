@@ -12,21 +12,21 @@ import type { Terminal } from '../../../src/cli/terminal.ts';
 import { ALL_COMMANDS } from '../../../src/config/inputs/commands.ts';
 import { findInputDefinition, INPUTS } from '../../../src/config/inputs/inputs.ts';
 
-const parse = async (args: readonly string[]): Promise<ParsedOptions> => {
-  let parsed: ParsedOptions = {};
-  const root = buildCommandLineParser({ name: 'canary-rollout', version: '1.0.0' }, async (_, given) => {
-    parsed = given;
+const parseCommandLine = async (args: readonly string[]): Promise<ParsedOptions> => {
+  let parsedOptions: ParsedOptions = {};
+  const root = buildCommandLineParser({ name: 'canary-rollout', version: '1.0.0' }, async (_, options) => {
+    parsedOptions = options;
   });
   await root.parseAsync(args, { from: 'user' });
-  return parsed;
+  return parsedOptions;
 };
 
-const flagsOf = async (
+const readFlagInputs = async (
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-): Promise<FlagInputs> => readInputsFromFlags(await parse(args), environment, process.cwd());
+): Promise<FlagInputs> => readInputsFromFlags(await parseCommandLine(args), environment, process.cwd());
 
-const fileWith = (text: string): string => {
+const createTempFile = (text: string): string => {
   const folder = mkdtempSync(join(tmpdir(), 'flags-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'file'), text);
@@ -37,51 +37,74 @@ test('every command of the action is a subcommand', () => {
   expect(SUBCOMMANDS.map(({ name }) => name)).toEqual(expect.arrayContaining([...ALL_COMMANDS]));
 });
 
-test.each(SUBCOMMANDS)('$name takes every input as a flag of the same name', async ({ name }) => {
-  const inputs = INPUTS.filter((one) => one.name !== 'command').map((one) => [one.name, one.example] as const);
-  const { values, errors } = await flagsOf([name, ...inputs.map(([flag, value]) => `--${flag}=${value}`)]);
+test.each(SUBCOMMANDS)('`$name` accepts every input as a flag of the same name', async ({ name }) => {
+  const inputs = INPUTS.filter((input) => input.name !== 'command').map(
+    (input) => [input.name, input.example] as const,
+  );
+  const { values, errors } = await readFlagInputs([name, ...inputs.map(([flag, value]) => `--${flag}=${value}`)]);
 
   expect(errors).toEqual([]);
   expect(values).toEqual(Object.fromEntries(inputs));
 });
 
-test.each(SUBCOMMANDS)('the help of $name has examples that parse, and lists real inputs', async (one) => {
-  expect(one.examples.length).toBeGreaterThan(0);
-  expect(one.inputs === 'all' ? [] : one.inputs.filter((name) => findInputDefinition(name) === null)).toEqual([]);
-  for (const [, args] of one.examples) {
-    const words = args.replace(/ [|<>].*/, '').match(/'[^']*'|\S+/g) ?? [];
-    expect((await flagsOf([one.name, ...words])).errors).toEqual([]);
-  }
-});
+test.each(SUBCOMMANDS)(
+  'the help of `$name` has examples that parse, and lists only existing inputs',
+  async (subcommand) => {
+    expect(subcommand.examples.length).toBeGreaterThan(0);
+    expect(
+      subcommand.inputs === 'all' ? [] : subcommand.inputs.filter((name) => findInputDefinition(name) === null),
+    ).toEqual([]);
+    for (const [, args] of subcommand.examples) {
+      const words = args.replace(/ [|<>].*/, '').match(/'[^']*'|\S+/g) ?? [];
+      expect((await readFlagInputs([subcommand.name, ...words])).errors).toEqual([]);
+    }
+  },
+);
 
-test('lists repeat, booleans need no value, and -A is every namespace', async () => {
-  const { values } = await flagsOf(['sweep', '-A', '--image', 'a=x:1', '--image', 'b=y:2', '--deployment-record']);
+test('list flags can repeat, boolean flags need no value, and -A means all namespaces', async () => {
+  const { values } = await readFlagInputs([
+    'sweep',
+    '-A',
+    '--image',
+    'a=x:1',
+    '--image',
+    'b=y:2',
+    '--deployment-record',
+  ]);
 
   expect(values).toEqual({ namespace: '*', image: 'a=x:1\nb=y:2', 'deployment-record': 'true' });
 });
 
-test('paths start at the current directory, and only those that were typed may leave the workspace', async () => {
-  const outside = fileWith('kind: Service');
-  const parsed = await parse(['run', '--manifest', 'package.json', '--apply', outside, '--apply', 'k8s/*.yaml']);
+test('resolves paths from the current directory, and lets only typed paths leave the workspace', async () => {
+  const outsidePath = createTempFile('kind: Service');
+  const parsed = await parseCommandLine([
+    'run',
+    '--manifest',
+    'package.json',
+    '--apply',
+    outsidePath,
+    '--apply',
+    'k8s/*.yaml',
+  ]);
   const [here, parent] = [process.cwd(), dirname(process.cwd())];
 
   expect(readInputsFromFlags(parsed, {}, here)).toMatchObject({
-    values: { manifest: 'package.json', apply: `${outside}\nk8s/*.yaml` },
-    namedPaths: [outside],
+    values: { manifest: 'package.json', apply: `${outsidePath}\nk8s/*.yaml` },
+    namedPaths: [outsidePath],
   });
   expect(join(parent, readInputsFromFlags(parsed, {}, parent).values['manifest'] ?? '')).toBe(
     join(here, 'package.json'),
   );
 });
 
-test('Helm and kubectl get the context and the identity of the flags', async () => {
+test('the kubeconfig for Helm and kubectl has the selected context and the --as identity', async () => {
   const kubeconfig = JSON.stringify({
     clusters: ['a', 'b'].map((name) => ({ name, cluster: { server: `https://${name}.example` } })),
     users: [{ name: 'ada', user: { token: 'a-token', as: 'someone-else' } }],
     contexts: ['a', 'b'].map((name) => ({ name, context: { cluster: name, user: 'ada' } })),
     'current-context': 'a',
   });
-  const parsed = await parse(['plan', '--as', 'ci', '--as-group', 'x', '--as-group', 'y', '--as-uid', '7']);
+  const parsed = await parseCommandLine(['plan', '--as', 'ci', '--as-group', 'x', '--as-group', 'y', '--as-uid', '7']);
   const [terminal, cancelled] = [{ isInteractive: false } as Terminal, new AbortController().signal];
   const parts = { name: '', command: 'plan', workspace: '.', environment: {}, parsed, terminal, cancelled };
   const { connect } = createCliInvocation({ ...parts, flags: readInputsFromFlags(parsed, {}, '.') });
@@ -93,8 +116,8 @@ test('Helm and kubectl get the context and the identity of the flags', async () 
   });
 });
 
-test('secrets come from a file or the environment, and a flag wins over the environment', async () => {
-  const flags = await flagsOf(['run', '--slack-token-file', fileWith('xoxb-1\n'), '--interval', '2m'], {
+test('reads secrets from a file or the environment, and prefers a flag to the environment', async () => {
+  const flags = await readFlagInputs(['run', '--slack-token-file', createTempFile('xoxb-1\n'), '--interval', '2m'], {
     CANARY_ROLLOUT_SLACK_TOKEN: 'xoxb-2',
     CANARY_ROLLOUT_PROMETHEUS_HEADERS: 'Authorization: Bearer 3',
     CANARY_ROLLOUT_INTERVAL: '1m',
@@ -108,16 +131,16 @@ test('secrets come from a file or the environment, and a flag wins over the envi
   });
 });
 
-test('a secret on the command line and a misspelt variable are warnings', async () => {
-  const { warnings } = await flagsOf(['run', '--slack-token', 'xoxb-1'], { CANARY_ROLLOUT_WEIGHT: '5' });
+test('warns about a secret on the command line and about a misspelt environment variable', async () => {
+  const { warnings } = await readFlagInputs(['run', '--slack-token', 'xoxb-1'], { CANARY_ROLLOUT_WEIGHT: '5' });
 
   expect(warnings).toEqual([expect.stringContaining('--slack-token-file'), expect.stringContaining('_WEIGHT ')]);
 });
 
-test('unreadable, empty and conflicting sources are all reported, without their values', async () => {
-  const { errors } = await flagsOf([
-    ...['run', '--slack-token-file', 'xoxb-pasted', '--github-token-file', fileWith('\n')],
-    ...['--metrics', 'preset: auto', '--metrics-file', fileWith('preset: pods'), '--as-group', 'admins'],
+test('reports all unreadable files, empty files and conflicting flags, without their values', async () => {
+  const { errors } = await readFlagInputs([
+    ...['run', '--slack-token-file', 'xoxb-pasted', '--github-token-file', createTempFile('\n')],
+    ...['--metrics', 'preset: auto', '--metrics-file', createTempFile('preset: pods'), '--as-group', 'admins'],
   ]);
 
   expect(errors.map((error) => /^[\w-]+/.exec(error)?.[0])).toEqual([
@@ -130,9 +153,9 @@ test('unreadable, empty and conflicting sources are all reported, without their 
 });
 
 test("the action's bundle has none of the CLI's libraries", () => {
-  const ofAction = librariesOf('src/main.ts');
+  const actionLibraries = librariesOf('src/main.ts');
 
-  expect(librariesOf('src/cli/main.ts').filter((name) => !ofAction.includes(name))).toEqual([
+  expect(librariesOf('src/cli/main.ts').filter((name) => !actionLibraries.includes(name))).toEqual([
     '@clack/prompts',
     'commander',
     'log-update',

@@ -5,15 +5,18 @@ import type { TestProject } from 'vitest/node';
 import { buildWithCli } from '../../../scripts/build.ts';
 import { root } from '../../../scripts/sources.ts';
 
-/** Makes the checkout that a release of these sources would be. With `CLI_CHECKOUT=.` the tests run dist/ instead. */
+/**
+ * Builds a temporary checkout, laid out like a published release, for the CLI tests. With `CLI_CHECKOUT=.` they run
+ * dist/ instead.
+ */
 export const setup = (project: TestProject): (() => void) => {
   const folder = mkdtempSync(join(tmpdir(), 'canary-cli-'));
-  const given = process.env['CLI_CHECKOUT'];
-  if (given === undefined) {
+  const existingCheckout = process.env['CLI_CHECKOUT'];
+  if (existingCheckout === undefined) {
     cpSync(buildWithCli(), join(folder, 'dist'), { recursive: true });
     for (const name of ['package.json', 'package-lock.json', 'bin', 'LICENSE', 'README.md'])
       cpSync(join(root, name), join(folder, name), { recursive: true });
   }
-  project.config.env = { ...project.config.env, CLI_CHECKOUT: given ?? folder };
+  project.config.env = { ...project.config.env, CLI_CHECKOUT: existingCheckout ?? folder };
   return () => rmSync(folder, { recursive: true, force: true });
 };

@@ -3,50 +3,58 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { CHECKOUT, type Laptop, onLaptop } from './laptop.ts';
 
-const succeed = async (laptop: Laptop, command: readonly string[], cwd?: string): Promise<string> => {
+const runExpectingSuccess = async (laptop: Laptop, command: readonly string[], cwd?: string): Promise<string> => {
   const { code, stdout, stderr } = await laptop.exec(command, { npm_config_update_notifier: 'false' }, cwd).done;
   expect(code, `${command.join(' ')}\n${stderr}`).toBe(0);
   return stdout;
 };
 
-/** Offline and with an empty cache: it fails if npm needs any dependency, or tries to prepare the package. */
-const expectInstalls = async (laptop: Laptop, source: string): Promise<void> => {
+/**
+ * Installs the package offline with an empty cache, so the test fails if npm needs a dependency or tries to prepare the
+ * package.
+ */
+const expectPackageInstalls = async (laptop: Laptop, source: string): Promise<void> => {
   const prefix = join(laptop.folder, '../prefix');
-  await succeed(laptop, ['npm', 'install', '--global', '--offline', '--prefix', prefix, source]);
-  const installed = join(prefix, 'lib/node_modules/canary-rollout');
+  await runExpectingSuccess(laptop, ['npm', 'install', '--global', '--offline', '--prefix', prefix, source]);
+  const packageFolder = join(prefix, 'lib/node_modules/canary-rollout');
 
-  expect(readdirSync(join(installed, 'dist'))).toEqual(['cli']);
-  expect(existsSync(join(installed, 'node_modules'))).toBe(false);
-  expect(await succeed(laptop, [join(prefix, 'bin/canary-rollout')])).toMatch(/^Usage: canary-rollout /);
-  expect(await succeed(laptop, [join(prefix, 'bin/canary-rollout'), '--version'])).toMatch(/^\d+\.\d+\.\d+\n$/);
+  expect(readdirSync(join(packageFolder, 'dist'))).toEqual(['cli']);
+  expect(existsSync(join(packageFolder, 'node_modules'))).toBe(false);
+  expect(await runExpectingSuccess(laptop, [join(prefix, 'bin/canary-rollout')])).toMatch(/^Usage: canary-rollout /);
+  expect(await runExpectingSuccess(laptop, [join(prefix, 'bin/canary-rollout'), '--version'])).toMatch(
+    /^\d+\.\d+\.\d+\n$/,
+  );
   // kubectl runs this file for `kubectl canary-rollout`.
-  expect(await succeed(laptop, [join(prefix, 'bin/kubectl-canary_rollout'), 'abort', '-h'])).toMatch(
+  expect(await runExpectingSuccess(laptop, [join(prefix, 'bin/kubectl-canary_rollout'), 'abort', '-h'])).toMatch(
     /^Usage: kubectl canary-rollout abort /,
   );
 };
 
-describe.concurrent('the package', () => {
-  test('installs from npm pack', () =>
+describe.concurrent('the npm package', () => {
+  test('the CLI installs from an `npm pack` tarball', () =>
     onLaptop({}, async (laptop) => {
-      const file = await succeed(laptop, ['npm', 'pack', '--silent', CHECKOUT]);
-      await expectInstalls(laptop, `./${file.trim()}`);
+      const file = await runExpectingSuccess(laptop, ['npm', 'pack', '--silent', CHECKOUT]);
+      await expectPackageInstalls(laptop, `./${file.trim()}`);
     }));
 
-  test('installs from a git URL', () =>
+  test('the CLI installs from a git URL', () =>
     onLaptop({}, async (laptop) => {
       const origin = join(laptop.folder, '../origin');
       for (const name of ['package.json', 'package-lock.json', 'bin', 'dist'])
         cpSync(join(CHECKOUT, name), join(origin, name), { recursive: true });
       const git = ['git', '-c', 'user.name=test', '-c', 'user.email=test@example.invalid'];
       for (const args of ['init', 'add .', 'commit -m release', 'tag v1'])
-        await succeed(laptop, [...git, ...args.split(' ')], origin);
-      await expectInstalls(laptop, `git+file://${origin}#v1`);
+        await runExpectingSuccess(laptop, [...git, ...args.split(' ')], origin);
+      await expectPackageInstalls(laptop, `git+file://${origin}#v1`);
     }));
 
-  test('says in one line that Node is too old', () =>
+  test('the CLI exits with 2 and a one-line message if Node.js is too old', () =>
     onLaptop({}, async (laptop) => {
-      const old = laptop.write('old.cjs', "Object.defineProperty(process.versions, 'node', { value: '18.20.0' });");
-      const { code, stdout, stderr } = await laptop.run(['status'], { NODE_OPTIONS: `--require ${old}` });
+      const oldNodeShim = laptop.write(
+        'old.cjs',
+        "Object.defineProperty(process.versions, 'node', { value: '18.20.0' });",
+      );
+      const { code, stdout, stderr } = await laptop.run(['status'], { NODE_OPTIONS: `--require ${oldNodeShim}` });
 
       expect([code, stdout]).toEqual([2, '']);
       expect(stderr).toMatch(/^canary-rollout needs Node\.js 24 or later[^\n]*\n$/);

@@ -1,4 +1,5 @@
-// A user's machine: an empty folder and home, a kubeconfig for the sandbox, and the CLI as a real process.
+// Simulates a user's machine: an empty repository and home folder, a kubeconfig for the sandbox, and the CLI as a real
+// process.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,11 +9,11 @@ import { GOOD, inShop, type Shop, type ShopOptions } from '../../acceptance/shop
 import { type Pty, startInPty } from './pty.ts';
 
 export const CHECKOUT = resolve(process.env['CLI_CHECKOUT'] ?? '.');
-const CLI = [process.execPath, join(CHECKOUT, 'bin/canary-rollout.cjs')];
+const CLI_COMMAND = [process.execPath, join(CHECKOUT, 'bin/canary-rollout.cjs')];
 
 export const RELEASE = ['checkout', '--image', GOOD, '--weights', '50', '--drain', '1s'] as const;
 
-type Variables = Readonly<Record<string, string>>;
+type EnvironmentVariables = Readonly<Record<string, string>>;
 
 export interface Finished {
   readonly code: number | null;
@@ -23,22 +24,22 @@ export interface Finished {
 export interface Piped {
   readonly child: ChildProcess;
   readonly done: Promise<Finished>;
-  /** Resolves when stdout or stderr matches, or the process ends. */
+  /** Resolves when stdout or stderr matches the pattern, or when the process ends. */
   prints(pattern: RegExp): Promise<unknown>;
 }
 
 export interface Laptop {
   readonly folder: string;
-  /** Returns the absolute path. */
+  /** Writes a file relative to the repository, and returns its absolute path. */
   write(path: string, text: string): string;
-  /** Any program, with pipes instead of a terminal. */
-  exec(command: readonly string[], env?: Variables, cwd?: string): Piped;
-  start(args: readonly string[], env?: Variables, cwd?: string): Piped;
-  run(args: readonly string[], env?: Variables, cwd?: string): Promise<Finished>;
-  terminal(args: readonly string[], env?: Variables): Pty;
+  /** Starts any program, with pipes instead of a terminal. */
+  exec(command: readonly string[], env?: EnvironmentVariables, cwd?: string): Piped;
+  start(args: readonly string[], env?: EnvironmentVariables, cwd?: string): Piped;
+  run(args: readonly string[], env?: EnvironmentVariables, cwd?: string): Promise<Finished>;
+  terminal(args: readonly string[], env?: EnvironmentVariables): Pty;
 }
 
-const piped = ([program = '', ...args]: readonly string[], env: Variables, cwd: string): Piped => {
+const spawnWithPipes = ([program = '', ...args]: readonly string[], env: EnvironmentVariables, cwd: string): Piped => {
   const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const)
@@ -47,29 +48,32 @@ const piped = ([program = '', ...args]: readonly string[], env: Variables, cwd: 
       child.emit('printed');
     });
   const done = once(child, 'close').then(([code]) => ({ code, ...output }));
-  const prints = async (pattern: RegExp): Promise<void> => {
+  const waitForOutput = async (pattern: RegExp): Promise<void> => {
     while (!pattern.test(`${output.stdout}${output.stderr}`)) await once(child, 'printed');
   };
-  return { child, done, prints: (pattern) => Promise.race([prints(pattern), done]) };
+  return { child, done, prints: (pattern) => Promise.race([waitForOutput(pattern), done]) };
 };
 
-export const onLaptop = async (base: Variables, body: (laptop: Laptop) => Promise<void>): Promise<void> => {
+export const onLaptop = async (
+  baseEnv: EnvironmentVariables,
+  body: (laptop: Laptop) => Promise<void>,
+): Promise<void> => {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'canary-laptop-')));
   const folder = join(home, 'repo');
   mkdirSync(join(folder, '.git'), { recursive: true });
   const PATH = `${dirname(process.execPath)}:${process.env['PATH']}`;
   const cache = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? home };
-  const variables = { PATH, HOME: home, TMPDIR: home, USER: 'ada', ...cache, ...base };
-  const stops: (() => void)[] = [];
+  const variables = { PATH, HOME: home, TMPDIR: home, USER: 'ada', ...cache, ...baseEnv };
+  const cleanups: (() => void)[] = [];
   const exec: Laptop['exec'] = (command, env = {}, cwd = folder) => {
-    const started = piped(command, { ...variables, ...env }, cwd);
-    stops.push(() => started.child.kill('SIGKILL'));
-    return started;
+    const running = spawnWithPipes(command, { ...variables, ...env }, cwd);
+    cleanups.push(() => running.child.kill('SIGKILL'));
+    return running;
   };
-  const start: Laptop['start'] = (args, env, cwd) => exec([...CLI, ...args], env, cwd);
+  const start: Laptop['start'] = (args, env, cwd) => exec([...CLI_COMMAND, ...args], env, cwd);
   const terminal: Laptop['terminal'] = (args, env = {}) => {
-    const pty = startInPty([...CLI, ...args], { cwd: folder, env: { ...variables, ...env } });
-    stops.push(pty.hangUp);
+    const pty = startInPty([...CLI_COMMAND, ...args], { cwd: folder, env: { ...variables, ...env } });
+    cleanups.push(pty.hangUp);
     return pty;
   };
   const write: Laptop['write'] = (path, text) => {
@@ -78,9 +82,9 @@ export const onLaptop = async (base: Variables, body: (laptop: Laptop) => Promis
     return join(folder, path);
   };
   try {
-    await body({ folder, write, exec, start, terminal, run: (...all) => start(...all).done });
+    await body({ folder, write, exec, start, terminal, run: (...startArgs) => start(...startArgs).done });
   } finally {
-    for (const stop of stops) stop();
+    for (const cleanup of cleanups) cleanup();
     rmSync(home, { recursive: true, force: true });
   }
 };

@@ -9,12 +9,12 @@ import { type Finished, onLaptop, RELEASE, stableImage, withCluster } from './la
 const JSON_OUTPUT = ['-o', 'json'];
 const ESCAPE = String.fromCharCode(27);
 
-const resultOf = ({ stdout }: Finished): Result => JSON.parse(stdout);
-const endOf = (run: Finished): readonly unknown[] => [run.code, resultOf(run).status];
+const parseJsonResult = ({ stdout }: Finished): Result => JSON.parse(stdout);
+const getExitCodeAndStatus = (run: Finished): readonly unknown[] => [run.code, parseJsonResult(run).status];
 
-describe.concurrent('without a terminal', () => {
+describe.concurrent('the CLI without a terminal', () => {
   test(
-    'run needs --yes, reads the config file from a subfolder, prints only JSON on stdout, and rollback undoes it',
+    'run needs --yes, finds the config from a subfolder and prints only JSON, and rollback undoes it',
     withCluster({}, async (laptop, shop) => {
       laptop.write('.github/canary.yml', 'deployment: checkout\nweights: [30]\ninterval: 1s\ndrain: 1s\n');
       laptop.write('app/main.go', '');
@@ -23,17 +23,17 @@ describe.concurrent('without a terminal', () => {
 
       const run = await laptop.run(['run', '--image', GOOD, '-y', ...JSON_OUTPUT], {}, join(laptop.folder, 'app'));
 
-      expect(endOf(run), run.stderr).toEqual([0, 'promoted']);
-      expect(resultOf(run).steps.map(({ weight }) => weight)).toEqual([30]);
+      expect(getExitCodeAndStatus(run), run.stderr).toEqual([0, 'promoted']);
+      expect(parseJsonResult(run).steps.map(({ weight }) => weight)).toEqual([30]);
       expect(run.stderr).not.toMatch(new RegExp(`${ESCAPE}|^::|github-token`, 'm'));
       expect(readFileSync(/^Full report: (.*)$/m.exec(run.stderr)?.[1] ?? '', 'utf8')).toContain('Event log');
-      expect(endOf(await laptop.run(['rollback', ...JSON_OUTPUT]))).toEqual([0, 'promoted']);
+      expect(getExitCodeAndStatus(await laptop.run(['rollback', ...JSON_OUTPUT]))).toEqual([0, 'promoted']);
       expect(stableImage(shop)).toBe(STABLE);
     }),
   );
 
   test(
-    "the API server's text cannot issue workflow commands, and JSON still parses to that text",
+    'an API server error cannot inject workflow commands, and the JSON output keeps its text',
     withCluster({}, async (laptop, shop) => {
       const message = 'denied ##[error]forged\n::stop-commands::x';
       shop.cluster.faults.push({
@@ -45,12 +45,12 @@ describe.concurrent('without a terminal', () => {
 
       expect(text.stderr).toContain('forged');
       for (const { stdout, stderr } of [text, json]) expect(`${stdout}\n${stderr}`).not.toMatch(/##\[|^\s*::/m);
-      expect(resultOf(json).reason).toContain('##[error]forged');
+      expect(parseJsonResult(json).reason).toContain('##[error]forged');
     }),
   );
 
   test(
-    'a bad version exits with 1',
+    'the CLI rolls back a bad version and exits with 1',
     withCluster({ rps: 50 }, async (laptop, shop) => {
       const metrics = ['--prometheus', shop.prometheus.url, '--metrics-file', laptop.write('m.yml', ERRORS_METRIC)];
       const run = await laptop.run(['run', 'checkout', '--image', BAD, '--weights=50', '--drain=1s', ...metrics, '-y']);
@@ -73,9 +73,9 @@ describe.concurrent('without a terminal', () => {
       expect((await laptop.run(['pause', 'checkout'])).stdout).toContain('paused by ada (CLI)');
       await watcher.prints(/"waits":\["paused"\]/);
       for (const name of ['resume', 'promote'])
-        expect(endOf(await laptop.run([name, 'checkout', ...JSON_OUTPUT]))).toEqual([0, 'accepted']);
+        expect(getExitCodeAndStatus(await laptop.run([name, 'checkout', ...JSON_OUTPUT]))).toEqual([0, 'accepted']);
 
-      expect(endOf(await run.done)).toEqual([0, 'promoted']);
+      expect(getExitCodeAndStatus(await run.done)).toEqual([0, 'promoted']);
       watcher.child.kill('SIGTERM');
       const lines = (await watcher.done).stdout.trim().split('\n');
       expect(lines.flatMap((line) => JSON.parse(line).rollouts)).toContainEqual(
@@ -86,13 +86,13 @@ describe.concurrent('without a terminal', () => {
   );
 
   test(
-    'SIGTERM returns the traffic',
+    'SIGTERM aborts the rollout, cleans up and exits with 130',
     withCluster({}, async (laptop, shop) => {
       const run = laptop.start(['run', ...RELEASE, '-y', ...JSON_OUTPUT]);
       await run.prints(/Holding for/);
       run.child.kill('SIGTERM');
 
-      expect(endOf(await run.done)).toEqual([130, 'aborted']);
+      expect(getExitCodeAndStatus(await run.done)).toEqual([130, 'aborted']);
       await expectClean(shop);
     }),
   );
@@ -102,9 +102,9 @@ describe.concurrent('without a terminal', () => {
     withCluster({}, async (laptop, shop) => {
       const run = await laptop.run(['run', ...RELEASE, '--interval=1s', '--until=50', '-y', ...JSON_OUTPUT]);
 
-      expect(endOf(run), run.stderr).toEqual([0, 'paused']);
+      expect(getExitCodeAndStatus(run), run.stderr).toEqual([0, 'paused']);
       expect((await laptop.run(['status'])).stdout).toMatch(/Traffic .* 50%/);
-      expect(endOf(await laptop.run(['abort', 'checkout', ...JSON_OUTPUT]))).toEqual([0, 'aborted']);
+      expect(getExitCodeAndStatus(await laptop.run(['abort', 'checkout', ...JSON_OUTPUT]))).toEqual([0, 'aborted']);
       await expectClean(shop);
     }),
   );
@@ -112,18 +112,19 @@ describe.concurrent('without a terminal', () => {
   test(
     '--as, --context, --kubeconfig and -n choose the identity and the target',
     withCluster({}, async (laptop, shop) => {
-      const account = 'system:serviceaccount:shop:deployer';
+      const serviceAccount = 'system:serviceaccount:shop:deployer';
       const config = { ...JSON.parse(shop.cluster.kubeconfig()), 'current-context': 'gone' };
       config.contexts[0].context.namespace = 'default';
       const target = ['--kubeconfig', laptop.write('config', JSON.stringify(config)), '--context=sandbox', '-n=shop'];
-      const plan = (): Promise<Finished> => laptop.run(['--as', account, 'plan', ...RELEASE, ...target, '-o=json']);
+      const plan = (): Promise<Finished> =>
+        laptop.run(['--as', serviceAccount, 'plan', ...RELEASE, ...target, '-o=json']);
 
-      const refused = await plan();
-      expect([refused.code, resultOf(refused).reasonCode]).toEqual([2, 'forbidden']);
-      shop.cluster.token(account, EVERYTHING);
-      const planned = await plan();
-      expect(endOf(planned), planned.stdout).toEqual([0, 'planned']);
-      expect(new Set(shop.cluster.calls.map(({ user }) => user))).toEqual(new Set([account]));
+      const rejectedRun = await plan();
+      expect([rejectedRun.code, parseJsonResult(rejectedRun).reasonCode]).toEqual([2, 'forbidden']);
+      shop.cluster.token(serviceAccount, EVERYTHING);
+      const plannedRun = await plan();
+      expect(getExitCodeAndStatus(plannedRun), plannedRun.stdout).toEqual([0, 'planned']);
+      expect(new Set(shop.cluster.calls.map(({ user }) => user))).toEqual(new Set([serviceAccount]));
     }),
   );
 
@@ -135,29 +136,32 @@ describe.concurrent('without a terminal', () => {
       laptop.write('../bad.yml', `manifest: ${manifest}\n`);
       const plan = (...args: readonly string[]) => laptop.run(['plan', 'checkout', ...args, ...JSON_OUTPUT]);
 
-      expect(endOf(await plan('--config', '../good.yml', '--manifest', manifest))).toEqual([0, 'planned']);
-      expect(resultOf(await plan('--config', '../bad.yml')).reasonCode).toBe('invalid-config');
+      expect(getExitCodeAndStatus(await plan('--config', '../good.yml', '--manifest', manifest))).toEqual([
+        0,
+        'planned',
+      ]);
+      expect(parseJsonResult(await plan('--config', '../bad.yml')).reasonCode).toBe('invalid-config');
     }),
   );
 
-  test('every invalid flag is reported at once, and no secret is quoted', () =>
+  test('reports all invalid flags at once, without quoting a secret', () =>
     onLaptop({}, async (laptop) => {
       const secret = 'kq83hd72mz91xw04';
       const flags = ['--weights', secret, '--no-data-timeout', 'soon'];
       const run = await laptop.run(['plan', 'checkout', ...flags], { CANARY_ROLLOUT_GITHUB_TOKEN: secret });
-      const unknown = await laptop.run(['plan', `--slack-tokn=${secret}`]);
+      const unknownFlagRun = await laptop.run(['plan', `--slack-tokn=${secret}`]);
 
-      expect([run.code, run.stdout, unknown.code]).toEqual([2, '', 2]);
-      expect(run.stderr.match(/^ +--[\w-]+/gm)?.map((one) => one.trim())).toEqual([
+      expect([run.code, run.stdout, unknownFlagRun.code]).toEqual([2, '', 2]);
+      expect(run.stderr.match(/^ +--[\w-]+/gm)?.map((flag) => flag.trim())).toEqual([
         '--image',
         '--no-data-timeout',
         '--weights',
       ]);
       expect(run.stderr).not.toMatch(/workflow|GitHub/);
-      expect(`${run.stderr}${unknown.stderr}`).not.toContain(secret);
+      expect(`${run.stderr}${unknownFlagRun.stderr}`).not.toContain(secret);
     }));
 
-  test('migrate converts the files of the repository', () =>
+  test('migrate converts a Flagger Canary from a folder of the repository', () =>
     onLaptop({}, async (laptop) => {
       const spec = {
         targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import xterm, { type Terminal } from '@xterm/headless';
 
 /** Node cannot open a pseudo-terminal without a native module. Python's standard library can, on Linux and macOS. */
-const RELAY = `
+const PTY_RELAY_SCRIPT = `
 import fcntl, os, pty, select, struct, sys, termios
 pid, fd = pty.fork()
 if pid == 0:
@@ -36,20 +36,20 @@ export interface PtyOptions {
 
 export interface Pty {
   readonly terminal: Terminal;
-  /** The screen and its scrollback, with wrapped lines joined. */
+  /** Returns the screen and its scrollback, with wrapped lines joined. */
   text(): string;
-  /** Everything that the program wrote, with its escape sequences. */
+  /** Returns the program's whole output, including escape sequences. */
   raw(): string;
   type(keys: string): void;
-  /** Resolves to the text once it matches. Rejects if the program ends first. */
+  /** Resolves to the screen's text once it matches the pattern. Rejects if the program ends first. */
   shows(pattern: Pick<RegExp, 'test'>): Promise<string>;
   /** Closes the terminal window, which sends SIGHUP. */
   hangUp(): void;
-  /** The exit code, after all output is on the screen. */
+  /** Resolves to the exit code, after all output is on the screen. */
   readonly exited: Promise<number | null>;
 }
 
-const textOf = ({ buffer: { active } }: Terminal): string =>
+const readScreenText = ({ buffer: { active } }: Terminal): string =>
   Array.from({ length: active.length }, (_, row) => {
     const isContinued = active.getLine(row + 1)?.isWrapped === true;
     return `${active.getLine(row)?.translateToString(true)}${isContinued ? '' : '\n'}`;
@@ -59,7 +59,7 @@ const textOf = ({ buffer: { active } }: Terminal): string =>
 
 export const startInPty = (command: readonly string[], { cwd, env, columns = 100, rows = 40 }: PtyOptions): Pty => {
   const terminal = new xterm.Terminal({ cols: columns, rows, scrollback: 5_000, allowProposedApi: true });
-  const relay = spawn('python3', ['-c', RELAY, `${rows}`, `${columns}`, ...command], {
+  const relay = spawn('python3', ['-c', PTY_RELAY_SCRIPT, `${rows}`, `${columns}`, ...command], {
     cwd,
     env: { TERM: 'xterm-256color', ...env },
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -73,17 +73,19 @@ export const startInPty = (command: readonly string[], { cwd, env, columns = 100
   const exited = once(relay, 'close').then(
     ([code]) => new Promise<number | null>((resolve) => terminal.write('', () => resolve(code))),
   );
-  const text = (): string => textOf(terminal);
+  const text = (): string => readScreenText(terminal);
   const shows: Pty['shows'] = (pattern) =>
     new Promise((resolve, reject) => {
-      const check = (): void => {
+      const resolveIfMatched = (): void => {
         if (!pattern.test(text())) return;
         listener.dispose();
         resolve(text());
       };
-      const listener = terminal.onWriteParsed(check);
-      check();
-      exited.then(check).then(() => reject(new Error(`The screen never matched ${pattern}:\n${text()}`)), reject);
+      const listener = terminal.onWriteParsed(resolveIfMatched);
+      resolveIfMatched();
+      exited
+        .then(resolveIfMatched)
+        .then(() => reject(new Error(`The screen never matched ${pattern}:\n${text()}`)), reject);
     });
   return {
     ...{ terminal, text, shows, exited },

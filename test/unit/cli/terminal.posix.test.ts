@@ -3,25 +3,30 @@ import { expectClean, GOOD, type Shop, STABLE, specOf } from '../../acceptance/s
 import { RELEASE, stableImage, withCluster } from './laptop.ts';
 import { CTRL_C } from './pty.ts';
 
-const QUESTION = /Start the rollout\?/;
-const HOLDING = /● 50% \([1-9]\d*s of 60s\)/;
-const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[(?:3\\d|9\\d|1|2)m`);
+const CONFIRMATION_PROMPT = /Start the rollout\?/;
+const HOLDING_AT_50_PERCENT = /● 50% \([1-9]\d*s of 60s\)/;
+const ANSI_COLOUR_CODE = new RegExp(`${String.fromCharCode(27)}\\[(?:3\\d|9\\d|1|2)m`);
 
-const metricsOf = (shop: Shop): readonly string[] => ['--prometheus', shop.prometheus.url, '--metrics', 'preset: auto'];
+const buildMetricsFlags = (shop: Shop): readonly string[] => [
+  '--prometheus',
+  shop.prometheus.url,
+  '--metrics',
+  'preset: auto',
+];
 
-describe.concurrent('in a pseudo-terminal', () => {
+describe.concurrent('the CLI in a pseudo-terminal', () => {
   test(
-    'run prints the plan, writes nothing before the answer, and promotes after a yes',
+    'run prints the plan, writes nothing before the confirmation, and promotes after a yes',
     withCluster({}, async (laptop, shop) => {
       const pty = laptop.terminal(['run', ...RELEASE, '--interval', '1s']);
 
-      expect(await pty.shows(QUESTION)).toMatch(/1\.4\.1 → 1\.4\.2[\s\S]*50%[\s\S]*Start/);
+      expect(await pty.shows(CONFIRMATION_PROMPT)).toMatch(/1\.4\.1 → 1\.4\.2[\s\S]*50%[\s\S]*Start/);
       expect(shop.cluster.writes()).toEqual([]);
       pty.type('y');
 
       expect(await pty.exited, pty.text()).toBe(0);
       expect(stableImage(shop)).toBe(GOOD);
-      expect(pty.raw()).toMatch(COLOUR);
+      expect(pty.raw()).toMatch(ANSI_COLOUR_CODE);
       expect(pty.raw()).toContain('CANARY');
       expect(pty.text(), 'no frame is left behind').not.toContain('CANARY');
       await expectClean(shop);
@@ -31,27 +36,27 @@ describe.concurrent('in a pseudo-terminal', () => {
   test.each([
     ['Enter', '\r', 2],
     ['Ctrl-C', CTRL_C, 130],
-  ])('%s at the question changes nothing, and NO_COLOR turns colour off', (_, key, code) =>
+  ])('%s at the confirmation prompt changes nothing, and NO_COLOR turns colour off', (_, key, code) =>
     withCluster({}, async (laptop, shop) => {
       const pty = laptop.terminal(['run', ...RELEASE], { NO_COLOR: '1' });
-      await pty.shows(QUESTION);
+      await pty.shows(CONFIRMATION_PROMPT);
       pty.type(key);
 
       expect(await pty.exited, pty.text()).toBe(code);
       expect(shop.cluster.writes()).toEqual([]);
-      expect(pty.raw()).not.toMatch(COLOUR);
+      expect(pty.raw()).not.toMatch(ANSI_COLOUR_CODE);
     })(),
   );
 
   test(
-    'the live view shows both versions, status --watch shows it elsewhere, and Ctrl-C returns the traffic',
+    'run and status --watch show live metrics of both versions, and Ctrl-C aborts the rollout',
     withCluster({ rps: 50 }, async (laptop, shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      const pty = laptop.terminal(['run', ...RELEASE, ...metricsOf(shop), '--yes']);
+      const routeSpecBefore = specOf(shop.object('HTTPRoute', 'checkout'));
+      const pty = laptop.terminal(['run', ...RELEASE, ...buildMetricsFlags(shop), '--yes']);
       const watcher = laptop.terminal(['status', '--watch']);
-      const measured = /failures +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*latency p99 +\S.* ms +\S.* ms/;
+      const metricsTable = /failures +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*latency p99 +\S.* ms +\S.* ms/;
 
-      for (const screen of await Promise.all([pty.shows(measured), watcher.shows(measured)])) {
+      for (const screen of await Promise.all([pty.shows(metricsTable), watcher.shows(metricsTable)])) {
         expect(screen).toMatch(/Traffic +█{15}░{15} +50%/);
         expect(screen).toMatch(/pods ready +\d\/\d +3\/3/);
         expect(screen.match(/CANARY/g)).toHaveLength(1);
@@ -61,7 +66,7 @@ describe.concurrent('in a pseudo-terminal', () => {
       expect(await pty.exited, pty.text()).toBe(130);
       expect(pty.text()).toContain('aborted at 50%');
       expect(pty.text()).not.toMatch(/workflow/);
-      expect([specOf(shop.object('HTTPRoute', 'checkout')), stableImage(shop)]).toEqual([before, STABLE]);
+      expect([specOf(shop.object('HTTPRoute', 'checkout')), stableImage(shop)]).toEqual([routeSpecBefore, STABLE]);
       await watcher.shows(/shop\/checkout has ended/);
       watcher.type(CTRL_C);
       expect(await watcher.exited).toBe(0);
@@ -70,15 +75,15 @@ describe.concurrent('in a pseudo-terminal', () => {
   );
 
   test(
-    'closing the terminal returns the traffic',
+    'closing the terminal returns all traffic to stable',
     withCluster({}, async (laptop, shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const routeSpecBefore = specOf(shop.object('HTTPRoute', 'checkout'));
       const pty = laptop.terminal(['run', ...RELEASE, '--yes']);
-      await pty.shows(HOLDING);
+      await pty.shows(HOLDING_AT_50_PERCENT);
       pty.hangUp();
 
       expect(await pty.exited).toBe(130);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(routeSpecBefore);
       await expectClean(shop);
     }),
   );
@@ -87,22 +92,22 @@ describe.concurrent('in a pseudo-terminal', () => {
     'a second Ctrl-C exits at once, and sweep cleans up',
     withCluster({}, async (laptop, shop) => {
       const pty = laptop.terminal(['run', ...RELEASE, '--drain', '12s', '--yes']);
-      await pty.shows(HOLDING);
+      await pty.shows(HOLDING_AT_50_PERCENT);
       pty.type(CTRL_C);
       await pty.shows(/Draining the canary/);
-      // Presses within a second of the first count as that one.
-      const keys = setInterval(() => pty.type(CTRL_C), 200);
+      // Further Ctrl-C presses within a second of the first are ignored, so keep pressing.
+      const keyPressTimer = setInterval(() => pty.type(CTRL_C), 200);
 
-      expect(await pty.exited.finally(() => clearInterval(keys))).toBe(130);
+      expect(await pty.exited.finally(() => clearInterval(keyPressTimer))).toBe(130);
       expect(shop.remains()).not.toEqual([]);
-      const swept = await laptop.run(['sweep', 'checkout']);
-      expect(swept.code, swept.stderr).toBe(0);
+      const sweepRun = await laptop.run(['sweep', 'checkout']);
+      expect(sweepRun.code, sweepRun.stderr).toBe(0);
       await expectClean(shop);
     }),
   );
 
   test(
-    'a credential plugin can ask at the terminal, once for plan and release',
+    'a credential plugin can prompt in the terminal, and prompts once for both plan and release',
     withCluster({}, async (laptop, shop) => {
       const config = JSON.parse(shop.cluster.kubeconfig());
       const credential = JSON.stringify({ status: { token: config.users[0].user.token } });
@@ -113,7 +118,7 @@ describe.concurrent('in a pseudo-terminal', () => {
       const pty = laptop.terminal(['run', ...RELEASE, '--interval', '1s', '--kubeconfig', kubeconfig]);
       await pty.shows(/MFA code:/);
       pty.type('123456\r');
-      await pty.shows(QUESTION);
+      await pty.shows(CONFIRMATION_PROMPT);
       pty.type('y');
 
       expect(await pty.exited, pty.text()).toBe(0);

@@ -9,30 +9,32 @@ import { hostileStory, STORIES, type Story } from '../../fakes/stories.ts';
 import { everyEntry } from '../report/open-rollouts.ts';
 import { OPEN_STORIES } from '../report/stories.ts';
 
-const ALL = { ...STORIES, ...OPEN_STORIES };
-const unpainted: Colorize = (_, text) => text;
+const ALL_FIXTURES = { ...STORIES, ...OPEN_STORIES };
+const withoutColour: Colorize = (_, text) => text;
 
-const viewOf = (story: Story | undefined): string => {
-  const rollout = story === undefined ? null : findReportedRollout(story.situation);
-  if (story === undefined || rollout === null) throw new Error('The story has no rollout');
-  return renderRolloutView(rollout, story.now, unpainted);
+const renderFixtureView = (fixture: Story | undefined): string => {
+  const rollout = fixture === undefined ? null : findReportedRollout(fixture.situation);
+  if (fixture === undefined || rollout === null) throw new Error('The story has no rollout');
+  return renderRolloutView(rollout, fixture.now, withoutColour);
 };
 
-test('the live view of each phase, and of saved rollouts', async () => {
-  const phases = ['preparing', 'running', 'held-no-data', 'approval', 'rolling-back'].map((name) => viewOf(ALL[name]));
-  const saved = everyEntry.map((entry) => renderStatusEntry(entry, at('10:10:00'), unpainted));
+test('the live view of each phase and of saved rollouts matches its golden file', async () => {
+  const phases = ['preparing', 'running', 'held-no-data', 'approval', 'rolling-back'].map((name) =>
+    renderFixtureView(ALL_FIXTURES[name]),
+  );
+  const statusEntries = everyEntry.map((entry) => renderStatusEntry(entry, at('10:10:00'), withoutColour));
 
-  await expect(`${[...phases, ...saved].join('\n\n----\n\n')}\n`).toMatchFileSnapshot('view.golden.txt');
+  await expect(`${[...phases, ...statusEntries].join('\n\n----\n\n')}\n`).toMatchFileSnapshot('view.golden.txt');
 });
 
 test('names from the cluster cannot send escape sequences to the terminal', () => {
-  const view = viewOf(hostileStory('\x1b[2J\x1b]0;title\x07\r\x9b1m'));
+  const view = renderFixtureView(hostileStory('\x1b[2J\x1b]0;title\x07\r\x9b1m'));
 
   expect(view.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
 });
 
 test('each status has its documented exit code', () => {
-  const codes = Object.values(ALL).flatMap(({ situation }) =>
+  const codes = Object.values(ALL_FIXTURES).flatMap(({ situation }) =>
     situation.kind === 'running' ? [] : `${getCliExitCode(situation, true)} ${getOutcomeStatus(situation)}`,
   );
 

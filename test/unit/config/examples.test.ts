@@ -7,11 +7,11 @@ import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
-const examplesOf = (...names: readonly string[]): Inputs =>
+const getExampleInputs = (...names: readonly string[]): Inputs =>
   Object.fromEntries(names.map((name) => [name, findInputDefinition(name)?.example ?? '']));
 
-/** What the runner would substitute for an expression. */
-const evaluated = (expression: string): string => {
+/** Returns a plausible value that the runner would substitute for a workflow expression. */
+const evaluateExpression = (expression: string): string => {
   if (expression.includes('CA_BUNDLE')) return rootCertificates[0] ?? '';
   if (expression.includes('KUBECONFIG')) return '/home/runner/.kube/config';
   return expression.includes('WEBHOOK') ? 'https://hooks.example.com/services/a' : '0123456789abcdef'.repeat(2);
@@ -27,99 +27,107 @@ spec:
     spec: { containers: [{ name: app, image: 'ghcr.io/acme/checkout:1.4.1' }] }
 `;
 
-const DATADOG: Inputs = {
+const DATADOG_INPUTS: Inputs = {
   store: 'datadog',
   'store-headers': 'DD-API-KEY: a\nDD-APPLICATION-KEY: b',
   prometheus: '',
   metrics:
     '- name: errors\n  requests: sum:hits{kube_deployment:{{deployment}}}\n  failures: sum:errors{kube_deployment:{{deployment}}}',
 };
-const OPENSEARCH: Inputs = {
+const OPENSEARCH_INPUTS: Inputs = {
   store: 'opensearch',
   'store-url': 'https://search-shop.eu-west-1.es.amazonaws.com',
   'store-settings': 'index: logs-*\npod: kubernetes.pod.name',
   prometheus: '',
   metrics: "- name: errors\n  requests: 'app:{{deployment}}'\n  failures: 'app:{{deployment}} AND status:>=500'",
 };
-const WEB: Inputs = {
-  ...examplesOf('web'),
+const WEB_INPUTS: Inputs = {
+  ...getExampleInputs('web'),
   metrics: '- name: score\n  url: /score/{{deployment}}\n  query: $.score\n  min: 1',
 };
-const HTTPS: Inputs = { prometheus: 'https://aps-workspaces.eu-west-1.amazonaws.com/workspaces/ws-1' };
-const WATCHDOG = examplesOf('watchdog-image', 'watchdog-service-account');
-const SLACK = examplesOf('slack-token', 'slack-channel');
-const STATUS: Inputs = { command: 'status', image: '', ...examplesOf('page', 'cluster-name') };
+const HTTPS_PROMETHEUS_INPUTS: Inputs = {
+  prometheus: 'https://aps-workspaces.eu-west-1.amazonaws.com/workspaces/ws-1',
+};
+const WATCHDOG_INPUTS = getExampleInputs('watchdog-image', 'watchdog-service-account');
+const SLACK_INPUTS = getExampleInputs('slack-token', 'slack-channel');
+const STATUS_PAGE_INPUTS: Inputs = { command: 'status', image: '', ...getExampleInputs('page', 'cluster-name') };
 
-/** The other inputs that an input depends on. */
-const COMPANIONS: Readonly<Record<string, Inputs>> = {
+/** Maps an input to the other inputs that must be set for its example to be valid. */
+const REQUIRED_COMPANION_INPUTS: Readonly<Record<string, Inputs>> = {
   from: { command: 'migrate', image: '' },
-  'keep-stable': examplesOf('strategy'),
-  'load-headers': examplesOf('load'),
-  'load-url': examplesOf('load', 'preview'),
-  'match-for': examplesOf('match'),
-  'prometheus-headers': HTTPS,
-  'prometheus-login': HTTPS,
-  'prometheus-ca': HTTPS,
-  store: DATADOG,
-  'store-url': DATADOG,
-  'store-settings': DATADOG,
-  'store-headers': OPENSEARCH,
-  'store-login': OPENSEARCH,
-  'store-ca': DATADOG,
-  web: WEB,
-  'web-headers': WEB,
-  'web-ca': WEB,
+  'keep-stable': getExampleInputs('strategy'),
+  'load-headers': getExampleInputs('load'),
+  'load-url': getExampleInputs('load', 'preview'),
+  'match-for': getExampleInputs('match'),
+  'prometheus-headers': HTTPS_PROMETHEUS_INPUTS,
+  'prometheus-login': HTTPS_PROMETHEUS_INPUTS,
+  'prometheus-ca': HTTPS_PROMETHEUS_INPUTS,
+  store: DATADOG_INPUTS,
+  'store-url': DATADOG_INPUTS,
+  'store-settings': DATADOG_INPUTS,
+  'store-headers': OPENSEARCH_INPUTS,
+  'store-login': OPENSEARCH_INPUTS,
+  'store-ca': DATADOG_INPUTS,
+  web: WEB_INPUTS,
+  'web-headers': WEB_INPUTS,
+  'web-ca': WEB_INPUTS,
   helm: { image: '' },
   apply: { image: '' },
-  prune: { image: '', ...examplesOf('apply') },
-  'watchdog-image': WATCHDOG,
-  'watchdog-service-account': WATCHDOG,
-  'watchdog-after': WATCHDOG,
-  clusters: examplesOf('cluster-name'),
-  services: examplesOf('cluster-name'),
-  'deployment-record': examplesOf('environment'),
-  page: STATUS,
-  'page-history': STATUS,
-  'slack-token': SLACK,
-  'slack-channel': SLACK,
-  'slack-mention': SLACK,
-  'slack-url': SLACK,
-  'events-headers': examplesOf('events-webhook'),
-  'pagerduty-url': examplesOf('pagerduty-key'),
-  'grafana-url': examplesOf('grafana-token'),
-  'grafana-token': examplesOf('grafana-url'),
+  prune: { image: '', ...getExampleInputs('apply') },
+  'watchdog-image': WATCHDOG_INPUTS,
+  'watchdog-service-account': WATCHDOG_INPUTS,
+  'watchdog-after': WATCHDOG_INPUTS,
+  clusters: getExampleInputs('cluster-name'),
+  services: getExampleInputs('cluster-name'),
+  'deployment-record': getExampleInputs('environment'),
+  page: STATUS_PAGE_INPUTS,
+  'page-history': STATUS_PAGE_INPUTS,
+  'slack-token': SLACK_INPUTS,
+  'slack-channel': SLACK_INPUTS,
+  'slack-mention': SLACK_INPUTS,
+  'slack-url': SLACK_INPUTS,
+  'events-headers': getExampleInputs('events-webhook'),
+  'pagerduty-url': getExampleInputs('pagerduty-key'),
+  'grafana-url': getExampleInputs('grafana-token'),
+  'grafana-token': getExampleInputs('grafana-url'),
 };
 
-const ESSENTIALS = ['image', 'deployment', 'namespace', 'kubeconfig', 'prometheus', 'metrics'];
+const ESSENTIAL_INPUT_NAMES = ['image', 'deployment', 'namespace', 'kubeconfig', 'prometheus', 'metrics'];
 
 describe('the input table', () => {
-  test('starts with the six usual inputs', () => {
-    expect(INPUT_GROUPS[0]?.inputs.map(({ name }) => name)).toEqual(ESSENTIALS);
+  test('the input table starts with the six essential inputs', () => {
+    expect(INPUT_GROUPS[0]?.inputs.map(({ name }) => name)).toEqual(ESSENTIAL_INPUT_NAMES);
   });
 
-  test.each(INPUTS)('has an example of $name that the parser accepts', ({ name, example }) => {
-    const written = Object.entries({ ...examplesOf(...ESSENTIALS), ...COMPANIONS[name], [name]: example });
-    const inputs = Object.fromEntries(written.map(([key, text]) => [key, text.replace(/\$\{\{.*?\}\}/g, evaluated)]));
+  test.each(INPUTS)('the parser accepts the documented example of `$name`', ({ name, example }) => {
+    const entries = Object.entries({
+      ...getExampleInputs(...ESSENTIAL_INPUT_NAMES),
+      ...REQUIRED_COMPANION_INPUTS[name],
+      [name]: example,
+    });
+    const inputs = Object.fromEntries(
+      entries.map(([key, text]) => [key, text.replace(/\$\{\{.*?\}\}/g, evaluateExpression)]),
+    );
 
-    const read = parseConfigToSpec(
+    const result = parseConfigToSpec(
       { inputs, unknownInputs: [], file: null, readWorkspaceFile: () => ({ kind: 'read', text: MANIFEST }) },
       ADAPTER_CATALOG,
     );
 
-    expect('issues' in read ? read.issues.map(formatFindingWithPosition) : []).toEqual([]);
+    expect('issues' in result ? result.issues.map(formatFindingWithPosition) : []).toEqual([]);
     // `status` and `migrate` downgrade errors to warnings.
-    expect(read.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
+    expect(result.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
   });
 
   test('describes each input in one short sentence', () => {
-    const isPlain = (text: string): boolean => /^[A-Z].{0,110}\.$/.test(text) && !/\. |;/.test(text);
+    const isOneShortSentence = (text: string): boolean => /^[A-Z].{0,110}\.$/.test(text) && !/\. |;/.test(text);
 
-    expect(INPUTS.map(({ description }) => description).filter((text) => !isPlain(text))).toEqual([]);
+    expect(INPUTS.map(({ description }) => description).filter((text) => !isOneShortSentence(text))).toEqual([]);
   });
 
-  test('lists the values of choices and booleans, and of nothing else', () => {
-    const closed = INPUTS.filter(({ type }) => type === 'choice' || type === 'boolean');
+  test('lists allowed values only for choice and boolean inputs', () => {
+    const enumeratedInputs = INPUTS.filter(({ type }) => type === 'choice' || type === 'boolean');
 
-    expect(INPUTS.filter(({ allowed }) => allowed !== null)).toEqual(closed);
+    expect(INPUTS.filter(({ allowed }) => allowed !== null)).toEqual(enumeratedInputs);
   });
 });

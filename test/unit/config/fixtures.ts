@@ -1,6 +1,6 @@
 import type { AdapterCatalog } from '../../../src/config/release/routes.ts';
 
-const GATEWAY_API = 'gateway.networking.k8s.io';
+const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
 export const CATALOGUE: AdapterCatalog = {
   routeKinds: [
@@ -8,14 +8,14 @@ export const CATALOGUE: AdapterCatalog = {
       kind: 'HTTPRoute',
       plural: 'httproutes',
       aliases: ['httproute', 'httproutes'],
-      group: GATEWAY_API,
+      group: GATEWAY_API_GROUP,
       router: 'gateway-api',
     },
     {
       kind: 'GRPCRoute',
       plural: 'grpcroutes',
       aliases: ['grpcroute', 'grpcroutes'],
-      group: GATEWAY_API,
+      group: GATEWAY_API_GROUP,
       router: 'gateway-api',
     },
     {

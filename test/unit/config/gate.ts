@@ -4,21 +4,21 @@ import type { MeasuredSpec } from '../../../src/model/spec.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
 export interface Gate {
-  /** null: refused. */
+  /** The parsed metric, or null if the config was rejected. */
   readonly metric: MeasuredSpec | null;
-  /** Paths of the errors. */
+  /** The config path of each error. */
   readonly errors: readonly string[];
   readonly warnings: readonly Finding[];
 }
 
-/** One `query` with its limits, read as the input `metrics`. */
+/** Parses a `metrics` input that has a single `query` with these threshold keys. */
 export const readGate = (query: string, keys: Readonly<Record<string, string | number | boolean>>): Gate => {
   const metrics = JSON.stringify([{ name: 'gate', query, ...keys }]);
-  const read = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
-  const metric = 'spec' in read ? read.spec.metrics[0] : undefined;
+  const result = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  const metric = 'spec' in result ? result.spec.metrics[0] : undefined;
   return {
     metric: metric?.kind === 'measured' ? metric : null,
-    errors: 'issues' in read ? read.issues.map(({ at }) => at.path) : [],
-    warnings: read.warnings,
+    errors: 'issues' in result ? result.issues.map(({ at }) => at.path) : [],
+    warnings: result.warnings,
   };
 };

@@ -7,40 +7,40 @@ import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.t
 import { createConfigFinding, formatFindingWithPosition, getInputPosition } from '../../../src/findings/position.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
-// `inputs` are added to a good image, Deployment and Prometheus, unless the case is `bare`.
-const CASE = z.strictObject({
+// A case's `inputs` are added to a valid image, Deployment and Prometheus address, unless the case is `bare`.
+const CASE_SCHEMA = z.strictObject({
   bare: z.boolean().default(false),
   inputs: z.record(z.string(), z.string()).default({}),
   unknown: z.array(z.string()).default([]),
   file: z.string().nullable().default(null),
-  // Why the file could not be had, as the caller says it.
+  // The caller's error message if the config file could not be read.
   fileIssue: z.string().nullable().default(null),
-  // Files of the workspace, by path.
+  // The contents of the workspace's files, by path.
   workspace: z.record(z.string(), z.string()).default({}),
 });
 
-const FOLDER = join(import.meta.dirname, 'cases');
+const CASES_FOLDER = join(import.meta.dirname, 'cases');
 
-const shown = (read: ConfigResult): string => {
-  const warnings = read.warnings.map((warning) => `warning: ${formatFindingWithPosition(warning)}`);
-  if ('issues' in read)
+const formatGoldenOutput = (result: ConfigResult): string => {
+  const warnings = result.warnings.map((warning) => `warning: ${formatFindingWithPosition(warning)}`);
+  if ('issues' in result)
     return [
-      ...read.issues.map((issue) => `${formatFindingWithPosition(issue)}  [${issue.at.path}]`),
+      ...result.issues.map((issue) => `${formatFindingWithPosition(issue)}  [${issue.at.path}]`),
       ...warnings,
       '',
     ].join('\n');
-  const asked = 'spec' in read ? { spec: read.spec } : { control: read.control };
-  return [...warnings, JSON.stringify({ ...asked, settings: read.settings }, null, 2), ''].join('\n');
+  const request = 'spec' in result ? { spec: result.spec } : { control: result.control };
+  return [...warnings, JSON.stringify({ ...request, settings: result.settings }, null, 2), ''].join('\n');
 };
 
-describe('a configuration', () => {
-  const cases = globSync('*.yml', { cwd: FOLDER }).sort();
+describe('golden configurations', () => {
+  const cases = globSync('*.yml', { cwd: CASES_FOLDER }).sort();
 
-  test.each(cases)('%s reads as its golden file says', async (name) => {
-    const given = CASE.parse(parse(readFileSync(join(FOLDER, name), 'utf8')));
-    const { bare, inputs, unknown, file, fileIssue, workspace } = given;
+  test.each(cases)('the parsed config of %s matches its golden file', async (name) => {
+    const testCase = CASE_SCHEMA.parse(parse(readFileSync(join(CASES_FOLDER, name), 'utf8')));
+    const { bare, inputs, unknown, file, fileIssue, workspace } = testCase;
 
-    const read = parseConfigToSpec(
+    const result = parseConfigToSpec(
       {
         inputs: bare ? inputs : { ...GOOD_INPUTS, ...inputs },
         unknownInputs: unknown,
@@ -55,10 +55,10 @@ describe('a configuration', () => {
       CATALOGUE,
     );
 
-    await expect(shown(read)).toMatchFileSnapshot(join(FOLDER, `${basename(name, '.yml')}.out`));
+    await expect(formatGoldenOutput(result)).toMatchFileSnapshot(join(CASES_FOLDER, `${basename(name, '.yml')}.out`));
   });
 
-  test('has at least a hundred and fifty cases', () => {
+  test('there are at least 150 golden config cases', () => {
     expect(cases.length).toBeGreaterThanOrEqual(150);
   });
 });

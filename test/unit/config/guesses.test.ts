@@ -1,11 +1,12 @@
-// A guess may improve an error or raise a warning. It never changes a value silently and never refuses valid input.
+// The config parser may use a heuristic to improve an error or raise a warning. A heuristic never changes a value
+// silently or rejects valid input.
 import { describe, expect, test } from 'vitest';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
-type Texts = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
-const manifest = (image: string, annotations = '{}'): string => `apiVersion: apps/v1
+const buildManifest = (image: string, annotations = '{}'): string => `apiVersion: apps/v1
 kind: Deployment
 metadata: { name: checkout }
 spec:
@@ -15,7 +16,7 @@ spec:
     spec: { containers: [{ name: app, image: "${image}" }] }
 `;
 
-const read = (inputs: Texts, files: Texts = {}) =>
+const parseInputs = (inputs: StringMap, files: StringMap = {}) =>
   parseConfigToSpec(
     {
       inputs: { ...GOOD_INPUTS, metrics: '- preset: auto', ...inputs },
@@ -29,15 +30,16 @@ const read = (inputs: Texts, files: Texts = {}) =>
     CATALOGUE,
   );
 
-const readFile = (text: string, path = 'web.yaml') => read({ image: '', manifest: path }, { [path]: text });
+const parseManifestInput = (text: string, path = 'web.yaml') =>
+  parseInputs({ image: '', manifest: path }, { [path]: text });
 
-const expectAccepted = (result: ReturnType<typeof read>, value: string, ...rules: readonly string[]): void => {
+const expectAccepted = (result: ReturnType<typeof parseInputs>, value: string, ...rules: readonly string[]): void => {
   expect(result).not.toHaveProperty('issues');
   expect(JSON.stringify({ ...result, warnings: [] })).toContain(value);
   expect(result.warnings.map(({ rule }) => rule)).toEqual(rules);
 };
 
-describe('valid input that looks like a mistake is used as written, with one warning', () => {
+describe('valid input that looks like a mistake', () => {
   test.each([
     ['image', 'ghcr.io/acme/checkout:null', 'image-name-suspect'],
     ['image', '2048', 'image-name-suspect'],
@@ -45,65 +47,71 @@ describe('valid input that looks like a mistake is used as written, with one war
     ['deployment', 'config.json', 'deployment-looks-like-file'],
     ['environment', 'eu-$west', 'environment-name-unexpanded'],
     ['prometheus', 'https://metrics.example/d/tenant', 'address-normalised'],
-  ])('%s: %s', (name, value, rule) => {
-    expectAccepted(read({ [name]: value }), `"${value}"`, rule);
+  ])('uses the suspicious input `%s: %s` as written, with one warning', (name, value, rule) => {
+    expectAccepted(parseInputs({ [name]: value }), `"${value}"`, rule);
   });
 
-  test.each(['$PASSWORD', '<a1b2>', 'secrets.key'])('the header value %s, which is not quoted', (value) => {
-    const result = read({ 'prometheus-headers': `X-Api-Key: ${value}` });
+  test.each(['$PASSWORD', '<a1b2>', 'secrets.key'])(
+    'uses the suspicious header value %s as written, and warns without quoting it',
+    (value) => {
+      const result = parseInputs({ 'prometheus-headers': `X-Api-Key: ${value}` });
 
-    expectAccepted(result, JSON.stringify(['X-Api-Key', value]), 'headers-suspect');
-    expect(JSON.stringify(result.warnings)).not.toContain(value);
+      expectAccepted(result, JSON.stringify(['X-Api-Key', value]), 'headers-suspect');
+      expect(JSON.stringify(result.warnings)).not.toContain(value);
+    },
+  );
+
+  test('accepts a `match` on a header that clients send anyway, with one warning', () => {
+    expectAccepted(parseInputs({ match: 'header accept=v2' }), '"name":"accept"', 'header-sent-by-clients');
   });
 
-  test('a header that clients send anyway, in `match`', () => {
-    expectAccepted(read({ match: 'header accept=v2' }), '"name":"accept"', 'header-sent-by-clients');
-  });
-
-  test.each(['site.html', 'site-$A'])('page: %s', (page) => {
+  test.each(['site.html', 'site-$A'])('accepts the suspicious folder name in `page: %s`, with one warning', (page) => {
     expectAccepted(
-      read({ command: 'status', page, 'cluster-name': 'eu' }),
+      parseInputs({ command: 'status', page, 'cluster-name': 'eu' }),
       `"folder":"${page}"`,
       'page-folder-suspect',
     );
   });
 
   test.each(['ghcr.io/acme/checkout:RELEASE_CANDIDATE', 'ghcr.io/acme/placeholder:1.2'])(
-    '%s in a manifest',
+    'accepts the placeholder-like image %s in a manifest, with one warning',
     (image) => {
-      expectAccepted(readFile(manifest(image)), image, 'image-name-suspect');
+      expectAccepted(parseManifestInput(buildManifest(image)), image, 'image-name-suspect');
     },
   );
 });
 
-describe('valid input is accepted without a warning', () => {
+describe('valid input that raises no warning', () => {
   test.each(['ghcr.io/acme/todo:1.2', 'ghcr.io/acme/todo-api:1.2', 'ghcr.io/tbd/web:1'])(
-    '%s in a manifest',
+    'accepts the image %s in a manifest without a warning',
     (image) => {
-      expectAccepted(readFile(manifest(image)), image);
+      expectAccepted(parseManifestInput(buildManifest(image)), image);
     },
   );
 
-  test('an annotation without a value', () => {
-    expectAccepted(readFile(manifest('web:1', '{ note: null }')), '"note":null');
+  test('accepts a manifest annotation with a null value without a warning', () => {
+    expectAccepted(parseManifestInput(buildManifest('web:1', '{ note: null }')), '"note":null');
   });
 
-  test('a file with `$` in its name', () => {
-    expectAccepted(readFile(manifest('web:1'), 'k8s/$Web.yaml'), 'k8s/$Web.yaml');
+  test('accepts a manifest path that contains `$` without a warning', () => {
+    expectAccepted(parseManifestInput(buildManifest('web:1'), 'k8s/$Web.yaml'), 'k8s/$Web.yaml');
   });
 
-  test('a path prefix that is also the name of a page, before /api/v1', () => {
-    expectAccepted(read({ prometheus: 'https://metrics.example/alerts/api/v1' }), '"https://metrics.example/alerts"');
+  test('keeps the Prometheus path prefix /alerts without a warning if /api/v1 follows it', () => {
+    expectAccepted(
+      parseInputs({ prometheus: 'https://metrics.example/alerts/api/v1' }),
+      '"https://metrics.example/alerts"',
+    );
   });
 
   test('a check that is copied from an HTTPS probe keeps its scheme', () => {
     const checks = '- httpGet: { path: /healthz, port: 8443, scheme: HTTPS }';
 
-    expectAccepted(read({ checks }), '"port":"8443","scheme":"https"');
+    expectAccepted(parseInputs({ checks }), '"port":"8443","scheme":"https"');
   });
 });
 
-describe('a value that is changed by a guess has one warning', () => {
+describe('input that a heuristic changes', () => {
   test.each([
     ['prometheus', 'metrics.example:9090', '"http://metrics.example:9090"', 'address-normalised'],
     ['prometheus', 'prometheus.monitoring.svc', '"port":"80"', 'address-normalised'],
@@ -115,20 +123,20 @@ describe('a value that is changed by a guess has one warning', () => {
     ['checks', 'HEAD /healthz', '"path":"/healthz"', 'check-head-as-get'],
     ['image', 'ghcr.io/acme/web:2\nghcr.io/other/web:7', '"ghcr.io/other/web:7"', 'image-same-name'],
     ['prometheus-headers', 'name: X-Scope-OrgID\nvalue: shop', '["X-Scope-OrgID","shop"]', 'headers-suspect'],
-  ])('%s: %s', (name, value, used, rule) => {
-    expectAccepted(read({ [name]: value }), used, rule);
+  ])('normalises the input `%s: %s`, with one warning', (name, value, usedValue, rule) => {
+    expectAccepted(parseInputs({ [name]: value }), usedValue, rule);
   });
 
-  test('non-breaking spaces that make a manifest invalid', () => {
+  test('accepts a manifest indented with non-breaking spaces, with one warning', () => {
     expectAccepted(
-      readFile(manifest('web:1').replace('    metadata', '\u00a0\u00a0\u00a0\u00a0metadata')),
+      parseManifestInput(buildManifest('web:1').replace('    metadata', '\u00a0\u00a0\u00a0\u00a0metadata')),
       'web:1',
       'manifest-non-breaking-spaces',
     );
   });
 });
 
-describe('a form with one possible meaning has no warning', () => {
+describe('input with only one possible meaning', () => {
   test.each([
     ['prometheus', 'https://metrics.example/api/v1/query', '"https://metrics.example"'],
     ['prometheus', 'monitoring/prometheus:9090', '"namespace":"monitoring"'],
@@ -137,19 +145,21 @@ describe('a form with one possible meaning has no warning', () => {
     ['image', 'ghcr.io/acme/web:2\ndocker.io/acme/web:2', '"ghcr.io/acme/web:2"'],
     ['checks', 'GET /healthz', '"path":"/healthz"'],
     ['prometheus-headers', '-H "X-Scope-OrgID: shop"', '["X-Scope-OrgID","shop"]'],
-  ])('%s: %s', (name, value, used) => {
-    expectAccepted(read({ [name]: value }), used);
+  ])('normalises the unambiguous input `%s: %s` without a warning', (name, value, usedValue) => {
+    expectAccepted(parseInputs({ [name]: value }), usedValue);
   });
 });
 
 describe('`allow` with a rule id', () => {
-  const suspect = { interval: '2s', image: 'ghcr.io/acme/checkout:null' };
+  const suspectInputs = { interval: '2s', image: 'ghcr.io/acme/checkout:null' };
 
-  test('hides the warnings of that rule, and no others', () => {
-    expectAccepted(read({ ...suspect, allow: 'Interval-Short, drift' }), '"drift"', 'image-name-suspect');
+  test('`allow` hides the warnings of the listed rule, and no others', () => {
+    expectAccepted(parseInputs({ ...suspectInputs, allow: 'Interval-Short, drift' }), '"drift"', 'image-name-suspect');
   });
 
-  test('does not downgrade an error', () => {
-    expect(read({ hold: 'long', allow: 'invalid-duration' })).toMatchObject({ issues: [{ rule: 'invalid-duration' }] });
+  test('`allow` does not downgrade a config error', () => {
+    expect(parseInputs({ hold: 'long', allow: 'invalid-duration' })).toMatchObject({
+      issues: [{ rule: 'invalid-duration' }],
+    });
   });
 });

@@ -7,10 +7,10 @@ import { cases } from '../../many.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
 import { anyCredential, anyMangle, leakFinder, mangled } from './leaks.ts';
 
-const SEEDED = { seed: 20_261_218, numRuns: cases(400, 4_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: cases(400, 4_000) };
 
-/** What people mean to give, with a credential in it, and the input that it belongs into. */
-const WHOLE: Readonly<Record<string, readonly ((secret: string) => string)[]>> = {
+/** Realistic input values that embed a credential, keyed by the input that they are meant for. */
+const CREDENTIAL_TEMPLATES: Readonly<Record<string, readonly ((secret: string) => string)[]>> = {
   'github-token': [(secret) => secret],
   prometheus: [
     (secret) => `https://reader:${secret}@prometheus.example.com/select/0`,
@@ -42,60 +42,79 @@ const WHOLE: Readonly<Record<string, readonly ((secret: string) => string)[]>> =
   ],
 };
 
-const anyWhole = fc
-  .constantFrom(...Object.entries(WHOLE))
+const anyCredentialTemplate = fc
+  .constantFrom(...Object.entries(CREDENTIAL_TEMPLATES))
   .chain(([name, forms]) => fc.record({ name: fc.constant(name), form: fc.constantFrom(...forms) }));
 
-const textsOf = (read: ConfigResult): readonly string[] =>
-  [...read.warnings, ...('issues' in read ? read.issues : [])].flatMap((one) => [
-    formatFindingWithPosition(one),
-    one.where,
-    one.at?.path ?? '',
+const listFindingTexts = (result: ConfigResult): readonly string[] =>
+  [...result.warnings, ...('issues' in result ? result.issues : [])].flatMap((finding) => [
+    formatFindingWithPosition(finding),
+    finding.where,
+    finding.at?.path ?? '',
   ]);
 
 const expectNoLeak = (text: RawConfigText, secret: string): void => {
-  const leak = leakFinder([secret]);
-  for (const told of textsOf(parseConfigToSpec(text, CATALOGUE))) expect(leak(told)).toBeNull();
+  const findLeak = leakFinder([secret]);
+  for (const findingText of listFindingTexts(parseConfigToSpec(text, CATALOGUE)))
+    expect(findLeak(findingText)).toBeNull();
 };
 
-describe('a credential', () => {
-  test('is in no message, however its input is written', () => {
+describe('credentials in config errors', () => {
+  test('no config message leaks a credential, however its input is mangled', () => {
     fc.assert(
-      fc.property(anyWhole, anyCredential, anyMangle, fc.boolean(), ({ name, form }, secret, how, isCommand) => {
-        const value = mangled(how, form(secret), name);
-        const inputs = { ...GOOD_INPUTS, ...(isCommand ? { command: 'abort' } : {}), [name]: value };
+      fc.property(
+        anyCredentialTemplate,
+        anyCredential,
+        anyMangle,
+        fc.boolean(),
+        ({ name, form }, secret, mangling, isCommand) => {
+          const value = mangled(mangling, form(secret), name);
+          const inputs = { ...GOOD_INPUTS, ...(isCommand ? { command: 'abort' } : {}), [name]: value };
 
-        expectNoLeak({ inputs, unknownInputs: [], file: null }, secret);
-      }),
-      { ...SEEDED, numRuns: 4_000 },
+          expectNoLeak({ inputs, unknownInputs: [], file: null }, secret);
+        },
+      ),
+      { ...PROPERTY_OPTIONS, numRuns: 4_000 },
     );
   });
 
-  test('is in no message, whichever input it was put into', () => {
+  test('no config message leaks a credential that was put into the wrong input', () => {
     const anyInput = fc.constantFrom(...INPUTS.map(({ name }) => name));
 
     fc.assert(
-      fc.property(anyWhole, anyCredential, anyMangle, anyInput, ({ name, form }, secret, how, wrong) => {
-        const inputs = { ...GOOD_INPUTS, [wrong]: mangled(how, form(secret), name) };
+      fc.property(
+        anyCredentialTemplate,
+        anyCredential,
+        anyMangle,
+        anyInput,
+        ({ name, form }, secret, mangling, wrongInput) => {
+          const inputs = { ...GOOD_INPUTS, [wrongInput]: mangled(mangling, form(secret), name) };
 
-        expectNoLeak({ inputs, unknownInputs: [], file: null }, secret);
-      }),
-      SEEDED,
+          expectNoLeak({ inputs, unknownInputs: [], file: null }, secret);
+        },
+      ),
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('is in no message about the config file, wherever it stands there', () => {
-    const anyPlace = fc.constantFrom(...GOOD_FILE.split('\n').keys());
+  test('no config message leaks a credential from any line of the config file', () => {
+    const anyLineIndex = fc.constantFrom(...GOOD_FILE.split('\n').keys());
 
     fc.assert(
-      fc.property(anyWhole, anyCredential, anyMangle, anyPlace, ({ name, form }, secret, how, line) => {
-        const lines = GOOD_FILE.split('\n');
-        const key = /^[\s-]*[\w-]+: /.exec(lines[line] ?? '')?.[0] ?? `${name}: `;
-        const text = lines.with(line, `${key}${mangled(how, form(secret), name)}`).join('\n');
+      fc.property(
+        anyCredentialTemplate,
+        anyCredential,
+        anyMangle,
+        anyLineIndex,
+        ({ name, form }, secret, mangling, line) => {
+          const lines = GOOD_FILE.split('\n');
+          const key = /^[\s-]*[\w-]+: /.exec(lines[line] ?? '')?.[0] ?? `${name}: `;
+          const text = lines.with(line, `${key}${mangled(mangling, form(secret), name)}`).join('\n');
 
-        expectNoLeak({ inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, secret);
-      }),
-      SEEDED,
+          expectNoLeak({ inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, secret);
+        },
+      ),
+      PROPERTY_OPTIONS,
     );
   });
 });

@@ -1,32 +1,32 @@
 import fc from 'fast-check';
 
-/** So many characters of a credential in a row are no accident. */
-const PIECE = 12;
+/** This many consecutive characters of a credential in a message count as a leak, not a coincidence. */
+const MIN_LEAK_LENGTH = 12;
 
-const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
-const random = (length: number): fc.Arbitrary<string> =>
-  fc.string({ unit: fc.constantFrom(...LETTERS), minLength: length, maxLength: length + 12 });
+const ALPHANUMERICS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
+const anyAlphanumericString = (length: number): fc.Arbitrary<string> =>
+  fc.string({ unit: fc.constantFrom(...ALPHANUMERICS), minLength: length, maxLength: length + 12 });
 
-/** As they are made today: random, with a form of their own or without, and with what people put into passwords. */
-const anyForm = fc.oneof(
-  random(32),
-  random(32).map((text) => `ghs_${text}`),
-  random(60).map((text) => `eyJhbGciOiJSUzI1NiJ9.${text}.${text.slice(0, 30)}`),
+/** Generates realistic credentials: random strings, GitHub tokens, JWTs, and passwords with special characters. */
+const anyCredentialFormat = fc.oneof(
+  anyAlphanumericString(32),
+  anyAlphanumericString(32).map((text) => `ghs_${text}`),
+  anyAlphanumericString(60).map((text) => `eyJhbGciOiJSUzI1NiJ9.${text}.${text.slice(0, 30)}`),
   fc
-    .tuple(random(24), fc.constantFrom('@', '/', '#', '?', '%', ':', '+', '=', '!', '$', '&', '%2F'))
-    .map(([text, mark]) => `${text}${mark}${text.split('').reverse().join('')}`),
+    .tuple(anyAlphanumericString(24), fc.constantFrom('@', '/', '#', '?', '%', ':', '+', '=', '!', '$', '&', '%2F'))
+    .map(([text, symbol]) => `${text}${symbol}${text.split('').reverse().join('')}`),
 );
 
-/** Made simpler it would be a word, which may be shown. */
-export const anyCredential: fc.Arbitrary<string> = fc.noShrink(anyForm);
+/** Shrinking is off, because a shrunk credential looks like an ordinary word, which a message may quote. */
+export const anyCredential: fc.Arbitrary<string> = fc.noShrink(anyCredentialFormat);
 
-const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** What people, editors and shells do to a value on its way into an input. */
-const MANGLES: Readonly<Record<string, (text: string, name: string) => string>> = {
+/** Ways in which people, editors and shells mangle a value before it reaches an input. */
+const MANGLINGS: Readonly<Record<string, (text: string, name: string) => string>> = {
   'as it is': (text) => text,
-  'in base64': base64,
-  'in base64, folded': (text) => base64(text).replace(/.{76}/g, '$&\n'),
+  'in base64': toBase64,
+  'in base64, folded': (text) => toBase64(text).replace(/.{76}/g, '$&\n'),
   'in single quotes': (text) => `'${text}'`,
   'in double quotes': (text) => `"${text}"`,
   'with `\\n` written out': (text) => text.replaceAll('\n', '\\n'),
@@ -46,24 +46,34 @@ const MANGLES: Readonly<Record<string, (text: string, name: string) => string>> 
   'with a space behind each comma': (text) => text.replaceAll(',', ', '),
 };
 
-export const anyMangle = fc.constantFrom(...Object.keys(MANGLES));
-export const mangled = (how: string, text: string, name: string): string => MANGLES[how]?.(text, name) ?? text;
+export const anyMangle = fc.constantFrom(...Object.keys(MANGLINGS));
+export const mangled = (mangling: string, text: string, name: string): string =>
+  MANGLINGS[mangling]?.(text, name) ?? text;
 
-const piecesOf = (text: string): readonly string[] =>
-  Array.from({ length: Math.max(0, text.length - PIECE + 1) }, (_, at) => text.slice(at, at + PIECE).toLowerCase());
+const listLeakSubstrings = (text: string): readonly string[] =>
+  Array.from({ length: Math.max(0, text.length - MIN_LEAK_LENGTH + 1) }, (_, start) =>
+    text.slice(start, start + MIN_LEAK_LENGTH).toLowerCase(),
+  );
 
-/** In base64 a text looks different at each of three offsets; the ends depend on what stands around it. */
-const encodedForms = (text: string): readonly string[] =>
-  [0, 1, 2].map((offset) => base64(`${' '.repeat(offset)}${text}`).slice(4, -4));
+/**
+ * Returns the base64 encoding of a text at each of the three byte offsets. The ends are cut, because they depend on the
+ * surrounding bytes.
+ */
+const listBase64Encodings = (text: string): readonly string[] =>
+  [0, 1, 2].map((offset) => toBase64(`${' '.repeat(offset)}${text}`).slice(4, -4));
 
-/** Finds the first piece of a credential in a text: as it is, percent-encoded or in base64. */
+/**
+ * Creates a function that finds the first fragment of a credential in a text, whether plain, percent-encoded or in
+ * base64.
+ */
 export const leakFinder = (credentials: readonly string[]): ((text: string) => string | null) => {
-  const forms = credentials.flatMap((text) => [text, encodeURIComponent(text), ...encodedForms(text)]);
-  const pieces = new Set(forms.flatMap(piecesOf));
+  const forms = credentials.flatMap((text) => [text, encodeURIComponent(text), ...listBase64Encodings(text)]);
+  const substrings = new Set(forms.flatMap(listLeakSubstrings));
   return (text) => {
-    const plain = text.toLowerCase();
-    for (let at = 0; at + PIECE <= plain.length; at += 1)
-      if (pieces.has(plain.slice(at, at + PIECE))) return text.slice(Math.max(0, at - 40), at + PIECE + 40);
+    const lowerCaseText = text.toLowerCase();
+    for (let start = 0; start + MIN_LEAK_LENGTH <= lowerCaseText.length; start += 1)
+      if (substrings.has(lowerCaseText.slice(start, start + MIN_LEAK_LENGTH)))
+        return text.slice(Math.max(0, start - 40), start + MIN_LEAK_LENGTH + 40);
     return null;
   };
 };

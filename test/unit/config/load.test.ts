@@ -5,14 +5,14 @@ import { CATALOGUE } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
-const BASE = { image: 'ghcr.io/acme/checkout:1.4.2', deployment: 'checkout' };
-const PUBLIC = { load: '/', 'load-url': 'https://shop.example/', preview: 'header x-canary=always' };
+const BASE_INPUTS = { image: 'ghcr.io/acme/checkout:1.4.2', deployment: 'checkout' };
+const LOAD_URL_INPUTS = { load: '/', 'load-url': 'https://shop.example/', preview: 'header x-canary=always' };
 
-const read = (inputs: Inputs) =>
-  parseConfigToSpec({ inputs: { ...BASE, ...inputs }, unknownInputs: [], file: null }, CATALOGUE);
+const parseInputs = (inputs: Inputs) =>
+  parseConfigToSpec({ inputs: { ...BASE_INPUTS, ...inputs }, unknownInputs: [], file: null }, CATALOGUE);
 
-const loadOf = (inputs: Inputs) => {
-  const result = read(inputs);
+const parseLoadSpec = (inputs: Inputs) => {
+  const result = parseInputs(inputs);
   if (!('spec' in result)) throw new Error(JSON.stringify(result));
   return result.spec.load;
 };
@@ -23,24 +23,30 @@ test.each([
   ['HEAD /a\nPOST /b\n/c', ['HEAD /a 1', 'POST /b 1', 'GET /c 1']],
   ['- /a\n- { path: /b, method: put, rate: "20" }', ['GET /a 5', 'PUT /b 20']],
   ['path: /a\nrate: 25', ['GET /a 25']],
-])('%j is read', (load, wanted) => {
-  expect(loadOf({ load })?.requests.map(({ method, path, rate }) => `${method} ${path} ${rate}`)).toEqual(wanted);
+])('parses `load` %j into methods, paths and rates', (load, expected) => {
+  expect(parseLoadSpec({ load })?.requests.map(({ method, path, rate }) => `${method} ${path} ${rate}`)).toEqual(
+    expected,
+  );
 });
 
-test('`load` alone is an analysis, and `skip-analysis` skips it with its other inputs', () => {
-  expect(read({ load: '/' }).warnings).toEqual([]);
-  expect(loadOf({ ...PUBLIC, 'load-headers': 'X-Key: a', 'skip-analysis': 'true' })).toBeUndefined();
+test('`load` alone counts as analysis, and `skip-analysis` disables it and its related inputs', () => {
+  expect(parseInputs({ load: '/' }).warnings).toEqual([]);
+  expect(parseLoadSpec({ ...LOAD_URL_INPUTS, 'load-headers': 'X-Key: a', 'skip-analysis': 'true' })).toBeUndefined();
 });
 
 test('`load-url` allows a higher rate and `Authorization`', () => {
-  const load = loadOf({ ...PUBLIC, load: '{ path: /, rate: 100 }', 'load-headers': 'Authorization: Bearer abc' });
+  const load = parseLoadSpec({
+    ...LOAD_URL_INPUTS,
+    load: '{ path: /, rate: 100 }',
+    'load-headers': 'Authorization: Bearer abc',
+  });
 
   expect(load).toMatchObject({ url: 'https://shop.example', headers: [['Authorization', 'Bearer abc']] });
 });
 
 test.each<[string, Inputs, string]>([
   ['rates above the cap', { load: '- { path: /a, rate: 21 }\n- /b' }, 'load'],
-  ['a rate above the cap of `load-url`', { ...PUBLIC, load: '{ path: /, rate: 101 }' }, 'load'],
+  ['a rate above the cap of `load-url`', { ...LOAD_URL_INPUTS, load: '{ path: /, rate: 101 }' }, 'load'],
   ['too many entries', { load: '- /a\n'.repeat(11) }, 'load'],
   ['a body without a method', { load: '{ path: /a, body: x }' }, 'load'],
   ['an unknown method', { load: 'CONNECT /a' }, 'load'],
@@ -50,15 +56,15 @@ test.each<[string, Inputs, string]>([
   ['an unknown key', { load: '{ path: /a, rps: 1 }' }, 'load'],
   ['a header that the API server drops', { load: '/', 'load-headers': 'Authorization: Bearer abc' }, 'load-headers'],
   ['headers without `load`', { 'load-headers': 'X-Key: abc' }, 'load-headers'],
-  ['`load-url` without `preview`', { ...PUBLIC, preview: '' }, 'load-url'],
-  ['credentials in `load-url`', { ...PUBLIC, 'load-url': 'https://mona:hunter2@shop.example' }, 'load-url'],
-])('%s: `invalid-load`', (_what, inputs, file) => {
-  const result = read(inputs);
+  ['`load-url` without `preview`', { ...LOAD_URL_INPUTS, preview: '' }, 'load-url'],
+  ['credentials in `load-url`', { ...LOAD_URL_INPUTS, 'load-url': 'https://mona:hunter2@shop.example' }, 'load-url'],
+])('rejects %s with `invalid-load`', (_description, inputs, file) => {
+  const result = parseInputs(inputs);
 
   expect(result).toMatchObject({ issues: [{ rule: 'invalid-load', at: { file } }] });
   expect(JSON.stringify('issues' in result && result.issues)).not.toMatch(/hunter2|Bearer abc/);
 });
 
-test('header values are masked', () => {
+test('masks the values of `load-headers`', () => {
   expect(listInputSecrets({ 'load-headers': 'X-Api-Key: k3y-of-the-load' })).toContain('k3y-of-the-load');
 });

@@ -11,44 +11,47 @@ import { anyCharacters } from '../../any-characters.ts';
 import { cases } from '../../many.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
 
-const SEEDED = { seed: 20_261_121, numRuns: cases(200, 1_500) };
-/** For what reads a whole text several times. */
-const SOME = { ...SEEDED, numRuns: cases(100, 500) };
+const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: cases(200, 1_500) };
+/** Fewer runs, for properties that parse a whole config several times. */
+const SLOW_PROPERTY_OPTIONS = { ...PROPERTY_OPTIONS, numRuns: cases(100, 500) };
 
-const noise = fc.oneof(
+const anyNoise = fc.oneof(
   anyCharacters(60),
   fc.string({ unit: fc.constantFrom(...'{}[]():"\'`|>&*!%#-,=~@/\\ \n\tabm059.'.split('')), maxLength: 80 }),
 );
 
-/** The good file with a piece of it replaced: far more of what is wrong in it is nearly right. */
-const damaged = fc
-  .tuple(fc.nat(GOOD_FILE.length), fc.nat(12), noise)
-  .map(([at, length, piece]) => GOOD_FILE.slice(0, at) + piece + GOOD_FILE.slice(at + length));
+/**
+ * Generates the valid config file with one span replaced by noise. This yields far more near-valid configs than pure
+ * noise does.
+ */
+const anyDamagedFile = fc
+  .tuple(fc.nat(GOOD_FILE.length), fc.nat(12), anyNoise)
+  .map(([start, length, replacement]) => GOOD_FILE.slice(0, start) + replacement + GOOD_FILE.slice(start + length));
 
-const anyInputs = fc.dictionary(fc.constantFrom(...INPUTS.map((input) => input.name), 'x'), noise, { maxKeys: 6 });
+const anyInputs = fc.dictionary(fc.constantFrom(...INPUTS.map((input) => input.name), 'x'), anyNoise, { maxKeys: 6 });
 
 const anyCommand = fc.constantFrom(...COMMANDS);
 
-const anyText: fc.Arbitrary<RawConfigText> = fc.record({
+const anyRawConfig: fc.Arbitrary<RawConfigText> = fc.record({
   inputs: fc.oneof(
     anyInputs,
-    anyInputs.map((some) => ({ ...GOOD_INPUTS, ...some })),
-    fc.tuple(anyInputs, anyCommand).map(([some, command]) => ({ ...GOOD_INPUTS, ...some, command })),
+    anyInputs.map((inputs) => ({ ...GOOD_INPUTS, ...inputs })),
+    fc.tuple(anyInputs, anyCommand).map(([inputs, command]) => ({ ...GOOD_INPUTS, ...inputs, command })),
   ),
-  unknownInputs: fc.array(noise, { maxLength: 2 }),
-  file: fc.option(fc.record({ path: fc.constant('canary.yml'), text: fc.oneof(noise, damaged) })),
+  unknownInputs: fc.array(anyNoise, { maxLength: 2 }),
+  file: fc.option(fc.record({ path: fc.constant('canary.yml'), text: fc.oneof(anyNoise, anyDamagedFile) })),
 });
 
-describe('any text', () => {
-  test('is either what is asked for or issues that stand inside the text', () => {
+describe('arbitrary config text', () => {
+  test('any config either parses, or gives one-line errors whose positions are inside the file', () => {
     fc.assert(
-      fc.property(anyText, (text) => {
-        const read = parseConfigToSpec(text, CATALOGUE);
+      fc.property(anyRawConfig, (text) => {
+        const result = parseConfigToSpec(text, CATALOGUE);
 
-        if (!('issues' in read)) return;
-        expect(read.issues.length).toBeGreaterThan(0);
+        if (!('issues' in result)) return;
+        expect(result.issues.length).toBeGreaterThan(0);
         const lines = (text.file?.text ?? '').split('\n');
-        for (const issue of read.issues) {
+        for (const issue of result.issues) {
           expect(formatFindingWithPosition(issue)).not.toMatch(/[\n\r]/);
           expect(issue.message).not.toBe('');
           if (issue.at.file !== 'canary.yml') continue;
@@ -57,165 +60,171 @@ describe('any text', () => {
           expect(issue.at.column).toBeLessThanOrEqual((lines[(issue.at.line ?? 0) - 1]?.length ?? 0) + 1);
         }
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('gives its secrets without a fault, and none that would mask everything', () => {
+  test('listInputSecrets never throws, and never returns a secret shorter than 3 characters', () => {
     fc.assert(
       fc.property(anyInputs, (inputs) => {
         for (const secret of listInputSecrets(inputs)) expect(secret.length).toBeGreaterThanOrEqual(3);
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('nested a hundred thousand times is an issue, not a fault', () => {
+  test('reports YAML that is nested 100,000 levels deep as an error, without throwing', () => {
     for (const opening of ['[', '{a: ', '- ', '? ']) {
       const text = opening.repeat(100_000);
 
-      const read = parseConfigToSpec(
+      const result = parseConfigToSpec(
         { inputs: { ...GOOD_INPUTS, metrics: text }, unknownInputs: [], file: null },
         CATALOGUE,
       );
 
-      expect('issues' in read).toBe(true);
+      expect('issues' in result).toBe(true);
     }
   });
 
-  test('whose aliases unfold into millions is an issue', () => {
+  test('rejects a YAML alias bomb with `invalid-yaml`', () => {
     const rows = Array.from({ length: 20 }, (_, index) => `a${index + 1}: &a${index + 1} [${`*a${index},`.repeat(9)}]`);
     const text = ['a0: &a0 [x]', ...rows].join('\n');
 
-    const read = parseConfigToSpec(
+    const result = parseConfigToSpec(
       { inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
       CATALOGUE,
     );
 
-    expect('issues' in read && read.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
+    expect('issues' in result && result.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
   });
 });
 
-describe('any text beside a target that is given as inputs', () => {
-  // A `status` that is asked for a page is refused where it cannot write one.
+describe('arbitrary config text with a valid target in the inputs', () => {
+  // `page` is cleared, because `status` is rejected if it cannot write the requested status page.
   const target = { deployment: 'checkout', namespace: 'shop', kubeconfig: 'kube.yml', context: 'production', page: '' };
-  const withCommand = fc.tuple(anyText, fc.constantFrom('status', 'pause', 'abort', 'sweep'));
+  const anyConfigWithUrgentCommand = fc.tuple(anyRawConfig, fc.constantFrom('status', 'pause', 'abort', 'sweep'));
 
-  test('never keeps an urgent command from it', () => {
+  test('config errors never block status, pause, abort or sweep if inputs name the target', () => {
     fc.assert(
-      fc.property(withCommand, ([text, command]) => {
-        const read = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
+      fc.property(anyConfigWithUrgentCommand, ([text, command]) => {
+        const result = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
 
-        expect('control' in read && read.control).toMatchObject({ command, deployment: 'checkout', namespace: 'shop' });
+        expect('control' in result && result.control).toMatchObject({
+          command,
+          deployment: 'checkout',
+          namespace: 'shop',
+        });
       }),
-      SOME,
+      SLOW_PROPERTY_OPTIONS,
     );
   });
 
-  test('refuses the others as soon as it has a mistake, and tells an urgent one of each', () => {
+  test('each config error that rejects `promote` becomes a warning for an urgent command', () => {
     fc.assert(
-      fc.property(withCommand, ([text, command]) => {
-        const urgent = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
-        const strict = parseConfigToSpec(
+      fc.property(anyConfigWithUrgentCommand, ([text, command]) => {
+        const urgentResult = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
+        const strictResult = parseConfigToSpec(
           { ...text, inputs: { ...text.inputs, ...target, command: 'promote' } },
           CATALOGUE,
         );
 
-        const ignored = urgent.warnings.filter(({ at }) => at !== undefined);
-        expect('issues' in strict ? strict.issues.length : 0).toBe(ignored.length);
+        const downgradedErrors = urgentResult.warnings.filter(({ at }) => at !== undefined);
+        expect('issues' in strictResult ? strictResult.issues.length : 0).toBe(downgradedErrors.length);
       }),
-      SOME,
+      SLOW_PROPERTY_OPTIONS,
     );
   });
 
-  test('gives a Spec to what releases, and none to what steers', () => {
+  test('returns a Spec for a release command, and a control request for a control command', () => {
     fc.assert(
-      fc.property(anyCommand, fc.option(damaged), (command, file) => {
+      fc.property(anyCommand, fc.option(anyDamagedFile), (command, file) => {
         const { image, ...others } = { ...GOOD_INPUTS, ...target };
         const inputs = { ...others, ...(command === 'rollback' ? {} : { image }), command };
 
-        const read = parseConfigToSpec(
+        const result = parseConfigToSpec(
           { inputs, unknownInputs: [], file: file === null ? null : { path: 'canary.yml', text: file } },
           CATALOGUE,
         );
 
-        if ('issues' in read) expect(file).not.toBeNull();
-        else expect('control' in read).toBe(isControlCommand(command));
+        if ('issues' in result) expect(file).not.toBeNull();
+        else expect('control' in result).toBe(isControlCommand(command));
       }),
-      SOME,
+      SLOW_PROPERTY_OPTIONS,
     );
   });
 });
 
-describe('what is valid', () => {
+describe('valid inputs', () => {
   const weights = fc
     .uniqueArray(fc.integer({ min: 1, max: 1_000 }), { minLength: 1, maxLength: 12 })
-    .map((tenths) => tenths.sort((one, other) => one - other).map((tenth) => tenth * 10));
+    .map((tenths) => tenths.sort((a, b) => a - b).map((tenth) => tenth * 10));
   const separator = fc.constantFrom(',', ', ', '\n', ',\n', ' , ');
 
-  test('weights come back as they were written', () => {
+  test('weights survive formatting and parsing, with any separator', () => {
     fc.assert(
-      fc.property(weights, separator, (points, between) => {
-        const inputs = { ...GOOD_INPUTS, weights: points.map(formatWeightInput).join(between) };
+      fc.property(weights, separator, (points, delimiter) => {
+        const inputs = { ...GOOD_INPUTS, weights: points.map(formatWeightInput).join(delimiter) };
 
-        const read = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
+        const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
 
-        expect('spec' in read ? read.spec.steps.map((step) => step.weight) : read).toEqual(points);
+        expect('spec' in result ? result.spec.steps.map((step) => step.weight) : result).toEqual(points);
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('a rollout can end at each of its weights, and at no other', () => {
+  test('`until` accepts each configured weight, and no other weight', () => {
     fc.assert(
       fc.property(weights, fc.integer({ min: 1, max: 1_000 }), (points, tenth) => {
-        const wanted = tenth * 10;
+        const untilWeight = tenth * 10;
         const inputs = {
           ...GOOD_INPUTS,
           weights: points.map(formatWeightInput).join(),
-          until: formatWeightInput(wanted),
+          until: formatWeightInput(untilWeight),
         };
 
-        const read = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
+        const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
 
         const [first] = points;
-        const until = 'spec' in read ? read.spec.conduct.until : null;
-        expect(until).toEqual(points.includes(wanted) ? { kind: 'weight', weight: wanted } : null);
-        const atFirst = { ...inputs, until: formatWeightInput(first ?? 0) };
-        expect('spec' in parseConfigToSpec({ inputs: atFirst, unknownInputs: [], file: null }, CATALOGUE)).toBe(true);
+        const until = 'spec' in result ? result.spec.conduct.until : null;
+        expect(until).toEqual(points.includes(untilWeight) ? { kind: 'weight', weight: untilWeight } : null);
+        const inputsUntilFirstWeight = { ...inputs, until: formatWeightInput(first ?? 0) };
+        expect(
+          'spec' in parseConfigToSpec({ inputs: inputsUntilFirstWeight, unknownInputs: [], file: null }, CATALOGUE),
+        ).toBe(true);
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('approvers come back in lower case, without signs and each once', () => {
+  test('lower-cases approvers, strips the `@`, and removes duplicates', () => {
     const login = fc.stringMatching(/^[A-Za-z0-9](?:-?[A-Za-z0-9]){0,18}$/);
-    const people = fc.uniqueArray(login, { minLength: 1, maxLength: 8, selector: (name) => name.toLowerCase() });
+    const anyLogins = fc.uniqueArray(login, { minLength: 1, maxLength: 8, selector: (name) => name.toLowerCase() });
 
     fc.assert(
-      fc.property(people, separator, fc.constantFrom('', '@'), (logins, between, sign) => {
-        const approvers = [...logins, ...logins].map((name) => sign + name).join(between);
+      fc.property(anyLogins, separator, fc.constantFrom('', '@'), (logins, delimiter, sign) => {
+        const approvers = [...logins, ...logins].map((name) => sign + name).join(delimiter);
 
-        const read = parseConfigToSpec(
+        const result = parseConfigToSpec(
           { inputs: { ...GOOD_INPUTS, approvers }, unknownInputs: [], file: null },
           CATALOGUE,
         );
 
-        const approval = 'spec' in read ? read.spec.conduct.approval.approvers : read;
+        const approval = 'spec' in result ? result.spec.conduct.approval.approvers : result;
         expect(approval).toEqual(logins.map((name) => name.toLowerCase()));
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('durations come back as they were written', () => {
+  test('durations survive formatting and parsing', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 120 * 3_600 }), (seconds) => {
         const text = formatDurationInput(seconds * 1_000);
 
         expect(parseDuration(text, 0)).toEqual({ ok: true, value: seconds * 1_000 });
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 });

@@ -7,33 +7,33 @@ import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
 
 const schema = buildConfigJsonSchema();
-const validate = new Ajv({ allErrors: true, allowUnionTypes: true }).compile(schema);
+const validateAgainstSchema = new Ajv({ allErrors: true, allowUnionTypes: true }).compile(schema);
 
-const accepted = (text: string): readonly [bySchema: boolean, byReading: boolean] => {
-  const read = parseConfigToSpec(
+const checkWithSchemaAndParser = (text: string): readonly [bySchema: boolean, byReading: boolean] => {
+  const result = parseConfigToSpec(
     { inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
     CATALOGUE,
   );
-  return [validate(parse(text)), 'spec' in read];
+  return [validateAgainstSchema(parse(text)), 'spec' in result];
 };
 
-const MEASURED = '  - name: a\n    query: up{pod=~"{{pods}}"}\n';
-const COUNTED = '  - name: a\n    requests: a{pod=~"{{pods}}"}\n    failures: b{pod=~"{{pods}}"}\n';
-const LATENCY = '  - name: a\n    histogram: a_bucket{pod=~"{{pods}}"}\n';
+const QUERY_METRIC = '  - name: a\n    query: up{pod=~"{{pods}}"}\n';
+const ERROR_RATE_METRIC = '  - name: a\n    requests: a{pod=~"{{pods}}"}\n    failures: b{pod=~"{{pods}}"}\n';
+const LATENCY_METRIC = '  - name: a\n    histogram: a_bucket{pod=~"{{pods}}"}\n';
 
 describe('the JSON Schema of the config file', () => {
-  test('is the published one', () => {
+  test('the generated JSON Schema equals schema/canary.schema.json', () => {
     expect(JSON.parse(readFileSync('schema/canary.schema.json', 'utf8'))).toEqual(schema);
   });
 
-  test('describes every key that the file may have', () => {
+  test('the JSON Schema has a description for every key of the config file', () => {
     const properties: unknown = schema['properties'];
 
     expect(Object.keys(properties ?? {})).toEqual([...FILE_KEY_NAMES, 'environments', 'services']);
     for (const property of Object.values(properties ?? {})) expect(property).toHaveProperty('description');
   });
 
-  test('accepts what is accepted', () => {
+  test('the JSON Schema and the parser both accept valid config files', () => {
     const files = [
       GOOD_FILE,
       'weights: 5, 10\ninterval: 1h30m\n',
@@ -44,17 +44,17 @@ describe('the JSON Schema of the config file', () => {
       'weights: 5\ncomment: auto\nfail-on-rollback: "true"\nroute: replicas\n',
       'odds: strict\nrequire-evidence: 3x\nignore-first: 30s\nmin-requests: 50\nmode: dry-run\nmetrics:\n  - preset: auto\n',
       'require-evidence: 1.5\nmin-requests: "50"\nscrape: :9102/metrics\nmetrics:\n  - preset: http\n    name: app\n',
-      `metrics:\n${COUNTED}    ceiling: 2%\n    floor: 0.001\n    replica-labels: []\n`,
-      `metrics:\n${COUNTED}    slo: 99.9%\n    burn-rate: 6\n    replica-labels: a, b\n`,
-      `metrics:\n${COUNTED}    slo: 99.9\n`,
-      `metrics:\n${LATENCY}    bound: 0.5\n    unit: s\n    slo: 99%\n`,
-      `metrics:\n${MEASURED}    max: 1\n    failed-checks: 3\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    ceiling: 2%\n    floor: 0.001\n    replica-labels: []\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    slo: 99.9%\n    burn-rate: 6\n    replica-labels: a, b\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    slo: 99.9\n`,
+      `metrics:\n${LATENCY_METRIC}    bound: 0.5\n    unit: s\n    slo: 99%\n`,
+      `metrics:\n${QUERY_METRIC}    max: 1\n    failed-checks: 3\n`,
     ];
 
-    for (const file of files) expect([file, ...accepted(file)]).toEqual([file, true, true]);
+    for (const file of files) expect([file, ...checkWithSchemaAndParser(file)]).toEqual([file, true, true]);
   });
 
-  test('refuses shapes that are refused', () => {
+  test('the JSON Schema and the parser both reject malformed config files', () => {
     const files = [
       'wieghts: 5\n',
       'namespace: shop\n',
@@ -62,9 +62,9 @@ describe('the JSON Schema of the config file', () => {
       'interval: 60ms\n',
       'weights: []\n',
       'metrics: []\n',
-      `metrics:\n${MEASURED}    max: high\n`,
-      `metrics:\n${MEASURED}    max: 1\n    max-incerase: 20%\n`,
-      `metrics:\n${MEASURED}    max-increase: 20\n`,
+      `metrics:\n${QUERY_METRIC}    max: high\n`,
+      `metrics:\n${QUERY_METRIC}    max: 1\n    max-incerase: 20%\n`,
+      `metrics:\n${QUERY_METRIC}    max-increase: 20\n`,
       'metrics:\n  - name: a\n',
       'steps:\n  - interval: 60s\n',
       'comment: perhaps\n',
@@ -85,14 +85,14 @@ describe('the JSON Schema of the config file', () => {
       'metrics:\n  - name: a\n    requests: a{pod=~"{{pods}}"}\n',
       'metrics:\n  - preset: http\n    query: up{pod=~"{{pods}}"}\n    max: 1\n    name: a\n',
       'metrics:\n  - histogram: a_bucket{pod=~"{{pods}}"}\n',
-      `metrics:\n${LATENCY}    bound: 500ms\n`,
-      `metrics:\n${COUNTED}    ceiling: 2\n`,
-      `metrics:\n${COUNTED}    floor: low\n`,
-      `metrics:\n${COUNTED}    slo: 0.1\n`,
-      `metrics:\n${COUNTED}    burn-rate: 6\n`,
-      `metrics:\n${MEASURED}    max: 1\n    failed-checks: 0\n`,
+      `metrics:\n${LATENCY_METRIC}    bound: 500ms\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    ceiling: 2\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    floor: low\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    slo: 0.1\n`,
+      `metrics:\n${ERROR_RATE_METRIC}    burn-rate: 6\n`,
+      `metrics:\n${QUERY_METRIC}    max: 1\n    failed-checks: 0\n`,
     ];
 
-    for (const file of files) expect([file, ...accepted(file)]).toEqual([file, false, false]);
+    for (const file of files) expect([file, ...checkWithSchemaAndParser(file)]).toEqual([file, false, false]);
   });
 });

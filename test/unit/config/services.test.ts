@@ -8,7 +8,7 @@ import { CATALOGUE } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
-const FILE = `weights: 5, 20
+const MONOREPO_CONFIG = `weights: 5, 20
 interval: 1m
 environments:
   staging: { weights: 50 }
@@ -21,24 +21,24 @@ services:
       production: { interval: 4m }
   cart:
 `;
-/** `cart`'s keys start at line 13, column 5. */
-const withCart = (keys: string): string => `${FILE}    ${keys.replaceAll('\n', '\n    ')}\n`;
-const CHECKOUT = { deployment: 'checkout', environment: 'staging' };
+/** Appends keys to the `cart` service. They start at line 13, column 5. */
+const buildConfigWithCartKeys = (keys: string): string => `${MONOREPO_CONFIG}    ${keys.replaceAll('\n', '\n    ')}\n`;
+const CHECKOUT_IN_STAGING = { deployment: 'checkout', environment: 'staging' };
 
-const read = (text: string, inputs: Inputs): ConfigResult =>
+const parseConfigFile = (text: string, inputs: Inputs): ConfigResult =>
   parseConfigToSpec(
     { inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
     CATALOGUE,
   );
 
-const issuesOf = (found: ConfigResult) => ('issues' in found ? found.issues : []);
-const errorsOf = (text: string, inputs: Inputs): readonly string[] =>
-  issuesOf(read(text, inputs)).map(({ where, rule }) => `${where} ${rule}`);
+const getConfigErrors = (result: ConfigResult) => ('issues' in result ? result.issues : []);
+const listErrorPositionsAndRules = (text: string, inputs: Inputs): readonly string[] =>
+  getConfigErrors(parseConfigFile(text, inputs)).map(({ where, rule }) => `${where} ${rule}`);
 
-const stepsOf = (text: string, inputs: Inputs): string => {
-  const found = read(text, inputs);
-  if (!('spec' in found)) throw new Error(issuesOf(found).map(formatFindingWithPosition).join('\n'));
-  return found.spec.steps.map(({ weight, intervalMs }) => `${weight / 100}%/${intervalMs / 60_000}m`).join(' ');
+const describeParsedSteps = (text: string, inputs: Inputs): string => {
+  const result = parseConfigFile(text, inputs);
+  if (!('spec' in result)) throw new Error(getConfigErrors(result).map(formatFindingWithPosition).join('\n'));
+  return result.spec.steps.map(({ weight, intervalMs }) => `${weight / 100}%/${intervalMs / 60_000}m`).join(' ');
 };
 
 describe('`services` in the config file', () => {
@@ -50,16 +50,18 @@ describe('`services` in the config file', () => {
     ["a service's environment over the service", { deployment: 'payments', environment: 'Production' }, '5%/4m 20%/4m'],
     ['an input over all', { deployment: 'payments', environment: 'production', interval: '5m' }, '5%/5m 20%/5m'],
     ['a Deployment with its kind', { deployment: 'deployment/payments' }, '5%/3m 20%/3m'],
-  ])('applies %s', (_, inputs, steps) => {
-    expect(stepsOf(withCart('interval: 6m'), inputs)).toBe(steps);
+  ])('resolves config precedence for a service: %s', (_, inputs, steps) => {
+    expect(describeParsedSteps(buildConfigWithCartKeys('interval: 6m'), inputs)).toBe(steps);
   });
 
-  test('replaces `weights` with `steps`, unsets with null, and takes `deployment` from the file', () => {
+  test('a service can override `weights` with `steps` or `null`, and the file can select the service', () => {
     const CART = { deployment: 'cart' };
 
-    expect(stepsOf(withCart('steps: [{ weight: 1, interval: 9m }]'), CART)).toBe('1%/9m');
-    expect(stepsOf(withCart('weights: null'), CART)).toBe('5%/1m 10%/1m 20%/1m 50%/1m 80%/1m');
-    expect(stepsOf(`deployment: payments\n${FILE}`, {})).toBe('5%/3m 20%/3m');
+    expect(describeParsedSteps(buildConfigWithCartKeys('steps: [{ weight: 1, interval: 9m }]'), CART)).toBe('1%/9m');
+    expect(describeParsedSteps(buildConfigWithCartKeys('weights: null'), CART)).toBe(
+      '5%/1m 10%/1m 20%/1m 50%/1m 80%/1m',
+    );
+    expect(describeParsedSteps(`deployment: payments\n${MONOREPO_CONFIG}`, {})).toBe('5%/3m 20%/3m');
   });
 
   test.each([
@@ -71,15 +73,19 @@ describe('`services` in the config file', () => {
     ['prometheus: https://ann:hunter2hunter2@metrics.example', '13:17 credentials-in-config-file'],
     ['environments:\n  prodution: { interval: 5m }', '14:7 invalid-environment'],
     ['environments:\n  production: { interval: soon }', '14:31 invalid-duration'],
-    // Valid in staging, whose only weight is 50.
+    // `until: 50` is valid in staging, whose only weight is 50, but not in production.
     ['until: 50', '13:12 conflicting-inputs'],
   ])('reports an error of any service once, with its line: %j', (keys, expected) => {
     for (const deployment of ['checkout', 'cart'])
-      expect(errorsOf(withCart(keys), { ...CHECKOUT, deployment })).toEqual([`canary.yml:${expected}`]);
+      expect(listErrorPositionsAndRules(buildConfigWithCartKeys(keys), { ...CHECKOUT_IN_STAGING, deployment })).toEqual(
+        [`canary.yml:${expected}`],
+      );
   });
 
-  test('names the service, and the environment if the error depends on it', () => {
-    const messages = issuesOf(read(withCart('wieghts: 5\nuntil: 50'), CHECKOUT)).map(({ message }) => message);
+  test('a config error names its service, and also its environment if it depends on one', () => {
+    const messages = getConfigErrors(
+      parseConfigFile(buildConfigWithCartKeys('wieghts: 5\nuntil: 50'), CHECKOUT_IN_STAGING),
+    ).map(({ message }) => message);
 
     expect(messages.map((message) => message.split(':')[0])).toEqual([
       'In service `cart`',
@@ -87,8 +93,10 @@ describe('`services` in the config file', () => {
     ]);
   });
 
-  test('reports an error in the defaults once', () => {
-    expect(errorsOf(`hold: soon\n${FILE}`, CHECKOUT)).toEqual([expect.stringContaining('canary.yml:1:7')]);
+  test('reports an error in the top-level defaults once, not once per service', () => {
+    expect(listErrorPositionsAndRules(`hold: soon\n${MONOREPO_CONFIG}`, CHECKOUT_IN_STAGING)).toEqual([
+      expect.stringContaining('canary.yml:1:7'),
+    ]);
   });
 
   test.each([
@@ -99,56 +107,61 @@ describe('`services` in the config file', () => {
     ['apps: { checkout: {} }', '1:1 invalid-config-key'],
     ['services: { checkout: { environments: { dev: {} } } }', '1:41 invalid-environment'],
     ['environments: { dev: { services: { checkout: {} } } }', '1:24 invalid-config-key'],
-  ])('refuses %j', (text, expected) => {
-    expect(errorsOf(text, { deployment: 'checkout' })).toEqual([`canary.yml:${expected}`]);
+  ])('rejects an invalid `services` section: %j', (text, expected) => {
+    expect(listErrorPositionsAndRules(text, { deployment: 'checkout' })).toEqual([`canary.yml:${expected}`]);
   });
 
-  test('needs `deployment` for a release, even with a manifest', () => {
-    expect(errorsOf(FILE, {})).toEqual(['deployment missing-input']);
-    expect(errorsOf(FILE, { manifest: 'app.yaml' })).toContain('deployment missing-input');
+  test('a release with `services` in the config file needs `deployment`, even with a manifest', () => {
+    expect(listErrorPositionsAndRules(MONOREPO_CONFIG, {})).toEqual(['deployment missing-input']);
+    expect(listErrorPositionsAndRules(MONOREPO_CONFIG, { manifest: 'app.yaml' })).toContain('deployment missing-input');
   });
 
-  test("does not block `abort` or `sweep` on another service's error, an unlisted Deployment or a rollback", () => {
-    const text = withCart('wieghts: 5');
+  test("another service's config error does not block `abort`, `sweep` or `rollback`", () => {
+    const text = buildConfigWithCartKeys('wieghts: 5');
 
-    expect(read(text, { image: '', command: 'abort', deployment: 'removed' })).toHaveProperty('control');
-    expect(read(text, { image: '', command: 'sweep' })).toHaveProperty('control.deployment', null);
-    expect(read(text, { image: '', command: 'rollback', ...CHECKOUT })).toHaveProperty('spec');
+    expect(parseConfigFile(text, { image: '', command: 'abort', deployment: 'removed' })).toHaveProperty('control');
+    expect(parseConfigFile(text, { image: '', command: 'sweep' })).toHaveProperty('control.deployment', null);
+    expect(parseConfigFile(text, { image: '', command: 'rollback', ...CHECKOUT_IN_STAGING })).toHaveProperty('spec');
   });
 
-  test('cannot bypass `config-keys`', () => {
-    const inputs = { ...CHECKOUT, 'config-keys': 'weights, interval' };
+  test("a service's keys cannot bypass `config-keys`", () => {
+    const inputs = { ...CHECKOUT_IN_STAGING, 'config-keys': 'weights, interval' };
 
-    expect(errorsOf(withCart('mode: dry-run'), inputs)).toEqual(['canary.yml:13:5 config-key-fixed']);
-  });
-
-  test('finds the error in the last of 256 services', () => {
-    const many = Array.from({ length: 253 }, (_, index) => `  app${index}: { interval: 2m }\n`).join('');
-
-    expect(errorsOf(`${FILE}${many.replace(/2m }\n$/, 'soon }\n')}`, CHECKOUT)).toEqual([
-      expect.stringContaining('canary.yml:265:'),
+    expect(listErrorPositionsAndRules(buildConfigWithCartKeys('mode: dry-run'), inputs)).toEqual([
+      'canary.yml:13:5 config-key-fixed',
     ]);
   });
 
-  test('has the same keys in the JSON schema', () => {
-    const fits = new Ajv({ allowUnionTypes: true }).compile(buildConfigJsonSchema());
+  test('finds a config error in the last of 256 services', () => {
+    const extraServices = Array.from({ length: 253 }, (_, index) => `  app${index}: { interval: 2m }\n`).join('');
+
+    expect(
+      listErrorPositionsAndRules(
+        `${MONOREPO_CONFIG}${extraServices.replace(/2m }\n$/, 'soon }\n')}`,
+        CHECKOUT_IN_STAGING,
+      ),
+    ).toEqual([expect.stringContaining('canary.yml:265:')]);
+  });
+
+  test('the JSON schema validates the keys inside a service', () => {
+    const matchesSchema = new Ajv({ allowUnionTypes: true }).compile(buildConfigJsonSchema());
     const valid = ['hold: 4h', 'preview: null', 'environments: { staging: { hold: 4h } }'];
     const invalid = ['hold: 4', 'namespace: shop', 'deployment: basket', 'environments: { staging: { hold: 4 } }'];
 
-    expect([...valid, ...invalid].filter((keys) => fits(parse(withCart(keys))))).toEqual(valid);
+    expect([...valid, ...invalid].filter((keys) => matchesSchema(parse(buildConfigWithCartKeys(keys))))).toEqual(valid);
   });
 });
 
 describe('the `services` input', () => {
-  const JOB = { deployment: 'cart', namespace: 'shop', 'cluster-name': 'eu', services: 'cart' };
+  const JOB_INPUTS = { deployment: 'cart', namespace: 'shop', 'cluster-name': 'eu', services: 'cart' };
 
   test.each([
     'cart, billing/tax',
     '["cart","billing/tax"]',
     '[\n  "cart",\n  "billing/tax"\n]',
     'shop/cart\nbilling/tax\ncart',
-  ])('reads %j', (services) => {
-    expect(read('', { ...JOB, services }).settings.services).toEqual(['shop/cart', 'billing/tax']);
+  ])('parses the `services` input %j into namespaced Deployments', (services) => {
+    expect(parseConfigFile('', { ...JOB_INPUTS, services }).settings.services).toEqual(['shop/cart', 'billing/tax']);
   });
 
   test.each([
@@ -159,7 +172,7 @@ describe('the `services` input', () => {
     [{ 'commit-status': 'false' }, 'services invalid-input'],
     [{ 'cluster-name': '' }, 'cluster-name missing-input'],
     [{ namespace: '' }, 'namespace missing-input'],
-  ])('refuses %j', (inputs, expected) => {
-    expect(errorsOf('', { ...JOB, ...inputs })).toEqual([expected]);
+  ])('rejects the `services` input with these values: %j', (inputs, expected) => {
+    expect(listErrorPositionsAndRules('', { ...JOB_INPUTS, ...inputs })).toEqual([expected]);
   });
 });

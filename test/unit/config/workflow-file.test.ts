@@ -7,11 +7,11 @@ test.each([
   ['a map', 'on:\n  push:\n  workflow_dispatch:', []],
   ['nothing of the kind', 'on:\n  push: { branches: [main] }', null],
   ['nothing at all', 'jobs: {}', null],
-])('a workflow whose triggers are %s', (_what, text, inputs) => {
+])('detects whether a workflow has `workflow_dispatch` if its triggers are %s', (_description, text, inputs) => {
   expect(parseWorkflowFile(text)).toEqual({ inputs, runName: '' });
 });
 
-test('an input needs a value where nothing stands in for it', () => {
+test('a workflow input needs a value only if it is required and has no default', () => {
   const text = `
 run-name: smoke \${{ inputs.check-id }}
 on:
@@ -34,6 +34,6 @@ on:
   });
 });
 
-test.each(['', '- a', 'on: [', '{'])('%j is no workflow', (text) => {
+test.each(['', '- a', 'on: [', '{'])('returns null for text that is not a workflow file: %j', (text) => {
   expect(parseWorkflowFile(text)).toBeNull();
 });

@@ -12,28 +12,28 @@ import type { GitHub } from '../../sandbox/github/index.ts';
 import { clientOf, contextOf, empty, openGitHub, saying, WRITTEN_AT } from './commented.ts';
 import { aContext } from './server.ts';
 
-const held = {} as { github: GitHub };
+const sandbox = {} as { github: GitHub };
 beforeAll(async () => {
-  held.github = await openGitHub();
+  sandbox.github = await openGitHub();
 });
-beforeEach(() => empty(held.github));
-afterEach(() => expect(held.github.violations).toEqual([]));
-afterAll(() => held.github.stop());
+beforeEach(() => empty(sandbox.github));
+afterEach(() => expect(sandbox.github.violations).toEqual([]));
+afterAll(() => sandbox.github.stop());
 
-const proven = (context: RunContext, command = 'abort') =>
-  verifyCommentCommand(context, clientOf(held.github), command);
-const refusedFor = (code: string, words: RegExp) => ({
-  refused: { code, text: expect.stringMatching(words), metric: null },
+const verifyComment = (context: RunContext, command = 'abort') =>
+  verifyCommentCommand(context, clientOf(sandbox.github), command);
+const buildRefusalMatcher = (code: string, pattern: RegExp) => ({
+  refused: { code, text: expect.stringMatching(pattern), metric: null },
 });
 
-describe('the command line of a comment', () => {
+describe('parseCommentCommand', () => {
   test.each([
     ['/canary abort', 'abort', null],
     ['/canary abort  \t', 'abort', null],
     ['/canary promote 5f3a9c', 'promote', '5f3a9c'],
     ['/canary pause\r\nbecause of the errors', 'pause', null],
     ['/canary nonsense', 'nonsense', null],
-  ])('%j is read', (body, name, rolloutId) => {
+  ])('parses the comment %j as a command', (body, name, rolloutId) => {
     expect(parseCommentCommand(body)).toEqual({ name, rolloutId });
   });
 
@@ -55,16 +55,16 @@ describe('the command line of a comment', () => {
     '/canary аbort',
     '/canaryabort',
     '/canary',
-  ])('%j is none', (body) => {
+  ])('does not parse the comment %j as a command', (body) => {
     expect(parseCommentCommand(body)).toBeNull();
   });
 });
 
-describe('a comment', () => {
-  test('of somebody who may write is proven, with what the rollout compares it by', async () => {
-    const comment = saying(held.github, '/canary abort 5f3a9c\nit is on fire');
+describe('verifyCommentCommand', () => {
+  test('verifies a comment by a user with write access, and returns its id, time and pull request', async () => {
+    const comment = saying(sandbox.github, '/canary abort 5f3a9c\nit is on fire');
 
-    expect(await proven(contextOf(comment))).toEqual({
+    expect(await verifyComment(contextOf(comment))).toEqual({
       ok: {
         by: 'mona',
         id: `comment-${comment.id}`,
@@ -75,167 +75,181 @@ describe('a comment', () => {
         rolloutId: '5f3a9c',
       },
     });
-    expect(held.github.requests.map(({ path }) => path).sort()).toEqual([
+    expect(sandbox.github.requests.map(({ path }) => path).sort()).toEqual([
       '/repos/acme/checkout/collaborators/mona/permission',
       `/repos/acme/checkout/issues/comments/${comment.id}`,
     ]);
   });
 
-  test.each(['admin', 'maintain', 'write'])('of somebody with the role %s may steer', async (role) => {
-    held.github.roles['mona'] = role;
+  test.each(['admin', 'maintain', 'write'])('accepts a comment command from a user with the role %s', async (role) => {
+    sandbox.github.roles['mona'] = role;
 
-    expect(await proven(contextOf(saying(held.github, '/canary abort')))).toHaveProperty('ok');
+    expect(await verifyComment(contextOf(saying(sandbox.github, '/canary abort')))).toHaveProperty('ok');
   });
 
   test.each(['triage', 'read', 'none'])(
-    'of somebody with the role %s may not, whatever the event says',
+    'refuses a comment command from a user with the role %s, whatever the event claims',
     async (role) => {
-      held.github.roles['mona'] = role;
-      const context = contextOf(saying(held.github, '/canary abort'));
+      sandbox.github.roles['mona'] = role;
+      const context = contextOf(saying(sandbox.github, '/canary abort'));
 
-      expect(await proven(context)).toEqual(refusedFor('command-refused', new RegExp(`role \`${role}\``)));
-    },
-  );
-
-  test('that asks for something else than the workflow is refused', async () => {
-    const context = contextOf(saying(held.github, '/canary pause'));
-
-    expect(await proven(context, 'promote')).toEqual(
-      refusedFor('command-refused', /asks for `pause`.*command: promote/),
-    );
-    expect(held.github.requests).toEqual([]);
-  });
-
-  test.each(['/canary abrot', '/canary sweep', '/canary run', '/canary plan'])(
-    '%j names the commands that there are',
-    async (body) => {
-      const context = contextOf(saying(held.github, body));
-
-      expect(await proven(context, 'sweep')).toEqual(
-        refusedFor('command-refused', /unknown command .* status, pause, resume, promote, abort, rollback/),
+      expect(await verifyComment(context)).toEqual(
+        buildRefusalMatcher('command-refused', new RegExp(`role \`${role}\``)),
       );
     },
   );
 
-  test('whose command is not the whole first line is refused', async () => {
-    const context = contextOf(saying(held.github, '/canary abort & rm -rf /'));
+  test("refuses a comment whose command differs from the workflow's `command` input", async () => {
+    const context = contextOf(saying(sandbox.github, '/canary pause'));
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /first line/));
+    expect(await verifyComment(context, 'promote')).toEqual(
+      buildRefusalMatcher('command-refused', /asks for `pause`.*command: promote/),
+    );
+    expect(sandbox.github.requests).toEqual([]);
+  });
+
+  test.each(['/canary abrot', '/canary sweep', '/canary run', '/canary plan'])(
+    'refuses the comment %j, and lists the available commands',
+    async (body) => {
+      const context = contextOf(saying(sandbox.github, body));
+
+      expect(await verifyComment(context, 'sweep')).toEqual(
+        buildRefusalMatcher('command-refused', /unknown command .* status, pause, resume, promote, abort, rollback/),
+      );
+    },
+  );
+
+  test('refuses a comment whose first line has more than the command', async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort & rm -rf /'));
+
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /first line/));
   });
 
   test.each([
     ['edited', /only new comments/],
     ['deleted', /only new comments/],
-  ] as const)('that was %s is no command', async (action, words) => {
-    const context = contextOf(saying(held.github, '/canary abort'), { action });
+  ] as const)('refuses a comment event whose action is `%s`', async (action, pattern) => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'), { action });
 
-    expect(await proven(context)).toEqual(refusedFor('untrusted-event', words));
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('untrusted-event', pattern));
   });
 
-  test('on an issue is no command', async () => {
-    const context = contextOf(saying(held.github, '/canary abort'), { isIssue: true });
+  test('refuses a comment command on an issue', async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'), { isIssue: true });
 
-    expect(await proven(context)).toEqual(refusedFor('untrusted-event', /pull request/));
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('untrusted-event', /pull request/));
   });
 
-  test('of a bot is no command, whatever rights it has', async () => {
-    held.github.roles['helper[bot]'] = 'admin';
-    const context = contextOf(saying(held.github, '/canary abort', 'helper[bot]'));
+  test("refuses a bot's comment command, even if the bot is an admin", async () => {
+    sandbox.github.roles['helper[bot]'] = 'admin';
+    const context = contextOf(saying(sandbox.github, '/canary abort', 'helper[bot]'));
 
-    expect(await proven(context)).toEqual(refusedFor('untrusted-event', /bots/));
-    expect(held.github.requests).toEqual([]);
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('untrusted-event', /bots/));
+    expect(sandbox.github.requests).toEqual([]);
   });
 
-  test('that an app wrote in a person’s name is no command', async () => {
-    const context = contextOf(saying(held.github, '/canary abort'));
+  test('refuses a comment that an app wrote on behalf of a user', async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'));
     const event = context.comment;
-    const byApp = event === null ? null : { ...event, comment: { ...event.comment, isByApp: true } };
+    const appEvent = event === null ? null : { ...event, comment: { ...event.comment, isByApp: true } };
 
-    expect(await proven({ ...context, comment: byApp })).toEqual(refusedFor('untrusted-event', /apps/));
-  });
-
-  test('that somebody else sent than wrote it is no command', async () => {
-    const context = contextOf(saying(held.github, '/canary abort'));
-    const event = context.comment;
-    const sender = { login: 'eve', id: 2, type: 'User' };
-
-    expect(await proven({ ...context, comment: event === null ? null : { ...event, sender } })).toEqual(
-      refusedFor('untrusted-event', /not the author/),
+    expect(await verifyComment({ ...context, comment: appEvent })).toEqual(
+      buildRefusalMatcher('untrusted-event', /apps/),
     );
   });
 
-  test('that was edited since, by its author or a maintainer, is refused', async () => {
-    const comment = saying(held.github, '/canary abort');
+  test("refuses a comment event whose sender is not the comment's author", async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    const event = context.comment;
+    const sender = { login: 'eve', id: 2, type: 'User' };
+
+    expect(await verifyComment({ ...context, comment: event === null ? null : { ...event, sender } })).toEqual(
+      buildRefusalMatcher('untrusted-event', /not the author/),
+    );
+  });
+
+  test('refuses a comment that was edited after the event', async () => {
+    const comment = saying(sandbox.github, '/canary abort');
     const context = contextOf(comment);
     comment.body = '/canary promote';
     comment.updatedAt = '2026-03-01T10:30:09Z';
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /was changed/));
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was changed/));
   });
 
-  test('that was edited in the second it was written in is refused', async () => {
-    const comment = saying(held.github, 'hello');
+  test('refuses a comment that was edited within the second in which it was created', async () => {
+    const comment = saying(sandbox.github, 'hello');
     comment.body = '/canary abort';
     const context = contextOf(comment);
     comment.body = 'hello';
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /was changed/));
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was changed/));
   });
 
-  test('that was edited before the event was made is refused', async () => {
-    const comment = saying(held.github, '/canary abort');
+  test('refuses a comment that was edited before the event was created', async () => {
+    const comment = saying(sandbox.github, '/canary abort');
     comment.updatedAt = '2026-03-01T10:30:01Z';
 
-    expect(await proven(contextOf(comment))).toEqual(refusedFor('command-refused', /was edited/));
+    expect(await verifyComment(contextOf(comment))).toEqual(buildRefusalMatcher('command-refused', /was edited/));
   });
 
-  test('that was deleted since is refused', async () => {
-    const context = contextOf(saying(held.github, '/canary abort'));
-    held.github.comments.length = 0;
+  test('refuses a comment that was deleted after the event', async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    sandbox.github.comments.length = 0;
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /was deleted/));
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was deleted/));
   });
 
-  test('that stands on another pull request than the event says is refused', async () => {
-    const comment = saying(held.github, '/canary abort');
+  test('refuses a comment that is on a different pull request than the event claims', async () => {
+    const comment = saying(sandbox.github, '/canary abort');
     const context = contextOf({ ...comment, issue: 8 });
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /was changed/));
+    expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was changed/));
   });
 
-  test.each(['/permission', '/comments/'])('is refused while GitHub does not answer about %s', async (part) => {
-    const context = contextOf(saying(held.github, '/canary abort'));
-    held.github.faults.push({ matches: ({ path }) => path.includes(part), answer: { kind: 'status', code: 502 } });
+  test.each(['/permission', '/comments/'])(
+    'refuses a comment command if GitHub returns 502 for %s',
+    async (pathPart) => {
+      const context = contextOf(saying(sandbox.github, '/canary abort'));
+      sandbox.github.faults.push({
+        matches: ({ path }) => path.includes(pathPart),
+        answer: { kind: 'status', code: 502 },
+      });
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /by order of the sandbox/));
-  });
+      expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /by order of the sandbox/));
+    },
+  );
 
-  test('whose author’s login belongs to somebody else by now is refused', async () => {
-    const context = contextOf(saying(held.github, '/canary abort'));
-    const client = clientOf(held.github);
-    const renamed = {
+  test("refuses a comment whose author's login has passed to a different user", async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    const client = clientOf(sandbox.github);
+    const clientWithReassignedLogin = {
       isLow: () => false,
       call: async (...[route, parameters]: Parameters<typeof client.call>) =>
         client.call(route, route.includes('permission') ? { ...parameters, username: 'admina' } : parameters),
     };
-    held.github.roles['admina'] = 'admin';
+    sandbox.github.roles['admina'] = 'admin';
 
-    expect(await verifyCommentCommand(context, renamed, 'abort')).toEqual(
-      refusedFor('command-refused', /different user/),
+    expect(await verifyCommentCommand(context, clientWithReassignedLogin, 'abort')).toEqual(
+      buildRefusalMatcher('command-refused', /different user/),
     );
   });
 
-  test('is refused without a token, and without a comment in the event', async () => {
-    const context = contextOf(saying(held.github, '/canary abort'));
+  test('refuses a comment command without a token, or if the event has no comment', async () => {
+    const context = contextOf(saying(sandbox.github, '/canary abort'));
 
-    expect(await verifyCommentCommand(context, null, 'abort')).toEqual(refusedFor('command-refused', /github-token/));
-    expect(await proven({ ...context, comment: null })).toEqual(refusedFor('untrusted-event', /not a comment/));
-    expect(await proven(aContext())).toEqual(refusedFor('untrusted-event', /not a comment/));
+    expect(await verifyCommentCommand(context, null, 'abort')).toEqual(
+      buildRefusalMatcher('command-refused', /github-token/),
+    );
+    expect(await verifyComment({ ...context, comment: null })).toEqual(
+      buildRefusalMatcher('untrusted-event', /not a comment/),
+    );
+    expect(await verifyComment(aContext())).toEqual(buildRefusalMatcher('untrusted-event', /not a comment/));
   });
 });
 
-describe('a proven comment', () => {
-  const proof: VerifiedComment = {
+describe('findCommentRolloutMismatch', () => {
+  const verifiedComment: VerifiedComment = {
     by: 'mona',
     id: 'comment-1001',
     commentId: 1001,
@@ -246,7 +260,7 @@ describe('a proven comment', () => {
   };
   const rollout = aRollout({ startedAt: WRITTEN_AT - 1 });
   const run = rollout.plan.run;
-  const asked: RecordedCommand = {
+  const recordedCommand: RecordedCommand = {
     name: 'pause',
     rolloutId: null,
     by: 'mona',
@@ -257,15 +271,17 @@ describe('a proven comment', () => {
     acknowledged: true,
   };
 
-  test('fits the rollout of its pull request', () => {
-    expect(findCommentRolloutMismatch(proof, rollout)).toBeNull();
-    expect(findCommentRolloutMismatch({ ...proof, rolloutId: rollout.plan.target.rolloutId }, rollout)).toBeNull();
+  test('matches a verified comment to the rollout of its pull request', () => {
+    expect(findCommentRolloutMismatch(verifiedComment, rollout)).toBeNull();
     expect(
-      findCommentRolloutMismatch(proof, {
+      findCommentRolloutMismatch({ ...verifiedComment, rolloutId: rollout.plan.target.rolloutId }, rollout),
+    ).toBeNull();
+    expect(
+      findCommentRolloutMismatch(verifiedComment, {
         ...rollout,
         asked: [
-          { ...asked, id: null },
-          { ...asked, id: 'comment-1000' },
+          { ...recordedCommand, id: null },
+          { ...recordedCommand, id: 'comment-1000' },
         ],
       }),
     ).toBeNull();
@@ -278,14 +294,14 @@ describe('a proven comment', () => {
     ['of no pull request', { plan: aPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
     ['that began later', { startedAt: WRITTEN_AT + 1 }, /older than the rollout/],
     ['that began in the same second', { startedAt: WRITTEN_AT }, /older than the rollout/],
-    ['that has acted on it', { asked: [asked] }, /already processed/],
-    ['that has refused it', { asked: [{ ...asked, refused: 'no' }] }, /already processed/],
-  ])('does not fit a rollout %s', (_, changes, words) => {
-    expect(findCommentRolloutMismatch(proof, { ...rollout, ...changes })).toMatch(words);
+    ['that has acted on it', { asked: [recordedCommand] }, /already processed/],
+    ['that has refused it', { asked: [{ ...recordedCommand, refused: 'no' }] }, /already processed/],
+  ])('does not match a verified comment to a rollout %s', (_, changes, pattern) => {
+    expect(findCommentRolloutMismatch(verifiedComment, { ...rollout, ...changes })).toMatch(pattern);
   });
 
-  test('does not fit another rollout than it names', () => {
-    expect(findCommentRolloutMismatch({ ...proof, rolloutId: 'r-1' }, rollout)).toBe(
+  test('does not match a comment that names a different rollout id', () => {
+    expect(findCommentRolloutMismatch({ ...verifiedComment, rolloutId: 'r-1' }, rollout)).toBe(
       'the open rollout is `r-812-1`, not `r-1`',
     );
   });

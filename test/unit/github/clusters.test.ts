@@ -16,53 +16,59 @@ import { aContext } from './server.ts';
 
 const contract = loadContract();
 const WAVES = [['eu'], ['us', 'ap']];
-const ALL = 'canary-rollout/shop/checkout (all clusters)';
+const ALL_CLUSTERS_STATUS = 'canary-rollout/shop/checkout (all clusters)';
 
-/** The sandbox's GitHub, to be asked without a network. */
-const aGitHub = async (): Promise<GitHub> => {
+/** Creates the sandbox's mock GitHub with its server stopped, so that tests call its route handlers directly. */
+const createOfflineGitHub = async (): Promise<GitHub> => {
   const github = await startGitHub({ pulls: [{ number: 7, headSha: 'c0ffee' }] });
   await github.stop();
   return github;
 };
 
-/** `turn`: resolves when the request is to arrive. */
-const clientOf = (state: GitHub, turn: (route: string) => unknown = () => null): GitHubClient => ({
+/**
+ * Creates a client that calls the mock's route handlers directly. Each request waits for `beforeRequest`, so a test can
+ * control their order.
+ */
+const createInProcessClient = (
+  state: GitHub,
+  beforeRequest: (route: string) => unknown = () => null,
+): GitHubClient => ({
   isLow: () => false,
   call: async (route, body) => {
-    await turn(route);
+    await beforeRequest(route);
     const [method = '', path = ''] = route.replace(/\{(\w+)\}/g, (_, name: string) => String(body[name])).split(' ');
-    const found = findRoute(method, path);
-    if (found === null) throw new Error(`${route} is not played`);
+    const matchedRoute = findRoute(method, path);
+    if (matchedRoute === null) throw new Error(`${route} is not played`);
     const url = new URL(`http://github.example/?per_page=${body['per_page']}&page=${body['page']}`);
-    const answer = found.handle({ state, contract, url, parameters: found.parameters, body });
-    return answer.code < 300 ? ok(answer.body) : problem({ kind: 'not-found', status: answer.code, message: '' });
+    const response = matchedRoute.handle({ state, contract, url, parameters: matchedRoute.parameters, body });
+    return response.code < 300 ? ok(response.body) : problem({ kind: 'not-found', status: response.code, message: '' });
   },
 });
 
-interface Job {
+interface ClusterJob {
   readonly reporter: CombinedReporter;
   tell(rollout: Rollout): Promise<void>;
   end(rollout: Rollout): Promise<void>;
 }
 
-const jobOf = (client: GitHubClient, cluster: string, clusters = WAVES): Job => {
+const createClusterJob = (client: GitHubClient, cluster: string, clusters = WAVES): ClusterJob => {
   const context = aContext();
   const target = { namespace: 'shop', deployment: 'checkout', cluster };
-  const rest = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
-  const reporter = createCombinedReporter({ ...rest, client, context, target, clusters, warn: expect.fail });
-  const here = (rollout: Rollout): Rollout => ({
+  const commonOptions = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
+  const reporter = createCombinedReporter({ ...commonOptions, client, context, target, clusters, warn: expect.fail });
+  const withJobIdentity = (rollout: Rollout): Rollout => ({
     ...rollout,
     plan: { ...rollout.plan, run: { ...rollout.plan.run, id: context.runId, cluster, clusters } },
   });
   return {
     reporter,
-    tell: (rollout) => reporter.report(here(rollout), []),
-    end: (rollout) => reporter.conclude({ kind: 'finished', rollout: here(rollout) }, [], []),
+    tell: (rollout) => reporter.report(withJobIdentity(rollout), []),
+    end: (rollout) => reporter.conclude({ kind: 'finished', rollout: withJobIdentity(rollout) }, [], []),
   };
 };
 
-/** A matrix job of a monorepo. `name` and `services` are `namespace/deployment`. */
-const release = async (
+/** Reports one matrix job of a monorepo release. `name` and `services` have the form `namespace/deployment`. */
+const runServiceJob = async (
   client: GitHubClient,
   name: string,
   services: readonly string[],
@@ -70,10 +76,10 @@ const release = async (
   cluster = 'eu',
 ): Promise<void> => {
   const [context, [namespace = '', deployment = '']] = [aContext(), name.split('/')];
-  const rest = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
+  const commonOptions = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
   const target = { namespace, deployment, cluster };
-  const reporter = createCombinedReporter({ ...rest, client, context, target, warn: expect.fail });
-  const here = ({ plan, ...rollout }: Rollout): Rollout => ({
+  const reporter = createCombinedReporter({ ...commonOptions, client, context, target, warn: expect.fail });
+  const withJobIdentity = ({ plan, ...rollout }: Rollout): Rollout => ({
     ...rollout,
     plan: {
       ...plan,
@@ -81,107 +87,111 @@ const release = async (
       run: { ...plan.run, id: context.runId, cluster, services },
     },
   });
-  for (const rollout of progress) await reporter.report(here(rollout), []);
-  await reporter.conclude({ kind: 'finished', rollout: here(last) }, [], []);
+  for (const rollout of progress) await reporter.report(withJobIdentity(rollout), []);
+  await reporter.conclude({ kind: 'finished', rollout: withJobIdentity(last) }, [], []);
 };
 
-const signs = ({ comments }: GitHub): readonly string[] =>
+const listCommentRows = ({ comments }: GitHub): readonly string[] =>
   comments.map(({ body }) =>
-    [...body.matchAll(/^\| (\S+) \|[^`\n]*`([\w/]+)`/gm)].map(([, sign, name]) => `${name} ${sign}`).join(', '),
+    [...body.matchAll(/^\| (\S+) \|[^`\n]*`([\w/]+)`/gm)].map(([, icon, name]) => `${name} ${icon}`).join(', '),
   );
-const states = ({ statuses }: GitHub, name = ALL): readonly string[] =>
+const listStatusStates = ({ statuses }: GitHub, name = ALL_CLUSTERS_STATUS): readonly string[] =>
   statuses.filter(({ context }) => context === name).map(({ state }) => state);
 
 afterEach(() => void vi.useRealTimers());
 
-describe('the report of all clusters', () => {
-  test('is one comment with every last word, in whatever order the requests of the jobs arrive', async () => {
-    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (order, hasProgress) => {
-      const github = await aGitHub();
-      const client = clientOf(github, (route) => order.schedule(Promise.resolve(), route));
+describe('the combined report for all clusters', () => {
+  test("keeps one comment with every cluster's result, in any order of the jobs' requests", async () => {
+    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, hasProgress) => {
+      const github = await createOfflineGitHub();
+      const client = createInProcessClient(github, (route) => scheduler.schedule(Promise.resolve(), route));
       const jobs = WAVES.flat().map(async (name) => {
-        const job = jobOf(client, name);
+        const job = createClusterJob(client, name);
         if (hasProgress) await job.tell(aRollout());
         await job.end(name === 'us' ? rolledBack : promoted);
       });
-      await order.waitFor(Promise.all(jobs));
+      await scheduler.waitFor(Promise.all(jobs));
 
-      expect(signs(github)).toEqual(['eu 🟢, us 🔴, ap 🟢']);
-      expect(states(github).at(-1)).toBe('failure');
-      expect(states(github)).not.toContain('success');
+      expect(listCommentRows(github)).toEqual(['eu 🟢, us 🔴, ap 🟢']);
+      expect(listStatusStates(github).at(-1)).toBe('failure');
+      expect(listStatusStates(github)).not.toContain('success');
     });
 
     await fc.assert(inAnyOrder, { numRuns: cases(60, 3000) });
   });
 
-  test('is a success only when the last wave is done, also by a job that was run again', async () => {
-    const github = await aGitHub();
-    for (const [name, end] of [
+  test('sets the combined status to success only once all clusters are promoted, counting re-runs', async () => {
+    const github = await createOfflineGitHub();
+    for (const [name, finalRollout] of [
       ['eu', promoted],
       ['us', rolledBack],
       ['ap', promoted],
       ['us', promoted],
     ] as const)
-      await jobOf(clientOf(github), name).end(end);
+      await createClusterJob(createInProcessClient(github), name).end(finalRollout);
 
-    expect(states(github)).toEqual(['pending', 'failure', 'failure', 'success']);
+    expect(listStatusStates(github)).toEqual(['pending', 'failure', 'failure', 'success']);
     expect(github.comments[0]?.body).toContain('### 🟢 checkout: done in all 3 clusters');
   });
 
-  test('does not hide a rollback in a cluster that this job does not list, or behind a hundred other statuses', async () => {
-    const github = await aGitHub();
-    const client = clientOf(github);
+  test('shows a rollback in a cluster that this job does not list, even behind 100 other statuses', async () => {
+    const github = await createOfflineGitHub();
+    const client = createInProcessClient(github);
     for (let index = 0; index < 100; index += 1)
       await client.call('POST /repos/a/b/statuses/c0ffee', {
         state: 'success',
         context: `canary-rollout/shop/app${index} (sa)`,
       });
-    await jobOf(client, 'us', [['us']]).end(rolledBack);
-    await jobOf(client, 'eu', [['eu']]).end(promoted);
+    await createClusterJob(client, 'us', [['us']]).end(rolledBack);
+    await createClusterJob(client, 'eu', [['eu']]).end(promoted);
 
-    expect([signs(github), states(github).at(-1)]).toEqual([['eu 🟢, us 🔴'], 'failure']);
+    expect([listCommentRows(github), listStatusStates(github).at(-1)]).toEqual([['eu 🟢, us 🔴'], 'failure']);
   });
 
-  test('has a job that found the lock held, unless the holder has the row', async () => {
-    const github = await aGitHub();
-    await jobOf(clientOf(github), 'eu').end(promoted);
+  test("shows a `lock-held` rejection in a cluster's row only if that row has no result yet", async () => {
+    const github = await createOfflineGitHub();
+    await createClusterJob(createInProcessClient(github), 'eu').end(promoted);
     for (const name of ['eu', 'us'])
-      await jobOf(clientOf(github), name).reporter.conclude(buildRejection('lock-held', 'held'), [], []);
+      await createClusterJob(createInProcessClient(github), name).reporter.conclude(
+        buildRejection('lock-held', 'held'),
+        [],
+        [],
+      );
 
-    expect(signs(github)).toEqual(['eu 🟢, us 🚫, ap ⚪']);
+    expect(listCommentRows(github)).toEqual(['eu 🟢, us 🚫, ap ⚪']);
   });
 
-  test('comes back whole after somebody deleted it', async () => {
-    const github = await aGitHub();
-    await jobOf(clientOf(github), 'eu').end(promoted);
+  test('recreates a deleted combined comment with all its rows', async () => {
+    const github = await createOfflineGitHub();
+    await createClusterJob(createInProcessClient(github), 'eu').end(promoted);
     github.deleted.push(...github.comments.splice(0));
-    await jobOf(clientOf(github), 'us').end(promoted);
+    await createClusterJob(createInProcessClient(github), 'us').end(promoted);
 
-    expect(signs(github)).toEqual(['eu 🟢, us 🟢, ap ⚪']);
+    expect(listCommentRows(github)).toEqual(['eu 🟢, us 🟢, ap ⚪']);
   });
 
-  test('gathers progress into one update of four requests, and tells of a rollback at once', async () => {
-    const github = await aGitHub();
-    const asked: string[] = [];
-    const job = jobOf(
-      clientOf(github, (route) => asked.push(route)),
+  test('batches progress into one four-request update a minute, but reports a rollback at once', async () => {
+    const github = await createOfflineGitHub();
+    const requestedRoutes: string[] = [];
+    const job = createClusterJob(
+      createInProcessClient(github, (route) => requestedRoutes.push(route)),
       'us',
     );
     vi.useFakeTimers();
     for (const step of [0, 1, 2, 3]) await job.tell(aRollout({ step }));
     await vi.advanceTimersByTimeAsync(59_000);
     expect(github.comments[0]?.body).toContain('step 1 of');
-    asked.length = 0;
+    requestedRoutes.length = 0;
 
     await vi.advanceTimersByTimeAsync(1_000);
-    expect([asked.length, github.comments[0]?.body]).toEqual([4, expect.stringContaining('step 4 of')]);
+    expect([requestedRoutes.length, github.comments[0]?.body]).toEqual([4, expect.stringContaining('step 4 of')]);
 
     await job.tell(aRollout({ phase: 'rolling-back' }));
     await vi.advanceTimersByTimeAsync(0);
-    expect(states(github)).toEqual(['pending', 'failure']);
+    expect(listStatusStates(github)).toEqual(['pending', 'failure']);
   });
 
-  test('fits a comment with every row of the largest matrix, and lets no text be markup', () => {
+  test('fits 256 clusters into one comment, and escapes markup and mentions in the rows', () => {
     const row = {
       wave: 1,
       standing: 'rolled-back',
@@ -189,59 +199,63 @@ describe('the report of all clusters', () => {
       runUrl: 'javascript:/actions/runs/1',
     } as const;
     const rows = Array.from({ length: 256 }, (_, index) => ({ ...row, name: `${index}`.padEnd(63, 'x') }));
-    const [few = '', all = ''] = [rows.slice(0, 2), rows].map((some) =>
-      renderClustersComment({ namespace: 'shop', deployment: 'checkout', commit: 'c0ffee', rows: some }),
+    const [shortComment = '', fullComment = ''] = [rows.slice(0, 2), rows].map((tableRows) =>
+      renderClustersComment({ namespace: 'shop', deployment: 'checkout', commit: 'c0ffee', rows: tableRows }),
     );
 
-    expect(few).not.toMatch(/<b>|@ann|javascript/);
-    expect([all.length < 65_000, all.match(/^\| 🔴/gm)?.length]).toEqual([true, 256]);
+    expect(shortComment).not.toMatch(/<b>|@ann|javascript/);
+    expect([fullComment.length < 65_000, fullComment.match(/^\| 🔴/gm)?.length]).toEqual([true, 256]);
   });
 });
 
-describe('the report of all services', () => {
+describe('the combined report for all services', () => {
   const SERVICES = ['shop/search', 'shop/cart', 'shop/checkout'];
-  const COMBINED = 'canary-rollout/shop (all services in eu)';
+  const ALL_SERVICES_STATUS = 'canary-rollout/shop (all services in eu)';
 
-  test('is one comment with every result, in whatever order the requests of parallel jobs arrive', async () => {
-    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (order, hasProgress) => {
-      const github = await aGitHub();
-      const client = clientOf(github, (route) => order.schedule(Promise.resolve(), route));
+  test("keeps one comment with every service's result, in any order of the jobs' requests", async () => {
+    const inAnyOrder = fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, hasProgress) => {
+      const github = await createOfflineGitHub();
+      const client = createInProcessClient(github, (route) => scheduler.schedule(Promise.resolve(), route));
       const jobs = SERVICES.map((name) =>
-        release(client, name, SERVICES, [
+        runServiceJob(client, name, SERVICES, [
           name === 'shop/cart' ? rolledBack : promoted,
           ...(hasProgress ? [aRollout()] : []),
         ]),
       );
-      await order.waitFor(Promise.all(jobs));
+      await scheduler.waitFor(Promise.all(jobs));
 
-      expect(signs(github)).toEqual(['cart 🔴, checkout 🟢, search 🟢']);
-      expect(states(github, COMBINED).at(-1)).toBe('failure');
-      expect(states(github, COMBINED)).not.toContain('success');
+      expect(listCommentRows(github)).toEqual(['cart 🔴, checkout 🟢, search 🟢']);
+      expect(listStatusStates(github, ALL_SERVICES_STATUS).at(-1)).toBe('failure');
+      expect(listStatusStates(github, ALL_SERVICES_STATUS)).not.toContain('success');
     });
 
     await fc.assert(inAnyOrder, { numRuns: cases(60, 3000) });
   });
 
-  test('is pending until every job has reported, and keeps the rows that a re-run no longer lists', async () => {
-    const github = await aGitHub();
-    await release(clientOf(github), 'shop/search', SERVICES, [promoted]);
-    expect(signs(github)).toEqual(['cart ⚪, checkout ⚪, search 🟢']);
+  test('keeps the combined status pending until all services report, and keeps rows across a re-run', async () => {
+    const github = await createOfflineGitHub();
+    await runServiceJob(createInProcessClient(github), 'shop/search', SERVICES, [promoted]);
+    expect(listCommentRows(github)).toEqual(['cart ⚪, checkout ⚪, search 🟢']);
 
-    await release(clientOf(github), 'shop/cart', SERVICES, [rolledBack]);
-    await release(clientOf(github), 'shop/checkout', SERVICES, [promoted]);
-    await release(clientOf(github), 'shop/cart', ['shop/cart'], [promoted]);
+    await runServiceJob(createInProcessClient(github), 'shop/cart', SERVICES, [rolledBack]);
+    await runServiceJob(createInProcessClient(github), 'shop/checkout', SERVICES, [promoted]);
+    await runServiceJob(createInProcessClient(github), 'shop/cart', ['shop/cart'], [promoted]);
 
-    expect(signs(github)).toEqual(['cart 🟢, checkout 🟢, search 🟢']);
-    expect(states(github, COMBINED)).toEqual(['pending', 'failure', 'failure', 'success']);
+    expect(listCommentRows(github)).toEqual(['cart 🟢, checkout 🟢, search 🟢']);
+    expect(listStatusStates(github, ALL_SERVICES_STATUS)).toEqual(['pending', 'failure', 'failure', 'success']);
   });
 
-  test('spans the listed namespaces, and is separate for other namespaces and clusters', async () => {
-    const github = await aGitHub();
-    const both = ['shop/cart', 'billing/cart'];
-    await release(clientOf(github), 'staging/cart', ['staging/cart'], [rolledBack]);
-    await release(clientOf(github), 'shop/cart', both, [rolledBack], 'us');
-    for (const name of both) await release(clientOf(github), name, both, [promoted]);
+  test('combines the listed namespaces in one comment, separate from other namespaces and clusters', async () => {
+    const github = await createOfflineGitHub();
+    const bothServices = ['shop/cart', 'billing/cart'];
+    await runServiceJob(createInProcessClient(github), 'staging/cart', ['staging/cart'], [rolledBack]);
+    await runServiceJob(createInProcessClient(github), 'shop/cart', bothServices, [rolledBack], 'us');
+    for (const name of bothServices) await runServiceJob(createInProcessClient(github), name, bothServices, [promoted]);
 
-    expect(signs(github)).toEqual(['cart 🔴', 'billing/cart ⚪, shop/cart 🔴', 'billing/cart 🟢, shop/cart 🟢']);
+    expect(listCommentRows(github)).toEqual([
+      'cart 🔴',
+      'billing/cart ⚪, shop/cart 🔴',
+      'billing/cart 🟢, shop/cart 🟢',
+    ]);
   });
 });

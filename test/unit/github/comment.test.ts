@@ -12,11 +12,11 @@ afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 });
 
-const reporterAgainst = async (
-  answer: (call: Call) => Answer,
+const startCommentReporter = async (
+  respond: (call: Call) => Answer,
   changes: { pullRequest?: number | null; isRequired?: boolean } = {},
 ) => {
-  const server = await playGitHub(answer);
+  const server = await playGitHub(respond);
   servers.push(server);
   const warnings: string[] = [];
   const reporter = createCommentReporter({
@@ -33,16 +33,16 @@ const reporterAgainst = async (
   return { server, reporter, warnings };
 };
 
-const other = (id: number, body = `comment ${id}`, user: object = { type: 'User', login: 'mona' }) => ({
+const buildComment = (id: number, body = `comment ${id}`, user: object = { type: 'User', login: 'mona' }) => ({
   id,
   body,
   user,
 });
 
 describe('the pull request comment', () => {
-  test('is written once and then edited', async () => {
+  test('creates the pull request comment once, and then edits it', async () => {
     const store = commentStore();
-    const { server, reporter, warnings } = await reporterAgainst(store.answer);
+    const { server, reporter, warnings } = await startCommentReporter(store.answer);
 
     await reporter.report(aRollout(), []);
     await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
@@ -54,10 +54,13 @@ describe('the pull request comment', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('is found among 250 others', async () => {
-    const mine = other(77, `${MARKER}\nold`, { type: 'Bot', login: 'github-actions[bot]' });
-    const store = commentStore([...Array.from({ length: 249 }, (_, index) => other(5000 + index)), mine]);
-    const { reporter } = await reporterAgainst(store.answer);
+  test('finds and edits its own comment among 250 on the pull request', async () => {
+    const reporterComment = buildComment(77, `${MARKER}\nold`, { type: 'Bot', login: 'github-actions[bot]' });
+    const store = commentStore([
+      ...Array.from({ length: 249 }, (_, index) => buildComment(5000 + index)),
+      reporterComment,
+    ]);
+    const { reporter } = await startCommentReporter(store.answer);
 
     await reporter.report(aRollout(), []);
 
@@ -65,12 +68,12 @@ describe('the pull request comment', () => {
     expect(store.comments[249]?.['body']).toContain('20% of traffic');
   });
 
-  test('of somebody else is never edited, though it holds the marker', async () => {
+  test("never edits another author's comment, even if it contains the marker", async () => {
     const store = commentStore([
-      other(1, `${MARKER}\nmine`),
-      other(2, `quote: ${MARKER}`, { type: 'Bot', login: 'other[bot]' }),
+      buildComment(1, `${MARKER}\nmine`),
+      buildComment(2, `quote: ${MARKER}`, { type: 'Bot', login: 'other[bot]' }),
     ]);
-    const { reporter } = await reporterAgainst((call) =>
+    const { reporter } = await startCommentReporter((call) =>
       call.path === '/user' ? { status: 403, body: { message: 'no' } } : store.answer(call),
     );
 
@@ -80,9 +83,9 @@ describe('the pull request comment', () => {
     expect(store.comments[0]?.['body']).toBe(`${MARKER}\nmine`);
   });
 
-  test('that the token’s own user wrote is edited', async () => {
-    const store = commentStore([other(1, `${MARKER}\nmine`, { type: 'User', login: 'release-user' })]);
-    const { reporter } = await reporterAgainst((call) =>
+  test("edits a marked comment that the token's own user wrote", async () => {
+    const store = commentStore([buildComment(1, `${MARKER}\nmine`, { type: 'User', login: 'release-user' })]);
+    const { reporter } = await startCommentReporter((call) =>
       call.path === '/user' ? { status: 200, body: { login: 'release-user' } } : store.answer(call),
     );
 
@@ -91,9 +94,9 @@ describe('the pull request comment', () => {
     expect(store.comments).toHaveLength(1);
   });
 
-  test('is written anew when somebody deleted it', async () => {
+  test('recreates the pull request comment if it was deleted', async () => {
     const store = commentStore();
-    const { reporter, warnings } = await reporterAgainst(store.answer);
+    const { reporter, warnings } = await startCommentReporter(store.answer);
     await reporter.report(aRollout(), []);
     store.comments.length = 0;
 
@@ -103,9 +106,9 @@ describe('the pull request comment', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('shows the last state though many came while one was being written', async () => {
+  test('coalesces rapid comment updates, and ends with the latest state', async () => {
     const store = commentStore();
-    const { server, reporter } = await reporterAgainst(store.answer);
+    const { server, reporter } = await startCommentReporter(store.answer);
 
     const reports = Array.from({ length: 20 }, (_, step) => reporter.report(aRollout({ step }), []));
     await Promise.all([...reports, reporter.conclude({ kind: 'finished', rollout: promoted }, [], [])]);
@@ -115,8 +118,8 @@ describe('the pull request comment', () => {
     expect(server.calls.length).toBeLessThanOrEqual(4);
   });
 
-  test('is not sent again when nothing changed', async () => {
-    const { server, reporter } = await reporterAgainst(commentStore().answer);
+  test('does not update the comment if its text is unchanged', async () => {
+    const { server, reporter } = await startCommentReporter(commentStore().answer);
 
     await reporter.report(aRollout(), []);
     await reporter.report(aRollout(), []);
@@ -124,24 +127,24 @@ describe('the pull request comment', () => {
     expect(server.calls).toHaveLength(2);
   });
 
-  test('of a run that found the lock held does not replace what the other run wrote', async () => {
+  test("a run rejected with `lock-held` leaves the lock holder's comment unchanged", async () => {
     const body = `${MARKER}\nthe other run`;
-    const store = commentStore([other(1, body, { type: 'Bot', login: 'github-actions[bot]' })]);
-    const { reporter } = await reporterAgainst(store.answer);
+    const store = commentStore([buildComment(1, body, { type: 'Bot', login: 'github-actions[bot]' })]);
+    const { reporter } = await startCommentReporter(store.answer);
 
     await reporter.conclude(STORIES['lock-held']?.situation as never, [], []);
 
-    expect(store.comments).toEqual([other(1, body, { type: 'Bot', login: 'github-actions[bot]' })]);
+    expect(store.comments).toEqual([buildComment(1, body, { type: 'Bot', login: 'github-actions[bot]' })]);
   });
 
-  test('goes to the newest open pull request that has the commit', async () => {
+  test('comments on the newest open pull request that contains the commit', async () => {
     const pulls = [
       { number: 3, state: 'closed', merged_at: '2026-02-01T00:00:00Z', created_at: '2026-01-09T00:00:00Z' },
       { number: 4, state: 'open', merged_at: null, created_at: '2026-01-02T00:00:00Z' },
       { number: 5, state: 'open', merged_at: null, created_at: '2026-01-03T00:00:00Z' },
     ];
     const store = commentStore();
-    const { server, reporter } = await reporterAgainst(
+    const { server, reporter } = await startCommentReporter(
       (call) => (call.path.endsWith('/commits/c0ffee/pulls') ? { status: 200, body: pulls } : store.answer(call)),
       { pullRequest: null },
     );
@@ -151,22 +154,25 @@ describe('the pull request comment', () => {
     expect(server.calls.at(-1)?.path).toBe('/repos/acme/shop/issues/5/comments');
   });
 
-  test('without a pull request is left out, with a warning only when it was asked for', async () => {
-    const none = (): Answer => ({ status: 200, body: [{ number: 3, state: 'closed', merged_at: null }] });
-    const quiet = await reporterAgainst(none, { pullRequest: null });
-    const asked = await reporterAgainst(none, { pullRequest: null, isRequired: true });
+  test('skips the comment without a pull request, and warns only for `comment: true`', async () => {
+    const respondWithUnmergedPull = (): Answer => ({
+      status: 200,
+      body: [{ number: 3, state: 'closed', merged_at: null }],
+    });
+    const optional = await startCommentReporter(respondWithUnmergedPull, { pullRequest: null });
+    const required = await startCommentReporter(respondWithUnmergedPull, { pullRequest: null, isRequired: true });
 
-    for (const { reporter } of [quiet, asked]) {
+    for (const { reporter } of [optional, required]) {
       await reporter.report(aRollout(), []);
       await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
     }
 
-    expect(quiet.warnings).toEqual([]);
-    expect(asked.warnings).toEqual([expect.stringContaining('`comment: true`')]);
-    expect(quiet.server.calls).toHaveLength(1);
+    expect(optional.warnings).toEqual([]);
+    expect(required.warnings).toEqual([expect.stringContaining('`comment: true`')]);
+    expect(optional.server.calls).toHaveLength(1);
   });
 
-  test('has a marker that no name can break out of', () => {
+  test("escapes names so that they cannot break out of the comment's HTML marker", () => {
     expect(buildCommentMarker({ namespace: 'a-->', deployment: '<img>' })).toMatch(/^<!-- [^<>]* -->$/);
   });
 });

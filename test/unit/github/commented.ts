@@ -7,14 +7,17 @@ import { aContext, within } from './server.ts';
 
 export const WRITTEN_AT = Date.parse('2026-03-01T10:30:00Z');
 
-/** GitHub with pull request 7, and its description read: that takes longer than a client waits. */
+/**
+ * Starts the mock GitHub with pull request 7. A warm-up request loads GitHub's API description, which takes longer than
+ * a client's timeout.
+ */
 export const openGitHub = async (): Promise<GitHub> => {
   const github = await startGitHub({ pulls: [{ number: 7, headSha: 'c0ffee' }] });
   await fetch(`${github.url}/repos/acme/checkout/pulls/7`, { headers: { authorization: `token ${github.token}` } });
   return github;
 };
 
-/** Tests share one, and begin anew: mona may write. */
+/** Resets the mock GitHub that the tests share. Afterwards only the user `mona` has write access. */
 export const empty = (github: GitHub): void => {
   for (const list of [github.comments, github.reactions, github.requests, github.faults, github.violations])
     list.length = 0;
@@ -28,7 +31,7 @@ export const clientOf = (github: GitHub): GitHubClient =>
 export const saying = (github: GitHub, body: string, author = 'mona'): Comment =>
   github.say({ issue: 7, body, author, at: WRITTEN_AT });
 
-/** What a run that this comment has started knows. */
+/** Builds the context of the workflow run that this comment triggers. */
 export const contextOf = (comment: Comment, changes: Parameters<typeof commentEvent>[1] = {}): RunContext =>
   aContext({
     event: 'issue_comment',

@@ -6,35 +6,35 @@ import { startServer } from '../system/http/server.ts';
 
 const TOKEN = 'ghs_Xk29fLq7Zw01mNb4RtYu';
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
-const messageWith = async (token: string): Promise<string> => {
+const getErrorMessageForToken = async (token: string): Promise<string> => {
   const server = await startServer((request, response) => {
     const message = `Bad credentials: ${request.headers.authorization}`;
     response.writeHead(401, { 'content-type': 'application/json' }).end(JSON.stringify({ message }));
   });
-  closing.push(server.close);
-  const answer = await createGitHubClient({ token, apiUrl: server.origin, retryMs: 1 }).call('GET /user', {});
-  return answer.ok ? '' : answer.problem.message;
+  cleanups.push(server.close);
+  const result = await createGitHubClient({ token, apiUrl: server.origin, retryMs: 1 }).call('GET /user', {});
+  return result.ok ? '' : result.problem.message;
 };
 
-describe('the token for GitHub', () => {
-  test('is in no message about a request that Node refuses to send', async () => {
-    const message = await messageWith(`${TOKEN}\n${TOKEN}`);
+describe('redaction of the GitHub token', () => {
+  test("redacts the GitHub token from Node's error about an invalid header", async () => {
+    const message = await getErrorMessageForToken(`${TOKEN}\n${TOKEN}`);
 
     expect(message).toContain('***');
     expect(message).not.toContain(TOKEN.slice(0, 12));
   });
 
-  test('is in no message that repeats it', async () => {
-    expect(await messageWith(TOKEN)).toBe('Bad credentials: token ***');
+  test('redacts the GitHub token from a server error that echoes it', async () => {
+    expect(await getErrorMessageForToken(TOKEN)).toBe('Bad credentials: token ***');
   });
 });
 
-test('no line of the log has a piece of a secret, whatever kind of line it is', () => {
+test('redacts a fragment of a secret from every kind of log line', () => {
   const lines: string[] = [];
   const log = createActionLog((line) => lines.push(line), createSecretFragmentRedactor([TOKEN]));
   const text = `about ${TOKEN.slice(2)}`;

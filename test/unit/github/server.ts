@@ -15,7 +15,7 @@ export interface Answer {
   readonly status: number;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Never answers. */
+  /** If true, the server never responds. */
   readonly hang?: boolean;
 }
 
@@ -25,19 +25,19 @@ export interface FakeGitHub {
   readonly close: () => Promise<void>;
 }
 
-const bodyOf = async (request: IncomingMessage): Promise<Call['body']> => {
+const readJsonBody = async (request: IncomingMessage): Promise<Call['body']> => {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(Buffer.from(chunk));
   const text = Buffer.concat(chunks).toString('utf8');
   return text === '' ? {} : JSON.parse(text);
 };
 
-/** So long an answer may take that no part of a job waits for. */
+/** Creates the default GitHub timeouts, with this timeout for background requests, which do not block the job. */
 export const within = (unawaitedMs: number): GitHubTimeouts =>
   createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, unawaitedMs });
 
-/** GitHub as this test wants it: one function answers every call. */
-export const playGitHub = async (answer: (call: Call) => Answer): Promise<FakeGitHub> => {
+/** Starts a mock GitHub API server that records each call, and responds with the result of `respond`. */
+export const playGitHub = async (respond: (call: Call) => Answer): Promise<FakeGitHub> => {
   const calls: Call[] = [];
   const server = createServer(async (request, response) => {
     const url = new URL(request.url ?? '/', 'http://127.0.0.1');
@@ -45,11 +45,11 @@ export const playGitHub = async (answer: (call: Call) => Answer): Promise<FakeGi
       method: request.method ?? '',
       path: url.pathname,
       query: url.searchParams,
-      body: await bodyOf(request),
+      body: await readJsonBody(request),
       headers: request.headers,
     };
     calls.push(call);
-    const { status, body, headers, hang } = answer(call);
+    const { status, body, headers, hang } = respond(call);
     if (hang === true) return;
     response.writeHead(status, { 'content-type': 'application/json', ...headers });
     response.end(JSON.stringify(body ?? {}));
@@ -87,10 +87,10 @@ export const aContext = (changes: Partial<RunContext> = {}): RunContext => ({
   ...changes,
 });
 
-/** Comments kept as GitHub keeps them, in pages. */
-export const commentStore = (initial: readonly Readonly<Record<string, unknown>>[] = []) => {
-  const comments = [...initial];
-  const urlOf = (id: number): string => `https://example.invalid/c/${id}`;
+/** Creates an in-memory mock of GitHub's comment API, with pagination. */
+export const commentStore = (initialComments: readonly Readonly<Record<string, unknown>>[] = []) => {
+  const comments = [...initialComments];
+  const buildCommentUrl = (id: number): string => `https://example.invalid/c/${id}`;
   const answer = ({ method, path, query, body }: Call): Answer => {
     if (method === 'GET' && path.endsWith('/comments')) {
       const [page, size] = [Number(query.get('page') ?? 1), Number(query.get('per_page') ?? 30)];
@@ -100,7 +100,7 @@ export const commentStore = (initial: readonly Readonly<Record<string, unknown>>
       const id = 1000 + comments.length;
       const comment = {
         id,
-        html_url: urlOf(id),
+        html_url: buildCommentUrl(id),
         body: body['body'],
         user: { type: 'Bot', login: 'github-actions[bot]' },
       };

@@ -3,12 +3,12 @@ import { isInterimStatusText, parseFailureOutcome, withoutDeploymentPrefix } fro
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { ALL_STORIES } from '../notifiers/world.ts';
 
-const read = (description: string): string => {
+const classifyStatusDescription = (description: string): string => {
   const text = withoutDeploymentPrefix(description);
   return isInterimStatusText(text) ? 'interim' : parseFailureOutcome(text);
 };
 
-describe('a commit status is read back', () => {
+describe('parsing of commit status descriptions', () => {
   test.each([
     ['checkout: 1.4.2 rolled back at 20 % after 2 min 58 s: too many failed requests (errors)', 'rolled-back'],
     ['checkout: 1.4.2 aborted at 20 % after 2 min 5 s: the workflow run was cancelled', 'aborted'],
@@ -16,8 +16,8 @@ describe('a commit status is read back', () => {
     ['checkout: rolling 1.4.2 back: too many failed requests (errors)', 'interim'],
     ['checkout: going back to 1.4.1: octocat asked for it', 'interim'],
     ['checkout: nothing to do: stable already runs checkout:1.4.2', 'interim'],
-  ])('as 8f64e29 wrote it: %s', (description, expected) => {
-    expect(read(description)).toBe(expected);
+  ])('recognises a commit status in the older wording of commit 8f64e29: %s', (description, expected) => {
+    expect(classifyStatusDescription(description)).toBe(expected);
   });
 
   test.each([
@@ -28,9 +28,11 @@ describe('a commit status is read back', () => {
     ['rolling-back', 'interim'],
     ['undoing-at-deploy', 'interim'],
     ['unchanged', 'interim'],
-  ])('as this version writes it: %s', (name, expected) => {
-    const story = ALL_STORIES[name];
+  ])('recognises a commit status in the current wording: %s', (name, expected) => {
+    const fixture = ALL_STORIES[name];
 
-    expect(story && read(formatCommitStatusDescription(story.situation, story.now))).toBe(expected);
+    expect(fixture && classifyStatusDescription(formatCommitStatusDescription(fixture.situation, fixture.now))).toBe(
+      expected,
+    );
   });
 });

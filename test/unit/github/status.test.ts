@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-const reporter = () =>
+const createTestStatusReporter = () =>
   createCommitStatusReporter({
     client: createGitHubClient({ token: 't', apiUrl: server.url }),
     context: aContext(),
@@ -25,14 +25,14 @@ const reporter = () =>
     met: async () => {},
   });
 
-const stateOf = async (outcome: RunOutcome): Promise<unknown> => {
-  await reporter().conclude(outcome, [], []);
+const concludeAndGetState = async (outcome: RunOutcome): Promise<unknown> => {
+  await createTestStatusReporter().conclude(outcome, [], []);
   return server.calls.at(-1)?.body['state'];
 };
 
 describe('the commit status', () => {
-  test('is pending with the first line while the rollout runs', async () => {
-    await reporter().report(aRollout(), []);
+  test('sets a pending commit status with the headline while the rollout runs', async () => {
+    await createTestStatusReporter().report(aRollout(), []);
 
     expect(server.calls[0]?.path).toBe('/repos/acme/shop/statuses/c0ffee');
     expect(server.calls[0]?.body).toEqual({
@@ -43,13 +43,13 @@ describe('the commit status', () => {
     });
   });
 
-  test('of a comment’s event stands on the head of the pull request, not on the default branch', async () => {
+  test("sets the commit status of a comment event on the pull request's head, not the default branch", async () => {
     const github = await playGitHub(({ method }) =>
       method === 'GET'
         ? { status: 200, body: { head: { sha: 'head', repo: { full_name: 'acme/shop' } } } }
         : { status: 201 },
     );
-    const commented = createCommitStatusReporter({
+    const commentReporter = createCommitStatusReporter({
       client: createGitHubClient({ token: 't', apiUrl: github.url }),
       context: aContext({ origin: 'unknown', sha: 'tip of main' }),
       target: { namespace: 'shop', deployment: 'checkout' },
@@ -59,67 +59,73 @@ describe('the commit status', () => {
       met: async () => {},
     });
 
-    await commented.report(aRollout(), []);
+    await commentReporter.report(aRollout(), []);
     await github.close();
 
     expect(github.calls.at(-1)?.path).toBe('/repos/acme/shop/statuses/head');
   });
 
-  test('says how it ended', async () => {
-    expect(await stateOf({ kind: 'finished', rollout: promoted })).toBe('success');
-    expect(await stateOf({ kind: 'finished', rollout: rolledBack })).toBe('failure');
-    expect(await stateOf(STORIES['halted-promoting']?.situation as RunOutcome)).toBe('error');
-    expect(await stateOf(STORIES['rejected-by-config']?.situation as RunOutcome)).toBe('failure');
+  test('sets the commit status to success, failure or error according to the outcome', async () => {
+    expect(await concludeAndGetState({ kind: 'finished', rollout: promoted })).toBe('success');
+    expect(await concludeAndGetState({ kind: 'finished', rollout: rolledBack })).toBe('failure');
+    expect(await concludeAndGetState(STORIES['halted-promoting']?.situation as RunOutcome)).toBe('error');
+    expect(await concludeAndGetState(STORIES['rejected-by-config']?.situation as RunOutcome)).toBe('failure');
   });
 
   test.each([
     ['promoted', promoted, 'success'],
     ['rolled back', rolledBack, 'failure'],
-  ])('says so too where a sweep or a newer release has ended the rollout: %s', async (_, rollout, state) => {
-    await reporter().report(rollout, []);
+  ])(
+    'sets the final commit status for a rollout ended by a sweep or a newer release: %s',
+    async (_, rollout, state) => {
+      await createTestStatusReporter().report(rollout, []);
 
-    expect(server.calls.at(-1)?.body['state']).toBe(state);
-  });
+      expect(server.calls.at(-1)?.body['state']).toBe(state);
+    },
+  );
 
-  test('is left alone by a plan and by a run that found the lock held', async () => {
-    await reporter().conclude(STORIES['planned']?.situation as RunOutcome, [], []);
-    await reporter().conclude(STORIES['lock-held']?.situation as RunOutcome, [], []);
+  test('sets no commit status for a plan or a `lock-held` rejection', async () => {
+    await createTestStatusReporter().conclude(STORIES['planned']?.situation as RunOutcome, [], []);
+    await createTestStatusReporter().conclude(STORIES['lock-held']?.situation as RunOutcome, [], []);
 
     expect(server.calls).toEqual([]);
   });
 
-  test('is not sent again when nothing changed', async () => {
-    const same = reporter();
-    await same.report(aRollout(), []);
-    await same.report(aRollout(), []);
+  test('does not resend an unchanged commit status', async () => {
+    const statusReporter = createTestStatusReporter();
+    await statusReporter.report(aRollout(), []);
+    await statusReporter.report(aRollout(), []);
 
     expect(server.calls).toHaveLength(1);
   });
 });
 
-describe('a comment’s event', () => {
-  const commented = aContext({ origin: 'unknown', sha: 'tip of main' });
-  const resolvedBy = async (pull: unknown) => {
+describe('resolvePullRequestHead', () => {
+  const commentContext = aContext({ origin: 'unknown', sha: 'tip of main' });
+  const resolveWithPullResponse = async (pull: unknown) => {
     const github = await playGitHub(() => ({ status: 200, body: pull }));
-    const context = await resolvePullRequestHead(createGitHubClient({ token: 't', apiUrl: github.url }), commented);
+    const context = await resolvePullRequestHead(
+      createGitHubClient({ token: 't', apiUrl: github.url }),
+      commentContext,
+    );
     await github.close();
     return context;
   };
 
-  test('is about the head of its pull request', async () => {
+  test('resolves a comment event to the head commit of its pull request', async () => {
     const pull = { head: { sha: 'head', repo: { full_name: 'acme/shop' } } };
 
-    expect(await resolvedBy(pull)).toMatchObject({ origin: 'same', sha: 'head' });
+    expect(await resolveWithPullResponse(pull)).toMatchObject({ origin: 'same', sha: 'head' });
   });
 
-  test('on a fork’s pull request comes from a fork', async () => {
+  test("marks a comment event on a fork's pull request as coming from a fork", async () => {
     const pull = { head: { sha: 'head', repo: { full_name: 'mallory/shop' } } };
 
-    expect(await resolvedBy(pull)).toMatchObject({ origin: 'fork', sha: 'head' });
+    expect(await resolveWithPullResponse(pull)).toMatchObject({ origin: 'fork', sha: 'head' });
   });
 
-  test('stays unknown when GitHub does not say', async () => {
-    expect(await resolvedBy({})).toEqual(commented);
-    expect(await resolvePullRequestHead(null, commented)).toEqual(commented);
+  test("leaves a comment event's origin unknown if GitHub returns no head or there is no token", async () => {
+    expect(await resolveWithPullResponse({})).toEqual(commentContext);
+    expect(await resolvePullRequestHead(null, commentContext)).toEqual(commentContext);
   });
 });

@@ -19,97 +19,111 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-const client = () => createGitHubClient({ token: 't', apiUrl: server.url, waits: within(2_000), retryMs: 1 });
-const reportersIn = (context: RunContext, steers: boolean) =>
+const createTestClient = () => createGitHubClient({ token: 't', apiUrl: server.url, waits: within(2_000), retryMs: 1 });
+const buildTestReporters = (context: RunContext, isControlCommand: boolean) =>
   buildGitHubReporters({
-    client: client(),
+    client: createTestClient(),
     context,
     settings: {
       target: { namespace: 'shop', deployment: 'checkout' },
       comment: 'auto',
       commitStatus: 'auto',
       podLogs: 'off',
-      steers,
+      steers: isControlCommand,
     },
     now: () => at('10:04:39'),
     warn: () => {},
   });
-const conclude = async (context: RunContext, outcome: RunOutcome, steers = true): Promise<void> => {
-  for (const reporter of reportersIn(context, steers).all) await reporter.conclude(outcome, [], []);
+const reportOutcome = async (context: RunContext, outcome: RunOutcome, isControlCommand = true): Promise<void> => {
+  for (const reporter of buildTestReporters(context, isControlCommand).all) await reporter.conclude(outcome, [], []);
 };
-const written = () =>
+const listWriteRequests = () =>
   server.calls.filter(({ method }) => method !== 'GET').map(({ method, path }: Call) => `${method} ${path}`);
 
-const commentedContext = aContext({
+const commentEventContext = aContext({
   event: 'issue_comment',
   comment: parseCommentEvent({ action: 'created', issue: { number: 7, pull_request: {} }, comment: { id: 1 } }),
 });
 
-/** A scheduled run on the tip of the default branch. */
-const sweeping = aContext({ event: 'schedule', runId: '999', sha: 'tip', pullRequest: null });
-const begunBy = (run: Partial<Rollout['plan']['run']>): Rollout => {
+/** The context of a scheduled sweep, which runs on the tip of the default branch. */
+const sweepContext = aContext({ event: 'schedule', runId: '999', sha: 'tip', pullRequest: null });
+const buildRolloutStartedBy = (run: Partial<Rollout['plan']['run']>): Rollout => {
   const plan = aPlan();
   return { ...promoted, plan: { ...plan, run: { ...plan.run, ...run } } };
 };
 
-describe('a run that steers', () => {
+describe('GitHub reports of a control command', () => {
   test.each([
     ['a refused command', buildRejection('command-refused', 'no')],
     [
       'a command that was handed over',
       { kind: 'accepted', reason: { code: 'handed-over', text: 'x', metric: null }, rollouts: [], failed: false },
     ],
-  ] as const)('says nothing of %s where the rollout is reported', async (_, outcome) => {
-    await conclude(aContext(), outcome);
+  ] as const)('a control command writes no comment or commit status for %s', async (_, outcome) => {
+    await reportOutcome(aContext(), outcome);
 
     expect(server.calls).toEqual([]);
   });
 
-  test('reports the rollout that it had to drive itself', async () => {
-    await conclude(aContext(), { kind: 'finished', rollout: promoted });
+  test('a control command reports a rollout that it had to finish itself', async () => {
+    await reportOutcome(aContext(), { kind: 'finished', rollout: promoted });
 
-    expect(written()).toEqual(['POST /repos/acme/shop/issues/7/comments', 'POST /repos/acme/shop/statuses/c0ffee']);
+    expect(listWriteRequests()).toEqual([
+      'POST /repos/acme/shop/issues/7/comments',
+      'POST /repos/acme/shop/statuses/c0ffee',
+    ]);
   });
 
   test.each(['command-refused', 'untrusted-event'] as const)(
-    'says nothing of a comment that is refused as %s, whatever it asked for',
+    'writes no rollout comment or status for a comment command refused as %s',
     async (code) => {
-      const { comment } = commentedContext;
+      const { comment } = commentEventContext;
 
-      await conclude(commentedContext, buildRejection(code, 'no'), false);
+      await reportOutcome(commentEventContext, buildRejection(code, 'no'), false);
       expect(server.calls).toEqual([]);
-      await conclude({ ...commentedContext, comment: null, origin: 'same' }, buildRejection(code, 'no'), false);
-      expect([comment === null, written().length]).toEqual([false, 2]);
+      await reportOutcome({ ...commentEventContext, comment: null, origin: 'same' }, buildRejection(code, 'no'), false);
+      expect([comment === null, listWriteRequests().length]).toEqual([false, 2]);
     },
   );
 
-  test('is not what a release is: that reports its rejection', async () => {
-    await conclude(aContext(), buildRejection('invalid-config', 'no'), false);
+  test('a rejected release writes both the comment and the commit status', async () => {
+    await reportOutcome(aContext(), buildRejection('invalid-config', 'no'), false);
 
-    expect(written()).toHaveLength(2);
+    expect(listWriteRequests()).toHaveLength(2);
   });
 });
 
-describe('a rollout that another run began', () => {
-  test('is reported on its own pull request and commit', async () => {
-    await conclude(sweeping, { kind: 'finished', rollout: begunBy({ pullRequest: 12, commit: 'beef' }) });
+describe('a rollout that another run started', () => {
+  test('a sweep reports a rollout on the pull request and commit that started it', async () => {
+    await reportOutcome(sweepContext, {
+      kind: 'finished',
+      rollout: buildRolloutStartedBy({ pullRequest: 12, commit: 'beef' }),
+    });
 
-    expect(written()).toEqual(['POST /repos/acme/shop/issues/12/comments', 'POST /repos/acme/shop/statuses/beef']);
+    expect(listWriteRequests()).toEqual([
+      'POST /repos/acme/shop/issues/12/comments',
+      'POST /repos/acme/shop/statuses/beef',
+    ]);
   });
 
-  test('is not reported in another repository', async () => {
-    await conclude(sweeping, { kind: 'finished', rollout: begunBy({ repository: 'acme/cart' }) });
+  test('a sweep does not report a rollout that another repository started', async () => {
+    await reportOutcome(sweepContext, {
+      kind: 'finished',
+      rollout: buildRolloutStartedBy({ repository: 'acme/cart' }),
+    });
 
     expect(server.calls).toEqual([]);
   });
 
-  test('and is replaced by an own one is reported on both, each to its end', async () => {
-    const { all } = reportersIn(aContext({ runId: '999', sha: 'beef', pullRequest: 12 }), false);
-    const old = begunBy({ pullRequest: 7, commit: 'c0ffee' });
-    const own = begunBy({ id: '999', pullRequest: 12, commit: 'beef' });
-    await Promise.all(all.flatMap((reporter) => [reporter.report(old, []), reporter.report(own, [])]));
+  test('reports a replaced rollout and its replacement, each on its own pull request and commit', async () => {
+    const { all } = buildTestReporters(aContext({ runId: '999', sha: 'beef', pullRequest: 12 }), false);
+    const replacedRollout = buildRolloutStartedBy({ pullRequest: 7, commit: 'c0ffee' });
+    const newRollout = buildRolloutStartedBy({ id: '999', pullRequest: 12, commit: 'beef' });
+    await Promise.all(
+      all.flatMap((reporter) => [reporter.report(replacedRollout, []), reporter.report(newRollout, [])]),
+    );
 
-    expect(written().sort()).toEqual([
+    expect(listWriteRequests().sort()).toEqual([
       'POST /repos/acme/shop/issues/12/comments',
       'POST /repos/acme/shop/issues/7/comments',
       'POST /repos/acme/shop/statuses/beef',
@@ -118,38 +132,43 @@ describe('a rollout that another run began', () => {
   });
 });
 
-describe('the pull request of a run', () => {
-  const answering = async (status: number, body: unknown) => {
+describe('withPullRequest', () => {
+  const lookUpPullRequest = async (status: number, body: unknown) => {
     const github = await playGitHub(() => ({ status, body }));
     const context = aContext({ pullRequest: null });
-    const found = await withPullRequest(createGitHubClient({ token: 't', apiUrl: github.url, retryMs: 1 }), context);
+    const resolvedContext = await withPullRequest(
+      createGitHubClient({ token: 't', apiUrl: github.url, retryMs: 1 }),
+      context,
+    );
     await github.close();
-    return [found.pullRequest, github.calls.length];
+    return [resolvedContext.pullRequest, github.calls.length];
   };
 
-  test('is the one that its commit came from', async () => {
-    expect(await answering(200, [{ number: 5, state: 'closed', merged_at: '2026-02-01T00:00:00Z' }])).toEqual([5, 1]);
+  test("finds the merged pull request that the run's commit came from", async () => {
+    expect(await lookUpPullRequest(200, [{ number: 5, state: 'closed', merged_at: '2026-02-01T00:00:00Z' }])).toEqual([
+      5, 1,
+    ]);
   });
 
-  test('is unknown when there is none, or GitHub does not say', async () => {
-    expect(await answering(200, [])).toEqual([null, 1]);
-    expect(await answering(403, { message: 'no' })).toEqual([null, 1]);
+  test('finds no pull request if the commit has none, or if GitHub returns 403', async () => {
+    expect(await lookUpPullRequest(200, [])).toEqual([null, 1]);
+    expect(await lookUpPullRequest(403, { message: 'no' })).toEqual([null, 1]);
   });
 
-  test('is unknown when GitHub takes too long to say', async () => {
+  test('finds no pull request if the lookup times out', async () => {
     const github = await playGitHub(() => ({ status: 200, hang: true }));
     const context = aContext({ pullRequest: null });
 
-    const impatient = createGitHubClient({ token: 't', apiUrl: github.url, waits: within(50), retryMs: 1 });
+    const shortTimeoutClient = createGitHubClient({ token: 't', apiUrl: github.url, waits: within(50), retryMs: 1 });
 
-    expect(await withPullRequest(impatient, context)).toEqual(context);
+    expect(await withPullRequest(shortTimeoutClient, context)).toEqual(context);
     await github.close();
   });
 
-  test('is the event’s where that has one, and nobody is asked without a token', async () => {
+  test('skips the pull request lookup if the event names one, or if there is no token', async () => {
     const context = aContext({ pullRequest: 7 });
 
-    expect(await withPullRequest(client(), context)).toBe(context);
+    expect(await withPullRequest(createTestClient(), context)).toBe(context);
     expect(await withPullRequest(null, aContext({ pullRequest: null }))).toMatchObject({ pullRequest: null });
     expect(server.calls).toEqual([]);
   });

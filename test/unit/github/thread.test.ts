@@ -11,15 +11,19 @@ import type { GitHub } from '../../sandbox/github/index.ts';
 import { clientOf, contextOf, empty, openGitHub, saying } from './commented.ts';
 import { aContext } from './server.ts';
 
-const held = {} as { github: GitHub };
+const sandbox = {} as { github: GitHub };
 beforeAll(async () => {
-  held.github = await openGitHub();
+  sandbox.github = await openGitHub();
 });
-beforeEach(() => empty(held.github));
-afterEach(() => expect(held.github.violations).toEqual([]));
-afterAll(() => held.github.stop());
+beforeEach(() => empty(sandbox.github));
+afterEach(() => expect(sandbox.github.violations).toEqual([]));
+afterAll(() => sandbox.github.stop());
 
-const threadOn = (context: RunContext, command = 'abort', client: GitHubClient | null = clientOf(held.github)) => {
+const openTestThread = (
+  context: RunContext,
+  command = 'abort',
+  client: GitHubClient | null = clientOf(sandbox.github),
+) => {
   const warnings: string[] = [];
   const thread = openCommandThread({
     client,
@@ -30,25 +34,29 @@ const threadOn = (context: RunContext, command = 'abort', client: GitHubClient |
   });
   return { thread, warnings };
 };
-const reactions = () => held.github.reactions.map(({ content }) => content);
-const answers = () => held.github.comments.filter(({ author }) => author.endsWith('[bot]')).map(({ body }) => body);
-const finished = (phase: Rollout['phase']): RunOutcome => ({ kind: 'finished', rollout: aRollout({ phase }) });
-const handedOver: RunOutcome = {
+const listReactions = () => sandbox.github.reactions.map(({ content }) => content);
+const listBotReplies = () =>
+  sandbox.github.comments.filter(({ author }) => author.endsWith('[bot]')).map(({ body }) => body);
+const buildFinishedOutcome = (phase: Rollout['phase']): RunOutcome => ({
+  kind: 'finished',
+  rollout: aRollout({ phase }),
+});
+const handedOverOutcome: RunOutcome = {
   kind: 'accepted',
   reason: { code: 'handed-over', text: 'the run that holds the lock has it', metric: null },
   rollouts: [],
   failed: false,
 };
 
-describe('who asks', () => {
-  test('is whoever started this attempt, not who started the first', () => {
+describe('the actor of a command', () => {
+  test('takes the actor of the current run attempt, not of the first attempt', () => {
     expect(getTriggeringActor(aContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
     expect(getTriggeringActor(aContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
     expect(getTriggeringActor(aContext({ actor: null, triggeringActor: null }))).toBeNull();
   });
 
   test.each(['workflow_dispatch', 'schedule', 'push', 'workflow_run', ''])(
-    'in a job of the event %j is taken at its word',
+    'trusts the actor of a %j event without a permission check',
     async (event) => {
       expect(await authorizeCommandActor(aContext({ event }), null, 'abort')).toEqual({
         ok: { by: 'mona', comment: null },
@@ -64,62 +72,67 @@ describe('who asks', () => {
     'watch',
     'gollum',
     'new_event',
-  ])('in an event that anybody can cause, %s, is not', async (event) => {
-    expect(await authorizeCommandActor(aContext({ event }), clientOf(held.github), 'status')).toEqual({
+  ])('refuses a command on the event %s, which anyone can trigger', async (event) => {
+    expect(await authorizeCommandActor(aContext({ event }), clientOf(sandbox.github), 'status')).toEqual({
       refused: { code: 'untrusted-event', text: expect.stringContaining(`\`${event}\``), metric: null },
     });
   });
 
-  test.each(['fork', 'unknown'] as const)('from a pull request of origin %s is refused', async (origin) => {
-    const context = aContext({ event: 'pull_request_target', origin });
+  test.each(['fork', 'unknown'] as const)(
+    'refuses a command from a pull request whose origin is %s',
+    async (origin) => {
+      const context = aContext({ event: 'pull_request_target', origin });
 
-    expect(await authorizeCommandActor(context, clientOf(held.github), 'abort')).toMatchObject({
-      refused: { code: 'untrusted-event' },
-    });
-  });
+      expect(await authorizeCommandActor(context, clientOf(sandbox.github), 'abort')).toMatchObject({
+        refused: { code: 'untrusted-event' },
+      });
+    },
+  );
 
-  test('in a comment is proven, also on a fork’s pull request', async () => {
-    const comment = saying(held.github, '/canary abort');
+  test('verifies the author of a comment command, even if the pull request may be from a fork', async () => {
+    const comment = saying(sandbox.github, '/canary abort');
 
-    expect(await authorizeCommandActor(contextOf(comment), clientOf(held.github), 'abort')).toMatchObject({
+    expect(await authorizeCommandActor(contextOf(comment), clientOf(sandbox.github), 'abort')).toMatchObject({
       ok: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 
-  test('in a comment for a rollback is told where to start it, and nothing else', async () => {
-    const context = contextOf(saying(held.github, '/canary rollback'));
-    const asker = await authorizeCommandActor(context, clientOf(held.github), 'rollback');
+  test('refuses `/canary rollback` in a comment, and replies with a link to the workflow', async () => {
+    const context = contextOf(saying(sandbox.github, '/canary rollback'));
+    const authorization = await authorizeCommandActor(context, clientOf(sandbox.github), 'rollback');
 
-    expect(asker).toEqual({
+    expect(authorization).toEqual({
       refused: { code: 'command-refused', text: expect.stringContaining(context.workflowUrl ?? '-'), metric: null },
     });
-    if ('ok' in asker) return;
-    await threadOn(context, 'rollback').thread.conclude(buildRejection(asker.refused.code, asker.refused.text));
-    expect(answers()).toEqual([
+    if ('ok' in authorization) return;
+    await openTestThread(context, 'rollback').thread.conclude(
+      buildRejection(authorization.refused.code, authorization.refused.text),
+    );
+    expect(listBotReplies()).toEqual([
       expect.stringContaining(
         'manually: [this workflow](https://example.invalid/acme/shop/actions/workflows/chatops.yml).',
       ),
     ]);
   });
 
-  test('in a comment for a rollback without rights is told so', async () => {
-    held.github.roles['mona'] = 'read';
-    const context = contextOf(saying(held.github, '/canary rollback'));
+  test('refuses `/canary rollback` from a user without write access, and names the role', async () => {
+    sandbox.github.roles['mona'] = 'read';
+    const context = contextOf(saying(sandbox.github, '/canary rollback'));
 
-    expect(await authorizeCommandActor(context, clientOf(held.github), 'rollback')).toMatchObject({
+    expect(await authorizeCommandActor(context, clientOf(sandbox.github), 'rollback')).toMatchObject({
       refused: { text: expect.stringContaining('role `read`') },
     });
   });
 });
 
-describe('the answer to a comment', () => {
-  test('is an eye at once, and a thumb when the command was handed over', async () => {
-    const { thread, warnings } = threadOn(contextOf(saying(held.github, '/canary abort')));
+describe('the reply to a comment command', () => {
+  test('reacts with `eyes` at once, and with `+1` when the command is handed over', async () => {
+    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
     thread.seen();
-    await thread.conclude(handedOver);
+    await thread.conclude(handedOverOutcome);
 
-    expect(reactions()).toEqual(['eyes', '+1']);
-    expect(answers()).toEqual([]);
+    expect(listReactions()).toEqual(['eyes', '+1']);
+    expect(listBotReplies()).toEqual([]);
     expect(warnings).toEqual([]);
   });
 
@@ -132,62 +145,62 @@ describe('the answer to a comment', () => {
     ['resume', 'left', 'rocket'],
     ['pause', 'left', 'rocket'],
     ['pause', 'rolled-back', 'confused'],
-  ] as const)('to %s that ended as %s is %s', async (command, phase, reaction) => {
-    const { thread } = threadOn(contextOf(saying(held.github, `/canary ${command}`)), command);
-    await thread.conclude(finished(phase));
+  ] as const)('reacts to `/canary %s` that ends in phase %s with `%s`', async (command, phase, reaction) => {
+    const { thread } = openTestThread(contextOf(saying(sandbox.github, `/canary ${command}`)), command);
+    await thread.conclude(buildFinishedOutcome(phase));
 
-    expect(reactions()).toEqual([reaction]);
-    expect(answers()).toEqual([]);
+    expect(listReactions()).toEqual([reaction]);
+    expect(listBotReplies()).toEqual([]);
   });
 
-  test('to status says what there is', async () => {
-    const { thread } = threadOn(contextOf(saying(held.github, '/canary status')), 'status');
+  test('replies to `/canary status` with a comment, even if no rollout is open', async () => {
+    const { thread } = openTestThread(contextOf(saying(sandbox.github, '/canary status')), 'status');
     const reason = { code: 'no-rollout', text: 'No rollout is open.', metric: null } as const;
     await thread.conclude({ kind: 'accepted', reason, rollouts: [], failed: false });
 
-    expect(reactions()).toEqual(['+1']);
-    expect(answers()).toEqual([expect.stringMatching(/no rollout is open/i)]);
+    expect(listReactions()).toEqual(['+1']);
+    expect(listBotReplies()).toEqual([expect.stringMatching(/no rollout is open/i)]);
   });
 
-  test('that is a refusal says why, in one short comment', async () => {
-    const { thread } = threadOn(contextOf(saying(held.github, '/canary abort')));
+  test('replies to a refused command with `-1` and one short comment that gives the reason', async () => {
+    const { thread } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
     await thread.conclude(buildRejection('command-refused', 'mona has the role `read`; it takes `write` or more.'));
 
-    expect(reactions()).toEqual(['-1']);
-    expect(answers()).toEqual([
+    expect(listReactions()).toEqual(['-1']);
+    expect(listBotReplies()).toEqual([
       '👎 `/canary abort` by `mona` was refused: mona has the role `read`; it takes `write` or more. ([details](https://example.invalid/acme/shop/actions/runs/812/attempts/1))',
     ]);
   });
 
-  test('shows hostile text as text', async () => {
-    const { thread } = threadOn(contextOf(saying(held.github, '/canary abort')));
+  test('escapes HTML, mentions, links and commands in a reply', async () => {
+    const { thread } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
     await thread.conclude(
       buildRejection('command-refused', '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort'),
     );
 
-    const [body = ''] = answers();
+    const [body = ''] = listBotReplies();
     expect(body).not.toMatch(/<img|<\/details>|@everyone|\]\(https:\/\/evil|\n/);
     expect(body).not.toMatch(/^\/canary/m);
   });
 
-  test('that GitHub refuses is one warning, and no further attempt', async () => {
-    held.github.faults.push({
+  test('warns once and stops trying if GitHub returns 403 for a reaction', async () => {
+    sandbox.github.faults.push({
       answer: { kind: 'status', code: 403, message: 'Resource not accessible by integration' },
     });
-    const { thread, warnings } = threadOn(contextOf(saying(held.github, '/canary abort')));
+    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
     thread.seen();
     await thread.conclude(buildRejection('command-refused', 'no'));
 
     expect(warnings).toEqual([expect.stringMatching(/comment.*pull-requests: write/)]);
-    expect(held.github.requests).toHaveLength(1);
+    expect(sandbox.github.requests).toHaveLength(1);
   });
 
-  test('to a comment that is gone is still written in the thread', async () => {
-    const { thread, warnings } = threadOn(contextOf(saying(held.github, '/canary abort')));
-    held.github.comments.length = 0;
+  test("still replies on the pull request if the command's comment was deleted", async () => {
+    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
+    sandbox.github.comments.length = 0;
     await thread.conclude(buildRejection('command-refused', 'the comment is not there any more'));
 
-    expect(answers()).toHaveLength(1);
+    expect(listBotReplies()).toHaveLength(1);
     expect(warnings).toEqual([]);
   });
 
@@ -195,19 +208,19 @@ describe('the answer to a comment', () => {
     ['a bot', (github: GitHub) => contextOf(saying(github, '/canary abort', 'helper[bot]'))],
     ['a deletion', (github: GitHub) => contextOf(saying(github, '/canary abort'), { action: 'deleted' })],
     ['a job', () => aContext({ event: 'workflow_dispatch' })],
-  ] as const)('to %s is silence', async (_, contextIn) => {
-    const { thread } = threadOn(contextIn(held.github));
+  ] as const)('sends no reaction or reply to %s', async (_, buildContext) => {
+    const { thread } = openTestThread(buildContext(sandbox.github));
     thread.seen();
     await thread.conclude(buildRejection('untrusted-event', 'no'));
 
-    expect(held.github.requests).toEqual([]);
+    expect(sandbox.github.requests).toEqual([]);
   });
 
-  test('without a token is silence', async () => {
-    const { thread, warnings } = threadOn(contextOf(saying(held.github, '/canary abort')), 'abort', null);
+  test('sends no reaction or reply without a token, and does not warn', async () => {
+    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')), 'abort', null);
     thread.seen();
-    await thread.conclude(handedOver);
+    await thread.conclude(handedOverOutcome);
 
-    expect([held.github.requests, warnings]).toEqual([[], []]);
+    expect([sandbox.github.requests, warnings]).toEqual([[], []]);
   });
 });

@@ -11,8 +11,8 @@ afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 });
 
-/** `timeoutMs`: short only where no answer will come; a busy machine answers late. */
-const wholeRun = async (apiUrl: string, timeoutMs = 10_000) => {
+/** Pass a short `timeoutMs` only if the server never responds, because a busy machine responds late. */
+const reportWholeRollout = async (apiUrl: string, timeoutMs = 10_000) => {
   const warnings: string[] = [];
   const { all, commentUrl } = buildGitHubReporters({
     client: createGitHubClient({
@@ -32,24 +32,24 @@ const wholeRun = async (apiUrl: string, timeoutMs = 10_000) => {
     now: () => at('10:04:39'),
     warn: (text) => warnings.push(text),
   });
-  const gitHubOnly = all.filter(({ name }) => name !== 'summary');
+  const apiReporters = all.filter(({ name }) => name !== 'summary');
   for (const step of [1, 2, 3]) {
     const steps = aRollout().steps.slice(0, step);
-    for (const reporter of gitHubOnly) await reporter.report(aRollout({ steps }), []);
+    for (const reporter of apiReporters) await reporter.report(aRollout({ steps }), []);
   }
-  for (const reporter of gitHubOnly) await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
+  for (const reporter of apiReporters) await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
   return { warnings, commentUrl: commentUrl() };
 };
 
-const against = async (answer: () => Answer, timeoutMs?: number) => {
-  const server = await playGitHub(answer);
+const reportToScriptedGitHub = async (respond: () => Answer, timeoutMs?: number) => {
+  const server = await playGitHub(respond);
   servers.push(server);
-  return { ...(await wholeRun(server.url, timeoutMs)), server };
+  return { ...(await reportWholeRollout(server.url, timeoutMs)), server };
 };
 
-describe('GitHub in trouble', () => {
-  test('403 is one warning for each reporter, names the permission, and ends the tries', async () => {
-    const { warnings, server } = await against(() => ({
+describe('GitHub API errors', () => {
+  test('on a 403, each reporter warns once, names the missing permission, and stops trying', async () => {
+    const { warnings, server } = await reportToScriptedGitHub(() => ({
       status: 403,
       body: { message: 'Resource not accessible by integration' },
     }));
@@ -87,32 +87,41 @@ describe('GitHub in trouble', () => {
     ],
     ['no answer', { status: 200, hang: true }, 'is unreachable (no response within 0.3s)'],
     ['JSON of another shape', { status: 200, body: { unexpected: true } }, null],
-  ] as const)('%s is at most one warning for each reporter and no throw', async (_, answer, words) => {
-    const { warnings, commentUrl } = await against(() => answer, 'hang' in answer ? 300 : undefined);
+  ] as const)(
+    "each reporter warns at most once, and does not throw, if GitHub's response is: %s",
+    async (_, response, expectedText) => {
+      const { warnings, commentUrl } = await reportToScriptedGitHub(
+        () => response,
+        'hang' in response ? 300 : undefined,
+      );
 
-    expect(warnings).toHaveLength(words === null ? 0 : 2);
-    for (const warning of warnings) expect(warning).toContain(words);
-    expect(commentUrl).toBeNull();
-  });
+      expect(warnings).toHaveLength(expectedText === null ? 0 : 2);
+      for (const warning of warnings) expect(warning).toContain(expectedText);
+      expect(commentUrl).toBeNull();
+    },
+  );
 
-  test('nobody listening is one warning for each reporter', async () => {
+  test('each reporter warns once, without the token, if GitHub refuses the connection', async () => {
     const server = await playGitHub(() => ({ status: 200 }));
     await server.close();
 
-    const { warnings } = await wholeRun(server.url);
+    const { warnings } = await reportWholeRollout(server.url);
 
     expect(warnings).toHaveLength(2);
     expect(warnings[0]).toContain('ECONNREFUSED');
     expect(warnings.join()).not.toContain('secret-token');
   });
 
-  test('a hostile message stays on one line', async () => {
-    const { warnings } = await against(() => ({ status: 422, body: { message: 'a\n::error::b\u202e' } }));
+  test('keeps a GitHub error message with control characters on one line', async () => {
+    const { warnings } = await reportToScriptedGitHub(() => ({
+      status: 422,
+      body: { message: 'a\n::error::b\u202e' },
+    }));
 
     expect(warnings[0]).toContain('(a ::error::b⟨U+202E⟩)');
   });
 
-  test('a short retry-after is honoured, once', async () => {
+  test('retries a GitHub request after a 429 with a short `retry-after`', async () => {
     let calls = 0;
     const server = await playGitHub(() => {
       calls += 1;
@@ -120,16 +129,16 @@ describe('GitHub in trouble', () => {
     });
     servers.push(server);
 
-    const answer = await createGitHubClient({ token: 't', apiUrl: server.url }).call('GET /user', {});
+    const result = await createGitHubClient({ token: 't', apiUrl: server.url }).call('GET /user', {});
 
-    expect(answer).toEqual({ ok: true, value: [] });
+    expect(result).toEqual({ ok: true, value: [] });
     expect(calls).toBe(2);
   });
 
   test.each([
     ['a comment that met a server error is not sent again, since it may stand there', 'issues/{sha}/comments', 1],
     ['a status that met a server error is sent again, since only the last one counts', 'statuses/{sha}', 2],
-  ])('%s', async (_, route, calls) => {
+  ])('retry after a GitHub 500: %s', async (_, route, calls) => {
     const server = await playGitHub(() => ({ status: 500 }));
     servers.push(server);
 
@@ -145,7 +154,7 @@ describe('GitHub in trouble', () => {
     expect(server.calls).toHaveLength(calls);
   });
 
-  test('without a token there is one warning, and the summary is still written', () => {
+  test('warns once without a token, and keeps only the job summary reporter', () => {
     const warnings: string[] = [];
 
     const { all } = buildGitHubReporters({

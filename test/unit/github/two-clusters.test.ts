@@ -15,7 +15,7 @@ import { aPlan, aRollout, at } from '../../fakes/rollout.ts';
 import { promoted, rolledBack } from '../../fakes/stories.ts';
 import { type Answer, aContext, type Call, commentStore, type FakeGitHub, playGitHub } from './server.ts';
 
-const [EU, US] = ['aaaaaaaaaa', 'bbbbbbbbbb'];
+const [EU_FINGERPRINT, US_FINGERPRINT] = ['aaaaaaaaaa', 'bbbbbbbbbb'];
 const MARKER = '<!-- canary-rollout:shop/checkout -->';
 const BOT = { type: 'Bot', login: 'github-actions[bot]' };
 
@@ -23,26 +23,26 @@ let store: ReturnType<typeof commentStore>;
 let statuses: Call['body'][];
 let server: FakeGitHub;
 let folder: string;
-let tellsStatuses: boolean;
-let listsComments: boolean;
+let canListStatuses: boolean;
+let canListComments: boolean;
 
-/** The newest of each name on a commit, as GitHub combines them. */
-const combined = (sha: string): Answer => {
-  const own = statuses.filter((status) => status['sha'] === sha);
-  const latest = new Map(own.map((status) => [status['context'], status]));
+/** Builds GitHub's combined status of a commit, which has the newest status of each name. */
+const buildCombinedStatusResponse = (sha: string): Answer => {
+  const commitStatuses = statuses.filter((status) => status['sha'] === sha);
+  const latest = new Map(commitStatuses.map((status) => [status['context'], status]));
   return { status: 200, body: { statuses: [...latest.values()] } };
 };
 
 beforeEach(async () => {
   store = commentStore();
   statuses = [];
-  tellsStatuses = true;
-  listsComments = true;
+  canListStatuses = true;
+  canListComments = true;
   folder = mkdtempSync(join(tmpdir(), 'two-clusters-'));
   server = await playGitHub((call) => {
     const sha = call.path.split('/').at(-2) ?? '';
-    if (call.path.endsWith('/status')) return tellsStatuses ? combined(sha) : { status: 403 };
-    if (call.method === 'GET' && !listsComments) return { status: 502 };
+    if (call.path.endsWith('/status')) return canListStatuses ? buildCombinedStatusResponse(sha) : { status: 403 };
+    if (call.method === 'GET' && !canListComments) return { status: 502 };
     if (!call.path.includes('/statuses/')) return store.answer(call);
     statuses.push({ ...call.body, sha: call.path.split('/').at(-1) });
     return { status: 201 };
@@ -54,13 +54,16 @@ afterEach(async () => {
 });
 
 interface RunOptions {
-  /** null: it cannot be told which one it is. Of several, the last one stays. */
+  /**
+   * The cluster's fingerprint, or null if the cluster cannot be identified. A list gives one value per lookup, and its
+   * last value repeats.
+   */
   readonly mark?: string | null | readonly (string | null)[];
   readonly cluster?: string;
   readonly context?: Partial<RunContext>;
 }
 
-const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
+const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
   const warnings: string[] = [];
   const marks = Array.isArray(mark) ? [...mark] : [mark];
   const { all, reportPath } = buildGitHubReporters({
@@ -76,7 +79,7 @@ const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
     warn: (text) => warnings.push(text),
     clusterMark: async () => (marks.length > 1 ? marks.shift() : marks[0]),
   });
-  const named = (rollout: Rollout): Rollout => {
+  const withRunIdentity = (rollout: Rollout): Rollout => {
     const run = { ...rollout.plan.run, commit: context.sha ?? 'c0ffee', ...(cluster === undefined ? {} : { cluster }) };
     return { ...rollout, plan: { ...rollout.plan, run } };
   };
@@ -85,51 +88,51 @@ const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
   return {
     warnings,
     summary: () => readFileSync(reportPath() ?? '', 'utf8'),
-    report: (step = 2) => Promise.all(all.map((reporter) => reporter.report(named(aRollout({ step })), []))),
-    end: (rollout: Rollout) => endAsSaved(named(rollout)),
+    report: (step = 2) => Promise.all(all.map((reporter) => reporter.report(withRunIdentity(aRollout({ step })), []))),
+    end: (rollout: Rollout) => endAsSaved(withRunIdentity(rollout)),
     endAsSaved,
     reject: () =>
-      Promise.all(all.map((one) => one.conclude(buildRejection('cluster-unreachable', 'no answer'), [], []))),
+      Promise.all(all.map((reporter) => reporter.conclude(buildRejection('cluster-unreachable', 'no answer'), [], []))),
   };
 };
 
-const headlines = (): readonly string[] =>
+const listCommentHeadlines = (): readonly string[] =>
   store.comments.map(({ body }) => /^### (.*?)(?: after| · |$)/m.exec(String(body))?.[1] ?? '');
-const verdicts = (): readonly unknown[] => [
+const listLatestStatuses = (): readonly unknown[] => [
   ...new Map(statuses.map((status) => [status['context'], status['state']])).entries(),
 ];
 
-const PROMOTED = '🟢 checkout: `1.4.2` serves all traffic';
-const ROLLED_BACK = '🔴 checkout: `1.4.2` rolled back at 20%';
+const PROMOTED_HEADLINE = '🟢 checkout: `1.4.2` serves all traffic';
+const ROLLED_BACK_HEADLINE = '🔴 checkout: `1.4.2` rolled back at 20%';
 
-describe('the same Deployment in two clusters without names', () => {
-  test('has both verdicts on the pull request and the commit, though both runs began together', async () => {
-    const [eu, us] = [aRun({ mark: EU }), aRun({ mark: US })];
+describe('the same Deployment in two unnamed clusters', () => {
+  test('keeps a comment and a status for each of two unnamed clusters whose runs start together', async () => {
+    const [eu, us] = [createReportingRun({ mark: EU_FINGERPRINT }), createReportingRun({ mark: US_FINGERPRINT })];
     await Promise.all([eu.report(), us.report()]);
     await eu.end(rolledBack);
     await us.end(promoted);
 
-    expect([...headlines()].sort()).toEqual([PROMOTED, ROLLED_BACK].sort());
+    expect([...listCommentHeadlines()].sort()).toEqual([PROMOTED_HEADLINE, ROLLED_BACK_HEADLINE].sort());
     expect(
-      verdicts()
+      listLatestStatuses()
         .map((verdict) => String((verdict as string[])[1]))
         .sort(),
     ).toEqual(['failure', 'success']);
   });
 
-  test('has them though both took the comment that an earlier version left', async () => {
+  test("keeps a comment for each unnamed cluster, even if both adopted an older version's comment", async () => {
     store.comments.push({ id: 1, body: `${MARKER}\nold`, user: BOT });
-    const [eu, us] = [aRun({ mark: EU }), aRun({ mark: US })];
+    const [eu, us] = [createReportingRun({ mark: EU_FINGERPRINT }), createReportingRun({ mark: US_FINGERPRINT })];
     await Promise.all([eu.report(), us.report()]);
     await eu.end(rolledBack);
     await us.end(promoted);
 
-    expect([...headlines()].sort()).toEqual([PROMOTED, ROLLED_BACK].sort());
+    expect([...listCommentHeadlines()].sort()).toEqual([PROMOTED_HEADLINE, ROLLED_BACK_HEADLINE].sort());
   });
 
-  test('is told so in log, summary and comment, with the line that helps', async () => {
-    await aRun({ mark: EU }).end(rolledBack);
-    const us = aRun({ mark: US });
+  test('suggests `cluster-name` in the log, summary and comment if a second unnamed cluster reports', async () => {
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    const us = createReportingRun({ mark: US_FINGERPRINT });
     await us.end(promoted);
 
     expect(us.warnings).toHaveLength(2);
@@ -138,135 +141,141 @@ describe('the same Deployment in two clusters without names', () => {
       expect(text).toMatch(/`cluster-name: NAME`/);
   });
 
-  test('finds the comment and the status of each again', async () => {
-    for (const end of [rolledBack, promoted]) {
-      await aRun({ mark: EU }).end(promoted);
-      await aRun({ mark: US }).end(end);
+  test("reuses each unnamed cluster's comment and commit status in later runs", async () => {
+    for (const finalRollout of [rolledBack, promoted]) {
+      await createReportingRun({ mark: EU_FINGERPRINT }).end(promoted);
+      await createReportingRun({ mark: US_FINGERPRINT }).end(finalRollout);
     }
 
-    expect(headlines()).toEqual([PROMOTED, PROMOTED]);
-    expect(verdicts()).toEqual([
+    expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE, PROMOTED_HEADLINE]);
+    expect(listLatestStatuses()).toEqual([
       ['canary-rollout/shop/checkout', 'success'],
-      [`canary-rollout/shop/checkout (cluster ${US})`, 'success'],
+      [`canary-rollout/shop/checkout (cluster ${US_FINGERPRINT})`, 'success'],
     ]);
   });
 
-  test('keeps the verdict on a newer commit when a release of an older one ends later in the other cluster', async () => {
-    const [eu, us] = [aRun({ mark: EU }), aRun({ mark: US, context: { sha: 'beef' } })];
+  test("keeps a newer commit's result if an older commit's release ends later in another cluster", async () => {
+    const [eu, us] = [
+      createReportingRun({ mark: EU_FINGERPRINT }),
+      createReportingRun({ mark: US_FINGERPRINT, context: { sha: 'beef' } }),
+    ];
     await eu.report();
     await us.report();
     await us.end(rolledBack);
     await eu.end(promoted);
 
-    expect([...headlines()].sort()).toEqual([PROMOTED, ROLLED_BACK].sort());
+    expect([...listCommentHeadlines()].sort()).toEqual([PROMOTED_HEADLINE, ROLLED_BACK_HEADLINE].sort());
   });
 
-  test('keeps both verdicts though GitHub stops telling which statuses are there', async () => {
-    const [eu, us] = [aRun({ mark: EU }), aRun({ mark: US })];
+  test("keeps both clusters' commit statuses if listing statuses starts to fail", async () => {
+    const [eu, us] = [createReportingRun({ mark: EU_FINGERPRINT }), createReportingRun({ mark: US_FINGERPRINT })];
     await eu.end(rolledBack);
     await us.report();
-    tellsStatuses = false;
+    canListStatuses = false;
     await us.end(promoted);
 
-    expect(verdicts()).toEqual([
+    expect(listLatestStatuses()).toEqual([
       ['canary-rollout/shop/checkout', 'failure'],
-      [`canary-rollout/shop/checkout (cluster ${US})`, 'success'],
+      [`canary-rollout/shop/checkout (cluster ${US_FINGERPRINT})`, 'success'],
     ]);
   });
 
-  test('keeps its verdict when a run reaches neither cluster', async () => {
-    await aRun({ mark: EU }).end(rolledBack);
-    await aRun({ mark: null }).reject();
+  test("a run that cannot reach its cluster does not overwrite a cluster's comment", async () => {
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: null }).reject();
 
-    expect(headlines()).toEqual([ROLLED_BACK]);
+    expect(listCommentHeadlines()).toEqual([ROLLED_BACK_HEADLINE]);
   });
 });
 
 describe('a cluster that gets a name', () => {
-  test('goes on with the comment that it had without one, or that an earlier version left', async () => {
-    await aRun({ mark: EU }).end(rolledBack);
-    await aRun({ mark: EU, cluster: 'eu' }).end(promoted);
+  test('a newly named cluster reuses its unnamed comment, or the comment of an older version', async () => {
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promoted);
     expect(store.comments).toHaveLength(1);
     expect(store.comments[0]?.['body']).toContain('checkout@eu');
 
     store.comments.splice(0, 1, { id: 1, body: `${MARKER}\nold`, user: BOT });
-    await aRun({ mark: EU, cluster: 'eu' }).end(promoted);
+    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promoted);
     expect(store.comments).toHaveLength(1);
   });
 
-  test('leaves the comment of another cluster alone', async () => {
-    await aRun({ mark: US }).end(rolledBack);
-    await aRun({ mark: EU, cluster: 'eu' }).end(promoted);
+  test("a newly named cluster leaves another cluster's comment unchanged", async () => {
+    await createReportingRun({ mark: US_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promoted);
 
     expect(store.comments).toHaveLength(2);
     expect(store.comments[0]?.['body']).not.toContain('@eu');
   });
 });
 
-describe('one cluster without a name', () => {
-  test('that is made anew for each commit keeps one comment, and nobody is warned', async () => {
-    await aRun({ mark: EU }).end(rolledBack);
-    const next = aRun({ mark: US, context: { sha: 'beef' } });
-    await next.end(promoted);
+describe('a single unnamed cluster', () => {
+  test('keeps one comment, without a warning, if the cluster is recreated for each commit', async () => {
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    const nextRun = createReportingRun({ mark: US_FINGERPRINT, context: { sha: 'beef' } });
+    await nextRun.end(promoted);
 
-    expect(headlines()).toEqual([PROMOTED]);
-    expect(next.warnings).toEqual([]);
+    expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
+    expect(nextRun.warnings).toEqual([]);
   });
 
-  test('has no comment that stays at the beginning of a run whose cluster could not be told then', async () => {
-    await aRun({ mark: EU }).end(rolledBack);
-    // The comment and the status ask once each.
-    const again = aRun({ mark: [null, null, EU] });
-    await again.report();
-    await again.end(promoted);
+  test('finishes the comment that a run started before it could identify its cluster', async () => {
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    // The comment reporter and the status reporter each look up the fingerprint once.
+    const secondRun = createReportingRun({ mark: [null, null, EU_FINGERPRINT] });
+    await secondRun.report();
+    await secondRun.end(promoted);
 
-    expect(headlines()).toEqual([ROLLED_BACK, PROMOTED]);
+    expect(listCommentHeadlines()).toEqual([ROLLED_BACK_HEADLINE, PROMOTED_HEADLINE]);
   });
 
-  test('has its verdict on the pull request though GitHub stops telling which comments are there', async () => {
-    const eu = aRun({ mark: EU });
+  test('writes the result to the comment even if listing comments starts to fail', async () => {
+    const eu = createReportingRun({ mark: EU_FINGERPRINT });
     await eu.report();
-    listsComments = false;
+    canListComments = false;
     await eu.end(promoted);
 
-    expect(headlines()).toEqual([PROMOTED]);
+    expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
   });
 
-  test('asks GitHub for comments and statuses a few times, however often a long release is reported', async () => {
-    const eu = aRun({ mark: EU });
+  test('makes at most six GET requests to GitHub, however often a long release reports', async () => {
+    const eu = createReportingRun({ mark: EU_FINGERPRINT });
     for (let step = 0; step < 30; step += 1) await eu.report(step);
     await eu.end(promoted);
 
     expect(statuses.length).toBeGreaterThan(5);
     expect(server.calls.filter(({ method }) => method === 'GET').length).toBeLessThanOrEqual(6);
-    expect(headlines()).toEqual([PROMOTED]);
+    expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
   });
 
-  test('is reported as ever where it cannot be told from others', async () => {
-    await aRun({ mark: null }).end(rolledBack);
-    await aRun({ mark: null }).end(promoted);
+  test('uses the plain marker and status name if the cluster cannot be identified', async () => {
+    await createReportingRun({ mark: null }).end(rolledBack);
+    await createReportingRun({ mark: null }).end(promoted);
 
-    expect(headlines()).toEqual([PROMOTED]);
+    expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
     expect(store.comments[0]?.['body']).toMatch(/^<!-- canary-rollout:shop\/checkout -->\n### /);
-    expect(verdicts()).toEqual([['canary-rollout/shop/checkout', 'success']]);
+    expect(listLatestStatuses()).toEqual([['canary-rollout/shop/checkout', 'success']]);
   });
 
-  test('has a status though GitHub does not tell of those that are there', async () => {
-    tellsStatuses = false;
-    await aRun({ mark: EU }).end(promoted);
+  test('sets the commit status even if listing statuses fails', async () => {
+    canListStatuses = false;
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(promoted);
 
-    expect(verdicts()).toEqual([['canary-rollout/shop/checkout', 'success']]);
+    expect(listLatestStatuses()).toEqual([['canary-rollout/shop/checkout', 'success']]);
   });
 });
 
-describe('a cluster with a name', () => {
-  test('has a comment and a status of its own, which say the name', async () => {
-    await aRun({ mark: EU }).end(rolledBack);
-    const us = aRun({ mark: US, cluster: 'us-east' });
+describe('a named cluster', () => {
+  test('a named cluster gets its own comment and commit status, which show its name', async () => {
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    const us = createReportingRun({ mark: US_FINGERPRINT, cluster: 'us-east' });
     await us.end(promoted);
 
-    expect(headlines()).toEqual([ROLLED_BACK, '🟢 checkout in us-east: `1.4.2` serves all traffic']);
-    expect(verdicts()).toEqual([
+    expect(listCommentHeadlines()).toEqual([
+      ROLLED_BACK_HEADLINE,
+      '🟢 checkout in us-east: `1.4.2` serves all traffic',
+    ]);
+    expect(listLatestStatuses()).toEqual([
       ['canary-rollout/shop/checkout', 'failure'],
       ['canary-rollout/shop/checkout (us-east)', 'success'],
     ]);
@@ -274,18 +283,21 @@ describe('a cluster with a name', () => {
     expect(us.warnings).toEqual([]);
   });
 
-  test('keeps them when a run without the name ends its rollout', async () => {
-    await aRun({ cluster: 'us-east' }).report();
+  test("a sweep without `cluster-name` updates the named cluster's comment and commit status", async () => {
+    await createReportingRun({ cluster: 'us-east' }).report();
     const plan = aPlan();
     const rollout = { ...promoted, plan: { ...plan, run: { ...plan.run, cluster: 'us-east' } } };
-    const sweep = aRun({ mark: US, context: { event: 'schedule', runId: '999', sha: 'tip', pullRequest: null } });
+    const sweep = createReportingRun({
+      mark: US_FINGERPRINT,
+      context: { event: 'schedule', runId: '999', sha: 'tip', pullRequest: null },
+    });
     await sweep.endAsSaved(rollout);
 
-    expect(headlines()).toEqual(['🟢 checkout in us-east: `1.4.2` serves all traffic']);
-    expect(verdicts()).toEqual([['canary-rollout/shop/checkout (us-east)', 'success']]);
+    expect(listCommentHeadlines()).toEqual(['🟢 checkout in us-east: `1.4.2` serves all traffic']);
+    expect(listLatestStatuses()).toEqual([['canary-rollout/shop/checkout (us-east)', 'success']]);
   });
 
-  test('is named in the answer to a comment that several clusters answer', async () => {
+  test('names the cluster in the reply to a comment command', async () => {
     const payload = {
       action: 'created',
       issue: { number: 7, pull_request: {} },
@@ -309,7 +321,7 @@ describe('a cluster with a name', () => {
     expect(store.comments.map(({ body }) => body)).toEqual([expect.stringContaining('was refused in us-east: no')]);
   });
 
-  const PLACES = [
+  const DISTINCT_TARGETS = [
     { namespace: 'a', deployment: 'b' },
     { namespace: 'a', deployment: 'b', cluster: 'c' },
     { namespace: 'a', deployment: 'b', cluster: 'b/c' },
@@ -322,13 +334,15 @@ describe('a cluster with a name', () => {
     { namespace: 'x'.repeat(63), deployment: 'y'.repeat(253), cluster: 'us' },
   ];
 
-  test('shares neither marker nor status with any other', () => {
-    expect(new Set(PLACES.map(buildCommentMarker)).size).toBe(PLACES.length);
-    expect(new Set(PLACES.map(buildCommitStatusName)).size).toBe(PLACES.length);
-    expect(Math.max(...PLACES.map((place) => buildCommitStatusName(place).length))).toBeLessThanOrEqual(255);
+  test('gives each target a unique marker, and a unique status name of at most 255 characters', () => {
+    expect(new Set(DISTINCT_TARGETS.map(buildCommentMarker)).size).toBe(DISTINCT_TARGETS.length);
+    expect(new Set(DISTINCT_TARGETS.map(buildCommitStatusName)).size).toBe(DISTINCT_TARGETS.length);
+    expect(Math.max(...DISTINCT_TARGETS.map((target) => buildCommitStatusName(target).length))).toBeLessThanOrEqual(
+      255,
+    );
   });
 
-  test('cannot break out of the marker, whatever a saved rollout says', () => {
+  test('escapes a cluster name so that it cannot break out of the comment marker', () => {
     expect(buildCommentMarker({ ...{ namespace: 'a', deployment: 'b' }, cluster: '--> <img>\n\ud800' })).toMatch(
       /^<!-- [A-Za-z0-9_.:/@]*(?:-[A-Za-z0-9_.:/@]+)* -->$/,
     );

@@ -8,97 +8,100 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const seconds = (): number => performance.now() / 1000;
+const nowInSeconds = (): number => performance.now() / 1000;
 
-/** A request that GitHub answers after so long, or never; whether it did in time. */
-const ask = (waits: GitHubTimeouts, answersAfterMs = Number.POSITIVE_INFINITY): Promise<boolean> =>
-  waits
+/**
+ * Simulates a request that GitHub answers after this delay, or never. Resolves to true if the response came before the
+ * timeout.
+ */
+const simulateRequest = (timeouts: GitHubTimeouts, responseDelayMs = Number.POSITIVE_INFINITY): Promise<boolean> =>
+  timeouts
     .request(
       (signal) =>
         new Promise<void>((resolve, reject) => {
           signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-          if (Number.isFinite(answersAfterMs)) setTimeout(resolve, answersAfterMs);
+          if (Number.isFinite(responseDelayMs)) setTimeout(resolve, responseDelayMs);
         }),
     )
     .then(
       () => {
-        waits.answered();
+        timeouts.answered();
         return true;
       },
       () => false,
     );
 
-/** How long a job stood still for it. */
-const standing = async (waits: GitHubTimeouts, work: () => Promise<unknown>): Promise<number> => {
-  const from = seconds();
-  let until = from;
-  const done = waits.during(work).then(() => {
-    until = seconds();
+/** Returns the number of seconds for which `work` blocked the job. */
+const measureBlockedSeconds = async (timeouts: GitHubTimeouts, work: () => Promise<unknown>): Promise<number> => {
+  const startedAt = nowInSeconds();
+  let endedAt = startedAt;
+  const done = timeouts.during(work).then(() => {
+    endedAt = nowInSeconds();
   });
   await vi.advanceTimersByTimeAsync(120_000);
   await done;
-  return Math.round((until - from) * 100) / 100;
+  return Math.round((endedAt - startedAt) * 100) / 100;
 };
 
-describe('a job waits for GitHub', () => {
-  test('four and a half seconds in all when it never answers: at the start and at the end, whatever is asked', async () => {
-    const waits = createGitHubTimeouts();
+describe("the job's time budget for GitHub", () => {
+  test('blocks the job for 4.5 s in total if GitHub never responds', async () => {
+    const timeouts = createGitHubTimeouts();
 
-    const start = await standing(waits, () => ask(waits));
-    const underWay = ask(waits);
-    const end = await standing(waits, async () => {
-      await underWay;
-      await Promise.all([ask(waits), ask(waits)]);
-      await ask(waits);
+    const blockedAtStart = await measureBlockedSeconds(timeouts, () => simulateRequest(timeouts));
+    const inFlight = simulateRequest(timeouts);
+    const blockedAtEnd = await measureBlockedSeconds(timeouts, async () => {
+      await inFlight;
+      await Promise.all([simulateRequest(timeouts), simulateRequest(timeouts)]);
+      await simulateRequest(timeouts);
     });
-    const after = await standing(waits, () => ask(waits));
+    const blockedAfterwards = await measureBlockedSeconds(timeouts, () => simulateRequest(timeouts));
 
-    expect([start, end, after]).toEqual([3.5, 1, 0]);
-    expect(waits.silentMs() / 1000).toBeCloseTo(4.5, 1);
+    expect([blockedAtStart, blockedAtEnd, blockedAfterwards]).toEqual([3.5, 1, 0]);
+    expect(timeouts.silentMs() / 1000).toBeCloseTo(4.5, 1);
   });
 
-  test('the same when it fell silent at the end, and the last word is still sent', async () => {
-    const waits = createGitHubTimeouts();
-    let last = false;
-    const underWay = ask(waits);
+  test('still sends the final report within the 4.5 s budget after a background request hangs', async () => {
+    const timeouts = createGitHubTimeouts();
+    let isFinalReportAnswered = false;
+    const inFlight = simulateRequest(timeouts);
 
-    const end = await standing(waits, async () => {
-      await underWay;
-      last = await ask(waits, 900);
+    const blockedAtEnd = await measureBlockedSeconds(timeouts, async () => {
+      await inFlight;
+      isFinalReportAnswered = await simulateRequest(timeouts, 900);
     });
 
-    expect([end, last]).toEqual([4.4, true]);
+    expect([blockedAtEnd, isFinalReportAnswered]).toEqual([4.4, true]);
   });
 
-  test('as long as it takes when it is merely slow', async () => {
-    const waits = createGitHubTimeouts();
-    const answers: boolean[] = [];
+  test('waits for every request if GitHub is slow but responds', async () => {
+    const timeouts = createGitHubTimeouts();
+    const results: boolean[] = [];
 
-    const stood = await standing(waits, async () => {
-      for (let request = 0; request < 6; request += 1) answers.push(await ask(waits, 3_000));
+    const blockedSeconds = await measureBlockedSeconds(timeouts, async () => {
+      for (let request = 0; request < 6; request += 1) results.push(await simulateRequest(timeouts, 3_000));
     });
 
-    expect(answers).toEqual([true, true, true, true, true, true]);
-    expect(stood).toBe(18);
+    expect(results).toEqual([true, true, true, true, true, true]);
+    expect(blockedSeconds).toBe(18);
   });
 
-  test('as long as ever when it was silent before, and has answered since', async () => {
-    const waits = createGitHubTimeouts();
-    await standing(waits, () => ask(waits));
-    const back = ask(waits, 8_000);
+  test('restores the full time budget once GitHub responds again', async () => {
+    const timeouts = createGitHubTimeouts();
+    await measureBlockedSeconds(timeouts, () => simulateRequest(timeouts));
+    const recoveredRequest = simulateRequest(timeouts, 8_000);
     await vi.advanceTimersByTimeAsync(8_000);
 
-    const end = await standing(waits, async () => ask(waits, 3_000));
+    const blockedAtEnd = await measureBlockedSeconds(timeouts, async () => simulateRequest(timeouts, 3_000));
 
-    expect([await back, end]).toEqual([true, 3]);
+    expect([await recoveredRequest, blockedAtEnd]).toEqual([true, 3]);
   });
 
-  test('not at all during a rollout, when an answer may take ten seconds', async () => {
-    const waits = createGitHubTimeouts();
+  test('gives a background request to GitHub ten seconds before it times out', async () => {
+    const timeouts = createGitHubTimeouts();
 
-    const answers = Promise.all([ask(waits, 9_900), ask(waits, 10_100)]);
+    const results = Promise.all([simulateRequest(timeouts, 9_900), simulateRequest(timeouts, 10_100)]);
     await vi.advanceTimersByTimeAsync(11_000);
 
-    expect(await answers).toEqual([true, false]);
+    expect(await results).toEqual([true, false]);
   });
 });

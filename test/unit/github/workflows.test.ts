@@ -5,23 +5,23 @@ import { createWorkflowsClient, readDispatchableRef } from '../../../src/github/
 import type { WorkflowRunRequest, Workflows } from '../../../src/ports/workflows.ts';
 import { type GitHub, type GitHubOptions, startGitHub } from '../../sandbox/github/index.ts';
 
-const held: GitHub[] = [];
+const servers: GitHub[] = [];
 afterEach(async () => {
-  for (const github of held.splice(0)) {
+  for (const github of servers.splice(0)) {
     expect(github.violations).toEqual([]);
     await github.stop();
   }
 });
 
-const SMOKE = 'on:\n  workflow_dispatch:\n    inputs:\n      weight: {}\njobs: {}\n';
-const NAMED = `run-name: smoke test \${{ inputs.check-id }}\n${SMOKE.replace('weight:', 'check-id:')}`;
+const SMOKE_WORKFLOW = 'on:\n  workflow_dispatch:\n    inputs:\n      weight: {}\njobs: {}\n';
+const WORKFLOW_WITH_RUN_NAME = `run-name: smoke test \${{ inputs.check-id }}\n${SMOKE_WORKFLOW.replace('weight:', 'check-id:')}`;
 
-const workflowsOf = async (
+const startWorkflowsClient = async (
   options: GitHubOptions,
   ref: string | null = 'main',
 ): Promise<{ readonly github: GitHub; readonly workflows: Workflows }> => {
   const github = await startGitHub(options);
-  held.push(github);
+  servers.push(github);
   const { url: apiUrl, serverUrl, token } = github;
   const client = createGitHubClient({ token, apiUrl, retryMs: 1 });
   const repository = { owner: 'acme', name: 'checkout' };
@@ -31,7 +31,7 @@ const workflowsOf = async (
   };
 };
 
-const question = (changes: Partial<WorkflowRunRequest> = {}): WorkflowRunRequest => ({
+const buildRunRequest = (changes: Partial<WorkflowRunRequest> = {}): WorkflowRunRequest => ({
   file: 'smoke.yml',
   ref: 'main',
   id: 'r1-1',
@@ -39,59 +39,67 @@ const question = (changes: Partial<WorkflowRunRequest> = {}): WorkflowRunRequest
   ...changes,
 });
 
-describe('a workflow that is started', () => {
-  test('gets those inputs that it declares, and is known by the run that GitHub names', async () => {
-    const { github, workflows } = await workflowsOf({ workflows: [{ file: 'smoke.yml', text: SMOKE }] });
+describe('dispatching a check workflow', () => {
+  test('dispatches a workflow with only its declared inputs, and returns the run that GitHub names', async () => {
+    const { github, workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW }],
+    });
     const url = `${github.serverUrl}/acme/checkout/actions/runs/9000`;
 
-    expect(await workflows.start(question())).toEqual({ kind: 'running', run: { id: 9000, url }, waitsFor: null });
+    expect(await workflows.start(buildRunRequest())).toEqual({
+      kind: 'running',
+      run: { id: 9000, url },
+      waitsFor: null,
+    });
     expect(github.runs).toMatchObject([{ ref: 'main', inputs: { weight: '5' } }]);
   });
 
-  test('gets none where it declares none', async () => {
-    const { github, workflows } = await workflowsOf({
+  test('dispatches a workflow without inputs if it declares none', async () => {
+    const { github, workflows } = await startWorkflowsClient({
       workflows: [{ file: 'smoke.yml', text: 'on: [push, workflow_dispatch]' }],
     });
 
-    expect(await workflows.start(question())).toMatchObject({ kind: 'running', run: { id: 9000 } });
+    expect(await workflows.start(buildRunRequest())).toMatchObject({ kind: 'running', run: { id: 9000 } });
     expect(github.runs).toMatchObject([{ inputs: {} }]);
   });
 
-  test('is not started again when a run shows the id of the question', async () => {
-    const { github, workflows } = await workflowsOf({ workflows: [{ file: 'smoke.yml', text: NAMED }] });
-    await workflows.start(question({ id: 'r1-11', inputs: { 'check-id': 'r1-11' } }));
-    await workflows.start(question());
-    const again = await workflows.start(question());
+  test("does not dispatch a workflow again if a run's name already has the check id", async () => {
+    const { github, workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: WORKFLOW_WITH_RUN_NAME }],
+    });
+    await workflows.start(buildRunRequest({ id: 'r1-11', inputs: { 'check-id': 'r1-11' } }));
+    await workflows.start(buildRunRequest());
+    const secondStart = await workflows.start(buildRunRequest());
 
-    expect(again).toMatchObject({ kind: 'running', run: { id: 9001 }, waitsFor: 'it is waiting for a runner' });
+    expect(secondStart).toMatchObject({ kind: 'running', run: { id: 9001 }, waitsFor: 'it is waiting for a runner' });
     expect(github.runs).toHaveLength(2);
   });
 
-  test('is found by its name on a server that does not tell which run it started', async () => {
-    const { github, workflows } = await workflowsOf({
-      workflows: [{ file: 'smoke.yml', text: NAMED }],
+  test('finds a dispatched run by its name if the server returns no run details', async () => {
+    const { github, workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: WORKFLOW_WITH_RUN_NAME }],
       hasRunDetails: false,
     });
 
-    expect(await workflows.start(question())).toEqual({ kind: 'running', run: null, waitsFor: null });
-    expect(await workflows.poll(question(), null)).toMatchObject({ kind: 'running', run: { id: 9000 } });
+    expect(await workflows.start(buildRunRequest())).toEqual({ kind: 'running', run: null, waitsFor: null });
+    expect(await workflows.poll(buildRunRequest(), null)).toMatchObject({ kind: 'running', run: { id: 9000 } });
     expect(github.runs).toHaveLength(1);
   });
 
-  test('says what is missing where such a server does not show it', async () => {
-    const { workflows } = await workflowsOf({
-      workflows: [{ file: 'smoke.yml', text: SMOKE }],
+  test('asks for `run-name` if the server returns no run details and the run cannot be found', async () => {
+    const { workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW }],
       hasRunDetails: false,
     });
-    await workflows.start(question());
+    await workflows.start(buildRunRequest());
 
-    expect(await workflows.poll(question(), null)).toMatchObject({ run: null, waitsFor: /run-name/ });
+    expect(await workflows.poll(buildRunRequest(), null)).toMatchObject({ run: null, waitsFor: /run-name/ });
   });
 });
 
-describe('a run', () => {
-  const played = (plays: object): GitHubOptions => ({
-    workflows: [{ file: 'smoke.yml', text: SMOKE, plays: () => plays }],
+describe('a dispatched workflow run', () => {
+  const buildOptionsWithRun = (plays: object): GitHubOptions => ({
+    workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW, plays: () => plays }],
   });
   const run = { id: 9000, url: '' };
 
@@ -99,66 +107,80 @@ describe('a run', () => {
     ['queued', /no runner/],
     ['pending', /concurrency group/],
     ['waiting', /approval/],
-  ])('that is %s says what it waits for', async (waits, words) => {
-    const { workflows } = await workflowsOf(played({ waits, queuedMs: 60_000 }));
-    await workflows.start(question());
+  ])('reports what a %s workflow run is waiting for', async (waits, pattern) => {
+    const { workflows } = await startWorkflowsClient(buildOptionsWithRun({ waits, queuedMs: 60_000 }));
+    await workflows.start(buildRunRequest());
 
-    expect(await workflows.poll(question(), run)).toMatchObject({ kind: 'running', waitsFor: words });
+    expect(await workflows.poll(buildRunRequest(), run)).toMatchObject({ kind: 'running', waitsFor: pattern });
   });
 
-  test.each(['success', 'failure', 'skipped'])('that is over tells its conclusion: %s', async (conclusion) => {
-    const { workflows } = await workflowsOf(played({ queuedMs: 0, takesMs: 0, conclusion }));
-    await workflows.start(question());
+  test.each(['success', 'failure', 'skipped'])(
+    'returns the conclusion of a completed workflow run: %s',
+    async (conclusion) => {
+      const { workflows } = await startWorkflowsClient(buildOptionsWithRun({ queuedMs: 0, takesMs: 0, conclusion }));
+      await workflows.start(buildRunRequest());
 
-    expect(await workflows.poll(question(), run)).toMatchObject({ kind: 'over', run: { id: 9000 }, conclusion });
-  });
+      expect(await workflows.poll(buildRunRequest(), run)).toMatchObject({
+        kind: 'over',
+        run: { id: 9000 },
+        conclusion,
+      });
+    },
+  );
 
-  test('is cancelled, by its number or by its name, and one that has ended is left alone', async () => {
-    const { github, workflows } = await workflowsOf({ workflows: [{ file: 'smoke.yml', text: NAMED }] });
-    await workflows.start(question());
+  test('cancels a workflow run found by its name, and accepts a second cancel by its id', async () => {
+    const { github, workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: WORKFLOW_WITH_RUN_NAME }],
+    });
+    await workflows.start(buildRunRequest());
 
-    expect(await workflows.cancel(question(), null)).toEqual({ kind: 'cancelled' });
+    expect(await workflows.cancel(buildRunRequest(), null)).toEqual({ kind: 'cancelled' });
     expect(github.runs[0]?.cancelledAt).not.toBeNull();
-    expect(await workflows.cancel(question(), run)).toEqual({ kind: 'cancelled' });
+    expect(await workflows.cancel(buildRunRequest(), run)).toEqual({ kind: 'cancelled' });
   });
 });
 
-describe('a workflow that cannot be started', () => {
+describe('a workflow that cannot be dispatched', () => {
   const refusals: readonly (readonly [what: string, options: GitHubOptions, words: RegExp])[] = [
     [
       'without the right',
-      { workflows: [{ file: 'smoke.yml', text: SMOKE }], lacks: ['actions'] },
+      { workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW }], lacks: ['actions'] },
       /`permissions: actions: write`/,
     ],
     ['that is not there', { workflows: [] }, /404/],
     ['without the trigger', { workflows: [{ file: 'smoke.yml', text: 'on: push' }] }, /'workflow_dispatch' trigger/],
   ];
 
-  test.each(refusals)('%s is told so, and not asked for again', async (_what, options, words) => {
-    const { workflows } = await workflowsOf(options);
+  test.each(refusals)(
+    'gives up, without a retry, on dispatching a workflow %s',
+    async (_description, options, pattern) => {
+      const { workflows } = await startWorkflowsClient(options);
 
-    expect(await workflows.start(question())).toMatchObject({ kind: 'unasked', why: words, final: true });
-  });
+      expect(await workflows.start(buildRunRequest())).toMatchObject({ kind: 'unasked', why: pattern, final: true });
+    },
+  );
 
-  test('because GitHub is down is asked for again', async () => {
-    const { github, workflows } = await workflowsOf({ workflows: [{ file: 'smoke.yml', text: SMOKE }] });
+  test('marks a dispatch that fails with 503 as retryable', async () => {
+    const { github, workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW }],
+    });
     github.faults.push({ answer: { kind: 'status', code: 503 } });
 
-    expect(await workflows.start(question())).toMatchObject({ kind: 'unasked', final: false });
+    expect(await workflows.start(buildRunRequest())).toMatchObject({ kind: 'unasked', final: false });
     expect(github.runs).toEqual([]);
   });
 });
 
-describe('what is known of a workflow before it is started', () => {
-  test('are its inputs and its branch: that of the run where it has the file, else the default one', async () => {
-    const text = SMOKE.replace('weight: {}', 'weight: { required: true }');
+describe('looking up a workflow before dispatch', () => {
+  test("reads a workflow's inputs from the run's branch, or from the default branch if it is not there", async () => {
+    const text = SMOKE_WORKFLOW.replace('weight: {}', 'weight: { required: true }');
     const options = {
       workflows: [
         { file: 'smoke.yml', text, on: ['main', 'next'] },
         { file: 'old.yml', text },
       ],
     };
-    const { github, workflows } = await workflowsOf(options, 'next');
+    const { github, workflows } = await startWorkflowsClient(options, 'next');
     const file = { inputs: [{ name: 'weight', isNeeded: true }], runName: '' };
 
     expect(await workflows.find('smoke.yml')).toEqual({ kind: 'there', ref: 'next', file, isDisabled: false });
@@ -167,28 +189,31 @@ describe('what is known of a workflow before it is started', () => {
     expect(github.runs).toEqual([]);
   });
 
-  test('is that it is missing on the default branch, and what is there instead', async () => {
-    const { workflows } = await workflowsOf({
+  test('reports a workflow as missing if the default branch lacks it, and lists the others', async () => {
+    const { workflows } = await startWorkflowsClient({
       workflows: [
-        { file: 'smoke.yml', text: SMOKE, on: ['next'] },
-        { file: 'smoke-test.yml', text: SMOKE },
+        { file: 'smoke.yml', text: SMOKE_WORKFLOW, on: ['next'] },
+        { file: 'smoke-test.yml', text: SMOKE_WORKFLOW },
       ],
     });
 
     expect(await workflows.find('smoke.yml')).toEqual({ kind: 'missing', others: ['smoke-test.yml'] });
   });
 
-  test('is nothing but that it is there, where files may not be read', async () => {
-    const { workflows } = await workflowsOf({
-      workflows: [{ file: 'smoke.yml', text: SMOKE, isDisabled: true }],
+  test('finds a workflow but not its inputs without the `contents` permission', async () => {
+    const { workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW, isDisabled: true }],
       lacks: ['contents'],
     });
 
     expect(await workflows.find('smoke.yml')).toEqual({ kind: 'there', ref: 'main', file: null, isDisabled: true });
   });
 
-  test('is that the right is missing', async () => {
-    const { workflows } = await workflowsOf({ workflows: [{ file: 'smoke.yml', text: SMOKE }], lacks: ['actions'] });
+  test('reports that the token lacks the `actions` permission', async () => {
+    const { workflows } = await startWorkflowsClient({
+      workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW }],
+      lacks: ['actions'],
+    });
 
     expect(await workflows.lack('smoke.yml')).toMatch(/403 \(Resource not accessible by integration\)/);
   });
@@ -200,6 +225,6 @@ test.each([
   ['refs/pull/7/merge', null],
   ['refs/heads/gh-readonly-queue/main/pr-7-0123', null],
   [undefined, null],
-])('a run of %s starts workflows on %s', (ref, branch) => {
+])('for GITHUB_REF %s, dispatches workflows on the ref %s', (ref, branch) => {
   expect(readDispatchableRef(ref === undefined ? {} : { GITHUB_REF: ref })).toBe(branch);
 });

@@ -5,33 +5,43 @@ import { buildInitConfigFile, buildInitWorkflowFile, type InitInputValues } from
 import { replaceSecretsWithReferences } from '../../../../src/cli/init/secret-references.ts';
 import { splitShellWords } from '../../../../src/whole-release/helm/words.ts';
 
-interface Step {
+interface WorkflowStep {
   readonly env?: InitInputValues;
   readonly with: InitInputValues;
 }
 
-const write = (flags: InitInputValues) => {
-  const referenced = replaceSecretsWithReferences({ deployment: 'web', ...flags });
-  if (!referenced.ok) throw new Error(referenced.problem);
-  const { values, references } = referenced.value;
+const generateInitFiles = (flags: InitInputValues) => {
+  const result = replaceSecretsWithReferences({ deployment: 'web', ...flags });
+  if (!result.ok) throw new Error(result.problem);
+  const { values, references } = result.value;
   const workflow = buildInitWorkflowFile(values, { action: 'acme/canary-rollout@v1', branch: 'main', references }).text;
   const config = buildInitConfigFile(values).text;
-  const step: Step = parse(workflow).jobs.release.steps[1];
+  const step: WorkflowStep = parse(workflow).jobs.release.steps[1];
   return { text: `${workflow}${config}${JSON.stringify(references)}`, config: parse(config), step, values, references };
 };
 
-/** Evaluates the references as the runner does, with the same value for every secret. */
-const resolve = (text: string, secret: string): string => text.replace(/\$\{\{ secrets\.\w+ \}\}/g, () => secret);
+/** Evaluates `${{ secrets.NAME }}` references as the runner does, with the same value for every secret. */
+const resolveSecretReferences = (text: string, secret: string): string =>
+  text.replace(/\$\{\{ secrets\.\w+ \}\}/g, () => secret);
 
-const secretOf = (characters: string): fc.Arbitrary<string> => {
+const createSecretArbitrary = (characters: string): fc.Arbitrary<string> => {
   const part = fc.string({ unit: fc.constantFrom(...characters), maxLength: 8 });
   return fc.tuple(part, part).map(([before, after]) => `${before}Zq${after}z`);
 };
 
-const NAMES = fc.constantFrom('api_key', 'apiKey', 'token', 'access_token', 'password', 'key', 'sig', 'client-secret');
+const CREDENTIAL_NAMES = fc.constantFrom(
+  'api_key',
+  'apiKey',
+  'token',
+  'access_token',
+  'password',
+  'key',
+  'sig',
+  'client-secret',
+);
 
-describe('a credential in a flag is in no file, and the workflow restores the flag from the secret', () => {
-  const PLACES: readonly (readonly [input: string, build: (name: string, secret: string) => string])[] = [
+describe('credentials in the flags of `init`', () => {
+  const CREDENTIAL_LOCATIONS: readonly (readonly [input: string, build: (name: string, secret: string) => string])[] = [
     ['prometheus', (name, secret) => `https://prometheus.example/?${name}=${secret}`],
     ['store-url', (name, secret) => `https://store.example/api?db=shop&${name}=${secret}&x=1`],
     ['scrape', (name, secret) => `8080/metrics?${name}=${secret}`],
@@ -44,37 +54,47 @@ describe('a credential in a flag is in no file, and the workflow restores the fl
     ['metrics', (name, secret) => `- name: orders\n  url: https://api.example/orders?${name}=${secret}\n  min: 1`],
   ];
 
-  test('as a named value', () =>
+  test('replaces a named credential, such as `api_key=`, with a secret reference that restores it', () =>
     fc.assert(
-      fc.property(fc.constantFrom(...PLACES), NAMES, secretOf('abAB019%-_.~+=/!*$'), ([input, build], name, secret) => {
-        const { text, config, step } = write({ [input]: build(name, secret) });
+      fc.property(
+        fc.constantFrom(...CREDENTIAL_LOCATIONS),
+        CREDENTIAL_NAMES,
+        createSecretArbitrary('abAB019%-_.~+=/!*$'),
+        ([input, build], name, secret) => {
+          const { text, config, step } = generateInitFiles({ [input]: build(name, secret) });
 
-        expect(text).not.toContain('Zq');
-        expect(config).not.toHaveProperty(input);
-        expect(resolve(step.with[input] ?? '', secret)).toBe(build(name, secret));
-      }),
+          expect(text).not.toContain('Zq');
+          expect(config).not.toHaveProperty(input);
+          expect(resolveSecretReferences(step.with[input] ?? '', secret)).toBe(build(name, secret));
+        },
+      ),
       { numRuns: 500 },
     ));
 
-  test('as the user and password of a URL', () => {
+  test('replaces the user and password of a URL with a secret reference that restores them', () => {
     const inputs = fc.constantFrom('prometheus', 'store-url', 'load-url', 'grafana-url', 'slack-url');
     fc.assert(
-      fc.property(inputs, fc.constantFrom('', 'reader:'), secretOf("ab01%@:!$&+,;='/"), (input, user, password) => {
-        const url = `https://${user}${password}@host.example:9090/base`;
-        const { text, step } = write({ [input]: url });
+      fc.property(
+        inputs,
+        fc.constantFrom('', 'reader:'),
+        createSecretArbitrary("ab01%@:!$&+,;='/"),
+        (input, user, password) => {
+          const url = `https://${user}${password}@host.example:9090/base`;
+          const { text, step } = generateInitFiles({ [input]: url });
 
-        expect(text).not.toContain('Zq');
-        expect(resolve(step.with[input] ?? '', `${user}${password}`)).toBe(url);
-      }),
+          expect(text).not.toContain('Zq');
+          expect(resolveSecretReferences(step.with[input] ?? '', `${user}${password}`)).toBe(url);
+        },
+      ),
     );
   });
 
-  const QUOTINGS: readonly ((word: string) => string)[] = [
+  const SHELL_QUOTING_STYLES: readonly ((word: string) => string)[] = [
     (word) => `'${word.replaceAll("'", "'\\''")}'`,
     (word) => `"${word.replace(/[$`"\\]/g, '\\$&')}"`,
     (word) => word.replace(/[^\w=.,:/@-]/g, '\\$&'),
   ];
-  const HELM_PLACES: readonly ((secret: string) => readonly string[])[] = [
+  const HELM_CREDENTIAL_ARGUMENTS: readonly ((secret: string) => readonly string[])[] = [
     (secret) => ['--password', secret],
     (secret) => [`--password=${secret}`],
     (secret) => ['--set', `db.password=${secret}`],
@@ -84,24 +104,27 @@ describe('a credential in a flag is in no file, and the workflow restores the fl
     (secret) => ['--set-json', `db.rootPassword=${secret}`],
   ];
 
-  test('in a Helm line, however it is quoted', () => {
-    const parts = [
-      fc.constantFrom(...HELM_PLACES),
-      fc.constantFrom(...QUOTINGS),
-      secretOf('ab01 \'"$`&|;#=*{'),
+  test('replaces a credential in a Helm command with a secret reference, however it is quoted', () => {
+    const arbitraries = [
+      fc.constantFrom(...HELM_CREDENTIAL_ARGUMENTS),
+      fc.constantFrom(...SHELL_QUOTING_STYLES),
+      createSecretArbitrary('ab01 \'"$`&|;#=*{'),
     ] as const;
     fc.assert(
-      fc.property(...parts, (place, quote, secret) => {
-        const line = `upgrade web ./chart --set image.tag=$SHA ${place(secret).map(quote).join(' ')} --wait`;
-        const { text, step } = write({ helm: line });
-        const variables = Object.entries(step.env ?? {}).map(([name, value]) => [name, resolve(value, secret)]);
+      fc.property(...arbitraries, (buildArguments, quote, secret) => {
+        const line = `upgrade web ./chart --set image.tag=$SHA ${buildArguments(secret).map(quote).join(' ')} --wait`;
+        const { text, step } = generateInitFiles({ helm: line });
+        const variables = Object.entries(step.env ?? {}).map(([name, value]) => [
+          name,
+          resolveSecretReferences(value, secret),
+        ]);
 
         expect(text).not.toContain('Zq');
         expect(
           splitShellWords(step.with['helm'] ?? '', { SHA: 'abc', ...Object.fromEntries(variables) }),
         ).toMatchObject({
           value: {
-            words: ['upgrade', 'web', './chart', '--set', 'image.tag=abc', ...place(secret), '--wait'],
+            words: ['upgrade', 'web', './chart', '--set', 'image.tag=abc', ...buildArguments(secret), '--wait'],
             unset: [],
           },
         });
@@ -119,15 +142,15 @@ test.each([
   ['--set env[0].name=STRIPE,env[0].value=Zq7madeUp41xVk9w', 'CHART_ENV_0_VALUE'],
   [`--set db.password=\${PASSWORD:-Zq7}`, 'CHART_DB_PASSWORD'],
   [`\${CI:+--password Zq7} --wait`, 'CHART_PASSWORD'],
-])('`%s` becomes the secret %s', (words, name) => {
-  const { text, references } = write({ helm: `upgrade web ./chart ${words}` });
+])('moves the credential in the Helm arguments `%s` to the secret %s', (words, name) => {
+  const { text, references } = generateInitFiles({ helm: `upgrade web ./chart ${words}` });
 
   expect(text).not.toContain('Zq');
   expect(references).toMatchObject([{ name }]);
 });
 
-test('two credentials of one name get a secret each', () => {
-  const { references } = write({ load: '[/a?token=one, /b?token=two]' });
+test('creates separate secrets for two credentials with the same name', () => {
+  const { references } = generateInitFiles({ load: '[/a?token=one, /b?token=two]' });
 
   expect(references.map(({ name }) => name)).toEqual(['LOAD_TOKEN', 'LOAD_TOKEN_2']);
 });
@@ -144,11 +167,11 @@ test.each<InitInputValues>([
   { load: '/search?keyword=shoes&sort_key=price&author=mona' },
   { metrics: '- name: errors\n  query: sum(rate(errors{token="expired", key=~"a|b"}[1m]))\n  max: 1' },
   { prometheus: 'service://monitoring/prometheus:9090', followers: 'app=token-service', image: 'auth=acme/auth:1' },
-])('%j has no credential, and is written as it is', (flags) => {
-  expect(write(flags)).toMatchObject({ values: flags, references: [] });
+])('leaves flags without a credential unchanged: %j', (flags) => {
+  expect(generateInitFiles(flags)).toMatchObject({ values: flags, references: [] });
 });
 
-test('a private key among the certificates is refused', () => {
+test('rejects a private key in `prometheus-ca`, without quoting it', () => {
   const key = '-----BEGIN PRIVATE KEY-----\nZq7madeUp41xVk9w\n-----END PRIVATE KEY-----';
 
   expect(replaceSecretsWithReferences({ 'prometheus-ca': key })).toEqual({

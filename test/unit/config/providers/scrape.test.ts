@@ -2,46 +2,46 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseRouterScrapeInput, parseScrapeInput } from '../../../../src/config/providers/scrape.ts';
 
-const SEEDED = { seed: 20_261_121, numRuns: 3_000 };
+const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: 3_000 };
 
-const port = fc.oneof(
+const anyPort = fc.oneof(
   fc.integer({ min: 1, max: 65_535 }).map(String),
   fc.stringMatching(/^[a-z][a-z0-9-]{0,12}[a-z0-9]$/),
 );
-const segment = fc.stringMatching(/^[A-Za-z0-9_~!$&'()*+,;=:@-]{1,12}$/);
-const path = fc.array(segment, { minLength: 1, maxLength: 4 }).map((segments) => `/${segments.join('/')}`);
-const hostile = fc
+const anyPathSegment = fc.stringMatching(/^[A-Za-z0-9_~!$&'()*+,;=:@-]{1,12}$/);
+const anyPath = fc.array(anyPathSegment, { minLength: 1, maxLength: 4 }).map((segments) => `/${segments.join('/')}`);
+const anyHostilePath = fc
   .array(fc.constantFrom('/', '..', '.', '%2e', '%2F', '\\', '?', '#', '@', ':', 'a', ' ', '\n', 'é'), {
     maxLength: 12,
   })
   .map((pieces) => pieces.join(''));
 
-describe('where pods have their metrics', () => {
-  test('comes back as it was written', () => {
+describe('scrape address inputs', () => {
+  test('parses the port and path of `scrape`, and defaults the path to /metrics', () => {
     fc.assert(
-      fc.property(port, fc.option(path), (number, at) => {
-        expect(parseScrapeInput(`:${number}${at ?? ''}`)).toEqual({
+      fc.property(anyPort, fc.option(anyPath), (port, path) => {
+        expect(parseScrapeInput(`:${port}${path ?? ''}`)).toEqual({
           ok: true,
-          value: { kind: 'port', port: number, path: at ?? '/metrics' },
+          value: { kind: 'port', port, path: path ?? '/metrics' },
         });
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('of a router comes back as it was written', () => {
+  test("parses the namespace, Service, port and path of a router's scrape address", () => {
     fc.assert(
-      fc.property(port, fc.option(path), (number, at) => {
-        expect(parseRouterScrapeInput(`service://edge/traefik:${number}${at ?? ''}`)).toEqual({
+      fc.property(anyPort, fc.option(anyPath), (port, path) => {
+        expect(parseRouterScrapeInput(`service://edge/traefik:${port}${path ?? ''}`)).toEqual({
           ok: true,
-          value: { namespace: 'edge', service: 'traefik', port: number, path: at ?? '/metrics' },
+          value: { namespace: 'edge', service: 'traefik', port, path: path ?? '/metrics' },
         });
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
-  test('is `off` as nothing, and `auto` as what the annotations say', () => {
+  test('parses `off` as no scraping, and accepts `auto` for pods but not for a router', () => {
     expect([parseScrapeInput('off'), parseRouterScrapeInput('off'), parseScrapeInput('auto')]).toEqual([
       { ok: true, value: null },
       { ok: true, value: null },
@@ -50,21 +50,21 @@ describe('where pods have their metrics', () => {
     expect(parseRouterScrapeInput('auto').ok).toBe(false);
   });
 
-  test('never leads a request out of the pod, whatever is written', () => {
+  test('an accepted scrape path never escapes the pod proxy URL', () => {
     fc.assert(
-      fc.property(hostile, (text) => {
-        for (const read of [
+      fc.property(anyHostilePath, (text) => {
+        for (const result of [
           parseScrapeInput(`:9102/${text}`),
           parseRouterScrapeInput(`service://edge/traefik:9102/${text}`),
         ]) {
-          if (!read.ok || read.value === null || !('path' in read.value)) continue;
-          const url = new URL(`http://pod/proxy${read.value.path}`);
+          if (!result.ok || result.value === null || !('path' in result.value)) continue;
+          const url = new URL(`http://pod/proxy${result.value.path}`);
           expect([url.host, url.search, url.hash]).toEqual(['pod', '', '']);
-          expect(url.pathname).toBe(`/proxy${read.value.path}`);
+          expect(url.pathname).toBe(`/proxy${result.value.path}`);
           expect(decodeURIComponent(url.pathname)).toBe(url.pathname);
         }
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 
@@ -84,7 +84,7 @@ describe('where pods have their metrics', () => {
     ':65536',
     ':/metrics',
     '',
-  ])('%j is refused', (text) => {
+  ])('rejects the scrape address %j', (text) => {
     expect(parseScrapeInput(text).ok).toBe(false);
   });
 });

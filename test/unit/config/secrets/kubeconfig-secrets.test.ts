@@ -3,10 +3,10 @@ import { listKubeconfigSecrets } from '../../../../src/config/secrets/kubeconfig
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../../../../src/config/secrets/secrets.ts';
 import { createSecretFragmentRedactor } from '../../../../src/util/redact.ts';
 
-const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const masked = (kubeconfig: string): readonly string[] => listInputSecrets({ kubeconfig });
+const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
+const listMaskedValues = (kubeconfig: string): readonly string[] => listInputSecrets({ kubeconfig });
 
-const withUser = (user: string): string => `apiVersion: v1
+const buildKubeconfigWithUser = (user: string): string => `apiVersion: v1
 kind: Config
 clusters:
   - name: production
@@ -16,10 +16,10 @@ users:
     user: ${user}
 `;
 
-describe('what is masked of a kubeconfig', () => {
+describe('kubeconfig masking', () => {
   test.each<[string, string, readonly string[]]>([
     ['a token in the place of its file', '{ tokenFile: eyJhbGciOi.eyJzdWIi.c2ln }', ['eyJhbGciOi.eyJzdWIi.c2ln']],
-    ['what user and password become', '{ username: u, password: p4ss }', ['p4ss', base64('u:p4ss')]],
+    ['what user and password become', '{ username: u, password: p4ss }', ['p4ss', toBase64('u:p4ss')]],
     ['a password that is a number', '{ username: u, password: 12345678 }', ['12345678']],
     [
       'arguments of a plugin',
@@ -28,20 +28,20 @@ describe('what is masked of a kubeconfig', () => {
     ],
     ['variables of a plugin', '{ exec: { env: [{ name: AWS_ACCESS_KEY_ID, value: AKIAEXAMPLE }] } }', ['AKIAEXAMPLE']],
     ['settings of an auth provider', '{ auth-provider: { config: { my-setting: s3cret-3 } } }', ['s3cret-3']],
-    ['the password of a proxy', '{}', ['pr0xy-pass', base64('me:pr0xy-pass')]],
-  ])('%s', (_name, user, expected) => {
-    const text = withUser(user);
+    ['the password of a proxy', '{}', ['pr0xy-pass', toBase64('me:pr0xy-pass')]],
+  ])('masks credentials in a plain or base64 kubeconfig: %s', (_name, user, expected) => {
+    const text = buildKubeconfigWithUser(user);
 
-    expect(masked(text)).toEqual(expect.arrayContaining([...expected]));
-    expect(masked(base64(text))).toEqual(expect.arrayContaining([...expected]));
+    expect(listMaskedValues(text)).toEqual(expect.arrayContaining([...expected]));
+    expect(listMaskedValues(toBase64(text))).toEqual(expect.arrayContaining([...expected]));
   });
 
-  test('is nothing that reports are made of', () => {
+  test('does not mask harmless kubeconfig values that also appear in reports', () => {
     const user = `{ exec: { args: [--cluster, shop, --token-cache-dir, /home/runner/tokens], env: [{ name: AWS_PROFILE, value: default }, { name: X, value: "true" },
       { name: CLOUDSDK_CORE_PROJECT, value: acme-shop-1 }, { name: VAULT_AUTH_ROLE, value: checkout },
       { name: KEYCLOAK_REALM, value: orders }] },
       auth-provider: { config: { client-id: shown, idp-issuer-url: "https://login.example" } } }`;
-    const secrets = masked(withUser(user));
+    const secrets = listMaskedValues(buildKubeconfigWithUser(user));
 
     for (const harmless of [
       'default',
@@ -60,12 +60,12 @@ describe('what is masked of a kubeconfig', () => {
     }
   });
 
-  const text = withUser('{ token: Xk29fLq7Zw01mNb4 }').replaceAll('production', 'production-eu-west-1');
+  const text = buildKubeconfigWithUser('{ token: Xk29fLq7Zw01mNb4 }').replaceAll('production', 'production-eu-west-1');
   const json = JSON.stringify({ clusters: [{ name: 'production-eu-west-1' }], users: [{ token: 'Xk29fLq7Zw01mNb4' }] });
 
   test.each<[string, string]>([
     ['as it is', text],
-    ['in base64', base64(text)],
+    ['in base64', toBase64(text)],
     ['in quotes', `'${text}'`],
     ['as a JSON string', JSON.stringify(text)],
     ['with its line breaks written out', text.replaceAll('\n', '\\n')],
@@ -73,62 +73,68 @@ describe('what is masked of a kubeconfig', () => {
     ['in JSON in quotes', `'${json}'`],
     ['in JSON as a JSON string', JSON.stringify(json)],
     ['in JSON with its quotes written out', json.replaceAll('"', '\\"')],
-  ])('is no name and no address in it, given %s', (_how, given) => {
-    const secrets = masked(given);
-    const told = 'canary-rollout: cluster https://cluster.example.com, context production-eu-west-1';
+  ])("masks the token but not the cluster's name or URL in a kubeconfig given %s", (_encoding, kubeconfig) => {
+    const secrets = listMaskedValues(kubeconfig);
+    const logLine = 'canary-rollout: cluster https://cluster.example.com, context production-eu-west-1';
 
     expect(secrets).toContain('Xk29fLq7Zw01mNb4');
-    expect(secrets.filter((secret) => told.includes(secret))).toEqual([]);
-    expect(createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets))(told)).toBe(told);
+    expect(secrets.filter((secret) => logLine.includes(secret))).toEqual([]);
+    expect(createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets))(logLine)).toBe(logLine);
   });
 
-  test('is no address of a proxy that a plugin is told, but its password', () => {
-    const withProxy = (url: string): readonly string[] =>
-      masked(withUser(`{ exec: { env: [{ name: HTTPS_PROXY, value: "${url}" }] } }`));
+  test("masks the password in an exec plugin's HTTPS_PROXY, but not a proxy URL without one", () => {
+    const listMaskedWithProxy = (url: string): readonly string[] =>
+      listMaskedValues(buildKubeconfigWithUser(`{ exec: { env: [{ name: HTTPS_PROXY, value: "${url}" }] } }`));
 
-    expect(withProxy('http://proxy.example.com:3128')).not.toContain('http://proxy.example.com:3128');
-    expect(withProxy('http://me:0ther-pass@proxy.example.com:3128')).toContain('0ther-pass');
+    expect(listMaskedWithProxy('http://proxy.example.com:3128')).not.toContain('http://proxy.example.com:3128');
+    expect(listMaskedWithProxy('http://me:0ther-pass@proxy.example.com:3128')).toContain('0ther-pass');
   });
 
-  test('is each line of base64 that was wrapped, as it was given', () => {
-    const lines = base64(withUser('{ token: t0ken }')).match(/.{1,76}/g) ?? [];
+  test('masks each line of a line-wrapped base64 kubeconfig', () => {
+    const lines = toBase64(buildKubeconfigWithUser('{ token: t0ken }')).match(/.{1,76}/g) ?? [];
 
-    expect(masked(lines.join('\r\n'))).toEqual(expect.arrayContaining([...lines, 't0ken']));
+    expect(listMaskedValues(lines.join('\r\n'))).toEqual(expect.arrayContaining([...lines, 't0ken']));
   });
 
-  test('is each line of a value that goes on over several', () => {
+  test('masks each line of a multi-line kubeconfig value', () => {
     const lines = ['a'.repeat(64), 'b'.repeat(64)];
 
-    expect(masked(withUser(`{ client-key-data: "${lines.join('\n      ')}" }`))).toEqual(expect.arrayContaining(lines));
+    expect(listMaskedValues(buildKubeconfigWithUser(`{ client-key-data: "${lines.join('\n      ')}" }`))).toEqual(
+      expect.arrayContaining(lines),
+    );
   });
 
-  test('is found at once in a line of any length', () => {
-    const authority = 'A'.repeat(2_000_000);
-    const text = withUser(`{ token: t0ken, x: ${authority}- }`);
+  test('finds the token in a kubeconfig with a 2 MB line without hanging', () => {
+    const longValue = 'A'.repeat(2_000_000);
+    const text = buildKubeconfigWithUser(`{ token: t0ken, x: ${longValue}- }`);
 
-    expect(masked(text)).toContain('t0ken');
+    expect(listMaskedValues(text)).toContain('t0ken');
   });
 
-  test('is found in one that leads into itself, at once', () => {
-    expect(masked(withUser('&user { token: t0ken, a: *user, b: *user, c: *user, d: *user }'))).toContain('t0ken');
+  test('finds the token in a kubeconfig with circular YAML aliases without hanging', () => {
+    expect(
+      listMaskedValues(buildKubeconfigWithUser('&user { token: t0ken, a: *user, b: *user, c: *user, d: *user }')),
+    ).toContain('t0ken');
   });
 
-  test('is everything long in one that was damaged', () => {
-    const text = withUser('{ token: t0ken-of-some-length }').replaceAll(/\s+/g, ' ').trim();
+  test('masks the whole text and the token of a kubeconfig that lost its line breaks', () => {
+    const text = buildKubeconfigWithUser('{ token: t0ken-of-some-length }').replaceAll(/\s+/g, ' ').trim();
 
     expect(listKubeconfigSecrets(text)).toEqual(expect.arrayContaining([text, 't0ken-of-some-length']));
   });
 
-  test('is a word that may be a token, but no path', () => {
-    expect(masked('sha256~c2VjcmV0LXRva2Vu')).toEqual(['sha256~c2VjcmV0LXRva2Vu']);
-    expect(masked('/home/runner/work/_temp/kubeconfig_1700000000')).toEqual([]);
-    expect(masked('kubeconfig')).toEqual([]);
-    expect(masked('kubeconfig-checkout-production-2')).toEqual([]);
-    expect(masked('kubeconfig_1700000000')).toEqual([]);
-    expect(masked(Array.from({ length: 12 }, (_, at) => `/home/runner/.kube/config-checkout-${at}`).join(':'))).toEqual(
-      [],
-    );
-    expect(masked('~/.kube/config-checkout;'.repeat(20))).toEqual([]);
-    expect(masked(`/${'x.'.repeat(300)}`)).toHaveLength(1);
+  test('masks a `kubeconfig` input that looks like a token, but not a file path', () => {
+    expect(listMaskedValues('sha256~c2VjcmV0LXRva2Vu')).toEqual(['sha256~c2VjcmV0LXRva2Vu']);
+    expect(listMaskedValues('/home/runner/work/_temp/kubeconfig_1700000000')).toEqual([]);
+    expect(listMaskedValues('kubeconfig')).toEqual([]);
+    expect(listMaskedValues('kubeconfig-checkout-production-2')).toEqual([]);
+    expect(listMaskedValues('kubeconfig_1700000000')).toEqual([]);
+    expect(
+      listMaskedValues(
+        Array.from({ length: 12 }, (_, index) => `/home/runner/.kube/config-checkout-${index}`).join(':'),
+      ),
+    ).toEqual([]);
+    expect(listMaskedValues('~/.kube/config-checkout;'.repeat(20))).toEqual([]);
+    expect(listMaskedValues(`/${'x.'.repeat(300)}`)).toHaveLength(1);
   });
 });

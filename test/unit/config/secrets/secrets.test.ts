@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { listInputSecrets } from '../../../../src/config/secrets/secrets.ts';
 
-const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 
 const KUBECONFIG = `apiVersion: v1
 kind: Config
@@ -13,15 +13,15 @@ users:
     user:
       token: t0ken-value
       password: passw0rd
-      client-key-data: ${base64('-----BEGIN PRIVATE KEY-----\nMIIEvQ\nIBADAN\n-----END PRIVATE KEY-----\n')}
+      client-key-data: ${toBase64('-----BEGIN PRIVATE KEY-----\nMIIEvQ\nIBADAN\n-----END PRIVATE KEY-----\n')}
   - name: plugin
     user:
       exec: { command: login, env: [{ name: CLIENT_SECRET, value: env-s3cret }] }
       auth-provider: { name: oidc, config: { id-token: id-t0ken, refresh-token: refresh-t0ken, client-id: shown } }
 `;
 
-describe('secrets of the inputs', () => {
-  test('are the token and the credentials of a kubeconfig, in every form that could be printed', () => {
+describe('listInputSecrets', () => {
+  test('masks the GitHub token and every credential of a kubeconfig, including decoded key lines', () => {
     const secrets = listInputSecrets({ 'github-token': 'ghs_abc', kubeconfig: KUBECONFIG });
 
     expect(secrets).toEqual(
@@ -38,7 +38,7 @@ describe('secrets of the inputs', () => {
     );
   });
 
-  test('are not the words that every kubeconfig has, which would be masked in every report', () => {
+  test('does not mask the ordinary words of a kubeconfig, or PEM markers', () => {
     const secrets = listInputSecrets({ kubeconfig: KUBECONFIG });
 
     for (const harmless of ['kind: Config', 'Config', 'v1', 'production', 'deployer', 'users:', 'shown']) {
@@ -47,32 +47,32 @@ describe('secrets of the inputs', () => {
     expect(secrets.some((secret) => secret.startsWith('-----'))).toBe(false);
   });
 
-  test('are all lines of a kubeconfig that cannot be understood', () => {
+  test('masks every line of a kubeconfig that cannot be parsed', () => {
     expect(listInputSecrets({ kubeconfig: 'users: [\n  token: abcdef\n' })).toEqual(['users: [', 'token: abcdef']);
   });
 
-  test('are a kubeconfig in base64, and the credentials in it', () => {
-    const encoded = base64(KUBECONFIG);
+  test('masks a base64 kubeconfig and the credentials inside it', () => {
+    const encoded = toBase64(KUBECONFIG);
 
     expect(listInputSecrets({ kubeconfig: encoded })).toEqual(
       expect.arrayContaining([encoded, 't0ken-value', 'MIIEvQ']),
     );
   });
 
-  test('are none where the kubeconfig is a path', () => {
+  test('masks nothing if `kubeconfig` is a file path', () => {
     expect(listInputSecrets({ kubeconfig: '/home/runner/.kube/config' })).toEqual([]);
   });
 
-  test('are the values of headers, with both forms of basic auth', () => {
-    const pair = base64('reader:s3cret');
+  test('masks header values, and basic auth both encoded and decoded', () => {
+    const basicCredentials = toBase64('reader:s3cret');
 
     const secrets = listInputSecrets({
-      'prometheus-headers': `Authorization: Basic ${pair}\nX-Token: abc:def\nX-Other: Bearer jwt.jwt.jwt`,
+      'prometheus-headers': `Authorization: Basic ${basicCredentials}\nX-Token: abc:def\nX-Other: Bearer jwt.jwt.jwt`,
     });
 
     expect(secrets).toEqual([
-      `Basic ${pair}`,
-      pair,
+      `Basic ${basicCredentials}`,
+      basicCredentials,
       'reader:s3cret',
       's3cret',
       'abc:def',
@@ -93,11 +93,11 @@ describe('secrets of the inputs', () => {
     ['-u 123456:abc12345'],
     ['123456:abc12345'],
     ['basic_auth:\n  username: 123456\n  password: abc12345'],
-  ])('are the value in headers that are written as %s', (text) => {
+  ])('masks the credential in headers written as %s', (text) => {
     expect(listInputSecrets({ 'prometheus-headers': text })).toContain('abc12345');
   });
 
-  test('are no tenant, which is called like what is released', () => {
+  test('does not mask a tenant header, unless its value looks like a token', () => {
     expect(listInputSecrets({ 'prometheus-headers': 'X-Scope-OrgID: checkout-production' })).toEqual([]);
     expect(listInputSecrets({ 'prometheus-headers': 'THANOS-TENANT: checkout' })).toEqual([]);
     expect(listInputSecrets({ 'prometheus-headers': 'x-scope-orgid: shop|checkout\nX-Token: abc12345' })).toEqual([
@@ -106,7 +106,7 @@ describe('secrets of the inputs', () => {
     expect(listInputSecrets({ 'prometheus-headers': 'X-Scope-OrgID: Xk29fLq7Zw01mNb4' })).toContain('Xk29fLq7Zw01mNb4');
   });
 
-  test('are what a password makes of an address, with whatever stands in it', () => {
+  test('masks a password or API key in a URL, even with special characters', () => {
     for (const [address, password] of [
       ['https://reader:p@ss/w?rd#1@prometheus.example.com', 'p@ss/w?rd#1'],
       ['reader:passw0rd@prometheus.example.com:9090', 'passw0rd'],
@@ -116,13 +116,13 @@ describe('secrets of the inputs', () => {
       expect(listInputSecrets({ prometheus: address })).toContain(password);
   });
 
-  test('are none in an address without a password', () => {
+  test('masks nothing in a URL without credentials', () => {
     expect(
       listInputSecrets({ prometheus: 'https://thanos.example.com/?partial_response=false&tenant=checkout' }),
     ).toEqual([]);
   });
 
-  test('are a key among certificates, and never the certificates', () => {
+  test('masks a private key in a CA bundle, but not the certificates', () => {
     const certificate = '-----BEGIN CERTIFICATE-----\nMIIBcertificate0\n-----END CERTIFICATE-----';
     const key = '-----BEGIN PRIVATE KEY-----\nMIIEkey0000\n-----END PRIVATE KEY-----';
 
@@ -130,7 +130,7 @@ describe('secrets of the inputs', () => {
     expect(listInputSecrets({ 'prometheus-ca': `${certificate}\n${key}` })).toEqual(['MIIEkey0000']);
   });
 
-  test('are credentials in an input of another name', () => {
+  test('masks credentials that were put into an unrelated input', () => {
     const secrets = listInputSecrets({
       context: 'Authorization: Bearer abc12345',
       service: 'token=def12345',
@@ -141,7 +141,7 @@ describe('secrets of the inputs', () => {
     expect(secrets).toEqual(expect.arrayContaining(['abc12345', 'def12345', 'ghs_0123456789abcdefghij', 'passw0rd']));
   });
 
-  test('are no ordinary words, which would be masked in every report', () => {
+  test('does not mask image names or queries that only contain words such as `token`', () => {
     const image =
       'ghcr.io/acme/auth-token:v1.2.3-rc1@sha256:3f2a91c2b7d4e5f60718293a4b5c6d7e8f9012343f2a91c2b7d4e5f60718293a';
     const metrics =
@@ -152,19 +152,19 @@ describe('secrets of the inputs', () => {
     ).toEqual([]);
   });
 
-  test('are what a line of headers holds that is no header', () => {
+  test('masks a whole line of `prometheus-headers` that is not a valid header', () => {
     expect(listInputSecrets({ 'prometheus-headers': 's3cret without a name' })).toContain('s3cret without a name');
   });
 
-  test('are the credentials in a URL, as written, decoded and as the header they become', () => {
+  test('masks URL credentials as written, percent-decoded and as a basic auth header', () => {
     const secrets = listInputSecrets({ prometheus: 'https://reader:p%40ss@prometheus.example.com' });
 
     expect(secrets).toEqual(
-      expect.arrayContaining(['reader:p%40ss', 'p%40ss', 'p@ss', 'reader:p@ss', base64('reader:p@ss')]),
+      expect.arrayContaining(['reader:p%40ss', 'p%40ss', 'p@ss', 'reader:p@ss', toBase64('reader:p@ss')]),
     );
   });
 
-  test('shorter than three characters are left alone, for masking them would blind every report', () => {
+  test('does not mask a one-character header value, which would garble every report', () => {
     expect(listInputSecrets({ 'prometheus-headers': 'X-Scope-OrgID: 1' })).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { createConfigFinding, formatFindingWithPosition, getInputPosition } from
 
 describe('the path of the config file', () => {
   test.each([...DEFAULT_CONFIG_PATHS, 'canary.yml', './deploy/canary.yml', 'a/..b/c.yml', 'déploiement/canary.yml'])(
-    '%s is inside the workspace',
+    'accepts the config path %s, which is inside the workspace',
     (path) => {
       expect(findWorkspacePathProblem(path)).toBeNull();
     },
@@ -25,24 +25,24 @@ describe('the path of the config file', () => {
     'https://example.com/canary.yml',
     '.git/config',
     'a\nb.yml',
-  ])('%j is refused', (path) => {
+  ])('rejects the config path %j', (path) => {
     expect(findWorkspacePathProblem(path)).toMatch(/\S/);
   });
 });
 
-describe('a finding as a line', () => {
-  const at = { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]' };
-  const line = (place: Position, message = 'm'): string =>
-    formatFindingWithPosition(createConfigFinding('invalid-steps', place, message));
+describe('formatFindingWithPosition', () => {
+  const position = { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]' };
+  const formatFindingAt = (findingPosition: Position, message = 'm'): string =>
+    formatFindingWithPosition(createConfigFinding('invalid-steps', findingPosition, message));
 
-  test('names file, line and column as far as they are known, and its rule', () => {
-    expect(line(at)).toBe('.github/canary.yml:14:9: m [invalid-steps]');
-    expect(line({ ...at, column: null })).toBe('.github/canary.yml:14: m [invalid-steps]');
-    expect(line(getInputPosition('weights'))).toBe('weights: m [invalid-steps]');
+  test('formats a finding with its rule id, and with file, line and column where known', () => {
+    expect(formatFindingAt(position)).toBe('.github/canary.yml:14:9: m [invalid-steps]');
+    expect(formatFindingAt({ ...position, column: null })).toBe('.github/canary.yml:14: m [invalid-steps]');
+    expect(formatFindingAt(getInputPosition('weights'))).toBe('weights: m [invalid-steps]');
   });
 
-  test('is one line whatever the message holds', () => {
-    expect(line(at, 'a\r\n::error::b\u001b[31m\u2028c\u202ed')).toBe(
+  test('formats a finding as one line, even if its message has control characters', () => {
+    expect(formatFindingAt(position, 'a\r\n::error::b\u001b[31m\u2028c\u202ed')).toBe(
       '.github/canary.yml:14:9: a ::error::b [31m c d [invalid-steps]',
     );
   });

@@ -10,28 +10,28 @@ import {
 import { startServer } from '../../system/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
-type Handle = (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void;
+type RequestHandler = (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void;
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout', uid: 'u1' } };
 
-const serve = async (handle: Handle, changes: Parameters<typeof connected>[0] = {}) => {
+const startMockApiServer = async (handle: RequestHandler, changes: Parameters<typeof connected>[0] = {}) => {
   const server = await startServer(handle);
-  closing.push(server.close);
+  cleanups.push(server.close);
   const cluster = connected({ kubeconfig: kubeconfigFor(server.origin), ...changes });
   return { cluster, requests: server.requests, origin: server.origin };
 };
 
-const json = (response: ServerResponse, body: unknown, status = 200): void => {
+const sendJson = (response: ServerResponse, body: unknown, status = 200): void => {
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 };
-const status = (code: number, message: string, details: unknown = {}) => ({
+const buildStatusObject = (code: number, message: string, details: unknown = {}) => ({
   kind: 'Status',
   apiVersion: 'v1',
   status: 'Failure',
@@ -39,17 +39,17 @@ const status = (code: number, message: string, details: unknown = {}) => ({
   details,
   code,
 });
-const patch: WriteRequest = {
+const patchRequest: WriteRequest = {
   verb: 'patch',
   ref: REF,
   contentType: 'application/json-patch+json',
   body: [{ op: 'test', path: '/metadata/uid', value: 'u1' }],
 };
-const creation: WriteRequest = { verb: 'create', ref: REF, contentType: 'application/json', body: OBJECT };
+const createRequest: WriteRequest = { verb: 'create', ref: REF, contentType: 'application/json', body: OBJECT };
 
-describe('reads', () => {
-  test('go to the path of the kind, with the credentials and our name', async () => {
-    const { cluster, requests } = await serve((_request, response) => json(response, OBJECT));
+describe('API server reads', () => {
+  test("reads an object from its kind's API path, with the bearer token and the user agent", async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => sendJson(response, OBJECT));
 
     expect(await cluster.read(REF, signal)).toEqual({ kind: 'ok', value: OBJECT });
     expect(requests[0]).toMatchObject({
@@ -58,24 +58,24 @@ describe('reads', () => {
     });
   });
 
-  test('of names that are no names stay in their path', async () => {
-    const { cluster, requests } = await serve((_request, response) => json(response, OBJECT));
+  test('URL-encodes the namespace and name, so that they cannot change the request path', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => sendJson(response, OBJECT));
 
     await cluster.read(createObjectRef(POD, 'a/../b', 'x?y#z'), signal);
 
     expect(requests[0]?.line).toBe('GET /api/v1/namespaces/a%2F..%2Fb/pods/x%3Fy%23z');
   });
 
-  test('of a list follow every page and put kind and apiVersion back', async () => {
-    const { cluster, requests } = await serve((request, response) => {
+  test('lists all pages, and restores `kind` and `apiVersion` on the items', async () => {
+    const { cluster, requests } = await startMockApiServer((request, response) => {
       const isFirst = !request.url?.includes('continue=');
       const name = isFirst ? 'a' : 'b';
-      json(response, { items: [{ metadata: { name } }], metadata: isFirst ? { continue: 'n/xt' } : {} });
+      sendJson(response, { items: [{ metadata: { name } }], metadata: isFirst ? { continue: 'n/xt' } : {} });
     });
 
-    const found = await cluster.list(createListRef(POD, 'shop', 'app in (a,b)'), signal);
+    const result = await cluster.list(createListRef(POD, 'shop', 'app in (a,b)'), signal);
 
-    expect(found).toEqual({
+    expect(result).toEqual({
       kind: 'ok',
       value: ['a', 'b'].map((name) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name } })),
     });
@@ -85,13 +85,13 @@ describe('reads', () => {
     ]);
   });
 
-  test('of a list begin again once when the continue token is too old', async () => {
+  test('restarts a list if its continue token has expired (410)', async () => {
     let tokens = 0;
-    const { cluster } = await serve((request, response) => {
-      if (request.url?.includes('continue=1')) json(response, status(410, 'expired'), 410);
+    const { cluster } = await startMockApiServer((request, response) => {
+      if (request.url?.includes('continue=1')) sendJson(response, buildStatusObject(410, 'expired'), 410);
       else {
         tokens += 1;
-        json(response, { items: [{ metadata: { name: 'a' } }], metadata: tokens === 1 ? { continue: '1' } : {} });
+        sendJson(response, { items: [{ metadata: { name: 'a' } }], metadata: tokens === 1 ? { continue: '1' } : {} });
       }
     });
 
@@ -101,29 +101,29 @@ describe('reads', () => {
     });
   });
 
-  test('are tried again after a 5xx and a broken connection', async () => {
-    const { cluster, requests } = await serve((request, response) => {
+  test('retries a read after a broken connection and a 500', async () => {
+    const { cluster, requests } = await startMockApiServer((request, response) => {
       if (requests.length === 1) request.socket.destroy();
-      else if (requests.length === 2) json(response, status(500, 'etcd leader changed'), 500);
-      else json(response, OBJECT);
+      else if (requests.length === 2) sendJson(response, buildStatusObject(500, 'etcd leader changed'), 500);
+      else sendJson(response, OBJECT);
     });
 
     expect(await cluster.read(REF, signal)).toMatchObject({ kind: 'ok' });
     expect(requests).toHaveLength(3);
   });
 
-  test('end when the signal fires', async () => {
+  test('ends a read as unreachable when its signal aborts', async () => {
     const controller = new AbortController();
-    const { cluster } = await serve(() => controller.abort());
+    const { cluster } = await startMockApiServer(() => controller.abort());
 
     expect(await cluster.read(REF, controller.signal)).toMatchObject({ kind: 'unreachable' });
   });
 
-  test('end at the deadline', async () => {
-    const { cluster, origin } = await serve(() => {}, {});
-    const hurried = connected({ kubeconfig: kubeconfigFor(origin), deadlineMs: 50 });
+  test('times out a read at the deadline', async () => {
+    const { cluster, origin } = await startMockApiServer(() => {}, {});
+    const shortDeadlineCluster = connected({ kubeconfig: kubeconfigFor(origin), deadlineMs: 50 });
 
-    expect(await hurried.read(REF, signal)).toEqual({
+    expect(await shortDeadlineCluster.read(REF, signal)).toEqual({
       kind: 'unreachable',
       message: `${origin}: the request timed out`,
     });
@@ -131,12 +131,12 @@ describe('reads', () => {
   });
 });
 
-describe('writes', () => {
-  test('carry field manager and strict validation, and dryRun only when asked', async () => {
-    const { cluster, requests } = await serve((_request, response) => json(response, OBJECT));
+describe('API server writes', () => {
+  test('sends writes with fieldManager and strict validation, and with dryRun only on request', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => sendJson(response, OBJECT));
 
-    await cluster.send(creation, { dryRun: false, signal });
-    await cluster.send(patch, { dryRun: true, signal });
+    await cluster.send(createRequest, { dryRun: false, signal });
+    await cluster.send(patchRequest, { dryRun: true, signal });
 
     expect(requests.map(({ line }) => line)).toEqual([
       'POST /apis/apps/v1/namespaces/shop/deployments?fieldManager=canary-rollout&fieldValidation=Strict',
@@ -146,19 +146,24 @@ describe('writes', () => {
       'application/json',
       'application/json-patch+json',
     ]);
-    expect(JSON.parse(requests[1]?.body ?? '')).toEqual(patch.body);
+    expect(JSON.parse(requests[1]?.body ?? '')).toEqual(patchRequest.body);
   });
 
-  test('spell texts as the server does, because its `test` compares the spelling', async () => {
-    const { cluster, requests } = await serve((_request, response) => json(response, OBJECT));
+  test('escapes `<`, `>` and `&` like the API server, whose JSON Patch `test` compares raw text', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => sendJson(response, OBJECT));
 
-    await cluster.send({ ...patch, body: [{ op: 'test', path: '/a', value: '<a> & b' }] }, { dryRun: false, signal });
+    await cluster.send(
+      { ...patchRequest, body: [{ op: 'test', path: '/a', value: '<a> & b' }] },
+      { dryRun: false, signal },
+    );
 
     expect(requests[0]?.body).toContain('"\\u003ca\\u003e \\u0026 b"');
   });
 
-  test('of a dry delete say so in the body, where the server looks', async () => {
-    const { cluster, requests } = await serve((_request, response) => json(response, status(200, '')));
+  test('puts dryRun into the DeleteOptions body of a dry-run delete', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) =>
+      sendJson(response, buildStatusObject(200, '')),
+    );
     const body = { preconditions: { uid: 'u1' } };
 
     await cluster.send({ verb: 'delete', ref: REF, contentType: 'application/json', body }, { dryRun: true, signal });
@@ -172,62 +177,71 @@ describe('writes', () => {
   });
 
   test.each<[string, (request: IncomingMessage, response: ServerResponse) => void]>([
-    ['a 500', (_request, response) => json(response, status(500, 'no'), 500)],
-    ['a 429', (_request, response) => json(response, status(429, 'no'), 429)],
+    ['a 500', (_request, response) => sendJson(response, buildStatusObject(500, 'no'), 500)],
+    ['a 429', (_request, response) => sendJson(response, buildStatusObject(429, 'no'), 429)],
     ['a broken connection', (request) => request.socket.destroy()],
-  ])('are never sent again after %s', async (_name, handle) => {
-    const { cluster, requests } = await serve(handle);
+  ])('does not retry a write after %s', async (_name, handle) => {
+    const { cluster, requests } = await startMockApiServer(handle);
 
-    expect((await cluster.send(patch, { dryRun: false, signal })).kind).not.toBe('ok');
+    expect((await cluster.send(patchRequest, { dryRun: false, signal })).kind).not.toBe('ok');
     expect(requests).toHaveLength(1);
   });
 });
 
-describe('answers', () => {
-  const REFUSED = 'the server rejected our request due to an error in our request';
+describe('API server responses', () => {
+  const GENERIC_422_MESSAGE = 'the server rejected our request due to an error in our request';
   const CAUSE = { causes: [{ reason: 'FieldValueInvalid', field: 'spec.replicas', message: 'must be positive' }] };
 
   test.each<[string, WriteRequest, number, string, unknown, object]>([
-    ['a 409', patch, 409, 'modified', {}, { kind: 'conflict' }],
-    ['a 409 of a create', creation, 409, 'already exists', {}, { kind: 'conflict' }],
-    ['a failed test, 422 with empty details,', patch, 422, REFUSED, {}, { kind: 'conflict' }],
-    ['a failed test in other words', patch, 422, 'testing value /metadata/uid failed', undefined, { kind: 'conflict' }],
+    ['a 409', patchRequest, 409, 'modified', {}, { kind: 'conflict' }],
+    ['a 409 of a create', createRequest, 409, 'already exists', {}, { kind: 'conflict' }],
+    ['a failed test, 422 with empty details,', patchRequest, 422, GENERIC_422_MESSAGE, {}, { kind: 'conflict' }],
+    [
+      'a failed test in other words',
+      patchRequest,
+      422,
+      'testing value /metadata/uid failed',
+      undefined,
+      { kind: 'conflict' },
+    ],
     [
       'a 422 with causes',
-      patch,
+      patchRequest,
       422,
       'invalid',
       CAUSE,
       { kind: 'invalid', causes: [{ field: 'spec.replicas', message: 'must be positive' }] },
     ],
-    ['a 422 of a webhook', patch, 422, 'admission webhook "x" denied the request', {}, { kind: 'invalid' }],
-    ['a 422 of a create', creation, 422, REFUSED, {}, { kind: 'invalid' }],
-    ['a 404', patch, 404, 'not found', {}, { kind: 'missing' }],
-    ['a 403', patch, 403, 'may not patch', {}, { kind: 'forbidden', message: 'may not patch' }],
-    ['a 400', creation, 400, 'strict decoding error: unknown field "spec.x"', {}, { kind: 'invalid' }],
-    ['a 401', patch, 401, 'Unauthorized', {}, { kind: 'unauthorised' }],
-    ['a 502', patch, 502, 'bad gateway', {}, { kind: 'unreachable' }],
-    ['a 307', patch, 307, '', {}, { kind: 'unreachable', message: expect.stringContaining('not followed') }],
-  ])('%s is told apart', async (_name, request, code, message, details, expected) => {
-    const { cluster } = await serve((_request, response) => json(response, status(code, message, details), code));
+    ['a 422 of a webhook', patchRequest, 422, 'admission webhook "x" denied the request', {}, { kind: 'invalid' }],
+    ['a 422 of a create', createRequest, 422, GENERIC_422_MESSAGE, {}, { kind: 'invalid' }],
+    ['a 404', patchRequest, 404, 'not found', {}, { kind: 'missing' }],
+    ['a 403', patchRequest, 403, 'may not patch', {}, { kind: 'forbidden', message: 'may not patch' }],
+    ['a 400', createRequest, 400, 'strict decoding error: unknown field "spec.x"', {}, { kind: 'invalid' }],
+    ['a 401', patchRequest, 401, 'Unauthorized', {}, { kind: 'unauthorised' }],
+    ['a 502', patchRequest, 502, 'bad gateway', {}, { kind: 'unreachable' }],
+    ['a 307', patchRequest, 307, '', {}, { kind: 'unreachable', message: expect.stringContaining('not followed') }],
+  ])('maps %s to the matching result kind', async (_name, request, code, message, details, expected) => {
+    const { cluster } = await startMockApiServer((_request, response) =>
+      sendJson(response, buildStatusObject(code, message, details), code),
+    );
 
     expect(await cluster.send(request, { dryRun: false, signal })).toMatchObject(expected);
   });
 
-  test.each([429, 503])('a %s with Retry-After is throttled, with the time to wait', async (code) => {
-    const { cluster } = await serve((_request, response) => {
+  test.each([429, 503])('reports a %s with Retry-After as throttled, with the delay', async (code) => {
+    const { cluster } = await startMockApiServer((_request, response) => {
       response.setHeader('retry-after', '5');
-      json(response, status(code, 'slow down'), code);
+      sendJson(response, buildStatusObject(code, 'slow down'), code);
     });
 
-    expect(await cluster.send(patch, { dryRun: false, signal })).toMatchObject({
+    expect(await cluster.send(patchRequest, { dryRun: false, signal })).toMatchObject({
       kind: 'throttled',
       retryAfterMs: 5_000,
     });
   });
 
-  test('that are no JSON are not taken for an API server', async () => {
-    const { cluster } = await serve((_request, response) => response.end('<html>Log in</html>'));
+  test('reports a response that is not JSON as not coming from a Kubernetes API server', async () => {
+    const { cluster } = await startMockApiServer((_request, response) => response.end('<html>Log in</html>'));
 
     expect(await cluster.read(REF, signal)).toMatchObject({
       kind: 'unreachable',
@@ -235,20 +249,20 @@ describe('answers', () => {
     });
   });
 
-  test('that repeat the token do not bring it into messages', async () => {
-    const { cluster } = await serve((request, response) =>
-      json(response, status(403, `no: ${request.headers.authorization}`), 403),
+  test('redacts the token from an API server error that echoes it', async () => {
+    const { cluster } = await startMockApiServer((request, response) =>
+      sendJson(response, buildStatusObject(403, `no: ${request.headers.authorization}`), 403),
     );
 
-    const answer = await cluster.read(REF, signal);
+    const result = await cluster.read(REF, signal);
 
-    expect(answer).toEqual({ kind: 'forbidden', message: 'no: Bearer ***' });
+    expect(result).toEqual({ kind: 'forbidden', message: 'no: Bearer ***' });
   });
 
-  test('do not come from a server that is not there', async () => {
+  test("reports a refused connection as unreachable, with the server's URL", async () => {
     const cluster = connected({ kubeconfig: kubeconfigFor('http://127.0.0.1:1') });
 
-    expect(await cluster.send(patch, { dryRun: false, signal })).toMatchObject({
+    expect(await cluster.send(patchRequest, { dryRun: false, signal })).toMatchObject({
       kind: 'unreachable',
       message: expect.stringMatching(/^http:\/\/127\.0\.0\.1:1: .*ECONNREFUSED/),
     });
@@ -256,8 +270,8 @@ describe('answers', () => {
 });
 
 describe('watches', () => {
-  test('give events until the server ends them', async () => {
-    const { cluster, requests } = await serve((_request, response) => {
+  test('a watch yields events, even across chunk boundaries, until the server closes it', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => {
       response.write(`${JSON.stringify({ type: 'ADDED', object: OBJECT })}\n{"type":"MODI`);
       response.end(`FIED","object":${JSON.stringify(OBJECT)}}\n`);
     });
@@ -269,12 +283,12 @@ describe('watches', () => {
     expect(requests[0]?.line).toContain('/deployments?labelSelector=a%3Db&watch=1');
   });
 
-  test('of one name, as lists, say so to the server', async () => {
-    const { cluster, requests } = await serve((_request, response) => json(response, { items: [] }));
-    const one = { ...createListRef(DEPLOYMENT, 'shop'), fieldSelector: 'metadata.name=checkout' };
+  test('passes a field selector to the API server for both watch and list', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => sendJson(response, { items: [] }));
+    const singleNameList = { ...createListRef(DEPLOYMENT, 'shop'), fieldSelector: 'metadata.name=checkout' };
 
-    for await (const _event of cluster.watch(one, signal));
-    await cluster.list({ ...one, namespace: '' }, signal);
+    for await (const _event of cluster.watch(singleNameList, signal));
+    await cluster.list({ ...singleNameList, namespace: '' }, signal);
 
     expect(requests.map(({ line }) => line.replace(/&timeoutSeconds=\d+/, ''))).toEqual([
       'GET /apis/apps/v1/namespaces/shop/deployments?fieldSelector=metadata.name%3Dcheckout&watch=1',
@@ -282,15 +296,16 @@ describe('watches', () => {
     ]);
   });
 
-  test.each<[string, Handle]>([
+  test.each<[string, RequestHandler]>([
     [
       'an error event',
-      (_request, response) => response.end(`${JSON.stringify({ type: 'ERROR', object: status(410, 'old') })}\n`),
+      (_request, response) =>
+        response.end(`${JSON.stringify({ type: 'ERROR', object: buildStatusObject(410, 'old') })}\n`),
     ],
-    ['a refusal', (_request, response) => json(response, status(403, 'no'), 403)],
+    ['a refusal', (_request, response) => sendJson(response, buildStatusObject(403, 'no'), 403)],
     ['a broken connection', (request) => request.socket.destroy()],
-  ])('end quietly with %s', async (_name, handle) => {
-    const { cluster } = await serve(handle);
+  ])('a watch ends without throwing on %s', async (_name, handle) => {
+    const { cluster } = await startMockApiServer(handle);
     const events: unknown[] = [];
 
     for await (const event of cluster.watch(createListRef(DEPLOYMENT, 'shop'), signal)) events.push(event);
@@ -298,9 +313,9 @@ describe('watches', () => {
     expect(events).toEqual([]);
   });
 
-  test('end when the signal fires', async () => {
+  test('a watch ends when its signal aborts', async () => {
     const controller = new AbortController();
-    const { cluster } = await serve((_request, response) => {
+    const { cluster } = await startMockApiServer((_request, response) => {
       response.write(`${JSON.stringify({ type: 'ADDED', object: OBJECT })}\n`);
     });
     let events = 0;
@@ -314,40 +329,46 @@ describe('watches', () => {
   });
 });
 
-describe('rights, discovery, logs and the service proxy', () => {
-  test('rights are asked one by one and answered in order', async () => {
-    const { cluster, requests } = await serve((request, response) => {
+describe('access reviews, logs and the service proxy', () => {
+  test('sends one access review per permission, and returns the results in order', async () => {
+    const { cluster, requests } = await startMockApiServer((request, response) => {
       const { resource } = JSON.parse(request.text).spec.resourceAttributes;
-      json(response, { status: { allowed: resource === 'pods' } }, 201);
+      sendJson(response, { status: { allowed: resource === 'pods' } }, 201);
     });
-    const question = { verb: 'get', group: '', namespace: 'shop', name: null };
+    const accessQuery = { verb: 'get', group: '', namespace: 'shop', name: null };
 
-    const answers = await cluster.can(
+    const result = await cluster.can(
       [
-        { ...question, resource: 'pods/log' },
-        { ...question, resource: 'secrets' },
+        { ...accessQuery, resource: 'pods/log' },
+        { ...accessQuery, resource: 'secrets' },
       ],
       signal,
     );
 
-    expect(answers).toEqual({ kind: 'ok', value: [true, false] });
-    const asked = requests.map(({ body }) => JSON.parse(body).spec.resourceAttributes);
-    expect(asked).toContainEqual({ verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace: 'shop' });
+    expect(result).toEqual({ kind: 'ok', value: [true, false] });
+    const reviewedAttributes = requests.map(({ body }) => JSON.parse(body).spec.resourceAttributes);
+    expect(reviewedAttributes).toContainEqual({
+      verb: 'get',
+      group: '',
+      resource: 'pods',
+      subresource: 'log',
+      namespace: 'shop',
+    });
   });
 
-  test('reviews change nothing, and are asked again when the server is busy for a moment', async () => {
-    const { cluster, requests } = await serve((_request, response) => {
+  test('retries an access review after a 429', async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => {
       if (requests.length === 1) response.writeHead(429, { 'retry-after': '0' }).end();
-      else json(response, { status: { allowed: true } }, 201);
+      else sendJson(response, { status: { allowed: true } }, 201);
     });
-    const question = { verb: 'get', group: '', resource: 'pods', namespace: 'shop', name: null };
+    const accessQuery = { verb: 'get', group: '', resource: 'pods', namespace: 'shop', name: null };
 
-    expect(await cluster.can([question], signal)).toEqual({ kind: 'ok', value: [true] });
+    expect(await cluster.can([accessQuery], signal)).toEqual({ kind: 'ok', value: [true] });
     expect(requests).toHaveLength(2);
   });
 
-  test('logs are the last lines of a container', async () => {
-    const { cluster, requests } = await serve((_request, response) => response.end('one\ntwo\n'));
+  test("reads the last lines of a container's log, with a byte limit", async () => {
+    const { cluster, requests } = await startMockApiServer((_request, response) => response.end('one\ntwo\n'));
 
     const logs = await cluster.logs(createObjectRef(POD, 'shop', 'p-1'), 'app', 20, true, signal);
 
@@ -359,25 +380,30 @@ describe('rights, discovery, logs and the service proxy', () => {
 
   const SERVICE = { namespace: 'monitoring', name: 'prometheus', port: '9090' };
 
-  test('the proxy gives what the Service answers, errors too', async () => {
+  test("the service proxy returns the Service's response, even an error", async () => {
     const kinds: string[] = [];
-    const { cluster, requests } = await serve(
+    const { cluster, requests } = await startMockApiServer(
       (_request, response) => response.writeHead(400).end('{"status":"error"}'),
       {},
     );
-    const counting = connected({ kubeconfig: kubeconfigFor(cluster.server), onRequest: (kind) => kinds.push(kind) });
+    const countingCluster = connected({
+      kubeconfig: kubeconfigFor(cluster.server),
+      onRequest: (kind) => kinds.push(kind),
+    });
 
-    const answer = await counting.proxy(SERVICE, '/api/v1/query?query=up', signal);
+    const result = await countingCluster.proxy(SERVICE, '/api/v1/query?query=up', signal);
 
-    expect(answer).toMatchObject({ kind: 'ok', value: { status: 400, body: '{"status":"error"}' } });
+    expect(result).toMatchObject({ kind: 'ok', value: { status: 400, body: '{"status":"error"}' } });
     expect(requests[0]?.line).toBe(
       'GET /api/v1/namespaces/monitoring/services/prometheus:9090/proxy/api/v1/query?query=up',
     );
     expect(kinds).toEqual(['proxied']);
   });
 
-  test('the proxy tells when the API server did not get through', async () => {
-    const { cluster } = await serve((_request, response) => json(response, status(403, 'services/proxy: no'), 403));
+  test("the service proxy reports the API server's own 403 as forbidden", async () => {
+    const { cluster } = await startMockApiServer((_request, response) =>
+      sendJson(response, buildStatusObject(403, 'services/proxy: no'), 403),
+    );
 
     expect(await cluster.proxy(SERVICE, '/', signal)).toEqual({ kind: 'forbidden', message: 'services/proxy: no' });
   });

@@ -10,26 +10,26 @@ import { OBJECT, REF, serveDeployment } from '../../rollout/state/one-deployment
 import { startProxy } from '../../system/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
-const closing: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 
-const directory = (): string => {
+const createTempFolder = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'canary-kubeconfig-'));
-  closing.push(() => rmSync(path, { recursive: true }));
+  cleanups.push(() => rmSync(path, { recursive: true }));
   return path;
 };
 
-const serve = async (isValid?: (token: string) => boolean) => {
+const startMockApiServer = async (isValid?: (token: string) => boolean) => {
   const server = await serveDeployment(isValid);
-  closing.push(server.close);
+  cleanups.push(server.close);
   return { ...server, tokens: () => server.requests.map(({ headers }) => headers.authorization) };
 };
 
-const messageOf = (options: Partial<Parameters<typeof createClusterClient>[0]>): string => {
+const getConnectError = (options: Partial<Parameters<typeof createClusterClient>[0]>): string => {
   const result = createClusterClient({
     kubeconfig: null,
     context: null,
@@ -41,10 +41,10 @@ const messageOf = (options: Partial<Parameters<typeof createClusterClient>[0]>):
   return result.ok ? 'connected' : `${result.problem.rule}: ${result.problem.message}`;
 };
 
-const jwt = (claims: object): string => `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.c2ln`;
+const buildJwt = (claims: object): string => `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.c2ln`;
 
-/** Of a key that nobody has, base64 of PEM as a kubeconfig holds it. */
-const CERTIFICATE = Buffer.from(
+/** A self-signed certificate whose private key was discarded, as base64-encoded PEM for `client-certificate-data`. */
+const CLIENT_CERTIFICATE_DATA = Buffer.from(
   `-----BEGIN CERTIFICATE-----\n${[
     'MIIBdTCCARugAwIBAgIUYkRqQlUL0cEfTe3omUvi/i4XCVQwCgYIKoZIzj0EAwIwDzENMAsGA1UEAwwEdGVzdDAgFw0yNjExMjEx',
     'NjU1NTBaGA8yMDgxMDgyNDE2NTU1MFowDzENMAsGA1UEAwwEdGVzdDBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABFopyLvTleTA',
@@ -55,9 +55,9 @@ const CERTIFICATE = Buffer.from(
   ].join('\n')}\n-----END CERTIFICATE-----\n`,
 ).toString('base64');
 
-describe('the kubeconfig', () => {
-  test('may be content or a path, and names server and namespace', () => {
-    const path = join(directory(), 'config');
+describe('loading the kubeconfig', () => {
+  test('reads the server and namespace from a kubeconfig given as content or as a path', () => {
+    const path = join(createTempFolder(), 'config');
     writeFileSync(path, kubeconfigFor('https://k8s.example:6443/'));
 
     for (const kubeconfig of [kubeconfigFor('https://k8s.example:6443/'), path]) {
@@ -66,8 +66,8 @@ describe('the kubeconfig', () => {
     }
   });
 
-  test('comes from the files of $KUBECONFIG, the first of two entries with one name counting', () => {
-    const folder = directory();
+  test('merges the files of $KUBECONFIG, and the first entry of a name wins', () => {
+    const folder = createTempFolder();
     writeFileSync(join(folder, 'a'), kubeconfigFor('https://a.example'));
     writeFileSync(join(folder, 'b'), kubeconfigFor('https://b.example'));
     const paths = ['missing', 'a', 'b'].map((name) => join(folder, name));
@@ -75,22 +75,22 @@ describe('the kubeconfig', () => {
     expect(connected({ environment: { KUBECONFIG: paths.join(delimiter) } }).server).toBe('https://a.example');
   });
 
-  test('comes from the home folder last', () => {
-    const home = directory();
+  test('falls back to ~/.kube/config if $KUBECONFIG is unset', () => {
+    const home = createTempFolder();
     const environment = { HOME: home };
-    const before = messageOf({ environment });
+    const errorWithoutConfig = getConnectError({ environment });
     mkdirSync(join(home, '.kube'));
     writeFileSync(join(home, '.kube', 'config'), kubeconfigFor('https://home.example'));
     writeFileSync(join(home, 'other'), kubeconfigFor('https://other.example'));
 
-    expect(before).toContain('kubeconfig-missing');
+    expect(errorWithoutConfig).toContain('kubeconfig-missing');
     expect(connected({ environment }).server).toBe('https://home.example');
     expect(connected({ environment: { ...environment, KUBECONFIG: join(home, 'other') } }).server).toBe(
       'https://other.example',
     );
   });
 
-  test('uses the context that was asked for', () => {
+  test('uses the requested kubeconfig context instead of the current one', () => {
     expect(connected({ kubeconfig: kubeconfigFor('https://a.example'), context: 'other' }).defaultNamespace).toBe(
       'default',
     );
@@ -107,19 +107,19 @@ describe('the kubeconfig', () => {
     ['something that is no YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'kubeconfig-unreadable'],
     ['a server that is no URL', { kubeconfig: kubeconfigFor('k8s') }, 'kubeconfig-server'],
     ['plain http to another machine', { kubeconfig: kubeconfigFor('http://k8s.example') }, 'kubeconfig-plain-http'],
-  ])('is refused with words: %s', (_name, options, words) => {
-    const message = messageOf(options);
+  ])('rejects an invalid kubeconfig without quoting its token: %s', (_name, options, expectedText) => {
+    const message = getConnectError(options);
 
-    expect(message).toContain(words);
+    expect(message).toContain(expectedText);
     expect(message).not.toContain('s3cr3t');
   });
 });
 
-test('a kubeconfig with merge keys is read as kubectl reads it, and one with odd tags is quoted nowhere', async () => {
+test('supports YAML merge keys in a kubeconfig, and emits no warning that quotes an unknown tag', async () => {
   const warnings: Error[] = [];
-  const warned = (warning: Error): void => void warnings.push(warning);
-  process.on('warning', warned);
-  closing.push(() => process.off('warning', warned));
+  const onWarning = (warning: Error): void => void warnings.push(warning);
+  process.on('warning', onWarning);
+  cleanups.push(() => process.off('warning', onWarning));
   const kubeconfig = `
 current-context: main
 clusters:
@@ -136,10 +136,10 @@ contexts:
   expect(warnings).toEqual([]);
 });
 
-describe('credentials', () => {
-  test('of a token file are read from the file, relative to the kubeconfig, without its newline', async () => {
-    const folder = directory();
-    const server = await serve();
+describe('kubeconfig credentials', () => {
+  test('reads `tokenFile` relative to the kubeconfig, and strips the trailing newline', async () => {
+    const folder = createTempFolder();
+    const server = await startMockApiServer();
     writeFileSync(join(folder, 'token'), 'from-file\n');
     writeFileSync(join(folder, 'config'), kubeconfigFor(server.origin, { tokenFile: 'token' }));
 
@@ -148,24 +148,24 @@ describe('credentials', () => {
     expect(server.tokens()).toEqual(['Bearer from-file']);
   });
 
-  test('that the server refuses are read anew once, for writes too', async () => {
-    const folder = directory();
-    const server = await serve((token) => token === 'new');
+  test('reloads rejected credentials and retries once, for reads and writes', async () => {
+    const folder = createTempFolder();
+    const server = await startMockApiServer((token) => token === 'new');
     writeFileSync(join(folder, 'token'), 'old');
     const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, { tokenFile: join(folder, 'token') }) });
     await cluster.read(REF, signal);
     writeFileSync(join(folder, 'token'), 'new');
 
-    const answer = await cluster.send(
+    const result = await cluster.send(
       { verb: 'create', ref: REF, contentType: 'application/json', body: OBJECT },
       { dryRun: false, signal },
     );
 
-    expect(answer.kind).toBe('ok');
+    expect(result.kind).toBe('ok');
     expect(server.tokens()).toEqual(['old', 'old', 'old', 'new'].map((token) => `Bearer ${token}`));
   });
 
-  const plugin = (script: string) => ({
+  const buildExecUser = (script: string) => ({
     exec: {
       apiVersion: 'client.authentication.k8s.io/v1',
       command: process.execPath,
@@ -174,11 +174,11 @@ describe('credentials', () => {
     },
   });
 
-  test('of a plugin are asked for once while they last', async () => {
-    const server = await serve();
+  test("sends an exec plugin's token, and passes it `env` and KUBERNETES_EXEC_INFO", async () => {
+    const server = await startMockApiServer();
     const script = `console.log(JSON.stringify({status: {token: process.env.A + JSON.parse(process.env.KUBERNETES_EXEC_INFO).kind,
       expirationTimestamp: '2999-01-01T00:00:00Z'}}))`;
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, plugin(script)) });
+    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, buildExecUser(script)) });
 
     await cluster.read(REF, signal);
     await cluster.read(REF, signal);
@@ -187,21 +187,21 @@ describe('credentials', () => {
     expect(cluster.credentialsExpireAt()).toBeNull();
   });
 
-  test('of a plugin that fails come with its last line, without anything that looks like a token', async () => {
-    const server = await serve();
+  test("reports a failed exec plugin's last output line, with token-like text redacted", async () => {
+    const server = await startMockApiServer();
     const script = "console.error('log in first: ' + 'x'.repeat(40)); process.exit(3)";
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, plugin(script)) });
+    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, buildExecUser(script)) });
 
-    const answer = await cluster.read(REF, signal);
+    const result = await cluster.read(REF, signal);
 
-    expect(answer).toMatchObject({
+    expect(result).toMatchObject({
       kind: 'unreachable',
       message: expect.stringMatching(/exit code 3\): log in first: \*\*\*$/),
     });
     expect(server.requests).toEqual([]);
   });
 
-  test('of a plugin that is not there are told', async () => {
+  test('reports a missing exec plugin by name', async () => {
     const user = { exec: { command: 'no-such-plugin-anywhere' } };
     const cluster = connected({ kubeconfig: kubeconfigFor('http://127.0.0.1:1', user) });
 
@@ -213,21 +213,21 @@ describe('credentials', () => {
   });
 
   test.each(['gcp', 'azure'])(
-    'of an auth-provider that gives no token lead to what took its place: %s',
+    'suggests the replacement plugin if the auth-provider %s returns no token',
     async (name) => {
       const config = { 'cmd-path': '/no/such/program', 'cmd-args': 'config s3cr3t' };
       const user = { 'auth-provider': { name, config } };
       const cluster = connected({ kubeconfig: kubeconfigFor('http://127.0.0.1:1', user) });
 
-      const answer = await cluster.read(REF, signal);
+      const result = await cluster.read(REF, signal);
 
-      expect(answer).toMatchObject({ message: expect.stringContaining('gke-gcloud-auth-plugin') });
-      expect(JSON.stringify(answer)).not.toContain('s3cr3t');
+      expect(result).toMatchObject({ message: expect.stringContaining('gke-gcloud-auth-plugin') });
+      expect(JSON.stringify(result)).not.toContain('s3cr3t');
     },
   );
 
-  test('of user and password are sent', async () => {
-    const server = await serve();
+  test("sends a kubeconfig's username and password as basic auth", async () => {
+    const server = await startMockApiServer();
     const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, { username: 'u', password: 'p4ssw0rd' }) });
 
     await cluster.read(REF, signal);
@@ -236,28 +236,36 @@ describe('credentials', () => {
   });
 
   test.each<[string, object, number | null]>([
-    ['a token with an end', { token: jwt({ exp: 2_000_000_000 }) }, 2_000_000_000_000],
-    ['a token without an end', { token: jwt({}) }, null],
+    ['a token with an end', { token: buildJwt({ exp: 2_000_000_000 }) }, 2_000_000_000_000],
+    ['a token without an end', { token: buildJwt({}) }, null],
     ['a token that is no JWT', { token: 'abc' }, null],
     [
       'the id-token of OpenID Connect, which is not renewed',
-      { 'auth-provider': { name: 'oidc', config: { 'id-token': jwt({ exp: 2_000_000_000 }) } } },
+      { 'auth-provider': { name: 'oidc', config: { 'id-token': buildJwt({ exp: 2_000_000_000 }) } } },
       2_000_000_000_000,
     ],
     ['a plugin', { exec: { command: 'x' } }, null],
-    ['a client certificate', { 'client-certificate-data': CERTIFICATE }, Date.parse('2081-08-24T16:55:50Z')],
-    ['a plugin beside a certificate', { exec: { command: 'x' }, 'client-certificate-data': CERTIFICATE }, null],
-  ])('%s: their end is told where it can be', (_name, user, expected) => {
+    [
+      'a client certificate',
+      { 'client-certificate-data': CLIENT_CERTIFICATE_DATA },
+      Date.parse('2081-08-24T16:55:50Z'),
+    ],
+    [
+      'a plugin beside a certificate',
+      { exec: { command: 'x' }, 'client-certificate-data': CLIENT_CERTIFICATE_DATA },
+      null,
+    ],
+  ])('reports the expiry of credentials only if it is known and final: %s', (_name, user, expected) => {
     expect(connected({ kubeconfig: kubeconfigFor('https://a.example', user) }).credentialsExpireAt()).toBe(expected);
   });
 });
 
-describe('credentials that end soon', () => {
-  test('are looked for in the kubeconfig before they end, so that no call is refused', async () => {
-    const path = join(directory(), 'config');
-    const soon = jwt({ exp: Math.floor(Date.now() / 1000) + 30 });
-    const server = await serve();
-    writeFileSync(path, kubeconfigFor(server.origin, { token: soon }));
+describe('credentials that expire soon', () => {
+  test('reloads the kubeconfig before its token expires, so that no request is rejected', async () => {
+    const path = join(createTempFolder(), 'config');
+    const expiringToken = buildJwt({ exp: Math.floor(Date.now() / 1000) + 30 });
+    const server = await startMockApiServer();
+    writeFileSync(path, kubeconfigFor(server.origin, { token: expiringToken }));
     const cluster = connected({ kubeconfig: path });
     writeFileSync(path, kubeconfigFor(server.origin, { token: 'renewed' }));
 
@@ -267,44 +275,44 @@ describe('credentials that end soon', () => {
     expect(cluster.credentialsExpireAt()).toBeNull();
   });
 
-  test('are sent on while the kubeconfig has no others, or is being written', async () => {
-    const path = join(directory(), 'config');
-    const soon = jwt({ exp: Math.floor(Date.now() / 1000) + 30 });
-    const server = await serve();
-    writeFileSync(path, kubeconfigFor(server.origin, { token: soon }));
+  test('keeps using an expiring token while the kubeconfig is half written', async () => {
+    const path = join(createTempFolder(), 'config');
+    const expiringToken = buildJwt({ exp: Math.floor(Date.now() / 1000) + 30 });
+    const server = await startMockApiServer();
+    writeFileSync(path, kubeconfigFor(server.origin, { token: expiringToken }));
     const cluster = connected({ kubeconfig: path });
     writeFileSync(path, '{ half');
 
     expect((await cluster.read(REF, signal)).kind).toBe('ok');
-    expect(server.tokens()).toEqual([`Bearer ${soon}`]);
+    expect(server.tokens()).toEqual([`Bearer ${expiringToken}`]);
   });
 
-  test('and are refused make many calls at once reload them once', async () => {
-    const folder = directory();
-    const count = join(folder, 'count');
-    const server = await serve((token) => token === 'token-2');
-    const script = `const fs = require('fs'); fs.appendFileSync(${JSON.stringify(count)}, 'x');
-      console.log(JSON.stringify({status: {token: 'token-' + fs.readFileSync(${JSON.stringify(count)}).length}}))`;
+  test('runs the exec plugin again only once if six concurrent requests are rejected', async () => {
+    const folder = createTempFolder();
+    const callCountFile = join(folder, 'count');
+    const server = await startMockApiServer((token) => token === 'token-2');
+    const script = `const fs = require('fs'); fs.appendFileSync(${JSON.stringify(callCountFile)}, 'x');
+      console.log(JSON.stringify({status: {token: 'token-' + fs.readFileSync(${JSON.stringify(callCountFile)}).length}}))`;
     const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: process.execPath, args: ['-e', script] };
     const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, { exec }) });
 
-    const answers = await Promise.all(Array.from({ length: 6 }, () => cluster.read(REF, signal)));
+    const results = await Promise.all(Array.from({ length: 6 }, () => cluster.read(REF, signal)));
 
-    expect(answers.map(({ kind }) => kind)).toEqual(Array.from({ length: 6 }, () => 'ok'));
-    expect(readFileSync(count, 'utf8')).toBe('xx');
+    expect(results.map(({ kind }) => kind)).toEqual(Array.from({ length: 6 }, () => 'ok'));
+    expect(readFileSync(callCountFile, 'utf8')).toBe('xx');
   });
 });
 
-describe('the reader of a plugin', () => {
-  const reader = (changes: { readonly failsFrom?: number } = {}) => {
-    const count = join(directory(), 'count');
+describe('createCredentialReader with an exec plugin', () => {
+  const createPluginReader = (changes: { readonly failsFrom?: number } = {}) => {
+    const callCountFile = join(createTempFolder(), 'count');
     const time = { now: Date.parse('2026-03-01T10:00:00Z') };
-    const script = `const fs = require('fs'); fs.appendFileSync(${JSON.stringify(count)}, 'x');
-      const calls = fs.readFileSync(${JSON.stringify(count)}).length;
+    const script = `const fs = require('fs'); fs.appendFileSync(${JSON.stringify(callCountFile)}, 'x');
+      const calls = fs.readFileSync(${JSON.stringify(callCountFile)}).length;
       if (calls >= ${changes.failsFrom ?? 99}) process.exit(1);
       console.log(JSON.stringify({status: {token: 'token-' + calls,
         expirationTimestamp: calls === 1 ? '2026-03-01T10:10:00Z' : '2026-03-01T11:00:00Z'}}))`;
-    const own = {
+    const execCredential = {
       kind: 'exec',
       apiVersion: 'client.authentication.k8s.io/v1',
       command: process.execPath,
@@ -314,40 +322,40 @@ describe('the reader of a plugin', () => {
       installHint: '',
       requiresTerminal: false,
     } as const;
-    const read = createCredentialReader(own, {}, () => time.now);
-    return { read, time, calls: () => readFileSync(count, 'utf8').length };
+    const read = createCredentialReader(execCredential, {}, () => time.now);
+    return { read, time, calls: () => readFileSync(callCountFile, 'utf8').length };
   };
-  const tokenOf = async (read: () => Promise<{ readonly token: string | null }>): Promise<string | null> =>
+  const readToken = async (read: () => Promise<{ readonly token: string | null }>): Promise<string | null> =>
     (await read()).token;
 
-  test('asks again a minute before the end, and gives the old credential until the new one is there', async () => {
-    const { read, time, calls } = reader();
+  test("renews a plugin's token a minute before expiry, and returns the old token meanwhile", async () => {
+    const { read, time, calls } = createPluginReader();
     await read();
     time.now = Date.parse('2026-03-01T10:08:59Z');
-    const early = await tokenOf(read);
+    const tokenBeforeRenewal = await readToken(read);
     time.now = Date.parse('2026-03-01T10:09:01Z');
-    const meanwhile = await tokenOf(read);
-    while ((await tokenOf(read)) === 'token-1') await turn();
+    const tokenDuringRenewal = await readToken(read);
+    while ((await readToken(read)) === 'token-1') await turn();
 
-    expect([early, meanwhile, await tokenOf(read)]).toEqual(['token-1', 'token-1', 'token-2']);
+    expect([tokenBeforeRenewal, tokenDuringRenewal, await readToken(read)]).toEqual(['token-1', 'token-1', 'token-2']);
     expect(calls()).toBe(2);
   });
 
-  test('waits for a new credential when the old one is over', async () => {
-    const { read, time } = reader();
+  test('waits for a new plugin token if the old one expires within seconds', async () => {
+    const { read, time } = createPluginReader();
     await read();
     time.now = Date.parse('2026-03-01T10:09:58Z');
 
-    expect(await tokenOf(read)).toBe('token-2');
+    expect(await readToken(read)).toBe('token-2');
   });
 
-  test('gives the old credential as long as it lasts when the plugin fails', async () => {
-    const { read, time, calls } = reader({ failsFrom: 2 });
+  test("keeps returning the old token until it expires if the plugin's renewal fails", async () => {
+    const { read, time, calls } = createPluginReader({ failsFrom: 2 });
     await read();
     time.now = Date.parse('2026-03-01T10:09:01Z');
-    const tokens = [await tokenOf(read)];
+    const tokens = [await readToken(read)];
     while (calls() < 2) await turn();
-    tokens.push(await tokenOf(read));
+    tokens.push(await readToken(read));
     time.now = Date.parse('2026-03-01T10:10:01Z');
 
     expect(tokens).toEqual(['token-1', 'token-1']);
@@ -358,44 +366,44 @@ describe('the reader of a plugin', () => {
 describe('a proxy for the API server', () => {
   const cluster = { 'insecure-skip-tls-verify': true };
 
-  test('is taken from the environment', async () => {
-    const server = await serve();
+  test("connects to the API server through HTTP_PROXY, with the proxy's credentials", async () => {
+    const server = await startMockApiServer();
     const proxy = await startProxy(server.port);
-    closing.push(proxy.close);
+    cleanups.push(proxy.close);
     const environment = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
     const kubeconfig = kubeconfigFor('http://k8s.example:8080', undefined, cluster);
 
-    const answer = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
+    const result = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
       REF,
       signal,
     );
 
-    expect(answer.kind).toBe('ok');
+    expect(result.kind).toBe('ok');
     expect(proxy.tunnels).toEqual(['k8s.example:8080']);
     expect(proxy.authorizations).toEqual([`Basic ${Buffer.from('me:pr0xypass').toString('base64')}`]);
   });
 
-  test('is not used where NO_PROXY names the server', async () => {
-    const server = await serve();
+  test('bypasses the proxy if NO_PROXY lists the API server', async () => {
+    const server = await startMockApiServer();
     const environment = { HTTP_PROXY: 'http://127.0.0.1:1', NO_PROXY: '127.0.0.1' };
     const kubeconfig = kubeconfigFor(server.origin);
 
-    const answer = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
+    const result = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
       REF,
       signal,
     );
 
-    expect(answer.kind).toBe('ok');
+    expect(result.kind).toBe('ok');
   });
 
-  test('of the kubeconfig wins over the environment', async () => {
-    const server = await serve();
+  test("prefers the kubeconfig's `proxy-url` to the proxy from the environment", async () => {
+    const server = await startMockApiServer();
     const proxy = await startProxy(server.port);
-    closing.push(proxy.close);
+    cleanups.push(proxy.close);
     const kubeconfig = kubeconfigFor('http://k8s.example:8080', undefined, { ...cluster, 'proxy-url': proxy.origin });
 
-    const answer = await connected({ kubeconfig, proxyFor: () => 'http://127.0.0.1:1' }).read(REF, signal);
+    const result = await connected({ kubeconfig, proxyFor: () => 'http://127.0.0.1:1' }).read(REF, signal);
 
-    expect(answer.kind).toBe('ok');
+    expect(result.kind).toBe('ok');
   });
 });

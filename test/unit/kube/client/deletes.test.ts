@@ -7,11 +7,11 @@ test.each([
   [{ preconditions: { uid: 'a1' } }, 'ok', 1],
   [{ preconditions: { uid: '' } }, 'invalid', 0],
   [{}, 'invalid', 0],
-])('a delete with the options %j is %s', async (body, kind, count) => {
-  const sent: WriteRequest[] = [];
-  const lines: string[] = [];
-  const send = async (request: WriteRequest) => ({ kind: 'ok', value: sent.push(request) });
-  const cluster = withGuardedDeletes({ send } as unknown as Cluster, (line) => lines.push(line));
+])('requires a UID precondition on a delete: the options %j give the result %s', async (body, kind, count) => {
+  const sentRequests: WriteRequest[] = [];
+  const logLines: string[] = [];
+  const send = async (request: WriteRequest) => ({ kind: 'ok', value: sentRequests.push(request) });
+  const cluster = withGuardedDeletes({ send } as unknown as Cluster, (line) => logLines.push(line));
   const request = {
     verb: 'delete',
     ref: createObjectRef(SECRET, 'shop', 'db'),
@@ -20,5 +20,5 @@ test.each([
   } as const;
 
   expect(await cluster.send(request, { dryRun: false, signal: new AbortController().signal })).toMatchObject({ kind });
-  expect([sent.length, lines.length]).toEqual([count, count]);
+  expect([sentRequests.length, logLines.length]).toEqual([count, count]);
 });

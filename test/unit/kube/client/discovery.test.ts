@@ -2,59 +2,59 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { startServer } from '../../system/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 
-/** A server that answers these paths, and 404 to all others. */
-const serve = async (answers: Readonly<Record<string, unknown>>) => {
-  const asked: string[] = [];
+/** Starts a mock API server that serves these paths, and returns 404 for all others. */
+const startDiscoveryServer = async (responses: Readonly<Record<string, unknown>>) => {
+  const requestedPaths: string[] = [];
   const server = await startServer((request, response) => {
     const path = request.url ?? '';
-    asked.push(path);
-    if (!Object.hasOwn(answers, path)) response.writeHead(404).end('404 page not found');
-    else response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answers[path]));
+    requestedPaths.push(path);
+    if (!Object.hasOwn(responses, path)) response.writeHead(404).end('404 page not found');
+    else response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(responses[path]));
   });
-  closing.push(server.close);
-  return { cluster: connected({ kubeconfig: kubeconfigFor(server.origin) }), asked };
+  cleanups.push(server.close);
+  return { cluster: connected({ kubeconfig: kubeconfigFor(server.origin) }), asked: requestedPaths };
 };
 
-const THINGS = { resources: [{ name: 'things' }, { name: 'things/status' }] };
+const RESOURCE_LIST = { resources: [{ name: 'things' }, { name: 'things/status' }] };
 
-describe('discovery', () => {
-  test('gives the versions that serve a kind, the preferred one first', async () => {
+describe('API discovery', () => {
+  test('discovers the API versions that serve a kind, with the preferred version first', async () => {
     const versions = ['g/v2', 'g/v1beta1', 'g/v1'].map((groupVersion) => ({ groupVersion }));
-    const { cluster } = await serve({
+    const { cluster } = await startDiscoveryServer({
       '/apis/g': { versions, preferredVersion: { groupVersion: 'g/v1' } },
       '/apis/g/v2': { resources: [] },
-      '/apis/g/v1beta1': THINGS,
-      '/apis/g/v1': THINGS,
+      '/apis/g/v1beta1': RESOURCE_LIST,
+      '/apis/g/v1': RESOURCE_LIST,
     });
 
-    const found = await cluster.discover([{ apiVersion: 'g/v1', plural: 'things' }], signal);
+    const result = await cluster.discover([{ apiVersion: 'g/v1', plural: 'things' }], signal);
 
-    expect(found).toEqual({ kind: 'ok', value: [['g/v1', 'g/v1beta1']] });
+    expect(result).toEqual({ kind: 'ok', value: [['g/v1', 'g/v1beta1']] });
   });
 
-  test('of a group that is not there gives nothing', async () => {
-    const { cluster } = await serve({});
+  test('discovers no versions for an API group that is not installed', async () => {
+    const { cluster } = await startDiscoveryServer({});
 
-    const found = await cluster.discover([{ apiVersion: 'g/v1', plural: 'things' }], signal);
+    const result = await cluster.discover([{ apiVersion: 'g/v1', plural: 'things' }], signal);
 
-    expect(found).toEqual({ kind: 'ok', value: [[]] });
+    expect(result).toEqual({ kind: 'ok', value: [[]] });
   });
 
-  test('of many kinds asks once for all groups, and once for each version of those that are there', async () => {
-    const group = (name: string) => ({ name, versions: [{ groupVersion: `${name}/v1` }] });
-    const { cluster, asked } = await serve({
-      '/apis': { groups: [group('a'), group('b'), group('other')] },
+  test('discovers many kinds with one request for the groups, and one per relevant group version', async () => {
+    const buildApiGroup = (name: string) => ({ name, versions: [{ groupVersion: `${name}/v1` }] });
+    const { cluster, asked } = await startDiscoveryServer({
+      '/apis': { groups: [buildApiGroup('a'), buildApiGroup('b'), buildApiGroup('other')] },
       '/api': { versions: ['v1'] },
-      '/api/v1': THINGS,
+      '/api/v1': RESOURCE_LIST,
       '/apis/a/v1': { resources: [{ name: 'things' }, { name: 'others' }] },
-      '/apis/b/v1': THINGS,
+      '/apis/b/v1': RESOURCE_LIST,
     });
     const kinds = [
       { apiVersion: 'a/v1', plural: 'things' },
@@ -64,9 +64,9 @@ describe('discovery', () => {
       { apiVersion: 'v1', plural: 'things' },
     ];
 
-    const found = await cluster.discover(kinds, signal);
+    const result = await cluster.discover(kinds, signal);
 
-    expect(found).toEqual({ kind: 'ok', value: [['a/v1'], ['a/v1'], [], [], ['v1']] });
+    expect(result).toEqual({ kind: 'ok', value: [['a/v1'], ['a/v1'], [], [], ['v1']] });
     expect(asked.toSorted()).toEqual(['/api', '/api/v1', '/apis', '/apis/a/v1', '/apis/b/v1']);
   });
 });

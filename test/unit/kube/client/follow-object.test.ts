@@ -7,119 +7,124 @@ import { COMMAND, listen, running, turns } from './listening.ts';
 
 const { signal } = new AbortController();
 
-describe('a watch', () => {
-  test('that is refused is replaced by a look every four seconds, and tried again after a minute', async () => {
+describe("the watch on the rollout's state", () => {
+  test('polls every four seconds if the watch is forbidden, and retries the watch after a minute', async () => {
     const { clock, store, cluster } = await running();
-    const asked: [string, number][] = [];
+    const requests: [string, number][] = [];
     const start = clock.now();
     cluster.interfere((verb) => {
-      asked.push([verb, clock.now() - start]);
+      requests.push([verb, clock.now() - start]);
       return verb === 'watch' ? { kind: 'forbidden', message: 'no' } : undefined;
     });
-    const ear = listen(store);
+    const listener = listen(store);
 
     while (clock.now() < start + 90_000) await turn();
-    await ear.stop();
+    await listener.stop();
 
-    const inFirst = asked.filter(([, at]) => at < 60_000);
-    expect(inFirst.filter(([verb]) => verb === 'read').map(([, at]) => at)).toEqual(
+    const firstMinute = requests.filter(([, at]) => at < 60_000);
+    expect(firstMinute.filter(([verb]) => verb === 'read').map(([, at]) => at)).toEqual(
       Array.from({ length: 15 }, (_, index) => index * 4000),
     );
-    expect(asked.filter(([verb]) => verb === 'watch').map(([, at]) => at)).toEqual([0, 60_000]);
+    expect(requests.filter(([verb]) => verb === 'watch').map(([, at]) => at)).toEqual([0, 60_000]);
   });
 
-  test('that something on its way holds back is given up after two seconds', async () => {
-    const { clock, store, cluster } = await running((all) => withWatch(all, (_ref, over) => silent(over)));
+  test('falls back to a read after two seconds if the watch delivers no first event', async () => {
+    const { clock, store, cluster } = await running((fakeCluster) =>
+      withWatch(fakeCluster, (_ref, watchSignal) => watchWithoutEvents(watchSignal)),
+    );
     const start = clock.now();
     annotate(cluster, { [COMMAND]: 'abort' });
-    const ear = listen(store);
+    const listener = listen(store);
 
-    while (ear.heard.length === 0) await turn();
-    const heardAfter = clock.now() - start;
-    await ear.stop();
+    while (listener.heard.length === 0) await turn();
+    const delayMs = clock.now() - start;
+    await listener.stop();
 
-    expect(heardAfter).toBe(2000);
+    expect(delayMs).toBe(2000);
   });
 
-  test('whose connection died unnoticed misses a command for thirteen seconds at most', async () => {
-    const first = async function* (all: FakeCluster, over: AbortSignal): AsyncGenerator<WatchEvent> {
-      const object = all.get(STATE);
+  test('receives a command within 13 seconds if the watch connection dies silently', async () => {
+    const watchThatGoesSilent = async function* (
+      fakeCluster: FakeCluster,
+      watchSignal: AbortSignal,
+    ): AsyncGenerator<WatchEvent> {
+      const object = fakeCluster.get(STATE);
       if (object !== null) yield { type: 'ADDED', object };
-      yield* silent(over);
+      yield* watchWithoutEvents(watchSignal);
     };
-    let opened = 0;
-    const { clock, store, cluster } = await running((all) =>
-      withWatch(all, (ref, over) => {
-        opened += 1;
-        return opened === 1 ? first(all, over) : all.watch(ref, over);
+    let watchCount = 0;
+    const { clock, store, cluster } = await running((fakeCluster) =>
+      withWatch(fakeCluster, (ref, watchSignal) => {
+        watchCount += 1;
+        return watchCount === 1 ? watchThatGoesSilent(fakeCluster, watchSignal) : fakeCluster.watch(ref, watchSignal);
       }),
     );
-    const ear = listen(store);
+    const listener = listen(store);
     await turns(1);
     const start = clock.now();
     annotate(cluster, { [COMMAND]: 'abort' });
 
-    while (ear.heard.length === 0) await turn();
-    const heardAfter = clock.now() - start;
-    await ear.stop();
+    while (listener.heard.length === 0) await turn();
+    const delayMs = clock.now() - start;
+    await listener.stop();
 
-    expect(heardAfter).toBeLessThanOrEqual(13_000);
-    expect(opened).toBe(2);
+    expect(delayMs).toBeLessThanOrEqual(13_000);
+    expect(watchCount).toBe(2);
   });
 
-  test('that the server ends is opened again, and what stood there already is no news', async () => {
-    let opened = 0;
-    const { clock, store, cluster } = await running((all) =>
-      withWatch(all, async function* () {
-        opened += 1;
-        const object = all.get(STATE);
+  test('reopens a watch that the server ends, without delivering the same command twice', async () => {
+    let watchCount = 0;
+    const { clock, store, cluster } = await running((fakeCluster) =>
+      withWatch(fakeCluster, async function* () {
+        watchCount += 1;
+        const object = fakeCluster.get(STATE);
         if (object !== null) yield { type: 'ADDED', object };
         await clock.sleepUntil(clock.now() + 240_000, signal);
       }),
     );
     annotate(cluster, { [COMMAND]: 'pause' });
-    const ear = listen(store);
+    const listener = listen(store);
 
-    while (opened < 4) await turn();
+    while (watchCount < 4) await turn();
 
-    expect(await ear.stop()).toHaveLength(1);
+    expect(await listener.stop()).toHaveLength(1);
   });
 
-  test('that is a little behind a read is not opened again', async () => {
-    let opened = 0;
-    const { clock, store, cluster } = await running((all) =>
-      withWatch(all, (ref, over) => {
-        opened += 1;
-        return all.watch(ref, over);
+  test('does not reopen a watch that lags slightly behind a read', async () => {
+    let watchCount = 0;
+    const { clock, store, cluster } = await running((fakeCluster) =>
+      withWatch(fakeCluster, (ref, watchSignal) => {
+        watchCount += 1;
+        return fakeCluster.watch(ref, watchSignal);
       }),
     );
-    const ear = listen(store);
+    const listener = listen(store);
     await turns(1);
     cluster.interfere((verb) => {
-      // Saved just before the read that the silence asks for: its event is on its way.
+      // The state changes just before the read that checks an idle watch, so its watch event is still in flight.
       if (verb === 'read') annotate(cluster, { saved: String(clock.now()) });
       return undefined;
     });
     const start = clock.now();
 
     while (clock.now() < start + 120_000) await turn();
-    await ear.stop();
+    await listener.stop();
 
-    expect(opened).toBe(1);
+    expect(watchCount).toBe(1);
   });
 
-  test('that works costs at most six requests a minute', async () => {
+  test('a healthy watch costs at most six API requests a minute', async () => {
     const { clock, store, asked } = await running();
     const start = clock.now();
-    const ear = listen(store);
+    const listener = listen(store);
 
     while (clock.now() < start + 600_000) await turn();
-    await ear.stop();
+    await listener.stop();
 
     expect(asked.length / 10).toBeLessThanOrEqual(6);
   });
 });
 
-const silent = async function* (over: AbortSignal): AsyncGenerator<WatchEvent> {
-  await new Promise((resolve) => over.addEventListener('abort', resolve, { once: true }));
+const watchWithoutEvents = async function* (watchSignal: AbortSignal): AsyncGenerator<WatchEvent> {
+  await new Promise((resolve) => watchSignal.addEventListener('abort', resolve, { once: true }));
 };

@@ -12,36 +12,36 @@ export const BY = `${COMMAND}-by`;
 export const ID = `${COMMAND}-id`;
 export const ABORT: RolloutCommand = { name: 'abort', rolloutId: null, by: null, id: null, raw: 'abort' };
 
-/** A run with a saved state; every request is counted by its verb. */
-export const running = async (watching: (cluster: FakeCluster) => Cluster = (cluster) => cluster) => {
+/** Sets up a run that holds the lock and has saved a rollout. Records the verb of every later API request. */
+export const running = async (wrapCluster: (cluster: FakeCluster) => Cluster = (cluster) => cluster) => {
   const { cluster, clock, store } = setUp();
-  const first = store({ cluster: watching(cluster) });
-  await first.acquire(ours, signal);
-  await first.save(aRollout(), signal);
-  const asked: string[] = [];
-  cluster.interfere((verb) => void asked.push(verb));
-  return { cluster, clock, store: first, other: store(), asked };
+  const holderStore = store({ cluster: wrapCluster(cluster) });
+  await holderStore.acquire(ours, signal);
+  await holderStore.save(aRollout(), signal);
+  const requestVerbs: string[] = [];
+  cluster.interfere((verb) => void requestVerbs.push(verb));
+  return { cluster, clock, store: holderStore, other: store(), asked: requestVerbs };
 };
 
-/** Listens until told to stop; what was heard so far. */
-export const listen = (store: StateStore, acknowledges = false) => {
-  const over = new AbortController();
-  const heard: RolloutCommand[] = [];
+/** Collects the state store's commands until `stop` is called. `heard` holds the commands received so far. */
+export const listen = (store: StateStore, shouldAcknowledge = false) => {
+  const controller = new AbortController();
+  const receivedCommands: RolloutCommand[] = [];
   const done = (async () => {
-    for await (const command of store.commands(over.signal)) {
-      heard.push(command);
-      if (acknowledges) await store.acknowledge(command, signal);
+    for await (const command of store.commands(controller.signal)) {
+      receivedCommands.push(command);
+      if (shouldAcknowledge) await store.acknowledge(command, signal);
     }
   })();
   const stop = async (): Promise<readonly RolloutCommand[]> => {
-    over.abort();
+    controller.abort();
     await done;
-    return heard;
+    return receivedCommands;
   };
-  return { heard, stop };
+  return { heard: receivedCommands, stop };
 };
 
-/** Gives the other side turns to act; a sleep of the fake clock takes one. */
+/** Yields to the event loop `count` times, so that other tasks can run. Each sleep on the fake clock takes one turn. */
 export const turns = async (count: number): Promise<void> => {
-  for (let passed = 0; passed < count; passed += 1) await turn();
+  for (let index = 0; index < count; index += 1) await turn();
 };

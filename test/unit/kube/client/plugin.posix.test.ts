@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { createCredentialReader } from '../../../../src/kube/client/credentials.ts';
 
-test('a credential plugin that was ended is not waited for, whatever it has started', async () => {
-  // What it starts keeps its output open, as a wrapper's program does that hangs. It ends with this test's process at last.
-  const child = `setInterval(() => process.kill(${process.pid}, 0), 1000)`;
+test('does not wait for a killed credential plugin whose child process keeps its output open', async () => {
+  // The child keeps the plugin's output open, like a hung program behind a wrapper script. It exits once the test
+  // process is gone.
+  const childScript = `setInterval(() => process.kill(${process.pid}, 0), 1000)`;
   const script = `
-    const child = require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(child)}], { stdio: 'inherit' });
+    const child = require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(childScript)}], { stdio: 'inherit' });
     child.on('spawn', () => process.kill(process.pid, 'SIGTERM'));`;
-  const read = createCredentialReader(
+  const readCredential = createCredentialReader(
     {
       kind: 'exec',
       apiVersion: 'client.authentication.k8s.io/v1',
@@ -21,5 +22,5 @@ test('a credential plugin that was ended is not waited for, whatever it has star
     {},
   );
 
-  await expect(read()).rejects.toThrow(/failed \(SIGTERM\)/);
+  await expect(readCredential()).rejects.toThrow(/failed \(SIGTERM\)/);
 }, 20_000);

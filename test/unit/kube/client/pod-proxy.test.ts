@@ -3,28 +3,28 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { startServer } from '../../system/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 const POD = { namespace: 'shop', name: 'checkout-abc-1', port: 9102, scheme: 'http' } as const;
 
-const serve = async (handle: (response: ServerResponse) => void) => {
+const startMockApiServer = async (handle: (response: ServerResponse) => void) => {
   const server = await startServer((_request, response) => handle(response));
-  closing.push(server.close);
-  const kinds: string[] = [];
-  const cluster = connected({ kubeconfig: kubeconfigFor(server.origin), onRequest: (kind) => kinds.push(kind) });
-  return { cluster, requests: server.requests, kinds };
+  cleanups.push(server.close);
+  const requestKinds: string[] = [];
+  const cluster = connected({ kubeconfig: kubeconfigFor(server.origin), onRequest: (kind) => requestKinds.push(kind) });
+  return { cluster, requests: server.requests, kinds: requestKinds };
 };
 
-const status = (code: number, message: string): string =>
+const buildStatusJson = (code: number, message: string): string =>
   JSON.stringify({ kind: 'Status', apiVersion: 'v1', status: 'Failure', message, code });
 
 describe('the pod proxy', () => {
-  test('gives what the pod answers, at its port and path', async () => {
-    const { cluster, requests, kinds } = await serve((response) => response.end('up 1\n'));
+  test("the pod proxy returns the pod's response from the given port and path", async () => {
+    const { cluster, requests, kinds } = await startMockApiServer((response) => response.end('up 1\n'));
 
     expect(await cluster.podProxy(POD, '/metrics?a=b', signal)).toMatchObject({
       kind: 'ok',
@@ -39,8 +39,8 @@ describe('the pod proxy', () => {
     expect(kinds).toEqual(['proxied']);
   });
 
-  test('speaks TLS to a pod that wants it', async () => {
-    const { cluster, requests } = await serve((response) => response.end());
+  test('the pod proxy uses the `https:` prefix for a pod that serves TLS', async () => {
+    const { cluster, requests } = await startMockApiServer((response) => response.end());
     await cluster.podProxy({ ...POD, scheme: 'https' }, '/metrics', signal);
 
     expect(requests[0]?.line).toBe('GET /api/v1/namespaces/shop/pods/https:checkout-abc-1:9102/proxy/metrics');
@@ -56,15 +56,15 @@ describe('the pod proxy', () => {
     '',
     '/a b',
     '/a\n',
-  ])('never sends the path %j, which could leave the pod', async (path) => {
-    const { cluster, requests } = await serve((response) => response.end());
+  ])('the pod proxy rejects the path %j, which could escape the pod', async (path) => {
+    const { cluster, requests } = await startMockApiServer((response) => response.end());
 
     expect(await cluster.podProxy(POD, path, signal)).toMatchObject({ kind: 'invalid' });
     expect(requests).toEqual([]);
   });
 
-  test("gives a pod's own errors as answers, and is tried once", async () => {
-    const { cluster, requests } = await serve((response) => response.writeHead(500).end('broken'));
+  test("the pod proxy returns a pod's own 500 as a response, without a retry", async () => {
+    const { cluster, requests } = await startMockApiServer((response) => response.writeHead(500).end('broken'));
 
     expect(await cluster.podProxy(POD, '/metrics', signal)).toMatchObject({ kind: 'ok', value: { status: 500 } });
     expect(requests).toHaveLength(1);
@@ -74,15 +74,17 @@ describe('the pod proxy', () => {
     [403, 'pods "checkout-abc-1:9102" is forbidden', 'forbidden'],
     [503, 'error trying to reach service: connection refused', 'unreachable'],
     [404, 'pods "checkout-abc-1" not found', 'missing'],
-  ])('tells %i of the API server from an answer', async (code, message, kind) => {
-    const { cluster, requests } = await serve((response) => response.writeHead(code).end(status(code, message)));
+  ])("the pod proxy distinguishes the API server's own %i from a pod's response", async (code, message, kind) => {
+    const { cluster, requests } = await startMockApiServer((response) =>
+      response.writeHead(code).end(buildStatusJson(code, message)),
+    );
 
     expect(await cluster.podProxy(POD, '/metrics', signal)).toEqual({ kind, message });
     expect(requests).toHaveLength(1);
   });
 
-  test('takes 2 MiB at most', async () => {
-    const { cluster, requests } = await serve((response) => response.end('x'.repeat(2 * 1024 * 1024 + 1)));
+  test('the pod proxy rejects a response larger than 2 MiB', async () => {
+    const { cluster, requests } = await startMockApiServer((response) => response.end('x'.repeat(2 * 1024 * 1024 + 1)));
 
     expect(await cluster.podProxy(POD, '/metrics', signal)).toMatchObject({
       kind: 'unreachable',
@@ -92,9 +94,9 @@ describe('the pod proxy', () => {
     expect(requests).toHaveLength(1);
   });
 
-  test('is given up with its signal', async () => {
+  test('the pod proxy ends a request when its signal aborts', async () => {
     const controller = new AbortController();
-    const { cluster } = await serve(() => controller.abort());
+    const { cluster } = await startMockApiServer(() => controller.abort());
 
     expect(await cluster.podProxy(POD, '/metrics', controller.signal)).toMatchObject({ kind: 'unreachable' });
   });

@@ -1,14 +1,14 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Clock } from '../../../../src/ports/clock.ts';
 
-/** One time for a whole world, in which several machines live with clocks of their own. */
+/** A simulated timeline shared by several machines, each with its own skewed clock. */
 export interface Simulation {
-  /** ms since its start. */
+  /** Returns the milliseconds since the simulation started. */
   now(): number;
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
-  /** A machine's clock: ahead or behind by `offset`, and standing still while the machine is paused. */
+  /** Returns a machine's clock. It is skewed by `offset`, and its sleeps do not end while the machine is paused. */
   clock(machine: Machine): Clock;
-  /** Lets time pass. `check` runs after every step. */
+  /** Advances simulated time up to `until`, and calls `check` after every step. */
   run(until: number, check: () => void): Promise<void>;
 }
 
@@ -22,43 +22,43 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/** Until nothing happens any more without time passing. A call goes through few turns. */
-const settle = async (): Promise<void> => {
+/** Lets pending tasks finish without advancing simulated time. Two event loop turns are enough for a call. */
+const flushPendingTasks = async (): Promise<void> => {
   for (let turns = 0; turns < 2; turns += 1) await turn();
 };
 
 export const simulation = (): Simulation => {
   let now = 0;
   const sleepers = new Set<Sleeper>();
-  const sleepTo = (at: number, signal?: AbortSignal): Promise<void> =>
+  const sleepUntilTime = (at: number, signal?: AbortSignal): Promise<void> =>
     new Promise((resolve, reject) => {
-      const stop = (): void => {
+      const onAbort = (): void => {
         sleepers.delete(sleeper);
         reject(signal?.reason);
       };
       const wake = (): void => {
-        signal?.removeEventListener('abort', stop);
+        signal?.removeEventListener('abort', onAbort);
         resolve();
       };
       const sleeper = { at, wake };
       sleepers.add(sleeper);
-      signal?.addEventListener('abort', stop);
+      signal?.addEventListener('abort', onAbort);
     });
   return {
     now: () => now,
-    sleep: (ms, signal) => sleepTo(now + ms, signal),
+    sleep: (ms, signal) => sleepUntilTime(now + ms, signal),
     clock: (machine) => ({
       now: () => now + machine.offset,
       sleepUntil: async (at, signal) => {
         signal.throwIfAborted();
-        await sleepTo(at - machine.offset, signal);
-        // A machine that is paused wakes late, and its clock has been set right by then.
-        while (now < machine.pausedUntil) await sleepTo(machine.pausedUntil, signal);
+        await sleepUntilTime(at - machine.offset, signal);
+        // A paused machine wakes up late, and its clock is already correct again by then.
+        while (now < machine.pausedUntil) await sleepUntilTime(machine.pausedUntil, signal);
       },
     }),
     run: async (until, check) => {
       while (now < until) {
-        await settle();
+        await flushPendingTasks();
         check();
         const next = [...sleepers].reduce<Sleeper | null>((a, b) => (a === null || b.at < a.at ? b : a), null);
         if (next === null) return;
@@ -70,7 +70,7 @@ export const simulation = (): Simulation => {
   };
 };
 
-/** Numbers from 0 to 1 that are the same for the same seed (mulberry32). */
+/** Creates a seeded pseudo-random generator (mulberry32) of numbers from 0 to 1. */
 export const randomFrom = (seed: number): (() => number) => {
   let state = seed;
   return () => {

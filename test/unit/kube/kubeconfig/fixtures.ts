@@ -1,7 +1,7 @@
 import { type ConnectedCluster, createClusterClient } from '../../../../src/kube/client/cluster.ts';
 import type { ClusterOptions } from '../../../../src/kube/client/sender.ts';
 
-/** JSON is YAML. */
+/** Builds a kubeconfig with the contexts `main` and `other`. It is written as JSON, which is valid YAML. */
 export const kubeconfigFor = (server: string, user: object = { token: 't0k3n-s3cr3t' }, cluster: object = {}): string =>
   JSON.stringify({
     apiVersion: 'v1',
@@ -15,7 +15,7 @@ export const kubeconfigFor = (server: string, user: object = { token: 't0k3n-s3c
     ],
   });
 
-/** Connects, or fails the test. */
+/** Creates a cluster client, and throws if the kubeconfig is rejected. */
 export const connected = (changes: Partial<ClusterOptions>): ConnectedCluster => {
   const result = createClusterClient({
     kubeconfig: null,

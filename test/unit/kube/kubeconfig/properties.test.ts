@@ -8,49 +8,50 @@ import { loadKubeconfig } from '../../../../src/kube/kubeconfig/load.ts';
 import { classifyKubeconfigInput } from '../../../../src/kube/kubeconfig/text.ts';
 import { cases } from '../../../many.ts';
 
-const SEEDED = { seed: 20_261_219, numRuns: 1_000 };
-/** A piece this long tells something of a credential. */
-const PIECE = 12;
+const PROPERTY_OPTIONS = { seed: 20_261_219, numRuns: 1_000 };
+/** This many consecutive characters of a credential count as a leak. */
+const MIN_LEAK_LENGTH = 12;
 
-const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
-/** None of them is a word, so that no sentence has a piece of one. */
-const secret = fc
-  .string({ unit: fc.constantFrom(...LETTERS), minLength: 24, maxLength: 120 })
+const ALPHANUMERICS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
+/** Generates secrets that are never ordinary words, so that no message contains part of one by chance. */
+const anySecret = fc
+  .string({ unit: fc.constantFrom(...ALPHANUMERICS), minLength: 24, maxLength: 120 })
   .map((text) => `7aK${text}`);
-const base64 = (text: string | Buffer): string => Buffer.from(text).toString('base64');
+const toBase64 = (text: string | Buffer): string => Buffer.from(text).toString('base64');
 
-const user = fc.oneof(
-  fc.record({ token: secret }),
-  fc.record({ username: fc.constant('bot'), password: secret }),
-  fc.record({ 'client-certificate-data': fc.constant('Y2VydA=='), 'client-key-data': secret.map(base64) }),
-  fc.record({ tokenFile: secret }),
-  fc.record({ 'client-key': secret }),
-  secret.map((value) => ({ exec: { command: 'login', env: [{ name: 'CLIENT_SECRET', value }] } })),
-  secret.map((value) => ({ exec: { command: 'login', args: ['--client-secret', value] } })),
-  secret.map((value) => ({ 'auth-provider': { name: 'oidc', config: { 'id-token': value } } })),
+const anyUser = fc.oneof(
+  fc.record({ token: anySecret }),
+  fc.record({ username: fc.constant('bot'), password: anySecret }),
+  fc.record({ 'client-certificate-data': fc.constant('Y2VydA=='), 'client-key-data': anySecret.map(toBase64) }),
+  fc.record({ tokenFile: anySecret }),
+  fc.record({ 'client-key': anySecret }),
+  anySecret.map((value) => ({ exec: { command: 'login', env: [{ name: 'CLIENT_SECRET', value }] } })),
+  anySecret.map((value) => ({ exec: { command: 'login', args: ['--client-secret', value] } })),
+  anySecret.map((value) => ({ 'auth-provider': { name: 'oidc', config: { 'id-token': value } } })),
 );
 
-const document = fc.tuple(user, fc.boolean(), fc.boolean()).map(([credentials, isJson, isWhole]) => {
+const anyKubeconfig = fc.tuple(anyUser, fc.boolean(), fc.boolean()).map(([credentials, isJson, isValid]) => {
   const content = {
     apiVersion: 'v1',
     kind: 'Config',
     clusters: [{ name: 'production', cluster: { server: 'https://k8s.example' } }],
     users: [{ name: 'deployer', user: credentials }],
-    contexts: [{ name: 'main', context: { cluster: isWhole ? 'production' : 'gone', user: 'deployer' } }],
-    ...(isWhole ? { 'current-context': 'main' } : {}),
+    contexts: [{ name: 'main', context: { cluster: isValid ? 'production' : 'gone', user: 'deployer' } }],
+    ...(isValid ? { 'current-context': 'main' } : {}),
   };
   return { credentials, text: isJson ? JSON.stringify(content) : stringify(content) };
 });
 
-type Change = (text: string, at: number) => string;
-const cut = (text: string, at: number): number => at % (text.length + 1);
+type Mangling = (text: string, position: number) => string;
+const toTextOffset = (text: string, position: number): number => position % (text.length + 1);
 
-/** What people, shells and editors do to a text on its way into a secret. */
-const CHANGES: Readonly<Record<string, Change>> = {
-  base64,
+/** Ways in which people, shells and editors mangle a kubeconfig before it reaches a GitHub secret. */
+const MANGLINGS: Readonly<Record<string, Mangling>> = {
+  base64: toBase64,
   base64url: (text) => Buffer.from(text).toString('base64url'),
-  'UTF-16 in base64': (text) => base64(Buffer.from(text, 'utf16le')),
-  'wrapped lines': (text, at) => text.replaceAll(new RegExp(`[^\\n]{${20 + (at % 80)}}`, 'g'), (line) => `${line}\n`),
+  'UTF-16 in base64': (text) => toBase64(Buffer.from(text, 'utf16le')),
+  'wrapped lines': (text, position) =>
+    text.replaceAll(new RegExp(`[^\\n]{${20 + (position % 80)}}`, 'g'), (line) => `${line}\n`),
   'Windows newlines': (text) => text.replaceAll('\n', '\r\n'),
   'lost newlines': (text) => text.replaceAll('\n', ''),
   'newlines as spaces': (text) => text.replaceAll(/\s+/g, ' '),
@@ -62,104 +63,119 @@ const CHANGES: Readonly<Record<string, Change>> = {
   'lost indents': (text) => text.replaceAll(/^ +/gm, ''),
   tabs: (text) => text.replaceAll('  ', '\t'),
   'an indent': (text) => text.replaceAll('\n', '\n    '),
-  'a lost beginning': (text, at) => text.slice(cut(text, at)),
-  'a lost end': (text, at) => text.slice(0, cut(text, at)),
-  'a stray character': (text, at) => `${text.slice(0, cut(text, at))}:${text.slice(cut(text, at))}`,
-  'a break': (text, at) => `${text.slice(0, cut(text, at))}\n${text.slice(cut(text, at))}`,
+  'a lost beginning': (text, position) => text.slice(toTextOffset(text, position)),
+  'a lost end': (text, position) => text.slice(0, toTextOffset(text, position)),
+  'a stray character': (text, position) =>
+    `${text.slice(0, toTextOffset(text, position))}:${text.slice(toTextOffset(text, position))}`,
+  'a break': (text, position) =>
+    `${text.slice(0, toTextOffset(text, position))}\n${text.slice(toTextOffset(text, position))}`,
   'a byte-order mark': (text) => `\uFEFF${text}`,
 };
 
-const changes = fc.array(fc.tuple(fc.constantFrom(...Object.keys(CHANGES)), fc.nat(5_000)), { maxLength: 3 });
+const anyManglings = fc.array(fc.tuple(fc.constantFrom(...Object.keys(MANGLINGS)), fc.nat(5_000)), { maxLength: 3 });
 
-const mangled = fc.tuple(document, changes).map(([{ credentials, text }, all]) => ({
+const anyMangledKubeconfig = fc.tuple(anyKubeconfig, anyManglings).map(([{ credentials, text }, manglings]) => ({
   text,
   credentials,
-  how: all.map(([name]) => name),
-  given: all.reduce((rest, [name, at]) => (CHANGES[name] ?? String)(rest, at), text),
+  how: manglings.map(([name]) => name),
+  given: manglings.reduce((rest, [name, position]) => (MANGLINGS[name] ?? String)(rest, position), text),
 }));
 
-const piecesOf = (text: string): readonly string[] =>
-  Array.from({ length: Math.max(0, text.length - PIECE + 1) }, (_, at) => text.slice(at, at + PIECE));
-
-const strings = (value: unknown): readonly string[] =>
-  typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(strings);
-
-/** The random text of a document, and its base64, in pieces that no message has by chance. */
-const secretPieces = (credentials: object, given: string, isEncoded: boolean): ReadonlySet<string> =>
-  new Set(
-    [...strings(credentials).filter((text) => text.length >= 24), ...(isEncoded ? [given] : [])].flatMap(piecesOf),
+const listLeakSubstrings = (text: string): readonly string[] =>
+  Array.from({ length: Math.max(0, text.length - MIN_LEAK_LENGTH + 1) }, (_, position) =>
+    text.slice(position, position + MIN_LEAK_LENGTH),
   );
 
-const messageOf = (given: string, source: 'input' | 'environment'): string => {
-  const loaded = loadKubeconfig({
-    kubeconfig: source === 'input' ? given.trim() : null,
+const listNestedStrings = (value: unknown): readonly string[] =>
+  typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(listNestedStrings);
+
+/**
+ * Returns all substrings of the credentials, and of the whole input if it is base64, that are long enough to count as a
+ * leak.
+ */
+const collectSecretSubstrings = (credentials: object, kubeconfig: string, isEncoded: boolean): ReadonlySet<string> =>
+  new Set(
+    [...listNestedStrings(credentials).filter((text) => text.length >= 24), ...(isEncoded ? [kubeconfig] : [])].flatMap(
+      listLeakSubstrings,
+    ),
+  );
+
+const getLoadError = (kubeconfig: string, source: 'input' | 'environment'): string => {
+  const result = loadKubeconfig({
+    kubeconfig: source === 'input' ? kubeconfig.trim() : null,
     context: null,
-    environment: source === 'input' ? {} : { KUBECONFIG: given },
+    environment: source === 'input' ? {} : { KUBECONFIG: kubeconfig },
     proxyFor: () => null,
   });
-  return loaded.ok ? '' : loaded.problem.message;
+  return result.ok ? '' : result.problem.message;
 };
 
-test('no problem of a kubeconfig has a piece of its credentials or of what was given, however it was mangled', async () => {
-  let refused = 0;
+test('no kubeconfig error leaks part of a credential, however the kubeconfig is mangled', async () => {
+  let rejectedCount = 0;
   const warnings: Error[] = [];
-  const warned = (warning: Error): void => void warnings.push(warning);
-  process.on('warning', warned);
+  const onWarning = (warning: Error): void => void warnings.push(warning);
+  process.on('warning', onWarning);
   fc.assert(
-    fc.property(mangled, fc.constantFrom('input', 'environment'), ({ given, credentials, how }, source) => {
-      fc.pre(given.trim() !== '');
-      const message = messageOf(given, source);
-      const pieces = secretPieces(
-        credentials,
-        given,
-        how.some((name) => name.includes('64')),
-      );
+    fc.property(
+      anyMangledKubeconfig,
+      fc.constantFrom('input', 'environment'),
+      ({ given, credentials, how }, source) => {
+        fc.pre(given.trim() !== '');
+        const message = getLoadError(given, source);
+        const pieces = collectSecretSubstrings(
+          credentials,
+          given,
+          how.some((name) => name.includes('64')),
+        );
 
-      if (message !== '') refused += 1;
-      expect(piecesOf(message).filter((piece) => pieces.has(piece))).toEqual([]);
-    }),
-    SEEDED,
+        if (message !== '') rejectedCount += 1;
+        expect(listLeakSubstrings(message).filter((piece) => pieces.has(piece))).toEqual([]);
+      },
+    ),
+    PROPERTY_OPTIONS,
   );
   await turn();
-  process.off('warning', warned);
+  process.off('warning', onWarning);
   expect(warnings).toEqual([]);
-  expect(refused).toBeGreaterThan(SEEDED.numRuns / 10);
+  expect(rejectedCount).toBeGreaterThan(PROPERTY_OPTIONS.numRuns / 10);
 });
 
-test('the masks cover what was given and what was made of it, wherever a credential stands in it', () => {
+test('the masks cover every credential in a mangled kubeconfig, both as given and decoded', () => {
   fc.assert(
-    fc.property(mangled, ({ given, credentials, how }) => {
+    fc.property(anyMangledKubeconfig, ({ given, credentials, how }) => {
       const input = given.trim();
-      fc.pre(input !== '' && messageOf(input, 'input') === '');
-      const read = classifyKubeconfigInput(input);
+      fc.pre(input !== '' && getLoadError(input, 'input') === '');
+      const classified = classifyKubeconfigInput(input);
       const masks = listInputSecrets({ kubeconfig: input });
-      const shown = [input, read.kind === 'content' ? read.text : ''].flatMap((text) => text.split('\n'));
-      const rests = shown.map((line) => masks.reduce((rest, mask) => rest.replaceAll(mask, ' '), line));
-      const pieces = secretPieces(
+      const lines = [input, classified.kind === 'content' ? classified.text : ''].flatMap((text) => text.split('\n'));
+      const maskedLines = lines.map((line) => masks.reduce((rest, mask) => rest.replaceAll(mask, ' '), line));
+      const pieces = collectSecretSubstrings(
         credentials,
         input,
         how.some((name) => name.includes('64')),
       );
 
-      expect(rests.flatMap(piecesOf).filter((piece) => pieces.has(piece))).toEqual([]);
+      expect(maskedLines.flatMap(listLeakSubstrings).filter((piece) => pieces.has(piece))).toEqual([]);
     }),
-    { ...SEEDED, numRuns: 400 },
+    { ...PROPERTY_OPTIONS, numRuns: 400 },
   );
 });
 
-test('what can be read is read as if it had been given as it was', () => {
+test('an encoded kubeconfig loads like the plain one, and its credentials are still masked', () => {
   fc.assert(
     fc.property(
-      document,
+      anyKubeconfig,
       fc.constantFrom('base64', 'base64url', 'UTF-16 in base64', 'a JSON string'),
-      ({ text }, how) => {
-        fc.pre(messageOf(text, 'input') === '');
-        const given = CHANGES[how]?.(text, 0) ?? '';
+      ({ text }, encoding) => {
+        fc.pre(getLoadError(text, 'input') === '');
+        const kubeconfig = MANGLINGS[encoding]?.(text, 0) ?? '';
 
-        expect(messageOf(given, 'input')).toBe('');
-        expect(listKubeconfigSecrets(given)).toEqual(expect.arrayContaining([...listKubeconfigSecrets(text)].slice(1)));
+        expect(getLoadError(kubeconfig, 'input')).toBe('');
+        expect(listKubeconfigSecrets(kubeconfig)).toEqual(
+          expect.arrayContaining([...listKubeconfigSecrets(text)].slice(1)),
+        );
       },
     ),
-    { ...SEEDED, numRuns: cases(50, 300) },
+    { ...PROPERTY_OPTIONS, numRuns: cases(50, 300) },
   );
 });

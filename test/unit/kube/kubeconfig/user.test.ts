@@ -10,34 +10,34 @@ import { REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
 import { startServer } from '../../system/http/server.ts';
 import { connected, kubeconfigFor } from './fixtures.ts';
 
-const closing: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 
-const folder = (): string => {
+const createTempFolder = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'canary-user-'));
-  closing.push(() => rmSync(path, { recursive: true }));
+  cleanups.push(() => rmSync(path, { recursive: true }));
   return path;
 };
 
-const serve = async (isValid?: (token: string) => boolean) => {
+const startMockApiServer = async (isValid?: (token: string) => boolean) => {
   const server = await serveDeployment(isValid);
-  closing.push(server.close);
+  cleanups.push(server.close);
   return server;
 };
 
-const messageFor = async (user: object): Promise<string> => {
-  const server = await serve();
-  const answer = await connected({ kubeconfig: kubeconfigFor(server.origin, user) }).read(REF, signal);
-  return answer.kind === 'unreachable' ? answer.message : answer.kind;
+const getReadErrorForUser = async (user: object): Promise<string> => {
+  const server = await startMockApiServer();
+  const result = await connected({ kubeconfig: kubeconfigFor(server.origin, user) }).read(REF, signal);
+  return result.kind === 'unreachable' ? result.message : result.kind;
 };
 
-describe('a user who acts as another', () => {
-  test('is sent with the groups and everything else that the kubeconfig names', async () => {
-    const server = await serve();
+describe('impersonation', () => {
+  test("sends Impersonate headers for the kubeconfig's user, UID, groups and extras", async () => {
+    const server = await startMockApiServer();
     const extra = { 'scope.example/x y': ['read', 'write'], none: [] };
     const user = { token: 't', as: 'bot', 'as-uid': '7', 'as-groups': ['dev', 'ops'], 'as-user-extra': extra };
 
@@ -52,8 +52,8 @@ describe('a user who acts as another', () => {
     });
   });
 
-  test('is nobody else without a name', async () => {
-    const server = await serve();
+  test('sends no Impersonate headers if `as` is empty', async () => {
+    const server = await startMockApiServer();
 
     await connected({ kubeconfig: kubeconfigFor(server.origin, { token: 't', as: '', 'as-groups': ['dev'] }) }).read(
       REF,
@@ -65,9 +65,9 @@ describe('a user who acts as another', () => {
 });
 
 describe('a credential plugin', () => {
-  /** Prints what it was told as its token. */
-  const told = async (exec: object, cluster: object): Promise<unknown> => {
-    const server = await serve();
+  /** Runs a plugin that returns its KUBERNETES_EXEC_INFO as the token, and parses that value. */
+  const captureExecInfo = async (exec: object, cluster: object): Promise<unknown> => {
+    const server = await startMockApiServer();
     const script = `console.log(JSON.stringify({ status: { token:
       Buffer.from(process.env.KUBERNETES_EXEC_INFO).toString('base64url') } }))`;
     const user = { exec: { command: process.execPath, args: ['-e', script], ...exec } };
@@ -76,11 +76,11 @@ describe('a credential plugin', () => {
     return JSON.parse(Buffer.from(token, 'base64url').toString('utf8').replaceAll(server.origin, 'ORIGIN'));
   };
 
-  const authority = join(tmpdir(), 'none');
+  const caPath = join(tmpdir(), 'none');
   const cluster = {
     'tls-server-name': 'other.example',
     'certificate-authority-data': 'Q0E=',
-    'certificate-authority': authority,
+    'certificate-authority': caPath,
     'disable-compression': true,
     extensions: [
       { name: 'other', extension: { x: 1 } },
@@ -88,8 +88,8 @@ describe('a credential plugin', () => {
     ],
   };
 
-  test('is told of the cluster when it asks for it, as client-go v0.36.3 tells it', async () => {
-    expect(await told({ provideClusterInfo: true }, cluster)).toEqual({
+  test('passes cluster info to a plugin with `provideClusterInfo`, as client-go v0.36.3 does', async () => {
+    expect(await captureExecInfo({ provideClusterInfo: true }, cluster)).toEqual({
       kind: 'ExecCredential',
       apiVersion: 'client.authentication.k8s.io/v1',
       spec: {
@@ -105,47 +105,52 @@ describe('a credential plugin', () => {
     });
   });
 
-  test('is told nothing of the cluster otherwise, and nothing by its own environment', async () => {
+  test("omits cluster info by default, and a plugin's `env` cannot override KUBERNETES_EXEC_INFO", async () => {
     const env = [{ name: 'KUBERNETES_EXEC_INFO', value: '{}' }];
 
-    expect(await told({ env }, cluster)).toMatchObject({ kind: 'ExecCredential', spec: { interactive: false } });
-    expect(await told({ env }, cluster)).not.toHaveProperty('spec.cluster');
+    expect(await captureExecInfo({ env }, cluster)).toMatchObject({
+      kind: 'ExecCredential',
+      spec: { interactive: false },
+    });
+    expect(await captureExecInfo({ env }, cluster)).not.toHaveProperty('spec.cluster');
   });
 
-  test('that is not there comes with the hint how to install it, and without its folder', async () => {
+  test('reports a missing plugin with its `installHint`, and without its folder', async () => {
     const exec = { command: '/no/such/folder/kubelogin', installHint: 'brew install\nkubelogin' };
 
-    expect(await messageFor({ exec })).toMatch(
+    expect(await getReadErrorForUser({ exec })).toMatch(
       /the credential plugin kubelogin cannot be started: brew install kubelogin$/,
     );
   });
 
-  test('that is not there leaves the address of its page in the hint, and no token', async () => {
-    const page = 'https://cloud.google.com/kubernetes-engine/docs/how-to/cluster-access-for-kubectl#install_plugin';
+  test("keeps a documentation URL in a plugin's `installHint`, but redacts a URL with a token", async () => {
+    const helpUrl = 'https://cloud.google.com/kubernetes-engine/docs/how-to/cluster-access-for-kubectl#install_plugin';
     const exec = {
       command: 'no-such-plugin',
-      installHint: `Follow ${page} or https://x.example/t0k3n-${'a1'.repeat(20)}`,
+      installHint: `Follow ${helpUrl} or https://x.example/t0k3n-${'a1'.repeat(20)}`,
     };
 
-    expect(await messageFor({ exec })).toMatch(
+    expect(await getReadErrorForUser({ exec })).toMatch(
       /: Follow https:\/\/cloud\.google\.com\/[a-z/-]+#install_plugin or https:\*\*\*$/,
     );
   });
 
-  test('that fails and wants a person says so', async () => {
+  test('explains that a failed plugin with `interactiveMode: Always` needs a terminal', async () => {
     const exec = { command: process.execPath, args: ['-e', 'process.exit(1)'], interactiveMode: 'Always' };
 
-    expect(await messageFor({ exec })).toContain('it requires an interactive terminal (interactiveMode: Always)');
+    expect(await getReadErrorForUser({ exec })).toContain(
+      'it requires an interactive terminal (interactiveMode: Always)',
+    );
   });
 
-  test('does not run where there is a token', async () => {
-    expect(await messageFor({ token: 't', exec: { command: 'no-such-plugin' } })).toBe('ok');
+  test('does not run the credential plugin if the user also has a token', async () => {
+    expect(await getReadErrorForUser({ token: 't', exec: { command: 'no-such-plugin' } })).toBe('ok');
   });
 
-  test('that prints a credential of the kubeconfig does not publish it', async () => {
+  test('redacts a kubeconfig credential that a failing plugin prints', async () => {
     const script = "console.error('wrong: ' + process.env.CLIENT_SECRET); process.exit(1)";
     const env = [{ name: 'CLIENT_SECRET', value: 'sh0rt-s3cret' }];
-    const message = await messageFor({ exec: { command: process.execPath, args: ['-e', script], env } });
+    const message = await getReadErrorForUser({ exec: { command: process.execPath, args: ['-e', script], env } });
 
     expect(message).toMatch(/wrong: \*\*\*$/);
   });
@@ -157,43 +162,43 @@ test.each<[string, string]>([
   ['STAGE', 'checkout-2'],
   ['AWS_WEB_IDENTITY_TOKEN_FILE', '/var/run/secrets/eks.amazonaws.com/serviceaccount/token'],
   ['AZURE_AUTHORITY_HOST', 'https://login.example.com/'],
-])('a refusal says who was refused, also where the plugin is told it: %s', async (name, value) => {
+])("does not redact the identity in a 403 message, even if it is the plugin's %s", async (name, value) => {
   const message = `User "${value}" cannot get resource "deployments"`;
   const server = await startServer((_request, response) => {
     response.writeHead(403).end(JSON.stringify({ kind: 'Status', apiVersion: 'v1', message }));
   });
-  closing.push(server.close);
+  cleanups.push(server.close);
   const script = "console.log(JSON.stringify({ status: { token: 't' } }))";
   const exec = { command: process.execPath, args: ['-e', script], env: [{ name, value }] };
 
-  const answer = await connected({ kubeconfig: kubeconfigFor(server.origin, { exec }) }).read(REF, signal);
+  const result = await connected({ kubeconfig: kubeconfigFor(server.origin, { exec }) }).read(REF, signal);
 
-  expect(answer).toEqual({ kind: 'forbidden', message });
+  expect(result).toEqual({ kind: 'forbidden', message });
 });
 
-test('a new client certificate of a plugin is used for new connections', async () => {
-  const server = await serve();
+test("uses a plugin's renewed client certificate for new connections", async () => {
+  const server = await startMockApiServer();
   const kubeconfig = kubeconfigFor(server.origin, { exec: { command: 'login' } });
   const loaded = loadKubeconfig({ kubeconfig, context: null, environment: {}, proxyFor: () => null });
   if (!loaded.ok) throw new Error(loaded.problem.message);
-  const given = { cert: 'first', key: 'first' };
-  registerCredentialProvider(loaded.value, async () => ({ token: null, expiresAt: null, ...given }));
-  const certificate = async (): Promise<unknown> => {
+  const keyPair = { cert: 'first', key: 'first' };
+  registerCredentialProvider(loaded.value, async () => ({ token: null, expiresAt: null, ...keyPair }));
+  const requestAndGetAgentOptions = async (): Promise<unknown> => {
     await fetchApiResponse(loaded.value, buildGetCall('/'), 'test', signal);
     const options: RequestOptions = {};
     await loaded.value.config.applyToHTTPSOptions(options);
     return typeof options.agent === 'object' && 'options' in options.agent ? options.agent.options : null;
   };
 
-  expect(await certificate()).toMatchObject({ cert: 'first', key: 'first' });
-  Object.assign(given, { cert: 'second', key: 'second' });
-  expect(await certificate()).toMatchObject({ cert: 'second', key: 'second' });
+  expect(await requestAndGetAgentOptions()).toMatchObject({ cert: 'first', key: 'first' });
+  Object.assign(keyPair, { cert: 'second', key: 'second' });
+  expect(await requestAndGetAgentOptions()).toMatchObject({ cert: 'second', key: 'second' });
 });
 
 describe('a token file', () => {
-  test('wins over the token, which is used while the file cannot be read', async () => {
-    const server = await serve();
-    const tokenFile = join(folder(), 'token');
+  test('prefers `tokenFile` to `token`, and falls back to `token` while the file is unreadable', async () => {
+    const server = await startMockApiServer();
+    const tokenFile = join(createTempFolder(), 'token');
     const kubeconfig = kubeconfigFor(server.origin, { token: 'spare', tokenFile });
     await connected({ kubeconfig }).read(REF, signal);
     writeFileSync(tokenFile, 'from-file\n');
@@ -203,10 +208,10 @@ describe('a token file', () => {
   });
 
   test.each(['tokenFile', 'client-key', 'client-certificate'])(
-    'or another that has the credential itself in the place of a path does not publish it: %s',
+    'does not leak a credential that was pasted into the path field `%s`',
     async (name) => {
       const secret = 's3cret'.repeat(2_000);
-      const message = await messageFor({ [name]: secret });
+      const message = await getReadErrorForUser({ [name]: secret });
 
       expect(message).toMatch(/unreadable|cannot be read/);
       expect(message).not.toContain('s3cret');
@@ -214,13 +219,13 @@ describe('a token file', () => {
   );
 });
 
-test('a run stays in the cluster where it began when another job chooses another context', async () => {
+test("stays on its original cluster if another job switches the kubeconfig's context", async () => {
   const accepted = { token: 'new' };
-  const [first, second] = [await serve((token) => token === accepted.token), await serve()];
-  const path = join(folder(), 'config');
-  const content = (token: string, current: string): string =>
+  const [first, second] = [await startMockApiServer((token) => token === accepted.token), await startMockApiServer()];
+  const path = join(createTempFolder(), 'config');
+  const buildKubeconfig = (token: string, currentContext: string): string =>
     JSON.stringify({
-      'current-context': current,
+      'current-context': currentContext,
       clusters: [
         { name: 'one', cluster: { server: first.origin } },
         { name: 'two', cluster: { server: second.origin } },
@@ -228,9 +233,9 @@ test('a run stays in the cluster where it began when another job chooses another
       users: [{ name: 'u', user: { token } }],
       contexts: ['one', 'two'].map((name) => ({ name, context: { cluster: name, user: 'u' } })),
     });
-  writeFileSync(path, content('old', 'one'));
+  writeFileSync(path, buildKubeconfig('old', 'one'));
   const cluster = connected({ kubeconfig: path });
-  writeFileSync(path, content('new', 'two'));
+  writeFileSync(path, buildKubeconfig('new', 'two'));
 
   expect((await cluster.read(REF, signal)).kind).toBe('ok');
   expect([first.requests.length, second.requests.length]).toEqual([2, 0]);
@@ -242,7 +247,7 @@ test('a run stays in the cluster where it began when another job chooses another
   expect(second.requests).toEqual([]);
 });
 
-test('the log says which cluster it is and who chose it', () => {
+test("describes the selected cluster and its source, without the URL's credentials", () => {
   const { chosenBy } = connected({ kubeconfig: kubeconfigFor('https://user:pass@k8s.example/') });
 
   expect(chosenBy).toBe('cluster https://k8s.example, from the kubeconfig input (context "main")');
