@@ -6,29 +6,32 @@ import { append, type Samples } from '../../sandbox/prometheus/samples.ts';
 import type { Value } from '../../sandbox/prometheus/values.ts';
 import { NOW } from './pods.ts';
 
-/** `http_requests_total{code="200"} 12`: what a page shows, and a store that scrapes it has. */
-const LINE = /^(\w[\w:]*)(?:\{(.*)\})? (\S+)$/;
-const LABEL = /(\w+)="([^"]*)"/g;
+/** Matches a line of the Prometheus text format, such as `http_requests_total{code="200"} 12`. */
+const SAMPLE_LINE_PATTERN = /^(\w[\w:]*)(?:\{(.*)\})? (\S+)$/;
+const LABEL_PATTERN = /(\w+)="([^"]*)"/g;
 
 const MINUTE = 60_000;
 
-/** Each series with two points. `past`: series that ended hours ago. */
-export const samplesOf = (page: string, past = ''): Samples => {
+/** Builds two recent points for each series in `exposition`. The series in `endedExposition` ended five hours ago. */
+export const samplesOf = (exposition: string, endedExposition = ''): Samples => {
   const samples: Samples = new Map();
   const add = (text: string, at: number): void => {
     for (const line of text.split('\n')) {
-      const [, name = '', labels = '', value = ''] = LINE.exec(line.trim()) ?? [];
+      const [, name = '', labels = '', value = ''] = SAMPLE_LINE_PATTERN.exec(line.trim()) ?? [];
       if (name === '') continue;
-      const found = Object.fromEntries([...labels.matchAll(LABEL)].map(([, label = '', one = '']) => [label, one]));
-      for (const before of [MINUTE, 0]) append(samples, { __name__: name, ...found }, at - before, Number(value));
+      const parsedLabels = Object.fromEntries(
+        [...labels.matchAll(LABEL_PATTERN)].map(([, label = '', labelValue = '']) => [label, labelValue]),
+      );
+      for (const before of [MINUTE, 0])
+        append(samples, { __name__: name, ...parsedLabels }, at - before, Number(value));
     }
   };
-  add(past, NOW - 5 * 60 * MINUTE);
-  add(page, NOW - MINUTE);
+  add(endedExposition, NOW - 5 * 60 * MINUTE);
+  add(exposition, NOW - MINUTE);
   return samples;
 };
 
-const bodyOf = (value: Value): string => {
+const formatQueryResponse = (value: Value): string => {
   const at = NOW / 1000;
   const result =
     value.kind === 'matrix'
@@ -37,7 +40,7 @@ const bodyOf = (value: Value): string => {
           values: points.map(([ms, count]) => [ms / 1000, String(count)]),
         }))
       : value.kind === 'vector'
-        ? value.samples.map((one) => ({ metric: one.labels, value: [at, String(one.value)] }))
+        ? value.samples.map((sample) => ({ metric: sample.labels, value: [at, String(sample.value)] }))
         : [at, String(value.value)];
   return JSON.stringify({ status: 'success', data: { resultType: value.kind, result } });
 };
@@ -47,21 +50,32 @@ export interface StateStore {
   readonly asked: string[];
 }
 
-/** A store with these samples. `answer` may take a query over. */
-export const storeWith = (samples: Samples, answer?: (query: string) => ReturnType<Http['get']> | null): StateStore => {
-  const asked: string[] = [];
+/**
+ * Creates a Prometheus provider that evaluates queries against these samples. `intercept` can override a query's
+ * response.
+ */
+export const storeWith = (
+  samples: Samples,
+  intercept?: (query: string) => ReturnType<Http['get']> | null,
+): StateStore => {
+  const queries: string[] = [];
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async (url) => {
         const query = new URL(url).searchParams.get('query') ?? '';
-        asked.push(query);
-        const other = answer?.(query) ?? null;
-        if (other !== null) return other;
-        return { kind: 'answer', status: 200, body: bodyOf(evaluate(query, samples, NOW)), retryAfterMs: null };
+        queries.push(query);
+        const intercepted = intercept?.(query) ?? null;
+        if (intercepted !== null) return intercepted;
+        return {
+          kind: 'answer',
+          status: 200,
+          body: formatQueryResponse(evaluate(query, samples, NOW)),
+          retryAfterMs: null,
+        };
       },
     },
     cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
   });
-  return { source, asked };
+  return { source, asked: queries };
 };

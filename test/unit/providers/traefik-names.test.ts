@@ -5,7 +5,7 @@ import { traefikPreset } from '../../../src/providers/presets/traefik.ts';
 import { targetOf } from '../routers/routes.ts';
 
 const target = targetOf([], { router: 'traefik' });
-const route = (...routes: readonly object[]): KubeObject => ({
+const buildIngressRoute = (...routes: readonly object[]): KubeObject => ({
   apiVersion: 'traefik.io/v1alpha1',
   kind: 'IngressRoute',
   metadata: { name: 'test.route', namespace: 'shop' },
@@ -13,11 +13,11 @@ const route = (...routes: readonly object[]): KubeObject => ({
 });
 const checkout = { name: 'checkout', port: 80 };
 
-/** Which version a series of that service is counted for. */
-const armsOf = (service: string, ...routes: readonly KubeObject[]): readonly string[] =>
+/** Lists the versions whose selector matches a series with this Traefik service name. */
+const listMatchingVersions = (service: string, ...routes: readonly KubeObject[]): readonly string[] =>
   ['stable', 'canary'].filter((arm) => {
     const [variant] = traefikPreset.variantsOf?.(routes, target) ?? [];
-    const bound = bindPlaceholders(variant?.requests ?? '', {
+    const selector = bindPlaceholders(variant?.requests ?? '', {
       namespace: 'shop',
       deployment: '',
       service: arm === 'stable' ? 'checkout' : 'checkout-canary',
@@ -26,31 +26,41 @@ const armsOf = (service: string, ...routes: readonly KubeObject[]): readonly str
       pods: '',
       window: '',
     });
-    const [, pattern = ''] = /service=~"([^"]*)"/.exec(bound) ?? [];
+    const [, pattern = ''] = /service=~"([^"]*)"/.exec(selector) ?? [];
     return pattern !== '' && new RegExp(`^(?:${pattern})$`).test(service);
   });
 
-/** As Traefik names it in its own tests (pkg/provider/kubernetes/crd/kubernetes_test.go), for another namespace and name. */
-const ALONE = 'shop-test-route-6f97418635c7e18853da@kubernetescrd';
+/**
+ * Traefik's service name for a rule with one Service. Taken from its tests
+ * (pkg/provider/kubernetes/crd/kubernetes_test.go), with another namespace and name.
+ */
+const SINGLE_SERVICE_ROUTE_NAME = 'shop-test-route-6f97418635c7e18853da@kubernetescrd';
 
-test('a Service that is alone in an IngressRoute is counted under the name of the route, and beside the canary under its own', () => {
-  const one = route({ match: 'Host(`foo.com`)', services: [checkout] });
+test("matches stable by the IngressRoute's name while it is the only Service, and by its own name later", () => {
+  const ingressRoute = buildIngressRoute({ match: 'Host(`foo.com`)', services: [checkout] });
 
-  expect(armsOf(ALONE, one)).toEqual(['stable']);
-  expect(armsOf('shop-checkout-80@kubernetescrd', one)).toEqual(['stable']);
-  expect(armsOf('shop-checkout-canary-80@kubernetescrd', one)).toEqual(['canary']);
+  expect(listMatchingVersions(SINGLE_SERVICE_ROUTE_NAME, ingressRoute)).toEqual(['stable']);
+  expect(listMatchingVersions('shop-checkout-80@kubernetescrd', ingressRoute)).toEqual(['stable']);
+  expect(listMatchingVersions('shop-checkout-canary-80@kubernetescrd', ingressRoute)).toEqual(['canary']);
 });
 
 test.each([
   ['another Service', [{ name: 'search', port: 80 }]],
   ['a TraefikService of the name', [{ ...checkout, kind: 'TraefikService' }]],
   ['several Services, which have their own names', [checkout, { name: 'search', port: 80 }]],
-])('a route to %s is not counted as stable', (_name, services) => {
-  const other = { match: 'Host(`bar.com`)', services: [checkout] };
+])('does not count an IngressRoute rule to %s as stable', (_name, services) => {
+  const otherRule = { match: 'Host(`bar.com`)', services: [checkout] };
 
-  expect(armsOf(ALONE, route({ match: 'Host(`foo.com`)', services }, other))).toEqual([]);
+  expect(
+    listMatchingVersions(
+      SINGLE_SERVICE_ROUTE_NAME,
+      buildIngressRoute({ match: 'Host(`foo.com`)', services }, otherRule),
+    ),
+  ).toEqual([]);
 });
 
-test('nothing is added for routes whose names are known without them', () => {
-  expect(traefikPreset.variantsOf?.([{ ...route(), kind: 'TraefikService' }, route()], target)).toEqual([]);
+test('adds no Traefik selector variants for a TraefikService or an IngressRoute without rules', () => {
+  expect(
+    traefikPreset.variantsOf?.([{ ...buildIngressRoute(), kind: 'TraefikService' }, buildIngressRoute()], target),
+  ).toEqual([]);
 });

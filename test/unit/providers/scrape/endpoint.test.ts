@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { hasPodTerminated, resolvePodMetricsEndpoint } from '../../../../src/providers/scrape/read-pod.ts';
 import { podNamed } from '../pods.ts';
 
-const PORT = { kind: 'port', port: '9102', path: '/metrics' } as const;
-const AUTO = { kind: 'auto' } as const;
+const PORT_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
+const AUTO_SPEC = { kind: 'auto' } as const;
 
-describe('where a pod is read', () => {
-  test('is the port that the user named, in the container that has it', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), PORT)).toEqual({
+describe('resolvePodMetricsEndpoint', () => {
+  test('uses the configured port, and the container that declares it', () => {
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), PORT_SPEC)).toEqual({
       ok: true,
       value: {
         id: 'uid-s-1',
@@ -22,34 +22,34 @@ describe('where a pod is read', () => {
     });
   });
 
-  test('may be a port that no container declares: then it is of the first one', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT, port: '15020' })).toMatchObject({
+  test('attributes a port that no container declares to the first container', () => {
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT_SPEC, port: '15020' })).toMatchObject({
       value: { port: 15_020, container: 'proxy' },
     });
   });
 
-  test('may be the name of a port, of a sidecar too', () => {
+  test('resolves a named port on a sidecar, but not on an ordinary init container', () => {
     const sidecar = { name: 'mesh', restartPolicy: 'Always', ports: [{ name: 'stats', containerPort: 15_090 }] };
     const setup = { name: 'setup', ports: [{ name: 'never', containerPort: 1 }] };
     const pod = podNamed('s-1', { spec: { containers: [{ name: 'app' }], initContainers: [setup, sidecar] } });
 
-    expect(resolvePodMetricsEndpoint(pod, { ...PORT, port: 'stats' })).toMatchObject({
+    expect(resolvePodMetricsEndpoint(pod, { ...PORT_SPEC, port: 'stats' })).toMatchObject({
       value: { port: 15_090, container: 'mesh' },
     });
-    expect(resolvePodMetricsEndpoint(pod, { ...PORT, port: 'never' })).toEqual({
+    expect(resolvePodMetricsEndpoint(pod, { ...PORT_SPEC, port: 'never' })).toEqual({
       ok: false,
       problem: 'Pod s-1 has no container port named "never"; its ports are stats.',
     });
   });
 
-  test('says which ports there are when none has the name', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT, port: 'metric' })).toEqual({
+  test("lists the pod's ports if none has the configured name", () => {
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT_SPEC, port: 'metric' })).toEqual({
       ok: false,
       problem: 'Pod s-1 has no container port named "metric"; its ports are http, metrics.',
     });
   });
 
-  test('is what the usual annotations say', () => {
+  test('reads the port, path and scheme from the prometheus.io annotations', () => {
     const annotations = {
       'prometheus.io/scrape': 'true',
       'prometheus.io/port': '8443',
@@ -57,22 +57,22 @@ describe('where a pod is read', () => {
       'prometheus.io/scheme': 'https',
     };
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO_SPEC)).toMatchObject({
       value: { port: 8443, path: '/stats/prometheus?usedonly', scheme: 'https' },
     });
   });
 
-  test('is the only port of a pod that only says that it wants to be read', () => {
+  test("uses the pod's only port if just `prometheus.io/scrape` is set", () => {
     const spec = { containers: [{ name: 'app', ports: [{ containerPort: 9000 }] }] };
     const annotations = { 'prometheus.io/scrape': 'true' };
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations, spec }), AUTO)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations, spec }), AUTO_SPEC)).toMatchObject({
       value: { port: 9000, path: '/metrics', scheme: 'http' },
     });
   });
 
-  test('without annotations is a problem that says what was looked for', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), AUTO)).toEqual({
+  test('names the expected annotations if the pod has none', () => {
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), AUTO_SPEC)).toEqual({
       ok: false,
       problem:
         'Pod s-1 does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.',
@@ -88,12 +88,12 @@ describe('where a pod is read', () => {
     ],
     ['has a port that is too high', { port: '70000' }, 'Pod s-1: 70000 is not a valid port.'],
     ['has no port', { port: '0' }, 'Pod s-1: 0 is not a valid port.'],
-  ])('of a pod that %s is a problem', (_name, said, problem) => {
+  ])('finds no metrics endpoint on a pod that %s', (_name, settings, problem) => {
     const annotations = Object.fromEntries(
-      Object.entries(said).map(([name, value]) => [`prometheus.io/${name}`, value]),
+      Object.entries(settings).map(([name, value]) => [`prometheus.io/${name}`, value]),
     );
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO)).toEqual({ ok: false, problem });
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO_SPEC)).toEqual({ ok: false, problem });
   });
 
   test.each([
@@ -109,23 +109,26 @@ describe('where a pod is read', () => {
     '/a b',
     '/a\nb',
     `/${'x'.repeat(600)}`,
-  ])('is never below %j, which could leave the pod', (path) => {
+  ])('rejects the unsafe metrics path %j', (path) => {
     const annotations = { 'prometheus.io/port': '80', 'prometheus.io/path': path };
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO_SPEC)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('is not a valid metrics path'),
     });
   });
 
   test.each(['127.0.0.1', '0.0.0.0', '::1', '224.0.0.1', 'localhost', '', '10.0.0.1/24'])(
-    'is not asked directly at %j, which is no address of a pod',
+    'does not use %j as a pod IP for direct scrapes',
     (ip) => {
-      expect(resolvePodMetricsEndpoint(podNamed('s-1', { ip }), PORT)).toMatchObject({ ok: true, value: { ip: null } });
+      expect(resolvePodMetricsEndpoint(podNamed('s-1', { ip }), PORT_SPEC)).toMatchObject({
+        ok: true,
+        value: { ip: null },
+      });
     },
   );
 
-  test('is nowhere when its processes have ended', () => {
+  test('treats only Succeeded and Failed pods as terminated', () => {
     const phases = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'];
 
     expect(phases.filter((phase) => hasPodTerminated(podNamed('s-1', { phase })))).toEqual(['Succeeded', 'Failed']);

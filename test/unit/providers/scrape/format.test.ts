@@ -3,17 +3,17 @@ import { describe, expect, test } from 'vitest';
 import { MAX_EXPOSITION_SERIES, parsePrometheusExposition } from '../../../../src/providers/exposition.ts';
 import { anyCharacters } from '../../../any-characters.ts';
 
-const SEEDED = { seed: 20_261_121, numRuns: 500 };
+const PROPERTY_TEST_OPTIONS = { seed: 20_261_121, numRuns: 500 };
 
-const parsed = (text: string) => {
+const parseToTuples = (text: string) => {
   const result = parsePrometheusExposition(text);
   return result.ok
     ? result.value.map(({ name, labels, value }) => [name, Object.fromEntries(labels), value])
     : result.problem;
 };
 
-describe('the text format', () => {
-  test("is read as in Prometheus' own example", () => {
+describe('parsePrometheusExposition', () => {
+  test('parses the text format example from the Prometheus documentation', () => {
     const text = String.raw`# HELP http_requests_total The total number of HTTP requests.
 # TYPE http_requests_total counter
 http_requests_total{method="post",code="200"} 1027 1395066363000
@@ -29,7 +29,7 @@ metric_without_timestamp_and_labels 12.47
 something_weird{problem="division by zero"} +Inf -3982045
 `;
 
-    expect(parsed(text)).toEqual([
+    expect(parseToTuples(text)).toEqual([
       ['http_requests_total', { method: 'post', code: '200' }, 1027],
       ['http_requests_total', { method: 'post', code: '400' }, 3],
       [
@@ -42,7 +42,7 @@ something_weird{problem="division by zero"} +Inf -3982045
     ]);
   });
 
-  test('is read as OpenMetrics writes it, without timestamps and exemplars', () => {
+  test('parses OpenMetrics, and drops timestamps and exemplars', () => {
     const text = [
       '# TYPE foo histogram',
       '# UNIT foo seconds',
@@ -54,7 +54,7 @@ something_weird{problem="division by zero"} +Inf -3982045
       '',
     ].join('\n');
 
-    expect(parsed(text)).toEqual([
+    expect(parseToTuples(text)).toEqual([
       ['foo_bucket', { le: '0.1' }, 8],
       ['foo_bucket', { le: '1.0' }, 11],
       ['foo_created', {}, 1_520_872_607.123],
@@ -74,8 +74,8 @@ something_weird{problem="division by zero"} +Inf -3982045
     ['job:rate:5m 1e-3', ['job:rate:5m', {}, 0.001]],
     ['{"http.requests", "route.name"="/"} 4', ['http.requests', { 'route.name': '/' }, 4]],
     [String.raw`a{b="\x\\n"} 1`, ['a', { b: String.raw`\x\n` }, 1]],
-  ])('takes %s', (line, sample) => {
-    expect(parsed(line)).toEqual([sample]);
+  ])('parses the sample line %s', (line, sample) => {
+    expect(parseToTuples(line)).toEqual([sample]);
   });
 
   test.each([
@@ -99,23 +99,23 @@ something_weird{problem="division by zero"} +Inf -3982045
     'a 1 tomorrow',
     `a{b="${'x'.repeat(20_000)}"} 1`,
     `a{${Array.from({ length: 65 }, (_, index) => `l${index}="1"`).join(',')}} 1`,
-  ])('takes nothing where a line is %s', (line) => {
-    expect(parsed(`good 1\n${line}\n`)).toBe('line 2 is not a valid sample in the Prometheus text format');
+  ])('rejects the whole exposition for the invalid line %s', (line) => {
+    expect(parseToTuples(`good 1\n${line}\n`)).toBe('line 2 is not a valid sample in the Prometheus text format');
   });
 
-  test('ends at # EOF', () => {
-    expect(parsed('a 1\n# EOF\n\n')).toHaveLength(1);
-    expect(parsed('a 1\n# EOF\nb 2\n')).toBe('line 3 comes after `# EOF`');
+  test('rejects samples after `# EOF`', () => {
+    expect(parseToTuples('a 1\n# EOF\n\n')).toHaveLength(1);
+    expect(parseToTuples('a 1\n# EOF\nb 2\n')).toBe('line 3 comes after `# EOF`');
   });
 
-  test('has a limit of series', () => {
+  test('rejects an exposition with more than 20,000 series', () => {
     const lines = Array.from({ length: MAX_EXPOSITION_SERIES }, (_, index) => `a{b="${index}"} 1`).join('\n');
 
-    expect(parsed(lines)).toHaveLength(MAX_EXPOSITION_SERIES);
-    expect(parsed(`${lines}\na 1`)).toBe('it has more than 20000 series');
+    expect(parseToTuples(lines)).toHaveLength(MAX_EXPOSITION_SERIES);
+    expect(parseToTuples(`${lines}\na 1`)).toBe('it has more than 20000 series');
   });
 
-  test('keeps labels apart from what every object has', () => {
+  test('accepts labels named `__proto__` and `constructor`', () => {
     const result = parsePrometheusExposition('a{__proto__="x",constructor="y"} 1');
 
     expect(result.ok && [...(result.value[0]?.labels ?? [])]).toEqual([
@@ -124,31 +124,31 @@ something_weird{problem="division by zero"} +Inf -3982045
     ]);
   });
 
-  test('gives back every label value that was written', () => {
-    const escaped = (text: string): string =>
+  test('round-trips any escaped label value', () => {
+    const escapeLabelValue = (text: string): string =>
       text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
     const value = anyCharacters(40);
 
     fc.assert(
       fc.property(value, value, fc.double({ noNaN: true }), (first, second, number) => {
-        const written = String(number).replace('Infinity', 'Inf');
+        const valueText = String(number).replace('Infinity', 'Inf');
 
-        expect(parsed(`m{a="${escaped(first)}",b="${escaped(second)}"} ${written}`)).toEqual([
-          ['m', { a: first, b: second }, Number(String(number))],
-        ]);
+        expect(parseToTuples(`m{a="${escapeLabelValue(first)}",b="${escapeLabelValue(second)}"} ${valueText}`)).toEqual(
+          [['m', { a: first, b: second }, Number(String(number))]],
+        );
       }),
-      SEEDED,
+      PROPERTY_TEST_OPTIONS,
     );
   });
 
-  test('never throws, whatever it is given', () => {
+  test('never throws on random exposition text', () => {
     const line = fc.string({ unit: fc.constantFrom(...'ab{}",=\\# 1.eE+-\n\tN'), maxLength: 60 });
 
     fc.assert(
       fc.property(line, (text) => {
-        expect(['string', 'object']).toContain(typeof parsed(text));
+        expect(['string', 'object']).toContain(typeof parseToTuples(text));
       }),
-      SEEDED,
+      PROPERTY_TEST_OPTIONS,
     );
   });
 });

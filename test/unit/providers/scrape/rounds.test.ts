@@ -5,44 +5,44 @@ import { counted, NOW, podNamed, podsOf, podWorld, requestsTotal, signal } from 
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 
-const many = (count: number, page: string, app = 'stable') => {
+const createScraperWithPods = (count: number, exposition: string, app = 'stable') => {
   const names = Array.from({ length: count }, (_, index) => `s-${app}-${String(index).padStart(2, '0')}`);
-  const world = podWorld(names.map((name) => podNamed(name, { app })));
-  for (const name of names) world.pages.set(name, page);
-  return { world, names, source: createAppPodScraper({ ...world, spec: SPEC }) };
+  const fixture = podWorld(names.map((name) => podNamed(name, { app })));
+  for (const name of names) fixture.pages.set(name, exposition);
+  return { world: fixture, names, source: createAppPodScraper({ ...fixture, spec: SPEC }) };
 };
 
-const readIn = (asked: readonly string[]): readonly string[] =>
-  asked.flatMap((one) => /^proxy http:(.*):9102/.exec(one)?.[1] ?? []);
+const listScrapedPods = (requestLog: readonly string[]): readonly string[] =>
+  requestLog.flatMap((request) => /^proxy http:(.*):9102/.exec(request)?.[1] ?? []);
 
-describe('rounds', () => {
-  test('are a second apart, whoever asks', async () => {
-    const { world, source } = many(1, requestsTotal(1));
+describe('scrape rounds', () => {
+  test('scrapes a pod at most once per second, however many queries there are', async () => {
+    const { world, source } = createScraperWithPods(1, requestsTotal(1));
 
     await source.sample([counted(), counted({ metric: 'other' })], NOW, NOW, signal);
     world.at(NOW + 500);
     const [again] = await source.sample([counted()], NOW, NOW, signal);
-    expect(readIn(world.asked)).toHaveLength(1);
+    expect(listScrapedPods(world.asked)).toHaveLength(1);
     expect(again).toMatchObject({ kind: 'counters', requests: [{ points: [[NOW, 1]] }] });
 
     world.at(NOW + 1_000);
     await source.sample([counted()], NOW, NOW, signal);
-    expect(readIn(world.asked)).toHaveLength(2);
+    expect(listScrapedPods(world.asked)).toHaveLength(2);
   });
 
-  test('list the pods at most every five seconds', async () => {
-    const { world, source } = many(1, requestsTotal(1));
+  test('lists the pods at most every five seconds', async () => {
+    const { world, source } = createScraperWithPods(1, requestsTotal(1));
 
     for (let second = 0; second < 11; second += 1) {
       world.at(NOW + second * 1_000);
       await source.sample([counted()], NOW, NOW, signal);
     }
 
-    expect(world.asked.filter((one) => one === 'list')).toHaveLength(3);
+    expect(world.asked.filter((request) => request === 'list')).toHaveLength(3);
   });
 
-  test('go on with the old list while a new one cannot be had', async () => {
-    const { world, source } = many(1, requestsTotal(1));
+  test('keeps scraping the known pods while listing pods fails', async () => {
+    const { world, source } = createScraperWithPods(1, requestsTotal(1));
     await source.sample([counted()], NOW, NOW, signal);
     world.cluster.interfere((verb) => (verb === 'list' ? { kind: 'unreachable', message: 'gone' } : undefined));
     world.at(NOW + 6_000);
@@ -50,28 +50,28 @@ describe('rounds', () => {
     expect(await source.sample([counted()], NOW, NOW, signal)).toMatchObject([{ kind: 'counters' }]);
   });
 
-  test('read at most ten pods of an arm, and all of them in turn', async () => {
-    const { world, source, names } = many(25, requestsTotal(1));
+  test('scrapes at most ten pods of a version per round, and rotates through all of them', async () => {
+    const { world, source, names } = createScraperWithPods(25, requestsTotal(1));
     const rounds: (readonly string[])[] = [];
 
     for (let second = 0; second < 5; second += 1) {
       world.at(NOW + second * 1_000);
-      const before = readIn(world.asked).length;
+      const before = listScrapedPods(world.asked).length;
       await source.sample([counted()], NOW, NOW, signal);
-      rounds.push(readIn(world.asked).slice(before));
+      rounds.push(listScrapedPods(world.asked).slice(before));
     }
 
     expect(rounds.map((round) => new Set(round).size)).toEqual([10, 10, 10, 10, 10]);
     expect(new Set(rounds.slice(0, 3).flat())).toEqual(new Set(names));
-    const turns = names.map((name) => rounds.flat().filter((one) => one === name).length);
+    const turns = names.map((name) => rounds.flat().filter((podName) => podName === name).length);
     expect(turns).toEqual(names.map(() => 2));
   });
 
-  test('begin with pods that are new', async () => {
-    const { world, source } = many(12, requestsTotal(1));
+  test('scrapes new pods first', async () => {
+    const { world, source } = createScraperWithPods(12, requestsTotal(1));
     await source.sample([counted()], NOW, NOW, signal);
-    const late = podNamed('s-late');
-    world.cluster.put({ apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: 'shop', name: 's-late' }, late);
+    const newPod = podNamed('s-late');
+    world.cluster.put({ apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: 'shop', name: 's-late' }, newPod);
     world.pages.set('s-late', requestsTotal(7));
     world.at(NOW + 5_000);
 
@@ -80,37 +80,37 @@ describe('rounds', () => {
     expect(sample).toMatchObject({ requests: expect.arrayContaining([expect.objectContaining({ pod: 's-late' })]) });
   });
 
-  test('read at most 1 MiB a second of each arm, and every pod in turn', async () => {
-    const page = `${requestsTotal(1)}${'# a long comment\n'.repeat(25_000)}`;
-    const { world, source, names } = many(6, page);
+  test('reads about 1 MiB per second for each version, and still reaches every pod', async () => {
+    const exposition = `${requestsTotal(1)}${'# a long comment\n'.repeat(25_000)}`;
+    const { world, source, names } = createScraperWithPods(6, exposition);
     const perSecond: number[] = [];
 
     for (let second = 0; second < 12; second += 1) {
       world.at(NOW + second * 1_000);
-      const before = readIn(world.asked).length;
+      const before = listScrapedPods(world.asked).length;
       await source.sample([counted()], NOW, NOW, signal);
-      perSecond.push(readIn(world.asked).length - before);
+      perSecond.push(listScrapedPods(world.asked).length - before);
     }
 
-    expect(page.length).toBeGreaterThan(400 * 1024);
-    // Nothing is known of the size before the first round.
-    const later = perSecond.slice(1).reduce((sum, reads) => sum + reads, 0) + (perSecond[0] ?? 0);
-    expect(later * page.length).toBeLessThan(13 * 1024 * 1024);
-    expect(new Set(readIn(world.asked))).toEqual(new Set(names));
+    expect(exposition.length).toBeGreaterThan(400 * 1024);
+    // The response size is unknown before the first round.
+    const totalScrapes = perSecond.slice(1).reduce((sum, reads) => sum + reads, 0) + (perSecond[0] ?? 0);
+    expect(totalScrapes * exposition.length).toBeLessThan(13 * 1024 * 1024);
+    expect(new Set(listScrapedPods(world.asked))).toEqual(new Set(names));
   });
 
-  test('of one arm leave what may be read to the other', async () => {
-    const page = `${requestsTotal(1)}${'# a long comment\n'.repeat(60_000)}`;
+  test("keeps scraping the canary while stable's byte budget is used up", async () => {
+    const exposition = `${requestsTotal(1)}${'# a long comment\n'.repeat(60_000)}`;
     const stable = Array.from({ length: 10 }, (_, index) => podNamed(`s-${index}`));
-    const world = podWorld([...stable, podNamed('s-canary', { app: 'canary' })]);
-    for (const { metadata } of stable) world.pages.set(metadata.name, page);
-    world.pages.set('s-canary', requestsTotal(1));
-    const source = createAppPodScraper({ ...world, spec: SPEC });
+    const fixture = podWorld([...stable, podNamed('s-canary', { app: 'canary' })]);
+    for (const { metadata } of stable) fixture.pages.set(metadata.name, exposition);
+    fixture.pages.set('s-canary', requestsTotal(1));
+    const source = createAppPodScraper({ ...fixture, spec: SPEC });
     const canary = counted({ arm: 'canary', pods: podsOf('canary') });
     const kinds: string[] = [];
 
     for (let second = 0; second < 5; second += 1) {
-      world.at(NOW + second * 1_000);
+      fixture.at(NOW + second * 1_000);
       const samples = await source.sample([counted(), canary], NOW, NOW, signal);
       kinds.push(samples[1]?.kind ?? '');
     }
@@ -118,8 +118,8 @@ describe('rounds', () => {
     expect(kinds).toEqual(['counters', 'counters', 'counters', 'counters', 'counters']);
   });
 
-  test('that had to leave all pods out say that there is nothing new', async () => {
-    const { world, source } = many(1, `${requestsTotal(1)}${'# a long comment\n'.repeat(120_000)}`);
+  test('reports stale data if the byte budget allows no scrape in a round', async () => {
+    const { world, source } = createScraperWithPods(1, `${requestsTotal(1)}${'# a long comment\n'.repeat(120_000)}`);
     await source.sample([counted()], NOW, NOW, signal);
     world.at(NOW + 1_000);
 
@@ -128,8 +128,8 @@ describe('rounds', () => {
     ]);
   });
 
-  test('pay for answers that are too large, which are not asked for twice', async () => {
-    const { world, names } = many(3, requestsTotal(1));
+  test('charges oversized responses to the byte budget, and does not retry them through the proxy', async () => {
+    const { world, names } = createScraperWithPods(3, requestsTotal(1));
     const tooLarge: HttpResult = {
       kind: 'unreachable',
       message: 'the answer is larger than 2 MiB',
@@ -146,32 +146,35 @@ describe('rounds', () => {
       await source.sample([counted()], NOW, NOW, signal);
     }
 
-    const asked = world.asked.filter((one) => one !== 'list');
-    expect(asked.every((one) => one.startsWith('direct'))).toBe(true);
-    // Of 30 turns: the first round owes 5 MiB, and then each one waits until it can be paid.
-    expect(asked).toHaveLength(names.length + 2);
+    const scrapes = world.asked.filter((request) => request !== 'list');
+    expect(scrapes.every((request) => request.startsWith('direct'))).toBe(true);
+    // Only 5 of 30 possible scrapes run. The first round overdraws the budget by 5 MiB, and each later scrape waits for
+    // it to refill.
+    expect(scrapes).toHaveLength(names.length + 2);
   });
 
-  test('do not run two at a time: an answer that comes late must not be told after a newer one', async () => {
-    const { world, source } = many(1, requestsTotal(1));
+  test('does not start a scrape round while one is running, so responses stay in order', async () => {
+    const { world, source } = createScraperWithPods(1, requestsTotal(1));
     await source.sample([counted()], NOW, NOW, signal);
-    const held: (() => void)[] = [];
-    const slow = {
+    const pendingResponses: (() => void)[] = [];
+    const slowCluster = {
       ...world.cluster,
       podProxy: () =>
         new Promise<{ kind: 'ok'; value: { status: number; body: string } }>((resolve) => {
-          held.push(() => resolve({ kind: 'ok', value: { status: 200, body: requestsTotal(held.length) } }));
+          pendingResponses.push(() =>
+            resolve({ kind: 'ok', value: { status: 200, body: requestsTotal(pendingResponses.length) } }),
+          );
         }),
     };
-    const late = createAppPodScraper({ ...world, cluster: slow, spec: SPEC });
-    const first = late.sample([counted()], NOW, NOW, signal);
+    const slowScraper = createAppPodScraper({ ...world, cluster: slowCluster, spec: SPEC });
+    const first = slowScraper.sample([counted()], NOW, NOW, signal);
     await new Promise((resolve) => setImmediate(resolve));
     world.at(NOW + 1_000);
-    const second = late.sample([counted()], NOW, NOW, signal);
+    const second = slowScraper.sample([counted()], NOW, NOW, signal);
     await new Promise((resolve) => setImmediate(resolve));
-    for (const answer of held) answer();
+    for (const respond of pendingResponses) respond();
 
     expect(await first).toEqual(await second);
-    expect(held).toHaveLength(1);
+    expect(pendingResponses).toHaveLength(1);
   });
 });

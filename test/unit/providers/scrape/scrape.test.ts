@@ -15,18 +15,19 @@ import {
 
 const SPEC = { kind: 'port', port: 'metrics', path: '/metrics' } as const;
 
-const sourceOf = (pages: Readonly<Record<string, Page>>) => {
-  const world = podWorld(Object.keys(pages).map((name) => podNamed(name)));
-  for (const [name, page] of Object.entries(pages)) world.pages.set(name, page);
+const createScraperWithResponses = (responses: Readonly<Record<string, Page>>) => {
+  const world = podWorld(Object.keys(responses).map((name) => podNamed(name)));
+  for (const [name, response] of Object.entries(responses)) world.pages.set(name, response);
   return { world, source: createAppPodScraper({ ...world, spec: SPEC }) };
 };
 
-const idOf = (labels: Readonly<Record<string, string>>): string => JSON.stringify(Object.entries(labels).sort());
-const TARGET = { container: 'app', namespace: 'shop', pod: 's-1' };
+const formatSeriesId = (labels: Readonly<Record<string, string>>): string =>
+  JSON.stringify(Object.entries(labels).sort());
+const TARGET_LABELS = { container: 'app', namespace: 'shop', pod: 's-1' };
 
-describe('counters', () => {
-  test('are those of the pods that a query asks for, at the time when they came in', async () => {
-    const { source } = sourceOf({ 's-1': requestsTotal(95, 5), 's-2': requestsTotal(7) });
+describe('scraped counters', () => {
+  test('returns the selected counters of each pod, timestamped when they were scraped', async () => {
+    const { source } = createScraperWithResponses({ 's-1': requestsTotal(95, 5), 's-2': requestsTotal(7) });
 
     const [sample] = await source.sample([counted()], NOW - 5_000, NOW, signal);
 
@@ -35,15 +36,15 @@ describe('counters', () => {
       arm: 'stable',
       kind: 'counters',
       requests: [
-        { id: idOf({ ...TARGET, code: '200' }), pod: 's-1', points: [[NOW, 95]] },
-        { id: idOf({ ...TARGET, code: '500' }), pod: 's-1', points: [[NOW, 5]] },
-        { id: idOf({ ...TARGET, pod: 's-2', code: '200' }), pod: 's-2', points: [[NOW, 7]] },
+        { id: formatSeriesId({ ...TARGET_LABELS, code: '200' }), pod: 's-1', points: [[NOW, 95]] },
+        { id: formatSeriesId({ ...TARGET_LABELS, code: '500' }), pod: 's-1', points: [[NOW, 5]] },
+        { id: formatSeriesId({ ...TARGET_LABELS, pod: 's-2', code: '200' }), pod: 's-2', points: [[NOW, 7]] },
       ],
-      failures: [{ id: idOf({ ...TARGET, code: '500' }), pod: 's-1', points: [[NOW, 5]] }],
+      failures: [{ id: formatSeriesId({ ...TARGET_LABELS, code: '500' }), pod: 's-1', points: [[NOW, 5]] }],
     });
   });
 
-  test('of each arm are read from its own pods', async () => {
+  test("scrapes each version's counters from its own pods", async () => {
     const world = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
     world.pages.set('s-1', requestsTotal(1)).set('c-1', requestsTotal(2));
     const source = createAppPodScraper({ ...world, spec: SPEC });
@@ -62,45 +63,45 @@ describe('counters', () => {
     ]);
   });
 
-  test('that appear on a pod that was read before began at zero', async () => {
-    const { world, source } = sourceOf({ 's-1': requestsTotal(95) });
+  test('starts a new series at zero if its pod was scraped before', async () => {
+    const { world, source } = createScraperWithResponses({ 's-1': requestsTotal(95) });
     await source.sample([counted()], NOW, NOW, signal);
     world.at(NOW + 1_000);
     world.pages.set('s-1', requestsTotal(99, 6));
 
     const [sample] = await source.sample([counted()], NOW, NOW + 1_000, signal);
 
-    const id = idOf({ ...TARGET, code: '500' });
-    const began = [
+    const id = formatSeriesId({ ...TARGET_LABELS, code: '500' });
+    const pointsFromZero = [
       [NOW, 0],
       [NOW + 1_000, 6],
     ];
     expect(sample).toMatchObject({
-      requests: [{ points: [[NOW + 1_000, 99]] }, { id, points: began }],
-      failures: [{ id, points: began }],
+      requests: [{ points: [[NOW + 1_000, 99]] }, { id, points: pointsFromZero }],
+      failures: [{ id, points: pointsFromZero }],
     });
   });
 
-  test('that were there once did not begin again after they were gone', async () => {
-    const { world, source } = sourceOf({ 's-1': requestsTotal(95, 5) });
+  test('does not restart a series at zero if it disappears and comes back', async () => {
+    const { world, source } = createScraperWithResponses({ 's-1': requestsTotal(95, 5) });
     const points: unknown[] = [];
-    for (const [second, page] of [requestsTotal(95, 5), requestsTotal(96), requestsTotal(97, 6)].entries()) {
+    for (const [second, response] of [requestsTotal(95, 5), requestsTotal(96), requestsTotal(97, 6)].entries()) {
       world.at(NOW + second * 1_000);
-      world.pages.set('s-1', page);
+      world.pages.set('s-1', response);
       const [sample] = await source.sample([counted()], NOW, NOW, signal);
-      points.push(sample?.kind === 'counters' ? sample.failures.map((one) => one.points) : null);
+      points.push(sample?.kind === 'counters' ? sample.failures.map((series) => series.points) : null);
     }
 
     expect(points).toEqual([[[[NOW, 5]]], [], [[[NOW + 2_000, 6]]]]);
   });
 
-  test('of another pod of the same name are not taken for what the first one counted', async () => {
-    const { world, source } = sourceOf({ 's-1': requestsTotal(95) });
+  test('does not continue the series of an earlier pod with the same name', async () => {
+    const { world, source } = createScraperWithResponses({ 's-1': requestsTotal(95) });
     await source.sample([counted()], NOW, NOW, signal);
-    const again = podNamed('s-1', { uid: 'another' });
+    const recreatedPod = podNamed('s-1', { uid: 'another' });
     const ref = { apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: 'shop', name: 's-1' };
     world.cluster.remove(ref);
-    world.cluster.put(ref, again);
+    world.cluster.put(ref, recreatedPod);
     world.pages.set('s-1', requestsTotal(3, 2));
     world.at(NOW + 6_000);
 
@@ -109,8 +110,8 @@ describe('counters', () => {
     expect(sample).toMatchObject({ failures: [{ points: [[NOW + 6_000, 2]] }] });
   });
 
-  test('never have one time twice, even when the clock goes back', async () => {
-    const { world, source } = sourceOf({ 's-1': requestsTotal(1) });
+  test('keeps timestamps increasing even if the clock goes back', async () => {
+    const { world, source } = createScraperWithResponses({ 's-1': requestsTotal(1) });
     await source.sample([counted()], NOW, NOW, signal);
     world.at(NOW - 60_000);
     world.pages.set('s-1', requestsTotal(2));
@@ -120,9 +121,9 @@ describe('counters', () => {
     ]);
   });
 
-  test("displace labels of the pod's own by those of the target, as Prometheus does", async () => {
-    const own = '{pod="theirs",exported_pod="older",namespace="theirs",job="",code="200"}';
-    const { source } = sourceOf({ 's-1': `http_requests_total${own} 1\n` });
+  test('renames conflicting labels to `exported_*`, as Prometheus does', async () => {
+    const podLabels = '{pod="theirs",exported_pod="older",namespace="theirs",job="",code="200"}';
+    const { source } = createScraperWithResponses({ 's-1': `http_requests_total${podLabels} 1\n` });
 
     const [sample] = await source.sample(
       [counted({ requests: 'http_requests_total{exported_namespace="theirs"}' })],
@@ -131,13 +132,18 @@ describe('counters', () => {
       signal,
     );
 
-    const labels = { ...TARGET, exported_exported_pod: 'theirs', exported_pod: 'older', exported_namespace: 'theirs' };
-    expect(sample).toMatchObject({ requests: [{ id: idOf({ ...labels, code: '200' }), pod: 's-1' }] });
+    const labels = {
+      ...TARGET_LABELS,
+      exported_exported_pod: 'theirs',
+      exported_pod: 'older',
+      exported_namespace: 'theirs',
+    };
+    expect(sample).toMatchObject({ requests: [{ id: formatSeriesId({ ...labels, code: '200' }), pod: 's-1' }] });
   });
 
-  test('that are no counts are left out, and so is a series that is there twice', async () => {
-    const page = 'r{a="1"} NaN\nr{a="2"} -1\nr{a="3"} +Inf\nr{a="4"} 4\nr{a="4"} 5\n';
-    const { source } = sourceOf({ 's-1': page });
+  test('drops NaN, negative and infinite values, and duplicate series', async () => {
+    const response = 'r{a="1"} NaN\nr{a="2"} -1\nr{a="3"} +Inf\nr{a="4"} 4\nr{a="4"} 5\n';
+    const { source } = createScraperWithResponses({ 's-1': response });
 
     const [sample] = await source.sample([counted({ requests: 'r', failures: 'r{a="1"}' })], NOW, NOW, signal);
 
@@ -145,16 +151,16 @@ describe('counters', () => {
     expect(sample?.kind === 'counters' && sample.requests).toHaveLength(1);
   });
 
-  test('of several metrics do not fall into one series', async () => {
-    const { source } = sourceOf({ 's-1': 'r1 1\nr2 2\n' });
+  test('keeps scraped series apart if a selector matches several metrics', async () => {
+    const { source } = createScraperWithResponses({ 's-1': 'r1 1\nr2 2\n' });
 
     const [sample] = await source.sample([counted({ requests: '{__name__=~"r."}', failures: 'r1' })], NOW, NOW, signal);
 
     expect(sample?.kind === 'counters' && new Set(sample.requests.map(({ id }) => id)).size).toBe(2);
   });
 
-  test('keep the labels that tell replicas of a store apart: here they are the pod’s own', async () => {
-    const { source } = sourceOf({ 's-1': 'r{replica="a"} 1\nr{replica="b"} 2\n' });
+  test('keeps replica labels on scraped series, because the pod itself set them', async () => {
+    const { source } = createScraperWithResponses({ 's-1': 'r{replica="a"} 1\nr{replica="b"} 2\n' });
 
     const [sample] = await source.sample([counted({ requests: 'r', failures: 'r{replica="c"}' })], NOW, NOW, signal);
 
@@ -165,17 +171,17 @@ describe('counters', () => {
   });
 });
 
-describe('a histogram', () => {
-  test('has one id for all bounds of a series', async () => {
-    const bucket = (le: string, count: number): string =>
+describe('scraped histograms', () => {
+  test('gives all buckets of a scraped histogram one series id', async () => {
+    const formatBucket = (le: string, count: number): string =>
       `http_request_duration_seconds_bucket{code="200",le="${le}"} ${count}\n`;
-    const { source } = sourceOf({
-      's-1': `${bucket('0.5', 90)}${bucket('1.0', 95)}${bucket('+Inf', 100)}${bucket('nan', 1)}`,
+    const { source } = createScraperWithResponses({
+      's-1': `${formatBucket('0.5', 90)}${formatBucket('1.0', 95)}${formatBucket('+Inf', 100)}${formatBucket('nan', 1)}`,
     });
 
     const [sample] = await source.sample([latency()], NOW, NOW, signal);
 
-    const id = idOf({ ...TARGET, code: '200' });
+    const id = formatSeriesId({ ...TARGET_LABELS, code: '200' });
     expect(sample).toEqual({
       metric: 'slow',
       arm: 'stable',
@@ -189,9 +195,9 @@ describe('a histogram', () => {
   });
 });
 
-describe('missing data', () => {
-  test('of some pods does not hide what others say', async () => {
-    const { source } = sourceOf({ 's-1': { status: 503, body: 'not yet' }, 's-2': requestsTotal(7) });
+describe('missing scrape data', () => {
+  test("returns the other pods' counters if one pod fails to respond", async () => {
+    const { source } = createScraperWithResponses({ 's-1': { status: 503, body: 'not yet' }, 's-2': requestsTotal(7) });
 
     expect(await source.sample([counted()], NOW, NOW, signal)).toMatchObject([
       { kind: 'counters', requests: [{ pod: 's-2' }] },
@@ -208,8 +214,8 @@ describe('missing data', () => {
       's-1: the response is not valid metrics: line 1 is not a valid sample in the Prometheus text format',
     ],
     ['must not be asked', { kind: 'forbidden', message: 'pods/proxy: no' }, 's-1: pods/proxy: no'],
-  ])('of all pods, which %s, is an error and not zero', async (_name, page, words) => {
-    const { source } = sourceOf({ 's-1': page, 's-2': page });
+  ])('returns an error, not zero, if all pods %s', async (_name, response, expectedText) => {
+    const { source } = createScraperWithResponses({ 's-1': response, 's-2': response });
 
     expect(await source.sample([counted()], NOW, NOW, signal)).toEqual([
       {
@@ -217,29 +223,31 @@ describe('missing data', () => {
         arm: 'stable',
         kind: 'error',
         code: 'metrics-unreachable',
-        message: `no metrics from any of the 2 pods scraped: ${words}`,
+        message: `no metrics from any of the 2 pods scraped: ${expectedText}`,
         retryAfterMs: null,
       },
     ]);
   });
 
-  test('because the API server asks for patience says for how long', async () => {
-    const { source } = sourceOf({ 's-1': { kind: 'throttled', message: 'slow down', retryAfterMs: 4_000 } });
+  test("passes on the API server's retry delay if scrapes are throttled", async () => {
+    const { source } = createScraperWithResponses({
+      's-1': { kind: 'throttled', message: 'slow down', retryAfterMs: 4_000 },
+    });
 
     expect(await source.sample([counted()], NOW, NOW, signal)).toMatchObject([{ kind: 'error', retryAfterMs: 4_000 }]);
   });
 
-  test('where there are no pods, no such series or no history is no data', async () => {
-    const none = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
-    const { source } = sourceOf({ 's-1': requestsTotal(1) });
+  test('returns no data for missing pods, a missing series or history', async () => {
+    const noData = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
+    const { source } = createScraperWithResponses({ 's-1': requestsTotal(1) });
 
-    expect(await source.sample([counted({ pods: podsOf('nobody') })], NOW, NOW, signal)).toEqual([none]);
-    expect(await source.sample([counted({ requests: 'other' })], NOW, NOW, signal)).toEqual([none]);
-    expect(await source.history([counted(), measured], NOW - 900_000, NOW, signal)).toEqual([none]);
+    expect(await source.sample([counted({ pods: podsOf('nobody') })], NOW, NOW, signal)).toEqual([noData]);
+    expect(await source.sample([counted({ requests: 'other' })], NOW, NOW, signal)).toEqual([noData]);
+    expect(await source.history([counted(), measured], NOW - 900_000, NOW, signal)).toEqual([noData]);
   });
 
-  test('where pods cannot be listed is an error', async () => {
-    const { world, source } = sourceOf({ 's-1': requestsTotal(1) });
+  test('returns an error if the pods cannot be listed', async () => {
+    const { world, source } = createScraperWithResponses({ 's-1': requestsTotal(1) });
     world.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
 
     expect(await source.sample([counted()], NOW, NOW, signal)).toMatchObject([
@@ -247,16 +255,16 @@ describe('missing data', () => {
     ]);
   });
 
-  test('of an expression is an error that names what it needs', async () => {
-    const { source } = sourceOf({ 's-1': requestsTotal(1) });
+  test('returns an error that asks for `prometheus` for a PromQL expression', async () => {
+    const { source } = createScraperWithResponses({ 's-1': requestsTotal(1) });
 
     expect(await source.sample([measured], NOW, NOW, signal)).toMatchObject([
       { kind: 'error', code: 'metric-invalid', message: expect.stringContaining('needs `prometheus`') },
     ]);
   });
 
-  test('of a wrong selector is an error with its reason', async () => {
-    const { source } = sourceOf({ 's-1': requestsTotal(1) });
+  test('returns the parse error of an invalid selector', async () => {
+    const { source } = createScraperWithResponses({ 's-1': requestsTotal(1) });
 
     expect(await source.sample([counted({ failures: 'r{a=~"("}' })], NOW, NOW, signal)).toMatchObject([
       { kind: 'error', code: 'metric-invalid', message: expect.stringContaining('missing closing )') },

@@ -14,80 +14,89 @@ import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
 import { naming } from '../findings.ts';
 import { counted, measured, NOW, type PodWorld, podNamed, podsOf, podWorld, requestsTotal, signal } from '../pods.ts';
 
-const APP = { kind: 'port', port: '9102', path: '/metrics' } as const;
-const ROUTER = { namespace: 'ingress', service: 'web', port: '9100', path: '/metrics' } as const;
-const STORE = {
+const APP_SCRAPE_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
+const ROUTER_SCRAPE_SPEC = { namespace: 'ingress', service: 'web', port: '9100', path: '/metrics' } as const;
+const PROMETHEUS_SPEC = {
   address: { kind: 'service', namespace: 'monitoring', name: 'prometheus', port: '9090' },
   headers: [],
   ca: null,
 } as const;
 
-interface Asked {
+interface ProviderCall {
   readonly verb: 'check' | 'sample' | 'history';
   readonly metrics: readonly string[];
 }
 
-/** A store that has the metrics named, and one value of every expression. */
-const storeOf = (has: readonly string[]): MetricsProvider & { readonly asked: Asked[] } => {
-  const asked: Asked[] = [];
-  const note = (verb: Asked['verb'], queries: readonly BoundQuery[]): void =>
-    void asked.push({ verb, metrics: queries.map(({ metric, arm }) => `${metric}/${arm}`) });
-  const answer = ({ metric, arm, kind }: BoundQuery, at: number): Sample => {
+/** Creates a fake Prometheus that has the named counters, and returns 1 for every expression. */
+const createFakePrometheus = (metricNames: readonly string[]): MetricsProvider & { readonly asked: ProviderCall[] } => {
+  const calls: ProviderCall[] = [];
+  const recordCall = (verb: ProviderCall['verb'], queries: readonly BoundQuery[]): void =>
+    void calls.push({ verb, metrics: queries.map(({ metric, arm }) => `${metric}/${arm}`) });
+  const buildSample = ({ metric, arm, kind }: BoundQuery, at: number): Sample => {
     if (kind === 'measured') return { metric, arm, kind: 'value', value: 1, at };
-    if (!has.includes(metric)) return { metric, arm, kind: 'no-data', why: 'empty' };
+    if (!metricNames.includes(metric)) return { metric, arm, kind: 'no-data', why: 'empty' };
     return { metric, arm, kind: 'counters', requests: [{ id: 'store', pod: null, points: [[at, 1]] }], failures: [] };
   };
   return {
-    asked,
+    asked: calls,
     check: async (queries) => {
-      note('check', queries);
-      const missing = queries.filter(({ metric, kind }) => kind !== 'measured' && !has.includes(metric));
+      recordCall('check', queries);
+      const missing = queries.filter(({ metric, kind }) => kind !== 'measured' && !metricNames.includes(metric));
       const findings = missing.map(({ metric }) =>
         createFinding('query-no-data', `metric "${metric}"`, 'The store has none.'),
       );
       return { findings, scrapeIntervalMs: 15_000, paceMs: 5_000 };
     },
     sample: async (queries, _from, to) => {
-      note('sample', queries);
-      return queries.map((query) => answer(query, to));
+      recordCall('sample', queries);
+      return queries.map((query) => buildSample(query, to));
     },
     history: async (queries, _from, to) => {
-      note('history', queries);
-      return queries.map((query) => answer(query, to));
+      recordCall('history', queries);
+      return queries.map((query) => buildSample(query, to));
     },
   };
 };
 
-const worldWith = (): PodWorld => {
+const createTwoPodFixture = (): PodWorld => {
   const world = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
   world.pages.set('s-1', requestsTotal(10)).set('c-1', requestsTotal(2));
   return world;
 };
 
-const ofPods = counted({ metric: 'app', requests: 'http_requests_total' });
-const ofPodsCanary = counted({ ...ofPods, arm: 'canary', pods: podsOf('canary') });
-const ofStore = counted({ metric: 'mesh', requests: 'istio_requests_total' });
-const ofStoreCanary = counted({ ...ofStore, arm: 'canary', pods: podsOf('canary') });
-const idsOf = (samples: readonly Sample[]) =>
+const podQuery = counted({ metric: 'app', requests: 'http_requests_total' });
+const podCanaryQuery = counted({ ...podQuery, arm: 'canary', pods: podsOf('canary') });
+const prometheusQuery = counted({ metric: 'mesh', requests: 'istio_requests_total' });
+const prometheusCanaryQuery = counted({ ...prometheusQuery, arm: 'canary', pods: podsOf('canary') });
+const listSampleOrigins = (samples: readonly Sample[]) =>
   samples.map((sample) =>
     sample.kind === 'counters' ? sample.requests.map(({ id }) => (id === 'store' ? id : 'pod')) : sample.kind,
   );
 
-describe('several sources', () => {
-  const setUp = (has: readonly string[] = ['mesh', 'app']) => {
-    const world = worldWith();
-    const store = storeOf(has);
-    const source = combineMetricsProviders([createAppPodScraper({ ...world, spec: APP })], store, world.clock);
+describe('combineMetricsProviders', () => {
+  const createCombinedProvider = (metricNames: readonly string[] = ['mesh', 'app']) => {
+    const world = createTwoPodFixture();
+    const store = createFakePrometheus(metricNames);
+    const source = combineMetricsProviders(
+      [createAppPodScraper({ ...world, spec: APP_SCRAPE_SPEC })],
+      store,
+      world.clock,
+    );
     return { world, store, source };
   };
 
-  test('answer counters from the pods where those have them, and the rest from the store', async () => {
-    const { source, store } = setUp();
-    const check = await source.check([ofPods, ofStore, measured], signal);
+  test('reads counters from the pods that expose them, and everything else from Prometheus', async () => {
+    const { source, store } = createCombinedProvider();
+    const check = await source.check([podQuery, prometheusQuery, measured], signal);
 
-    const samples = await source.sample([ofStore, ofPods, measured, ofPodsCanary, ofStoreCanary], NOW, NOW, signal);
+    const samples = await source.sample(
+      [prometheusQuery, podQuery, measured, podCanaryQuery, prometheusCanaryQuery],
+      NOW,
+      NOW,
+      signal,
+    );
 
-    expect(idsOf(samples)).toEqual([['store'], ['pod'], 'value', ['pod'], ['store']]);
+    expect(listSampleOrigins(samples)).toEqual([['store'], ['pod'], 'value', ['pod'], ['store']]);
     expect(samples.map(({ metric, arm }) => `${metric}/${arm}`)).toEqual([
       'mesh/stable',
       'app/stable',
@@ -103,8 +112,8 @@ describe('several sources', () => {
     expect(check.findings).toMatchObject([{ severity: 'warning', where: 'metric "mesh"' }]);
   });
 
-  test('say what each of them lacks when none has a metric', async () => {
-    const { findings } = await setUp([]).source.check([ofStore], signal);
+  test('reports one error for each provider if none has the metric', async () => {
+    const { findings } = await createCombinedProvider([]).source.check([prometheusQuery], signal);
 
     expect(findings.map(({ severity, message }) => [severity, message])).toEqual([
       ['error', 'The store has none.'],
@@ -114,73 +123,85 @@ describe('several sources', () => {
 
   test.each([
     ['without a store', null],
-    ['beside a store that has it no better', storeOf([])],
-  ])('read pods as often where `allow` accepts that failures have no series yet, %s', async (_, store) => {
-    const world = worldWith();
-    const source = combineMetricsProviders([createAppPodScraper({ ...world, spec: APP })], store, world.clock);
-    const query = counted({ ...ofPods, failures: 'http_requests_total{error="timeout"}' });
+    ['beside a store that has it no better', createFakePrometheus([])],
+  ])('scrapes pods every second even if the failure series does not exist yet, %s', async (_, store) => {
+    const world = createTwoPodFixture();
+    const source = combineMetricsProviders(
+      [createAppPodScraper({ ...world, spec: APP_SCRAPE_SPEC })],
+      store,
+      world.clock,
+    );
+    const query = counted({ ...podQuery, failures: 'http_requests_total{error="timeout"}' });
 
     const check = await source.check([query], signal);
 
     expect(check.findings).toContainEqual(expect.objectContaining({ severity: 'error', allow: 'unseen-series' }));
     expect(check).toMatchObject({ counterIntervalMs: 1_000, paceMs: 1_000 });
-    expect(idsOf(await source.sample([query], NOW, NOW, signal))).toEqual([['pod']]);
+    expect(listSampleOrigins(await source.sample([query], NOW, NOW, signal))).toEqual([['pod']]);
   });
 
-  test('keep to what the check chose, even when the pods fall silent', async () => {
-    const { source, world, store } = setUp();
-    await source.check([ofPods], signal);
+  test('keeps the provider that the check chose, even if the pods stop responding', async () => {
+    const { source, world, store } = createCombinedProvider();
+    await source.check([podQuery], signal);
     world.pages.clear();
     world.at(NOW + 1_000);
 
-    expect(await source.sample([ofPods], NOW, NOW, signal)).toMatchObject([{ kind: 'error' }]);
+    expect(await source.sample([podQuery], NOW, NOW, signal)).toMatchObject([{ kind: 'error' }]);
     expect(store.asked).toEqual([]);
   });
 
-  test('choose at the first sample where there was no check, by who has data of stable', async () => {
-    const { source, store } = setUp();
+  test("without a check, chooses at the first poll the provider that has stable's data", async () => {
+    const { source, store } = createCombinedProvider();
 
-    const samples = await source.sample([ofPodsCanary, ofPods, ofStore, ofStoreCanary], NOW, NOW, signal);
+    const samples = await source.sample(
+      [podCanaryQuery, podQuery, prometheusQuery, prometheusCanaryQuery],
+      NOW,
+      NOW,
+      signal,
+    );
 
-    expect(idsOf(samples)).toEqual([['pod'], ['pod'], ['store'], ['store']]);
+    expect(listSampleOrigins(samples)).toEqual([['pod'], ['pod'], ['store'], ['store']]);
     expect(store.asked).toEqual([{ verb: 'sample', metrics: ['mesh/stable', 'mesh/canary'] }]);
   });
 
-  test('do not choose a source that has data of the canary alone: nothing could be compared', async () => {
-    const { source, world } = setUp();
+  test("does not choose a provider that has only the canary's data", async () => {
+    const { source, world } = createCombinedProvider();
     world.pages.set('c-1', 'istio_requests_total 1\n');
 
-    expect(idsOf(await source.sample([ofStoreCanary, ofStore], NOW, NOW, signal))).toEqual([['store'], ['store']]);
+    expect(listSampleOrigins(await source.sample([prometheusCanaryQuery, prometheusQuery], NOW, NOW, signal))).toEqual([
+      ['store'],
+      ['store'],
+    ]);
   });
 
-  test('choose later when nobody has data at first', async () => {
-    const { source, world } = setUp(['mesh']);
+  test('chooses a provider at a later poll if none has data at first', async () => {
+    const { source, world } = createCombinedProvider(['mesh']);
     world.pages.clear();
-    const first = await source.sample([ofPods], NOW, NOW, signal);
+    const first = await source.sample([podQuery], NOW, NOW, signal);
     world.pages.set('s-1', requestsTotal(1));
     world.at(NOW + 1_000);
 
-    const second = await source.sample([ofPods], NOW, NOW, signal);
+    const second = await source.sample([podQuery], NOW, NOW, signal);
 
     expect(first).toMatchObject([{ kind: 'error', message: expect.stringContaining('connection refused') }]);
     expect(second).toMatchObject([{ kind: 'counters' }]);
   });
 
-  test('choose anew at each check: a preset tries several selectors under one name', async () => {
-    const { source } = setUp();
+  test('chooses the provider again at each check, as presets try several selectors under one name', async () => {
+    const { source } = createCombinedProvider();
     await source.check([counted({ metric: 'app', requests: 'istio_requests_total' })], signal);
-    await source.check([ofPods], signal);
+    await source.check([podQuery], signal);
 
-    expect(idsOf(await source.sample([ofPods], NOW, NOW, signal))).toEqual([['pod']]);
+    expect(listSampleOrigins(await source.sample([podQuery], NOW, NOW, signal))).toEqual([['pod']]);
   });
 
-  test('ask the store for counters every five seconds at most, and for expressions whenever they are due', async () => {
-    const { source, world, store } = setUp();
-    await source.check([ofPods, ofStore], signal);
+  test('polls Prometheus for counters at most every five seconds, and for expressions every time', async () => {
+    const { source, world, store } = createCombinedProvider();
+    await source.check([podQuery, prometheusQuery], signal);
     const times: unknown[] = [];
     for (let second = 0; second <= 5; second += 1) {
       world.at(NOW + second * 1_000);
-      const samples = await source.sample([ofPods, ofStore, measured], NOW, NOW + second * 1_000, signal);
+      const samples = await source.sample([podQuery, prometheusQuery, measured], NOW, NOW + second * 1_000, signal);
       times.push(samples[1]?.kind === 'counters' ? samples[1].requests[0]?.points[0]?.[0] : null);
     }
 
@@ -193,25 +214,32 @@ describe('several sources', () => {
     ]);
   });
 
-  test('have the history of the store, for all metrics', async () => {
-    const { source, store } = setUp();
+  test('reads the history of all metrics from Prometheus', async () => {
+    const { source, store } = createCombinedProvider();
 
-    expect(idsOf(await source.history([ofPods, ofStore], NOW - 900_000, NOW, signal))).toEqual([['store'], ['store']]);
+    expect(listSampleOrigins(await source.history([podQuery, prometheusQuery], NOW - 900_000, NOW, signal))).toEqual([
+      ['store'],
+      ['store'],
+    ]);
     expect(store.asked).toEqual([{ verb: 'history', metrics: ['app/stable', 'mesh/stable'] }]);
   });
 
-  test('without a store have no history, and no expressions', async () => {
-    const world = worldWith();
-    const source = combineMetricsProviders([createAppPodScraper({ ...world, spec: APP })], null, world.clock);
+  test('has no history and rejects PromQL expressions without Prometheus', async () => {
+    const world = createTwoPodFixture();
+    const source = combineMetricsProviders(
+      [createAppPodScraper({ ...world, spec: APP_SCRAPE_SPEC })],
+      null,
+      world.clock,
+    );
 
-    expect(await source.history([ofPods, measured], NOW - 900_000, NOW, signal)).toMatchObject([{ kind: 'no-data' }]);
+    expect(await source.history([podQuery, measured], NOW - 900_000, NOW, signal)).toMatchObject([{ kind: 'no-data' }]);
     expect(await source.sample([measured], NOW, NOW, signal)).toMatchObject([{ code: 'metric-invalid' }]);
-    expect((await source.check([ofPods, measured], signal)).findings).toMatchObject([
+    expect((await source.check([podQuery, measured], signal)).findings).toMatchObject([
       { rule: 'query-needs-prometheus', where: 'metric "p99"' },
     ]);
   });
 
-  test("ask the router's pods for what the app's do not have", async () => {
+  test("scrapes the router's pods for metrics that the app's pods do not expose", async () => {
     const world = podWorld([
       podNamed('s-1'),
       podNamed('web-1', { namespace: 'ingress', app: 'web' }),
@@ -223,15 +251,18 @@ describe('several sources', () => {
       },
     ]);
     world.pages.set('s-1', requestsTotal(1, 0)).set('web-1', 'istio_requests_total 5\nistio_failures_total 0\n');
-    const ofRouter = counted({
+    const routerQuery = counted({
       metric: 'mesh',
       requests: 'istio_requests_total',
       failures: 'istio_failures_total',
     });
-    const source = createMetricsProvider({ prometheus: null, scrape: APP, scrapeRouter: ROUTER }, world);
-    const check = await source?.check([ofPods, ofRouter], signal);
+    const source = createMetricsProvider(
+      { prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC },
+      world,
+    );
+    const check = await source?.check([podQuery, routerQuery], signal);
 
-    const samples = await source?.sample([ofPods, ofRouter], NOW, NOW, signal);
+    const samples = await source?.sample([podQuery, routerQuery], NOW, NOW, signal);
 
     expect(check).toEqual({
       findings: [],
@@ -244,25 +275,27 @@ describe('several sources', () => {
   });
 });
 
-describe('sources by their inputs', () => {
-  const sources = (given: Partial<SourcesSpec>): SourcesSpec => ({
+describe('metrics providers configured by inputs', () => {
+  const buildSourcesSpec = (overrides: Partial<SourcesSpec>): SourcesSpec => ({
     prometheus: null,
     scrape: null,
     scrapeRouter: null,
-    ...given,
+    ...overrides,
   });
 
-  test('are none where none is named', () => {
-    expect(createMetricsProvider(sources({}), worldWith())).toBeNull();
-    expect(listMetricsProviderPermissions(sources({}))).toEqual([]);
-    expect(listMetricsProviderNotices(sources({ prometheus: STORE }), 'shop')).toEqual([]);
+  test('creates no metrics provider and needs no permissions if none is configured', () => {
+    expect(createMetricsProvider(buildSourcesSpec({}), createTwoPodFixture())).toBeNull();
+    expect(listMetricsProviderPermissions(buildSourcesSpec({}))).toEqual([]);
+    expect(listMetricsProviderNotices(buildSourcesSpec({ prometheus: PROMETHEUS_SPEC }), 'shop')).toEqual([]);
   });
 
-  test('need the rights of those that are named, each in its namespace', () => {
-    const rights = listMetricsProviderPermissions(sources({ prometheus: STORE, scrape: APP, scrapeRouter: ROUTER }));
+  test("lists each configured provider's RBAC permissions in its namespace", () => {
+    const permissions = listMetricsProviderPermissions(
+      buildSourcesSpec({ prometheus: PROMETHEUS_SPEC, scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC }),
+    );
 
     expect(
-      rights.map(({ resource, verbs, optional, namespace }) => ({ resource, verbs, optional, namespace })),
+      permissions.map(({ resource, verbs, optional, namespace }) => ({ resource, verbs, optional, namespace })),
     ).toEqual([
       { resource: 'services/proxy', verbs: ['get'], optional: undefined, namespace: 'monitoring' },
       { resource: 'pods', verbs: ['list'], optional: undefined, namespace: undefined },
@@ -271,11 +304,14 @@ describe('sources by their inputs', () => {
       { resource: 'pods/proxy', verbs: [], optional: ['get'], namespace: 'ingress' },
       { resource: 'services', verbs: ['get'], optional: undefined, namespace: 'ingress' },
     ]);
-    expect(rights.find(({ resource }) => resource === 'pods/proxy')?.why).toContain('any GET on any port');
+    expect(permissions.find(({ resource }) => resource === 'pods/proxy')?.why).toContain('any GET on any port');
   });
 
-  test('that read pods have the plan say how far their right reaches', () => {
-    const notices = listMetricsProviderNotices(sources({ scrape: APP, scrapeRouter: ROUTER }), 'shop');
+  test('warns in the plan about the reach of the `pods/proxy` permission', () => {
+    const notices = listMetricsProviderNotices(
+      buildSourcesSpec({ scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC }),
+      'shop',
+    );
 
     expect(notices).toMatchObject([
       { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape', message: naming('shop') },
@@ -283,7 +319,7 @@ describe('sources by their inputs', () => {
     ]);
   });
 
-  test('have a line each', () => {
+  test('lists `prometheus`, `scrape` and `scrape-router` in METRICS_PROVIDERS', () => {
     expect(METRICS_PROVIDERS.map(({ name }) => name)).toEqual(['prometheus', 'scrape', 'scrape-router']);
   });
 });

@@ -12,24 +12,24 @@ import {
 } from '../../../conformance/count-store-subject.ts';
 
 for (const { name } of METRICS_VENDORS)
-  describe(`store ${name}, before its stand-in,`, () => {
+  describe(`vendor ${name} against its mock`, () => {
     for (const { says, trouble, run } of SHAPES) test(says, () => run(openStore(standIn(name, trouble))));
   });
 
-// `RECORD=1 npm run e2e -- stores --only shapes` writes them anew.
+// To record these responses again, run `RECORD=1 npm run e2e -- stores --only shapes`.
 for (const file of globSync(join(import.meta.dirname, 'recorded/*.json'))) {
   const name = basename(file, '.json');
   const { origin, shapes } = JSON.parse(readFileSync(file, 'utf8')) as Recording;
-  describe(`store ${name}, with recorded answers,`, () => {
-    for (const shape of SHAPES.filter(({ trouble }) => trouble === undefined))
-      test(shape.says, () => {
-        const left = [...(shapes[shape.name] ?? [])];
+  describe(`vendor ${name} against recorded responses`, () => {
+    for (const testCase of SHAPES.filter(({ trouble }) => trouble === undefined))
+      test(testCase.says, () => {
+        const remainingResponses = [...(shapes[testCase.name] ?? [])];
         const answer: Behind['answer'] = async (call) => {
-          const next = left.shift() ?? expect.fail('no further answer is recorded');
-          expect(requestText(call)).toBe(next.request);
-          return next;
+          const response = remainingResponses.shift() ?? expect.fail('no further answer is recorded');
+          expect(requestText(call)).toBe(response.request);
+          return response;
         };
-        return shape.run(openStore({ ...standIn(name), origin, namespace: `shape-${shape.name}`, answer }));
+        return testCase.run(openStore({ ...standIn(name), origin, namespace: `shape-${testCase.name}`, answer }));
       });
   });
 }

@@ -4,23 +4,25 @@ import { ALB_UNANSWERED, storeInputs, usageOf } from '../../../sandbox/stores/us
 
 type Inputs = Readonly<Record<string, string>>;
 
-const read = (
+const validateVendorInputs = (
   name: string,
   inputs: Inputs,
 ): { readonly errors: readonly string[]; readonly warnings: readonly string[] } => {
-  const found = readInputs({ ...storeInputs(name, 'https://store.example'), ...inputs });
+  const result = readInputs({ ...storeInputs(name, 'https://store.example'), ...inputs });
   return {
-    errors: 'issues' in found ? found.issues.map(({ message }) => message) : [],
-    warnings: found.warnings.map(({ message }) => message),
+    errors: 'issues' in result ? result.issues.map(({ message }) => message) : [],
+    warnings: result.warnings.map(({ message }) => message),
   };
 };
 
-const withFailures = (name: string, failures: string) =>
-  read(name, { metrics: JSON.stringify([{ name: 'errors', requests: usageOf(name).requests, failures }]) });
+const validateFailuresQuery = (name: string, failures: string) =>
+  validateVendorInputs(name, {
+    metrics: JSON.stringify([{ name: 'errors', requests: usageOf(name).requests, failures }]),
+  });
 
-const FLOW = "data('a', filter=filter('d', '{{deployment}}')";
+const SIGNALFLOW_PREFIX = "data('a', filter=filter('d', '{{deployment}}')";
 
-describe('`failures` of a metrics provider', () => {
+describe("validation of a vendor's `failures` query", () => {
   test.each([
     ['loki', '{pod=~"{{pods}}"} | json | line_format "{{.path}}" |= "/pay"'],
     ['loki', '{pod=~"{{pods}}"} | json | label_format a=`{{ printf "{%s}" .a }}`,b="{{ .b | lower }}" | a != ""'],
@@ -36,8 +38,8 @@ describe('`failures` of a metrics provider', () => {
     ['dynatrace', 'ext:last.mile.errors:filter(eq("workload","{{deployment}}"))'],
     ['cloudwatch', 'Sum Shop failed-requests Service={{service}}'],
     ['cloudwatch', 'Sum Shop all-requests - good-requests Service={{service}}'],
-  ])('%s takes %s without a warning', (name, text) => {
-    expect(withFailures(name, text)).toEqual({ errors: [], warnings: [] });
+  ])('accepts the %s query %s without a warning', (name, text) => {
+    expect(validateFailuresQuery(name, text)).toEqual({ errors: [], warnings: [] });
   });
 
   test.each([
@@ -47,15 +49,18 @@ describe('`failures` of a metrics provider', () => {
     ['loki', '{a="b"} |~ "{{pods}}"', 'is a regular expression'],
     ['influxdb', 'SELECT sum(a) FROM {{namespace}} WHERE pod =~ /{{pods}}/', 'not in quotes'],
     ['graphite', 'a{b="{{deployment}}"}', 'language: promql'],
-    ['splunk-observability', `${FLOW}, rollup='max').delta()`, 'may return a rate'],
+    ['splunk-observability', `${SIGNALFLOW_PREFIX}, rollup='max').delta()`, 'may return a rate'],
     [
       'newrelic',
       "SELECT count(apm.service.error.count) FROM Metric WHERE service.name = 'a' AND k8s.pod.name RLIKE '{{pods}}'",
       '`sum(apm',
     ],
     ['cloudwatch', usageOf('cloudwatch').failures, '502 and 504'],
-  ])('%s takes %s with a warning: %s', (name, text, words) => {
-    expect(withFailures(name, text)).toEqual({ errors: [], warnings: [expect.stringContaining(words)] });
+  ])('accepts the %s query %s with a warning: %s', (name, text, expectedText) => {
+    expect(validateFailuresQuery(name, text)).toEqual({
+      errors: [],
+      warnings: [expect.stringContaining(expectedText)],
+    });
   });
 
   test.each([
@@ -64,19 +69,19 @@ describe('`failures` of a metrics provider', () => {
     ['loki', '{pod="{{pods}}"}', 'is a regular expression'],
     ['opensearch', 'pod:/{{pods}}/ AND status >= 500', 'status:>=500'],
     ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize count()', 'raw rows'],
-    ['splunk-observability', `${FLOW}, rollup='count')`, 'counts data points'],
-    ['splunk-observability', `${FLOW})`, 'must be a count'],
+    ['splunk-observability', `${SIGNALFLOW_PREFIX}, rollup='count')`, 'counts data points'],
+    ['splunk-observability', `${SIGNALFLOW_PREFIX})`, 'must be a count'],
     ['cloudwatch', ALB_UNANSWERED.failures.replaceAll(' - ', '-'), 'put spaces around'],
     ['cloudwatch', ALB_UNANSWERED.failures.replace(' - ', '+'), 'cannot contain `+`'],
-  ])('%s refuses %s: %s', (name, text, words) => {
-    expect(withFailures(name, text).errors).toEqual([expect.stringContaining(words)]);
+  ])('rejects the %s query %s: %s', (name, text, expectedText) => {
+    expect(validateFailuresQuery(name, text).errors).toEqual([expect.stringContaining(expectedText)]);
   });
 });
 
-test('CloudWatch refuses a difference in `requests`', () => {
+test("rejects a subtraction in CloudWatch's `requests`", () => {
   const metrics = JSON.stringify([{ ...ALB_UNANSWERED, requests: ALB_UNANSWERED.failures }]);
 
-  expect(read('cloudwatch', { metrics }).errors).toEqual([expect.stringContaining('only `failures`')]);
+  expect(validateVendorInputs('cloudwatch', { metrics }).errors).toEqual([expect.stringContaining('only `failures`')]);
 });
 
 describe('`store-settings`', () => {
@@ -86,7 +91,7 @@ describe('`store-settings`', () => {
     ['newrelic', 'account: 1\nregion: jp', 'https://api.jp.newrelic.com'],
     ['cloudwatch', 'region: cn-north-1', 'https://monitoring.cn-north-1.amazonaws.com.cn'],
     ['cloudwatch', 'region: eusc-de-east-1', 'https://monitoring.eusc-de-east-1.amazonaws.eu'],
-  ])('of %s with %j lead to %s', (name, settings, url) => {
+  ])('derives the %s address from the settings %j: %s', (name, settings, url) => {
     const { store } = specOf({ ...storeInputs(name, ''), 'store-settings': settings }).sources;
 
     expect(store?.address).toEqual({ kind: 'url', url });
@@ -97,22 +102,27 @@ describe('`store-settings`', () => {
     ['2m', 0],
     ['40s', 1],
     ['90s', 1],
-  ])('of CloudWatch with `bucket: %s` have %i errors', (bucket, count) => {
-    expect(read('cloudwatch', { 'store-settings': `region: eu-west-1\nbucket: ${bucket}` }).errors).toHaveLength(count);
+  ])('CloudWatch with `bucket: %s` has %i errors', (bucket, count) => {
+    expect(
+      validateVendorInputs('cloudwatch', { 'store-settings': `region: eu-west-1\nbucket: ${bucket}` }).errors,
+    ).toHaveLength(count);
   });
 
   test.each([
     ['datadog', 0],
     ['splunk', 0],
     ['loki', 1],
-  ])('of %s with a hyphen in `pod` have %i errors', (name, count) => {
-    expect(read(name, { 'store-settings': 'pod: pod-name' }).errors).toHaveLength(count);
+  ])('%s with a hyphen in the `pod` setting has %i errors', (name, count) => {
+    expect(validateVendorInputs(name, { 'store-settings': 'pod: pod-name' }).errors).toHaveLength(count);
   });
 });
 
-test("another cloud's login gets a warning at a proxy, and is refused at the provider's own address", () => {
+test("warns about another cloud's login at a custom URL, and rejects it at the vendor's own", () => {
   const inputs = { 'store-headers': '', 'store-login': 'aws region=eu-west-1' };
 
-  expect(read('google', inputs)).toEqual({ errors: [], warnings: [expect.stringContaining('usually requires')] });
-  expect(read('google', { ...inputs, 'store-url': '' }).errors).toHaveLength(1);
+  expect(validateVendorInputs('google', inputs)).toEqual({
+    errors: [],
+    warnings: [expect.stringContaining('usually requires')],
+  });
+  expect(validateVendorInputs('google', { ...inputs, 'store-url': '' }).errors).toHaveLength(1);
 });

@@ -2,32 +2,32 @@ import { describe, expect, test } from 'vitest';
 import { type Behind, openStore, standIn } from '../../../conformance/count-store-subject.ts';
 import { naming } from '../findings.ts';
 
-/** Datadog, which tells these requests of stable, bucket by bucket: one list for each look. */
-const telling = (...looks: (readonly number[])[]) => {
-  const behind = standIn('datadog');
+/** Creates a Datadog mock that reports stable's request count per bucket. Each argument is the response to one poll. */
+const createScriptedDatadog = (...polls: (readonly number[])[]) => {
+  const backend = standIn('datadog');
   const answer: Behind['answer'] = async () => {
-    const pointlist = (looks.shift() ?? []).map((count, index) => [behind.origin + index * 60_000, count]);
+    const pointlist = (polls.shift() ?? []).map((count, index) => [backend.origin + index * 60_000, count]);
     return {
       status: 200,
       retryAfterMs: null,
       body: JSON.stringify({ status: 'ok', series: [{ query_index: 0, pointlist }] }),
     };
   };
-  return openStore({ ...behind, answer });
+  return openStore({ ...backend, answer });
 };
 
-describe('a store of buckets', () => {
-  test('is asked once for each bucket, however often it is sampled', async () => {
-    const store = telling([10]);
+describe('a vendor that counts in time buckets', () => {
+  test('queries the vendor once per bucket, however often it is polled', async () => {
+    const vendor = createScriptedDatadog([10]);
 
-    expect(await store.counts(1)).toEqual(await store.counts(1));
-    expect(store.requests()).toBe(1);
+    expect(await vendor.counts(1)).toEqual(await vendor.counts(1));
+    expect(vendor.requests()).toBe(1);
   });
 
-  test('has totals that do not fall when it takes a count back', async () => {
-    const store = telling([100], [40, 10]);
-    await store.counts(1);
-    const [stable] = await store.counts(2);
+  test('keeps totals from decreasing if the vendor lowers an earlier count', async () => {
+    const vendor = createScriptedDatadog([100], [40, 10]);
+    await vendor.counts(1);
+    const [stable] = await vendor.counts(2);
 
     expect(stable?.kind === 'counters' && stable.requests[0]?.points.map(([, total]) => total)).toEqual([0, 100, 110]);
   });
@@ -38,26 +38,28 @@ describe('a store of buckets', () => {
     ['counter-fractions', [2.5, 1.3], 2],
     ['metrics-provider-delay 2m', [30, 30], 4],
     ['query-rejected', [30, -1], 2],
-  ])('is doubted before the start: %s', async (words, counts, buckets) => {
-    const found = (await telling(counts).check(buckets)).map(({ rule, message }) => `${rule} ${message}`);
-    expect(found).toContainEqual(naming(...words.split(' ')));
+  ])('reports suspicious counts in the pre-flight check: %s', async (expectedWords, counts, buckets) => {
+    const findingLines = (await createScriptedDatadog(counts).check(buckets)).map(
+      ({ rule, message }) => `${rule} ${message}`,
+    );
+    expect(findingLines).toContainEqual(naming(...expectedWords.split(' ')));
   });
 
-  test('gives no requests when the request for their failures failed', async () => {
-    const [well, limited] = [standIn('google'), standIn('google', 'limited')];
-    const store = openStore({
-      ...well,
-      answer: (call) => (call.url.search.includes('response_code') ? limited : well).answer(call),
+  test('returns no request counts if the query for failures fails', async () => {
+    const [healthy, limited] = [standIn('google'), standIn('google', 'limited')];
+    const vendor = openStore({
+      ...healthy,
+      answer: (call) => (call.url.search.includes('response_code') ? limited : healthy).answer(call),
     });
 
-    expect((await store.counts(1)).map(({ kind }) => kind)).toEqual(['error', 'error']);
+    expect((await vendor.counts(1)).map(({ kind }) => kind)).toEqual(['error', 'error']);
   });
 
   test.each([
     ['newrelic', '/graphql'],
     ['loki', '/loki/api/v1/query_range'],
     ['dynatrace', '/api/v2/'],
-  ])('%s is found at an address that was copied with %s', async (name, path) => {
+  ])('reaches %s even if its URL was pasted with the API path %s', async (name, path) => {
     const [stable] = await openStore({ ...standIn(name), url: `http://127.0.0.1:9${path}` }).counts(1);
 
     expect(stable?.kind).toBe('no-data');

@@ -7,9 +7,9 @@ import { startServer } from '../../system/http/server.ts';
 
 export const SECRET = 's3cr3t-t0k3n-of-the-web';
 
-/** One server that is the endpoint, with `web` below `/ours`, and the API server too. */
-export const served = async (answer: (response: ServerResponse) => void, timeoutMs = 10_000) => {
-  const server = await startServer((_request, response) => answer(response));
+/** Starts one server that acts as both the web endpoint, with `web` set to `/ours`, and the API server. */
+export const served = async (respond: (response: ServerResponse) => void, timeoutMs = 10_000) => {
+  const server = await startServer((_request, response) => respond(response));
   const kubeconfig = JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',

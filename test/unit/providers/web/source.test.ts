@@ -8,20 +8,25 @@ import { TO } from '../../../conformance/metric-source-subject.ts';
 import { SECRET, served } from './served.ts';
 
 const { signal } = new AbortController();
-const COMMON = { metric: 'a', arm: 'stable', replicaLabels: [], pods: createListRef(POD, 'shop') } as const;
-const counted = (url = '/stats'): BoundQuery => ({
-  ...COMMON,
+const COMMON_QUERY_FIELDS = {
+  metric: 'a',
+  arm: 'stable',
+  replicaLabels: [],
+  pods: createListRef(POD, 'shop'),
+} as const;
+const buildWebCounterQuery = (url = '/stats'): BoundQuery => ({
+  ...COMMON_QUERY_FIELDS,
   kind: 'counted',
   requests: '$.all',
   failures: '$.failed',
   endpoint: { kind: 'web', url },
 });
 
-/** Answers with these in turns; a number is a status. */
-const answering = async (...answers: readonly (object | number)[]) => {
+/** Starts an endpoint that sends these responses in rotation. A number is sent as the HTTP status. */
+const startRotatingEndpoint = async (...responses: readonly (object | number)[]) => {
   const server = await served((response) => {
-    const answer = answers[(server.requests.length - 1) % answers.length];
-    response.writeHead(typeof answer === 'number' ? answer : 200).end(JSON.stringify(answer));
+    const next = responses[(server.requests.length - 1) % responses.length];
+    response.writeHead(typeof next === 'number' ? next : 200).end(JSON.stringify(next));
   });
   onTestFinished(server.close);
   const source = createEndpointMetricsProvider(server.options);
@@ -32,7 +37,7 @@ const answering = async (...answers: readonly (object | number)[]) => {
   };
 };
 
-const CONTENT = {
+const JSON_DOCUMENT = {
   a: { 'b.c': 1, größe: '2.5' },
   list: [
     { id: 'x', n: 3 },
@@ -65,25 +70,25 @@ test.each<[string, readonly number[] | null]>([
   ['$..n', null],
   ['$.list[*].n', null],
   ['$.a / $.b', null],
-])('the path %s gives %o', (text, numbers) => {
+])('the JSON path %s reads %o', (text, numbers) => {
   const path = parseJsonPath(bindEndpointQuery({ kind: 'web' }, text, { deployment: 'b.c' }));
 
-  expect(path.ok ? readNumbersAtPath(CONTENT, path.value) : null).toEqual(numbers);
+  expect(path.ok ? readNumbersAtPath(JSON_DOCUMENT, path.value) : null).toEqual(numbers);
 });
 
-test('the pattern of pods is one parameter, and matches whole names', () => {
+test('binds `{{pods}}` in a URL as one encoded parameter that matches whole names', () => {
   expect([...new URLSearchParams(bindUrlPlaceholders('p={{pods}}', { pods: 'a-.+|b&c' }))]).toEqual([
     ['p', '^(a-.+|b&c)$'],
   ]);
 });
 
-describe('a web endpoint', () => {
-  test('is asked once a look, and its counters are handed on as they were, also where they fall', async () => {
-    const { sample, requests } = await answering({ all: 90, failed: 2 }, { all: 5, failed: 0 });
-    const both = [counted(), { ...counted(), arm: 'canary' } as const];
-    await sample(both, 1);
+describe('web endpoint metrics', () => {
+  test('requests the endpoint once per poll, and returns its raw counters even if they decrease', async () => {
+    const { sample, requests } = await startRotatingEndpoint({ all: 90, failed: 2 }, { all: 5, failed: 0 });
+    const bothVersions = [buildWebCounterQuery(), { ...buildWebCounterQuery(), arm: 'canary' } as const];
+    await sample(bothVersions, 1);
 
-    expect((await sample(both, 2))[0]).toMatchObject({
+    expect((await sample(bothVersions, 2))[0]).toMatchObject({
       requests: [
         {
           pod: null,
@@ -106,37 +111,44 @@ describe('a web endpoint', () => {
   });
 
   test.each([undefined, null, -1, 0.02])(
-    'whose failures are %s has no data, and is refused before the start',
+    'returns no data and fails the pre-flight check if the failure count is %s',
     async (failed) => {
-      const { sample, check } = await answering({ all: 9, failed });
+      const { sample, check } = await startRotatingEndpoint({ all: 9, failed });
 
-      expect(await sample([counted()])).toMatchObject([{ kind: 'no-data' }]);
-      expect((await check(counted())).findings).toMatchObject([{ severity: 'error', code: 'metric-not-found' }]);
+      expect(await sample([buildWebCounterQuery()])).toMatchObject([{ kind: 'no-data' }]);
+      expect((await check(buildWebCounterQuery())).findings).toMatchObject([
+        { severity: 'error', code: 'metric-not-found' },
+      ]);
     },
   );
 
-  test('counts both versions from the same look on, whenever stable was asked before', async () => {
-    const { sample } = await answering({ all: 9, failed: 0 });
-    await sample([counted()], 1);
-    const fresh = { requests: [{ points: [[2, 9]] }] };
+  test("starts both versions' counters at the same poll, even if stable was polled earlier", async () => {
+    const { sample } = await startRotatingEndpoint({ all: 9, failed: 0 });
+    await sample([buildWebCounterQuery()], 1);
+    const onlySecondPoll = { requests: [{ points: [[2, 9]] }] };
 
-    expect(await sample([counted(), { ...counted(), arm: 'canary' }], 2)).toMatchObject([fresh, fresh]);
+    expect(await sample([buildWebCounterQuery(), { ...buildWebCounterQuery(), arm: 'canary' }], 2)).toMatchObject([
+      onlySecondPoll,
+      onlySecondPoll,
+    ]);
   });
 
-  test('is told the key that was meant', async () => {
-    const { check } = await answering({ all: 9, faild: 0 });
+  test('suggests a similar key if a JSON path finds nothing', async () => {
+    const { check } = await startRotatingEndpoint({ all: 9, faild: 0 });
 
-    expect((await check(counted())).findings).toMatchObject([{ advice: expect.stringContaining('`faild`') }]);
+    expect((await check(buildWebCounterQuery())).findings).toMatchObject([
+      { advice: expect.stringContaining('`faild`') },
+    ]);
   });
 
-  test('behind which pods take turns is refused', async () => {
-    const { check } = await answering({ all: 10, failed: 0 }, { all: 12, failed: 0 });
+  test('rejects an endpoint whose counter decreases, as when several pods respond in turn', async () => {
+    const { check } = await startRotatingEndpoint({ all: 10, failed: 0 }, { all: 12, failed: 0 });
 
-    expect((await check(counted())).findings).toMatchObject([{ rule: 'counter-decreases' }]);
+    expect((await check(buildWebCounterQuery())).findings).toMatchObject([{ rule: 'counter-decreases' }]);
   });
 
-  test('gets the headers below `web` only, and no path leads out of `web` or a Service', async () => {
-    const { sample, origin, requests } = await answering({});
+  test('sends the headers only to URLs under `web`, and blocks path traversal', async () => {
+    const { sample, origin, requests } = await startRotatingEndpoint({});
     for (const url of [
       '/a',
       `${origin}/ours-not`,
@@ -146,7 +158,7 @@ describe('a web endpoint', () => {
       '/.\t./a',
       'service://a/b:80/../../c',
     ])
-      await sample([counted(url)]);
+      await sample([buildWebCounterQuery(url)]);
 
     expect(requests.map(({ line, headers }) => [line, headers['x-key']])).toEqual([
       ['GET /ours/a', SECRET],
@@ -156,17 +168,18 @@ describe('a web endpoint', () => {
   });
 });
 
-describe('an external metric', () => {
+describe('Kubernetes external metrics', () => {
   const query: BoundQuery = {
-    ...COMMON,
+    ...COMMON_QUERY_FIELDS,
     kind: 'measured',
     query: 'a|b',
     endpoint: { kind: 'external', labels: 'app=c' },
   };
-  const aged = (ms: number) => answering({ items: [{ value: '9m', timestamp: new Date(TO - ms) }] });
+  const startWithMetricAge = (ms: number) =>
+    startRotatingEndpoint({ items: [{ value: '9m', timestamp: new Date(TO - ms) }] });
 
-  test('is a quantity, asked for by namespace, name and labels, and is waited for as long as it is late', async () => {
-    const { sample, check, requests } = await aged(90_000);
+  test('reads an external metric by namespace, name and labels, and uses its age as the scrape interval', async () => {
+    const { sample, check, requests } = await startWithMetricAge(90_000);
 
     expect(await sample([query])).toMatchObject([{ value: 0.009, at: TO - 90_000 }]);
     expect(requests[0]?.line).toContain(
@@ -175,18 +188,20 @@ describe('an external metric', () => {
     expect(await check(query)).toMatchObject({ findings: [], scrapeIntervalMs: 90_000 });
   });
 
-  test('that is older than five minutes is no data', async () => {
-    expect(await (await aged(301_000)).sample([query])).toMatchObject([{ kind: 'no-data', why: 'stale' }]);
+  test('reports an external metric older than five minutes as stale', async () => {
+    expect(await (await startWithMetricAge(301_000)).sample([query])).toMatchObject([
+      { kind: 'no-data', why: 'stale' },
+    ]);
   });
 
-  test('whose answer is broken is an error', async () => {
-    expect(await (await answering(200)).sample([query])).toMatchObject([
+  test('returns an error if the external metrics response is not a JSON object', async () => {
+    expect(await (await startRotatingEndpoint(200)).sample([query])).toMatchObject([
       { code: 'metrics-unreachable', message: expect.stringContaining('not a JSON object') },
     ]);
   });
 
-  test('that nobody serves is refused with the command that shows why', async () => {
-    const { findings } = await (await answering(404)).check(query);
+  test('rejects an external metric that is not served, and suggests `kubectl get --raw`', async () => {
+    const { findings } = await (await startRotatingEndpoint(404)).check(query);
 
     expect(findings).toMatchObject([
       { code: 'metric-not-found', advice: expect.stringContaining('kubectl get --raw') },

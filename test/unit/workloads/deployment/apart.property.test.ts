@@ -8,9 +8,9 @@ import { cases } from '../../../many.ts';
 import { parseLabelSelector } from '../../../sandbox/cluster/selectors.ts';
 import { created, deployment, labelsOf, resolveIn, type Strings, seeFor, service, targetIn } from './world.ts';
 
-const LABEL_VALUE = /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/;
+const LABEL_VALUE_PATTERN = /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/;
 
-const KEYS = [
+const LABEL_KEYS = [
   'app',
   'tier',
   'version',
@@ -21,7 +21,7 @@ const KEYS = [
   'kustomize.toolkit.fluxcd.io/name',
 ];
 
-const value = fc.oneof(
+const labelValueArbitrary = fc.oneof(
   fc.constantFrom(
     '',
     'a',
@@ -35,28 +35,28 @@ const value = fc.oneof(
   fc.stringMatching(/^[a-z0-9]([a-z0-9._-]{0,20}[a-z0-9])?$/),
 );
 
-const podLabels = fc
-  .uniqueArray(fc.constantFrom(...KEYS), { minLength: 1, maxLength: KEYS.length })
-  .chain((keys) => fc.tuple(...keys.map((key) => value.map((one) => [key, one] as const))))
+const podLabelsArbitrary = fc
+  .uniqueArray(fc.constantFrom(...LABEL_KEYS), { minLength: 1, maxLength: LABEL_KEYS.length })
+  .chain((keys) => fc.tuple(...keys.map((key) => labelValueArbitrary.map((labelValue) => [key, labelValue] as const))))
   .map((entries): Strings => Object.fromEntries(entries));
 
-const someOf = (labels: Strings, minLength = 1): fc.Arbitrary<Strings> =>
+const pickLabelSubset = (labels: Strings, minLength = 1): fc.Arbitrary<Strings> =>
   fc.subarray(Object.entries(labels), { minLength }).map((entries) => Object.fromEntries(entries));
 
-const expression = (labels: Strings) =>
+const generateMatchingExpression = (labels: Strings) =>
   fc
     .constantFrom(...Object.entries(labels))
-    .chain(([key, held]) =>
+    .chain(([key, labelValue]) =>
       fc.constantFrom(
-        { key, operator: 'In', values: [held, 'other'] },
-        { key, operator: 'In', values: [held, `${held}-canary`] },
+        { key, operator: 'In', values: [labelValue, 'other'] },
+        { key, operator: 'In', values: [labelValue, `${labelValue}-canary`] },
         { key, operator: 'Exists' },
         { key, operator: 'NotIn', values: ['other'] },
         { key: 'absent', operator: 'DoesNotExist' },
       ),
     );
 
-const OWNERSHIP = {
+const OWNERSHIP_METADATA = {
   labels: {
     'app.kubernetes.io/managed-by': 'Helm',
     'app.kubernetes.io/instance': 'argo-app',
@@ -75,123 +75,129 @@ const OWNERSHIP = {
   creationTimestamp: '2026-01-01T00:00:00Z',
 };
 
-interface World {
+interface GeneratedNamespace {
   readonly stable: KubeObject;
   readonly services: readonly KubeObject[];
   readonly objects: readonly KubeObject[];
 }
 
-const world: fc.Arbitrary<World> = podLabels.chain((labels) =>
+const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = podLabelsArbitrary.chain((labels) =>
   fc
     .record({
-      matchLabels: someOf(labels, 0),
-      expressions: fc.array(expression(labels), { maxLength: 2 }),
-      selectors: fc.array(someOf(labels), { minLength: 1, maxLength: 5 }),
-      foreign: fc.array(podLabels, { maxLength: 2 }),
+      matchLabels: pickLabelSubset(labels, 0),
+      expressions: fc.array(generateMatchingExpression(labels), { maxLength: 2 }),
+      selectors: fc.array(pickLabelSubset(labels), { minLength: 1, maxLength: 5 }),
+      foreign: fc.array(podLabelsArbitrary, { maxLength: 2 }),
     })
     .map(({ matchLabels, expressions, selectors, foreign }) => {
       const isEmpty = Object.keys(matchLabels).length === 0 && expressions.length === 0;
       const selector = { matchLabels: isEmpty ? labels : matchLabels, matchExpressions: expressions };
-      const stable = deployment({ labels, selector, metadata: OWNERSHIP });
-      const services = selectors.map((one, index) => service(`s${index}`, one, { metadata: OWNERSHIP }));
-      const others = foreign.map((one, index) => deployment({ name: `other${index}`, labels: one }));
+      const stable = deployment({ labels, selector, metadata: OWNERSHIP_METADATA });
+      const services = selectors.map((serviceSelector, index) =>
+        service(`s${index}`, serviceSelector, { metadata: OWNERSHIP_METADATA }),
+      );
+      const others = foreign.map((otherLabels, index) => deployment({ name: `other${index}`, labels: otherLabels }));
       return { stable, services, objects: [stable, ...services, ...others] };
     }),
 );
 
-const selectorOf = (object: KubeObject): Strings => (object['spec'] as { selector: Strings }).selector;
+const getServiceSelector = (object: KubeObject): Strings => (object['spec'] as { selector: Strings }).selector;
 
-describe.each(['requests', 'pods'] as const)('canary and stable with %s as the unit', (unit) => {
-  const shared = (name: string): boolean => unit === 'pods' && name === 's0';
+describe.each(['requests', 'pods'] as const)(
+  'label separation of canary and stable when the router splits %s',
+  (unit) => {
+    const isSharedService = (name: string): boolean => unit === 'pods' && name === 's0';
 
-  const copies = ({ stable, objects }: World) => {
-    const { target, findings } = resolveIn(objects, { unit, service: 's0' });
-    fc.pre(target !== null && findings.length === 0);
-    const whole = targetIn(objects, { unit, service: 's0' });
-    const cache = seeFor(whole, objects);
-    return {
-      target: whole,
-      cache,
-      stableLabels: labelsOf(stable),
-      canary: created(cache, whole, 'canary'),
-      canaryService: unit === 'requests' ? created(cache, whole, 'canary-service') : null,
+    const createCanaryObjects = ({ stable, objects }: GeneratedNamespace) => {
+      const { target, findings } = resolveIn(objects, { unit, service: 's0' });
+      fc.pre(target !== null && findings.length === 0);
+      const fullTarget = targetIn(objects, { unit, service: 's0' });
+      const cache = seeFor(fullTarget, objects);
+      return {
+        target: fullTarget,
+        cache,
+        stableLabels: labelsOf(stable),
+        canary: created(cache, fullTarget, 'canary'),
+        canaryService: unit === 'requests' ? created(cache, fullTarget, 'canary-service') : null,
+      };
     };
-  };
 
-  test('are never selected by the same Service where requests are split, and each Deployment has its own pods', () => {
-    fc.assert(
-      fc.property(world, (generated) => {
-        const { canary, stableLabels, cache, target } = copies(generated);
-        const canaryLabels = labelsOf(canary);
+    test('keeps the pods of stable and the canary apart, except in a Service shared for a replica split', () => {
+      fc.assert(
+        fc.property(namespaceArbitrary, (generated) => {
+          const { canary, stableLabels, cache, target } = createCanaryObjects(generated);
+          const canaryLabels = labelsOf(canary);
 
-        for (const one of generated.services) {
-          if (!serviceSelectsLabels(one, stableLabels)) expect(serviceSelectsLabels(one, canaryLabels)).toBe(false);
-          else if (unit === 'requests' || shared(one.metadata.name))
-            expect(serviceSelectsLabels(one, canaryLabels)).toBe(shared(one.metadata.name));
-        }
-        const { labelSelector = '' } = deploymentWorkload.podsOf(cache, target, 'stable');
-        expect(parseLabelSelector(labelSelector)(stableLabels)).toBe(true);
-        expect(parseLabelSelector(labelSelector)(canaryLabels)).toBe(false);
-        expect(matchesLabelSelector(parseDeployment(canary).selector, stableLabels)).toBe(false);
-        expect(matchesLabelSelector(parseDeployment(canary).selector, canaryLabels)).toBe(true);
-      }),
-      { seed: 20261121, numRuns: cases(60, 400) },
-    );
-  });
+          for (const candidate of generated.services) {
+            if (!serviceSelectsLabels(candidate, stableLabels))
+              expect(serviceSelectsLabels(candidate, canaryLabels)).toBe(false);
+            else if (unit === 'requests' || isSharedService(candidate.metadata.name))
+              expect(serviceSelectsLabels(candidate, canaryLabels)).toBe(isSharedService(candidate.metadata.name));
+          }
+          const { labelSelector = '' } = deploymentWorkload.podsOf(cache, target, 'stable');
+          expect(parseLabelSelector(labelSelector)(stableLabels)).toBe(true);
+          expect(parseLabelSelector(labelSelector)(canaryLabels)).toBe(false);
+          expect(matchesLabelSelector(parseDeployment(canary).selector, stableLabels)).toBe(false);
+          expect(matchesLabelSelector(parseDeployment(canary).selector, canaryLabels)).toBe(true);
+        }),
+        { seed: 20261121, numRuns: cases(60, 400) },
+      );
+    });
 
-  test('are told apart by the canary Service', () => {
-    fc.assert(
-      fc.property(world, (generated) => {
-        const { canary, canaryService, stableLabels } = copies(generated);
-        if (canaryService === null) return;
+    test("the canary Service selects the canary's pods, and not stable's", () => {
+      fc.assert(
+        fc.property(namespaceArbitrary, (generated) => {
+          const { canary, canaryService, stableLabels } = createCanaryObjects(generated);
+          if (canaryService === null) return;
 
-        expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
-        expect(serviceSelectsLabels(canaryService, stableLabels)).toBe(false);
-        expect(Object.keys(selectorOf(canaryService)).length).toBeGreaterThan(0);
-      }),
-      { seed: 20261122, numRuns: 200 },
-    );
-  });
+          expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
+          expect(serviceSelectsLabels(canaryService, stableLabels)).toBe(false);
+          expect(Object.keys(getServiceSelector(canaryService)).length).toBeGreaterThan(0);
+        }),
+        { seed: 20261122, numRuns: 200 },
+      );
+    });
 
-  test('have valid label values, and the copies carry nobody else’s ownership', () => {
-    fc.assert(
-      fc.property(world, (generated) => {
-        const { canary, canaryService } = copies(generated);
-        const [first] = generated.services;
-        const demanded = unit === 'pods' && first !== undefined ? selectorOf(first) : {};
+    test("gives the canary valid label values, and none of stable's ownership metadata", () => {
+      fc.assert(
+        fc.property(namespaceArbitrary, (generated) => {
+          const { canary, canaryService } = createCanaryObjects(generated);
+          const [first] = generated.services;
+          const requiredLabels = unit === 'pods' && first !== undefined ? getServiceSelector(first) : {};
 
-        for (const [key, one] of Object.entries(labelsOf(canary))) {
-          expect(one).toMatch(LABEL_VALUE);
-          expect(one.length).toBeLessThanOrEqual(63);
-          if (!Object.hasOwn(demanded, key)) expect(key).not.toMatch(/argocd|fluxcd|helm\.sh/);
-        }
-        for (const copy of [canary, canaryService]) {
-          if (copy === null) continue;
-          const { metadata } = copy;
-          expect(metadata.labels?.['app.kubernetes.io/managed-by']).toBe('canary-rollout');
-          expect(Object.keys(metadata).sort()).toEqual([
-            'annotations',
-            'labels',
-            'name',
-            'namespace',
-            'resourceVersion',
-            'uid',
-          ]);
-          const keys = [...Object.keys(metadata.labels ?? {}), ...Object.keys(metadata.annotations ?? {})].join(' ');
-          expect(keys).not.toMatch(/argocd|fluxcd|helm\.sh|last-applied|deployment\.kubernetes\.io|0123456789/);
-          expect(copy).not.toHaveProperty('status');
-        }
-      }),
-      { seed: 20261123, numRuns: cases(40, 200) },
-    );
-  });
+          for (const [key, labelValue] of Object.entries(labelsOf(canary))) {
+            expect(labelValue).toMatch(LABEL_VALUE_PATTERN);
+            expect(labelValue.length).toBeLessThanOrEqual(63);
+            if (!Object.hasOwn(requiredLabels, key)) expect(key).not.toMatch(/argocd|fluxcd|helm\.sh/);
+          }
+          for (const copy of [canary, canaryService]) {
+            if (copy === null) continue;
+            const { metadata } = copy;
+            expect(metadata.labels?.['app.kubernetes.io/managed-by']).toBe('canary-rollout');
+            expect(Object.keys(metadata).sort()).toEqual([
+              'annotations',
+              'labels',
+              'name',
+              'namespace',
+              'resourceVersion',
+              'uid',
+            ]);
+            const keys = [...Object.keys(metadata.labels ?? {}), ...Object.keys(metadata.annotations ?? {})].join(' ');
+            expect(keys).not.toMatch(/argocd|fluxcd|helm\.sh|last-applied|deployment\.kubernetes\.io|0123456789/);
+            expect(copy).not.toHaveProperty('status');
+          }
+        }),
+        { seed: 20261123, numRuns: cases(40, 200) },
+      );
+    });
 
-  test('are resolved the same way every time', () => {
-    fc.assert(
-      fc.property(world, ({ objects }) => {
-        expect(resolveIn(objects, { unit, service: 's0' })).toEqual(resolveIn(objects, { unit, service: 's0' }));
-      }),
-      { seed: 20261124, numRuns: 100 },
-    );
-  });
-});
+    test('resolves the same target for the same objects every time', () => {
+      fc.assert(
+        fc.property(namespaceArbitrary, ({ objects }) => {
+          expect(resolveIn(objects, { unit, service: 's0' })).toEqual(resolveIn(objects, { unit, service: 's0' }));
+        }),
+        { seed: 20261124, numRuns: 100 },
+      );
+    });
+  },
+);

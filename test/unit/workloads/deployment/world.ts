@@ -28,7 +28,7 @@ export type Strings = Readonly<Record<string, string>>;
 
 export const NAMESPACE = 'shop';
 
-/** `images` stands for a version of these images. */
+/** Overrides for a workload request. `images` is shorthand for a version with these images. */
 export type Changes = Partial<WorkloadRequest> & { readonly images?: readonly ImageChange[] };
 
 export const request = ({
@@ -78,7 +78,7 @@ export interface DeploymentOptions {
   readonly metadata?: Record<string, unknown>;
 }
 
-/** A healthy Deployment as the API server sends it. */
+/** Builds a healthy Deployment, as the API server would return it. */
 export const deployment = (options: DeploymentOptions = {}): KubeObject => {
   const { name = 'checkout', replicas = 3, labels = { app: name }, podSpec = {} } = options;
   return object(DEPLOYMENT, name, {
@@ -129,18 +129,24 @@ export const service = (
   });
 };
 
-export const ownedBy = (of: KubeObject) => [
-  { apiVersion: of.apiVersion, kind: of.kind, name: of.metadata.name, uid: of.metadata.uid ?? '', controller: true },
+export const ownedBy = (owner: KubeObject) => [
+  {
+    apiVersion: owner.apiVersion,
+    kind: owner.kind,
+    name: owner.metadata.name,
+    uid: owner.metadata.uid ?? '',
+    controller: true,
+  },
 ];
 
-export const labelsOf = (of: KubeObject): Strings =>
-  (of['spec'] as { template: { metadata: { labels: Strings } } }).template.metadata.labels;
+export const labelsOf = (workload: KubeObject): Strings =>
+  (workload['spec'] as { template: { metadata: { labels: Strings } } }).template.metadata.labels;
 
-export const replicaSet = (of: KubeObject, hash: string, revision = 1, replicas = 3): KubeObject =>
-  object(REPLICA_SET, `${of.metadata.name}-${hash}`, {
+export const replicaSet = (owner: KubeObject, hash: string, revision = 1, replicas = 3): KubeObject =>
+  object(REPLICA_SET, `${owner.metadata.name}-${hash}`, {
     metadata: {
-      labels: labelsOf(of),
-      ownerReferences: ownedBy(of),
+      labels: labelsOf(owner),
+      ownerReferences: ownedBy(owner),
       annotations: { 'deployment.kubernetes.io/revision': `${revision}` },
     },
     spec: { replicas },
@@ -156,12 +162,12 @@ export interface PodOptions {
 
 export const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
 
-export const pod = (of: KubeObject | null, suffix: string, options: PodOptions = {}): KubeObject => {
-  const base = of === null ? 'stray-' : `${of.metadata.name}-`.slice(0, 58);
-  return object(POD, options.name ?? `${base}${suffix}`, {
+export const pod = (owner: KubeObject | null, suffix: string, options: PodOptions = {}): KubeObject => {
+  const namePrefix = owner === null ? 'stray-' : `${owner.metadata.name}-`.slice(0, 58);
+  return object(POD, options.name ?? `${namePrefix}${suffix}`, {
     metadata: {
-      labels: options.labels ?? of?.metadata.labels ?? {},
-      ...(of === null ? {} : { ownerReferences: ownedBy(of) }),
+      labels: options.labels ?? owner?.metadata.labels ?? {},
+      ...(owner === null ? {} : { ownerReferences: ownedBy(owner) }),
       ...options.metadata,
     },
     status: { phase: 'Running', ...READY, ...options.status },
@@ -174,9 +180,9 @@ export interface Endpoint {
   readonly terminating?: boolean;
 }
 
-export const slice = (of: string, endpoints: readonly Endpoint[], name = `${of}-1`): KubeObject =>
+export const slice = (serviceName: string, endpoints: readonly Endpoint[], name = `${serviceName}-1`): KubeObject =>
   object(ENDPOINT_SLICE, name, {
-    metadata: { labels: { 'kubernetes.io/service-name': of } },
+    metadata: { labels: { 'kubernetes.io/service-name': serviceName } },
     endpoints: endpoints.map(({ pod: podName, ready = true, terminating = false }) => ({
       addresses: ['10.1.0.1'],
       conditions: { ready, terminating },
@@ -184,7 +190,7 @@ export const slice = (of: string, endpoints: readonly Endpoint[], name = `${of}-
     })),
   });
 
-const KINDS = [
+const READABLE_KINDS = [
   DEPLOYMENT,
   REPLICA_SET,
   POD,
@@ -195,8 +201,11 @@ const KINDS = [
   ...Object.values(COPIED_RESOURCE_KINDS),
 ] as const;
 
-/** The labels half of list selectors as the API server reads them: `key`, `key=value`, `key in (a,b)`. */
-const isListed = (labels: Strings, selector: string): boolean =>
+/**
+ * Matches labels against a list's label selector, as the API server does. Supports `key`, `key=value` and `key in
+ * (a,b)`.
+ */
+const matchesListSelector = (labels: Strings, selector: string): boolean =>
   selector === '' ||
   selector.split(/,(?![^(]*\))/).every((part) => {
     const [, inKey, values] = /^(\S+) in \((.*)\)$/.exec(part) ?? [];
@@ -205,12 +214,13 @@ const isListed = (labels: Strings, selector: string): boolean =>
     return value === undefined ? key in labels : labels[key] === value;
   });
 
-/** What reading these refs shows in a cluster that holds these objects. */
+/** Builds the cache that results from reading these refs in a cluster with these objects. */
 export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): ObjectCache => {
-  const ofKind = (ref: ReadRef) =>
+  const listObjectsOfKind = (ref: ReadRef) =>
     objects.filter(
-      (one) =>
-        getApiGroup(one) === getApiGroup(ref) && KINDS.some(({ kind }) => kind === ref.kind && kind === one.kind),
+      (candidate) =>
+        getApiGroup(candidate) === getApiGroup(ref) &&
+        READABLE_KINDS.some(({ kind }) => kind === ref.kind && kind === candidate.kind),
     );
   return {
     objects: new Map(
@@ -218,7 +228,7 @@ export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): O
         .filter((ref) => !isListRef(ref))
         .map((ref) => [
           toCacheKey(ref),
-          ofKind(ref).find(({ metadata }) => 'name' in ref && metadata.name === ref.name) ?? null,
+          listObjectsOfKind(ref).find(({ metadata }) => 'name' in ref && metadata.name === ref.name) ?? null,
         ]),
     ),
     lists: new Map(
@@ -226,28 +236,30 @@ export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): O
         .filter(isListRef)
         .map((ref) => [
           toCacheKey(ref),
-          ofKind(ref).filter(({ metadata }) => isListed(metadata.labels ?? {}, ref.labelSelector)),
+          listObjectsOfKind(ref).filter(({ metadata }) =>
+            matchesListSelector(metadata.labels ?? {}, ref.labelSelector),
+          ),
         ]),
     ),
   };
 };
 
 export const resolveIn = (objects: readonly KubeObject[], changes: Changes = {}) => {
-  const asked = request(changes);
-  return deploymentWorkload.resolve(see(deploymentWorkload.discoveryReads(asked), objects), asked);
+  const workloadRequest = request(changes);
+  return deploymentWorkload.resolve(see(deploymentWorkload.discoveryReads(workloadRequest), objects), workloadRequest);
 };
 
-/** A target as the driver completes it; fails the test when none could be made. */
+/** Resolves the target, and adds the router fields that pre-flight would. Fails the test if there is no target. */
 export const targetIn = (objects: readonly KubeObject[], changes: Changes = {}): Target => {
   const { target, findings } = resolveIn(objects, changes);
   if (target === null) throw new Error(`no target: ${JSON.stringify(findings)}`);
   return { ...target, router: 'gateway-api', routes: [] };
 };
 
-export const seeFor = (target: Target, objects: readonly KubeObject[], pods = true): ObjectCache =>
-  see(deploymentWorkload.reads(target, pods), objects);
+export const seeFor = (target: Target, objects: readonly KubeObject[], includePods = true): ObjectCache =>
+  see(deploymentWorkload.reads(target, includePods), objects);
 
-/** The object that a create request makes, as the API server would send it back. */
+/** Plans the canary Deployment or Service, and returns the object as the API server would after creating it. */
 export const created = (
   cache: ObjectCache,
   target: Target,
@@ -257,23 +269,24 @@ export const created = (
   const stage = kind === 'canary' ? { kind, replicas } : { kind };
   const planned = deploymentWorkload.plan(cache, target, stage, guard);
   if (!planned.ok) throw new Error(planned.problem);
-  const [only, ...others] = planned.value;
-  if (only === undefined || others.length > 0 || only.verb !== 'create') throw new Error('expected one create');
-  const body = JSON.parse(JSON.stringify(only.body)) as KubeObject;
+  const [createRequest, ...others] = planned.value;
+  if (createRequest === undefined || others.length > 0 || createRequest.verb !== 'create')
+    throw new Error('expected one create');
+  const body = JSON.parse(JSON.stringify(createRequest.body)) as KubeObject;
   return {
     ...body,
     metadata: { ...body.metadata, uid: `uid-${body.kind}-${body.metadata.name}`, resourceVersion: '9' },
   };
 };
 
-/** Matches a text that has these names and numbers, whole and in this order, whatever the words between them. */
-export const naming = (...data: readonly (string | number)[]): unknown => {
-  const parts = data.map((one) => String(one).replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+/** Matches a string that contains these names and numbers as whole words, in this order, with any text between them. */
+export const naming = (...words: readonly (string | number)[]): unknown => {
+  const parts = words.map((word) => String(word).replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
   return expect.stringMatching(new RegExp(parts.map((part) => `(?<!\\w)${part}(?!\\w)`).join('.*'), 's'));
 };
 
-/** For `toMatchObject`: a finding of this rule whose message has this data. */
-export const ofRule = (rule: RuleId, ...data: readonly (string | number)[]): object => ({
+/** Builds a `toMatchObject` matcher for a finding of this rule whose message contains these words. */
+export const ofRule = (rule: RuleId, ...words: readonly (string | number)[]): object => ({
   rule,
-  message: naming(...data),
+  message: naming(...words),
 });

@@ -23,7 +23,7 @@ import {
 import { naming, ofRule } from '../deployment/world.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const MARKS = { annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } };
+const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } };
 
 const request: WorkloadRequest = {
   rolloutId: 'r-1',
@@ -38,41 +38,43 @@ const request: WorkloadRequest = {
   annotations: {},
 };
 
-const cacheOf = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
+const buildKnativeCache = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
   objects: new Map([
     [toCacheKey(ref), service],
-    ...revisions.map((one) => [toCacheKey(revisionRef(one.metadata.name)), one] as const),
+    ...revisions.map((revision) => [toCacheKey(revisionRef(revision.metadata.name)), revision] as const),
   ]),
   lists: new Map(),
 });
 
-const resolved = (service: KubeObject | null, version: WorkloadRequest['version'] = request.version) =>
-  knativeWorkload.resolve(cacheOf(service), { ...request, version });
+const resolveKnativeService = (service: KubeObject | null, version: WorkloadRequest['version'] = request.version) =>
+  knativeWorkload.resolve(buildKnativeCache(service), { ...request, version });
 
-describe('what is released of a Service of Knative', () => {
-  test('is its template with the new image, as the revision that comes next', () => {
-    const { target: found, findings } = resolved(serviceOf([LATEST]));
+describe('resolving a Knative Service', () => {
+  test("releases the Knative Service's template with the new image as the next revision", () => {
+    const { target: resolvedTarget, findings } = resolveKnativeService(serviceOf([LATEST]));
 
     expect(findings).toEqual([]);
-    expect(found).toMatchObject({
+    expect(resolvedTarget).toMatchObject({
       canaryDeployment: CANARY,
       images: [{ container: 'user-container', image: 'app:2' }],
       succeeds: { workload: 'knative', stable: STABLE, before: OLD, released: NEW },
     });
   });
 
-  test('tells kn which image its user asked for', () => {
-    const noted = { ...OLD, metadata: { annotations: { 'client.knative.dev/user-image': 'app:1' } } };
+  test("updates kn's `user-image` annotation to the new image", () => {
+    const annotatedTemplate = { ...OLD, metadata: { annotations: { 'client.knative.dev/user-image': 'app:1' } } };
 
-    expect(resolved(serviceOf([LATEST], { template: noted })).target?.succeeds?.released).toMatchObject({
+    expect(
+      resolveKnativeService(serviceOf([LATEST], { template: annotatedTemplate })).target?.succeeds?.released,
+    ).toMatchObject({
       metadata: { annotations: { 'client.knative.dev/user-image': 'app:2' } },
     });
   });
 
-  test('begins from what was deployed last, and says so where another revision serves', () => {
-    const { target: found, findings } = resolved(serviceOf([pin('checkout-00005', 100)]));
+  test('takes the serving revision as stable, and reports if it is not the latest', () => {
+    const { target: resolvedTarget, findings } = resolveKnativeService(serviceOf([pin('checkout-00005', 100)]));
 
-    expect(found?.succeeds?.stable).toBe('checkout-00005');
+    expect(resolvedTarget?.succeeds?.stable).toBe('checkout-00005');
     expect(findings).toMatchObject([ofRule('knative-older-revision', 'checkout-00005')]);
   });
 
@@ -93,23 +95,24 @@ describe('what is released of a Service of Knative', () => {
       serviceOf([LATEST], { created: 'checkout-v1', ready: 'checkout-v1' }),
       ofRule('knative-revision-name', 'checkout-v1'),
     ],
-  ])('is refused of one %s', (_name, service, expected) => {
-    const { target: found, findings } = resolved(service);
+  ])('rejects a Knative Service %s', (_name, service, expected) => {
+    const { target: resolvedTarget, findings } = resolveKnativeService(service);
 
-    expect(found).toBeNull();
+    expect(resolvedTarget).toBeNull();
     expect(findings).toMatchObject([{ severity: 'error', ...expected }]);
   });
 
-  test('has a container of that name', () => {
+  test('rejects an image for a container that the Knative Service does not have', () => {
     const images = [{ container: 'app', image: 'app:2' }];
 
-    expect(resolved(serviceOf([LATEST]), { kind: 'images', images }).findings).toMatchObject([
+    expect(resolveKnativeService(serviceOf([LATEST]), { kind: 'images', images }).findings).toMatchObject([
       ofRule('image-container-missing', 'Knative Service checkout', 'app', 'user-container'),
     ]);
   });
 
-  test('is nothing where the latest revision has the image, and the traffic', () => {
-    const isUnchanged = (service: KubeObject): boolean => knativeWorkload.isUnchanged(cacheOf(service), request);
+  test('treats a release as unchanged only if the latest revision has the image and the traffic', () => {
+    const isUnchanged = (service: KubeObject): boolean =>
+      knativeWorkload.isUnchanged(buildKnativeCache(service), request);
 
     expect(isUnchanged(serviceOf([LATEST], { template: NEW }))).toBe(true);
     expect(isUnchanged(serviceOf([LATEST]))).toBe(false);
@@ -117,82 +120,94 @@ describe('what is released of a Service of Knative', () => {
   });
 });
 
-describe('a stage of a release to Knative', () => {
-  const carriedOut = (service: KubeObject, stage: WorkloadStage): KubeObject => {
-    const planned = knativeWorkload.plan(cacheOf(service), target, stage, guard);
+describe('stages of a Knative release', () => {
+  const applyStage = (service: KubeObject, stage: WorkloadStage): KubeObject => {
+    const planned = knativeWorkload.plan(buildKnativeCache(service), target, stage, guard);
     if (!planned.ok) throw new Error(planned.problem);
     return objectAt(sendAll(worldOf([{ ref, object: service }]), planned.value), ref);
   };
   const canary = { kind: 'canary', replicas: 1 } as const;
 
-  test('pins the traffic by name, and leaves all other entries', () => {
+  test("pins the traffic to stable's revision by name, and keeps the other traffic entries", () => {
     const next = { latestRevision: true, percent: 0, tag: 'next' };
 
-    expect(entriesOf(carriedOut(serviceOf([next, LATEST], { metadata: MARKS }), { kind: 'pin' }))).toEqual([
+    expect(entriesOf(applyStage(serviceOf([next, LATEST], { metadata: FENCED_METADATA }), { kind: 'pin' }))).toEqual([
       next,
       pin(STABLE, 100),
     ]);
   });
 
   test('deploys the new template only when the traffic is pinned', () => {
-    const isPinned = serviceOf([pin(STABLE, 100)], { metadata: MARKS });
+    const pinnedService = serviceOf([pin(STABLE, 100)], { metadata: FENCED_METADATA });
 
-    expect(carriedOut(isPinned, canary)['spec']).toMatchObject({ template: NEW });
+    expect(applyStage(pinnedService, canary)['spec']).toMatchObject({ template: NEW });
     expect(
-      knativeWorkload.plan(cacheOf(serviceOf([LATEST], { metadata: MARKS })), target, canary, guard),
+      knativeWorkload.plan(
+        buildKnativeCache(serviceOf([LATEST], { metadata: FENCED_METADATA })),
+        target,
+        canary,
+        guard,
+      ),
     ).toMatchObject({
       ok: false,
       problem: /would give a new revision all traffic/,
     });
   });
 
-  test('deploys the old template again, and leaves what somebody else has deployed', () => {
-    const other = { ...OLD, metadata: { annotations: { by: 'somebody' } } };
-    const withdrawn = (template: object) =>
-      carriedOut(serviceOf([pin(STABLE, 100)], { template, metadata: MARKS }), { kind: 'withdraw' })['spec'];
+  test('redeploys the old template on withdrawal, unless someone else deployed another', () => {
+    const foreignTemplate = { ...OLD, metadata: { annotations: { by: 'somebody' } } };
+    const withdrawAndGetSpec = (template: object) =>
+      applyStage(serviceOf([pin(STABLE, 100)], { template, metadata: FENCED_METADATA }), { kind: 'withdraw' })['spec'];
 
-    expect(withdrawn(NEW)).toMatchObject({ template: OLD });
-    expect(withdrawn(other)).toMatchObject({ template: other });
+    expect(withdrawAndGetSpec(NEW)).toMatchObject({ template: OLD });
+    expect(withdrawAndGetSpec(foreignTemplate)).toMatchObject({ template: foreignTemplate });
   });
 
-  test('is over when the status of its own generation says so', () => {
-    const progress = (service: KubeObject, kind: 'pin' | 'withdraw') =>
-      knativeWorkload.progress(cacheOf(service), target, { kind }).kind;
-    const isBehind = { metadata: { generation: 4 }, conditions: [condition('RoutesReady')] };
+  test('finishes a Knative stage only when the status has caught up with the change', () => {
+    const getProgressKind = (service: KubeObject, kind: 'pin' | 'withdraw') =>
+      knativeWorkload.progress(buildKnativeCache(service), target, { kind }).kind;
+    const newerGeneration = { metadata: { generation: 4 }, conditions: [condition('RoutesReady')] };
     const { metadata, ...pinned } = serviceOf([pin(STABLE, 100)]);
 
-    expect(progress({ metadata, ...pinned }, 'pin')).toBe('done');
-    expect(progress({ ...pinned, metadata: { ...metadata, ...isBehind.metadata } }, 'pin')).toBe('pending');
-    expect(progress(serviceOf([pin(STABLE, 100)], { created: 'checkout-00009', ready: CANARY }), 'withdraw')).toBe(
+    expect(getProgressKind({ metadata, ...pinned }, 'pin')).toBe('done');
+    expect(getProgressKind({ ...pinned, metadata: { ...metadata, ...newerGeneration.metadata } }, 'pin')).toBe(
       'pending',
     );
     expect(
-      progress(serviceOf([pin(STABLE, 100)], { created: 'checkout-00009', ready: 'checkout-00009' }), 'withdraw'),
+      getProgressKind(serviceOf([pin(STABLE, 100)], { created: 'checkout-00009', ready: CANARY }), 'withdraw'),
+    ).toBe('pending');
+    expect(
+      getProgressKind(
+        serviceOf([pin(STABLE, 100)], { created: 'checkout-00009', ready: 'checkout-00009' }),
+        'withdraw',
+      ),
     ).toBe('done');
   });
 
-  test('says why a revision will never be ready, and when Knative calls it otherwise', () => {
+  test('fails the canary stage if its revision cannot become ready or gets an unexpected name', () => {
     const missing = condition('Ready', 'False', 'ContainerMissing', 'Unable to fetch image "app:2"');
     const service = serviceOf([pin(STABLE, 100)], { template: NEW, created: 'checkout-00009' });
 
-    expect(knativeWorkload.progress(cacheOf(service, revisionOf(CANARY, [missing])), target, canary)).toMatchObject({
+    expect(
+      knativeWorkload.progress(buildKnativeCache(service, revisionOf(CANARY, [missing])), target, canary),
+    ).toMatchObject({
       kind: 'failed',
       reason: expect.stringContaining('Unable to fetch image'),
     });
-    expect(knativeWorkload.progress(cacheOf(service), target, canary)).toMatchObject({
+    expect(knativeWorkload.progress(buildKnativeCache(service), target, canary)).toMatchObject({
       kind: 'failed',
       reason: naming('checkout-00009', 'checkout-00008'),
     });
   });
 });
 
-describe('a revision', () => {
-  const asleep = [condition('Ready'), condition('Active', 'False', 'NoTraffic')];
+describe('Knative revisions', () => {
+  const scaledToZero = [condition('Ready'), condition('Active', 'False', 'NoTraffic')];
 
-  test('counts as one pod that is ready, without any while nobody asks it', () => {
-    const cache = cacheOf(
+  test('counts a ready revision as one ready pod, even while it is scaled to zero', () => {
+    const cache = buildKnativeCache(
       serviceOf([LATEST]),
-      revisionOf(STABLE, asleep),
+      revisionOf(STABLE, scaledToZero),
       revisionOf(CANARY, [condition('Ready', 'Unknown')]),
     );
 
@@ -204,22 +219,25 @@ describe('a revision', () => {
     expect(knativeWorkload.isAsleep?.(cache, target, 'canary')).toBe(false);
   });
 
-  test('is stable as it was, whichever of the two templates is deployed, and not with a third', () => {
-    const template = (deployed: object) =>
-      knativeWorkload.observe(cacheOf(serviceOf([LATEST], { template: deployed }), revisionOf(STABLE)), target).stable
-        ?.template;
+  test('sees stable as unchanged under the old or new template, but not under a third', () => {
+    const observeStableTemplate = (deployed: object) =>
+      knativeWorkload.observe(
+        buildKnativeCache(serviceOf([LATEST], { template: deployed }), revisionOf(STABLE)),
+        target,
+      ).stable?.template;
 
-    expect(template(NEW)).toBe(template(OLD));
-    expect(template({ ...NEW, metadata: {} })).not.toBe(template(OLD));
+    expect(observeStableTemplate(NEW)).toBe(observeStableTemplate(OLD));
+    expect(observeStableTemplate({ ...NEW, metadata: {} })).not.toBe(observeStableTemplate(OLD));
   });
 
-  test('has pods that no other revision has', () => {
-    const { stable, canary } = knativeWorkload.podsExpression(cacheOf(null), target);
-    const isOf = (expression: string | null, pod: string): boolean => new RegExp(`^(?:${expression})$`).test(pod);
+  test("selects a revision's pods without matching those of the other revision", () => {
+    const { stable, canary } = knativeWorkload.podsExpression(buildKnativeCache(null), target);
+    const matchesPodName = (expression: string | null, pod: string): boolean =>
+      new RegExp(`^(?:${expression})$`).test(pod);
 
-    expect(isOf(canary, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(true);
-    expect(isOf(stable, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(false);
-    expect(knativeWorkload.podsOf(cacheOf(null), target, 'canary')).toEqual(
+    expect(matchesPodName(canary, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(true);
+    expect(matchesPodName(stable, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(false);
+    expect(knativeWorkload.podsOf(buildKnativeCache(null), target, 'canary')).toEqual(
       createListRef(
         { apiVersion: 'v1', kind: 'Pod', plural: 'pods' },
         'shop',
@@ -228,8 +246,8 @@ describe('a revision', () => {
     );
   });
 
-  test('is sent as a pod without the fields that only Knative knows', () => {
-    const { body } = knativeWorkload.samplePod(cacheOf(null), target);
+  test('omits Knative-only fields from the sample pod', () => {
+    const { body } = knativeWorkload.samplePod(buildKnativeCache(null), target);
 
     expect(body).toMatchObject({ kind: 'Pod', spec: { containers: [{ image: 'app:2' }] } });
     expect(body).not.toHaveProperty('spec.containerConcurrency');

@@ -19,34 +19,36 @@ import {
   targetIn,
 } from '../world.ts';
 
-const VALUES = ['', 'checkout', 'checkout-canary', 'web', `${'x'.repeat(62)}y`];
-const KEYS = ['app', 'tier', 'version', 'app.kubernetes.io/name', 'app.kubernetes.io/instance'];
+const LABEL_VALUES = ['', 'checkout', 'checkout-canary', 'web', `${'x'.repeat(62)}y`];
+const LABEL_KEYS = ['app', 'tier', 'version', 'app.kubernetes.io/name', 'app.kubernetes.io/instance'];
 
-const labels = (minLength: number) =>
+const generateLabels = (minLength: number) =>
   fc
-    .uniqueArray(fc.constantFrom(...KEYS), { minLength })
-    .chain((keys) => fc.tuple(...keys.map((key) => fc.constantFrom(...VALUES).map((value) => [key, value] as const))))
+    .uniqueArray(fc.constantFrom(...LABEL_KEYS), { minLength })
+    .chain((keys) =>
+      fc.tuple(...keys.map((key) => fc.constantFrom(...LABEL_VALUES).map((value) => [key, value] as const))),
+    )
     .map((entries): Strings => Object.fromEntries(entries));
 
-const someOf = (of: Strings, minLength: number): fc.Arbitrary<Strings> =>
-  fc.subarray(Object.entries(of), { minLength }).map((entries) => Object.fromEntries(entries));
+const pickLabelSubset = (labels: Strings, minLength: number): fc.Arbitrary<Strings> =>
+  fc.subarray(Object.entries(labels), { minLength }).map((entries) => Object.fromEntries(entries));
 
-/** Of stable's labels, of whatever labels, or of all pods. */
-const selector = (of: Strings) =>
+/** Generates a selector for stable's labels, for random labels, or for all pods. */
+const generateSelector = (stableLabels: Strings) =>
   fc.oneof(
-    { weight: 4, arbitrary: someOf(of, 1).map((matchLabels) => ({ matchLabels })) },
-    { weight: 1, arbitrary: labels(1).map((matchLabels) => ({ matchLabels })) },
+    { weight: 4, arbitrary: pickLabelSubset(stableLabels, 1).map((matchLabels) => ({ matchLabels })) },
+    { weight: 1, arbitrary: generateLabels(1).map((matchLabels) => ({ matchLabels })) },
     { weight: 1, arbitrary: fc.constant({}) },
     {
       weight: 1,
-      arbitrary: fc.constantFrom(...Object.entries(of)).map(([key, value]) => ({
+      arbitrary: fc.constantFrom(...Object.entries(stableLabels)).map(([key, value]) => ({
         matchExpressions: [{ key, operator: 'In', values: [value, 'other'] }],
       })),
     },
   );
 
-/** What every copy must leave behind. */
-const OWNERSHIP = {
+/** Metadata of the original. A copy must not inherit the parts that show ownership. */
+const OWNERSHIP_METADATA = {
   labels: {
     team: 'a',
     'app.kubernetes.io/managed-by': 'Helm',
@@ -61,49 +63,53 @@ const OWNERSHIP = {
     'meta.helm.sh/release-name': 'checkout',
   },
   finalizers: ['example.com/keep'],
-  // No controller: one that is has the last word, and the rollout refuses beside it.
+  // The owner is not a controller, because the rollout rejects objects that a controller manages.
   ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'o', uid: 'o' }],
   managedFields: [{ manager: 'argocd-controller' }],
   creationTimestamp: '2026-01-01T00:00:00Z',
 };
 
-const specOf = (kind: CopiedKind, of: unknown, peer: unknown): Record<string, unknown> => {
+const buildPolicySpec = (kind: CopiedKind, selector: unknown, peer: unknown): Record<string, unknown> => {
   switch (kind) {
     case 'NetworkPolicy':
-      return { podSelector: of, policyTypes: ['Ingress'], ingress: [{ from: [{ podSelector: peer }] }] };
+      return { podSelector: selector, policyTypes: ['Ingress'], ingress: [{ from: [{ podSelector: peer }] }] };
     case 'PodDisruptionBudget':
-      return { selector: of, minAvailable: 1 };
+      return { selector, minAvailable: 1 };
     case 'ServiceMonitor':
-      return { selector: of, endpoints: [{ port: 'http' }] };
+      return { selector, endpoints: [{ port: 'http' }] };
     case 'PodMonitor':
-      return { selector: of, podMetricsEndpoints: [{ port: 'http' }] };
+      return { selector, podMetricsEndpoints: [{ port: 'http' }] };
     case 'DestinationRule':
-      return { host: 'checkout', subsets: [{ name: 'v1', labels: parseKubeLabelSelector(of).matchLabels }] };
+      return { host: 'checkout', subsets: [{ name: 'v1', labels: parseKubeLabelSelector(selector).matchLabels }] };
     case 'ApisixUpstream':
       return { scheme: 'https' };
     case 'CiliumNetworkPolicy':
-      return { endpointSelector: of, ingress: [{}] };
+      return { endpointSelector: selector, ingress: [{}] };
     default:
-      return { selector: { matchLabels: parseKubeLabelSelector(of).matchLabels } };
+      return { selector: { matchLabels: parseKubeLabelSelector(selector).matchLabels } };
   }
 };
 
-const policies = (of: Strings) =>
-  fc.array(fc.tuple(fc.constantFrom(...COPIED_KINDS), selector(of), selector(of)), { maxLength: 6 }).map((drawn) =>
-    drawn.map(([kind, selects, peer], index) =>
-      object(COPIED_RESOURCE_KINDS[kind], `p${index}`, {
-        metadata: OWNERSHIP,
-        spec: specOf(kind, selects, peer),
-        status: { observedGeneration: 1 },
-      }),
-    ),
-  );
+const generatePolicies = (stableLabels: Strings) =>
+  fc
+    .array(fc.tuple(fc.constantFrom(...COPIED_KINDS), generateSelector(stableLabels), generateSelector(stableLabels)), {
+      maxLength: 6,
+    })
+    .map((drawn) =>
+      drawn.map(([kind, podSelector, peer], index) =>
+        object(COPIED_RESOURCE_KINDS[kind], `p${index}`, {
+          metadata: OWNERSHIP_METADATA,
+          spec: buildPolicySpec(kind, podSelector, peer),
+          status: { observedGeneration: 1 },
+        }),
+      ),
+    );
 
-const autoscaler = (isThere: boolean): readonly KubeObject[] =>
-  isThere
+const buildOptionalHpa = (hasHpa: boolean): readonly KubeObject[] =>
+  hasHpa
     ? [
         object(HORIZONTAL_POD_AUTOSCALER, 'checkout', {
-          metadata: OWNERSHIP,
+          metadata: OWNERSHIP_METADATA,
           spec: {
             scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
             minReplicas: 2,
@@ -113,68 +119,71 @@ const autoscaler = (isThere: boolean): readonly KubeObject[] =>
       ]
     : [];
 
-interface World {
+interface GeneratedNamespace {
   readonly stable: KubeObject;
   readonly others: readonly KubeObject[];
   readonly policies: readonly KubeObject[];
   readonly objects: readonly KubeObject[];
 }
 
-const world: fc.Arbitrary<World> = labels(1).chain((own) =>
+const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = generateLabels(1).chain((stableLabels) =>
   fc
     .record({
-      selected: someOf(own, 1),
-      served: someOf(own, 1),
-      foreign: fc.array(labels(1), { maxLength: 3 }),
-      around: policies(own),
+      selected: pickLabelSubset(stableLabels, 1),
+      served: pickLabelSubset(stableLabels, 1),
+      foreign: fc.array(generateLabels(1), { maxLength: 3 }),
+      around: generatePolicies(stableLabels),
       isScaled: fc.boolean(),
     })
-    .map(({ selected, served, foreign, around, isScaled }) => {
-      const stable = deployment({ labels: own, selector: { matchLabels: selected }, metadata: OWNERSHIP });
-      const others = foreign.map((one, index) => deployment({ name: `other${index}`, labels: one }));
-      const front = service('checkout', served, { metadata: { labels: own } });
-      const objects = [stable, front, ...others, ...around, ...autoscaler(isScaled)];
+    .map(({ selected: matchLabels, served: serviceSelector, foreign, around, isScaled }) => {
+      const stable = deployment({ labels: stableLabels, selector: { matchLabels }, metadata: OWNERSHIP_METADATA });
+      const others = foreign.map((podLabels, index) => deployment({ name: `other${index}`, labels: podLabels }));
+      const stableService = service('checkout', serviceSelector, { metadata: { labels: stableLabels } });
+      const objects = [stable, stableService, ...others, ...around, ...buildOptionalHpa(isScaled)];
       return { stable, others, policies: around, objects };
     }),
 );
 
-const CHANGES = { copy: COPIED_KINDS, service: 'checkout' } as const;
+const COPY_ALL_KINDS = { copy: COPIED_KINDS, service: 'checkout' } as const;
 
-/** Worlds in which the rollout may start, with what it would create in them. */
-const inWorld = ({ objects }: World) => {
-  const { target, findings } = resolveIn(objects, CHANGES);
+/** Plans the canary and its copied resources. Skips a generated namespace in which the rollout would be rejected. */
+const planCopiedResources = ({ objects }: GeneratedNamespace) => {
+  const { target, findings } = resolveIn(objects, COPY_ALL_KINDS);
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
-  const whole = targetIn(objects, CHANGES);
-  const cache = seeFor(whole, objects);
-  const planned = deploymentWorkload.plan(cache, whole, { kind: 'companions' }, guard);
+  const fullTarget = targetIn(objects, COPY_ALL_KINDS);
+  const cache = seeFor(fullTarget, objects);
+  const planned = deploymentWorkload.plan(cache, fullTarget, { kind: 'companions' }, guard);
   if (!planned.ok) throw new Error(planned.problem);
   return {
-    target: whole,
-    canary: created(cache, whole, 'canary'),
+    target: fullTarget,
+    canary: created(cache, fullTarget, 'canary'),
     requests: planned.value,
     copies: planned.value.map(({ body }) => body as unknown as KubeObject),
   };
 };
 
-/** The selector of pods that an object has, whatever its kind calls it. */
-const podSelectorOf = (one: KubeObject) => {
-  const spec = one['spec'] as Readonly<Record<string, unknown>>;
+/** Returns an object's pod selector, whichever field its kind uses for it. */
+const getPodSelector = (resource: KubeObject) => {
+  const spec = resource['spec'] as Readonly<Record<string, unknown>>;
   return parseKubeLabelSelector(spec['podSelector'] ?? spec['endpointSelector'] ?? spec['selector']);
 };
 
-const isOfPods = ({ kind }: KubeObject): boolean =>
+const hasPodSelector = ({ kind }: KubeObject): boolean =>
   !['ServiceMonitor', 'VMServiceScrape', 'DestinationRule', HORIZONTAL_POD_AUTOSCALER.kind].includes(kind);
 
-/** One that lets the canary's pods in, or be reached, where another lets stable's: it is about the pods of that other. */
-const isForPeers = ({ metadata }: KubeObject): boolean => metadata.name.endsWith('-canary-peers');
+/**
+ * True for a NetworkPolicy that adds the canary as a peer where the original allows stable. It selects the original's
+ * pods.
+ */
+const isPeerPolicy = ({ metadata }: KubeObject): boolean => metadata.name.endsWith('-canary-peers');
 
-const runs = (seed: number) => ({ seed, numRuns: 300 });
+const buildPropertyTestOptions = (seed: number) => ({ seed, numRuns: 300 });
 
-describe('what is created beside the canary', () => {
-  test('carries nothing by which somebody else would own, find or keep it', () => {
+describe('resources copied for the canary', () => {
+  test("copies carry the fencing tokens, and none of the original's ownership metadata", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { copies, requests } = inWorld(generated);
+      fc.property(namespaceArbitrary, (generated) => {
+        const { copies, requests } = planCopiedResources(generated);
 
         expect(requests.every(({ verb }) => verb === 'create')).toBe(true);
         for (const { metadata, ...rest } of copies) {
@@ -188,105 +197,109 @@ describe('what is created beside the canary', () => {
           expect(keys).toContain(guard.wayBack.key);
         }
       }),
-      runs(20261125),
+      buildPropertyTestOptions(20261125),
     );
   });
 
-  test('has a name of its own, none of an object that was there', () => {
+  test('gives each copy a unique name that no existing object has', () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { requests } = inWorld(generated);
+      fc.property(namespaceArbitrary, (generated) => {
+        const { requests } = planCopiedResources(generated);
         const names = requests.map(({ ref }) => `${ref.kind}/${ref.name}`);
         const before = generated.objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`);
 
         expect(new Set([...names, ...before]).size).toBe(names.length + before.length);
       }),
-      runs(20261126),
+      buildPropertyTestOptions(20261126),
     );
   });
 
-  test('selects the canary’s pods, and no pod of stable’s or of another Deployment', () => {
+  test("copies select the canary's pods, and no pod of stable or another Deployment", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { copies, canary } = inWorld(generated);
-        const strangers = [generated.stable, ...generated.others].map(labelsOf);
+      fc.property(namespaceArbitrary, (generated) => {
+        const { copies, canary } = planCopiedResources(generated);
+        const otherPodLabels = [generated.stable, ...generated.others].map(labelsOf);
 
-        for (const copy of copies.filter((one) => isOfPods(one) && !isForPeers(one))) {
-          const selects = podSelectorOf(copy);
-          expect(matchesLabelSelector(selects, labelsOf(canary))).toBe(true);
-          expect(strangers.filter((one) => matchesLabelSelector(selects, one))).toEqual([]);
+        for (const copy of copies.filter((resource) => hasPodSelector(resource) && !isPeerPolicy(resource))) {
+          const podSelector = getPodSelector(copy);
+          expect(matchesLabelSelector(podSelector, labelsOf(canary))).toBe(true);
+          expect(otherPodLabels.filter((podLabels) => matchesLabelSelector(podSelector, podLabels))).toEqual([]);
         }
         for (const { spec } of copies.filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind))
           expect(spec).toMatchObject({ scaleTargetRef: { name: canary.metadata.name } });
       }),
-      runs(20261127),
+      buildPropertyTestOptions(20261127),
     );
   });
 
-  test('isolates no pod that was not isolated before', () => {
+  test('a peer NetworkPolicy isolates no pod that was not already isolated', () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        for (const { metadata, spec } of inWorld(generated).copies.filter(isForPeers)) {
-          const original = generated.policies.find((one) => `${one.metadata.name}-canary-peers` === metadata.name);
+      fc.property(namespaceArbitrary, (generated) => {
+        for (const { metadata, spec } of planCopiedResources(generated).copies.filter(isPeerPolicy)) {
+          const original = generated.policies.find(
+            (resource) => `${resource.metadata.name}-canary-peers` === metadata.name,
+          );
           const { podSelector, policyTypes } = spec as { podSelector: unknown; policyTypes: readonly string[] };
 
           expect(original).toHaveProperty('spec.podSelector', podSelector);
           expect(policyTypes).toEqual(['Ingress']);
         }
       }),
-      runs(20261201),
+      buildPropertyTestOptions(20261201),
     );
   });
 
-  test('leaves no NetworkPolicy of stable’s pods without one for the canary’s', () => {
+  test("copies every NetworkPolicy that selects stable's pods but not the canary's", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { copies, canary } = inWorld(generated);
-        const isFor = (one: KubeObject, pods: Strings): boolean =>
-          one.kind === 'NetworkPolicy' && matchesLabelSelector(podSelectorOf(one), pods);
-        const lacking = generated.policies.filter(
-          (one) => isFor(one, labelsOf(generated.stable)) && !isFor(one, labelsOf(canary)),
+      fc.property(namespaceArbitrary, (generated) => {
+        const { copies, canary } = planCopiedResources(generated);
+        const isPolicyForPods = (resource: KubeObject, pods: Strings): boolean =>
+          resource.kind === 'NetworkPolicy' && matchesLabelSelector(getPodSelector(resource), pods);
+        const stableOnlyPolicies = generated.policies.filter(
+          (resource) =>
+            isPolicyForPods(resource, labelsOf(generated.stable)) && !isPolicyForPods(resource, labelsOf(canary)),
         );
         const copied = copies
-          .filter((one) => !isForPeers(one) && isFor(one, labelsOf(canary)))
+          .filter((resource) => !isPeerPolicy(resource) && isPolicyForPods(resource, labelsOf(canary)))
           .map(({ metadata }) => metadata.name);
 
-        expect(lacking.filter(({ metadata }) => !copied.includes(`${metadata.name}-canary`))).toEqual([]);
+        expect(stableOnlyPolicies.filter(({ metadata }) => !copied.includes(`${metadata.name}-canary`))).toEqual([]);
       }),
-      runs(20261128),
+      buildPropertyTestOptions(20261128),
     );
   });
 
-  test('is no budget or monitor of a pod that has one already', () => {
+  test("copies no PodDisruptionBudget or PodMonitor if one already selects the canary's pods", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { copies, canary } = inWorld(generated);
-        const countOf = (kind: string, of: readonly KubeObject[], pods: Strings): number =>
-          of.filter((one) => one.kind === kind && matchesLabelSelector(podSelectorOf(one), pods)).length;
+      fc.property(namespaceArbitrary, (generated) => {
+        const { copies, canary } = planCopiedResources(generated);
+        const countSelecting = (kind: string, objects: readonly KubeObject[], pods: Strings): number =>
+          objects.filter((resource) => resource.kind === kind && matchesLabelSelector(getPodSelector(resource), pods))
+            .length;
 
         for (const kind of ['PodDisruptionBudget', 'PodMonitor']) {
-          const before = countOf(kind, generated.policies, labelsOf(canary));
-          const added = countOf(kind, copies, labelsOf(canary));
+          const before = countSelecting(kind, generated.policies, labelsOf(canary));
+          const added = countSelecting(kind, copies, labelsOf(canary));
           expect(before > 0 ? added : 0).toBe(0);
         }
       }),
-      runs(20261129),
+      buildPropertyTestOptions(20261129),
     );
   });
 });
 
-describe('the canary’s pods', () => {
-  test('match the selector of no other Deployment, nor other pods the canary’s', () => {
+describe("the canary's pod labels", () => {
+  test("no other Deployment selects the canary's pods, and the canary does not select theirs", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { canary } = inWorld(generated);
+      fc.property(namespaceArbitrary, (generated) => {
+        const { canary } = planCopiedResources(generated);
 
-        for (const one of [generated.stable, ...generated.others])
-          expect(matchesLabelSelector(parseDeployment(one).selector, labelsOf(canary))).toBe(false);
-        for (const one of generated.others)
-          expect(matchesLabelSelector(parseDeployment(canary).selector, labelsOf(one))).toBe(false);
+        for (const other of [generated.stable, ...generated.others])
+          expect(matchesLabelSelector(parseDeployment(other).selector, labelsOf(canary))).toBe(false);
+        for (const other of generated.others)
+          expect(matchesLabelSelector(parseDeployment(canary).selector, labelsOf(other))).toBe(false);
       }),
-      runs(20261130),
+      buildPropertyTestOptions(20261130),
     );
   });
 });

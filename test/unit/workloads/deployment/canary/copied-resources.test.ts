@@ -7,38 +7,44 @@ import type { WorkloadStage } from '../../../../../src/model/rollout.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import { deployment, guard, NAMESPACE, see, service, targetIn } from '../world.ts';
 
-const WORLD = [deployment(), service('checkout', { app: 'checkout' })];
-const BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
-const copiedResource = (name: string, namespace = NAMESPACE): CopiedResource => ({
+const STABLE_OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
+const COPY_BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
+const buildCopiedResource = (name: string, namespace = NAMESPACE): CopiedResource => ({
   ref: createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, namespace, name),
-  body: BODY,
+  body: COPY_BODY,
 });
-const TARGET: Target = { ...targetIn(WORLD), companions: [copiedResource('one-canary'), copiedResource('two-canary')] };
-const CREATE: WorkloadStage = { kind: 'companions' };
-const REMOVE: WorkloadStage = { kind: 'remove-companions' };
+const TARGET: Target = {
+  ...targetIn(STABLE_OBJECTS),
+  companions: [buildCopiedResource('one-canary'), buildCopiedResource('two-canary')],
+};
+const CREATE_STAGE: WorkloadStage = { kind: 'companions' };
+const REMOVE_STAGE: WorkloadStage = { kind: 'remove-companions' };
 
-/** Copies are read by the writes that are about them. */
-const seeing = (target: Target, objects: readonly KubeObject[]) =>
-  see([...deploymentWorkload.reads(target, true), ...target.companions.map(({ ref }) => ref)], [...WORLD, ...objects]);
+/** Builds a cache that also holds the copied resources, which are read only for the writes that concern them. */
+const buildCacheWithCopies = (target: Target, objects: readonly KubeObject[]) =>
+  see(
+    [...deploymentWorkload.reads(target, true), ...target.companions.map(({ ref }) => ref)],
+    [...STABLE_OBJECTS, ...objects],
+  );
 
-const plan = (stage: WorkloadStage, objects: readonly KubeObject[], target = TARGET, by = guard) =>
-  deploymentWorkload.plan(seeing(target, objects), target, stage, by);
-const progress = (stage: WorkloadStage, objects: readonly KubeObject[]) =>
-  deploymentWorkload.progress(seeing(TARGET, objects), TARGET, stage);
+const planStage = (stage: WorkloadStage, objects: readonly KubeObject[], target = TARGET, fencingGuard = guard) =>
+  deploymentWorkload.plan(buildCacheWithCopies(target, objects), target, stage, fencingGuard);
+const getStageProgress = (stage: WorkloadStage, objects: readonly KubeObject[]) =>
+  deploymentWorkload.progress(buildCacheWithCopies(TARGET, objects), TARGET, stage);
 
-const requests = (planned: ReturnType<typeof plan>): readonly WriteRequest[] => {
+const unwrapRequests = (planned: ReturnType<typeof planStage>): readonly WriteRequest[] => {
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
-const asMade = ({ ref, body }: WriteRequest, changes: Record<string, unknown> = {}): KubeObject => {
-  const made = JSON.parse(JSON.stringify(body)) as KubeObject;
-  return { ...made, metadata: { ...made.metadata, uid: `uid-${ref.name}`, resourceVersion: '9', ...changes } };
+const toCreatedObject = ({ ref, body }: WriteRequest, changes: Record<string, unknown> = {}): KubeObject => {
+  const stored = JSON.parse(JSON.stringify(body)) as KubeObject;
+  return { ...stored, metadata: { ...stored.metadata, uid: `uid-${ref.name}`, resourceVersion: '9', ...changes } };
 };
-const MADE = requests(plan(CREATE, [])).map((request) => asMade(request));
+const CREATED_COPIES = unwrapRequests(planStage(CREATE_STAGE, [])).map((request) => toCreatedObject(request));
 
-describe('copies for the canary', () => {
-  test('are created with both marks, our label and where they come from', () => {
-    expect(requests(plan(CREATE, []))[0]).toEqual({
+describe('creating and removing copied resources', () => {
+  test("creates a copy with both fencing tokens, the managed-by label and the run's annotation", () => {
+    expect(unwrapRequests(planStage(CREATE_STAGE, []))[0]).toEqual({
       verb: 'create',
       ref: TARGET.companions[0]?.ref,
       contentType: 'application/json',
@@ -61,77 +67,92 @@ describe('copies for the canary', () => {
     });
   });
 
-  test('are created once each, and then nothing more', () => {
-    expect(requests(plan(CREATE, MADE.slice(0, 1))).map(({ ref }) => ref.name)).toEqual(['two-canary']);
-    expect(requests(plan(CREATE, MADE))).toEqual([]);
-    expect(progress(CREATE, MADE.slice(0, 1))).toEqual({
+  test('creates only the missing copies, and is done once all exist', () => {
+    expect(unwrapRequests(planStage(CREATE_STAGE, CREATED_COPIES.slice(0, 1))).map(({ ref }) => ref.name)).toEqual([
+      'two-canary',
+    ]);
+    expect(unwrapRequests(planStage(CREATE_STAGE, CREATED_COPIES))).toEqual([]);
+    expect(getStageProgress(CREATE_STAGE, CREATED_COPIES.slice(0, 1))).toEqual({
       kind: 'pending',
       waitingFor: 'NetworkPolicy shop/two-canary to be created',
     });
-    expect(progress(CREATE, MADE)).toEqual({ kind: 'done' });
+    expect(getStageProgress(CREATE_STAGE, CREATED_COPIES)).toEqual({ kind: 'done' });
   });
 
-  test('never take ownership, finalizers or a status from a body that others wrote into the state', () => {
+  test("ignores a kind, name, owner, finalizer or status injected into a copy's saved body", () => {
     const metadata = { name: 'other', namespace: 'kube-system', ownerReferences: [{ uid: 'x' }], finalizers: ['a/b'] };
-    const body = { ...BODY, kind: 'Secret', metadata, status: { ready: true } };
-    const hostile = { ...TARGET, companions: [{ ...copiedResource('one-canary'), body }] };
-    const [made] = requests(plan(CREATE, [], hostile)).map((request) => asMade(request));
+    const body = { ...COPY_BODY, kind: 'Secret', metadata, status: { ready: true } };
+    const hostile = { ...TARGET, companions: [{ ...buildCopiedResource('one-canary'), body }] };
+    const [stored] = unwrapRequests(planStage(CREATE_STAGE, [], hostile)).map((request) => toCreatedObject(request));
 
-    expect(made).toMatchObject({ kind: 'NetworkPolicy', metadata: { name: 'one-canary', namespace: NAMESPACE } });
-    expect(Object.keys(made ?? {}).sort()).toEqual(['apiVersion', 'kind', 'metadata', 'spec']);
-    expect(Object.keys(made?.metadata ?? {})).not.toEqual(expect.arrayContaining(['ownerReferences', 'finalizers']));
+    expect(stored).toMatchObject({ kind: 'NetworkPolicy', metadata: { name: 'one-canary', namespace: NAMESPACE } });
+    expect(Object.keys(stored ?? {}).sort()).toEqual(['apiVersion', 'kind', 'metadata', 'spec']);
+    expect(Object.keys(stored?.metadata ?? {})).not.toEqual(expect.arrayContaining(['ownerReferences', 'finalizers']));
   });
 
-  test('stay in the namespace of the rollout', () => {
-    const elsewhere = { ...TARGET, companions: [copiedResource('one-canary', 'kube-system')] };
+  test("refuses to create a copy outside the rollout's namespace", () => {
+    const elsewhere = { ...TARGET, companions: [buildCopiedResource('one-canary', 'kube-system')] };
 
-    expect(plan(CREATE, [], elsewhere)).toEqual({
+    expect(planStage(CREATE_STAGE, [], elsewhere)).toEqual({
       ok: false,
       problem: "NetworkPolicy kube-system/one-canary is not in the rollout's namespace.",
     });
   });
 
-  test('never replace an object of somebody else, or of another run', () => {
-    const other = createFencingGuard(NAMESPACE, 'checkout', 'token-2', 'r1');
-    const foreign = MADE.map((one) => ({ ...one, metadata: { ...one.metadata, labels: {} } }));
-    const leaving = MADE.map((one) => ({ ...one, metadata: { ...one.metadata, deletionTimestamp: 'now' } }));
+  test('refuses to replace an object that is unmanaged, held by another run or being deleted', () => {
+    const otherRunGuard = createFencingGuard(NAMESPACE, 'checkout', 'token-2', 'r1');
+    const foreign = CREATED_COPIES.map((copy) => ({ ...copy, metadata: { ...copy.metadata, labels: {} } }));
+    const terminating = CREATED_COPIES.map((copy) => ({
+      ...copy,
+      metadata: { ...copy.metadata, deletionTimestamp: 'now' },
+    }));
 
-    expect(plan(CREATE, foreign)).toMatchObject({ problem: expect.stringContaining('not locked by this run') });
-    expect(plan(CREATE, MADE, TARGET, other)).toMatchObject({
+    expect(planStage(CREATE_STAGE, foreign)).toMatchObject({
       problem: expect.stringContaining('not locked by this run'),
     });
-    expect(plan(CREATE, leaving)).toMatchObject({ problem: expect.stringContaining('still being deleted') });
+    expect(planStage(CREATE_STAGE, CREATED_COPIES, TARGET, otherRunGuard)).toMatchObject({
+      problem: expect.stringContaining('not locked by this run'),
+    });
+    expect(planStage(CREATE_STAGE, terminating)).toMatchObject({
+      problem: expect.stringContaining('still being deleted'),
+    });
   });
 
-  test('are removed as they were read, and nothing of others is', () => {
-    const [one, two] = MADE;
-    if (one === undefined || two === undefined) throw new Error('two copies');
-    const foreign = { ...one, metadata: { ...one.metadata, labels: {} } };
+  test('deletes its own copies with preconditions, and leaves other objects alone', () => {
+    const [firstCopy, secondCopy] = CREATED_COPIES;
+    if (firstCopy === undefined || secondCopy === undefined) throw new Error('two copies');
+    const foreign = { ...firstCopy, metadata: { ...firstCopy.metadata, labels: {} } };
 
-    expect(requests(plan(REMOVE, MADE))).toMatchObject([
+    expect(unwrapRequests(planStage(REMOVE_STAGE, CREATED_COPIES))).toMatchObject([
       { verb: 'delete', body: { preconditions: { uid: 'uid-one-canary', resourceVersion: '9' } } },
       { verb: 'delete', body: { preconditions: { uid: 'uid-two-canary', resourceVersion: '9' } } },
     ]);
-    expect(requests(plan(REMOVE, [foreign, two])).map(({ ref }) => ref.name)).toEqual(['two-canary']);
-    expect(plan(REMOVE, [foreign])).toMatchObject({ problem: expect.stringContaining('not locked by this run') });
-    expect(requests(plan(REMOVE, []))).toEqual([]);
-    expect([progress(REMOVE, [two]), progress(REMOVE, [])]).toEqual([
+    expect(unwrapRequests(planStage(REMOVE_STAGE, [foreign, secondCopy])).map(({ ref }) => ref.name)).toEqual([
+      'two-canary',
+    ]);
+    expect(planStage(REMOVE_STAGE, [foreign])).toMatchObject({
+      problem: expect.stringContaining('not locked by this run'),
+    });
+    expect(unwrapRequests(planStage(REMOVE_STAGE, []))).toEqual([]);
+    expect([getStageProgress(REMOVE_STAGE, [secondCopy]), getStageProgress(REMOVE_STAGE, [])]).toEqual([
       { kind: 'pending', waitingFor: 'NetworkPolicy shop/two-canary to be removed' },
       { kind: 'done' },
     ]);
   });
 });
 
-describe('the pods of a canary', () => {
-  const canary = asMade(
-    requests(plan({ kind: 'canary', replicas: 1 }, [])).find(({ ref }) => ref.kind === 'Deployment') as WriteRequest,
+describe('deletion policy of the canary Deployment', () => {
+  const canary = toCreatedObject(
+    unwrapRequests(planStage({ kind: 'canary', replicas: 1 }, [])).find(
+      ({ ref }) => ref.kind === 'Deployment',
+    ) as WriteRequest,
   );
 
   test.each([
     ['are waited for where copies were made for them, which have to outlive them', TARGET, 'Foreground'],
     ['use up their grace period alone where there are none', { ...TARGET, companions: [] }, 'Background'],
-  ])('%s', (_, target, propagationPolicy) => {
-    expect(requests(plan({ kind: 'remove-canary' }, [canary], target))).toMatchObject([
+  ])("the canary's terminating pods %s", (_, target, propagationPolicy) => {
+    expect(unwrapRequests(planStage({ kind: 'remove-canary' }, [canary], target))).toMatchObject([
       { body: { propagationPolicy } },
     ]);
   });

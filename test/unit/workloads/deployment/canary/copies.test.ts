@@ -7,8 +7,8 @@ import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import { CHECKOUT, policy, selecting } from '../policies.ts';
 import { deployment, NAMESPACE, ofRule, request, resolveIn, service, targetIn } from '../world.ts';
 
-const CANARY = { matchLabels: { app: 'checkout-canary' } };
-const WORLD = [
+const CANARY_SELECTOR = { matchLabels: { app: 'checkout-canary' } };
+const STABLE_OBJECTS = [
   deployment(),
   service(
     'checkout',
@@ -17,27 +17,28 @@ const WORLD = [
   ),
 ];
 
-const copies = (...policies: readonly KubeObject[]) =>
-  targetIn([...WORLD, ...policies], { copy: COPIED_KINDS }).companions.map(({ ref, body }) => ({
+const planCopies = (...policies: readonly KubeObject[]) =>
+  targetIn([...STABLE_OBJECTS, ...policies], { copy: COPIED_KINDS }).companions.map(({ ref, body }) => ({
     name: `${ref.kind}/${ref.name}`,
     ...(body as { spec: Record<string, unknown>; metadata: Record<string, unknown> }),
   }));
-const specs = (...policies: readonly KubeObject[]) => copies(...policies).map(({ name, spec }) => ({ name, spec }));
+const planCopySpecs = (...policies: readonly KubeObject[]) =>
+  planCopies(...policies).map(({ name, spec }) => ({ name, spec }));
 
-describe('what is copied', () => {
-  test('is nothing unless it was asked for, and only asked-for kinds are read', () => {
-    const objects = [...WORLD, policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT })];
-    const lists = (copy: typeof COPIED_KINDS | []) => deploymentWorkload.discoveryReads(request({ copy }));
+describe('choosing resources to copy for the canary', () => {
+  test('copies and lists only the kinds that `copy` names', () => {
+    const objects = [...STABLE_OBJECTS, policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT })];
+    const listDiscoveryReads = (copy: typeof COPIED_KINDS | []) => deploymentWorkload.discoveryReads(request({ copy }));
 
     expect(targetIn(objects).companions).toEqual([]);
-    expect(lists([...COPIED_KINDS] as unknown as typeof COPIED_KINDS)).toEqual(
+    expect(listDiscoveryReads([...COPIED_KINDS] as unknown as typeof COPIED_KINDS)).toEqual(
       expect.arrayContaining([createListRef(COPIED_RESOURCE_KINDS.PodMonitor, NAMESPACE)]),
     );
-    expect(lists([]).map(({ kind }) => kind)).not.toContain('NetworkPolicy');
+    expect(listDiscoveryReads([]).map(({ kind }) => kind)).not.toContain('NetworkPolicy');
   });
 
-  test('is what selects stable’s pods and not the canary’s', () => {
-    const found = copies(
+  test("copies only objects that select stable's pods but not the canary's", () => {
+    const copied = planCopies(
       policy('PodMonitor', 'checkout', { selector: CHECKOUT, podMetricsEndpoints: [{ port: 'http' }] }),
       policy('NetworkPolicy', 'everybody', { podSelector: {}, ingress: [] }),
       policy('NetworkPolicy', 'others', { podSelector: selecting({ app: 'cart' }) }),
@@ -47,13 +48,16 @@ describe('what is copied', () => {
       }),
     );
 
-    expect(found.map(({ name }) => name)).toEqual(['NetworkPolicy/by-expression-canary', 'PodMonitor/checkout-canary']);
+    expect(copied.map(({ name }) => name)).toEqual([
+      'NetworkPolicy/by-expression-canary',
+      'PodMonitor/checkout-canary',
+    ]);
   });
 
-  test('lets the pod of a preview through where it lets the canary', () => {
+  test('makes a copied NetworkPolicy select the preview pod too', () => {
     const cohort = { kind: 'header', name: 'x-canary', value: 'always' } as const;
     const rule = { podSelector: CHECKOUT, ingress: [{ from: [{ podSelector: {} }] }] };
-    const { companions } = targetIn([...WORLD, policy('NetworkPolicy', 'checkout', rule)], {
+    const { companions } = targetIn([...STABLE_OBJECTS, policy('NetworkPolicy', 'checkout', rule)], {
       copy: COPIED_KINDS,
       preview: cohort,
     });
@@ -70,20 +74,23 @@ describe('what is copied', () => {
     ]);
   });
 
-  test('is an ApisixUpstream by its name, which is that of the Service that it is for', () => {
-    const found = specs(
+  test("copies the ApisixUpstream named after stable's Service, unless the canary has one", () => {
+    const copied = planCopySpecs(
       policy('ApisixUpstream', 'checkout', { scheme: 'https' }),
       policy('ApisixUpstream', 'search', { scheme: 'grpc' }),
     );
 
-    expect(found).toEqual([{ name: 'ApisixUpstream/checkout-canary', spec: { scheme: 'https' } }]);
+    expect(copied).toEqual([{ name: 'ApisixUpstream/checkout-canary', spec: { scheme: 'https' } }]);
     expect(
-      specs(policy('ApisixUpstream', 'checkout', {}), policy('ApisixUpstream', 'checkout-canary', { retries: 1 })),
+      planCopySpecs(
+        policy('ApisixUpstream', 'checkout', {}),
+        policy('ApisixUpstream', 'checkout-canary', { retries: 1 }),
+      ),
     ).toEqual([]);
   });
 
-  test('carries labels and annotations of its own, and nothing that says who owns the original', () => {
-    const [copy] = copies(policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT, maxUnavailable: '25%' }));
+  test("keeps the original's own labels and annotations on a copy, but not its ownership metadata", () => {
+    const [copy] = planCopies(policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT, maxUnavailable: '25%' }));
 
     expect(copy?.metadata).toEqual({
       labels: { team: 'a', 'app.kubernetes.io/managed-by': 'canary-rollout' },
@@ -93,8 +100,8 @@ describe('what is copied', () => {
   });
 });
 
-describe('the copy of a NetworkPolicy', () => {
-  test('is for the canary’s pods, keeps every peer, and adds the canary’s pods where stable’s are a peer', () => {
+describe('copying a NetworkPolicy', () => {
+  test('retargets a NetworkPolicy to the canary, and adds the canary wherever stable is a peer', () => {
     const gateway = { namespaceSelector: selecting({ role: 'gateway' }) };
     const spec = {
       podSelector: CHECKOUT,
@@ -103,13 +110,15 @@ describe('the copy of a NetworkPolicy', () => {
       egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/8' } }] }, {}],
     };
 
-    expect(specs(policy('NetworkPolicy', 'checkout', spec))).toEqual([
+    expect(planCopySpecs(policy('NetworkPolicy', 'checkout', spec))).toEqual([
       {
         name: 'NetworkPolicy/checkout-canary',
         spec: {
           ...spec,
-          podSelector: CANARY,
-          ingress: [{ ...spec.ingress[0], from: [gateway, { podSelector: CHECKOUT }, { podSelector: CANARY }] }],
+          podSelector: CANARY_SELECTOR,
+          ingress: [
+            { ...spec.ingress[0], from: [gateway, { podSelector: CHECKOUT }, { podSelector: CANARY_SELECTOR }] },
+          ],
         },
       },
       {
@@ -117,13 +126,13 @@ describe('the copy of a NetworkPolicy', () => {
         spec: {
           podSelector: CHECKOUT,
           policyTypes: ['Ingress'],
-          ingress: [{ from: [{ podSelector: CANARY }], ports: [{ port: 8080 }] }],
+          ingress: [{ from: [{ podSelector: CANARY_SELECTOR }], ports: [{ port: 8080 }] }],
         },
       },
     ]);
   });
 
-  test('lets the canary to where another policy lets stable, and nowhere else', () => {
+  test("allows the canary only the peers and ports that another pod's NetworkPolicy allows stable", () => {
     const database = {
       podSelector: selecting({ app: 'database' }),
       policyTypes: ['Ingress'],
@@ -133,43 +142,47 @@ describe('the copy of a NetworkPolicy', () => {
       ],
     };
 
-    expect(specs(policy('NetworkPolicy', 'database', database))).toEqual([
+    expect(planCopySpecs(policy('NetworkPolicy', 'database', database))).toEqual([
       {
         name: 'NetworkPolicy/database-canary-peers',
         spec: {
           podSelector: selecting({ app: 'database' }),
           policyTypes: ['Ingress'],
-          ingress: [{ from: [{ podSelector: CANARY }], ports: [{ port: 5432 }] }],
+          ingress: [{ from: [{ podSelector: CANARY_SELECTOR }], ports: [{ port: 5432 }] }],
         },
       },
     ]);
   });
 
-  test('is not made where another policy for the same pods lets the canary in already', () => {
-    const rules = (podSelector: object, ports?: object) => ({
+  test('creates no peer policy if another NetworkPolicy already admits the canary', () => {
+    const buildIngressSpec = (podSelector: object, ports?: object) => ({
       podSelector: selecting({ app: 'database' }),
       ingress: [{ from: [{ podSelector }], ...(ports === undefined ? {} : { ports: [ports] }) }],
     });
-    const original = policy('NetworkPolicy', 'database', rules(CHECKOUT, { port: 5432 }));
+    const original = policy('NetworkPolicy', 'database', buildIngressSpec(CHECKOUT, { port: 5432 }));
 
-    expect(copies(original, policy('NetworkPolicy', 'canary', rules(CANARY)))).toEqual([]);
-    expect(copies(original, policy('NetworkPolicy', 'canary', rules(CANARY, { port: 5432 })))).toEqual([]);
-    expect(copies(original, policy('NetworkPolicy', 'canary', rules(CANARY, { port: 80 })))).toHaveLength(1);
+    expect(planCopies(original, policy('NetworkPolicy', 'canary', buildIngressSpec(CANARY_SELECTOR)))).toEqual([]);
+    expect(
+      planCopies(original, policy('NetworkPolicy', 'canary', buildIngressSpec(CANARY_SELECTOR, { port: 5432 }))),
+    ).toEqual([]);
+    expect(
+      planCopies(original, policy('NetworkPolicy', 'canary', buildIngressSpec(CANARY_SELECTOR, { port: 80 }))),
+    ).toHaveLength(1);
   });
 
   test.each([
     ['another namespace by its name', { [`kubernetes.io/metadata.name`]: 'cart' }, 0],
     ['this namespace by its name', { [`kubernetes.io/metadata.name`]: NAMESPACE }, 1],
     ['namespaces by labels that nobody can read', { team: 'a' }, 1],
-  ])('takes a peer in %s for what it is', (_, labels, count) => {
+  ])("creates a peer policy only if the peer may include stable's namespace: %s", (_, labels, count) => {
     const peer = { namespaceSelector: selecting(labels), podSelector: CHECKOUT };
     const spec = { podSelector: selecting({ app: 'database' }), ingress: [{ from: [peer] }] };
 
-    expect(copies(policy('NetworkPolicy', 'database', spec))).toHaveLength(count);
+    expect(planCopies(policy('NetworkPolicy', 'database', spec))).toHaveLength(count);
   });
 });
 
-describe('the copy of a PodDisruptionBudget', () => {
+describe('copying a PodDisruptionBudget', () => {
   test.each([
     [{ minAvailable: 2 }, 3, '33%'],
     [{ minAvailable: 299 }, 300, '1%'],
@@ -181,48 +194,53 @@ describe('the copy of a PodDisruptionBudget', () => {
     [{ maxUnavailable: '25%' }, 3, '25%'],
     [{ maxUnavailable: 0 }, 3, 0],
     [{}, 3, 0],
-  ])('of %j and %d pods lets %s of the canary be missing', (spec, replicas, expected) => {
+  ])('converts the budget %j for %d pods to a canary maxUnavailable of %s', (spec, replicas, expected) => {
     expect(computeCanaryMaxUnavailable(spec, replicas)).toBe(expected);
   });
 
-  test('has one bound, and says so when it lets no pod be evicted', () => {
+  test('gives a copied budget only maxUnavailable, and reports if it blocks all evictions', () => {
     const budget = policy('PodDisruptionBudget', 'checkout', {
       selector: CHECKOUT,
       minAvailable: 3,
       unhealthyPodEvictionPolicy: 'AlwaysAllow',
     });
 
-    expect(specs(budget)).toEqual([
+    expect(planCopySpecs(budget)).toEqual([
       {
         name: 'PodDisruptionBudget/checkout-canary',
-        spec: { selector: CANARY, maxUnavailable: 0, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
+        spec: { selector: CANARY_SELECTOR, maxUnavailable: 0, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
       },
     ]);
-    expect(resolveIn([...WORLD, budget], { copy: ['PodDisruptionBudget'] }).findings).toMatchObject([
+    expect(resolveIn([...STABLE_OBJECTS, budget], { copy: ['PodDisruptionBudget'] }).findings).toMatchObject([
       ofRule('pdb-blocks-eviction'),
     ]);
   });
 
-  test('is not made where another budget covers the canary: a pod with two cannot be evicted at all', () => {
-    const all = policy('PodDisruptionBudget', 'all', { selector: {}, maxUnavailable: 1 });
+  test('copies no budget if another covers the canary, because a pod with two cannot be evicted', () => {
+    const namespaceBudget = policy('PodDisruptionBudget', 'all', { selector: {}, maxUnavailable: 1 });
 
-    expect(copies(policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT, minAvailable: 1 }), all)).toEqual([]);
+    expect(
+      planCopies(policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT, minAvailable: 1 }), namespaceBudget),
+    ).toEqual([]);
   });
 });
 
-describe('the copy of a policy that names whom it is for', () => {
+describe('copying mesh and gateway policies', () => {
   const gateway = [{ from: [{ source: { principals: ['cluster.local/ns/istio-system/sa/gateway'] } }] }];
   const stable = { group: '', kind: 'Service', name: 'checkout' };
   const canary = { ...stable, name: 'checkout-canary' };
 
-  test('is for the canary’s pods, with the same rules', () => {
+  test("retargets an AuthorizationPolicy or EnvoyFilter to the canary's pods, with the same rules", () => {
     expect(
-      specs(
+      planCopySpecs(
         policy('AuthorizationPolicy', 'checkout', { selector: CHECKOUT, action: 'ALLOW', rules: gateway }),
         policy('EnvoyFilter', 'limit', { workloadSelector: { labels: { app: 'checkout' } }, configPatches: [] }),
       ),
     ).toEqual([
-      { name: 'AuthorizationPolicy/checkout-canary', spec: { selector: CANARY, action: 'ALLOW', rules: gateway } },
+      {
+        name: 'AuthorizationPolicy/checkout-canary',
+        spec: { selector: CANARY_SELECTOR, action: 'ALLOW', rules: gateway },
+      },
       {
         name: 'EnvoyFilter/limit-canary',
         spec: { workloadSelector: { labels: { app: 'checkout-canary' } }, configPatches: [] },
@@ -230,14 +248,14 @@ describe('the copy of a policy that names whom it is for', () => {
     ]);
   });
 
-  test('is for the canary’s Service alone, in the words of each kind', () => {
-    const others = { ...stable, name: 'cart' };
+  test("retargets a Service policy to the canary Service only, in each kind's own field", () => {
+    const cartService = { ...stable, name: 'cart' };
 
     expect(
-      specs(
+      planCopySpecs(
         policy('HealthCheckPolicy', 'checkout', { targetRef: stable, default: {} }),
         policy('TargetGroupConfiguration', 'checkout', { targetReference: { kind: 'Service', name: 'checkout' } }),
-        policy('BackendTLSPolicy', 'all', { targetRefs: [others, stable], validation: {} }),
+        policy('BackendTLSPolicy', 'all', { targetRefs: [cartService, stable], validation: {} }),
       ),
     ).toEqual([
       { name: 'BackendTLSPolicy/all-canary', spec: { targetRefs: [canary], validation: {} } },
@@ -249,45 +267,55 @@ describe('the copy of a policy that names whom it is for', () => {
     ]);
   });
 
-  test('is of all rules of a CiliumNetworkPolicy that are for stable’s pods alone', () => {
-    const rule = (labels: Record<string, string>) => ({ endpointSelector: selecting(labels), ingress: [{}] });
+  test("copies every rule of a CiliumNetworkPolicy that selects only stable's pods", () => {
+    const buildCiliumRule = (labels: Record<string, string>) => ({
+      endpointSelector: selecting(labels),
+      ingress: [{}],
+    });
     const many = policy('CiliumNetworkPolicy', 'many', {});
-    const specifications = [rule({ 'k8s:app': 'checkout' }), rule({ app: 'checkout' }), rule({ app: 'cart' })];
+    const specifications = [
+      buildCiliumRule({ 'k8s:app': 'checkout' }),
+      buildCiliumRule({ app: 'checkout' }),
+      buildCiliumRule({ app: 'cart' }),
+    ];
 
-    expect(specs(policy('CiliumNetworkPolicy', 'one', rule({ app: 'checkout' })))).toEqual([
-      { name: 'CiliumNetworkPolicy/one-canary', spec: rule({ app: 'checkout-canary' }) },
+    expect(planCopySpecs(policy('CiliumNetworkPolicy', 'one', buildCiliumRule({ app: 'checkout' })))).toEqual([
+      { name: 'CiliumNetworkPolicy/one-canary', spec: buildCiliumRule({ app: 'checkout-canary' }) },
     ]);
-    expect(copies({ ...many, spec: undefined, specs: specifications })).toMatchObject([
-      { name: 'CiliumNetworkPolicy/many-canary', specs: [rule(CANARY.matchLabels), rule(CANARY.matchLabels)] },
+    expect(planCopies({ ...many, spec: undefined, specs: specifications })).toMatchObject([
+      {
+        name: 'CiliumNetworkPolicy/many-canary',
+        specs: [buildCiliumRule(CANARY_SELECTOR.matchLabels), buildCiliumRule(CANARY_SELECTOR.matchLabels)],
+      },
     ]);
   });
 
-  test('is not made where it is for everybody, for others, or where the canary has its own', () => {
+  test('copies no policy that is namespace-wide, targets something else, or has a canary equivalent', () => {
     expect(
-      copies(
+      planCopies(
         policy('PeerAuthentication', 'default', { mtls: { mode: 'STRICT' } }),
         policy('RequestAuthentication', 'cart', { selector: selecting({ app: 'cart' }) }),
         policy('HealthCheckPolicy', 'cart', { targetRef: { ...stable, name: 'cart' } }),
         policy('GCPBackendPolicy', 'route', { targetRef: { ...stable, kind: 'HTTPRoute' } }),
         policy('AuthorizationPolicy', 'checkout', { selector: CHECKOUT }),
-        policy('AuthorizationPolicy', 'mine', { selector: CANARY }),
+        policy('AuthorizationPolicy', 'mine', { selector: CANARY_SELECTOR }),
       ),
     ).toEqual([]);
   });
 });
 
-describe('the copy of a monitor', () => {
-  test('is not needed where a ServiceMonitor finds the canary Service by stable’s labels', () => {
-    expect(copies(policy('ServiceMonitor', 'checkout', { selector: CHECKOUT, endpoints: [{ port: 'http' }] }))).toEqual(
-      [],
-    );
+describe('copying a ServiceMonitor or PodMonitor', () => {
+  test("copies no ServiceMonitor that already selects the canary Service by stable's labels", () => {
+    expect(
+      planCopies(policy('ServiceMonitor', 'checkout', { selector: CHECKOUT, endpoints: [{ port: 'http' }] })),
+    ).toEqual([]);
   });
 
-  test('selects the canary Service by all of its labels where one of them is never copied', () => {
+  test('copies a ServiceMonitor that selects by a label which the canary Service does not inherit', () => {
     const selector = selecting({ app: 'checkout', 'app.kubernetes.io/managed-by': 'Helm' });
     const spec = { selector, namespaceSelector: { any: true }, endpoints: [{ port: 'http' }] };
 
-    expect(specs(policy('ServiceMonitor', 'checkout', spec))).toEqual([
+    expect(planCopySpecs(policy('ServiceMonitor', 'checkout', spec))).toEqual([
       {
         name: 'ServiceMonitor/checkout-canary',
         spec: {
@@ -298,42 +326,43 @@ describe('the copy of a monitor', () => {
     ]);
   });
 
-  test('is left to monitors that look into this namespace', () => {
+  test('copies no PodMonitor that watches only other namespaces', () => {
     const spec = { selector: CHECKOUT, namespaceSelector: { matchNames: ['cart'] } };
 
-    expect(copies(policy('PodMonitor', 'checkout', spec))).toEqual([]);
+    expect(planCopies(policy('PodMonitor', 'checkout', spec))).toEqual([]);
   });
 });
 
-describe('a copy that cannot be made', () => {
-  test('is refused where its name is another object’s', () => {
-    const taken = policy('PodMonitor', 'checkout-canary', { selector: selecting({ app: 'cart' }) });
-    const objects = [...WORLD, policy('PodMonitor', 'checkout', { selector: CHECKOUT }), taken];
+describe('copies that cannot be created', () => {
+  test("rejects the release if another object has a copy's name", () => {
+    const nameHolder = policy('PodMonitor', 'checkout-canary', { selector: selecting({ app: 'cart' }) });
+    const objects = [...STABLE_OBJECTS, policy('PodMonitor', 'checkout', { selector: CHECKOUT }), nameHolder];
 
     expect(resolveIn(objects, { copy: ['PodMonitor'] }).findings).toMatchObject([
       { severity: 'error', code: 'object-exists', where: 'PodMonitor shop/checkout-canary' },
     ]);
   });
 
-  test('is refused where the copies would not fit into the state', () => {
+  test('rejects copies that are too many or too large for the saved state', () => {
     const many = Array.from({ length: 51 }, (_, index) => policy('PodMonitor', `m${index}`, { selector: CHECKOUT }));
     const large = policy('PodMonitor', 'large', { selector: CHECKOUT, note: 'x'.repeat(200_000) });
-    const of = (...policies: readonly KubeObject[]) => resolveIn([...WORLD, ...policies], { copy: ['PodMonitor'] });
+    const resolveWithMonitors = (...policies: readonly KubeObject[]) =>
+      resolveIn([...STABLE_OBJECTS, ...policies], { copy: ['PodMonitor'] });
 
-    expect(of(...many).findings).toMatchObject([ofRule('copies-too-large', 51)]);
-    expect(of(large).findings).toMatchObject([ofRule('copies-too-large', 1, 'KiB')]);
-    expect(of(large).target?.companions).toEqual([]);
+    expect(resolveWithMonitors(...many).findings).toMatchObject([ofRule('copies-too-large', 51)]);
+    expect(resolveWithMonitors(large).findings).toMatchObject([ofRule('copies-too-large', 1, 'KiB')]);
+    expect(resolveWithMonitors(large).target?.companions).toEqual([]);
   });
 });
 
-test('the copy of another open rollout is never called a leftover', () => {
+test("advises waiting if another rollout's copy has the same name", () => {
   const spec = { podSelector: CHECKOUT, ingress: [] };
   const other = policy('NetworkPolicy', 'checkout-canary', { podSelector: selecting({ app: 'cart-canary' }) });
-  const made = {
+  const managedCopy = {
     ...other,
     metadata: { ...other.metadata, labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } },
   };
-  const { findings } = resolveIn([...WORLD, policy('NetworkPolicy', 'checkout', spec), made], {
+  const { findings } = resolveIn([...STABLE_OBJECTS, policy('NetworkPolicy', 'checkout', spec), managedCopy], {
     copy: ['NetworkPolicy'],
   });
 
