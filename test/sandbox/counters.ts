@@ -5,20 +5,23 @@ export const LATENCY_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5
 
 export type Labels = Readonly<Record<string, string>>;
 
-interface Tally {
+interface StatusTotals {
   count: number;
   sumSeconds: number;
   readonly buckets: number[];
-  /** By name and bound: the same series have the same labels object at every scrape, which `seriesKey` counts on to be quick. */
+  /**
+   * Caches each series' labels by metric name and bucket bound. Series keys are cached by object identity, so every
+   * scrape must reuse the same object.
+   */
   readonly series: Map<string, Labels>;
 }
 
 interface PodCounters {
   readonly labels: Labels;
-  readonly byCode: Map<number, Tally>;
+  readonly byCode: Map<number, StatusTotals>;
 }
 
-/** The pods' own metrics, by the pod's uid. A series begins with its first request, as client libraries do it. */
+/** The pods' own metrics, by pod uid. As with client libraries, a series appears with its first request. */
 export type Counters = Map<string, PodCounters>;
 
 export interface Exposed {
@@ -26,7 +29,7 @@ export interface Exposed {
   readonly value: number;
 }
 
-const labelsOf = (pod: KubeObject, image: string): Labels => {
+const buildPodMetricLabels = (pod: KubeObject, image: string): Labels => {
   const { name, namespace = '', labels = {} } = pod.metadata;
   return {
     namespace,
@@ -40,7 +43,7 @@ const labelsOf = (pod: KubeObject, image: string): Labels => {
   };
 };
 
-const newTally = (): Tally => ({
+const createStatusTotals = (): StatusTotals => ({
   count: 0,
   sumSeconds: 0,
   buckets: LATENCY_BUCKETS.map(() => 0),
@@ -49,36 +52,39 @@ const newTally = (): Tally => ({
 
 export const count = (counters: Counters, pod: KubeObject, image: string, code: number, seconds: number): void => {
   const uid = pod.metadata.uid ?? '';
-  const entry = counters.get(uid) ?? { labels: labelsOf(pod, image), byCode: new Map<number, Tally>() };
+  const entry = counters.get(uid) ?? {
+    labels: buildPodMetricLabels(pod, image),
+    byCode: new Map<number, StatusTotals>(),
+  };
   counters.set(uid, entry);
-  const tally = entry.byCode.get(code) ?? newTally();
-  entry.byCode.set(code, tally);
-  tally.count += 1;
-  tally.sumSeconds += seconds;
+  const totals = entry.byCode.get(code) ?? createStatusTotals();
+  entry.byCode.set(code, totals);
+  totals.count += 1;
+  totals.sumSeconds += seconds;
   LATENCY_BUCKETS.forEach((limit, index) => {
-    if (seconds <= limit) tally.buckets[index] = (tally.buckets[index] ?? 0) + 1;
+    if (seconds <= limit) totals.buckets[index] = (totals.buckets[index] ?? 0) + 1;
   });
 };
 
-/** What a scrape of one pod gives. */
+/** Returns the samples that a scrape of one pod gets. */
 export const expose = (counters: Counters, uid: string): Exposed[] => {
   const entry = counters.get(uid);
   if (entry === undefined) return [];
   return [...entry.byCode].flatMap(([code, { count: total, sumSeconds, buckets, series }]) => {
-    const own = { ...entry.labels, code: String(code), status: String(code) };
-    const named = (name: string, value: number, more: Labels = {}): Exposed => {
-      const key = `${name} ${more['le']}`;
-      const labels = series.get(key) ?? { __name__: name, ...own, ...more };
+    const baseLabels = { ...entry.labels, code: String(code), status: String(code) };
+    const buildSample = (name: string, value: number, extraLabels: Labels = {}): Exposed => {
+      const key = `${name} ${extraLabels['le']}`;
+      const labels = series.get(key) ?? { __name__: name, ...baseLabels, ...extraLabels };
       series.set(key, labels);
       return { labels, value };
     };
     const bucket = 'http_request_duration_seconds_bucket';
     return [
-      named('http_requests_total', total),
-      ...LATENCY_BUCKETS.map((limit, index) => named(bucket, buckets[index] ?? 0, { le: String(limit) })),
-      named(bucket, total, { le: '+Inf' }),
-      named('http_request_duration_seconds_sum', sumSeconds),
-      named('http_request_duration_seconds_count', total),
+      buildSample('http_requests_total', total),
+      ...LATENCY_BUCKETS.map((limit, index) => buildSample(bucket, buckets[index] ?? 0, { le: String(limit) })),
+      buildSample(bucket, total, { le: '+Inf' }),
+      buildSample('http_request_duration_seconds_sum', sumSeconds),
+      buildSample('http_request_duration_seconds_count', total),
     ];
   });
 };

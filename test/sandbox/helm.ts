@@ -1,4 +1,4 @@
-// A mock of Helm 3 for one release. The e2e suite `no-harm` has the same flows with the real Helm 3.19.0 and 4.2.0.
+// A mock of Helm 3 for one release. The e2e suite `no-harm` runs the same flows with the real Helm 3.19.0 and 4.2.0.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -23,7 +23,7 @@ export interface MockHelm {
   failure: string | null;
 }
 
-/** The start of the name of each Secret in which Helm keeps a revision. */
+/** The name prefix of the Secrets in which Helm stores its revisions. */
 export const HELM_RECORD = 'sh.helm.release.v1.shop.v';
 
 const WAIT_MS = 3_000;
@@ -33,12 +33,12 @@ const getHookEvents = ({ metadata }: KubeObject): string | undefined => metadata
 const isSameObject = (first: KubeObject, second: KubeObject): boolean =>
   first.kind === second.kind && first.metadata.name === second.metadata.name;
 
-const getLive = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): KubeObject | null =>
+const getLiveObject = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): KubeObject | null =>
   cluster.get(apiVersion, kind, NAMESPACE, metadata.name);
 
-/** Keeps what others have added to the metadata and to the pod template's annotations, as Helm's patches do. */
-const write = (cluster: Cluster, object: KubeObject): void => {
-  const live = getLive(cluster, object);
+/** Like Helm's patches, keeps the labels, annotations and pod template annotations that other tools have added. */
+const applyReleaseObject = (cluster: Cluster, object: KubeObject): void => {
+  const live = getLiveObject(cluster, object);
   const labels = { ...live?.metadata.labels, ...object.metadata.labels };
   const annotations = { ...live?.metadata.annotations, ...object.metadata.annotations };
   const next = structuredClone({
@@ -52,20 +52,21 @@ const write = (cluster: Cluster, object: KubeObject): void => {
     const merged = { ...old.template.metadata.annotations, ...spec.template.metadata.annotations };
     if (Object.keys(merged).length > 0) spec.template.metadata.annotations = merged;
   }
-  // The controllers that react must outlive a run that is killed.
+  // The write belongs to no run, so that the controllers that react to it survive if the run is killed.
   asNobody(() => cluster.apply([next]));
 };
 
-const remove = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): void =>
+const deleteReleaseObject = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): void =>
   void asNobody(() => cluster.delete(apiVersion, kind, NAMESPACE, metadata.name));
 
-/** Helm deletes what only the old revision has, unless the live object is marked `keep`. */
+/** Helm deletes the objects that only the old revision has, unless the live object has the resource policy `keep`. */
 const replaceObjects = (cluster: Cluster, old: readonly KubeObject[], objects: readonly KubeObject[]): void => {
-  for (const object of objects) if (!getHookEvents(object)) write(cluster, object);
+  for (const object of objects) if (!getHookEvents(object)) applyReleaseObject(cluster, object);
   for (const object of old) {
     if (getHookEvents(object) || objects.some((other) => isSameObject(object, other))) continue;
-    const live = getLive(cluster, object);
-    if (live !== null && live.metadata.annotations?.['helm.sh/resource-policy'] !== 'keep') remove(cluster, object);
+    const live = getLiveObject(cluster, object);
+    if (live !== null && live.metadata.annotations?.['helm.sh/resource-policy'] !== 'keep')
+      deleteReleaseObject(cluster, object);
   }
 };
 
@@ -86,47 +87,49 @@ const formatRelease = ({ config, objects, status, description }: Omit<HelmRevisi
 const parseManifest = (manifest: string): readonly KubeObject[] =>
   parseAllDocuments(manifest).map((document) => document.toJS() as KubeObject);
 
-const saveRecord = (cluster: Cluster, revision: HelmRevision): void => {
+const saveRevisionSecret = (cluster: Cluster, revision: HelmRevision): void => {
   const release = btoa(gzipSync(formatRelease(revision)).toString('base64'));
   const labels = { owner: 'helm', name: 'shop', status: revision.status };
   const metadata = { name: `${HELM_RECORD}${revision.revision}`, namespace: NAMESPACE, labels };
   asNobody(() => cluster.apply([{ apiVersion: 'v1', kind: 'Secret', metadata, data: { release } }]));
 };
 
-/** The cluster has the truth about a revision's status, and somebody else may have changed it. */
-const loadRecord = (cluster: Cluster, revision: HelmRevision): void => {
+/** Reads a revision's status back from its Secret, which is the source of truth and may have been edited. */
+const syncRevisionFromSecret = (cluster: Cluster, revision: HelmRevision): void => {
   const record = cluster.get('v1', 'Secret', NAMESPACE, `${HELM_RECORD}${revision.revision}`);
   if (record === null) return;
   const { release } = record['data'] as { release: string };
   Object.assign(revision, JSON.parse(gunzipSync(Buffer.from(atob(release), 'base64')).toString()).info);
 };
 
-/** The action writes each flag as one word. */
+/** Returns the values of the named flags. The action always passes a flag as a single `--name=value` argument. */
 const getFlagValues = (args: readonly string[], ...names: readonly string[]): readonly string[] =>
   args.filter((word) => names.includes(word.split('=')[0] ?? '')).map((word) => word.slice(word.indexOf('=') + 1));
 
-/** The release is installed with `values`. `chart` renders the values of `--set`. */
+/**
+ * Creates a mock Helm whose release is installed with `values`. `chart` renders the objects from the `--set` values.
+ */
 export const mockHelm = (
   cluster: Cluster,
   chart: (values: HelmRevision['config']) => readonly KubeObject[],
   values: HelmRevision['config'],
 ): MockHelm => {
-  const first = {
+  const firstRevision = {
     revision: 1,
     status: 'deployed',
     description: 'Install complete',
     config: values,
     objects: chart(values),
   };
-  const history: HelmRevision[] = [first];
+  const history: HelmRevision[] = [firstRevision];
   const setStatus = (revision: HelmRevision, status: string, description = revision.description): void =>
-    saveRecord(cluster, Object.assign(revision, { status, description }));
+    saveRevisionSecret(cluster, Object.assign(revision, { status, description }));
 
-  /** A run that is killed meanwhile leaves the revision pending. */
+  /** Deploys a new revision. If the run is killed during the wait, the revision stays pending. */
   const deploy = async (next: Omit<HelmRevision, 'revision'>, old: HelmRevision | undefined): Promise<HelmRevision> => {
     const added = { ...next, revision: history.length + 1 };
     history.push(added);
-    saveRecord(cluster, added);
+    saveRevisionSecret(cluster, added);
     replaceObjects(cluster, old?.objects ?? [], added.objects);
     await new Promise((resolve) => setTimeout(resolve, WAIT_MS));
     const isUpgrade = added.status === 'pending-upgrade';
@@ -148,13 +151,14 @@ export const mockHelm = (
     const config = Object.fromEntries(getFlagValues(args, '--set', '--set-string').map((pair) => pair.split('=')));
     // The action's post-renderer prints the file that its last argument names. Helm 3 does not pass it the hooks.
     const manifest = getFlagValues(args, '--post-renderer-args').slice(-1).map(readFile)[0];
-    const own = chart(config);
-    const objects = manifest === undefined ? own : [...parseManifest(manifest), ...own.filter(getHookEvents)];
+    const chartObjects = chart(config);
+    const objects =
+      manifest === undefined ? chartObjects : [...parseManifest(manifest), ...chartObjects.filter(getHookEvents)];
     const rendered = { config, objects, status: 'pending-upgrade', description: 'Preparing upgrade' };
     if (args.includes('--dry-run=server')) return { stdout: formatRelease(rendered) };
     for (const hook of args.includes('--no-hooks') ? [] : rendered.objects.filter(getHookEvents)) {
-      remove(cluster, hook);
-      write(cluster, hook);
+      deleteReleaseObject(cluster, hook);
+      applyReleaseObject(cluster, hook);
     }
     const deployed = history.findLast(({ status }) => status === 'deployed');
     if ((await deploy(rendered, deployed)).status === 'deployed') return { stdout: '' };
@@ -163,7 +167,7 @@ export const mockHelm = (
   };
 
   const program: MockProgram = async (args, readFile) => {
-    for (const revision of history) loadRecord(cluster, revision);
+    for (const revision of history) syncRevisionFromSecret(cluster, revision);
     const [verb, , operand] = args.filter((word) => !word.startsWith('-'));
     if (verb === 'upgrade') return upgrade(args, readFile);
     if (verb === 'version') return { stdout: 'v3.19.0' };
@@ -171,20 +175,20 @@ export const mockHelm = (
       writeFileSync(join(getFlagValues(args, '--destination')[0] ?? '', 'shop-1.0.0.tgz'), 'the chart');
       return { stdout: '' };
     }
-    // The action has Helm read values files for a chart without objects. This mock reads none.
+    // The action installs an empty chart to make Helm parse values files. This mock does not read them.
     if (verb === 'install') return { stdout: '{}' };
     if (verb === 'history')
       return {
         stdout: JSON.stringify(history.map(({ revision, status, description }) => ({ revision, status, description }))),
       };
-    const found = history[Number(verb === 'status' ? getFlagValues(args, '--revision')[0] : operand) - 1];
-    if (found === undefined) return { error: 'release: not found' };
-    if (verb === 'rollback') await rollback(found);
-    return { stdout: verb === 'status' ? formatRelease(found) : '' };
+    const requestedRevision = history[Number(verb === 'status' ? getFlagValues(args, '--revision')[0] : operand) - 1];
+    if (requestedRevision === undefined) return { error: 'release: not found' };
+    if (verb === 'rollback') await rollback(requestedRevision);
+    return { stdout: verb === 'status' ? formatRelease(requestedRevision) : '' };
   };
 
   const helm: MockHelm = { program, history, failure: null };
-  saveRecord(cluster, first);
-  replaceObjects(cluster, [], first.objects);
+  saveRevisionSecret(cluster, firstRevision);
+  replaceObjects(cluster, [], firstRevision.objects);
   return helm;
 };

@@ -25,11 +25,11 @@ import { createTraffic } from './traffic.ts';
 export interface SandboxOptions {
   readonly pace?: Partial<Pace>;
   readonly namespaces?: readonly string[];
-  /** The namespace of the kubeconfig's context; default `shop`. */
+  /** The namespace of the kubeconfig's context. Defaults to `shop`. */
   readonly namespace?: string;
   readonly seed?: number;
   readonly prometheus?: PrometheusOptions;
-  /** Whether the metrics store finds a pod; without it, it finds all. */
+  /** Whether Prometheus scrapes a pod. If unset, it scrapes all pods. */
   readonly isScraped?: (cluster: Cluster, pod: KubeObject) => boolean;
   readonly github?: GitHubOptions;
 }
@@ -39,18 +39,18 @@ export interface Sandbox {
   readonly traffic: Traffic;
   readonly prometheus: Prometheus;
   readonly github: GitHub;
-  /** A kubeconfig with the administrator's token. */
+  /** The path of a kubeconfig with the cluster admin's token. */
   readonly kubeconfigPath: string;
   /** Waits until all replicas of a Deployment are ready on its newest template. */
   ready(namespace: string, deployment: string, timeoutMs?: number): Promise<void>;
-  until(what: string, holds: () => boolean, timeoutMs?: number): Promise<void>;
-  /** Waits until the metrics store has found what users did three times: before, it cannot be asked about stable. */
+  until(description: string, condition: () => boolean, timeoutMs?: number): Promise<void>;
+  /** Waits until Prometheus has scraped user traffic three times. Before that, queries about stable have no data. */
   measured(): Promise<void>;
-  /** As if ready pods had served for a while: their counters and the metrics store show it. */
+  /** Backfills the ready pods' counters and Prometheus, as if the pods had served traffic for a while. */
   past(options: PastOptions): void;
-  /** The process in a pod starts anew, and its counters from nought. */
+  /** Restarts the process in a pod, which resets its counters to zero. */
   restart(namespace: string, pod: string): void;
-  /** The action against this sandbox: its kubeconfig and its GitHub are given unless the options give others. */
+  /** Runs the action with this sandbox's kubeconfig and mock GitHub, unless the options override them. */
   run(options: RunOptions): Promise<RunResult>;
   stop(): Promise<void>;
 }
@@ -62,27 +62,29 @@ interface DeploymentStatus {
   readonly readyReplicas?: number;
 }
 
-const until = async (what: string, holds: () => boolean, timeoutMs = 10_000): Promise<void> => {
+const waitUntil = async (description: string, condition: () => boolean, timeoutMs = 10_000): Promise<void> => {
   const deadline = Date.now() + timeoutMs;
-  while (!holds()) {
-    if (Date.now() > deadline) throw new Error(`${what} did not happen within ${timeoutMs} ms`);
+  while (!condition()) {
+    if (Date.now() > deadline) throw new Error(`${description} did not happen within ${timeoutMs} ms`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 };
 
-const isReady = (cluster: Cluster, namespace: string, name: string): boolean => {
+const isDeploymentReady = (cluster: Cluster, namespace: string, name: string): boolean => {
   const deployment = cluster.get('apps/v1', 'Deployment', namespace, name);
-  const { replicas: wanted = 1 } = (deployment?.spec ?? {}) as { replicas?: number };
+  const { replicas: desiredReplicas = 1 } = (deployment?.spec ?? {}) as { replicas?: number };
   const status = (deployment?.status ?? {}) as DeploymentStatus;
   const counts = [status.replicas ?? 0, status.updatedReplicas ?? 0, status.readyReplicas ?? 0];
-  return status.observedGeneration === deployment?.metadata.generation && counts.every((count) => count === wanted);
+  return (
+    status.observedGeneration === deployment?.metadata.generation && counts.every((count) => count === desiredReplicas)
+  );
 };
 
-/** Of the series that was found most often. */
-const scrapesOf = ({ samples }: Prometheus): number =>
+/** Returns the number of samples in the longest series. */
+const countScrapes = ({ samples }: Prometheus): number =>
   Math.max(0, ...[...samples.values()].map(({ points }) => points.length));
 
-const targetsOf = (
+const collectScrapeTargets = (
   cluster: Cluster,
   traffic: Traffic,
   { isScraped }: SandboxOptions,
@@ -96,12 +98,12 @@ const targetsOf = (
       }),
   );
 
-/** Cluster, metrics store, GitHub and user traffic in this process, on random ports of 127.0.0.1. */
+/** Starts a mock cluster, Prometheus, GitHub and user traffic in this process, on random ports of 127.0.0.1. */
 export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbox> => {
   const { namespace = 'shop', namespaces = ['shop'], pace = {}, seed = 1 } = options;
   const cluster = await startCluster({ pace, namespaces, namespace });
   const traffic = createTraffic(cluster, seed);
-  const prometheus = await startPrometheus(() => targetsOf(cluster, traffic, options), options.prometheus);
+  const prometheus = await startPrometheus(() => collectScrapeTargets(cluster, traffic, options), options.prometheus);
   cluster.proxied.set('monitoring/prometheus:9090', prometheus.url);
   cluster.proxied.set('monitoring/prometheus:web', prometheus.url);
   cluster.podPages.push(metricsPage(traffic.counters));
@@ -115,17 +117,21 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
     prometheus,
     github,
     kubeconfigPath,
-    until,
-    measured: () => until('samples of the users’ requests', () => scrapesOf(prometheus) >= 3),
-    restart: (own, name) => {
-      const pod = find(cluster.context.store, PODS, own, name);
-      if (pod === undefined) throw new Error(`there is no pod ${own}/${name}`);
+    until: waitUntil,
+    measured: () => waitUntil('samples of the users’ requests', () => countScrapes(prometheus) >= 3),
+    restart: (podNamespace, name) => {
+      const pod = find(cluster.context.store, PODS, podNamespace, name);
+      if (pod === undefined) throw new Error(`there is no pod ${podNamespace}/${name}`);
       traffic.counters.delete(pod.metadata.uid ?? '');
       restartContainers(cluster.context, pod);
     },
     past: (options) => makePast(cluster, traffic, prometheus, options),
-    ready: (own, deployment, timeoutMs) =>
-      until(`${own}/${deployment} ready`, () => isReady(cluster, own, deployment), timeoutMs),
+    ready: (deploymentNamespace, deployment, timeoutMs) =>
+      waitUntil(
+        `${deploymentNamespace}/${deployment} ready`,
+        () => isDeploymentReady(cluster, deploymentNamespace, deployment),
+        timeoutMs,
+      ),
     run: (run) => runAction({ ...run, github: run.github ?? github, env: { KUBECONFIG: kubeconfigPath, ...run.env } }),
     stop: async () => {
       traffic.stop();

@@ -1,2 +1,2 @@
-/** The one annotation that may outlive a rollout: docs/operate/workflow-runs.md. */
+/** The only annotation that may remain after a rollout (docs/operate/workflow-runs.md). */
 export const LAST_RELEASE = 'canary-rollout.github.io/last-release';

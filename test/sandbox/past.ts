@@ -13,21 +13,25 @@ import { answer } from './traffic.ts';
 
 export interface PastOptions {
   readonly namespace?: string;
-  /** The label `app` of the pods that had traffic. */
+  /** The `app` label of the pods whose history is backfilled. */
   readonly app: string;
-  /** How long they had it, until now. */
+  /** The length of the history, which ends now. */
   readonly ms: number;
   readonly rps: number;
   readonly seed?: number;
 }
 
-interface Moment {
+interface ScheduledScrape {
   readonly at: number;
   readonly replica: Replica;
 }
 
-/** When each replica scraped, in the order of time. */
-const momentsOf = ({ replicas, scrapeIntervalMs }: Prometheus, from: number, to: number): readonly Moment[] =>
+/** Lists the scrapes of all Prometheus replicas in the period, in chronological order. */
+const listScrapeTimes = (
+  { replicas, scrapeIntervalMs }: Prometheus,
+  from: number,
+  to: number,
+): readonly ScheduledScrape[] =>
   replicas
     .flatMap((replica) => {
       const count = Math.floor((to - from - replica.skewMs) / scrapeIntervalMs);
@@ -36,29 +40,32 @@ const momentsOf = ({ replicas, scrapeIntervalMs }: Prometheus, from: number, to:
         replica,
       }));
     })
-    .sort((one, other) => one.at - other.at);
+    .sort((a, b) => a.at - b.at);
 
-const podsOf = (cluster: Cluster, { namespace = 'shop', app }: PastOptions): readonly KubeObject[] =>
+const listReadyAppPods = (cluster: Cluster, { namespace = 'shop', app }: PastOptions): readonly KubeObject[] =>
   list(cluster.context.store, PODS, namespace).filter((pod) => pod.metadata.labels?.['app'] === app && isReady(pod));
 
-/** What the store read of them until now goes: their counters would begin again in the middle. */
-const forget = ({ replicas }: Prometheus, names: ReadonlySet<string>): void => {
+/**
+ * Deletes the samples that Prometheus already has for these pods. Otherwise their counters would appear to reset in the
+ * middle of the history.
+ */
+const deletePodSeries = ({ replicas }: Prometheus, names: ReadonlySet<string>): void => {
   for (const { samples } of replicas) {
     for (const [key, { labels }] of samples) if (names.has(labels['pod'] ?? '')) samples.delete(key);
   }
 };
 
-/** Gives pods that are ready now a past: requests that were counted, and scrapes that found them. Their counters go on from there. */
+/** Backfills a history of requests and scrapes for the pods that are ready now. Their counters continue from there. */
 export const makePast = (cluster: Cluster, traffic: Traffic, prometheus: Prometheus, options: PastOptions): void => {
   const { ms, rps, seed = 1 } = options;
-  const pods = podsOf(cluster, options);
+  const pods = listReadyAppPods(cluster, options);
   if (pods.length === 0) throw new Error(`no pod with app=${options.app} is ready`);
   const random = namedStreams(seed);
   const [now, from] = [Date.now(), Date.now() - ms];
-  forget(prometheus, new Set(pods.map(({ metadata }) => metadata.name)));
-  let sent = 0;
-  for (const { at, replica } of momentsOf(prometheus, from, now)) {
-    for (; sent < ((at - from) / 1000) * rps; sent += 1) {
+  deletePodSeries(prometheus, new Set(pods.map(({ metadata }) => metadata.name)));
+  let requestCount = 0;
+  for (const { at, replica } of listScrapeTimes(prometheus, from, now)) {
+    for (; requestCount < ((at - from) / 1000) * rps; requestCount += 1) {
       const pod = pods[Math.floor(random('endpoint')() * pods.length)];
       if (pod !== undefined) answer(pod, random, traffic.counters);
     }

@@ -1,4 +1,4 @@
-// What the pods answer on their users' port, for requests that come through the API server.
+// Simulates the pods' responses on their application port, for requests that come through the API server's proxy.
 import { podBehaviour } from './cluster/kubelet.ts';
 import type { KubeObject } from './cluster/objects.ts';
 import { type PodReply, type PodRequest, REFUSED } from './cluster/proxy.ts';
@@ -15,37 +15,37 @@ export interface Served extends PodRequest {
 
 export interface AppOptions {
   readonly seed?: number;
-  /** Changes the reply; null: the pod refuses the connection. */
+  /** Changes the pod's response. If it returns null, the pod refuses the connection. */
   readonly change?: (reply: PodReply, request: Served, pod: KubeObject) => PodReply | null;
-  /** false: the app's counters leave these requests out. */
+  /** Whether the app's request counters include these requests. Defaults to true. */
   readonly isCounted?: boolean;
 }
 
 const BODY_BYTES = 2_000;
 
-/** Beside the words of behaviour.ts, a tag may say `hang`, `notfound` or `empty`. */
-const replyOf = (pod: KubeObject, luck: number): PodReply => {
+/** In addition to the keywords of behaviour.ts, an image tag may contain `hang`, `notfound` or `empty`. */
+const buildDefaultResponse = (pod: KubeObject, uniformDraw: number): PodReply => {
   const { version, errorRate, latencyMs } = podBehaviour(pod);
-  const status = version.includes('notfound') ? 404 : luck < errorRate ? 500 : 200;
+  const status = version.includes('notfound') ? 404 : uniformDraw < errorRate ? 500 : 200;
   const body = status === 200 ? 'x'.repeat(version.includes('empty') ? 0 : BODY_BYTES) : `${status}\n`;
   return { status, body, afterMs: version.includes('hang') ? Number.POSITIVE_INFINITY : latencyMs };
 };
 
-/** Serves `/api/…` on port 8080. Returns the requests, as they come. */
+/** Serves `/api/…` on port 8080 of every pod. Returns a list to which each request is appended. */
 export const serveApp = ({ cluster, traffic }: Sandbox, options: AppOptions = {}): readonly Served[] => {
   const { seed = 1, change = (reply) => reply, isCounted = true } = options;
   const random = namedStreams(seed);
-  const served: Served[] = [];
+  const servedRequests: Served[] = [];
   cluster.podPages.unshift((pod, port, path, request) => {
     if (port !== 8080 || !path.startsWith('/api/')) return null;
     const { version } = podBehaviour(pod);
-    const one = { ...request, at: Date.now(), pod: pod.metadata.name, version, path };
-    served.push(one);
-    const reply = change(replyOf(pod, random(`app ${version}`)()), one, pod);
+    const servedRequest = { ...request, at: Date.now(), pod: pod.metadata.name, version, path };
+    servedRequests.push(servedRequest);
+    const reply = change(buildDefaultResponse(pod, random(`app ${version}`)()), servedRequest, pod);
     if (reply === null) return REFUSED;
     if (isCounted && Number.isFinite(reply.afterMs))
       count(traffic.counters, pod, `app:${version}`, reply.status, reply.afterMs / 1000);
     return reply;
   });
-  return served;
+  return servedRequests;
 };

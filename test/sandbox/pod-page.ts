@@ -3,34 +3,34 @@ import type { PodPage } from './cluster/proxy.ts';
 import type { Counters, Exposed } from './counters.ts';
 import { expose } from './counters.ts';
 
-/** Of the pods of the sandbox: where their users come in, and where the stack's farm has its metrics. */
+/** Sandbox pods serve metrics on their application port, and on the metrics port of the e2e stack's pod farm. */
 export const METRICS_PORTS: readonly number[] = [8080, 9102];
 
-/** The labels that the app itself knows; the others are of whoever scrapes it. */
-const OWN = new Set(['code', 'status', 'version', 'le']);
+/** The labels that the app exports itself. The scraper adds the others. */
+const APP_LABELS = new Set(['code', 'status', 'version', 'le']);
 
-const TYPES: readonly (readonly [family: string, type: string])[] = [
+const METRIC_FAMILIES: readonly (readonly [family: string, type: string])[] = [
   ['http_requests_total', 'counter'],
   ['http_request_duration_seconds', 'histogram'],
 ];
 
-const lineOf = ({ labels: { __name__: name, ...labels }, value }: Exposed): string => {
-  const own = Object.entries(labels).filter(([label]) => OWN.has(label));
-  return `${name}{${own.map(([label, text]) => `${label}=${JSON.stringify(text)}`).join(',')}} ${value}`;
+const formatSampleLine = ({ labels: { __name__: name, ...labels }, value }: Exposed): string => {
+  const appLabels = Object.entries(labels).filter(([label]) => APP_LABELS.has(label));
+  return `${name}{${appLabels.map(([label, text]) => `${label}=${JSON.stringify(text)}`).join(',')}} ${value}`;
 };
 
-/** `/metrics` of a pod in Prometheus' text format, from what users asked it. */
+/** Serves a pod's request counters at `/metrics`, in Prometheus' text format. */
 export const metricsPage =
   (counters: Counters): PodPage =>
   ({ metadata, ...pod }, port, path) => {
     if (!METRICS_PORTS.includes(port)) return null;
     if (!/^\/metrics(\?|$)/.test(path)) return 404;
     const exposed = expose(counters, metadata.uid ?? '');
-    const families = TYPES.map(([family, type]) => [
+    const families = METRIC_FAMILIES.map(([family, type]) => [
       `# TYPE ${family} ${type}`,
-      ...exposed.filter(({ labels }) => labels['__name__']?.startsWith(family) === true).map(lineOf),
+      ...exposed.filter(({ labels }) => labels['__name__']?.startsWith(family) === true).map(formatSampleLine),
     ]);
-    const started = Date.parse(viewStatus<{ startTime: string }>({ metadata, ...pod }).startTime ?? '') / 1000;
-    const process = ['# TYPE process_start_time_seconds gauge', `process_start_time_seconds ${started}`];
+    const startSeconds = Date.parse(viewStatus<{ startTime: string }>({ metadata, ...pod }).startTime ?? '') / 1000;
+    const process = ['# TYPE process_start_time_seconds gauge', `process_start_time_seconds ${startSeconds}`];
     return [...families.flat(), ...process, ''].join('\n');
   };

@@ -1,4 +1,4 @@
-/** A seeded stream of numbers in [0, 1): mulberry32. */
+/** Creates a seeded stream of random numbers in [0, 1), with the mulberry32 generator. */
 export const randomStream = (seed: number): (() => number) => {
   let state = seed >>> 0;
   return () => {
@@ -9,12 +9,12 @@ export const randomStream = (seed: number): (() => number) => {
   };
 };
 
-/** A stream of its own for each name, so that one version's luck does not depend on another's traffic. */
+/** Gives each name its own random stream, so that one version's random draws do not depend on the other's traffic. */
 export const namedStreams = (seed: number): ((name: string) => () => number) => {
   const streams = new Map<string, () => number>();
   return (name) => {
-    const known = streams.get(name);
-    if (known !== undefined) return known;
+    const existing = streams.get(name);
+    if (existing !== undefined) return existing;
     let hash = 2_166_136_261 ^ seed;
     for (const letter of name) hash = Math.imul(hash ^ letter.charCodeAt(0), 16_777_619);
     const stream = randomStream(hash);

@@ -26,16 +26,16 @@ import type { Store } from './store.ts';
 import { get } from './store.ts';
 import { serveWatch } from './watch.ts';
 
-/** Trouble on purpose: the first fault that matches answers instead of the cluster. */
+/** An injected API server fault. The first fault that matches a request decides its response. */
 export interface ClusterFault {
   readonly matches: (call: Call) => boolean;
   readonly answer:
     | { readonly kind: 'status'; readonly code: number; readonly reason: string; readonly message: string }
     | { readonly kind: 'reset' }
     | { readonly kind: 'silence' }
-    /** The write is done, its answer is lost. */
+    /** The write succeeds, but its response is lost. */
     | { readonly kind: 'lost-answer' };
-  /** How often it acts; without it always. */
+  /** The number of requests that the fault still affects. If unset, it affects every matching request. */
   times?: number;
 }
 
@@ -45,29 +45,32 @@ export interface ApiServerState extends Proxied {
   readonly calls: Call[];
   readonly faults: ClusterFault[];
   readonly watches: Set<ServerResponse>;
-  /** Kinds that are answered as if nobody had installed them. */
+  /** Kinds that the API server treats as not installed. */
   readonly unserved: Set<string>;
 }
 
-const identityOf = (state: ApiServerState, request: IncomingMessage): Identity => {
+const authenticateRequest = (state: ApiServerState, request: IncomingMessage): Identity => {
   const { authorization } = request.headers;
   if (authorization === undefined) return ANONYMOUS;
   const identity = state.tokens.get(authorization.replace(/^Bearer /i, ''));
   if (identity === undefined) throw unauthorized();
   const user = request.headers['impersonate-user'];
-  return typeof user === 'string' ? impersonated(state, identity, user) : identity;
+  return typeof user === 'string' ? impersonateUser(state, identity, user) : identity;
 };
 
-/** A user has the permissions of its token, or none. Impersonated groups are ignored. */
-const impersonated = ({ tokens }: ApiServerState, caller: Identity, user: string): Identity => {
+/**
+ * An impersonated user has the permissions of its own token, or none if it has no token. Impersonated groups are
+ * ignored.
+ */
+const impersonateUser = ({ tokens }: ApiServerState, caller: Identity, user: string): Identity => {
   const [, namespace = '', account] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
   const [plural, name] = account === undefined ? ['users', user] : ['serviceaccounts', account];
   if (!isAllowed(caller, { verb: 'impersonate', group: '', resource: plural, name, namespace }))
     throw forbidden(caller.user, 'impersonate', { group: '', plural, subresource: '' }, name, namespace);
-  return [...tokens.values()].findLast((one) => one.user === user) ?? { user, rules: [] };
+  return [...tokens.values()].findLast((identity) => identity.user === user) ?? { user, rules: [] };
 };
 
-const bodyForLog = (text: string): Json => {
+const parseBodyForAuditLog = (text: string): Json => {
   try {
     return text === '' ? null : (JSON.parse(text) as Json);
   } catch {
@@ -78,10 +81,16 @@ const bodyForLog = (text: string): Json => {
 const isDryRun = (url: URL, method: string, body: Json): boolean =>
   method === 'DELETE' && isObject(body) ? body['dryRun'] !== undefined : url.searchParams.has('dryRun');
 
-const callOf = (request: IncomingMessage, url: URL, target: Target | null, user: string, text: string): Call => {
+const buildAuditEntry = (
+  request: IncomingMessage,
+  url: URL,
+  target: Target | null,
+  user: string,
+  text: string,
+): Call => {
   const { method = 'GET' } = request;
   const resource = target === null ? '' : [target.plural, target.subresource].filter((part) => part !== '').join('/');
-  const body = bodyForLog(text);
+  const body = parseBodyForAuditLog(text);
   return {
     at: Date.now(),
     verb: target?.verb ?? method.toLowerCase(),
@@ -99,7 +108,7 @@ const callOf = (request: IncomingMessage, url: URL, target: Target | null, user:
   };
 };
 
-const write = (verb: string, request: WriteRequest): Answer => {
+const handleWriteRequest = (verb: string, request: WriteRequest): Answer => {
   switch (verb) {
     case 'create':
       return handleCreate(request);
@@ -124,18 +133,18 @@ const serveResource = (
   response: ServerResponse,
 ): ServerResponse => {
   const { store } = state;
-  const answerWith = ({ code, body }: Answer): ServerResponse => sendJson(response, code, body);
+  const sendResponse = ({ code, body }: Answer): ServerResponse => sendJson(response, code, body);
   if (target.subresource === 'proxy') return proxy(state, resource, target, text, response);
   if (target.subresource === 'log')
     return sendText(response, 200, podLog(get(store, resource, target.namespace, target.name), target.query));
   if (target.verb === 'watch') return serveWatch(store, resource, target, response, state.watches);
-  if (target.verb === 'list') return answerWith(handleList(store, resource, target));
-  if (target.verb === 'get') return answerWith(handleGet(store, resource, target));
+  if (target.verb === 'list') return sendResponse(handleList(store, resource, target));
+  if (target.verb === 'get') return sendResponse(handleGet(store, resource, target));
   const { contentType, userAgent } = call;
-  return answerWith(write(target.verb, { store, resource, target, contentType, text, userAgent }));
+  return sendResponse(handleWriteRequest(target.verb, { store, resource, target, contentType, text, userAgent }));
 };
 
-const servePath = (
+const serveNonResourcePath = (
   url: URL,
   identity: Identity,
   unserved: ReadonlySet<string>,
@@ -153,15 +162,15 @@ const servePath = (
   return body === null ? sendText(response, 404, '404 page not found\n') : sendJson(response, 200, body);
 };
 
-const faultFor = (state: ApiServerState, call: Call): ClusterFault['answer'] | null => {
+const takeMatchingFault = (state: ApiServerState, call: Call): ClusterFault['answer'] | null => {
   const fault = state.faults.find(({ matches, times }) => times !== 0 && matches(call));
   if (fault === undefined) return null;
   if (fault.times !== undefined) fault.times -= 1;
   return fault.answer;
 };
 
-/** True when the fault has dealt with the request. */
-const suffer = (fault: ClusterFault['answer'] | null, response: ServerResponse): boolean => {
+/** Applies the fault to the response. Returns true if the request must not be processed further. */
+const injectClusterFault = (fault: ClusterFault['answer'] | null, response: ServerResponse): boolean => {
   if (fault?.kind === 'status') {
     const headers = fault.code === 429 ? { 'retry-after': '1' } : {};
     sendJson(response, fault.code, statusBody(fault), headers);
@@ -169,7 +178,7 @@ const suffer = (fault: ClusterFault['answer'] | null, response: ServerResponse):
   return fault !== null && fault.kind !== 'lost-answer';
 };
 
-const serve = async (
+const serveApiRequest = async (
   state: ApiServerState,
   request: IncomingMessage,
   response: ServerResponse,
@@ -177,24 +186,24 @@ const serve = async (
   const url = new URL(request.url ?? '/', 'http://cluster');
   const target = targetOf(request.method ?? 'GET', url);
   const text = await readBody(request);
-  const call = callOf(request, url, target, '', text);
+  const call = buildAuditEntry(request, url, target, '', text);
   response.on('close', () => {
     call.code = response.headersSent ? response.statusCode : 0;
   });
-  const identity = identityOf(state, request);
+  const identity = authenticateRequest(state, request);
   const entry = Object.assign(call, { user: identity.user });
   state.calls.push(entry);
-  const fault = faultFor(state, entry);
-  if (suffer(fault, response)) return response;
+  const fault = takeMatchingFault(state, entry);
+  if (injectClusterFault(fault, response)) return response;
   if (fault?.kind === 'lost-answer') response.end = () => response.destroy();
-  if (target === null) return servePath(url, identity, state.unserved, response);
+  if (target === null) return serveNonResourcePath(url, identity, state.unserved, response);
   if (target.plural === 'selfsubjectaccessreviews')
     return sendJson(response, 201, handleAccessReview(identity, parseJson(text, 'error decoding body')).body);
   authorize(identity, target);
   return serveResource(state, servedResource(target, state.unserved), target, call, text, response);
 };
 
-const refuse = (response: ServerResponse, error: unknown): ServerResponse => {
+const sendErrorResponse = (response: ServerResponse, error: unknown): ServerResponse => {
   if (error instanceof ApiError && error.failure.reason === 'PageNotFound')
     return sendText(response, 404, '404 page not found\n');
   const failure =
@@ -206,5 +215,5 @@ const refuse = (response: ServerResponse, error: unknown): ServerResponse => {
 
 export const createApiServer = (state: ApiServerState): Server =>
   createServer((request, response) => {
-    serve(state, request, response).catch((error: unknown) => refuse(response, error));
+    serveApiRequest(state, request, response).catch((error: unknown) => sendErrorResponse(response, error));
   });

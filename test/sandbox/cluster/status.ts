@@ -8,7 +8,7 @@ export interface Cause {
   readonly field: string;
 }
 
-/** A refusal, in the words of the real API server: `test/conformance/api-server.ts` compares the two. */
+/** An error Status, worded as the real API server words it. `test/conformance/api-server.ts` compares the two. */
 export interface Failure {
   readonly code: number;
   readonly reason: string;
@@ -24,7 +24,7 @@ export class ApiError extends Error {
   }
 }
 
-const detailsOf = ({ group, plural }: Resource, name: string): JsonObject => ({
+const buildStatusDetails = ({ group, plural }: Resource, name: string): JsonObject => ({
   ...(name !== '' && { name }),
   ...(group !== '' && { group }),
   kind: plural,
@@ -35,7 +35,7 @@ export const notFound = (resource: Resource, name: string): ApiError =>
     code: 404,
     reason: 'NotFound',
     message: `${qualified(resource)} "${name}" not found`,
-    details: detailsOf(resource, name),
+    details: buildStatusDetails(resource, name),
   });
 
 export const alreadyExists = (resource: Resource, name: string): ApiError =>
@@ -43,7 +43,7 @@ export const alreadyExists = (resource: Resource, name: string): ApiError =>
     code: 409,
     reason: 'AlreadyExists',
     message: `${qualified(resource)} "${name}" already exists`,
-    details: detailsOf(resource, name),
+    details: buildStatusDetails(resource, name),
   });
 
 export const modified = (resource: Resource, name: string): ApiError =>
@@ -51,15 +51,18 @@ export const modified = (resource: Resource, name: string): ApiError =>
     code: 409,
     reason: 'Conflict',
     message: `Operation cannot be fulfilled on ${qualified(resource)} "${name}": the object has been modified; please apply your changes to the latest version and try again`,
-    details: detailsOf(resource, name),
+    details: buildStatusDetails(resource, name),
   });
 
-/** A delete whose precondition does not hold names the kind where other conflicts name the resource. */
-export const preconditionFailed = (resource: Resource, name: string, what: string, hint: string): ApiError =>
+/**
+ * Builds the 409 for a delete whose precondition fails. Its message names the kind, while other conflicts name the
+ * resource.
+ */
+export const preconditionFailed = (resource: Resource, name: string, mismatch: string, hint: string): ApiError =>
   new ApiError({
     code: 409,
     reason: 'Conflict',
-    message: `Operation cannot be fulfilled on ${qualifiedKind(resource)} "${name}": ${what}. ${hint}`,
+    message: `Operation cannot be fulfilled on ${qualifiedKind(resource)} "${name}": ${mismatch}. ${hint}`,
     details: { name, ...(resource.group !== '' && { group: resource.group }), kind: resource.kind },
   });
 
@@ -78,7 +81,7 @@ export const invalid = (resource: Resource, name: string, causes: readonly Cause
   });
 };
 
-/** What a JSON Patch that does not apply is answered with, a failed `test` among them. */
+/** Builds the 422 for a JSON Patch that cannot be applied, including one with a failed `test`. */
 export const patchRejected = (): ApiError =>
   new ApiError({
     code: 422,
@@ -114,13 +117,13 @@ export const forbidden = (
   namespace: string,
 ): ApiError => {
   const { group, plural, subresource } = resource;
-  const full = subresource === '' ? plural : `${plural}/${subresource}`;
+  const resourcePath = subresource === '' ? plural : `${plural}/${subresource}`;
   const subject = group === '' ? plural : `${plural}.${group}`;
-  const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
+  const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
   return new ApiError({
     code: 403,
     reason: 'Forbidden',
-    message: `${subject}${name === '' ? '' : ` "${name}"`} is forbidden: User "${user}" cannot ${verb} resource "${full}" in API group "${group}" ${where}`,
+    message: `${subject}${name === '' ? '' : ` "${name}"`} is forbidden: User "${user}" cannot ${verb} resource "${resourcePath}" in API group "${group}" ${scope}`,
     details: { ...(name !== '' && { name }), ...(group !== '' && { group }), kind: plural },
   });
 };

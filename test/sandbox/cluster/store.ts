@@ -13,21 +13,23 @@ export interface StoreEvent {
   readonly revision: number;
 }
 
-/** Everything the cluster knows. All changes go through the functions below, so that watchers miss none. */
+/** Holds all objects of the cluster. Every change goes through this module's functions, so that watchers miss none. */
 export interface Store {
   readonly objects: Map<string, KubeObject>;
   readonly history: StoreEvent[];
   readonly listeners: Set<(event: StoreEvent) => void>;
-  /** `revision` of the last change, and of the last change that can no longer be replayed. */
+  /**
+   * `revision` is that of the latest change. `forgotten` is that of the last change that a watch can no longer replay.
+   */
   readonly counter: { revision: number; forgotten: number };
-  /** What `list` found since the last change. */
+  /** Caches the results of list calls until the next change. */
   readonly listed: Map<string, readonly KubeObject[]>;
 }
 
 export interface WriteOptions {
   readonly dryRun?: boolean;
   readonly manager?: string;
-  /** Only the status is taken from what is written. */
+  /** True if only the status is written, as with the `/status` subresource. */
   readonly statusOnly?: boolean;
 }
 
@@ -39,8 +41,8 @@ export interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
 }
 
-const HISTORY_LIMIT = 5000;
-const FOREGROUND = 'foregroundDeletion';
+const MAX_HISTORY_EVENTS = 5000;
+const FOREGROUND_FINALIZER = 'foregroundDeletion';
 
 export const createStore = (): Store => ({
   objects: new Map(),
@@ -50,12 +52,12 @@ export const createStore = (): Store => ({
   listed: new Map(),
 });
 
-const keyOf = (resource: Resource, namespace: string, name: string): string =>
+const buildStoreKey = (resource: Resource, namespace: string, name: string): string =>
   `${qualified(resource)}|${namespace}|${name}`;
-const timestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
+const formatCurrentTimestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
 
 export const find = (store: Store, resource: Resource, namespace: string, name: string): KubeObject | undefined =>
-  store.objects.get(keyOf(resource, namespace, name));
+  store.objects.get(buildStoreKey(resource, namespace, name));
 
 export const get = (store: Store, resource: Resource, namespace: string, name: string): KubeObject => {
   const object = find(store, resource, namespace, name);
@@ -63,37 +65,37 @@ export const get = (store: Store, resource: Resource, namespace: string, name: s
   return object;
 };
 
-/** In the order of their names. `''` is every namespace. */
+/** Lists objects, sorted by name. An empty namespace means all namespaces. */
 export const list = (store: Store, resource: Resource, namespace: string): readonly KubeObject[] => {
   const prefix = `${qualified(resource)}|${namespace === '' ? '' : `${namespace}|`}`;
-  const known = store.listed.get(prefix);
-  if (known !== undefined) return known;
+  const cached = store.listed.get(prefix);
+  if (cached !== undefined) return cached;
   const keys = [...store.objects.keys()].filter((key) => key.startsWith(prefix));
-  const found = keys.sort().flatMap((key) => store.objects.get(key) ?? []);
-  store.listed.set(prefix, found);
-  return found;
+  const objects = keys.sort().flatMap((key) => store.objects.get(key) ?? []);
+  store.listed.set(prefix, objects);
+  return objects;
 };
 
-/** What can no longer be replayed is answered with 410. */
+/** Drops the event history, so that a watch from an older resourceVersion gets 410. */
 export const forgetHistory = (store: Store): void => {
   store.counter.forgotten = store.counter.revision;
   store.history.length = 0;
 };
 
-const emit = (store: Store, event: StoreEvent): void => {
+const emitStoreEvent = (store: Store, event: StoreEvent): void => {
   store.history.push(event);
-  if (store.history.length > HISTORY_LIMIT) store.counter.forgotten = store.history.shift()?.revision ?? 0;
+  if (store.history.length > MAX_HISTORY_EVENTS) store.counter.forgotten = store.history.shift()?.revision ?? 0;
   for (const listener of store.listeners) listener(event);
 };
 
-const nextRevision = (store: Store): number => {
+const advanceRevision = (store: Store): number => {
   store.listed.clear();
   store.counter.revision += 1;
   return store.counter.revision;
 };
 
-/** Names of changed fields, two levels deep: enough to see who wrote where. */
-const changedFields = (before: KubeObject | null, after: KubeObject): JsonObject => {
+/** Lists the changed fields, two levels deep, which is enough to see which field manager wrote where. */
+const buildChangedFieldSet = (before: KubeObject | null, after: KubeObject): JsonObject => {
   const fields: JsonObject = {};
   for (const [section, value] of Object.entries(after)) {
     if (section === 'apiVersion' || section === 'kind' || sameJson(before?.[section], value)) continue;
@@ -108,25 +110,25 @@ const changedFields = (before: KubeObject | null, after: KubeObject): JsonObject
   return fields;
 };
 
-const managedBy = (before: KubeObject | null, after: KubeObject, options: WriteOptions): Json[] => {
+const buildManagedFields = (before: KubeObject | null, after: KubeObject, options: WriteOptions): Json[] => {
   const manager = options.manager ?? 'unknown';
   const entry: JsonObject = {
     manager,
     operation: 'Update',
     apiVersion: after.apiVersion,
-    time: timestamp(),
+    time: formatCurrentTimestamp(),
     fieldsType: 'FieldsV1',
-    fieldsV1: changedFields(before, after),
+    fieldsV1: buildChangedFieldSet(before, after),
     ...(options.statusOnly && { subresource: 'status' }),
   };
-  // Whoever creates an object may say who manages it (kubernetes, structured-merge-diff's field manager).
+  // A create request may set `managedFields` itself (kubernetes, structured-merge-diff's field manager).
   const others = ((before ?? after).metadata.managedFields ?? []).filter(
     (other) => !isObject(other) || other['manager'] !== manager || other['subresource'] !== entry['subresource'],
   );
   return [...others, entry];
 };
 
-/** `object` is defaulted and valid. Its server-owned metadata is replaced. */
+/** Stores a new object, which must already be defaulted and valid. Its server-owned metadata is replaced. */
 export const create = (
   store: Store,
   resource: Resource,
@@ -134,27 +136,27 @@ export const create = (
   options: WriteOptions = {},
 ): KubeObject => {
   const { name, namespace = '' } = object.metadata;
-  const key = keyOf(resource, namespace, name);
+  const key = buildStoreKey(resource, namespace, name);
   if (store.objects.has(key)) throw alreadyExists(resource, name);
   const created = clone(object);
-  const { resourceVersion: _given, ...metadata } = created.metadata;
+  const { resourceVersion: _resourceVersion, ...metadata } = created.metadata;
   created.apiVersion = groupVersions(resource)[0] ?? created.apiVersion;
   created.metadata = {
     ...metadata,
     uid: randomUUID(),
     ...(resource.generation !== 'none' && { generation: 1 }),
-    creationTimestamp: timestamp(),
+    creationTimestamp: formatCurrentTimestamp(),
   };
-  created.metadata.managedFields = managedBy(null, created, options);
+  created.metadata.managedFields = buildManagedFields(null, created, options);
   if (options.dryRun) return created;
-  const revision = nextRevision(store);
+  const revision = advanceRevision(store);
   created.metadata.resourceVersion = String(revision);
   store.objects.set(key, created);
-  emit(store, { type: 'ADDED', resource, object: created, before: null, revision });
+  emitStoreEvent(store, { type: 'ADDED', resource, object: created, before: null, revision });
   return created;
 };
 
-const raisesGeneration = (resource: Resource, before: KubeObject, after: KubeObject): boolean => {
+const shouldIncrementGeneration = (resource: Resource, before: KubeObject, after: KubeObject): boolean => {
   if (resource.generation === 'none') return false;
   if (!sameJson(before.spec, after.spec)) return true;
   return (
@@ -163,9 +165,9 @@ const raisesGeneration = (resource: Resource, before: KubeObject, after: KubeObj
   );
 };
 
-/** What a writer of metadata cannot change. */
-const serverOwned = ({ metadata }: KubeObject): Partial<Metadata> => {
-  const owned = [
+/** Returns the metadata fields that a client cannot change. */
+const pickServerOwnedMetadata = ({ metadata }: KubeObject): Partial<Metadata> => {
+  const fields = [
     'uid',
     'creationTimestamp',
     'deletionTimestamp',
@@ -175,59 +177,68 @@ const serverOwned = ({ metadata }: KubeObject): Partial<Metadata> => {
     'managedFields',
   ] as const;
   return Object.fromEntries(
-    owned.flatMap((field) => (metadata[field] === undefined ? [] : [[field, metadata[field]]])),
+    fields.flatMap((field) => (metadata[field] === undefined ? [] : [[field, metadata[field]]])),
   );
 };
 
-const put = (store: Store, resource: Resource, before: KubeObject, after: KubeObject): KubeObject => {
-  const key = keyOf(resource, after.metadata.namespace ?? '', after.metadata.name);
-  const revision = nextRevision(store);
+const commitObjectChange = (store: Store, resource: Resource, before: KubeObject, after: KubeObject): KubeObject => {
+  const key = buildStoreKey(resource, after.metadata.namespace ?? '', after.metadata.name);
+  const revision = advanceRevision(store);
   after.metadata.resourceVersion = String(revision);
   const isGone =
-    after.metadata.deletionTimestamp !== undefined && !after.metadata.finalizers?.length && !isServing(after);
+    after.metadata.deletionTimestamp !== undefined && !after.metadata.finalizers?.length && !isScheduledPod(after);
   if (isGone) store.objects.delete(key);
   else store.objects.set(key, after);
-  emit(store, { type: isGone ? 'DELETED' : 'MODIFIED', resource, object: after, before, revision });
+  emitStoreEvent(store, { type: isGone ? 'DELETED' : 'MODIFIED', resource, object: after, before, revision });
   return after;
 };
 
-/** A pod on a node leaves when its kubelet says so. */
-const isServing = (object: KubeObject): boolean =>
+/** A pod that is bound to a node is only removed once its kubelet confirms the deletion. */
+const isScheduledPod = (object: KubeObject): boolean =>
   object.kind === 'Pod' && isObject(object.spec) && typeof object.spec['nodeName'] === 'string';
 
-/** Annotations travel with a status: so the Deployment controller records the revision without raising the generation. */
-const withStatus = (before: KubeObject, wanted: KubeObject): KubeObject => {
-  const { annotations } = wanted.metadata;
+/**
+ * A status write also sets annotations. This lets the Deployment controller record the revision without incrementing
+ * the generation.
+ */
+const withStatus = (before: KubeObject, desired: KubeObject): KubeObject => {
+  const { annotations } = desired.metadata;
   return {
     ...before,
     metadata: { ...before.metadata, ...(annotations && { annotations }) },
-    status: wanted.status ?? {},
+    status: desired.status ?? {},
   };
 };
 
-/** `wanted` is the whole object, defaulted and valid. A write that changes nothing leaves the version as it was. */
+/**
+ * Replaces an object with `desired`, which must be complete, defaulted and valid. A write that changes nothing keeps
+ * the resourceVersion.
+ */
 export const update = (
   store: Store,
   resource: Resource,
   before: KubeObject,
-  wanted: KubeObject,
+  desired: KubeObject,
   options: WriteOptions = {},
 ): KubeObject => {
-  const { name, resourceVersion } = wanted.metadata;
+  const { name, resourceVersion } = desired.metadata;
   if (resourceVersion !== undefined && resourceVersion !== before.metadata.resourceVersion)
     throw modified(resource, name);
-  const source = options.statusOnly ? withStatus(before, wanted) : wanted;
-  const after = { ...clone(source), metadata: { ...clone(source.metadata), ...serverOwned(before) } } as KubeObject;
+  const source = options.statusOnly ? withStatus(before, desired) : desired;
+  const after = {
+    ...clone(source),
+    metadata: { ...clone(source.metadata), ...pickServerOwnedMetadata(before) },
+  } as KubeObject;
   if (resource.status && !options.statusOnly) {
     if (before.status === undefined) delete after.status;
     else after.status = clone(before.status);
   }
   after.apiVersion = before.apiVersion;
   if (sameJson(before, after)) return before;
-  if (!options.statusOnly && raisesGeneration(resource, before, after))
+  if (!options.statusOnly && shouldIncrementGeneration(resource, before, after))
     after.metadata.generation = (before.metadata.generation ?? 0) + 1;
-  after.metadata.managedFields = managedBy(before, after, options);
-  return options.dryRun ? after : put(store, resource, before, after);
+  after.metadata.managedFields = buildManagedFields(before, after, options);
+  return options.dryRun ? after : commitObjectChange(store, resource, before, after);
 };
 
 const checkPreconditions = (resource: Resource, object: KubeObject, options: DeleteOptions): void => {
@@ -248,24 +259,27 @@ const checkPreconditions = (resource: Resource, object: KubeObject, options: Del
     );
 };
 
-const marked = (resource: Resource, object: KubeObject, graceSeconds: number): KubeObject => {
+const markForDeletion = (resource: Resource, object: KubeObject, graceSeconds: number): KubeObject => {
   const after = clone(object);
   if (after.metadata.deletionTimestamp === undefined && resource.generation !== 'none')
     after.metadata.generation = (after.metadata.generation ?? 0) + 1;
-  after.metadata.deletionTimestamp ??= timestamp();
+  after.metadata.deletionTimestamp ??= formatCurrentTimestamp();
   after.metadata.deletionGracePeriodSeconds ??= graceSeconds;
   return after;
 };
 
-const withFinalizers = (object: KubeObject, policy: string | undefined): KubeObject => {
-  const others = (object.metadata.finalizers ?? []).filter((finalizer) => finalizer !== FOREGROUND);
+const withPropagationFinalizers = (object: KubeObject, policy: string | undefined): KubeObject => {
+  const others = (object.metadata.finalizers ?? []).filter((finalizer) => finalizer !== FOREGROUND_FINALIZER);
   const kept = policy === undefined ? (object.metadata.finalizers ?? []) : others;
-  const finalizers = policy === 'Foreground' ? [...others, FOREGROUND] : kept;
+  const finalizers = policy === 'Foreground' ? [...others, FOREGROUND_FINALIZER] : kept;
   const { finalizers: _before, ...metadata } = object.metadata;
   return { ...object, metadata: { ...metadata, ...(finalizers.length > 0 && { finalizers }) } };
 };
 
-/** The object as it is marked for deletion, or `gone` when nothing keeps it. Dependents are the garbage collector's. */
+/**
+ * Deletes an object, or only marks it for deletion if a finalizer or a kubelet holds it. Dependents are left to the
+ * garbage collector.
+ */
 export const remove = (
   store: Store,
   resource: Resource,
@@ -273,17 +287,17 @@ export const remove = (
   options: DeleteOptions = {},
 ): { readonly object: KubeObject; readonly gone: boolean } => {
   checkPreconditions(resource, object, options);
-  const wanted = withFinalizers(object, options.propagationPolicy);
-  const waits = isServing(wanted) && options.gracePeriodSeconds !== 0;
-  const gone = !waits && !wanted.metadata.finalizers?.length;
-  if (options.dryRun) return { object: wanted, gone };
+  const desired = withPropagationFinalizers(object, options.propagationPolicy);
+  const waitsForKubelet = isScheduledPod(desired) && options.gracePeriodSeconds !== 0;
+  const gone = !waitsForKubelet && !desired.metadata.finalizers?.length;
+  if (options.dryRun) return { object: desired, gone };
   if (gone) {
-    store.objects.delete(keyOf(resource, object.metadata.namespace ?? '', object.metadata.name));
-    const revision = nextRevision(store);
-    const last = { ...wanted, metadata: { ...wanted.metadata, resourceVersion: String(revision) } };
-    emit(store, { type: 'DELETED', resource, object: last, before: object, revision });
-    return { object: last, gone };
+    store.objects.delete(buildStoreKey(resource, object.metadata.namespace ?? '', object.metadata.name));
+    const revision = advanceRevision(store);
+    const deleted = { ...desired, metadata: { ...desired.metadata, resourceVersion: String(revision) } };
+    emitStoreEvent(store, { type: 'DELETED', resource, object: deleted, before: object, revision });
+    return { object: deleted, gone };
   }
-  const after = marked(resource, wanted, waits ? (options.gracePeriodSeconds ?? 30) : 0);
-  return { object: sameJson(after, object) ? object : put(store, resource, object, after), gone };
+  const after = markForDeletion(resource, desired, waitsForKubelet ? (options.gracePeriodSeconds ?? 30) : 0);
+  return { object: sameJson(after, object) ? object : commitObjectChange(store, resource, object, after), gone };
 };

@@ -5,80 +5,99 @@ import { matchesSelector } from './selectors.ts';
 import type { Cause } from './status.ts';
 import { ApiError, badRequest, invalid } from './status.ts';
 
-const SUBDOMAIN =
+const INVALID_SUBDOMAIN_MESSAGE =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
-const LABEL =
+const INVALID_DNS_LABEL_MESSAGE =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
-const LABEL_VALUE =
+const INVALID_LABEL_VALUE_MESSAGE =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
-const wrong = (field: string, value: unknown, message: string): Cause => ({
+const buildInvalidValueCause = (field: string, value: unknown, message: string): Cause => ({
   reason: 'FieldValueInvalid',
   message: `Invalid value: ${JSON.stringify(value)}: ${message}`,
   field,
 });
-const required = (field: string, detail = ''): Cause => ({
+const buildRequiredValueCause = (field: string, detail = ''): Cause => ({
   reason: 'FieldValueRequired',
   message: `Required value${detail === '' ? '' : `: ${detail}`}`,
   field,
 });
 
-const nameCauses = (resource: Resource, name: string): Cause[] => {
-  if (name === '') return [required('metadata.name', 'name or generateName is required')];
-  const label = resource.kind === 'Service' || resource.kind === 'Namespace';
-  const pattern = label
+const validateName = (resource: Resource, name: string): Cause[] => {
+  if (name === '') return [buildRequiredValueCause('metadata.name', 'name or generateName is required')];
+  const needsDnsLabel = resource.kind === 'Service' || resource.kind === 'Namespace';
+  const pattern = needsDnsLabel
     ? /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/
     : /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
-  const limit = label ? 63 : 253;
-  if (name.length > limit) return [wrong('metadata.name', name, `must be no more than ${limit} bytes`)];
-  return pattern.test(name) ? [] : [wrong('metadata.name', name, label ? LABEL : SUBDOMAIN)];
+  const limit = needsDnsLabel ? 63 : 253;
+  if (name.length > limit)
+    return [buildInvalidValueCause('metadata.name', name, `must be no more than ${limit} bytes`)];
+  return pattern.test(name)
+    ? []
+    : [
+        buildInvalidValueCause(
+          'metadata.name',
+          name,
+          needsDnsLabel ? INVALID_DNS_LABEL_MESSAGE : INVALID_SUBDOMAIN_MESSAGE,
+        ),
+      ];
 };
 
-const labelCauses = (labels: Readonly<Record<string, string>> | undefined, field: string): Cause[] =>
+const validateLabels = (labels: Readonly<Record<string, string>> | undefined, field: string): Cause[] =>
   Object.entries(labels ?? {}).flatMap(([key, value]) => {
     const name = key.slice(key.indexOf('/') + 1);
-    if (name.length > 63) return [wrong(field, key, 'name part must be no more than 63 characters')];
-    if (value.length > 63) return [wrong(field, value, 'must be no more than 63 characters')];
-    return /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/.test(value) ? [] : [wrong(field, value, LABEL_VALUE)];
+    if (name.length > 63) return [buildInvalidValueCause(field, key, 'name part must be no more than 63 characters')];
+    if (value.length > 63) return [buildInvalidValueCause(field, value, 'must be no more than 63 characters')];
+    return /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/.test(value)
+      ? []
+      : [buildInvalidValueCause(field, value, INVALID_LABEL_VALUE_MESSAGE)];
   });
 
-const deploymentCauses = (object: KubeObject): Cause[] => {
+const validateDeployment = (object: KubeObject): Cause[] => {
   const { replicas, selector, template } = viewSpec<Partial<WorkloadSpec>>(object);
   const labels = template?.metadata?.labels;
   const matches = selector !== undefined && matchesSelector(selector, labels);
   return [
     ...(replicas !== undefined && replicas < 0
-      ? [wrong('spec.replicas', replicas, 'must be greater than or equal to 0')]
+      ? [buildInvalidValueCause('spec.replicas', replicas, 'must be greater than or equal to 0')]
       : []),
-    ...(selector === undefined ? [required('spec.selector')] : []),
+    ...(selector === undefined ? [buildRequiredValueCause('spec.selector')] : []),
     ...(matches
       ? []
-      : [wrong('spec.template.metadata.labels', labels ?? {}, '`selector` does not match template `labels`')]),
-    ...labelCauses(labels, 'spec.template.labels'),
-    ...(template?.spec?.containers?.length ? [] : [required('spec.template.spec.containers')]),
+      : [
+          buildInvalidValueCause(
+            'spec.template.metadata.labels',
+            labels ?? {},
+            '`selector` does not match template `labels`',
+          ),
+        ]),
+    ...validateLabels(labels, 'spec.template.labels'),
+    ...(template?.spec?.containers?.length ? [] : [buildRequiredValueCause('spec.template.spec.containers')]),
   ];
 };
 
-const jobCauses = (object: KubeObject): Cause[] => {
+const validateJob = (object: KubeObject): Cause[] => {
   const { template } = viewSpec<Partial<WorkloadSpec>>(object);
-  const pods: Json | undefined = template?.spec as unknown as Json | undefined;
-  const policy = isObject(pods) ? pods['restartPolicy'] : undefined;
+  const podSpec: Json | undefined = template?.spec as unknown as Json | undefined;
+  const policy = isObject(podSpec) ? podSpec['restartPolicy'] : undefined;
   return [
-    ...(template?.spec?.containers?.length ? [] : [required('spec.template.spec.containers')]),
+    ...(template?.spec?.containers?.length ? [] : [buildRequiredValueCause('spec.template.spec.containers')]),
     ...(policy === 'OnFailure' || policy === 'Never'
       ? []
-      : [required('spec.template.spec.restartPolicy', 'valid values: "OnFailure", "Never"')]),
+      : [buildRequiredValueCause('spec.template.spec.restartPolicy', 'valid values: "OnFailure", "Never"')]),
   ];
 };
 
-const serviceCauses = (object: KubeObject): Cause[] => {
+const validateService = (object: KubeObject): Cause[] => {
   const ports = viewSpec<ServiceSpec>(object).ports ?? [];
   return ports.length < 2
     ? []
-    : ports.flatMap(({ name }, index) => (name === undefined ? [required(`spec.ports[${index}].name`)] : []));
+    : ports.flatMap(({ name }, index) =>
+        name === undefined ? [buildRequiredValueCause(`spec.ports[${index}].name`)] : [],
+      );
 };
 
-const routeCauses = (object: KubeObject): Cause[] =>
+const validateRouteWeights = (object: KubeObject): Cause[] =>
   (viewSpec<RouteSpec>(object).rules ?? []).flatMap((rule, ruleIndex) =>
     (rule.backendRefs ?? []).flatMap(({ weight }, index) => {
       const field = `spec.rules[${ruleIndex}].backendRefs[${index}].weight`;
@@ -92,76 +111,82 @@ const routeCauses = (object: KubeObject): Cause[] =>
           },
         ];
       }
-      if (weight > 1_000_000) return [wrong(field, weight, `${field} in body should be less than or equal to 1000000`)];
-      return weight < 0 ? [wrong(field, weight, `${field} in body should be greater than or equal to 0`)] : [];
+      if (weight > 1_000_000)
+        return [buildInvalidValueCause(field, weight, `${field} in body should be less than or equal to 1000000`)];
+      return weight < 0
+        ? [buildInvalidValueCause(field, weight, `${field} in body should be greater than or equal to 0`)]
+        : [];
     }),
   );
 
-const leaseCauses = (object: KubeObject): Cause[] => {
+const validateLease = (object: KubeObject): Cause[] => {
   const { leaseDurationSeconds: seconds } = viewSpec<{ leaseDurationSeconds?: number }>(object);
   return seconds !== undefined && seconds <= 0
-    ? [wrong('spec.leaseDurationSeconds', seconds, 'must be greater than 0')]
+    ? [buildInvalidValueCause('spec.leaseDurationSeconds', seconds, 'must be greater than 0')]
     : [];
 };
 
-interface Target {
+interface KnativeTrafficTarget {
   readonly revisionName?: string;
   readonly latestRevision?: boolean;
   readonly percent?: number;
 }
 
-/** pkg/apis/serving/v1/route_validation.go of knative/serving. */
-const knativeCauses = (object: KubeObject): Cause[] => {
-  const { traffic = [] } = viewSpec<{ traffic?: readonly Target[] }>(object);
+/** Validates `spec.traffic` like pkg/apis/serving/v1/route_validation.go of knative/serving. */
+const validateKnativeTraffic = (object: KubeObject): Cause[] => {
+  const { traffic = [] } = viewSpec<{ traffic?: readonly KnativeTrafficTarget[] }>(object);
   const sum = traffic.reduce((total, { percent = 0 }) => total + percent, 0);
   return [
-    ...(sum === 100 ? [] : [wrong('spec.traffic', sum, `Traffic targets sum to ${sum}, want 100`)]),
+    ...(sum === 100 ? [] : [buildInvalidValueCause('spec.traffic', sum, `Traffic targets sum to ${sum}, want 100`)]),
     ...traffic.flatMap(({ revisionName, latestRevision }, index) =>
       (revisionName !== undefined) === latestRevision
-        ? [wrong(`spec.traffic[${index}].latestRevision`, latestRevision, 'may not set revisionName')]
+        ? [buildInvalidValueCause(`spec.traffic[${index}].latestRevision`, latestRevision, 'may not set revisionName')]
         : [],
     ),
   ];
 };
 
-const BY_KIND: Readonly<Record<string, (object: KubeObject) => Cause[]>> = {
-  'Service serving.knative.dev': knativeCauses,
-  Deployment: deploymentCauses,
-  Job: jobCauses,
-  Service: serviceCauses,
-  HTTPRoute: routeCauses,
-  GRPCRoute: routeCauses,
-  Lease: leaseCauses,
+const VALIDATORS_BY_KIND: Readonly<Record<string, (object: KubeObject) => Cause[]>> = {
+  'Service serving.knative.dev': validateKnativeTraffic,
+  Deployment: validateDeployment,
+  Job: validateJob,
+  Service: validateService,
+  HTTPRoute: validateRouteWeights,
+  GRPCRoute: validateRouteWeights,
+  Lease: validateLease,
 };
 
-/** Throws 422 with all causes. `before` is null for a creation. */
+/** Throws a 422 that lists every validation error. `before` is null when the object is created. */
 export const validate = (resource: Resource, object: KubeObject, before: KubeObject | null): void => {
   const { name, labels, uid } = object.metadata;
-  const causes = [...nameCauses(resource, name ?? ''), ...labelCauses(labels, 'metadata.labels')];
+  const causes = [...validateName(resource, name ?? ''), ...validateLabels(labels, 'metadata.labels')];
   if (before !== null && uid !== undefined && uid !== before.metadata.uid)
-    causes.push(wrong('metadata.uid', uid, 'field is immutable'));
+    causes.push(buildInvalidValueCause('metadata.uid', uid, 'field is immutable'));
   if (causes.length === 0 || !resource.custom) {
-    const known = `${resource.kind} ${resource.group}`;
-    causes.push(...(BY_KIND[known in BY_KIND ? known : resource.kind]?.(object) ?? []));
+    const qualifiedKind = `${resource.kind} ${resource.group}`;
+    causes.push(
+      ...(VALIDATORS_BY_KIND[qualifiedKind in VALIDATORS_BY_KIND ? qualifiedKind : resource.kind]?.(object) ?? []),
+    );
   }
   if (before !== null && resource.kind === 'Deployment') {
     const selector = viewSpec<WorkloadSpec>(object).selector;
     if (!sameJson(selector, viewSpec<WorkloadSpec>(before).selector))
-      causes.push(wrong('spec.selector', selector, 'field is immutable'));
+      causes.push(buildInvalidValueCause('spec.selector', selector, 'field is immutable'));
   }
   if (before !== null && resource.kind === 'Job') {
     const { template } = viewSpec<Partial<WorkloadSpec>>(object);
     if (!sameJson(template, viewSpec<Partial<WorkloadSpec>>(before).template))
-      causes.push(wrong('spec.template', template, 'field is immutable'));
+      causes.push(buildInvalidValueCause('spec.template', template, 'field is immutable'));
   }
   if (causes.length > 0) throw invalid(resource, name ?? '', causes);
 };
 
-const unknownFields = (resource: Resource, object: KubeObject): string[] => {
+const listUnknownFields = (resource: Resource, object: KubeObject): string[] => {
   const top = Object.keys(object).filter((field) => !resource.topFields.includes(field));
   const { spec } = object;
-  const known = resource.specFields;
-  const inSpec = known === null || !isObject(spec) ? [] : Object.keys(spec).filter((field) => !known.includes(field));
+  const specFields = resource.specFields;
+  const inSpec =
+    specFields === null || !isObject(spec) ? [] : Object.keys(spec).filter((field) => !specFields.includes(field));
   const rules = resource.plural.endsWith('routes') ? (viewSpec<RouteSpec>(object).rules ?? []) : [];
   const backendFields = ['group', 'kind', 'name', 'namespace', 'port', 'weight', 'filters'];
   const inBackends = rules.flatMap((rule, ruleIndex) =>
@@ -174,9 +199,12 @@ const unknownFields = (resource: Resource, object: KubeObject): string[] => {
   return [...top, ...inSpec.map((field) => `spec.${field}`), ...inBackends];
 };
 
-/** Strict field validation, of the fields that a writer is likely to get wrong. A patch and a creation are refused differently. */
+/**
+ * Simulates strict field validation for the fields that a client is likely to get wrong. A patch gets 422, and a create
+ * or update gets 400.
+ */
 export const validateFields = (resource: Resource, object: KubeObject, verb: 'create' | 'update' | 'patch'): void => {
-  const unknown = unknownFields(resource, object).map((field) => `unknown field ${JSON.stringify(field)}`);
+  const unknown = listUnknownFields(resource, object).map((field) => `unknown field ${JSON.stringify(field)}`);
   if (unknown.length === 0) return;
   const message = `strict decoding error: ${unknown.join(', ')}`;
   const { kind } = resource;
@@ -197,14 +225,14 @@ export const validateFields = (resource: Resource, object: KubeObject, verb: 'cr
   });
 };
 
-/** Fields that the API server prunes because it does not know them. */
+/** Returns the object without its unknown fields, which the API server prunes. */
 export const pruned = (resource: Resource, object: KubeObject): KubeObject => {
   const kept = Object.fromEntries(Object.entries(object).filter(([field]) => resource.topFields.includes(field)));
   const { spec } = object;
-  const known = resource.specFields;
+  const specFields = resource.specFields;
   const fields: Json | undefined =
-    known === null || !isObject(spec)
+    specFields === null || !isObject(spec)
       ? spec
-      : Object.fromEntries(Object.entries(spec).filter(([field]) => known.includes(field)));
+      : Object.fromEntries(Object.entries(spec).filter(([field]) => specFields.includes(field)));
   return { ...kept, ...(fields !== undefined && { spec: fields }) } as KubeObject;
 };

@@ -7,17 +7,17 @@ import { ApiError, expired, statusBody } from './status.ts';
 import type { Store, StoreEvent } from './store.ts';
 import { list } from './store.ts';
 
-type Kind = 'ADDED' | 'MODIFIED' | 'DELETED';
+type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED';
 
-/** An object that starts or stops matching the selector appears and disappears for this watcher. */
-const kindFor = (event: StoreEvent, selects: (object: KubeObject) => boolean): Kind | null => {
-  const is = event.type !== 'DELETED' && selects(event.object);
-  const was = event.before !== null && selects(event.before);
-  if (is) return was ? 'MODIFIED' : 'ADDED';
-  return was ? 'DELETED' : null;
+/** An object that starts or stops matching the selector is reported to the watcher as ADDED or DELETED. */
+const getWatchEventType = (event: StoreEvent, selects: (object: KubeObject) => boolean): WatchEventType | null => {
+  const matchesNow = event.type !== 'DELETED' && selects(event.object);
+  const matchedBefore = event.before !== null && selects(event.before);
+  if (matchesNow) return matchedBefore ? 'MODIFIED' : 'ADDED';
+  return matchedBefore ? 'DELETED' : null;
 };
 
-const startOf = (target: Target): number | null => {
+const parseStartResourceVersion = (target: Target): number | null => {
   const text = target.query.get('resourceVersion') ?? '';
   if (text === '' || text === '0') return null;
   if (/^\d+$/.test(text)) return Number(text);
@@ -28,44 +28,48 @@ const startOf = (target: Target): number | null => {
   });
 };
 
-/** Streams one JSON event a line until the client leaves, `timeoutSeconds` pass or the server closes `open`. */
+/**
+ * Streams one JSON event per line until the client disconnects, `timeoutSeconds` pass, or the server closes
+ * `openWatches`.
+ */
 export const serveWatch = (
   store: Store,
   resource: Resource,
   target: Target,
   response: ServerResponse,
-  open: Set<ServerResponse>,
+  openWatches: Set<ServerResponse>,
 ): ServerResponse => {
   const selects = selectionOf(target);
-  const from = startOf(target);
-  const isOurs = ({ metadata }: KubeObject): boolean =>
+  const from = parseStartResourceVersion(target);
+  const isInWatchedNamespace = ({ metadata }: KubeObject): boolean =>
     target.namespace === '' || metadata.namespace === target.namespace;
-  const line = (type: string, object: JsonObject): boolean => response.write(`${JSON.stringify({ type, object })}\n`);
-  const tell = (event: StoreEvent): void => {
-    if (event.resource !== resource || !isOurs(event.object)) return;
-    const kind = kindFor(event, selects);
-    if (kind !== null) line(kind, present(event.object, target.apiVersion));
+  const writeEvent = (type: string, object: JsonObject): boolean =>
+    response.write(`${JSON.stringify({ type, object })}\n`);
+  const onStoreEvent = (event: StoreEvent): void => {
+    if (event.resource !== resource || !isInWatchedNamespace(event.object)) return;
+    const eventType = getWatchEventType(event, selects);
+    if (eventType !== null) writeEvent(eventType, present(event.object, target.apiVersion));
   };
   response.writeHead(200, { 'content-type': 'application/json' });
   response.flushHeaders();
   if (from !== null && from < store.counter.forgotten) {
-    line('ERROR', statusBody(expired(String(from), store.counter.forgotten)));
+    writeEvent('ERROR', statusBody(expired(String(from), store.counter.forgotten)));
     return response.end();
   }
   if (from === null) {
     for (const object of list(store, resource, target.namespace))
-      if (selects(object)) line('ADDED', present(object, target.apiVersion));
+      if (selects(object)) writeEvent('ADDED', present(object, target.apiVersion));
   } else {
-    store.history.filter(({ revision }) => revision > from).forEach(tell);
+    store.history.filter(({ revision }) => revision > from).forEach(onStoreEvent);
   }
-  store.listeners.add(tell);
-  open.add(response);
+  store.listeners.add(onStoreEvent);
+  openWatches.add(response);
   const seconds = Number(target.query.get('timeoutSeconds') ?? '0');
   const timer = seconds > 0 ? setTimeout(() => response.end(), seconds * 1000) : undefined;
   response.on('close', () => {
     clearTimeout(timer);
-    store.listeners.delete(tell);
-    open.delete(response);
+    store.listeners.delete(onStoreEvent);
+    openWatches.delete(response);
   });
   return response;
 };

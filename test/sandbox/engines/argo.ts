@@ -29,105 +29,119 @@ interface Spec {
   readonly strategy: { readonly canary: { readonly steps: readonly { pause?: { duration?: number } }[] } };
 }
 
-const HASH = 'rollouts-pod-template-hash';
+const HASH_LABEL = 'rollouts-pod-template-hash';
 const STEPS = WEIGHTS.flatMap((setWeight) => [{ setWeight }, { pause: { duration: STEP_MS / 1000 } }]);
-const FAILED =
+const ABORT_MESSAGE =
   'Rollout aborted update to revision 2: Metric "success" assessed Failed due to failed (1) > failureLimit (0)';
-const FRESH = { abort: null, promoteFull: null, pauseConditions: null, conditions: null };
+const CLEARED_STATUS_FIELDS = { abort: null, promoteFull: null, pauseConditions: null, conditions: null };
 
-/** `isRollbackWithinWindow` of argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go. */
-const isWithinWindow = (cluster: Cluster, player: Player, hash: string, stableHash: string): boolean => {
-  const sets = cluster.list('apps/v1', 'ReplicaSet', 'shop').map(({ metadata }) => metadata);
+/** Follows `isRollbackWithinWindow` in rollout/sync.go of argoproj/argo-rollouts 1.10.0-rc1. */
+const isWithinRollbackWindow = (cluster: Cluster, controller: Player, hash: string, stableHash: string): boolean => {
+  const replicaSets = cluster.list('apps/v1', 'ReplicaSet', 'shop').map(({ metadata }) => metadata);
   const [from = '', to = ''] = [hash, stableHash].map(
-    (one) => sets.find(({ labels }) => labels?.[HASH] === one)?.creationTimestamp,
+    (templateHash) => replicaSets.find(({ labels }) => labels?.[HASH_LABEL] === templateHash)?.creationTimestamp,
   );
-  const between = sets.filter(({ creationTimestamp: at = '' }) => from < at && at < to);
-  const { rollbackWindow } = viewSpec<{ rollbackWindow?: { revisions: number } }>(player.object());
+  const between = replicaSets.filter(({ creationTimestamp: at = '' }) => from < at && at < to);
+  const { rollbackWindow } = viewSpec<{ rollbackWindow?: { revisions: number } }>(controller.object());
   return from < to && between.length < (rollbackWindow?.revisions ?? 0);
 };
 
-const nextStatus = (cluster: Cluster, player: Player): object => {
-  const status = viewStatus<Status>(player.object());
-  const hash = hashOf(player.holder());
+const computeNextRolloutStatus = (cluster: Cluster, controller: Player): object => {
+  const status = viewStatus<Status>(controller.object());
+  const hash = hashOf(controller.holder());
   const { stableRS = hash, currentStepIndex: index = 0, pauseConditions: [pause] = [] } = status;
-  const done = { ...FRESH, currentPodHash: hash, stableRS: hash, currentStepIndex: STEPS.length, phase: 'Healthy' };
-  if (hash === stableRS) return done;
+  const healthyStatus = {
+    ...CLEARED_STATUS_FIELDS,
+    currentPodHash: hash,
+    stableRS: hash,
+    currentStepIndex: STEPS.length,
+    phase: 'Healthy',
+  };
+  if (hash === stableRS) return healthyStatus;
   if (hash !== status.currentPodHash)
-    return { ...FRESH, currentPodHash: hash, currentStepIndex: 0, phase: 'Progressing' };
-  if (isWithinWindow(cluster, player, hash, stableRS)) return done;
+    return { ...CLEARED_STATUS_FIELDS, currentPodHash: hash, currentStepIndex: 0, phase: 'Progressing' };
+  if (isWithinRollbackWindow(cluster, controller, hash, stableRS)) return healthyStatus;
   if (status.abort) return { currentStepIndex: 0, pauseConditions: null, phase: 'Degraded' };
-  if (viewSpec<{ paused?: boolean }>(player.object()).paused) return {};
-  if (status.promoteFull || index === STEPS.length) return done;
-  // At a pause step without its condition, somebody has resumed it.
+  if (viewSpec<{ paused?: boolean }>(controller.object()).paused) return {};
+  if (status.promoteFull || index === STEPS.length) return healthyStatus;
+  // A pause step without a pause condition means that the Rollout has been resumed.
   if (pause === undefined && index % 2 === 1) return { currentStepIndex: index + 1 };
   if (pause === undefined)
     return {
       currentStepIndex: index + 1,
       pauseConditions: [{ reason: 'CanaryPauseStep', startTime: new Date().toISOString() }],
     };
-  const { steps } = viewSpec<Spec>(player.object()).strategy.canary;
+  const { steps } = viewSpec<Spec>(controller.object()).strategy.canary;
   if (steps[index]?.pause?.duration === undefined || Date.now() - Date.parse(pause.startTime) < STEP_MS) return {};
-  return isBad(player.holder())
-    ? { abort: true, conditions: [{ type: 'Progressing', reason: 'RolloutAborted', message: FAILED }] }
+  return isBad(controller.holder())
+    ? { abort: true, conditions: [{ type: 'Progressing', reason: 'RolloutAborted', message: ABORT_MESSAGE }] }
     : { currentStepIndex: index + 1, pauseConditions: null };
 };
 
-/** Without a router: one pod beside four, then two beside two. */
-const podsOf = (hash: string | undefined, status: Partial<Status>): number => {
-  const isOpen = status.currentPodHash !== status.stableRS && status.abort !== true;
-  const isHalf = isOpen && (status.currentStepIndex ?? 0) >= 2;
+/** Without a router, Argo runs one canary pod and four stable pods at the first step, and two of each at the second. */
+const computeReplicaSetSize = (hash: string | undefined, status: Partial<Status>): number => {
+  const isInProgress = status.currentPodHash !== status.stableRS && status.abort !== true;
+  const isHalf = isInProgress && (status.currentStepIndex ?? 0) >= 2;
   if (hash === status.stableRS) return isHalf ? 2 : 4;
-  return isOpen && hash === status.currentPodHash ? 1 + Number(isHalf) : 0;
+  return isInProgress && hash === status.currentPodHash ? 1 + Number(isHalf) : 0;
 };
 
-const tick = (cluster: Cluster, player: Player): void => {
-  const hash = hashOf(player.holder());
-  const labels = { app: 'checkout', [HASH]: hash };
+const reconcileArgoRollout = (cluster: Cluster, controller: Player): void => {
+  const hash = hashOf(controller.holder());
+  const labels = { app: 'checkout', [HASH_LABEL]: hash };
   const metadata = {
     name: `checkout-${hash}`,
     namespace: 'shop',
     labels,
-    ownerReferences: [controllerReference(player.object())],
+    ownerReferences: [controllerReference(controller.object())],
   };
   const spec = {
     replicas: 0,
     selector: { matchLabels: labels },
-    template: merged(templateIn(player.holder()), { metadata: { labels } }),
+    template: merged(templateIn(controller.holder()), { metadata: { labels } }),
   };
   if (cluster.get('apps/v1', 'ReplicaSet', 'shop', metadata.name) === null)
     cluster.apply([{ apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec }]);
   const observed = {
-    observedGeneration: String(player.object().metadata.generation),
-    ...(player.holder().kind === 'Deployment' && {
-      workloadObservedGeneration: String(player.holder().metadata.generation),
+    observedGeneration: String(controller.object().metadata.generation),
+    ...(controller.holder().kind === 'Deployment' && {
+      workloadObservedGeneration: String(controller.holder().metadata.generation),
     }),
   };
-  change(cluster, player.object(), { status: { ...nextStatus(cluster, player), ...observed } });
-  for (const one of cluster.list('apps/v1', 'ReplicaSet', 'shop'))
-    change(cluster, one, {
-      spec: { replicas: podsOf(one.metadata.labels?.[HASH], viewStatus<Status>(player.object())) },
+  change(cluster, controller.object(), { status: { ...computeNextRolloutStatus(cluster, controller), ...observed } });
+  for (const replicaSet of cluster.list('apps/v1', 'ReplicaSet', 'shop'))
+    change(cluster, replicaSet, {
+      spec: {
+        replicas: computeReplicaSetSize(
+          replicaSet.metadata.labels?.[HASH_LABEL],
+          viewStatus<Status>(controller.object()),
+        ),
+      },
     });
 };
 
-/** `isReferred`: the template stands in a Deployment. */
-export const playArgo = (cluster: Cluster, isReferred = false): Player => {
+/**
+ * Starts a mock Argo Rollouts controller. With `usesWorkloadRef`, the pod template is in a Deployment that the Rollout
+ * references.
+ */
+export const playArgo = (cluster: Cluster, usesWorkloadRef = false): Player => {
   const [deployment = {}, ...others] = shopObjects({ replicas: 0 });
   const reference = {
     template: null,
     selector: null,
     workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
   };
-  const spec = { replicas: 4, strategy: { canary: { steps: STEPS } }, ...(isReferred ? reference : {}) };
+  const spec = { replicas: 4, strategy: { canary: { steps: STEPS } }, ...(usesWorkloadRef ? reference : {}) };
   const rollout = merged(deployment, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', spec });
-  cluster.apply([rollout, ...others, ...(isReferred ? [deployment] : [])]);
+  cluster.apply([rollout, ...others, ...(usesWorkloadRef ? [deployment] : [])]);
   const object = getter(cluster, rollout.apiVersion, 'Rollout');
-  const player: Player = {
+  const controller: Player = {
     isDown: false,
     object,
-    holder: isReferred ? getter(cluster, 'apps/v1', 'Deployment') : object,
+    holder: usesWorkloadRef ? getter(cluster, 'apps/v1', 'Deployment') : object,
     stableImage: () =>
       imageIn(getter(cluster, 'apps/v1', 'ReplicaSet', `checkout-${viewStatus<Status>(object()).stableRS}`)()),
   };
-  tick(cluster, player);
-  return every(cluster, 2_000, player, () => tick(cluster, player));
+  reconcileArgoRollout(cluster, controller);
+  return every(cluster, 2_000, controller, () => reconcileArgoRollout(cluster, controller));
 };

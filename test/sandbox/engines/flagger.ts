@@ -1,4 +1,4 @@
-// Follows fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go and spec.go.
+// Simulates Flagger, based on pkg/controller/scheduler.go, pkg/canary/status.go and spec.go of fluxcd/flagger 1.44.
 
 import { controllerReference, timestamp } from '../cluster/context.ts';
 import type { Cluster } from '../cluster/index.ts';
@@ -35,7 +35,7 @@ interface Spec {
   readonly analysis: { readonly stepWeights?: readonly number[] };
 }
 
-const THRESHOLD = 2;
+const MAX_FAILED_CHECKS = 2;
 
 const CANARY = {
   apiVersion: 'flagger.app/v1beta1',
@@ -46,17 +46,23 @@ const CANARY = {
     targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
     analysis: {
       interval: `${STEP_MS / 1000}s`,
-      threshold: THRESHOLD,
+      threshold: MAX_FAILED_CHECKS,
       stepWeights: WEIGHTS,
       metrics: [{ name: 'request-success-rate', thresholdRange: { min: 70 } }],
     },
   },
 };
 
-const primaryIn = (cluster: Cluster) => getter(cluster, 'apps/v1', 'Deployment', 'checkout-primary')();
+const getPrimaryDeployment = (cluster: Cluster) => getter(cluster, 'apps/v1', 'Deployment', 'checkout-primary')();
 
-/** With the route and the target's pods as the phase has them. */
-const enter = (cluster: Cluster, player: Player, phase: string, weight: number, more: Partial<Status> = {}): void => {
+/** Sets the Canary's phase, together with the route's weights and the target's replicas for that phase. */
+const enterFlaggerPhase = (
+  cluster: Cluster,
+  controller: Player,
+  phase: string,
+  weight: number,
+  extraStatus: Partial<Status> = {},
+): void => {
   const backendRefs = [
     { name: 'checkout-primary', port: 80, weight: 100 - weight },
     { name: 'checkout-canary', port: 80, weight },
@@ -64,100 +70,121 @@ const enter = (cluster: Cluster, player: Player, phase: string, weight: number, 
   change(cluster, getter(cluster, 'gateway.networking.k8s.io/v1', 'HTTPRoute')(), {
     spec: { rules: [{ backendRefs }] },
   });
-  change(cluster, player.holder(), { spec: { replicas: phase.endsWith('ing') ? 2 : 0 } }, 'flagger');
-  const isTurn = viewStatus<Status>(player.object()).phase !== phase;
-  const turn = isTurn ? { conditions: [{ type: 'Promoted', reason: phase, lastUpdateTime: timestamp() }] } : {};
-  change(cluster, player.object(), {
-    status: { phase, canaryWeight: weight, iterations: 0, lastTransitionTime: timestamp(), ...turn, ...more },
+  change(cluster, controller.holder(), { spec: { replicas: phase.endsWith('ing') ? 2 : 0 } }, 'flagger');
+  const isPhaseChange = viewStatus<Status>(controller.object()).phase !== phase;
+  const conditionUpdate = isPhaseChange
+    ? { conditions: [{ type: 'Promoted', reason: phase, lastUpdateTime: timestamp() }] }
+    : {};
+  change(cluster, controller.object(), {
+    status: {
+      phase,
+      canaryWeight: weight,
+      iterations: 0,
+      lastTransitionTime: timestamp(),
+      ...conditionUpdate,
+      ...extraStatus,
+    },
   });
 };
 
-const complain = (cluster: Cluster, player: Player): void =>
+const emitHaltEvent = (cluster: Cluster, controller: Player): void =>
   cluster.apply([
     {
       ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: 'halt', namespace: 'shop' }, type: 'Warning' },
-      involvedObject: { uid: player.object().metadata.uid },
+      involvedObject: { uid: controller.object().metadata.uid },
       message: 'Halt checkout.shop advancement success rate 50.00% < 70%',
       lastTimestamp: timestamp(),
     },
   ]);
 
-/** The ConfigMap `checkout`, if there is one, stands for those that the pods mount. */
-const configIn = (cluster: Cluster) => cluster.get('v1', 'ConfigMap', 'shop', 'checkout');
+/** The ConfigMap `checkout`, if it exists, represents all ConfigMaps that the pods mount. */
+const findTrackedConfigMap = (cluster: Cluster) => cluster.get('v1', 'ConfigMap', 'shop', 'checkout');
 
-/** What `SyncStatus` writes. */
-const synced = (cluster: Cluster, player: Player): Partial<Status> => {
-  const data = configIn(cluster)?.['data'];
+/** Returns the status fields that Flagger's `SyncStatus` writes. */
+const buildSyncedStatus = (cluster: Cluster, controller: Player): Partial<Status> => {
+  const data = findTrackedConfigMap(cluster)?.['data'];
   const tracked = data === undefined ? {} : { trackedConfigs: { 'configmap/checkout': JSON.stringify(data) } };
-  return { lastAppliedSpec: hashOf(player.holder()), failedChecks: 0, ...tracked };
+  return { lastAppliedSpec: hashOf(controller.holder()), failedChecks: 0, ...tracked };
 };
 
-const promote = (cluster: Cluster, player: Player): void => {
-  const { metadata, spec } = templateIn(player.holder());
-  const dropped = Object.keys(templateIn(primaryIn(cluster)).metadata?.annotations ?? {}).map((key) => [key, null]);
+const copyTemplateToPrimary = (cluster: Cluster, controller: Player): void => {
+  const { metadata, spec } = templateIn(controller.holder());
+  const dropped = Object.keys(templateIn(getPrimaryDeployment(cluster)).metadata?.annotations ?? {}).map((key) => [
+    key,
+    null,
+  ]);
   const annotations = { ...Object.fromEntries(dropped), ...metadata?.annotations, 'flagger-id': timestamp() };
   const labels = { ...metadata?.labels, app: 'checkout-primary' };
-  change(cluster, primaryIn(cluster), { spec: { template: { metadata: { labels, annotations }, spec } } });
+  change(cluster, getPrimaryDeployment(cluster), { spec: { template: { metadata: { labels, annotations }, spec } } });
 };
 
-const analyse = (cluster: Cluster, player: Player, meshProvider: string): void => {
-  const { provider = meshProvider, analysis } = viewSpec<Spec>(player.object());
-  const { canaryWeight: weight = 0, failedChecks = 0, iterations = 0 } = viewStatus<Status>(player.object());
-  const stay = (at: number, more?: Partial<Status>): void => enter(cluster, player, 'Progressing', at, more);
+const runFlaggerAnalysis = (cluster: Cluster, controller: Player, meshProvider: string): void => {
+  const { provider = meshProvider, analysis } = viewSpec<Spec>(controller.object());
+  const { canaryWeight: weight = 0, failedChecks = 0, iterations = 0 } = viewStatus<Status>(controller.object());
+  const keepProgressing = (newWeight: number, extraStatus?: Partial<Status>): void =>
+    enterFlaggerPhase(cluster, controller, 'Progressing', newWeight, extraStatus);
   const isRouterless = provider === 'kubernetes';
-  const next = isRouterless ? undefined : analysis.stepWeights?.find((one) => one > weight);
-  if (weight + iterations > 0 && [player.holder(), configIn(cluster)].some((one) => one !== null && isBad(one))) {
-    complain(cluster, player);
-    stay(weight, { failedChecks: failedChecks + 1, iterations });
-  } else if (isRouterless && iterations <= 10) stay(0, { iterations: iterations + 1 });
-  else if (next !== undefined) stay(next);
+  const next = isRouterless ? undefined : analysis.stepWeights?.find((stepWeight) => stepWeight > weight);
+  if (
+    weight + iterations > 0 &&
+    [controller.holder(), findTrackedConfigMap(cluster)].some((object) => object !== null && isBad(object))
+  ) {
+    emitHaltEvent(cluster, controller);
+    keepProgressing(weight, { failedChecks: failedChecks + 1, iterations });
+  } else if (isRouterless && iterations <= 10) keepProgressing(0, { iterations: iterations + 1 });
+  else if (next !== undefined) keepProgressing(next);
   else if (isRouterless || analysis.stepWeights !== undefined) {
-    promote(cluster, player);
-    enter(cluster, player, 'Promoting', weight, { iterations });
+    copyTemplateToPrimary(cluster, controller);
+    enterFlaggerPhase(cluster, controller, 'Promoting', weight, { iterations });
   }
 };
 
-const tick = (cluster: Cluster, player: Player, meshProvider: string): void => {
-  const { suspend, skipAnalysis } = viewSpec<Spec>(player.object());
-  const { phase = '', failedChecks = 0, ...last } = viewStatus<Status>(player.object());
-  const now = synced(cluster, player);
-  const to = (next: string, more: Partial<Status>): void => enter(cluster, player, next, 0, more);
+const reconcileFlaggerCanary = (cluster: Cluster, controller: Player, meshProvider: string): void => {
+  const { suspend, skipAnalysis } = viewSpec<Spec>(controller.object());
+  const { phase = '', failedChecks = 0, ...last } = viewStatus<Status>(controller.object());
+  const syncedStatus = buildSyncedStatus(cluster, controller);
+  const enterPhase = (next: string, extraStatus: Partial<Status>): void =>
+    enterFlaggerPhase(cluster, controller, next, 0, extraStatus);
   const isNew =
-    ![last.lastAppliedSpec, last.lastPromotedSpec].includes(now.lastAppliedSpec) ||
-    JSON.stringify(now.trackedConfigs) !== JSON.stringify(last.trackedConfigs);
+    ![last.lastAppliedSpec, last.lastPromotedSpec].includes(syncedStatus.lastAppliedSpec) ||
+    JSON.stringify(syncedStatus.trackedConfigs) !== JSON.stringify(last.trackedConfigs);
   const promoted = { lastPromotedSpec: last.lastAppliedSpec ?? '' };
   if (suspend) return;
-  if (phase === 'Promoting') to('Succeeded', promoted);
-  else if (isNew) to('Progressing', now);
-  else if (phase === 'Failed' || failedChecks >= THRESHOLD) to('Failed', now);
+  if (phase === 'Promoting') enterPhase('Succeeded', promoted);
+  else if (isNew) enterPhase('Progressing', syncedStatus);
+  else if (phase === 'Failed' || failedChecks >= MAX_FAILED_CHECKS) enterPhase('Failed', syncedStatus);
   else if (phase !== 'Progressing') return;
   else if (skipAnalysis) {
-    promote(cluster, player);
-    to('Succeeded', promoted);
-  } else analyse(cluster, player, meshProvider);
+    copyTemplateToPrimary(cluster, controller);
+    enterPhase('Succeeded', promoted);
+  } else runFlaggerAnalysis(cluster, controller, meshProvider);
 };
 
-/** `meshProvider`: the controller's flag, for a Canary without `spec.provider`. */
+/**
+ * Starts a mock Flagger. `meshProvider` is the controller's flag, which applies to a Canary without `spec.provider`.
+ */
 export const playFlagger = (cluster: Cluster, meshProvider = 'istio'): Player => {
   const [target = {}, service = {}, route = {}] = shopObjects({ replicas: 0 });
   const [primary = {}, primaryService = {}] = shopObjects({ name: 'checkout-primary', replicas: 2 });
   cluster.apply([CANARY, target]);
-  const player: Player = {
+  const controller: Player = {
     isDown: false,
     object: getter(cluster, CANARY.apiVersion, 'Canary'),
     holder: getter(cluster, 'apps/v1', 'Deployment'),
-    stableImage: () => imageIn(primaryIn(cluster)),
+    stableImage: () => imageIn(getPrimaryDeployment(cluster)),
   };
-  const made = [
-    merged(primary, { spec: { template: { spec: templateIn(player.holder()).spec } } }),
+  const generatedObjects = [
+    merged(primary, { spec: { template: { spec: templateIn(controller.holder()).spec } } }),
     merged(service, { metadata: { name: 'checkout-canary' } }),
     primaryService,
     route,
   ];
   cluster.apply(
-    made.map((one) => merged(one, { metadata: { ownerReferences: [controllerReference(player.object())] } })),
+    generatedObjects.map((object) =>
+      merged(object, { metadata: { ownerReferences: [controllerReference(controller.object())] } }),
+    ),
   );
-  const hash = hashOf(player.holder());
-  enter(cluster, player, 'Initialized', 0, { lastAppliedSpec: hash, lastPromotedSpec: hash });
-  return every(cluster, STEP_MS, player, () => tick(cluster, player, meshProvider));
+  const hash = hashOf(controller.holder());
+  enterFlaggerPhase(cluster, controller, 'Initialized', 0, { lastAppliedSpec: hash, lastPromotedSpec: hash });
+  return every(cluster, STEP_MS, controller, () => reconcileFlaggerCanary(cluster, controller, meshProvider));
 };

@@ -6,12 +6,15 @@ import { mergePatch } from '../cluster/patch.ts';
 import { resourceOfKind } from '../cluster/resources.ts';
 import { update } from '../cluster/store.ts';
 
-/** The fields that a controller writes for the app `shop/checkout`, at 20 and 50 %. Its own check fails `bad50`, in an image, a variable or a ConfigMap. */
+/**
+ * A mock of Flagger or Argo Rollouts that releases `shop/checkout` in steps of 20% and 50%. Its analysis fails if an
+ * image, an environment variable or a ConfigMap contains `bad50`.
+ */
 export interface Player {
-  /** While set, it does nothing. */
+  /** While set, the controller does nothing. */
   isDown: boolean;
   object(): KubeObject;
-  /** What has the pod template. */
+  /** Returns the object that holds the pod template. */
   holder(): KubeObject;
   stableImage(): string;
 }
@@ -35,25 +38,25 @@ export const hashOf = (object: KubeObject): string => {
 export const getter =
   (cluster: Cluster, apiVersion: string, kind: string, name = 'checkout') =>
   (): KubeObject => {
-    const found = cluster.get(apiVersion, kind, 'shop', name);
-    if (found === null) throw new Error(`${kind} ${name} is not there`);
-    return found;
+    const object = cluster.get(apiVersion, kind, 'shop', name);
+    if (object === null) throw new Error(`${kind} ${name} is not there`);
+    return object;
   };
 
 export const merged = (object: object, patch: object): KubeObject =>
   mergePatch(asJson(object), asJson(patch)) as unknown as KubeObject;
 
-/** A merge patch, of the status if it has one. */
+/** Applies a merge patch to a stored object. A patch with a `status` goes to the status subresource. */
 export const change = ({ context }: Cluster, object: KubeObject, patch: object, manager = 'unknown'): void => {
   const resource = resourceOfKind(object.apiVersion, object.kind);
   if (resource !== undefined)
     update(context.store, resource, object, merged(object, patch), { statusOnly: 'status' in patch, manager });
 };
 
-export const every = (cluster: Cluster, ms: number, player: Player, tick: () => void): Player => {
+export const every = (cluster: Cluster, ms: number, controller: Player, tick: () => void): Player => {
   later(cluster.context, ms, () => {
-    if (!player.isDown) tick();
-    every(cluster, ms, player, tick);
+    if (!controller.isDown) tick();
+    every(cluster, ms, controller, tick);
   });
-  return player;
+  return controller;
 };

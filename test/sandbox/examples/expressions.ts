@@ -1,18 +1,25 @@
-// GitHub's expressions, as far as the examples use them. Only for the workflows of this repository: they run as JavaScript.
+// Evaluates the subset of GitHub Actions expressions that the examples use. They run as JavaScript, so use this only
+// for the workflows of this repository.
 // https://docs.github.com/en/actions/reference/workflows-and-actions/expressions
 
 export type Contexts = Readonly<Record<string, unknown>>;
 
-const lower = (value: unknown): string => String(value ?? '').toLowerCase();
+const toLowerCaseString = (value: unknown): string => String(value ?? '').toLowerCase();
 
 const FUNCTIONS = {
   fromJSON: JSON.parse,
-  startsWith: (value: unknown, start: unknown): boolean => lower(value).startsWith(lower(start)),
-  contains: (within: unknown, value: unknown): boolean =>
-    (Array.isArray(within) ? within.map(lower) : lower(within)).includes(lower(value)),
+  startsWith: (value: unknown, start: unknown): boolean =>
+    toLowerCaseString(value).startsWith(toLowerCaseString(start)),
+  contains: (container: unknown, value: unknown): boolean =>
+    (Array.isArray(container) ? container.map(toLowerCaseString) : toLowerCaseString(container)).includes(
+      toLowerCaseString(value),
+    ),
 };
 
-/** A property of a missing object is empty, and a name may have hyphens. An unknown context or function throws. */
+/**
+ * A property of a missing object is empty, and a property name may contain hyphens. An unknown context or function
+ * throws.
+ */
 export const evaluate = (expression: string, contexts: Contexts): unknown => {
   const code = expression.replace(/'[^']*'|\.([A-Za-z_][\w-]*)/g, (token, name?: string) =>
     name === undefined ? token : `?.['${name}']`,
@@ -24,6 +31,6 @@ export const evaluate = (expression: string, contexts: Contexts): unknown => {
 export const interpolate = (value: unknown, contexts: Contexts): string =>
   String(value).replace(/\$\{\{(.*?)\}\}/gs, (_, expression: string) => String(evaluate(expression, contexts) ?? ''));
 
-/** An `if`, with or without braces. */
+/** Evaluates the `if` of a job or step, with or without `${{ }}`. */
 export const holds = (condition: string | undefined, contexts: Contexts): boolean =>
   condition === undefined || Boolean(evaluate(condition.replace(/^\$\{\{(.*)\}\}$/s, '$1'), contexts));

@@ -34,7 +34,9 @@ export const readExample = (name: string): Example => {
   return { name, path, manifests, rbac, workflows };
 };
 
-/** Every folder except the dashboards, so that one without the usual files fails instead of being skipped. */
+/**
+ * Reads every example folder except the dashboards. A folder that lacks the usual files fails instead of being skipped.
+ */
 export const allExamples = (): readonly Example[] =>
   [...new Set(globSync('*/*', { cwd: EXAMPLES_ROOT }).map(dirname))]
     .filter((name) => name !== 'dashboards')
@@ -44,10 +46,10 @@ export const allExamples = (): readonly Example[] =>
 /** The rules of the Roles that are bound to the ServiceAccount. A Role without a binding grants nothing. */
 export const grantedRules = (rbac: readonly RbacObject[]): readonly Rule[] => {
   const account = rbac.find(({ kind }) => kind === 'ServiceAccount')?.metadata;
-  const isAccount = ({ kind, name, namespace }: NonNullable<RbacObject['subjects']>[number]): boolean =>
+  const isServiceAccountSubject = ({ kind, name, namespace }: NonNullable<RbacObject['subjects']>[number]): boolean =>
     kind === 'ServiceAccount' && name === account?.name && namespace === account.namespace;
   return rbac
-    .filter(({ subjects }) => subjects?.some(isAccount))
+    .filter(({ subjects }) => subjects?.some(isServiceAccountSubject))
     .flatMap(({ roleRef, metadata: { namespace } }) =>
       rbac
         .filter(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)

@@ -5,7 +5,7 @@ import { type Contexts, evaluate, holds, interpolate } from './expressions.ts';
 import type { ShellResult } from './shell.ts';
 
 type Values = Readonly<Record<string, unknown>>;
-type Texts = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
 export interface Step {
   readonly id?: string;
@@ -21,7 +21,7 @@ export interface Job {
   readonly if?: string;
   readonly environment?: string;
   readonly strategy?: { readonly matrix: Readonly<Record<string, readonly unknown[] | string>> };
-  readonly outputs?: Texts;
+  readonly outputs?: StringMap;
   readonly steps: readonly Step[];
 }
 
@@ -32,43 +32,49 @@ export interface WorkflowFile {
 }
 
 export interface Runner {
-  /** One step of this action. */
-  action(inputs: Texts, isCheckedOut: boolean): Promise<RunResult>;
-  /** One `run` step. */
-  shell(script: string, env: Texts, isCheckedOut: boolean): ShellResult;
-  /** The decision of an environment's reviewers. */
+  /** Runs a step that uses this action. */
+  action(inputs: StringMap, isCheckedOut: boolean): Promise<RunResult>;
+  /** Runs a `run` step. */
+  shell(script: string, env: StringMap, isCheckedOut: boolean): ShellResult;
+  /** Resolves to true if the environment's reviewers approve the job. */
   review(environment: string): Promise<boolean>;
 }
 
-/** One run of the action. */
+/** The result of one run of the action, with the name of its job. */
 export interface StepRun extends RunResult {
   readonly job: string;
 }
 
 interface JobResult {
   readonly runs: readonly RunResult[];
-  readonly outputs: Texts;
+  readonly outputs: StringMap;
 }
 
-const interpolateAll = (values: Values | undefined, contexts: Contexts): Texts =>
+const interpolateAll = (values: Values | undefined, contexts: Contexts): StringMap =>
   Object.fromEntries(Object.entries(values ?? {}).map(([name, value]) => [name, interpolate(value, contexts)]));
 
-/** A list, or an expression such as `fromJSON(…)`. GitHub fails a job whose matrix has an empty list. */
-const valuesOf = (values: readonly unknown[] | string, contexts: Contexts): readonly unknown[] => {
+/**
+ * A matrix dimension is a list, or an expression such as `fromJSON(…)`. GitHub fails a job whose matrix has an empty
+ * list.
+ */
+const resolveMatrixValues = (values: readonly unknown[] | string, contexts: Contexts): readonly unknown[] => {
   const list = typeof values === 'string' ? evaluate(values.replace(/^\$\{\{(.*)\}\}$/s, '$1'), contexts) : values;
   if (!Array.isArray(list) || list.length === 0) throw new Error(`The matrix has no values: ${JSON.stringify(list)}`);
   return list;
 };
 
-const combinations = ({ strategy }: Job, contexts: Contexts): readonly Values[] =>
+const expandMatrix = ({ strategy }: Job, contexts: Contexts): readonly Values[] =>
   Object.entries(strategy?.matrix ?? {}).reduce<readonly Values[]>(
-    (all, [key, values]) => all.flatMap((one) => valuesOf(values, contexts).map((value) => ({ ...one, [key]: value }))),
+    (combinations, [key, values]) =>
+      combinations.flatMap((combination) =>
+        resolveMatrixValues(values, contexts).map((value) => ({ ...combination, [key]: value })),
+      ),
     [{}],
   );
 
-const runJob = async (job: Job, given: Contexts, runner: Runner): Promise<JobResult> => {
+const runJob = async (job: Job, baseContexts: Contexts, runner: Runner): Promise<JobResult> => {
   const steps: Record<string, ShellResult> = {};
-  const contexts = { ...given, steps };
+  const contexts = { ...baseContexts, steps };
   const runs: RunResult[] = [];
   let isCheckedOut = false;
   for (const step of job.steps) {
@@ -88,20 +94,24 @@ const runJob = async (job: Job, given: Contexts, runner: Runner): Promise<JobRes
   return { runs, outputs: interpolateAll(job.outputs, contexts) };
 };
 
-export const runWorkflow = async (workflow: WorkflowFile, given: Contexts, runner: Runner): Promise<StepRun[]> => {
-  /** Only the jobs that succeeded. */
+export const runWorkflow = async (
+  workflow: WorkflowFile,
+  baseContexts: Contexts,
+  runner: Runner,
+): Promise<StepRun[]> => {
+  /** The `needs` context, which holds only the jobs that succeeded. */
   const needs: Record<string, Pick<JobResult, 'outputs'>> = {};
-  const contexts = { ...given, needs };
-  const all: StepRun[] = [];
+  const contexts = { ...baseContexts, needs };
+  const stepRuns: StepRun[] = [];
   for (const [name, job] of Object.entries(workflow.jobs)) {
-    if (![job.needs ?? []].flat().every((one) => one in needs) || !holds(job.if, contexts)) continue;
+    if (![job.needs ?? []].flat().every((neededJob) => neededJob in needs) || !holds(job.if, contexts)) continue;
     if (job.environment !== undefined && !(await runner.review(job.environment))) continue;
     const results = await Promise.all(
-      combinations(job, contexts).map((matrix) => runJob(job, { ...contexts, matrix }, runner)),
+      expandMatrix(job, contexts).map((matrix) => runJob(job, { ...contexts, matrix }, runner)),
     );
     const runs = results.flatMap((result) => result.runs);
-    all.push(...runs.map((run) => ({ ...run, job: name })));
+    stepRuns.push(...runs.map((run) => ({ ...run, job: name })));
     if (runs.every(({ code }) => code === 0)) needs[name] = { outputs: results.at(-1)?.outputs ?? {} };
   }
-  return all;
+  return stepRuns;
 };

@@ -1,4 +1,5 @@
-// Plays a folder of examples/ as written: its manifests run the realistic app, and its workflows get only its RBAC permissions.
+// Runs a folder of examples/ unchanged. Its manifests run the realistic app, and its workflows get only the RBAC
+// permissions that it grants.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { App } from '../app/app.ts';
@@ -21,20 +22,27 @@ export const COMMIT = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 export const NEW_IMAGE = `ghcr.io/acme/checkout:${COMMIT}`;
 export const PULL = 7;
 
-/** The kinds that the sandbox has a data plane for, and whose metrics Prometheus has with each. */
-const EXPORTERS: Readonly<Record<string, Exporter>> = { HTTPRoute: 'pods', Ingress: 'nginx', VirtualService: 'istio' };
+/** The route kinds that the sandbox has a data plane for, and the exporter whose metrics Prometheus has for each. */
+const EXPORTERS_BY_ROUTE_KIND: Readonly<Record<string, Exporter>> = {
+  HTTPRoute: 'pods',
+  Ingress: 'nginx',
+  VirtualService: 'istio',
+};
 
-/** In addition to the sandbox's `monitoring/prometheus`: the Services of kube-prometheus-stack and of Istio's add-on. */
+/**
+ * The Prometheus Services of kube-prometheus-stack and of Istio's add-on, which are added to the sandbox's
+ * `monitoring/prometheus`.
+ */
 const PROMETHEUS_SERVICES = [
   ['monitoring', 'kube-prometheus-stack-prometheus'],
   ['istio-system', 'prometheus'],
 ] as const;
 
 export interface TriggerOptions {
-  /** Only this workflow file, as with "Run workflow". */
+  /** Runs only this workflow file, like the "Run workflow" button. */
   readonly file?: string;
   readonly actor?: string;
-  /** What `actions/checkout` provides. Default: the example's folder. */
+  /** The directory that `actions/checkout` provides. Defaults to the example's folder. */
   readonly workspace?: string;
   /** By default, reviewers approve at once. */
   readonly review?: Runner['review'];
@@ -60,7 +68,7 @@ const installPrometheus = ({ cluster, prometheus }: Sandbox): void => {
   }
 };
 
-const shellIn =
+const createShellStepRunner =
   (example: Example, { cluster }: Sandbox, kubeconfig: string, temp: string, workspace: string): Runner['shell'] =>
   (script, env, isCheckedOut) => {
     const user = { user: 'canary-rollout', rules: grantedRules(example.rbac) };
@@ -72,16 +80,18 @@ const shellIn =
     });
   };
 
-const triggerIn = (example: Example, sandbox: Sandbox, temp: string): Playing['trigger'] => {
+const createWorkflowTrigger = (example: Example, sandbox: Sandbox, temp: string): Playing['trigger'] => {
   const { cluster } = sandbox;
   const secrets = { KUBECONFIG: cluster.kubeconfig(cluster.token('canary-rollout', grantedRules(example.rbac))) };
   return async (event, { file, actor = 'mona', review = async () => true, workspace = example.path, onLine } = {}) => {
     const { inputs } = event.payload as { readonly inputs?: object };
     const github = { sha: event.sha ?? COMMIT, event: event.payload, event_name: event.name };
     const contexts = { secrets, inputs, github, runner: { temp } };
-    const shell = shellIn(example, sandbox, secrets.KUBECONFIG, temp, workspace);
-    const started = example.workflows.filter((one) => event.name in one.on && one.file === (file ?? one.file));
-    const runs = started.map((workflow) => {
+    const shell = createShellStepRunner(example, sandbox, secrets.KUBECONFIG, temp, workspace);
+    const triggeredWorkflows = example.workflows.filter(
+      (workflow) => event.name in workflow.on && workflow.file === (file ?? workflow.file),
+    );
+    const runs = triggeredWorkflows.map((workflow) => {
       const env = {
         // A hosted runner has no kubeconfig, and the sandbox's default is the admin's.
         KUBECONFIG: '',
@@ -89,9 +99,9 @@ const triggerIn = (example: Example, sandbox: Sandbox, temp: string): Playing['t
         GITHUB_TRIGGERING_ACTOR: actor,
         GITHUB_WORKFLOW_REF: `acme/checkout/.github/workflows/${workflow.file}@refs/heads/main`,
       };
-      const action: Runner['action'] = async (given, isCheckedOut) => {
+      const action: Runner['action'] = async (stepInputs, isCheckedOut) => {
         const run = await sandbox.run({
-          ...{ bundle: join(ROOT, 'dist/index.js'), inputs: given, event, env, timeoutMs: 6 * 3_600_000 },
+          ...{ bundle: join(ROOT, 'dist/index.js'), inputs: stepInputs, event, env, timeoutMs: 6 * 3_600_000 },
           ...(isCheckedOut && { workspace }),
           ...(onLine && { onLine }),
         });
@@ -104,32 +114,32 @@ const triggerIn = (example: Example, sandbox: Sandbox, temp: string): Playing['t
   };
 };
 
-const keyOf = ({ kind, metadata }: KubeObject): string => routeKey(kind, metadata.namespace ?? '', metadata.name);
+const getRouteKey = ({ kind, metadata }: KubeObject): string => routeKey(kind, metadata.namespace ?? '', metadata.name);
 
 /**
- * Runs `body` while users call the example's app, whose version of `commit` behaves as in the scenario. Further routes
- * lead to healthy apps of the same name. Needs virtual time.
+ * Runs `body` while users call the example's app. The version built from `commit` behaves as the scenario says. Any
+ * further route sends traffic to a healthy app with the route's name. Needs virtual time.
  */
 export const withExample = <Value>(
   example: Example,
   scenario: Scenario,
-  body: (playing: Playing) => Promise<Value>,
+  body: (running: Playing) => Promise<Value>,
   commit = COMMIT,
 ): Promise<Value> => {
-  const [route, ...others] = example.manifests.filter(({ kind }) => kind in EXPORTERS);
+  const [route, ...others] = example.manifests.filter(({ kind }) => kind in EXPORTERS_BY_ROUTE_KIND);
   const deployed = {
     objects: example.manifests.filter((object) => !isIstioGateway(object)),
     newImage: NEW_IMAGE.replace(COMMIT, commit),
-    route: route === undefined ? null : keyOf(route),
-    others: others.map((one) => ({ name: one.metadata.name, route: keyOf(one) })),
+    route: route === undefined ? null : getRouteKey(route),
+    others: others.map((otherRoute) => ({ name: otherRoute.metadata.name, route: getRouteKey(otherRoute) })),
   };
-  const exporter = EXPORTERS[route?.kind ?? ''] ?? 'pods';
+  const exporter = EXPORTERS_BY_ROUTE_KIND[route?.kind ?? ''] ?? 'pods';
   const github = { pulls: [{ number: PULL, headSha: commit }], roles: { mona: 'write' } } as const;
   const options = { seed: 1, github, namespaces: ['shop', 'istio-system'] };
   return withUsers({ ...scenario, exporter }, deployed, options, (sandbox, app) => {
     installPrometheus(sandbox);
     const temp = scratchFolder('canary-example-');
-    return body({ sandbox, app, trigger: triggerIn(example, sandbox, temp) }).finally(() =>
+    return body({ sandbox, app, trigger: createWorkflowTrigger(example, sandbox, temp) }).finally(() =>
       rmSync(temp, { recursive: true, force: true }),
     );
   });

@@ -1,4 +1,4 @@
-// Runs a workflow's `run:` step in a real bash. The call blocks, so virtual time stands still meanwhile.
+// Runs a workflow's `run:` step in a real bash. The call blocks, so virtual time does not advance while it runs.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -15,15 +15,18 @@ export interface ShellStep {
   readonly script: string;
   readonly env: Readonly<Record<string, string>>;
   readonly workspace: string;
-  /** `runner.temp` */
+  /** The directory that `runner.temp` names. */
   readonly temp: string;
   /** The only kubeconfig that kubectl accepts, and the Deployments that it may read. */
   readonly kubeconfig: string;
   readonly deployments: readonly KubeObject[];
 }
 
-/** The sandbox cannot answer a child process, so this mock reads a snapshot. It fails on any other command. */
-const KUBECTL = `#!/bin/bash
+/**
+ * The sandbox cannot serve a child process, so this mock kubectl reads a snapshot. It supports only the command that
+ * reads a Deployment's image.
+ */
+const MOCK_KUBECTL_SCRIPT = `#!/bin/bash
 state=$(dirname "$0")
 if [ ! -f "$KUBECONFIG" ] || [ "$(cat "$KUBECONFIG")" != "$(cat "$state/kubeconfig")" ]; then
   echo 'error: You must be logged in to the server (Unauthorized)' >&2; exit 1
@@ -34,13 +37,13 @@ fi
 [ ! -f "$state/$5_$3" ] || cat "$state/$5_$3"
 `;
 
-const installKubectl = (folder: string, { kubeconfig, deployments }: ShellStep): void => {
+const installMockKubectl = (folder: string, { kubeconfig, deployments }: ShellStep): void => {
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'kubectl'), KUBECTL, { mode: 0o755 });
+  writeFileSync(join(folder, 'kubectl'), MOCK_KUBECTL_SCRIPT, { mode: 0o755 });
   writeFileSync(join(folder, 'kubeconfig'), kubeconfig);
-  for (const one of deployments) {
-    const image = viewSpec<{ template: PodTemplate }>(one).template.spec.containers[0]?.image ?? '';
-    writeFileSync(join(folder, `${one.metadata.namespace}_${one.metadata.name}`), image);
+  for (const deployment of deployments) {
+    const image = viewSpec<{ template: PodTemplate }>(deployment).template.spec.containers[0]?.image ?? '';
+    writeFileSync(join(folder, `${deployment.metadata.namespace}_${deployment.metadata.name}`), image);
   }
 };
 
@@ -48,7 +51,7 @@ const installKubectl = (folder: string, { kubeconfig, deployments }: ShellStep):
 export const runShell = (step: ShellStep): ShellResult => {
   const { script, workspace, temp } = step;
   const [bin, file, output] = [join(temp, 'bin'), join(temp, 'step.sh'), join(temp, 'output')];
-  installKubectl(bin, step);
+  installMockKubectl(bin, step);
   writeFileSync(file, script);
   writeFileSync(output, '');
   const path = `${bin}${delimiter}${process.env['PATH']}`;

@@ -21,7 +21,7 @@ interface Operation {
   readonly responses: Readonly<Record<string, Content>>;
 }
 
-interface Description {
+interface OpenApiDescription {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components: {
     readonly examples: Readonly<Record<string, { readonly value: unknown }>>;
@@ -29,70 +29,73 @@ interface Description {
   };
 }
 
-/** GitHub's own description of its API: what a request and an answer must look like. */
+/** Validates requests and responses against GitHub's OpenAPI description. */
 export interface Contract {
-  /** Problems of a request body; [] when it fits. */
+  /** Lists the schema violations of a request body. The list is empty if the body is valid. */
   readonly request: (template: string, method: string, body: unknown) => string[];
   readonly answer: (template: string, method: string, code: number, body: unknown) => string[];
-  /** The description's own example of the first answer, the first one where it is a list. */
+  /**
+   * Returns the OpenAPI example of the operation's first response. If the example is a list, returns its first item.
+   */
   readonly example: (template: string, method: string) => Record<string, unknown>;
 }
 
-// All of it is 13 MB: reading it held up every other server of the process for seconds.
-const load = (): Description =>
-  JSON.parse(readFileSync(join(import.meta.dirname, 'description.json'), 'utf8')) as Description;
+// Reads only an excerpt. The full description is 13 MB, and reading it blocked the process's other servers for seconds.
+const readOpenApiDescription = (): OpenApiDescription =>
+  JSON.parse(readFileSync(join(import.meta.dirname, 'description.json'), 'utf8')) as OpenApiDescription;
 
-const pointer = (parts: readonly string[]): string =>
+const toJsonPointer = (parts: readonly string[]): string =>
   parts.map((part) => encodeURIComponent(part.replaceAll('~', '~0').replaceAll('/', '~1'))).join('/');
 
-const jsonOf = (content: Content | undefined): object | undefined => content?.content?.['application/json']?.schema;
+const getJsonSchema = (content: Content | undefined): object | undefined =>
+  content?.content?.['application/json']?.schema;
 
-const problemsOf = (ajv: Ajv, path: readonly string[], body: unknown, what: string): string[] => {
-  const check = ajv.getSchema(`github#/${pointer(path)}`);
-  if (check === undefined) return [`${what}: no schema at ${path.join('/')}`];
-  if (check(body)) return [];
-  return (check.errors ?? []).map(({ instancePath, message }) => `${what}${instancePath}: ${message}`);
+const listSchemaViolations = (ajv: Ajv, path: readonly string[], body: unknown, label: string): string[] => {
+  const validate = ajv.getSchema(`github#/${toJsonPointer(path)}`);
+  if (validate === undefined) return [`${label}: no schema at ${path.join('/')}`];
+  if (validate(body)) return [];
+  return (validate.errors ?? []).map(({ instancePath, message }) => `${label}${instancePath}: ${message}`);
 };
 
-/** Made when the first request comes. */
+/** Loads the OpenAPI description. The mock GitHub calls this on its first request. */
 export const loadContract = (): Contract => {
-  const description = load();
+  const description = readOpenApiDescription();
   const ajv = new Ajv({ strict: false, allErrors: true, logger: false });
   formats.default(ajv);
   ajv.addSchema(description, 'github');
-  const operationOf = (template: string, method: string): Operation | undefined =>
+  const findOperation = (template: string, method: string): Operation | undefined =>
     description.paths[template]?.[method.toLowerCase()];
-  const body = ['content', 'application/json', 'schema'];
+  const schemaPath = ['content', 'application/json', 'schema'];
   return {
-    request: (template, method, sent) => {
-      const operation = operationOf(template, method);
+    request: (template, method, body) => {
+      const operation = findOperation(template, method);
       if (operation === undefined) return [`${method} ${template} is not in the description`];
-      if (jsonOf(operation.requestBody) === undefined)
-        return sent === null ? [] : [`${method} ${template} takes no body`];
-      return problemsOf(
+      if (getJsonSchema(operation.requestBody) === undefined)
+        return body === null ? [] : [`${method} ${template} takes no body`];
+      return listSchemaViolations(
         ajv,
-        ['paths', template, method.toLowerCase(), 'requestBody', ...body],
-        sent,
+        ['paths', template, method.toLowerCase(), 'requestBody', ...schemaPath],
+        body,
         `${method} ${template} request`,
       );
     },
-    answer: (template, method, code, sent) => {
-      const response = operationOf(template, method)?.responses[String(code)];
-      // Whatever a token may not see is 404, what it may not do 403, and what does not fit 422, listed or not.
+    answer: (template, method, code, body) => {
+      const response = findOperation(template, method)?.responses[String(code)];
+      // GitHub can return 403, 404 or 422 for any operation, even where its description does not list them.
       if (response === undefined && [403, 404, 422].includes(code)) return [];
       if (response === undefined) return [`${method} ${template}: ${code} is not an answer of the description`];
-      const shared = response.$ref?.split('/').at(-1);
+      const sharedResponseName = response.$ref?.split('/').at(-1);
       const path =
-        shared === undefined
+        sharedResponseName === undefined
           ? ['paths', template, method.toLowerCase(), 'responses', String(code)]
-          : ['components', 'responses', shared];
-      return problemsOf(ajv, [...path, ...body], sent, `${method} ${template} ${code}`);
+          : ['components', 'responses', sharedResponseName];
+      return listSchemaViolations(ajv, [...path, ...schemaPath], body, `${method} ${template} ${code}`);
     },
     example: (template, method) => {
-      const [first] = Object.values(operationOf(template, method)?.responses ?? {});
-      const [given] = Object.values(first?.content?.['application/json']?.examples ?? {});
-      const name = given?.$ref?.split('/').at(-1);
-      const value = name === undefined ? given?.value : description.components.examples[name]?.value;
+      const [firstResponse] = Object.values(findOperation(template, method)?.responses ?? {});
+      const [firstExample] = Object.values(firstResponse?.content?.['application/json']?.examples ?? {});
+      const name = firstExample?.$ref?.split('/').at(-1);
+      const value = name === undefined ? firstExample?.value : description.components.examples[name]?.value;
       return structuredClone(Array.isArray(value) ? value[0] : value) as Record<string, unknown>;
     },
   };

@@ -1,4 +1,5 @@
-// Writes description.json, the part of @octokit/openapi that the sandbox plays: `node test/sandbox/github/describe.ts`.
+// Writes description.json, the part of @octokit/openapi that the mock GitHub implements. Run `node
+// test/sandbox/github/describe.ts`.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -8,59 +9,59 @@ type Json = null | boolean | number | string | readonly Json[] | { readonly [key
 type Path = readonly string[];
 type Tree = Map<string, Tree | Json>;
 
-const whole = (): Json => {
+const readFullDescription = (): Json => {
   const file = createRequire(import.meta.url).resolve('@octokit/openapi/generated/api.github.com.json');
   return JSON.parse(readFileSync(file, 'utf8')) as Json;
 };
 
-const at = (document: Json, path: Path): Json =>
+const getAtPath = (document: Json, path: Path): Json =>
   path.reduce<Json>((value, key) => (value as Readonly<Record<string, Json>>)[key] ?? null, document);
 
-const place = (tree: Tree, [key = '', ...rest]: Path, value: Json): void => {
+const setAtPath = (tree: Tree, [key = '', ...rest]: Path, value: Json): void => {
   if (rest.length === 0) {
     tree.set(key, value);
     return;
   }
   const branch = tree.get(key) ?? new Map<string, Tree | Json>();
   tree.set(key, branch);
-  place(branch as Tree, rest, value);
+  setAtPath(branch as Tree, rest, value);
 };
 
-const plain = (tree: Tree | Json): unknown =>
-  tree instanceof Map ? Object.fromEntries([...tree].map(([key, value]) => [key, plain(value)])) : tree;
+const toPlainObject = (tree: Tree | Json): unknown =>
+  tree instanceof Map ? Object.fromEntries([...tree].map(([key, value]) => [key, toPlainObject(value)])) : tree;
 
-const referencesIn = (value: Json): string[] => {
+const listReferences = (value: Json): string[] => {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]) =>
-    key === '$ref' && typeof inner === 'string' ? [inner] : referencesIn(inner),
+    key === '$ref' && typeof inner === 'string' ? [inner] : listReferences(inner),
   );
 };
 
-/** The operations of the routes, and all they refer to. */
+/** Extracts the operations that the mock implements, and everything that they reference. */
 export const describedPart = (): unknown => {
-  const document = whole();
+  const document = readFullDescription();
   const tree: Tree = new Map();
-  const open: Path[] = ROUTES.map(([method, template]) => ['paths', template, method.toLowerCase()]);
-  const seen = new Set<string>();
-  for (let path = open.pop(); path !== undefined; path = open.pop()) {
+  const pendingPaths: Path[] = ROUTES.map(([method, template]) => ['paths', template, method.toLowerCase()]);
+  const visitedPaths = new Set<string>();
+  for (let path = pendingPaths.pop(); path !== undefined; path = pendingPaths.pop()) {
     const name = path.join('\n');
-    if (seen.has(name)) continue;
-    seen.add(name);
-    const value = at(document, path);
-    place(tree, path, value);
-    open.push(...referencesIn(value).map((reference) => reference.replace('#/', '').split('/')));
+    if (visitedPaths.has(name)) continue;
+    visitedPaths.add(name);
+    const value = getAtPath(document, path);
+    setAtPath(tree, path, value);
+    pendingPaths.push(...listReferences(value).map((reference) => reference.replace('#/', '').split('/')));
   }
-  return plain(tree);
+  return toPlainObject(tree);
 };
 
-/** Ajv takes `nullable` only beside `type`; the author of a commit has it beside `oneOf`. */
-const withNull = (_key: string, value: Json): unknown => {
+/** Ajv accepts `nullable` only together with `type`, but the schema of a commit's author combines it with `oneOf`. */
+const rewriteNullableSchema = (_key: string, value: Json): unknown => {
   const { nullable, oneOf, ...rest } = (value ?? {}) as Readonly<Record<string, Json>>;
   return nullable === true && Array.isArray(oneOf) && !('type' in rest)
     ? { ...rest, oneOf: [...oneOf, { type: 'null' }] }
     : value;
 };
 
-export const descriptionText = (): string => `${JSON.stringify(describedPart(), withNull)}\n`;
+export const descriptionText = (): string => `${JSON.stringify(describedPart(), rewriteNullableSchema)}\n`;
 
 if (import.meta.main) writeFileSync(join(import.meta.dirname, 'description.json'), descriptionText());

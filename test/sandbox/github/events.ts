@@ -2,7 +2,7 @@ import type { RunEvent } from '../runner/index.ts';
 import { userOf } from './people.ts';
 import type { Comment } from './state.ts';
 
-/** What a workflow on a pull request gets. From a fork, head and base are different repositories. */
+/** Builds a `pull_request` event. For a fork, the head and base repositories differ. */
 export const pullRequestEvent = (pull: {
   readonly number: number;
   readonly headSha: string;
@@ -10,7 +10,7 @@ export const pullRequestEvent = (pull: {
   readonly headRepository?: string;
 }): RunEvent => {
   const { number, headSha, repository = 'acme/checkout', headRepository = repository } = pull;
-  const repo = (full_name: string): object => ({ full_name, fork: full_name !== repository });
+  const buildRepo = (full_name: string): object => ({ full_name, fork: full_name !== repository });
   return {
     name: 'pull_request',
     // GITHUB_SHA is the merge commit, not the head.
@@ -22,15 +22,18 @@ export const pullRequestEvent = (pull: {
       pull_request: {
         number,
         state: 'open',
-        head: { sha: headSha, ref: 'feature', repo: repo(headRepository) },
-        base: { ref: 'main', repo: repo(repository) },
+        head: { sha: headSha, ref: 'feature', repo: buildRepo(headRepository) },
+        base: { ref: 'main', repo: buildRepo(repository) },
       },
       repository: { full_name: repository, private: false },
     },
   };
 };
 
-/** What a workflow gets for a pull request in a merge queue: the commit is the queue's own, and belongs to no pull request. */
+/**
+ * Builds the `merge_group` event for a pull request in a merge queue. Its commit is the queue's own, and belongs to no
+ * pull request.
+ */
 export const mergeGroupEvent = (number: number, headSha: string, repository = 'acme/checkout'): RunEvent => {
   const ref = `refs/heads/gh-readonly-queue/main/pr-${number}-${headSha}`;
   const merge_group = { head_sha: headSha, head_ref: ref, base_ref: 'refs/heads/main' };
@@ -49,13 +52,13 @@ export const pushEvent = (sha: string, repository = 'acme/checkout'): RunEvent =
   payload: { ref: 'refs/heads/main', after: sha, repository: { full_name: repository, private: false } },
 });
 
-/** What a workflow on comments gets: it runs on the default branch, whatever the pull request holds. */
+/** Builds an `issue_comment` event. Its workflow runs on the default branch, not on the pull request's branch. */
 export const commentEvent = (
   comment: Comment,
   changes: {
     readonly action?: 'created' | 'edited' | 'deleted';
     readonly repository?: string;
-    /** A comment on an issue that is no pull request. */
+    /** True if the comment is on an issue instead of a pull request. */
     readonly isIssue?: boolean;
   } = {},
 ): RunEvent => {
@@ -81,15 +84,18 @@ export const commentEvent = (
   };
 };
 
-/** What a workflow gets that runs on another one: of the run before, not of what began it. */
-export const workflowRunEvent = (before: {
-  /** What began the run before; `workflow_run` where that had one before it too. */
+/**
+ * Builds a `workflow_run` event. It describes the triggering run, but lacks the payload of the event that started that
+ * run.
+ */
+export const workflowRunEvent = (triggeringRun: {
+  /** The event that started the triggering run. It is `workflow_run` if that run was itself triggered by another. */
   readonly event: string;
   readonly actor: string;
   readonly headRepository?: string;
   readonly repository?: string;
 }): RunEvent => {
-  const { event, actor, repository = 'acme/checkout', headRepository = repository } = before;
+  const { event, actor, repository = 'acme/checkout', headRepository = repository } = triggeringRun;
   return {
     name: 'workflow_run',
     ref: 'refs/heads/main',

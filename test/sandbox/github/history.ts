@@ -1,9 +1,9 @@
 import { paged } from './paged.ts';
 import type { Answer, CommitStatus, Route, RouteRequest } from './state.ts';
 
-const COMMITS = '/repos/{owner}/{repo}/commits';
-const COMBINED = '/repos/{owner}/{repo}/commits/{ref}/status';
-const STATUSES = '/repos/{owner}/{repo}/commits/{ref}/statuses';
+const COMMITS_PATH = '/repos/{owner}/{repo}/commits';
+const COMBINED_STATUS_PATH = '/repos/{owner}/{repo}/commits/{ref}/status';
+const STATUSES_PATH = '/repos/{owner}/{repo}/commits/{ref}/statuses';
 export const RECORD = '/orgs/{org}/artifacts/metadata/deployment-record';
 
 export const statusBody = (example: object, { targetUrl, createdAt, sha: _sha, ...rest }: CommitStatus): object => ({
@@ -13,52 +13,54 @@ export const statusBody = (example: object, { targetUrl, createdAt, sha: _sha, .
   created_at: createdAt,
 });
 
-const ofCommit = ({ state, parameters }: RouteRequest): readonly CommitStatus[] =>
+const findStatusesOfCommit = ({ state, parameters }: RouteRequest): readonly CommitStatus[] =>
   state.statuses.filter(({ sha }) => sha === parameters[2]);
 
-/** The latest of each name. */
-const combinedStatus = (request: RouteRequest): Answer => {
-  const latest = [...new Map(ofCommit(request).map((status) => [status.context.toLowerCase(), status])).values()];
-  const example = request.contract.example(COMBINED, 'GET');
-  const [one = {}] = example['statuses'] as readonly object[];
+/** The combined status holds the latest commit status of each context. */
+const getCombinedStatus = (request: RouteRequest): Answer => {
+  const latest = [
+    ...new Map(findStatusesOfCommit(request).map((status) => [status.context.toLowerCase(), status])).values(),
+  ];
+  const example = request.contract.example(COMBINED_STATUS_PATH, 'GET');
+  const [statusExample = {}] = example['statuses'] as readonly object[];
   const page = paged(
     request,
-    latest.map((status) => statusBody(one, status)),
+    latest.map((status) => statusBody(statusExample, status)),
   );
   return { ...page, body: { ...example, sha: request.parameters[2], statuses: page.body, total_count: latest.length } };
 };
 
-const listStatuses = (request: RouteRequest): Answer => {
-  const example = request.contract.example(STATUSES, 'GET');
+const listCommitStatuses = (request: RouteRequest): Answer => {
+  const example = request.contract.example(STATUSES_PATH, 'GET');
   return paged(
     request,
-    ofCommit(request)
+    findStatusesOfCommit(request)
       .toReversed()
       .map((status) => statusBody(example, status)),
   );
 };
 
 const listCommits = (request: RouteRequest): Answer => {
-  const example = request.contract.example(COMMITS, 'GET');
-  const asked = request.url.searchParams.get('sha') ?? 'main';
+  const example = request.contract.example(COMMITS_PATH, 'GET');
+  const requestedBranch = request.url.searchParams.get('sha') ?? 'main';
   const commits = request.state.commits
-    .filter(({ branch = 'main' }) => branch === asked)
+    .filter(({ branch = 'main' }) => branch === requestedBranch)
     .map(({ sha, message }) => ({ ...example, sha, commit: { ...(example['commit'] as object), message } }));
   return paged(request, commits);
 };
 
-/** One for each place and name, as the description has it. */
-const keepRecord = ({ state, body }: RouteRequest): Answer => {
+/** Keeps one record for each environment, cluster and deployment name, as GitHub's API description says. */
+const saveDeploymentRecord = ({ state, body }: RouteRequest): Answer => {
   const record = body as Readonly<Record<string, string>>;
   const key = ['logical_environment', 'physical_environment', 'cluster', 'deployment_name'].map((name) => record[name]);
   state.records.set(JSON.stringify(key), record);
   return { code: 200, body: { total_count: 1 } };
 };
 
-/** What was released, and what runs. */
+/** The routes for commits, commit statuses and deployment records. */
 export const HISTORY_ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
-  ['GET', COMBINED, combinedStatus],
-  ['GET', STATUSES, listStatuses],
-  ['GET', COMMITS, listCommits],
-  ['POST', RECORD, keepRecord],
+  ['GET', COMBINED_STATUS_PATH, getCombinedStatus],
+  ['GET', STATUSES_PATH, listCommitStatuses],
+  ['GET', COMMITS_PATH, listCommits],
+  ['POST', RECORD, saveDeploymentRecord],
 ];

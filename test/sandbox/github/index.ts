@@ -13,7 +13,7 @@ export type { Comment, CommitStatus, PlayedRun, PlayedWorkflow, PullRequest, Rea
 export interface GitHubRequest {
   readonly at: number;
   readonly method: string;
-  /** Without the base path, with the query. */
+  /** The request's path and query, without the base path. */
   readonly path: string;
   readonly body: unknown;
   readonly userAgent: string;
@@ -21,7 +21,7 @@ export interface GitHubRequest {
 }
 
 export interface GitHubFault {
-  /** Without it every request. */
+  /** Selects the requests that the fault affects. If unset, it affects every request. */
   readonly matches?: (request: GitHubRequest) => boolean;
   readonly answer:
     | { readonly kind: 'status'; readonly code: number; readonly message?: string; readonly retryAfterSeconds?: number }
@@ -35,28 +35,28 @@ export interface GitHubOptions {
   readonly isPrivate?: boolean;
   readonly commits?: GitHubState['commits'];
   readonly pulls?: GitHubState['pulls'];
-  /** By login: `admin`, `maintain`, `write`, `triage`, `read`. */
+  /** Each user's role, by login: `admin`, `maintain`, `write`, `triage` or `read`. */
   readonly roles?: Readonly<Record<string, string>>;
   readonly workflows?: GitHubState['workflows'];
   readonly lacks?: GitHubState['lacks'];
   readonly hasRunDetails?: boolean;
-  /** `/api/v3` as on an Enterprise Server, or `''` as on github.com. */
+  /** The API's base path: `/api/v3` as on GitHub Enterprise Server, or empty as on github.com. */
   readonly basePath?: string;
-  /** Requests an hour; default 1,000, as for `GITHUB_TOKEN`. */
+  /** The rate limit. Defaults to 1,000, as for `GITHUB_TOKEN`. */
   readonly requestsPerHour?: number;
 }
 
 export interface GitHub extends GitHubState {
-  /** `GITHUB_API_URL`. */
+  /** The value for `GITHUB_API_URL`. */
   readonly url: string;
   readonly serverUrl: string;
   readonly token: string;
   readonly requests: GitHubRequest[];
   readonly faults: GitHubFault[];
   readonly rateLimit: RateLimit;
-  /** What did not fit GitHub's own description, in requests and in our answers. Must be empty. */
+  /** The requests and mock responses that violated GitHub's OpenAPI description. Tests expect this to be empty. */
   readonly violations: string[];
-  /** Somebody writes a comment in the browser: `at` is when. */
+  /** Adds a comment as if a user had written it in the browser, at the time `at`. */
   say(comment: {
     readonly issue: number;
     readonly body: string;
@@ -66,7 +66,7 @@ export interface GitHub extends GitHubState {
   stop(): Promise<void>;
 }
 
-interface Server {
+interface ServerState {
   readonly state: GitHubState;
   readonly requests: GitHubRequest[];
   readonly faults: GitHubFault[];
@@ -77,29 +77,29 @@ interface Server {
   readonly contract: () => Contract;
 }
 
-const DOCUMENTATION = 'https://docs.github.com/rest';
+const DOCUMENTATION_URL = 'https://docs.github.com/rest';
 
-const send = (response: ServerResponse, { code, body, headers = {} }: Answer): void => {
+const sendResponse = (response: ServerResponse, { code, body, headers = {} }: Answer): void => {
   const date = new Date().toUTCString();
   response.writeHead(code, { 'content-type': 'application/json; charset=utf-8', date, ...headers });
   response.end(code === 204 || code === 304 ? undefined : JSON.stringify(body));
 };
 
-const failure = (code: number, message: string, headers: Record<string, string> = {}): Answer => ({
+const buildErrorResponse = (code: number, message: string, headers: Record<string, string> = {}): Answer => ({
   code,
-  body: { message, documentation_url: DOCUMENTATION, status: String(code) },
+  body: { message, documentation_url: DOCUMENTATION_URL, status: String(code) },
   headers,
 });
 
-const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
+const readJsonBody = async (request: IncomingMessage): Promise<unknown> => {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   const text = Buffer.concat(chunks).toString('utf8');
   return text === '' ? null : JSON.parse(text);
 };
 
-/** True when the fault has dealt with the request. */
-const suffered = (server: Server, request: GitHubRequest, response: ServerResponse): boolean => {
+/** Applies the first matching fault to the response. Returns true if the request must not be processed further. */
+const injectGitHubFault = (server: ServerState, request: GitHubRequest, response: ServerResponse): boolean => {
   const fault = server.faults.find(({ matches, times }) => times !== 0 && (matches?.(request) ?? true));
   if (fault === undefined) return false;
   if (fault.times !== undefined) fault.times -= 1;
@@ -107,51 +107,72 @@ const suffered = (server: Server, request: GitHubRequest, response: ServerRespon
   if (answer.kind === 'reset') response.destroy();
   if (answer.kind === 'status') {
     const { code, message = 'by order of the sandbox', retryAfterSeconds } = answer;
-    send(
+    sendResponse(
       response,
-      failure(code, message, retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) }),
+      buildErrorResponse(
+        code,
+        message,
+        retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) },
+      ),
     );
   }
   return true;
 };
 
-const answerTo = (server: Server, entry: GitHubRequest, url: URL): Answer => {
+const dispatchToRoute = (server: ServerState, entry: GitHubRequest, url: URL): Answer => {
   const route = findRoute(entry.method, url.pathname.slice(server.basePath.length));
   if (route === null) {
     server.violations.push(`${entry.method} ${entry.path} is not played`);
-    return failure(404, 'Not Found');
+    return buildErrorResponse(404, 'Not Found');
   }
   const contract = server.contract();
   server.violations.push(...contract.request(route.template, entry.method, entry.body));
   const [owner, repository] = route.parameters;
-  const own = server.state.repository;
-  const isOwn = route.template === RECORD ? own.startsWith(`${owner}/`) : `${owner}/${repository}` === own;
-  if (route.template !== '/user' && !isOwn) return failure(404, 'Not Found');
-  const answer = route.handle({ state: server.state, contract, url, parameters: route.parameters, body: entry.body });
-  if (answer.code !== 204)
-    server.violations.push(...contract.answer(route.template, entry.method, answer.code, answer.body));
-  return answer;
+  const repositoryName = server.state.repository;
+  const isKnownRepository =
+    route.template === RECORD ? repositoryName.startsWith(`${owner}/`) : `${owner}/${repository}` === repositoryName;
+  if (route.template !== '/user' && !isKnownRepository) return buildErrorResponse(404, 'Not Found');
+  const routeResponse = route.handle({
+    state: server.state,
+    contract,
+    url,
+    parameters: route.parameters,
+    body: entry.body,
+  });
+  if (routeResponse.code !== 204)
+    server.violations.push(...contract.answer(route.template, entry.method, routeResponse.code, routeResponse.body));
+  return routeResponse;
 };
 
-/** Every authenticated request counts against the rate limit, errors too, except one that is answered with 304. */
-const metered = (server: Server, entry: GitHubRequest, url: URL, ifNoneMatch: string | undefined): Answer => {
+/** Every authenticated request counts against the rate limit, even if it fails, unless the response is 304. */
+const respondWithRateLimit = (
+  server: ServerState,
+  entry: GitHubRequest,
+  url: URL,
+  ifNoneMatch: string | undefined,
+): Answer => {
   const { rateLimit } = server;
-  if (rateLimit.isExceeded()) return failure(403, 'API rate limit exceeded for installation.', rateLimit.headers());
-  const answer = answerTo(server, entry, url);
-  const etag = entry.method === 'GET' && answer.code === 200 ? etagOf(answer.body) : null;
+  if (rateLimit.isExceeded())
+    return buildErrorResponse(403, 'API rate limit exceeded for installation.', rateLimit.headers());
+  const routeResponse = dispatchToRoute(server, entry, url);
+  const etag = entry.method === 'GET' && routeResponse.code === 200 ? etagOf(routeResponse.body) : null;
   const isUnchanged = etag !== null && etag === ifNoneMatch;
   if (!isUnchanged) rateLimit.count();
-  const headers = { ...answer.headers, ...rateLimit.headers(), ...(etag === null ? {} : { etag }) };
-  return { ...answer, code: isUnchanged ? 304 : answer.code, headers };
+  const headers = { ...routeResponse.headers, ...rateLimit.headers(), ...(etag === null ? {} : { etag }) };
+  return { ...routeResponse, code: isUnchanged ? 304 : routeResponse.code, headers };
 };
 
-const serve = async (server: Server, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+const serveGitHubRequest = async (
+  server: ServerState,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> => {
   const url = new URL(request.url ?? '/', `http://${request.headers.host}`);
   const entry: GitHubRequest = {
     at: Date.now(),
     method: request.method ?? 'GET',
     path: `${url.pathname.slice(server.basePath.length)}${url.search}`,
-    body: await bodyOf(request),
+    body: await readJsonBody(request),
     userAgent: request.headers['user-agent'] ?? '',
     code: 0,
   };
@@ -159,25 +180,28 @@ const serve = async (server: Server, request: IncomingMessage, response: ServerR
   response.on('close', () => {
     entry.code = response.headersSent ? response.statusCode : 0;
   });
-  if (suffered(server, entry, response)) return;
-  if (!url.pathname.startsWith(server.basePath)) return send(response, failure(404, 'Not Found'));
+  if (injectGitHubFault(server, entry, response)) return;
+  if (!url.pathname.startsWith(server.basePath)) return sendResponse(response, buildErrorResponse(404, 'Not Found'));
   const credentials = (request.headers.authorization ?? '').replace(/^(token|bearer) /i, '');
-  if (credentials !== server.token) return send(response, failure(401, 'Bad credentials'));
-  return send(response, metered(server, entry, url, request.headers['if-none-match']));
+  if (credentials !== server.token) return sendResponse(response, buildErrorResponse(401, 'Bad credentials'));
+  return sendResponse(response, respondWithRateLimit(server, entry, url, request.headers['if-none-match']));
 };
 
-const lazily = <Value>(make: () => Value): (() => Value) => {
-  const made: Value[] = [];
+const memoizeOnce = <Value>(create: () => Value): (() => Value) => {
+  const cache: Value[] = [];
   return () => {
-    if (made.length === 0) made.push(make());
-    return made[0] as Value;
+    if (cache.length === 0) cache.push(create());
+    return cache[0] as Value;
   };
 };
 
-/** The same for all: schemas are compiled once for a process. */
-const contract = lazily(loadContract);
+/** All mock servers share one contract, so that the schemas are compiled once per process. */
+const getContract = memoizeOnce(loadContract);
 
-/** GitHub's REST API as far as a release uses it, held to @octokit/openapi, on 127.0.0.1. */
+/**
+ * Starts a mock of the parts of GitHub's REST API that a release uses, on 127.0.0.1. It is validated against
+ * @octokit/openapi.
+ */
 export const startGitHub = async (options: GitHubOptions = {}): Promise<GitHub> => {
   const state: GitHubState = {
     repository: options.repository ?? 'acme/checkout',
@@ -198,9 +222,11 @@ export const startGitHub = async (options: GitHubOptions = {}): Promise<GitHub> 
   const token = 'ghs_sandbox0123456789abcdefghijklmnopqrstuv';
   const basePath = options.basePath ?? '/api/v3';
   const shared = { requests: [], faults: [], violations: [], rateLimit: createRateLimit(options.requestsPerHour) };
-  const server: Server = { state, ...shared, basePath, token, contract };
+  const server: ServerState = { state, ...shared, basePath, token, contract: getContract };
   const http = createServer((request, response) => {
-    serve(server, request, response).catch((error: unknown) => send(response, failure(500, String(error))));
+    serveGitHubRequest(server, request, response).catch((error: unknown) =>
+      sendResponse(response, buildErrorResponse(500, String(error))),
+    );
   });
   http.keepAliveTimeout = 180_000;
   await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));

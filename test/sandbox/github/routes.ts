@@ -4,9 +4,9 @@ import { BOT, createReaction, notFound, PERMISSION, REACTIONS, readPermission, u
 import type { Answer, Comment, CommitStatus, GitHubState, PullRequest, Route, RouteRequest } from './state.ts';
 import { WORKFLOW_ROUTES } from './workflows.ts';
 
-const BODY_LIMIT = 65_536;
+const MAX_COMMENT_LENGTH = 65_536;
 
-const invalid = (resource: string, field: string, message: string): Answer => ({
+const buildValidationFailure = (resource: string, field: string, message: string): Answer => ({
   code: 422,
   body: {
     message: 'Validation Failed',
@@ -15,25 +15,25 @@ const invalid = (resource: string, field: string, message: string): Answer => ({
   },
 });
 
-const textIn = (body: unknown, field: string): string | null => {
+const readStringField = (body: unknown, field: string): string | null => {
   const value = typeof body === 'object' && body !== null ? (body as Record<string, unknown>)[field] : undefined;
   return typeof value === 'string' ? value : null;
 };
 
-const COMMENTS = '/repos/{owner}/{repo}/issues/{issue_number}/comments';
-const COMMENT = '/repos/{owner}/{repo}/issues/comments/{comment_id}';
-const STATUSES = '/repos/{owner}/{repo}/statuses/{sha}';
-const PULLS = '/repos/{owner}/{repo}/pulls';
-const PULLS_OF_COMMIT = '/repos/{owner}/{repo}/commits/{commit_sha}/pulls';
-const PULL = '/repos/{owner}/{repo}/pulls/{pull_number}';
-const REPOSITORY = '/repos/{owner}/{repo}';
-const USER = '/user';
+const COMMENTS_PATH = '/repos/{owner}/{repo}/issues/{issue_number}/comments';
+const COMMENT_PATH = '/repos/{owner}/{repo}/issues/comments/{comment_id}';
+const STATUSES_PATH = '/repos/{owner}/{repo}/statuses/{sha}';
+const PULLS_PATH = '/repos/{owner}/{repo}/pulls';
+const COMMIT_PULLS_PATH = '/repos/{owner}/{repo}/commits/{commit_sha}/pulls';
+const PULL_PATH = '/repos/{owner}/{repo}/pulls/{pull_number}';
+const REPOSITORY_PATH = '/repos/{owner}/{repo}';
+const USER_PATH = '/user';
 
-/** GitHub's times have no fractions. */
+/** GitHub's timestamps have no fractional seconds. */
 export const wholeSeconds = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '');
 
-const commentBody = ({ contract, state, url }: RouteRequest, comment: Comment): object => {
-  const example = contract.example(COMMENT, 'GET');
+const toCommentResponseBody = ({ contract, state, url }: RouteRequest, comment: Comment): object => {
+  const example = contract.example(COMMENT_PATH, 'GET');
   const root = url.origin;
   return {
     ...example,
@@ -49,19 +49,19 @@ const commentBody = ({ contract, state, url }: RouteRequest, comment: Comment): 
 
 const listComments = (request: RouteRequest): Answer => {
   const issue = Number(request.parameters[2]);
-  const own = request.state.comments.filter((comment) => comment.issue === issue);
+  const issueComments = request.state.comments.filter((comment) => comment.issue === issue);
   return paged(
     request,
-    own.map((comment) => commentBody(request, comment)),
+    issueComments.map((comment) => toCommentResponseBody(request, comment)),
   );
 };
 
-/** A comment as somebody writes it in the browser. */
+/** Stores a new comment, and gives it an id that no comment has had before. */
 export const keepComment = (
   { comments, deleted }: GitHubState,
-  written: Pick<Comment, 'issue' | 'body' | 'author'> & { readonly at?: number },
+  newComment: Pick<Comment, 'issue' | 'body' | 'author'> & { readonly at?: number },
 ): Comment => {
-  const { at = Date.now(), ...rest } = written;
+  const { at = Date.now(), ...rest } = newComment;
   const createdAt = wholeSeconds(at);
   const id = Math.max(1000, ...[...comments, ...deleted].map((comment) => comment.id)) + 1;
   const comment: Comment = { id, ...rest, edits: 0, createdAt, updatedAt: createdAt };
@@ -71,30 +71,38 @@ export const keepComment = (
 
 const createComment = (request: RouteRequest): Answer => {
   const issue = Number(request.parameters[2]);
-  const text = textIn(request.body, 'body');
+  const text = readStringField(request.body, 'body');
   if (!request.state.pulls.some(({ number }) => number === issue)) return notFound;
-  if (text === null || text === '') return invalid('IssueComment', 'body', "body can't be blank");
-  if (text.length > BODY_LIMIT)
-    return invalid('IssueComment', 'body', `body is too long (maximum is ${BODY_LIMIT} characters)`);
+  if (text === null || text === '') return buildValidationFailure('IssueComment', 'body', "body can't be blank");
+  if (text.length > MAX_COMMENT_LENGTH)
+    return buildValidationFailure(
+      'IssueComment',
+      'body',
+      `body is too long (maximum is ${MAX_COMMENT_LENGTH} characters)`,
+    );
   const comment = keepComment(request.state, { issue, body: text, author: BOT });
   return {
     code: 201,
-    body: commentBody(request, comment),
+    body: toCommentResponseBody(request, comment),
     headers: { location: `${request.url.origin}/comments/${comment.id}` },
   };
 };
 
 const editComment = (request: RouteRequest): Answer => {
   const comment = request.state.comments.find(({ id }) => id === Number(request.parameters[2]));
-  const text = textIn(request.body, 'body');
+  const text = readStringField(request.body, 'body');
   if (comment === undefined) return notFound;
-  if (text === null || text === '') return invalid('IssueComment', 'body', "body can't be blank");
-  if (text.length > BODY_LIMIT)
-    return invalid('IssueComment', 'body', `body is too long (maximum is ${BODY_LIMIT} characters)`);
+  if (text === null || text === '') return buildValidationFailure('IssueComment', 'body', "body can't be blank");
+  if (text.length > MAX_COMMENT_LENGTH)
+    return buildValidationFailure(
+      'IssueComment',
+      'body',
+      `body is too long (maximum is ${MAX_COMMENT_LENGTH} characters)`,
+    );
   comment.body = text;
   comment.edits += 1;
   comment.updatedAt = wholeSeconds(Date.now());
-  return { code: 200, body: commentBody(request, comment) };
+  return { code: 200, body: toCommentResponseBody(request, comment) };
 };
 
 const deleteComment = ({ state, parameters }: RouteRequest): Answer => {
@@ -104,26 +112,26 @@ const deleteComment = ({ state, parameters }: RouteRequest): Answer => {
   return { code: 204, body: null };
 };
 
-const createStatus = ({ state, contract, parameters, body }: RouteRequest): Answer => {
+const createCommitStatus = ({ state, contract, parameters, body }: RouteRequest): Answer => {
   const status: CommitStatus = {
     id: state.statuses.length + 1,
     createdAt: wholeSeconds(Date.now()),
     sha: parameters[2] ?? '',
-    state: textIn(body, 'state') ?? '',
-    context: textIn(body, 'context') ?? 'default',
-    description: textIn(body, 'description') ?? '',
-    targetUrl: textIn(body, 'target_url') ?? '',
+    state: readStringField(body, 'state') ?? '',
+    context: readStringField(body, 'context') ?? 'default',
+    description: readStringField(body, 'description') ?? '',
+    targetUrl: readStringField(body, 'target_url') ?? '',
   };
   if (status.description.length > 140)
-    return invalid('Status', 'description', 'description is too long (maximum is 140 characters)');
-  // https://github.com/ouzi-dev/commit-status-updater/issues/527
+    return buildValidationFailure('Status', 'description', 'description is too long (maximum is 140 characters)');
+  // GitHub rejects 4-byte Unicode in a status description: https://github.com/ouzi-dev/commit-status-updater/issues/527
   if (/[\u{10000}-\u{10ffff}]/u.test(status.description))
-    return invalid('Status', 'description', "description doesn't accept 4-byte Unicode");
+    return buildValidationFailure('Status', 'description', "description doesn't accept 4-byte Unicode");
   state.statuses.push(status);
-  return { code: 201, body: statusBody(contract.example(STATUSES, 'POST'), status) };
+  return { code: 201, body: statusBody(contract.example(STATUSES_PATH, 'POST'), status) };
 };
 
-const pullBody = ({ contract, state }: RouteRequest, template: string, pull: PullRequest): object => {
+const toPullResponseBody = ({ contract, state }: RouteRequest, template: string, pull: PullRequest): object => {
   const example = contract.example(template, 'GET');
   const head = example['head'] as Record<string, unknown>;
   const base = example['base'] as Record<string, unknown>;
@@ -132,29 +140,29 @@ const pullBody = ({ contract, state }: RouteRequest, template: string, pull: Pul
   const repository = { ...(head['repo'] as object), full_name: `${owner}/${name}`, fork: pull.isFork ?? false };
   return {
     ...example,
-    // The description's own example lacks a field of its teams.
+    // The OpenAPI example lacks a field of its teams, so the list is left empty.
     requested_teams: [],
     number: pull.number,
     state: pull.state ?? 'open',
     merged_at: pull.state === 'closed' ? '2026-11-20T10:00:00Z' : null,
-    ...(template === PULL && { merged: pull.state === 'closed' }),
+    ...(template === PULL_PATH && { merged: pull.state === 'closed' }),
     head: { ...head, sha: pull.headSha, repo: repository },
     base: { ...base, ref: pull.base ?? 'main', repo: { ...(base['repo'] as object), full_name: state.repository } },
   };
 };
 
-const pullsOfCommit = (request: RouteRequest): Answer => {
+const listPullsOfCommit = (request: RouteRequest): Answer => {
   const sha = request.parameters[2] ?? '';
-  const own = request.state.pulls.filter((pull) => pull.headSha === sha || pull.commits?.includes(sha));
+  const commitPulls = request.state.pulls.filter((pull) => pull.headSha === sha || pull.commits?.includes(sha));
   return paged(
     request,
-    own.map((pull) => pullBody(request, PULLS_OF_COMMIT, pull)),
+    commitPulls.map((pull) => toPullResponseBody(request, COMMIT_PULLS_PATH, pull)),
   );
 };
 
-const readPull = (request: RouteRequest): Answer => {
+const getPullRequest = (request: RouteRequest): Answer => {
   const pull = request.state.pulls.find(({ number }) => number === Number(request.parameters[2]));
-  return pull === undefined ? notFound : { code: 200, body: pullBody(request, PULL, pull) };
+  return pull === undefined ? notFound : { code: 200, body: toPullResponseBody(request, PULL_PATH, pull) };
 };
 
 const readRepository = ({ contract, state }: RouteRequest): Answer => {
@@ -163,7 +171,7 @@ const readRepository = ({ contract, state }: RouteRequest): Answer => {
     parent: _parent,
     template_repository: _template,
     ...example
-  } = contract.example(REPOSITORY, 'GET');
+  } = contract.example(REPOSITORY_PATH, 'GET');
   return {
     code: 200,
     body: {
@@ -178,50 +186,50 @@ const readRepository = ({ contract, state }: RouteRequest): Answer => {
   };
 };
 
-/** The workflow's token is no user. */
-const readUser = (): Answer => ({
+/** A workflow's token does not belong to a user, so `GET /user` gets 403. */
+const rejectUserRequest = (): Answer => ({
   code: 403,
   body: { message: 'Resource not accessible by integration', documentation_url: 'https://docs.github.com/rest' },
 });
 
 export const ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
-  ['GET', COMMENTS, listComments],
-  ['POST', COMMENTS, createComment],
+  ['GET', COMMENTS_PATH, listComments],
+  ['POST', COMMENTS_PATH, createComment],
   [
     'GET',
-    COMMENT,
+    COMMENT_PATH,
     (request) => {
       const comment = request.state.comments.find(({ id }) => id === Number(request.parameters[2]));
-      return comment === undefined ? notFound : { code: 200, body: commentBody(request, comment) };
+      return comment === undefined ? notFound : { code: 200, body: toCommentResponseBody(request, comment) };
     },
   ],
-  ['PATCH', COMMENT, editComment],
+  ['PATCH', COMMENT_PATH, editComment],
   ['POST', REACTIONS, createReaction],
   ['GET', PERMISSION, readPermission],
-  ['POST', STATUSES, createStatus],
-  ['DELETE', COMMENT, deleteComment],
+  ['POST', STATUSES_PATH, createCommitStatus],
+  ['DELETE', COMMENT_PATH, deleteComment],
   [
     'GET',
-    PULLS,
+    PULLS_PATH,
     (request) =>
       paged(
         request,
-        request.state.pulls.map((pull) => pullBody(request, PULLS_OF_COMMIT, pull)),
+        request.state.pulls.map((pull) => toPullResponseBody(request, COMMIT_PULLS_PATH, pull)),
       ),
   ],
   ...HISTORY_ROUTES,
-  ['GET', PULLS_OF_COMMIT, pullsOfCommit],
-  ['GET', PULL, readPull],
-  ['GET', REPOSITORY, readRepository],
-  ['GET', USER, readUser],
+  ['GET', COMMIT_PULLS_PATH, listPullsOfCommit],
+  ['GET', PULL_PATH, getPullRequest],
+  ['GET', REPOSITORY_PATH, readRepository],
+  ['GET', USER_PATH, rejectUserRequest],
   ...WORKFLOW_ROUTES,
 ];
 
 export const findRoute = (method: string, path: string): Route | null => {
-  for (const [known, template, handle] of ROUTES) {
+  for (const [routeMethod, template, handle] of ROUTES) {
     const pattern = new RegExp(`^${template.replaceAll(/\{[^}]+\}/g, '([^/]+)')}$`);
-    const found = known === method ? pattern.exec(path) : null;
-    if (found !== null) return { method, template, handle, parameters: found.slice(1).map(decodeURIComponent) };
+    const match = routeMethod === method ? pattern.exec(path) : null;
+    if (match !== null) return { method, template, handle, parameters: match.slice(1).map(decodeURIComponent) };
   }
   return null;
 };

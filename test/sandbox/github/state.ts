@@ -10,10 +10,10 @@ export interface Comment {
   readonly id: number;
   readonly issue: number;
   body: string;
-  /** How often it was edited. */
+  /** The number of times that the comment has been edited. */
   edits: number;
   readonly author: string;
-  /** ISO, in whole seconds as GitHub has them. */
+  /** An ISO timestamp in whole seconds, as GitHub reports it. */
   readonly createdAt: string;
   updatedAt: string;
 }
@@ -33,20 +33,20 @@ export interface PullRequest {
   readonly headSha: string;
   readonly state?: 'open' | 'closed';
   readonly base?: string;
-  /** Commits besides the head that belong to it. */
+  /** The pull request's commits other than its head. */
   readonly commits?: readonly string[];
   readonly isFork?: boolean;
 }
 
-/** A workflow of the repository, and how its runs go. */
+/** A workflow file in the repository, and the behaviour of its runs. */
 export interface PlayedWorkflow {
-  /** Its name in `.github/workflows`. */
+  /** The file's name in `.github/workflows`. */
   readonly file: string;
   readonly text: string;
-  /** Branches and tags that have it so; default: `main`, which is the default branch. */
+  /** The branches and tags that have this version of the file. Defaults to `main`, the default branch. */
   readonly on?: readonly string[];
   readonly isDisabled?: boolean;
-  /** What is unlike the usual run, which passes after some seconds. */
+  /** Returns the fields that differ from the default run, which succeeds after a few seconds. */
   readonly plays?: (run: PlayedRun) => Partial<PlayedRun>;
 }
 
@@ -57,7 +57,7 @@ export interface PlayedRun {
   readonly inputs: Readonly<Record<string, string>>;
   readonly title: string;
   readonly startedAt: number;
-  /** Before a runner has it, as the status `waits`. */
+  /** The time before a runner picks up the run. Until then, its status is the value of `waits`. */
   readonly queuedMs: number;
   readonly waits: string;
   readonly takesMs: number;
@@ -71,19 +71,19 @@ export interface GitHubState {
   readonly pulls: readonly PullRequest[];
   readonly comments: Comment[];
   readonly deleted: Comment[];
-  /** The newest first; on `main` unless they say otherwise. */
+  /** The repository's commits, newest first. A commit without `branch` is on `main`. */
   readonly commits: readonly { readonly sha: string; readonly message: string; readonly branch?: string }[];
   /** Deployment records as they were sent. */
   readonly records: Map<string, Readonly<Record<string, string>>>;
   readonly reactions: Reaction[];
-  /** The role of everybody who has one, by login. A public repository can be read by anybody else. */
+  /** Each collaborator's role, by login. Any other user can read a public repository. */
   readonly roles: Record<string, string>;
   readonly statuses: CommitStatus[];
   readonly workflows: readonly PlayedWorkflow[];
   readonly runs: PlayedRun[];
-  /** What the job's token may not do. */
+  /** The permissions that the job's token lacks. */
   readonly lacks: readonly ('actions' | 'contents')[];
-  /** Whether a dispatch can say which run it started, which Enterprise Servers up to 3.19 cannot. */
+  /** Whether a dispatch can return the run that it started. GitHub Enterprise Server up to 3.19 cannot. */
   readonly hasRunDetails: boolean;
 }
 

@@ -2,130 +2,153 @@ import { parse } from 'yaml';
 import { notFound } from './people.ts';
 import type { Answer, PlayedRun, PlayedWorkflow, Route, RouteRequest } from './state.ts';
 
-const WORKFLOW = '/repos/{owner}/{repo}/actions/workflows/{workflow_id}';
-const RUN = '/repos/{owner}/{repo}/actions/runs/{run_id}';
-const CONTENTS = '/repos/{owner}/{repo}/contents/{path}';
+const WORKFLOW_PATH = '/repos/{owner}/{repo}/actions/workflows/{workflow_id}';
+const RUN_PATH = '/repos/{owner}/{repo}/actions/runs/{run_id}';
+const CONTENTS_PATH = '/repos/{owner}/{repo}/contents/{path}';
 
-const FOLDER = '.github/workflows';
+const WORKFLOWS_FOLDER = '.github/workflows';
 const DEFAULT_BRANCH = 'main';
 
-const refused = (code: number, message: string): Answer => ({
+const buildErrorResponse = (code: number, message: string): Answer => ({
   code,
   body: { message, documentation_url: 'https://docs.github.com/rest', status: String(code) },
 });
 
-const NO_RIGHT = refused(403, 'Resource not accessible by integration');
+const FORBIDDEN_RESPONSE = buildErrorResponse(403, 'Resource not accessible by integration');
 
-const branchesOf = ({ on = [DEFAULT_BRANCH] }: PlayedWorkflow): readonly string[] => on;
-const short = (ref: string): string => ref.replace(/^refs\/(heads|tags)\//, '');
+const getWorkflowBranches = ({ on = [DEFAULT_BRANCH] }: PlayedWorkflow): readonly string[] => on;
+const toShortRef = (ref: string): string => ref.replace(/^refs\/(heads|tags)\//, '');
 
-/** Only what stands on the default branch can be started: github/docs@22c2c79, branch-requirement.md. */
+/**
+ * A workflow can only be dispatched if it exists on the default branch (github/docs@22c2c79, branch-requirement.md).
+ */
 const findWorkflow = ({ state, parameters }: RouteRequest): PlayedWorkflow | undefined =>
-  state.workflows.find((one) => one.file === parameters[2] && branchesOf(one).includes(DEFAULT_BRANCH));
+  state.workflows.find(
+    (candidate) => candidate.file === parameters[2] && getWorkflowBranches(candidate).includes(DEFAULT_BRANCH),
+  );
 
 const readWorkflow = (request: RouteRequest): Answer => {
-  const found = findWorkflow(request);
-  if (request.state.lacks.includes('actions')) return NO_RIGHT;
-  if (found === undefined) return notFound;
-  const { file, isDisabled } = found;
-  const example = request.contract.example(WORKFLOW, 'GET');
+  const workflow = findWorkflow(request);
+  if (request.state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
+  if (workflow === undefined) return notFound;
+  const { file, isDisabled } = workflow;
+  const example = request.contract.example(WORKFLOW_PATH, 'GET');
   const state = isDisabled === true ? 'disabled_manually' : 'active';
-  return { code: 200, body: { ...example, name: file, path: `${FOLDER}/${file}`, state } };
+  return { code: 200, body: { ...example, name: file, path: `${WORKFLOWS_FOLDER}/${file}`, state } };
 };
 
-const readContents = ({ state, contract, parameters, url }: RouteRequest): Answer => {
+const getRepositoryContents = ({ state, contract, parameters, url }: RouteRequest): Answer => {
   const path = parameters[2] ?? '';
-  const ref = short(url.searchParams.get('ref') ?? DEFAULT_BRANCH);
-  // In a private repository what may not be read is not there.
-  if (state.lacks.includes('contents')) return state.isPrivate ? notFound : NO_RIGHT;
-  const there = state.workflows.filter((one) => branchesOf(one).includes(ref));
-  const { content: _content, encoding: _encoding, ...example } = contract.example(CONTENTS, 'GET');
-  const entry = ({ file }: PlayedWorkflow): object => ({ ...example, name: file, path: `${FOLDER}/${file}` });
-  if (path === FOLDER) return there.length === 0 ? notFound : { code: 200, body: there.map(entry) };
-  const found = there.find(({ file }) => `${FOLDER}/${file}` === path);
-  if (found === undefined) return notFound;
-  const content = Buffer.from(found.text).toString('base64').replaceAll(/.{60}/g, '$&\n');
-  return { code: 200, body: { ...entry(found), content, encoding: 'base64' } };
+  const ref = toShortRef(url.searchParams.get('ref') ?? DEFAULT_BRANCH);
+  // In a private repository, a token without `contents` permission gets 404 instead of 403.
+  if (state.lacks.includes('contents')) return state.isPrivate ? notFound : FORBIDDEN_RESPONSE;
+  const workflowsAtRef = state.workflows.filter((candidate) => getWorkflowBranches(candidate).includes(ref));
+  const { content: _content, encoding: _encoding, ...example } = contract.example(CONTENTS_PATH, 'GET');
+  const toContentsEntry = ({ file }: PlayedWorkflow): object => ({
+    ...example,
+    name: file,
+    path: `${WORKFLOWS_FOLDER}/${file}`,
+  });
+  if (path === WORKFLOWS_FOLDER)
+    return workflowsAtRef.length === 0 ? notFound : { code: 200, body: workflowsAtRef.map(toContentsEntry) };
+  const workflow = workflowsAtRef.find(({ file }) => `${WORKFLOWS_FOLDER}/${file}` === path);
+  if (workflow === undefined) return notFound;
+  const content = Buffer.from(workflow.text).toString('base64').replaceAll(/.{60}/g, '$&\n');
+  return { code: 200, body: { ...toContentsEntry(workflow), content, encoding: 'base64' } };
 };
 
-interface Trigger {
+interface DispatchTrigger {
   readonly inputs?: Readonly<Record<string, { readonly required?: boolean; readonly default?: unknown } | null>>;
 }
 
-/** undefined: there is none. */
-const triggerOf = (text: string): Trigger | undefined => {
+/** Returns undefined if the workflow has no `workflow_dispatch` trigger. */
+const parseDispatchTrigger = (text: string): DispatchTrigger | undefined => {
   const { on } = parse(text) as { readonly on?: unknown };
   if (on === 'workflow_dispatch' || (Array.isArray(on) && on.includes('workflow_dispatch'))) return {};
-  const triggers = (typeof on === 'object' ? on : {}) as Readonly<Record<string, Trigger | null>>;
+  const triggers = (typeof on === 'object' ? on : {}) as Readonly<Record<string, DispatchTrigger | null>>;
   return 'workflow_dispatch' in triggers ? (triggers['workflow_dispatch'] ?? {}) : undefined;
 };
 
-const titleOf = ({ text, file }: PlayedWorkflow, inputs: PlayedRun['inputs']): string => {
+const formatRunTitle = ({ text, file }: PlayedWorkflow, inputs: PlayedRun['inputs']): string => {
   const { 'run-name': name = file } = parse(text) as { readonly 'run-name'?: string };
   return name.replaceAll(/\$\{\{\s*inputs\.([\w-]+)\s*\}\}/g, (_, input: string) => inputs[input] ?? '');
 };
 
 /**
- * What GitHub says to a dispatch that it refuses; null: it starts one. The messages are those that people report:
- * benc-uk/workflow-dispatch#86, #65, #72 and #51, Codex-/return-dispatch#188.
+ * Returns GitHub's error message for an invalid dispatch, or null if it starts a run. The messages come from user
+ * reports: benc-uk/workflow-dispatch#86, #65, #72 and #51, and Codex-/return-dispatch#188.
  */
-const objection = ({ state }: RouteRequest, found: PlayedWorkflow, body: Sent): string | null => {
+const findDispatchError = ({ state }: RouteRequest, workflow: PlayedWorkflow, body: DispatchBody): string | null => {
   if (!state.hasRunDetails && body.return_run_details !== undefined)
     return 'Invalid request.\n\n"return_run_details" is not a permitted key.';
-  const ref = short(body.ref);
-  if (!state.workflows.some((one) => branchesOf(one).includes(ref))) return `No ref found for: ${body.ref}`;
-  const own = state.workflows.find((one) => one.file === found.file && branchesOf(one).includes(ref));
-  const trigger = own === undefined ? undefined : triggerOf(own.text);
+  const ref = toShortRef(body.ref);
+  if (!state.workflows.some((candidate) => getWorkflowBranches(candidate).includes(ref)))
+    return `No ref found for: ${body.ref}`;
+  const workflowAtRef = state.workflows.find(
+    (candidate) => candidate.file === workflow.file && getWorkflowBranches(candidate).includes(ref),
+  );
+  const trigger = workflowAtRef === undefined ? undefined : parseDispatchTrigger(workflowAtRef.text);
   if (trigger === undefined) return "Workflow does not have 'workflow_dispatch' trigger";
-  if (found.isDisabled === true) return "Cannot trigger a 'workflow_dispatch' on a disabled workflow";
-  const { inputs: known = {} } = trigger;
-  const foreign = Object.keys(body.inputs ?? {}).filter((name) => !(name in known));
-  if (foreign.length > 0) return `Unexpected inputs provided: ${JSON.stringify(foreign)}`;
-  const missing = Object.entries(known).find(
+  if (workflow.isDisabled === true) return "Cannot trigger a 'workflow_dispatch' on a disabled workflow";
+  const { inputs: declaredInputs = {} } = trigger;
+  const unexpectedInputs = Object.keys(body.inputs ?? {}).filter((name) => !(name in declaredInputs));
+  if (unexpectedInputs.length > 0) return `Unexpected inputs provided: ${JSON.stringify(unexpectedInputs)}`;
+  const missing = Object.entries(declaredInputs).find(
     ([name, input]) => input?.required === true && input.default === undefined && body.inputs?.[name] === undefined,
   );
   return missing === undefined ? null : `Required input '${missing[0]}' not provided`;
 };
 
-interface Sent {
+interface DispatchBody {
   readonly ref: string;
   readonly inputs?: Readonly<Record<string, string>>;
   readonly return_run_details?: boolean;
 }
 
-const startRun = (request: RouteRequest): Answer => {
+const dispatchWorkflow = (request: RouteRequest): Answer => {
   const { state, url } = request;
-  if (state.lacks.includes('actions')) return NO_RIGHT;
-  const found = findWorkflow(request);
-  if (found === undefined) return notFound;
-  const body = request.body as Sent;
-  const why = objection(request, found, body);
-  if (why !== null) return refused(422, why);
+  if (state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
+  const workflow = findWorkflow(request);
+  if (workflow === undefined) return notFound;
+  const body = request.body as DispatchBody;
+  const dispatchError = findDispatchError(request, workflow, body);
+  if (dispatchError !== null) return buildErrorResponse(422, dispatchError);
   const { inputs = {} } = body;
-  const ref = short(body.ref);
-  const own = state.workflows.find((one) => one.file === found.file && branchesOf(one).includes(ref)) ?? found;
+  const ref = toShortRef(body.ref);
+  const workflowAtRef =
+    state.workflows.find(
+      (candidate) => candidate.file === workflow.file && getWorkflowBranches(candidate).includes(ref),
+    ) ?? workflow;
   const id = 9_000 + state.runs.length;
   const run: PlayedRun = {
-    ...{ id, file: own.file, ref, inputs, title: titleOf(own, inputs), startedAt: Date.now(), cancelledAt: null },
+    ...{
+      id,
+      file: workflowAtRef.file,
+      ref,
+      inputs,
+      title: formatRunTitle(workflowAtRef, inputs),
+      startedAt: Date.now(),
+      cancelledAt: null,
+    },
     ...{ queuedMs: 1_000, takesMs: 5_000, waits: 'queued', conclusion: 'success' },
   };
-  state.runs.push({ ...run, ...own.plays?.(run) });
+  state.runs.push({ ...run, ...workflowAtRef.plays?.(run) });
   if (body.return_run_details !== true) return { code: 204, body: null };
   const page = `${url.origin}/${state.repository}/actions/runs/${id}`;
   return { code: 200, body: { workflow_run_id: id, run_url: `${url.origin}/runs/${id}`, html_url: page } };
 };
 
-/** Where a run is now: github/docs@1509b28, workflow-run-statuses.md. */
+/** Returns a workflow run's current status and conclusion (github/docs@1509b28, workflow-run-statuses.md). */
 export const statusOf = (run: PlayedRun): { readonly status: string; readonly conclusion: string | null } => {
-  const gone = Date.now() - run.startedAt;
+  const elapsedMs = Date.now() - run.startedAt;
   if (run.cancelledAt !== null) return { status: 'completed', conclusion: 'cancelled' };
-  if (gone < run.queuedMs) return { status: run.waits, conclusion: null };
-  if (gone < run.queuedMs + run.takesMs) return { status: 'in_progress', conclusion: null };
+  if (elapsedMs < run.queuedMs) return { status: run.waits, conclusion: null };
+  if (elapsedMs < run.queuedMs + run.takesMs) return { status: 'in_progress', conclusion: null };
   return { status: 'completed', conclusion: run.conclusion };
 };
 
-const runBody = ({ contract, state, url }: RouteRequest, run: PlayedRun): object => ({
-  ...contract.example(RUN, 'GET'),
+const toRunResponseBody = ({ contract, state, url }: RouteRequest, run: PlayedRun): object => ({
+  ...contract.example(RUN_PATH, 'GET'),
   ...statusOf(run),
   id: run.id,
   name: run.file,
@@ -135,35 +158,39 @@ const runBody = ({ contract, state, url }: RouteRequest, run: PlayedRun): object
   html_url: `${url.origin}/${state.repository}/actions/runs/${run.id}`,
 });
 
-const listRuns = (request: RouteRequest): Answer => {
-  if (request.state.lacks.includes('actions')) return NO_RIGHT;
+const listWorkflowRuns = (request: RouteRequest): Answer => {
+  if (request.state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
   if (findWorkflow(request) === undefined) return notFound;
-  const own = request.state.runs.filter(({ file }) => file === request.parameters[2]).reverse();
-  return { code: 200, body: { total_count: own.length, workflow_runs: own.map((run) => runBody(request, run)) } };
+  const runs = request.state.runs.filter(({ file }) => file === request.parameters[2]).reverse();
+  return {
+    code: 200,
+    body: { total_count: runs.length, workflow_runs: runs.map((run) => toRunResponseBody(request, run)) },
+  };
 };
 
-const runOf = ({ state, parameters }: RouteRequest): PlayedRun | undefined =>
+const findRequestedRun = ({ state, parameters }: RouteRequest): PlayedRun | undefined =>
   state.runs.find(({ id }) => id === Number(parameters[2]));
 
-const readRun = (request: RouteRequest): Answer => {
-  const run = runOf(request);
-  return run === undefined ? notFound : { code: 200, body: runBody(request, run) };
+const getWorkflowRun = (request: RouteRequest): Answer => {
+  const run = findRequestedRun(request);
+  return run === undefined ? notFound : { code: 200, body: toRunResponseBody(request, run) };
 };
 
-const cancelRun = (request: RouteRequest): Answer => {
-  const run = runOf(request);
-  if (request.state.lacks.includes('actions')) return NO_RIGHT;
+const cancelWorkflowRun = (request: RouteRequest): Answer => {
+  const run = findRequestedRun(request);
+  if (request.state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
   if (run === undefined) return notFound;
-  if (statusOf(run).status === 'completed') return refused(409, 'Cannot cancel a workflow run that is completed.');
+  if (statusOf(run).status === 'completed')
+    return buildErrorResponse(409, 'Cannot cancel a workflow run that is completed.');
   run.cancelledAt = Date.now();
   return { code: 202, body: {} };
 };
 
 export const WORKFLOW_ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
-  ['GET', CONTENTS, readContents],
-  ['GET', WORKFLOW, readWorkflow],
-  ['POST', `${WORKFLOW}/dispatches`, startRun],
-  ['GET', `${WORKFLOW}/runs`, listRuns],
-  ['GET', RUN, readRun],
-  ['POST', `${RUN}/cancel`, cancelRun],
+  ['GET', CONTENTS_PATH, getRepositoryContents],
+  ['GET', WORKFLOW_PATH, readWorkflow],
+  ['POST', `${WORKFLOW_PATH}/dispatches`, dispatchWorkflow],
+  ['GET', `${WORKFLOW_PATH}/runs`, listWorkflowRuns],
+  ['GET', RUN_PATH, getWorkflowRun],
+  ['POST', `${RUN_PATH}/cancel`, cancelWorkflowRun],
 ];

@@ -3,44 +3,45 @@ import { seriesKey } from './samples.ts';
 import type { RangeSeries, Value, VectorSample } from './values.ts';
 import { dropLabels, withoutName } from './values.ts';
 
-type Kind = Value['kind'];
+type ValueKind = Value['kind'];
 
 export interface PromFunction {
-  readonly takes: readonly Kind[];
-  /** How many of the arguments can be left out. */
+  readonly takes: readonly ValueKind[];
+  /** The number of arguments that can be omitted. */
   readonly optional?: number;
   readonly call: (args: readonly Value[], atMs: number, absentLabels: Labels) => Value;
 }
 
-const samplesOf = (value: Value | undefined): readonly VectorSample[] =>
+const asVectorSamples = (value: Value | undefined): readonly VectorSample[] =>
   value?.kind === 'vector' ? value.samples : [];
-const numberOf = (value: Value | undefined): number => (value?.kind === 'scalar' ? value.value : Number.NaN);
-const vector = (samples: readonly VectorSample[]): Value => ({ kind: 'vector', samples });
+const asScalarNumber = (value: Value | undefined): number => (value?.kind === 'scalar' ? value.value : Number.NaN);
+const toVector = (samples: readonly VectorSample[]): Value => ({ kind: 'vector', samples });
 
-const increaseOf = (points: RangeSeries['points']): number =>
+const computeRawIncrease = (points: RangeSeries['points']): number =>
   points.reduce((total, [, value], index) => {
     const before = points[index - 1]?.[1];
     if (before === undefined) return total;
     return total + (value < before ? value : value - before);
   }, 0);
 
-/** Prometheus' extrapolation to the ends of the window: promql/functions.go, extrapolatedRate. */
-const extrapolated = ({ points, fromMs, toMs }: RangeSeries): number | null => {
+/** Extrapolates the increase to the ends of the window, like `extrapolatedRate` in Prometheus' promql/functions.go. */
+const computeExtrapolatedIncrease = ({ points, fromMs, toMs }: RangeSeries): number | null => {
   const [first, last] = [points[0], points.at(-1)];
   if (first === undefined || last === undefined || points.length < 2) return null;
-  const increase = increaseOf(points);
+  const increase = computeRawIncrease(points);
   const sampledMs = last[0] - first[0];
   const averageMs = sampledMs / (points.length - 1);
-  const reach = (gapMs: number): number => (gapMs >= averageMs * 1.1 ? averageMs / 2 : gapMs);
+  const limitExtrapolation = (gapMs: number): number => (gapMs >= averageMs * 1.1 ? averageMs / 2 : gapMs);
   const toZeroMs = increase > 0 && first[1] >= 0 ? sampledMs * (first[1] / increase) : Number.POSITIVE_INFINITY;
-  const extendedMs = sampledMs + Math.min(reach(first[0] - fromMs), toZeroMs) + reach(toMs - last[0]);
+  const extendedMs =
+    sampledMs + Math.min(limitExtrapolation(first[0] - fromMs), toZeroMs) + limitExtrapolation(toMs - last[0]);
   return increase * (extendedMs / sampledMs);
 };
 
-const overRange = (compute: (series: RangeSeries) => number | null): PromFunction => ({
+const defineRangeFunction = (compute: (series: RangeSeries) => number | null): PromFunction => ({
   takes: ['matrix'],
   call: ([range]) =>
-    vector(
+    toVector(
       (range?.kind === 'matrix' ? range.series : []).flatMap((series) => {
         const value = compute(series);
         return value === null ? [] : [{ labels: withoutName(series.labels), value }];
@@ -48,35 +49,39 @@ const overRange = (compute: (series: RangeSeries) => number | null): PromFunctio
     ),
 });
 
-const perSecond = (series: RangeSeries): number | null => {
-  const increase = extrapolated(series);
+const computeRate = (series: RangeSeries): number | null => {
+  const increase = computeExtrapolatedIncrease(series);
   return increase === null ? null : increase / ((series.toMs - series.fromMs) / 1000);
 };
 
-const instantRate = ({ points }: RangeSeries): number | null => {
+const computeInstantRate = ({ points }: RangeSeries): number | null => {
   const [before, last] = points.slice(-2);
   if (before === undefined || last === undefined) return null;
   return (last[1] < before[1] ? last[1] : last[1] - before[1]) / ((last[0] - before[0]) / 1000);
 };
 
-const values = ({ points }: RangeSeries): number[] => points.map(([, value]) => value);
-const total = (numbers: readonly number[]): number => numbers.reduce((sum, value) => sum + value, 0);
+const getPointValues = ({ points }: RangeSeries): number[] => points.map(([, value]) => value);
+const sumNumbers = (numbers: readonly number[]): number => numbers.reduce((sum, value) => sum + value, 0);
 
-const mapped = (takes: readonly Kind[], compute: (value: number, rest: readonly number[]) => number): PromFunction => ({
+const defineElementwiseFunction = (
+  takes: readonly ValueKind[],
+  compute: (value: number, rest: readonly number[]) => number,
+): PromFunction => ({
   takes,
   call: ([samples, ...rest]) =>
-    vector(
-      samplesOf(samples).map(({ labels, value }) => ({
+    toVector(
+      asVectorSamples(samples).map(({ labels, value }) => ({
         labels: withoutName(labels),
-        value: compute(value, rest.map(numberOf)),
+        value: compute(value, rest.map(asScalarNumber)),
       })),
     ),
 });
 
-const bound = (text: string | undefined): number => (text === '+Inf' ? Number.POSITIVE_INFINITY : Number(text));
+const parseBucketBound = (text: string | undefined): number =>
+  text === '+Inf' ? Number.POSITIVE_INFINITY : Number(text);
 
-/** promql/quantile.go, bucketQuantile. */
-const bucketQuantile = (q: number, buckets: readonly (readonly [number, number])[]): number => {
+/** Interpolates a quantile from cumulative buckets, like `bucketQuantile` in Prometheus' promql/quantile.go. */
+const computeBucketQuantile = (q: number, buckets: readonly (readonly [number, number])[]): number => {
   const last = buckets.at(-1);
   if (Number.isNaN(q) || last === undefined || last[0] !== Number.POSITIVE_INFINITY || buckets.length < 2)
     return Number.NaN;
@@ -91,18 +96,18 @@ const bucketQuantile = (q: number, buckets: readonly (readonly [number, number])
   return lower + (upper - lower) * ((rank - below) / (count - below));
 };
 
-const histogramQuantile = (q: number, samples: readonly VectorSample[]): VectorSample[] => {
+const computeHistogramQuantile = (q: number, samples: readonly VectorSample[]): VectorSample[] => {
   const groups = new Map<string, { labels: Labels; buckets: [number, number][] }>();
   for (const { labels, value } of samples) {
     if (labels['le'] === undefined) continue;
     const rest = dropLabels(labels, ['le']);
     const group = groups.get(seriesKey(rest)) ?? { labels: rest, buckets: [] };
     groups.set(seriesKey(rest), group);
-    group.buckets.push([bound(labels['le']), value]);
+    group.buckets.push([parseBucketBound(labels['le']), value]);
   }
   return [...groups.values()].map(({ labels, buckets }) => ({
     labels,
-    value: bucketQuantile(
+    value: computeBucketQuantile(
       q,
       [...buckets].sort(([left], [right]) => left - right),
     ),
@@ -110,36 +115,36 @@ const histogramQuantile = (q: number, samples: readonly VectorSample[]): VectorS
 };
 
 export const FUNCTIONS: Readonly<Record<string, PromFunction>> = {
-  rate: overRange(perSecond),
-  increase: overRange(extrapolated),
-  irate: overRange(instantRate),
-  avg_over_time: overRange((series) => total(values(series)) / series.points.length),
-  sum_over_time: overRange((series) => total(values(series))),
-  max_over_time: overRange((series) => Math.max(...values(series))),
-  min_over_time: overRange((series) => Math.min(...values(series))),
-  count_over_time: overRange((series) => series.points.length),
-  last_over_time: overRange((series) => series.points.at(-1)?.[1] ?? null),
-  clamp_min: mapped(['vector', 'scalar'], (value, [low = Number.NaN]) => Math.max(value, low)),
-  clamp_max: mapped(['vector', 'scalar'], (value, [high = Number.NaN]) => Math.min(value, high)),
-  abs: mapped(['vector'], Math.abs),
-  ceil: mapped(['vector'], Math.ceil),
-  floor: mapped(['vector'], Math.floor),
+  rate: defineRangeFunction(computeRate),
+  increase: defineRangeFunction(computeExtrapolatedIncrease),
+  irate: defineRangeFunction(computeInstantRate),
+  avg_over_time: defineRangeFunction((series) => sumNumbers(getPointValues(series)) / series.points.length),
+  sum_over_time: defineRangeFunction((series) => sumNumbers(getPointValues(series))),
+  max_over_time: defineRangeFunction((series) => Math.max(...getPointValues(series))),
+  min_over_time: defineRangeFunction((series) => Math.min(...getPointValues(series))),
+  count_over_time: defineRangeFunction((series) => series.points.length),
+  last_over_time: defineRangeFunction((series) => series.points.at(-1)?.[1] ?? null),
+  clamp_min: defineElementwiseFunction(['vector', 'scalar'], (value, [low = Number.NaN]) => Math.max(value, low)),
+  clamp_max: defineElementwiseFunction(['vector', 'scalar'], (value, [high = Number.NaN]) => Math.min(value, high)),
+  abs: defineElementwiseFunction(['vector'], Math.abs),
+  ceil: defineElementwiseFunction(['vector'], Math.ceil),
+  floor: defineElementwiseFunction(['vector'], Math.floor),
   histogram_quantile: {
     takes: ['scalar', 'vector'],
-    call: ([q, buckets]) => vector(histogramQuantile(numberOf(q), samplesOf(buckets))),
+    call: ([q, buckets]) => toVector(computeHistogramQuantile(asScalarNumber(q), asVectorSamples(buckets))),
   },
-  vector: { takes: ['scalar'], call: ([value]) => vector([{ labels: {}, value: numberOf(value) }]) },
+  vector: { takes: ['scalar'], call: ([value]) => toVector([{ labels: {}, value: asScalarNumber(value) }]) },
   scalar: {
     takes: ['vector'],
     call: ([value]) => {
-      const [only, ...more] = samplesOf(value);
+      const [only, ...more] = asVectorSamples(value);
       return { kind: 'scalar', value: only === undefined || more.length > 0 ? Number.NaN : only.value };
     },
   },
   absent: {
     takes: ['vector'],
     call: ([value], _atMs, absentLabels) =>
-      vector(samplesOf(value).length > 0 ? [] : [{ labels: absentLabels, value: 1 }]),
+      toVector(asVectorSamples(value).length > 0 ? [] : [{ labels: absentLabels, value: 1 }]),
   },
   time: { takes: [], call: (_args, atMs) => ({ kind: 'scalar', value: atMs / 1000 }) },
 };

@@ -12,7 +12,7 @@ import type { Value } from './values.ts';
 import { ExecutionError, ParseError } from './values.ts';
 
 export interface PrometheusFault {
-  /** Without it every query. */
+  /** Selects the queries that the fault affects. If unset, it affects every query. */
   readonly matches?: (query: string) => boolean;
   readonly answer:
     | { readonly kind: 'status'; readonly code: number; readonly retryAfterSeconds?: number }
@@ -20,7 +20,7 @@ export interface PrometheusFault {
     | { readonly kind: 'broken-json' }
     | { readonly kind: 'reset' }
     | { readonly kind: 'redirect'; readonly location: string }
-    /** `warnings`: as a store says that it could not reach all of its data. */
+    /** A fixed result. A metrics provider uses `warnings` to report that it could not reach all of its data. */
     | { readonly kind: 'result'; readonly data: object; readonly warnings?: readonly string[] };
   times?: number;
 }
@@ -33,16 +33,16 @@ export interface MetricsRequest {
   readonly headers: IncomingMessage['headers'];
 }
 
-/** What a scrape finds: one list per target, with a name that stays while the target lives. */
+/** Returns the current samples of each scrape target. A target keeps its key for as long as it exists. */
 export type Targets = () => ReadonlyMap<string, readonly Exposed[]>;
 
 export interface PrometheusOptions {
   readonly scrapeIntervalMs?: number;
-  /** What a client must send, whole: `Bearer TOKEN` or `Basic BASE64`. */
+  /** The exact Authorization header that clients must send: `Bearer TOKEN` or `Basic BASE64`. */
   readonly authorization?: string;
-  /** Two stores behind the one address; one when absent. */
+  /** Runs two Prometheus replicas behind the same address. If unset, there is one. */
   readonly replicas?: ReplicaOptions;
-  /** What becomes of the names and labels that the pods have. */
+  /** Relabelling rules that are applied to the pods' metric names and labels. */
   readonly relabel?: readonly RelabelRule[];
 }
 
@@ -50,21 +50,21 @@ export interface Prometheus {
   readonly url: string;
   readonly faults: PrometheusFault[];
   readonly requests: MetricsRequest[];
-  /** Of the first replica, where there are two. */
+  /** The stored samples. With two replicas, these are the first replica's. */
   readonly samples: Samples;
   readonly replicas: readonly Replica[];
   readonly scrapeIntervalMs: number;
-  /** A series that every scrape finds from now on; null ends it. */
+  /** Adds a series with this value to every later scrape. A null value removes the series. */
   set(labels: Labels, value: number | null): void;
-  /** Without scrapes no sample is added, and what was found grows old. */
+  /** Stops scraping, so that no samples are added and the stored ones become stale. */
   pause(): void;
   resume(): void;
   stop(): Promise<void>;
 }
 
-interface State {
+interface ServerState {
   readonly replicas: readonly [Replica, ...Replica[]];
-  /** The samples that the next query is answered from. */
+  /** Returns the samples against which the next query is evaluated. */
   readonly samples: () => Samples;
   readonly faults: PrometheusFault[];
   readonly requests: MetricsRequest[];
@@ -73,55 +73,62 @@ interface State {
   readonly authorization: string | null;
 }
 
-const goNumber = (value: number): string =>
+const formatGoFloat = (value: number): string =>
   value === Number.POSITIVE_INFINITY ? '+Inf' : value === Number.NEGATIVE_INFINITY ? '-Inf' : String(value);
 
-const dataOf = (value: Value, atMs: number): object => {
+const toQueryResultData = (value: Value, atMs: number): object => {
   const at = atMs / 1000;
   switch (value.kind) {
     case 'scalar':
-      return { resultType: 'scalar', result: [at, goNumber(value.value)] };
+      return { resultType: 'scalar', result: [at, formatGoFloat(value.value)] };
     case 'string':
       return { resultType: 'string', result: [at, value.value] };
     case 'vector':
       return {
         resultType: 'vector',
-        result: value.samples.map((sample) => ({ metric: sample.labels, value: [at, goNumber(sample.value)] })),
+        result: value.samples.map((sample) => ({ metric: sample.labels, value: [at, formatGoFloat(sample.value)] })),
       };
     case 'matrix':
       return {
         resultType: 'matrix',
         result: value.series.map(({ labels, points }) => ({
           metric: labels,
-          values: points.map(([pointMs, number]) => [pointMs / 1000, goNumber(number)]),
+          values: points.map(([pointMs, number]) => [pointMs / 1000, formatGoFloat(number)]),
         })),
       };
   }
 };
 
-const json = (response: ServerResponse, code: number, body: object): ServerResponse => {
+const sendJson = (response: ServerResponse, code: number, body: object): ServerResponse => {
   response.writeHead(code, { 'content-type': 'application/json' });
   return response.end(JSON.stringify(body));
 };
 
-const refuse = (response: ServerResponse, code: number, errorType: string, error: string): ServerResponse =>
-  json(response, code, { status: 'error', errorType, error });
+const sendQueryError = (response: ServerResponse, code: number, errorType: string, error: string): ServerResponse =>
+  sendJson(response, code, { status: 'error', errorType, error });
 
-const text = (response: ServerResponse, code: number, body: string, headers = {}): ServerResponse => {
+const sendText = (response: ServerResponse, code: number, body: string, headers = {}): ServerResponse => {
   response.writeHead(code, { 'content-type': 'text/plain; charset=utf-8', ...headers });
   return response.end(body);
 };
 
-/** Unix seconds or RFC 3339; NaN for neither. */
-const timeOf = (given: string | null): number => {
-  if (given === null || given === '') return Date.now();
-  return /^[\d.]+$/.test(given) ? Number(given) * 1000 : Date.parse(given);
+/**
+ * Parses Unix seconds or RFC 3339 into epoch ms. Returns the current time if the parameter is missing, and NaN if it is
+ * invalid.
+ */
+const parseTimeParameter = (parameter: string | null): number => {
+  if (parameter === null || parameter === '') return Date.now();
+  return /^[\d.]+$/.test(parameter) ? Number(parameter) * 1000 : Date.parse(parameter);
 };
 
-const answerQuery = (state: State, parameters: URLSearchParams, response: ServerResponse): ServerResponse => {
-  const atMs = timeOf(parameters.get('time'));
+const handleInstantQuery = (
+  state: ServerState,
+  parameters: URLSearchParams,
+  response: ServerResponse,
+): ServerResponse => {
+  const atMs = parseTimeParameter(parameters.get('time'));
   if (Number.isNaN(atMs))
-    return refuse(
+    return sendQueryError(
       response,
       400,
       'bad_data',
@@ -129,21 +136,21 @@ const answerQuery = (state: State, parameters: URLSearchParams, response: Server
     );
   try {
     const value = evaluate(parameters.get('query') ?? '', state.samples(), atMs);
-    return json(response, 200, { status: 'success', data: dataOf(value, atMs) });
+    return sendJson(response, 200, { status: 'success', data: toQueryResultData(value, atMs) });
   } catch (error) {
     if (error instanceof ParseError)
-      return refuse(response, 400, 'bad_data', `invalid parameter "query": ${error.message}`);
-    if (error instanceof ExecutionError) return refuse(response, 422, 'execution', error.message);
+      return sendQueryError(response, 400, 'bad_data', `invalid parameter "query": ${error.message}`);
+    if (error instanceof ExecutionError) return sendQueryError(response, 422, 'execution', error.message);
     throw error;
   }
 };
 
-const suffer = (fault: PrometheusFault['answer'], response: ServerResponse): ServerResponse => {
+const sendFaultResponse = (fault: PrometheusFault['answer'], response: ServerResponse): ServerResponse => {
   switch (fault.kind) {
     case 'status': {
       const { code, retryAfterSeconds } = fault;
       const headers = retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) };
-      return text(response, code, `${code} by order of the sandbox\n`, headers);
+      return sendText(response, code, `${code} by order of the sandbox\n`, headers);
     }
     case 'broken-json':
       response.writeHead(200, { 'content-type': 'application/json' });
@@ -151,82 +158,89 @@ const suffer = (fault: PrometheusFault['answer'], response: ServerResponse): Ser
     case 'reset':
       return response.destroy();
     case 'redirect':
-      return text(response, 302, '', { location: fault.location });
+      return sendText(response, 302, '', { location: fault.location });
     case 'result':
-      return json(response, 200, { status: 'success', data: fault.data, warnings: fault.warnings });
+      return sendJson(response, 200, { status: 'success', data: fault.data, warnings: fault.warnings });
     case 'stall':
       return response;
   }
 };
 
-const faultFor = (state: State, query: string): PrometheusFault['answer'] | null => {
+const takeMatchingFault = (state: ServerState, query: string): PrometheusFault['answer'] | null => {
   const fault = state.faults.find(({ matches, times }) => times !== 0 && (matches?.(query) ?? true));
   if (fault === undefined) return null;
   if (fault.times !== undefined) fault.times -= 1;
   return fault.answer;
 };
 
-const parametersOf = async (request: IncomingMessage, url: URL): Promise<URLSearchParams> => {
+const readRequestParameters = async (request: IncomingMessage, url: URL): Promise<URLSearchParams> => {
   if (request.method !== 'POST') return url.searchParams;
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   return new URLSearchParams([...url.searchParams, ...new URLSearchParams(Buffer.concat(chunks).toString('utf8'))]);
 };
 
-const serve = async (state: State, request: IncomingMessage, response: ServerResponse): Promise<ServerResponse> => {
+const servePrometheusRequest = async (
+  state: ServerState,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<ServerResponse> => {
   const url = new URL(request.url ?? '/', 'http://prometheus');
-  const parameters = await parametersOf(request, url);
+  const parameters = await readRequestParameters(request, url);
   const query = parameters.get('query') ?? '';
-  const time = parameters.get('time') === null ? null : timeOf(parameters.get('time'));
+  const time = parameters.get('time') === null ? null : parseTimeParameter(parameters.get('time'));
   state.requests.push({ at: Date.now(), path: url.pathname, query, time, headers: request.headers });
   if (state.authorization !== null && request.headers.authorization !== state.authorization)
-    return text(response, 401, 'Unauthorized\n', { 'www-authenticate': 'Basic' });
-  if (url.pathname === '/-/ready') return text(response, 200, 'Prometheus Server is Ready.\n');
-  if (url.pathname === '/-/healthy') return text(response, 200, 'Prometheus Server is Healthy.\n');
-  if (url.pathname !== '/api/v1/query') return text(response, 404, '404 page not found\n');
-  const fault = faultFor(state, query);
-  return fault === null ? answerQuery(state, parameters, response) : suffer(fault, response);
+    return sendText(response, 401, 'Unauthorized\n', { 'www-authenticate': 'Basic' });
+  if (url.pathname === '/-/ready') return sendText(response, 200, 'Prometheus Server is Ready.\n');
+  if (url.pathname === '/-/healthy') return sendText(response, 200, 'Prometheus Server is Healthy.\n');
+  if (url.pathname !== '/api/v1/query') return sendText(response, 404, '404 page not found\n');
+  const fault = takeMatchingFault(state, query);
+  return fault === null ? handleInstantQuery(state, parameters, response) : sendFaultResponse(fault, response);
 };
 
-const listen = async (server: Server): Promise<string> => {
+const listenOnLoopback = async (server: Server): Promise<string> => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 };
 
-/** Each replica at its own moments. */
-const startScrapes = (state: State, targets: Targets, intervalMs: number): ReadonlySet<NodeJS.Timeout> => {
+/** Starts a scrape loop for each replica, offset by the replica's skew. */
+const startScrapes = (state: ServerState, targets: Targets, intervalMs: number): ReadonlySet<NodeJS.Timeout> => {
   const timers = new Set<NodeJS.Timeout>();
   const scrape = (replica: Replica): void => {
     if (state.control.paused) return;
     scrapeInto(replica, new Map([...targets(), ['', [...state.extra.values()]] as const]), Date.now());
   };
   for (const replica of state.replicas) {
-    const begin = (): void => void timers.add(setInterval(() => scrape(replica), intervalMs));
-    if (replica.skewMs === 0) begin();
-    else timers.add(setTimeout(begin, replica.skewMs));
+    const startInterval = (): void => void timers.add(setInterval(() => scrape(replica), intervalMs));
+    if (replica.skewMs === 0) startInterval();
+    else timers.add(setTimeout(startInterval, replica.skewMs));
   }
   return timers;
 };
 
-const createState = ({ replicas: asked, authorization }: PrometheusOptions): State => {
-  const replicas = createReplicas(asked);
-  const samples = answering(replicas, asked);
+const createServerState = ({ replicas: replicaOptions, authorization }: PrometheusOptions): ServerState => {
+  const replicas = createReplicas(replicaOptions);
+  const samples = answering(replicas, replicaOptions);
   const empty = { faults: [], requests: [], extra: new Map<string, Exposed>(), control: { paused: false } };
   return { ...empty, replicas, samples, authorization: authorization ?? null };
 };
 
-/** Prometheus' HTTP API over what it scrapes from the targets, on 127.0.0.1. */
+/** Starts a mock Prometheus on 127.0.0.1, which scrapes the targets and serves the HTTP query API. */
 export const startPrometheus = async (targets: Targets, options: PrometheusOptions = {}): Promise<Prometheus> => {
   const { scrapeIntervalMs = 1000 } = options;
-  const state = createState(options);
+  const state = createServerState(options);
   const server = createServer((request, response) => {
-    serve(state, request, response).catch((error: unknown) => refuse(response, 500, 'internal', String(error)));
+    servePrometheusRequest(state, request, response).catch((error: unknown) =>
+      sendQueryError(response, 500, 'internal', String(error)),
+    );
   });
   server.keepAliveTimeout = 180_000;
-  const url = await listen(server);
+  const url = await listenOnLoopback(server);
   const relabel = relabelling(options.relabel ?? []);
-  const relabelled: Targets = () => new Map([...targets()].map(([target, found]) => [target, relabel(found)]));
-  const timers = startScrapes(state, options.relabel === undefined ? targets : relabelled, scrapeIntervalMs);
+  const relabelledTargets: Targets = () =>
+    new Map([...targets()].map(([target, samples]) => [target, relabel(samples)]));
+  const timers = startScrapes(state, options.relabel === undefined ? targets : relabelledTargets, scrapeIntervalMs);
   const { replicas, faults, requests, extra, control } = state;
   return {
     url,

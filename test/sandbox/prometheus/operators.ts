@@ -32,29 +32,33 @@ const COMPARISON: Readonly<Record<string, (left: number, right: number) => boole
   '<=': (left, right) => left <= right,
 };
 
-/** What one pair of numbers gives; null where a comparison filters it out. */
-const combine = ({ op, bool }: Operation, left: number, right: number, kept: number): number | null => {
+/** Applies a binary operator to two numbers. Returns null if a comparison filters the sample out. */
+const applyOperator = ({ op, bool }: Operation, left: number, right: number, valueIfTrue: number): number | null => {
   const compare = COMPARISON[op];
   if (compare === undefined) return (ARITHMETIC[op] ?? (() => Number.NaN))(left, right);
   if (bool) return compare(left, right) ? 1 : 0;
-  return compare(left, right) ? kept : null;
+  return compare(left, right) ? valueIfTrue : null;
 };
 
-const keepsName = ({ op, bool }: Operation): boolean => COMPARISON[op] !== undefined && !bool;
+const keepsMetricName = ({ op, bool }: Operation): boolean => COMPARISON[op] !== undefined && !bool;
 
-const groupKey = (labels: Labels, { kind, labels: names }: Matching): string =>
+const buildMatchGroupKey = (labels: Labels, { kind, labels: names }: Matching): string =>
   seriesKey(kind === 'on' ? pickLabels(labels, names) : dropLabels(labels, names));
 
-const resultLabels = (labels: Labels, operation: Operation): Labels => {
-  if (keepsName(operation)) return labels;
+const buildResultLabels = (labels: Labels, operation: Operation): Labels => {
+  if (keepsMetricName(operation)) return labels;
   const { kind, labels: names } = operation.matching;
   return kind === 'on' ? pickLabels(labels, names) : dropLabels(labels, names);
 };
 
-const oneSide = (samples: readonly VectorSample[], matching: Matching, side: string): Map<string, VectorSample> => {
+const indexByMatchGroup = (
+  samples: readonly VectorSample[],
+  matching: Matching,
+  side: string,
+): Map<string, VectorSample> => {
   const groups = new Map<string, VectorSample>();
   for (const sample of samples) {
-    const key = groupKey(sample.labels, matching);
+    const key = buildMatchGroupKey(sample.labels, matching);
     if (groups.has(key))
       throw new ExecutionError(
         `found duplicate series for the match group {${key}} on the ${side} hand-side of the operation;many-to-many matching not allowed: matching labels must be unique on one side`,
@@ -64,37 +68,37 @@ const oneSide = (samples: readonly VectorSample[], matching: Matching, side: str
   return groups;
 };
 
-const vectors = (
+const applyVectorOperation = (
   operation: Operation,
   left: readonly VectorSample[],
   right: readonly VectorSample[],
 ): VectorSample[] => {
   const { matching } = operation;
-  const others = oneSide(right, matching, 'right');
-  oneSide(left, matching, 'left');
+  const rightSamples = indexByMatchGroup(right, matching, 'right');
+  indexByMatchGroup(left, matching, 'left');
   return left.flatMap(({ labels, value }) => {
-    const other = others.get(groupKey(labels, matching));
-    const result = other === undefined ? null : combine(operation, value, other.value, value);
-    return result === null ? [] : [{ labels: resultLabels(labels, operation), value: result }];
+    const other = rightSamples.get(buildMatchGroupKey(labels, matching));
+    const result = other === undefined ? null : applyOperator(operation, value, other.value, value);
+    return result === null ? [] : [{ labels: buildResultLabels(labels, operation), value: result }];
   });
 };
 
-const setOperation = (
+const applySetOperation = (
   { op, matching }: Operation,
   left: readonly VectorSample[],
   right: readonly VectorSample[],
 ): VectorSample[] => {
-  const keys = (samples: readonly VectorSample[]): Set<string> =>
-    new Set(samples.map(({ labels }) => groupKey(labels, matching)));
+  const collectGroupKeys = (samples: readonly VectorSample[]): Set<string> =>
+    new Set(samples.map(({ labels }) => buildMatchGroupKey(labels, matching)));
   if (op === 'or') {
-    const known = keys(left);
-    return [...left, ...right.filter(({ labels }) => !known.has(groupKey(labels, matching)))];
+    const leftKeys = collectGroupKeys(left);
+    return [...left, ...right.filter(({ labels }) => !leftKeys.has(buildMatchGroupKey(labels, matching)))];
   }
-  const others = keys(right);
-  return left.filter(({ labels }) => others.has(groupKey(labels, matching)) === (op === 'and'));
+  const rightKeys = collectGroupKeys(right);
+  return left.filter(({ labels }) => rightKeys.has(buildMatchGroupKey(labels, matching)) === (op === 'and'));
 };
 
-const withScalar = (
+const applyScalarOperation = (
   operation: Operation,
   samples: readonly VectorSample[],
   scalar: number,
@@ -102,25 +106,27 @@ const withScalar = (
 ): VectorSample[] =>
   samples.flatMap(({ labels, value }) => {
     const [left, right] = scalarIsLeft ? [scalar, value] : [value, scalar];
-    const result = combine(operation, left, right, value);
-    return result === null ? [] : [{ labels: keepsName(operation) ? labels : withoutName(labels), value: result }];
+    const result = applyOperator(operation, left, right, value);
+    return result === null
+      ? []
+      : [{ labels: keepsMetricName(operation) ? labels : withoutName(labels), value: result }];
   });
 
 export const isSetOperator = (op: string): boolean => ['and', 'or', 'unless'].includes(op);
 export const isComparison = (op: string): boolean => COMPARISON[op] !== undefined;
 
-/** Types were checked by the caller: scalars and instant vectors only. */
+/** The operands must be scalars or instant vectors. The caller has checked their types. */
 export const operate = (operation: Operation, left: Value, right: Value): Value => {
   if (left.kind === 'vector' && right.kind === 'vector') {
-    const compute = isSetOperator(operation.op) ? setOperation : vectors;
+    const compute = isSetOperator(operation.op) ? applySetOperation : applyVectorOperation;
     return { kind: 'vector', samples: compute(operation, left.samples, right.samples) };
   }
   if (left.kind === 'vector' && right.kind === 'scalar')
-    return { kind: 'vector', samples: withScalar(operation, left.samples, right.value, false) };
+    return { kind: 'vector', samples: applyScalarOperation(operation, left.samples, right.value, false) };
   if (left.kind === 'scalar' && right.kind === 'vector')
-    return { kind: 'vector', samples: withScalar(operation, right.samples, left.value, true) };
+    return { kind: 'vector', samples: applyScalarOperation(operation, right.samples, left.value, true) };
   const [a, b] = [left.kind === 'scalar' ? left.value : 0, right.kind === 'scalar' ? right.value : 0];
-  return { kind: 'scalar', value: combine(operation, a, b, a) ?? 0 };
+  return { kind: 'scalar', value: applyOperator(operation, a, b, a) ?? 0 };
 };
 
 const AGGREGATES: Readonly<Record<string, (values: readonly number[]) => number>> = {
@@ -137,7 +143,7 @@ export interface Grouping {
   readonly labels: readonly string[];
 }
 
-const grouped = (samples: readonly VectorSample[], { kind, labels: names }: Grouping) => {
+const groupSamples = (samples: readonly VectorSample[], { kind, labels: names }: Grouping) => {
   const groups = new Map<string, { readonly labels: Labels; readonly samples: VectorSample[] }>();
   for (const sample of samples) {
     const labels = kind === 'by' ? pickLabels(sample.labels, names) : dropLabels(sample.labels, names);
@@ -148,14 +154,17 @@ const grouped = (samples: readonly VectorSample[], { kind, labels: names }: Grou
   return [...groups.values()];
 };
 
-/** `topk` and `bottomk` keep samples as they are; `count` is their parameter, which the others do not take. */
+/**
+ * Applies an aggregation operator. `count` is the parameter of `topk` and `bottomk`, which return the selected samples
+ * unchanged.
+ */
 export const aggregate = (
   name: string,
   samples: readonly VectorSample[],
   grouping: Grouping,
   count: number,
 ): VectorSample[] => {
-  const groups = grouped(samples, grouping);
+  const groups = groupSamples(samples, grouping);
   if (name === 'topk' || name === 'bottomk') {
     const sign = name === 'topk' ? -1 : 1;
     return groups.flatMap((group) => group.samples.sort((a, b) => sign * (a.value - b.value)).slice(0, count));

@@ -1,16 +1,19 @@
 import type { Exposed, Labels } from '../counters.ts';
 
-/** One of `metric_relabel_configs`, as far as scenarios need them: prometheus v3.5, model/relabel/relabel.go. */
+/**
+ * An entry of `metric_relabel_configs`, with the fields that the scenarios need (prometheus v3.5,
+ * model/relabel/relabel.go).
+ */
 export interface RelabelRule {
   readonly source_labels?: readonly string[] | undefined;
-  /** Must match the whole value. */
+  /** The regular expression must match the whole value. */
   readonly regex?: string | undefined;
   readonly target_label?: string | undefined;
   readonly replacement?: string | undefined;
   readonly action?: 'replace' | 'drop' | 'labeldrop' | undefined;
 }
 
-const afterOne = (labels: Labels, rule: RelabelRule): Labels | null => {
+const applyRelabelRule = (labels: Labels, rule: RelabelRule): Labels | null => {
   const { source_labels: sources = [], regex = '(.*)', target_label: target = '', replacement = '$1', action } = rule;
   const pattern = new RegExp(`^(?:${regex})$`, 's');
   if (action === 'labeldrop') return Object.fromEntries(Object.entries(labels).filter(([name]) => !pattern.test(name)));
@@ -18,23 +21,26 @@ const afterOne = (labels: Labels, rule: RelabelRule): Labels | null => {
   if (!pattern.test(value)) return labels;
   if (action === 'drop') return null;
   const { [target]: _, ...others } = labels;
-  const written = value.replace(pattern, replacement);
-  return written === '' ? others : { ...others, [target]: written };
+  const newValue = value.replace(pattern, replacement);
+  return newValue === '' ? others : { ...others, [target]: newValue };
 };
 
-/** The same labels become the same object at every scrape, which `seriesKey` counts on to be quick. */
-export const relabelling = (rules: readonly RelabelRule[]): ((found: readonly Exposed[]) => readonly Exposed[]) => {
-  const known = new WeakMap<Labels, { readonly labels: Labels | null }>();
-  const changed = (labels: Labels): Labels | null => {
-    const before = known.get(labels);
-    if (before !== undefined) return before.labels;
-    const after = rules.reduce<Labels | null>((left, rule) => (left === null ? null : afterOne(left, rule)), labels);
-    known.set(labels, { labels: after });
-    return after;
+/** Returns the same relabelled object at every scrape, because series keys are cached by object identity. */
+export const relabelling = (rules: readonly RelabelRule[]): ((samples: readonly Exposed[]) => readonly Exposed[]) => {
+  const cache = new WeakMap<Labels, { readonly labels: Labels | null }>();
+  const relabel = (labels: Labels): Labels | null => {
+    const cached = cache.get(labels);
+    if (cached !== undefined) return cached.labels;
+    const relabelled = rules.reduce<Labels | null>(
+      (current, rule) => (current === null ? null : applyRelabelRule(current, rule)),
+      labels,
+    );
+    cache.set(labels, { labels: relabelled });
+    return relabelled;
   };
-  return (found) =>
-    found.flatMap(({ labels, value }) => {
-      const after = changed(labels);
-      return after === null ? [] : [{ labels: after, value }];
+  return (samples) =>
+    samples.flatMap(({ labels, value }) => {
+      const relabelled = relabel(labels);
+      return relabelled === null ? [] : [{ labels: relabelled, value }];
     });
 };

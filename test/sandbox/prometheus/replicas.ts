@@ -3,22 +3,22 @@ import type { Samples } from './samples.ts';
 import { append, seriesKey } from './samples.ts';
 
 /**
- * Two stores that scrape the same targets at different moments. `in-turn`: one address, and each query is answered by the
- * other one, as a load balancer does it. `labelled`: every answer has the series of both, told apart by the label
- * `prometheus_replica`, as Thanos gives them without deduplication.
+ * Configures two Prometheus replicas that scrape the same targets at different times. With `in-turn`, they answer
+ * queries alternately, as behind a load balancer. With `labelled`, every response has the series of both with a
+ * `prometheus_replica` label, as in Thanos without deduplication.
  */
 export interface ReplicaOptions {
   readonly mode: 'in-turn' | 'labelled';
-  /** How much later than the first the second one scrapes. */
+  /** The time by which the second replica's scrapes follow the first's. */
   readonly skewMs: number;
 }
 
 export interface Replica {
   readonly samples: Samples;
   readonly skewMs: number;
-  /** On every series that it scrapes. */
+  /** The labels that the replica adds to every series. */
   readonly labels: Labels;
-  /** Series of its last scrape, by target. */
+  /** The series of the replica's last scrape, by target. */
   readonly seen: Map<string, readonly Exposed[]>;
 }
 
@@ -35,7 +35,7 @@ export const createReplicas = (options?: ReplicaOptions): readonly [Replica, ...
       ];
 };
 
-/** The samples that answer the next query. */
+/** Returns a function that gives the samples of the replica that serves the next query. */
 export const answering = (replicas: readonly [Replica, ...Replica[]], options?: ReplicaOptions): (() => Samples) => {
   let turn = 0;
   return () => {
@@ -45,24 +45,28 @@ export const answering = (replicas: readonly [Replica, ...Replica[]], options?: 
   };
 };
 
-const joined = (labels: Labels, own: Labels): Labels =>
-  Object.keys(own).length === 0 ? labels : { ...labels, ...own };
+const withReplicaLabels = (labels: Labels, replicaLabels: Labels): Labels =>
+  Object.keys(replicaLabels).length === 0 ? labels : { ...labels, ...replicaLabels };
 
-/** What a scrape of one target found. */
-export const record = ({ samples, labels: own }: Replica, exposed: readonly Exposed[], at: number): void => {
-  for (const { labels, value } of exposed) append(samples, joined(labels, own), at, value);
+/** Stores the samples from one scrape of one target. */
+export const record = ({ samples, labels: replicaLabels }: Replica, exposed: readonly Exposed[], at: number): void => {
+  for (const { labels, value } of exposed) append(samples, withReplicaLabels(labels, replicaLabels), at, value);
 };
 
-/** One round: values of what is there, an end mark for what was there before. */
-export const scrapeInto = (replica: Replica, found: ReadonlyMap<string, readonly Exposed[]>, at: number): void => {
-  const { samples, labels: own, seen } = replica;
-  for (const exposed of found.values()) record(replica, exposed, at);
+/** Stores one scrape of all targets, and a staleness marker for each series that has disappeared since the last. */
+export const scrapeInto = (
+  replica: Replica,
+  samplesByTarget: ReadonlyMap<string, readonly Exposed[]>,
+  at: number,
+): void => {
+  const { samples, labels: replicaLabels, seen } = replica;
+  for (const exposed of samplesByTarget.values()) record(replica, exposed, at);
   for (const [target, exposed] of seen) {
-    const still = new Set((found.get(target) ?? []).map(({ labels }) => seriesKey(labels)));
+    const currentKeys = new Set((samplesByTarget.get(target) ?? []).map(({ labels }) => seriesKey(labels)));
     for (const { labels } of exposed) {
-      if (!still.has(seriesKey(labels))) append(samples, joined(labels, own), at, null);
+      if (!currentKeys.has(seriesKey(labels))) append(samples, withReplicaLabels(labels, replicaLabels), at, null);
     }
   }
   seen.clear();
-  for (const [target, exposed] of found) seen.set(target, exposed);
+  for (const [target, exposed] of samplesByTarget) seen.set(target, exposed);
 };

@@ -1,6 +1,6 @@
 import type { Labels } from '../counters.ts';
 
-/** `null` marks the end of a series: its target was gone at that scrape. */
+/** A null value is a staleness marker, which means that the series was missing from that scrape. */
 export type Point = readonly [atMs: number, value: number | null];
 
 export interface StoredSeries {
@@ -10,18 +10,18 @@ export interface StoredSeries {
 
 export type Samples = Map<string, StoredSeries>;
 
-const textOf = (labels: Labels): string =>
+const formatSortedLabels = (labels: Labels): string =>
   Object.keys(labels)
     .sort()
     .map((name) => `${name}=${JSON.stringify(labels[name])}`)
     .join(',');
 
-const known = new WeakMap<Labels, string>();
+const seriesKeyCache = new WeakMap<Labels, string>();
 
-/** Labels never change, and come again with every scrape. */
+/** Caches the key by object identity. A labels object never changes, and is reused at every scrape. */
 export const seriesKey = (labels: Labels): string => {
-  const key = known.get(labels) ?? textOf(labels);
-  known.set(labels, key);
+  const key = seriesKeyCache.get(labels) ?? formatSortedLabels(labels);
+  seriesKeyCache.set(labels, key);
   return key;
 };
 
@@ -38,9 +38,9 @@ export interface Matcher {
   readonly value: string;
 }
 
-type Test = (labels: Labels) => boolean;
+type LabelPredicate = (labels: Labels) => boolean;
 
-const testOf = ({ name, op, value }: Matcher): Test => {
+const compileMatcher = ({ name, op, value }: Matcher): LabelPredicate => {
   if (op === '=') return (labels) => (labels[name] ?? '') === value;
   if (op === '!=') return (labels) => (labels[name] ?? '') !== value;
   const pattern = new RegExp(`^(?:${value})$`, 's');
@@ -48,19 +48,24 @@ const testOf = ({ name, op, value }: Matcher): Test => {
 };
 
 export const select = (samples: Samples, matchers: readonly Matcher[]): StoredSeries[] => {
-  const tests = matchers.map(testOf);
-  return [...samples.values()].filter(({ labels }) => tests.every((test) => test(labels)));
+  const predicates = matchers.map(compileMatcher);
+  return [...samples.values()].filter(({ labels }) => predicates.every((predicate) => predicate(labels)));
 };
 
 const LOOKBACK_MS = 300_000;
 
-/** The newest value at `atMs`, at most five minutes old; null where there is none or the series had ended. */
+/**
+ * Returns the newest value of the five minutes up to `atMs`. Returns null if there is none, or if the series is stale.
+ */
 export const valueAt = ({ points }: StoredSeries, atMs: number): number | null => {
   const last = points.findLast(([at]) => at <= atMs);
   return last === undefined || last[0] <= atMs - LOOKBACK_MS ? null : last[1];
 };
 
-/** Raw points with `from < at <= to`. They lie in the order of time, and mostly the newest are asked for. */
+/**
+ * Returns the raw points with `fromMs < at <= toMs`. It searches from the end, because most queries read the newest
+ * points.
+ */
 export const pointsIn = ({ points }: StoredSeries, fromMs: number, toMs: number): (readonly [number, number])[] =>
   points
     .slice(points.findLastIndex(([at]) => at <= fromMs) + 1)

@@ -4,7 +4,7 @@ import { FUNCTIONS } from './functions.ts';
 import type { Samples } from './samples.ts';
 import { ParseError } from './values.ts';
 
-const EXPRESSIONS = new Set([
+const EXPRESSION_NODE_NAMES = new Set([
   'AggregateExpr',
   'BinaryExpr',
   'FunctionCall',
@@ -19,16 +19,16 @@ const EXPRESSIONS = new Set([
   'VectorSelector',
 ]);
 
-const known = new WeakMap<SyntaxNode, readonly SyntaxNode[]>();
+const childrenCache = new WeakMap<SyntaxNode, readonly SyntaxNode[]>();
 
-/** The same ones each time, so that what is known of a node stays known. */
+/** Returns the same node objects on every call, so that caches keyed by node keep working. */
 export const children = (node: SyntaxNode): readonly SyntaxNode[] => {
-  const before = known.get(node);
-  if (before !== undefined) return before;
-  const found: SyntaxNode[] = [];
-  for (let child = node.firstChild; child !== null; child = child.nextSibling) found.push(child);
-  known.set(node, found);
-  return found;
+  const cached = childrenCache.get(node);
+  if (cached !== undefined) return cached;
+  const nodes: SyntaxNode[] = [];
+  for (let child = node.firstChild; child !== null; child = child.nextSibling) nodes.push(child);
+  childrenCache.set(node, nodes);
+  return nodes;
 };
 
 export const childOf = (node: SyntaxNode | null, name: string): SyntaxNode | null =>
@@ -38,13 +38,13 @@ export const descendants = (node: SyntaxNode, name: string): SyntaxNode[] =>
   children(node).flatMap((child) => (child.name === name ? [child] : descendants(child, name)));
 
 export const expressionsIn = (node: SyntaxNode | null): SyntaxNode[] =>
-  node === null ? [] : children(node).filter(({ name }) => EXPRESSIONS.has(name));
+  node === null ? [] : children(node).filter(({ name }) => EXPRESSION_NODE_NAMES.has(name));
 
-const firstError = (node: SyntaxNode): SyntaxNode | null => {
+const findFirstErrorNode = (node: SyntaxNode): SyntaxNode | null => {
   if (node.type.isError) return node;
   for (const child of children(node)) {
-    const found = firstError(child);
-    if (found !== null) return found;
+    const errorNode = findFirstErrorNode(child);
+    if (errorNode !== null) return errorNode;
   }
   return null;
 };
@@ -52,42 +52,42 @@ const firstError = (node: SyntaxNode): SyntaxNode | null => {
 export const depth = (text: string, open: string, close: string): number =>
   [...text].reduce((sum, letter) => sum + (letter === open ? 1 : letter === close ? -1 : 0), 0);
 
-/** The words of Prometheus' own parser for the commonest mistakes, with its position. */
-const describeError = (text: string, error: SyntaxNode): ParseError => {
-  const called = /([a-zA-Z_]\w*)\s*\($/.exec(text.slice(0, text.indexOf('(', error.from) + 1))?.[1];
+/** Reports the most common syntax errors with the wording and position of Prometheus' own parser. */
+const buildParseError = (text: string, error: SyntaxNode): ParseError => {
+  const functionName = /([a-zA-Z_]\w*)\s*\($/.exec(text.slice(0, text.indexOf('(', error.from) + 1))?.[1];
   if (
-    called !== undefined &&
-    FUNCTIONS[called] === undefined &&
-    error.from <= text.indexOf(`${called}`) + called.length
+    functionName !== undefined &&
+    FUNCTIONS[functionName] === undefined &&
+    error.from <= text.indexOf(`${functionName}`) + functionName.length
   )
-    return new ParseError(text.indexOf(called) + 1, `unknown function with name "${called}"`);
+    return new ParseError(text.indexOf(functionName) + 1, `unknown function with name "${functionName}"`);
   const [token] = text.slice(error.from).trim().split(/\s/);
   if (token !== undefined && token !== '') {
-    const what = /^[a-zA-Z_]\w*$/.test(token) ? 'identifier ' : '';
-    return new ParseError(error.from + 1, `unexpected ${what}${JSON.stringify(token)}`);
+    const tokenKind = /^[a-zA-Z_]\w*$/.test(token) ? 'identifier ' : '';
+    return new ParseError(error.from + 1, `unexpected ${tokenKind}${JSON.stringify(token)}`);
   }
   if (depth(text, '{', '}') > 0) return new ParseError(text.length + 1, 'unexpected end of input inside braces');
   if (depth(text, '(', ')') > 0) return new ParseError(text.length + 1, 'unclosed left parenthesis');
   return new ParseError(text.length + 1, 'unexpected end of input');
 };
 
-const parsed = (text: string): SyntaxNode => {
+const parseQueryText = (text: string): SyntaxNode => {
   if (text.trim() === '') throw new ParseError(null, 'no expression found in input');
   const tree = parser.parse(text).topNode;
-  const error = firstError(tree);
-  if (error !== null) throw describeError(text, error);
+  const error = findFirstErrorNode(tree);
+  if (error !== null) throw buildParseError(text, error);
   const [root] = expressionsIn(tree);
   if (root === undefined) throw new ParseError(null, 'no expression found in input');
   return root;
 };
 
-const trees = new WeakMap<Samples, Map<string, SyntaxNode>>();
+const syntaxTreeCache = new WeakMap<Samples, Map<string, SyntaxNode>>();
 
-/** Every look asks the same as the one before. */
+/** Caches the parsed query, because every poll repeats the same queries. */
 export const rootOf = (text: string, samples: Samples): SyntaxNode => {
-  const before = trees.get(samples) ?? new Map<string, SyntaxNode>();
-  trees.set(samples, before);
-  const root = before.get(text) ?? parsed(text);
-  before.set(text, root);
+  const treesByQuery = syntaxTreeCache.get(samples) ?? new Map<string, SyntaxNode>();
+  syntaxTreeCache.set(samples, treesByQuery);
+  const root = treesByQuery.get(text) ?? parseQueryText(text);
+  treesByQuery.set(text, root);
   return root;
 };

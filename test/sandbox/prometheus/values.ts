@@ -18,14 +18,14 @@ export type Value =
   | { readonly kind: 'vector'; readonly samples: readonly VectorSample[] }
   | { readonly kind: 'matrix'; readonly series: readonly RangeSeries[] };
 
-/** The query is wrong: 400 `bad_data`. The position is 1-based. */
+/** An invalid query, which gets 400 `bad_data`. The position is 1-based. */
 export class ParseError extends Error {
   constructor(position: number | null, message: string) {
     super(`${position === null ? 'unknown position' : `1:${position}`}: parse error: ${message}`);
   }
 }
 
-/** The query is right and cannot be answered: 422 `execution`. */
+/** A valid query that cannot be evaluated, which gets 422 `execution`. */
 export class ExecutionError extends Error {}
 
 export const withoutName = (labels: Labels): Labels => {
