@@ -9,7 +9,7 @@ import { JOB_RUNNING } from './log-lines.ts';
 import { expectClean, expectRejected, expectUntouched, GOOD, inShop, of, type Release, type Shop } from './shop.ts';
 import { begin, expectStatus, give, stateOf, weightsOf } from './steering.ts';
 
-const JOB = `
+const JOB_YAML = `
 apiVersion: batch/v1
 kind: Job
 metadata: { name: smoke }
@@ -26,7 +26,7 @@ spec:
 `;
 const checks = '- { job: k8s/smoke.yaml, within: 20s }';
 
-const withFile = (text = JOB): { readonly workspace: string } => {
+const createJobWorkspace = (text = JOB_YAML): { readonly workspace: string } => {
   const workspace = mkdtempSync(join(tmpdir(), 'job-checks-'));
   mkdirSync(join(workspace, 'k8s'));
   writeFileSync(join(workspace, 'k8s/smoke.yaml'), text);
@@ -34,37 +34,38 @@ const withFile = (text = JOB): { readonly workspace: string } => {
   return { workspace };
 };
 
-const jobsOf = ({ cluster }: Shop): KubeObject[] => cluster.list('batch/v1', 'Job', 'shop');
+const listJobs = ({ cluster }: Shop): KubeObject[] => cluster.list('batch/v1', 'Job', 'shop');
 
-/** Ends the next Job as soon as its pod runs. */
-const end = async (shop: Shop, exitCode: number): Promise<KubeObject> => {
-  const running = () => jobsOf(shop).find(({ status }) => (status as { ready?: number } | undefined)?.ready === 1);
-  await shop.until('a Job that runs', () => running() !== undefined);
-  const job = running() as KubeObject;
+/** Finishes the next Job with this exit code, as soon as its pod is running. */
+const finishNextJob = async (shop: Shop, exitCode: number): Promise<KubeObject> => {
+  const findRunningJob = () =>
+    listJobs(shop).find(({ status }) => (status as { ready?: number } | undefined)?.ready === 1);
+  await shop.until('a Job that runs', () => findRunningJob() !== undefined);
+  const job = findRunningJob() as KubeObject;
   endJob(shop.cluster.context, job, exitCode);
   return job;
 };
 
-const expectGone = async (shop: Shop): Promise<void> => {
+const expectJobsCleanedUp = async (shop: Shop): Promise<void> => {
   await expectClean(shop);
-  expect(jobsOf(shop)).toEqual([]);
+  expect(listJobs(shop)).toEqual([]);
 };
 
-const expectBack = async (shop: Shop, release: Release, why: string): Promise<void> => {
+const expectCheckRollback = async (shop: Shop, release: Release, reason: string): Promise<void> => {
   expectStatus(release, 'rolled-back', 'check-failed', 1);
-  expect(release.outputs['reason']).toContain(why);
-  await expectGone(shop);
+  expect(release.outputs['reason']).toContain(reason);
+  await expectJobsCleanedUp(shop);
 };
 
-describe('a Job that tests the canary', () => {
+describe('a Job check', () => {
   test(
-    'has to pass before the first user and at each weight, and learns what it tests',
+    'runs the check Job before the first traffic and at each weight, with its placeholders filled in',
     inShop({}, async (shop) => {
-      const { ended, said } = begin(shop, { checks }, withFile());
+      const { ended, said } = begin(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       expect(weightsOf(shop)[1]).toBe(0);
       expect(JSON.stringify(stateOf(shop))).not.toContain('/orders');
-      const jobs = [await end(shop, 0), await end(shop, 0)];
+      const jobs = [await finishNextJob(shop, 0), await finishNextJob(shop, 0)];
       const release = await ended;
 
       expect(release.outputs['status'], release.stdout).toBe('promoted');
@@ -78,103 +79,105 @@ describe('a Job that tests the canary', () => {
       expect(release.result).toMatchObject({
         workflows: jobs.map(({ metadata }) => ({ job: metadata.name, state: 'passed' })),
       });
-      await expectGone(shop);
+      await expectJobsCleanedUp(shop);
     }),
   );
 
-  test.each(['summary', 'off'])('rolls back when it fails, and `pod-logs: %s` says who sees its log', (logs) =>
-    inShop({}, async (shop) => {
-      const { ended } = begin(shop, { checks, 'pod-logs': logs }, withFile());
-      await end(shop, 0);
-      await end(shop, 22);
-      const release = await ended;
+  test.each(['summary', 'off'])(
+    'rolls back when the check Job fails, and shows or hides its log according to `pod-logs: %s`',
+    (logs) =>
+      inShop({}, async (shop) => {
+        const { ended } = begin(shop, { checks, 'pod-logs': logs }, createJobWorkspace());
+        await finishNextJob(shop, 0);
+        await finishNextJob(shop, 22);
+        const release = await ended;
 
-      await expectBack(shop, release, 'Job k8s/smoke.yaml failed: container test exited with code 22');
-      expect(release.everything.includes('expected 3 orders')).toBe(logs === 'summary');
-    })(),
+        await expectCheckRollback(shop, release, 'Job k8s/smoke.yaml failed: container test exited with code 22');
+        expect(release.everything.includes('expected 3 orders')).toBe(logs === 'summary');
+      })(),
   );
 
   test.each([
-    ['does not end', JOB, 'Check failed: Job k8s/smoke.yaml did not finish within 20'],
-    ['has no image', JOB.replace('{{image}}', 'test:missing'), 'did not start within 20s, ImagePullBackOff'],
-  ])('never passes when it %s', (_name, text, why) =>
+    ['does not end', JOB_YAML, 'Check failed: Job k8s/smoke.yaml did not finish within 20'],
+    ['has no image', JOB_YAML.replace('{{image}}', 'test:missing'), 'did not start within 20s, ImagePullBackOff'],
+  ])('rolls back if the check Job %s', (_name, text, reason) =>
     inShop({}, async (shop) => {
-      await expectBack(shop, await shop.release({ checks }, withFile(text)), why);
+      await expectCheckRollback(shop, await shop.release({ checks }, createJobWorkspace(text)), reason);
     })(),
   );
 
   test(
-    'never passes when somebody deletes it',
+    'rolls back if the check Job is deleted',
     inShop({}, async (shop) => {
-      const { ended, said } = begin(shop, { checks }, withFile());
+      const { ended, said } = begin(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
-      shop.cluster.delete('batch/v1', 'Job', 'shop', jobsOf(shop)[0]?.metadata.name ?? '');
+      shop.cluster.delete('batch/v1', 'Job', 'shop', listJobs(shop)[0]?.metadata.name ?? '');
 
-      await expectBack(shop, await ended, 'it was deleted');
+      await expectCheckRollback(shop, await ended, 'it was deleted');
     }),
   );
 
   test(
-    'is deleted by a cancel',
+    'a cancellation deletes the running check Job',
     inShop({ post: true }, async (shop) => {
-      const { said, cancel } = begin(shop, { checks }, withFile());
+      const { said, cancel } = begin(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       await cancel();
 
       expect(of(shop.cluster.calls, 'delete', 'jobs')).toHaveLength(1);
-      await expectGone(shop);
+      await expectJobsCleanedUp(shop);
     }),
   );
 
   test(
-    'is removed after a kill by a sweep that knows nothing of it',
+    'a sweep without `checks` deletes the check Job of a killed run',
     inShop({}, async (shop) => {
-      const { said, die } = begin(shop, { checks }, withFile());
+      const { said, die } = begin(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       await die();
-      expect(jobsOf(shop)).toHaveLength(1);
+      expect(listJobs(shop)).toHaveLength(1);
 
       expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
-      await expectGone(shop);
+      await expectJobsCleanedUp(shop);
     }),
   );
 
   test(
-    'that failed while the runner was lost gets no second chance from the next run',
+    'the next run does not retry a check Job that failed while the runner was lost',
     inShop({}, async (shop) => {
-      const { said, die } = begin(shop, { checks }, withFile());
+      const { said, die } = begin(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       await die();
-      await end(shop, 1);
+      await finishNextJob(shop, 1);
 
-      await expectBack(shop, await shop.release({ checks }, withFile()), 'exited with code 1');
+      await expectCheckRollback(shop, await shop.release({ checks }, createJobWorkspace()), 'exited with code 1');
       expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
     }),
   );
 
   test(
-    'is asked for by a job that resumes, which is refused without it',
+    '`resume` requires the same `checks`, and then runs the check Job',
     inShop({}, async (shop) => {
-      const first = begin(shop, { checks, weights: '20, 50', until: '20' }, withFile());
-      await end(shop, 0);
-      await end(shop, 0);
+      const first = begin(shop, { checks, weights: '20, 50', until: '20' }, createJobWorkspace());
+      await finishNextJob(shop, 0);
+      await finishNextJob(shop, 0);
       expectStatus(await first.ended, 'paused', 'paused', 0);
 
-      const refused = await give(shop, 'resume');
-      expectStatus(refused, 'rejected', 'command-refused', 1);
-      expect(refused.outputs['reason']).toContain('the same `checks`');
-      const second = begin(shop, { command: 'resume', checks }, withFile());
-      await end(shop, 0);
+      const rejectedResume = await give(shop, 'resume');
+      expectStatus(rejectedResume, 'rejected', 'command-refused', 1);
+      expect(rejectedResume.outputs['reason']).toContain('the same `checks`');
+      const second = begin(shop, { command: 'resume', checks }, createJobWorkspace());
+      await finishNextJob(shop, 0);
       expect((await second.ended).outputs['status']).toBe('promoted');
     }),
   );
 
   test(
-    'stands in the plan, which runs nothing',
+    '`plan` lists the check Job and its RBAC permissions, and does not run it',
     inShop({}, async (shop) => {
       const { summary, stdout } = await shop.release(
         { checks, command: 'plan' },
-        withFile(JOB.replace('service}', 'servce}')),
+        createJobWorkspace(JOB_YAML.replace('service}', 'servce}')),
       );
 
       expect(summary).toContain('The Job `k8s/smoke.yaml` is started before the canary gets traffic');
@@ -192,19 +195,19 @@ describe('a Job that tests the canary', () => {
     ['containers:', 'container:', 'no `spec.template.spec.containers`'],
     ['  template:', '  completions: 0\n  template:', 'without running a test'],
     ['apiVersion', '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }\n---\napiVersion', 'would be ignored'],
-  ])('is refused before any write where %j is %j', (from, to, words) =>
+  ])('rejects a check Job before any write if %j is replaced by %j', (from, to, message) =>
     inShop({}, async (shop) => {
-      const release = await shop.release({ checks }, withFile(JOB.replace(from, to)));
+      const release = await shop.release({ checks }, createJobWorkspace(JOB_YAML.replace(from, to)));
 
       expectRejected(shop, release, 'invalid-config');
-      expect(release.stdout).toContain(words);
+      expect(release.stdout).toContain(message);
     })(),
   );
 
   test(
-    'is read from the workspace only, and every wrong path is told at once',
+    'reads check Jobs only from the workspace, and reports all invalid paths at once',
     inShop({}, async (shop) => {
-      const release = await shop.release({ checks: '- job: ../a.yaml\n- job: b.yaml' }, withFile());
+      const release = await shop.release({ checks: '- job: ../a.yaml\n- job: b.yaml' }, createJobWorkspace());
 
       expectRejected(shop, release, 'invalid-config');
       expectFinding(release, 'invalid-check', 'error', 'inside the workspace');

@@ -6,13 +6,13 @@ import { HOLDING } from './log-lines.ts';
 import { expectRejected, GOOD, inShop, type Release } from './shop.ts';
 import { begin } from './steering.ts';
 
-const RUNNER = {
+const RUNNER_ENV = {
   GITHUB_ACTION_REPOSITORY: 'acme/canary-rollout',
   GITHUB_WORKFLOW_REF: 'acme/checkout/.github/workflows/release.yml@refs/heads/main',
 };
 
-/** A checkout whose release step has this line under `with:`. Another action and another job have `version`. */
-const checkout = (line: string): string => {
+/** Creates a checkout whose release step has this line under `with:`. Another action and another job set `version`. */
+const createWorkspaceWithWorkflow = (line: string): string => {
   const workspace = scratchFolder('canary-job-variables-');
   onTestFinished(() => rmSync(workspace, { recursive: true }));
   mkdirSync(join(workspace, '.github/workflows'), { recursive: true });
@@ -31,29 +31,31 @@ const checkout = (line: string): string => {
   return workspace;
 };
 
-const ignored = ({ annotations }: Release): readonly string[] =>
+const listIgnoredInputWarnings = ({ annotations }: Release): readonly string[] =>
   annotations.flatMap(({ level, message }) =>
     level === 'warning' && message.startsWith('Ignoring unknown inputs') ? [message] : [],
   );
 
-describe('a variable INPUT_* of the job', () => {
-  const env = { ...RUNNER, INPUT_VERSION: '7', INPUT_GITHUB_TOKEN: 'x', 'INPUT_NODE-VERSION': '24' };
+describe('an `INPUT_*` environment variable of the job', () => {
+  const env = { ...RUNNER_ENV, INPUT_VERSION: '7', INPUT_GITHUB_TOKEN: 'x', 'INPUT_NODE-VERSION': '24' };
 
   test.each([
     ['without a checkout', () => ({})],
-    ['with a checkout', () => ({ workspace: checkout('deployment: checkout') })],
-  ])('does not reject a release %s', (_, options) =>
+    ['with a checkout', () => ({ workspace: createWorkspaceWithWorkflow('deployment: checkout') })],
+  ])("ignores the job's own `INPUT_*` variables with a warning, %s", (_, options) =>
     inShop({ post: true }, async (shop) => {
       const release = await shop.release({}, { env, ...options() });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(ignored(release)).toEqual([expect.stringContaining('`version`, `github_token`, `node-version`')]);
+      expect(listIgnoredInputWarnings(release)).toEqual([
+        expect.stringContaining('`version`, `github_token`, `node-version`'),
+      ]);
       expect(release.post?.annotations).toEqual([]);
     })(),
   );
 
   test(
-    'does not replace an input, in whatever case it is written',
+    "a job's `INPUT_*` variable does not override an input, in upper or lower case",
     inShop({}, async (shop) => {
       const release = await shop.release({}, { env: { INPUT_IMAGE: 'other:1', input_command: 'plan' } });
 
@@ -63,7 +65,7 @@ describe('a variable INPUT_* of the job', () => {
   );
 
   test(
-    'does not reject an abort',
+    "a job's `INPUT_*` variables do not block an abort",
     inShop({}, async (shop) => {
       const running = begin(shop, { interval: '60s' });
       await running.said(HOLDING);
@@ -76,9 +78,12 @@ describe('a variable INPUT_* of the job', () => {
 
 describe('an undeclared key of `with:`', () => {
   test(
-    'rejects the release when the workflow file is checked out',
+    'rejects an undeclared `with:` key if the workflow file is checked out',
     inShop({}, async (shop) => {
-      const release = await shop.release({ dry_run: 'true' }, { env: RUNNER, workspace: checkout('Dry_Run: true') });
+      const release = await shop.release(
+        { dry_run: 'true' },
+        { env: RUNNER_ENV, workspace: createWorkspaceWithWorkflow('Dry_Run: true') },
+      );
 
       expectRejected(shop, release, 'invalid-config');
       expect(release.summary).toContain('`command: plan`');
@@ -86,17 +91,17 @@ describe('an undeclared key of `with:`', () => {
   );
 
   test(
-    'rejects `dry-run` without a checkout too',
+    'rejects `dry-run` even without a checkout',
     inShop({}, async (shop) => expectRejected(shop, await shop.release({ 'dry-run': 'true' }), 'invalid-config')),
   );
 
   test(
-    'is otherwise a warning with a suggestion',
+    'warns about a misspelt input without a checkout, and suggests the right name',
     inShop({}, async (shop) => {
-      const release = await shop.release({ command: 'plan', wieghts: '5' }, { env: RUNNER });
+      const release = await shop.release({ command: 'plan', wieghts: '5' }, { env: RUNNER_ENV });
 
       expect(release.outputs['status']).toBe('planned');
-      expect(ignored(release)).toEqual([expect.stringContaining('Did you mean `weights`?')]);
+      expect(listIgnoredInputWarnings(release)).toEqual([expect.stringContaining('Did you mean `weights`?')]);
     }),
   );
 });

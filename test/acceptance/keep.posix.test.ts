@@ -3,9 +3,9 @@ import { HOLDING } from './log-lines.ts';
 import { expectClean, GOOD, inShop } from './shop.ts';
 import { begin, expectStatus, give, holderOf, imageOfStable, stateOf, weightsOf } from './steering.ts';
 
-describe.concurrent('a cancelled run that is to keep what it has', () => {
+describe.concurrent('`on-cancel: keep`', () => {
   test(
-    'leaves the rollout paused at its weight, and a later job resumes it',
+    '`on-cancel: keep` pauses the rollout at its weight, and a later job resumes it',
     inShop({ rps: 20, post: true }, async (shop) => {
       const run = begin(shop, { interval: '3s', 'on-cancel': 'keep' });
       await run.said(HOLDING);

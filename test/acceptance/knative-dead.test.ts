@@ -4,20 +4,20 @@ import { BAD, GOOD, type Release, type Shop, STABLE } from './shop.ts';
 import { atFirstWriteOf } from './stages.ts';
 import { expectStatus, give, stateOf } from './steering.ts';
 
-/** The lease of a dead run is watched for its whole 30 s. */
-const DEAD_MS = 180_000;
+/** Taking over from a dead run means watching its Lease for the full 30 s. */
+const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-const sweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
-/** Dies as the first write of the stage leaves it: what was saved says that it was sent, and nobody got it. */
-const diesAt = async (shop: Shop, stage: string, isLost: boolean, inputs: object = {}): Promise<void> => {
+/** Kills the runner as it sends the stage's first write. If `isLost`, the API server never applies that write. */
+const killRunnerInStage = async (shop: Shop, stage: string, isLost: boolean, inputs: object = {}): Promise<void> => {
   const die = new AbortController();
   atFirstWriteOf(shop, stage, isLost, () => die.abort());
-  const dead = await shop.release({ ...INPUTS, weights: '50', ...inputs }, { die: die.signal });
-  expect(dead.signal, dead.stdout).toBe('SIGKILL');
+  const killedRun = await shop.release({ ...INPUTS, weights: '50', ...inputs }, { die: die.signal });
+  expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
-const inPeace = (body: (shop: Shop) => Promise<void>) =>
+const withRecoveryChecks = (body: (shop: Shop) => Promise<void>) =>
   inKsvc({ rps: 30 }, async (shop) => {
     const { traffic } = specIn(shop);
     await body(shop);
@@ -25,7 +25,7 @@ const inPeace = (body: (shop: Shop) => Promise<void>) =>
     await expectUnharmed(shop);
   });
 
-describe('a release to Knative whose runner dies', () => {
+describe('a Knative release whose runner dies', () => {
   test.each([
     ['preparing/pin', STABLE],
     ['preparing/canary', STABLE],
@@ -35,21 +35,21 @@ describe('a release to Knative whose runner dies', () => {
     ['promoting/restore-route', GOOD],
     ['promoting/unclaim', GOOD],
   ])(
-    'at the first write of %s is ended by a sweep with %s',
+    'after a crash at the first write of %s, a sweep leaves the Knative Service on %s',
     (stage, image) =>
-      inPeace(async (shop) => {
-        await diesAt(shop, stage, true);
-        expectStatus(await sweep(shop), 'accepted', 'swept', 0);
+      withRecoveryChecks(async (shop) => {
+        await killRunnerInStage(shop, stage, true);
+        expectStatus(await runSweep(shop), 'accepted', 'swept', 0);
         expect(imageIn(shop)).toBe(image);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test.each(['preparing/canary', 'progressing/shift', 'promoting/restore-route'])(
-    'right after the first write of %s is finished by the next run, and not begun anew',
+    'after a crash just past the first write of %s, the next run finishes the same Knative rollout',
     (stage) =>
-      inPeace(async (shop) => {
-        await diesAt(shop, stage, false);
+      withRecoveryChecks(async (shop) => {
+        await killRunnerInStage(shop, stage, false);
         const { rolloutId } = stateOf(shop)?.plan.target ?? {};
 
         const next = await shop.release({ ...INPUTS, weights: '50' });
@@ -58,31 +58,31 @@ describe('a release to Knative whose runner dies', () => {
         expect(next.result.rollout?.id).toBe(rolloutId);
         expect(imageIn(shop)).toBe(GOOD);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test(
-    'makes way for a release of another image, which begins from the old version',
+    'promotes another image after the runner of a Knative release has died',
     () =>
-      inPeace(async (shop) => {
-        await diesAt(shop, 'progressing/shift', false);
+      withRecoveryChecks(async (shop) => {
+        await killRunnerInStage(shop, 'progressing/shift', false);
         const image = 'registry.example/checkout:1.4.3';
 
         expectStatus(await shop.release({ ...INPUTS, weights: '50', image }), 'promoted', 'completed', 0);
 
         expect(imageIn(shop)).toBe(image);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test.each(['rolling-back/withdraw', 'rolling-back/restore-route'])(
-    'on its way back, at the first write of %s, is brought back by a sweep',
+    'a sweep finishes a Knative rollback whose runner died at the first write of %s',
     (stage) =>
-      inPeace(async (shop) => {
-        await diesAt(shop, stage, true, { image: `${BAD}-crash`, 'ready-timeout': '10s' });
-        expectStatus(await sweep(shop), 'accepted', 'swept', 0);
+      withRecoveryChecks(async (shop) => {
+        await killRunnerInStage(shop, stage, true, { image: `${BAD}-crash`, 'ready-timeout': '10s' });
+        expectStatus(await runSweep(shop), 'accepted', 'swept', 0);
         expect(imageIn(shop)).toBe(STABLE);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 });

@@ -6,43 +6,43 @@ import { BAD, GOOD, type Shop, STABLE, when } from './shop.ts';
 import { expectStatus, give } from './steering.ts';
 import { withWatchdog } from './watchdog-account.ts';
 
-const SLOW_METRIC = `- name: slow
+const LATENCY_METRIC = `- name: slow
   histogram: http_request_duration_seconds_bucket{namespace="{{namespace}}", pod=~"{{pods}}"}
   bound: 0.5
 `;
-const JUDGED = { ...INPUTS, metrics: ERRORS_METRIC };
+const ANALYSED_INPUTS = { ...INPUTS, metrics: ERRORS_METRIC };
 
-/** As somebody would with kubectl. */
-const apply = (shop: Shop, change: (spec: ReturnType<typeof specIn>) => object): void => {
+/** Edits the Knative Service's spec, as a user would with kubectl. */
+const editKsvcSpec = (shop: Shop, change: (spec: ReturnType<typeof specIn>) => object): void => {
   const { apiVersion, kind, metadata } = serviceIn(shop);
   const { name, namespace, annotations } = metadata;
   shop.cluster.apply([{ apiVersion, kind, metadata: { name, namespace, annotations }, spec: change(specIn(shop)) }]);
 };
 
-describe('a Service of Knative', () => {
+describe('a Knative Service', () => {
   test(
-    'gets a good version step by step, and follows its latest revision again',
+    'promotes a Knative Service step by step, and routes to its latest revision again',
     inKsvc({ post: true }, async (shop) => {
       const { traffic } = specIn(shop);
 
-      const release = await shop.release(JUDGED);
+      const release = await shop.release(ANALYSED_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(imageIn(shop)).toBe(GOOD);
       expect(specIn(shop).traffic).toEqual(traffic);
       expect(shop.traffic.records.slice(-50).map(({ version }) => version)).toEqual(Array(50).fill('1.4.2'));
-      // One template, one revision: nothing was updated twice.
+      // The template changed only once, so there is only one new Revision.
       expect(shop.cluster.list('serving.knative.dev/v1', 'Revision', 'shop')).toHaveLength(2);
       await expectUnharmed(shop);
     }),
   );
 
   test(
-    'gets its old version back when the new one is bad',
+    "restores a Knative Service's spec when the new version is bad",
     inKsvc({}, async (shop) => {
       const before = specIn(shop);
 
-      const release = await shop.release({ ...JUDGED, image: BAD });
+      const release = await shop.release({ ...ANALYSED_INPUTS, image: BAD });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(specIn(shop)).toEqual(before);
@@ -52,24 +52,27 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'keeps tags and entries of the user, and a name where one was pinned',
+    "keeps the user's Knative traffic tags, and moves a pinned revision name to the new revision",
     inKsvc({ rps: 50 }, async (shop) => {
-      const tagged = [
+      const taggedTraffic = [
         { revisionName: 'checkout-00001', percent: 100, tag: 'current' },
         { latestRevision: true, percent: 0, tag: 'next' },
       ];
-      apply(shop, (spec) => ({ ...spec, traffic: tagged }));
+      editKsvcSpec(shop, (spec) => ({ ...spec, traffic: taggedTraffic }));
       await shop.until('the tags', () => isReady(shop));
 
       expectStatus(await shop.release({ ...INPUTS, weights: '50' }), 'promoted', 'completed', 0);
 
-      expect(specIn(shop).traffic).toMatchObject([{ ...tagged[0], revisionName: 'checkout-00002' }, tagged[1]]);
+      expect(specIn(shop).traffic).toMatchObject([
+        { ...taggedTraffic[0], revisionName: 'checkout-00002' },
+        taggedTraffic[1],
+      ]);
       await expectUnharmed(shop);
     }),
   );
 
   test(
-    'is as it was after a new version that never becomes ready',
+    'restores a Knative Service whose new revision never becomes ready',
     inKsvc({ rps: 50 }, async (shop) => {
       const before = specIn(shop);
       const image = 'registry.example/checkout:1.5.0-crash';
@@ -85,7 +88,7 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'gets its traffic back when the run is cancelled',
+    "restores a Knative Service's traffic when the run is cancelled",
     inKsvc({ post: true, rps: 50 }, async (shop) => {
       const before = specIn(shop);
       const cancel = new AbortController();
@@ -100,10 +103,10 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'is given back when somebody else changes its traffic',
+    "rolls back when another writer changes the Knative Service's traffic",
     inKsvc({ rps: 50 }, async (shop) => {
       const onLine = when(HOLDING, () =>
-        apply(shop, (spec) => ({ ...spec, traffic: [{ latestRevision: true, percent: 100 }] })),
+        editKsvcSpec(shop, (spec) => ({ ...spec, traffic: [{ latestRevision: true, percent: 100 }] })),
       );
 
       const release = await shop.release({ ...INPUTS, interval: '60s' }, { onLine });
@@ -115,33 +118,35 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'keeps what somebody else deploys meanwhile, and makes way for it',
+    'rolls back and keeps the template that another writer deploys to the Knative Service',
     inKsvc({ rps: 50 }, async (shop) => {
-      const [other] = ['registry.example/checkout:1.4.9'];
-      const containers = [{ name: 'user-container', image: other, ports: [{ containerPort: 8080 }] }];
-      const onLine = when(HOLDING, () => apply(shop, (spec) => ({ ...spec, template: { spec: { containers } } })));
+      const [otherImage] = ['registry.example/checkout:1.4.9'];
+      const containers = [{ name: 'user-container', image: otherImage, ports: [{ containerPort: 8080 }] }];
+      const onLine = when(HOLDING, () =>
+        editKsvcSpec(shop, (spec) => ({ ...spec, template: { spec: { containers } } })),
+      );
 
       const release = await shop.release({ ...INPUTS, interval: '60s' }, { onLine });
 
       expectStatus(release, 'rolled-back', 'stable-changed', 1);
-      expect([imageIn(shop), specIn(shop).traffic]).toEqual([other, [{ latestRevision: true, percent: 100 }]]);
+      expect([imageIn(shop), specIn(shop).traffic]).toEqual([otherImage, [{ latestRevision: true, percent: 100 }]]);
       await expectUnharmed(shop);
     }),
   );
 
   test(
-    'may have no pods while nobody asks for it, and loses nobody when it wakes',
+    'promotes a Knative canary that scales to zero, and loses no request on a cold start',
     inKsvc(
       { rps: 2, annotations: { 'autoscaling.knative.dev/window': '8s', 'sandbox/start-delay': '3s' } },
       async (shop) => {
-        const metrics = `${ERRORS_METRIC}${SLOW_METRIC}`;
+        const metrics = `${ERRORS_METRIC}${LATENCY_METRIC}`;
         const inputs = { ...INPUTS, metrics, weights: '5', interval: '60s', 'min-requests': '1' };
         const release = await shop.release(inputs, { timeoutMs: 600_000 });
 
         expectStatus(release, 'promoted', 'completed', 0);
         const canary = shop.traffic.records.filter(({ version }) => version === '1.4.2');
         expect(new Set(canary.map(({ pod }) => pod)).size).toBeGreaterThan(1);
-        // Users waited for a pod, and no pod was slow.
+        // Some requests waited for a cold start, which the pods' own latency metric does not include.
         expect(Math.max(...canary.map(({ latencyMs }) => latencyMs))).toBeGreaterThan(2_000);
         await expectUnharmed(shop);
       },
@@ -149,34 +154,39 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'can be released while nobody uses it, and nothing has pods',
+    'releases an idle Knative Service that is scaled to zero',
     inKsvc({ rps: 50, annotations: { 'autoscaling.knative.dev/window': '2s' } }, async (shop) => {
       shop.traffic.stop();
-      const pods = () => shop.cluster.list('v1', 'Pod', 'shop').length;
-      await shop.until('no pods', () => pods() === 0);
+      const countPods = () => shop.cluster.list('v1', 'Pod', 'shop').length;
+      await shop.until('no pods', () => countPods() === 0);
       shop.cluster.podPages.unshift((_pod, _port, path) => (path === '/healthz' ? 'ok' : null));
-      const ignoring = ERRORS_METRIC.replace(/\n$/, '\n  on-no-data: ignore\n');
+      const metricsIgnoringNoData = ERRORS_METRIC.replace(/\n$/, '\n  on-no-data: ignore\n');
 
-      const release = await shop.release({ ...INPUTS, metrics: ignoring, interval: '10s', checks: '/healthz' });
+      const release = await shop.release({
+        ...INPUTS,
+        metrics: metricsIgnoringNoData,
+        interval: '10s',
+        checks: '/healthz',
+      });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect([imageIn(shop), pods()]).toEqual([GOOD, 0]);
+      expect([imageIn(shop), countPods()]).toEqual([GOOD, 0]);
       await expectUnharmed(shop);
     }),
   );
 
   test(
-    'is left at a weight, and promoted or returned by a later job that only names it',
+    'pauses a Knative release at a weight, and a later job aborts or resumes it by name alone',
     inKsvc({ rps: 50 }, async (shop) => {
       const before = specIn(shop);
-      const LEFT = { ...INPUTS, until: '20' };
+      const PAUSING_INPUTS = { ...INPUTS, until: '20' };
 
-      expectStatus(await shop.release(LEFT), 'paused', 'paused', 0);
+      expectStatus(await shop.release(PAUSING_INPUTS), 'paused', 'paused', 0);
       expect(specIn(shop).traffic).toMatchObject([{ percent: 80 }, { percent: 20 }]);
       expectStatus(await give(shop, 'abort', { deployment: 'ksvc/checkout' }), 'aborted', 'aborted-by-user', 1);
       expect(specIn(shop)).toEqual(before);
 
-      expectStatus(await shop.release(LEFT), 'paused', 'paused', 0);
+      expectStatus(await shop.release(PAUSING_INPUTS), 'paused', 'paused', 0);
       expectStatus(await give(shop, 'resume', { deployment: 'ksvc/checkout' }), 'promoted', 'completed', 0);
       expect([imageIn(shop), specIn(shop).traffic]).toEqual([GOOD, before.traffic]);
       await expectUnharmed(shop);
@@ -184,7 +194,7 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'is watched by a Job that could return its traffic',
+    "creates a watchdog Job that can restore a Knative Service's traffic",
     inKsvc({ rps: 50 }, async (shop) => {
       const release = await shop.release({ ...INPUTS, ...withWatchdog(shop) });
 
@@ -198,26 +208,32 @@ describe('a Service of Knative', () => {
   );
 
   test(
-    'needs no right on Deployments, and says which it lacks',
+    'a Knative release needs no RBAC permissions on Deployments, and reports those that it lacks',
     inKsvc({ rps: 50 }, async (shop) => {
-      const rules = (verbs: readonly string[]) => [
+      const buildPolicyRules = (verbs: readonly string[]) => [
         { apiGroups: [''], resources: ['configmaps', 'pods', 'pods/log'], verbs: ['*'] },
         { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['*'] },
         { apiGroups: ['serving.knative.dev'], resources: ['services'], verbs },
         { apiGroups: ['serving.knative.dev'], resources: ['revisions'], verbs: ['get', 'list'] },
       ];
-      const as = (verbs: readonly string[]) => shop.cluster.kubeconfig(shop.cluster.token('deployer', rules(verbs)));
+      const buildKubeconfig = (verbs: readonly string[]) =>
+        shop.cluster.kubeconfig(shop.cluster.token('deployer', buildPolicyRules(verbs)));
 
-      const refused = await shop.release({ ...INPUTS, kubeconfig: as(['get']) });
-      expectStatus(refused, 'rejected', 'forbidden', 1);
-      expect(refused.everything).toContain('services: patch');
-      expectStatus(await shop.release({ ...INPUTS, kubeconfig: as(['get', 'patch']) }), 'promoted', 'completed', 0);
+      const rejected = await shop.release({ ...INPUTS, kubeconfig: buildKubeconfig(['get']) });
+      expectStatus(rejected, 'rejected', 'forbidden', 1);
+      expect(rejected.everything).toContain('services: patch');
+      expectStatus(
+        await shop.release({ ...INPUTS, kubeconfig: buildKubeconfig(['get', 'patch']) }),
+        'promoted',
+        'completed',
+        0,
+      );
       await expectUnharmed(shop);
     }),
   );
 
   test(
-    'is planned without being touched, with its rights and what would be written',
+    "`plan` lists a Knative release's writes and RBAC permissions, and changes nothing",
     inKsvc({ rps: 50 }, async (shop) => {
       const plan = await shop.release({ ...INPUTS, ...withWatchdog(shop), command: 'plan' });
 

@@ -7,22 +7,22 @@ import { anyCredential, anyMangle, leakFinder, mangled } from '../unit/config/le
 import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 
 const SEED = 20_261_218;
-const GUARD = pathToFileURL(`${import.meta.dirname}/only-sandbox.mjs`).href;
+const NETWORK_GUARD_URL = pathToFileURL(`${import.meta.dirname}/only-sandbox.mjs`).href;
 const ON_PULL_REQUEST = { github: { pulls: [{ number: 7, headSha: HEAD }] } };
-const REPORTED = { comment: 'true', 'commit-status': 'true' };
+const REPORTING_INPUTS = { comment: 'true', 'commit-status': 'true' };
 
-const portOf = (url: string): string => new URL(url).port;
+const getPort = (url: string): string => new URL(url).port;
 
-/** On a pull request, with every report there is, and without a way to anywhere else. */
-const releaseIn = (shop: Shop, inputs: Inputs): Promise<Release> => {
-  const ports = [shop.cluster.url, shop.prometheus.url, shop.github.serverUrl].map(portOf).join();
-  const env = { NODE_OPTIONS: `--import=${GUARD}`, SANDBOX_PORTS: ports, RUNNER_DEBUG: '1' };
+/** Runs a release on a pull request with all reports enabled. The process can connect only to the sandbox. */
+const runIsolatedRelease = (shop: Shop, inputs: Inputs): Promise<Release> => {
+  const ports = [shop.cluster.url, shop.prometheus.url, shop.github.serverUrl].map(getPort).join();
+  const env = { NODE_OPTIONS: `--import=${NETWORK_GUARD_URL}`, SANDBOX_PORTS: ports, RUNNER_DEBUG: '1' };
   const event = pullRequestEvent({ number: 7, headSha: HEAD });
-  return shop.release({ ...REPORTED, ...inputs }, { env: { KUBECONFIG: shop.kubeconfigPath, ...env }, event });
+  return shop.release({ ...REPORTING_INPUTS, ...inputs }, { env: { KUBECONFIG: shop.kubeconfigPath, ...env }, event });
 };
 
-/** All that left the process, but for masks and for headers, where credentials belong. */
-const leftBehind = (shop: Shop, release: Release): string =>
+/** Returns all text that left the process, except mask commands and headers, where credentials belong. */
+const collectOutgoingText = (shop: Shop, release: Release): string =>
   [
     release.everything,
     JSON.stringify([release.state, release.exported]),
@@ -31,9 +31,9 @@ const leftBehind = (shop: Shop, release: Release): string =>
     JSON.stringify(shop.cluster.calls.map(({ path, body }) => [path, body])),
   ].join('\n');
 
-/** What people mean to write, by the input that it belongs into. */
-const wholes = (shop: Shop): Readonly<Record<string, (secret: string) => string>> => ({
-  // So much behind the host that a cut address never names another one.
+/** For each credential input, builds the well-formed value that a user intends to write. */
+const buildCredentialFormatters = (shop: Shop): Readonly<Record<string, (secret: string) => string>> => ({
+  // The path is so long that a truncated URL never names another host.
   prometheus: (secret) => `${shop.prometheus.url.replace('//', () => `//reader:${secret}@`)}/${'prefix/'.repeat(12)}`,
   'prometheus-headers': (secret) => `X-Scope-OrgID: shop\nAuthorization: Bearer ${secret}`,
   'prometheus-ca': (secret) => `-----BEGIN PRIVATE KEY-----\n${secret}\n-----END PRIVATE KEY-----`,
@@ -41,37 +41,56 @@ const wholes = (shop: Shop): Readonly<Record<string, (secret: string) => string>
   kubeconfig: (secret) => JSON.stringify(JSON.parse(shop.cluster.kubeconfig(secret)), null, 2),
 });
 
-const NAMES = ['prometheus', 'prometheus-headers', 'prometheus-ca', 'github-token', 'kubeconfig'];
-const CASES_OF_EACH = 5;
-/** Where any text is taken, or refused late. */
-const PLACES = ['context', 'deployment', 'namespace', 'image', 'config', 'manifest', 'service', 'scrape', 'unknown'];
+const CREDENTIAL_INPUTS = ['prometheus', 'prometheus-headers', 'prometheus-ca', 'github-token', 'kubeconfig'];
+const CASES_PER_INPUT = 5;
+/** These inputs accept any text, or validate it late. */
+const MISPLACEMENT_INPUTS = [
+  'context',
+  'deployment',
+  'namespace',
+  'image',
+  'config',
+  'manifest',
+  'service',
+  'scrape',
+  'unknown',
+];
 
-/** `place`: the input that it is put into; null: its own. */
+/** `place` is the input that receives the credential by mistake, or null for the credential's own input. */
 const anyCase = fc.record({
   secret: anyCredential,
   how: anyMangle,
-  place: fc.option(fc.constantFrom(...PLACES), { freq: 2 }),
+  place: fc.option(fc.constantFrom(...MISPLACEMENT_INPUTS), { freq: 2 }),
 });
 
 describe.concurrent('a credential', () => {
-  test.each(NAMES)(`of %s leaves the process nowhere, however and wherever it was written (seed ${SEED})`, (name) =>
-    inShop(ON_PULL_REQUEST, async (shop) => {
-      for (const { secret, how, place } of fc.sample(anyCase, { seed: SEED + name.length, numRuns: CASES_OF_EACH })) {
-        const value = mangled(how, wholes(shop)[name]?.(secret) ?? '', name);
-        const release = await releaseIn(shop, { command: 'plan', metrics: ERRORS_METRIC, [place ?? name]: value });
+  test.each(CREDENTIAL_INPUTS)(
+    `never leaks a credential meant for %s, even if it is malformed or misplaced (seed ${SEED})`,
+    (name) =>
+      inShop(ON_PULL_REQUEST, async (shop) => {
+        for (const { secret, how, place } of fc.sample(anyCase, {
+          seed: SEED + name.length,
+          numRuns: CASES_PER_INPUT,
+        })) {
+          const value = mangled(how, buildCredentialFormatters(shop)[name]?.(secret) ?? '', name);
+          const release = await runIsolatedRelease(shop, {
+            command: 'plan',
+            metrics: ERRORS_METRIC,
+            [place ?? name]: value,
+          });
 
-        expect(release.stdout).not.toContain('not the sandbox');
-        const found = leakFinder([secret])(leftBehind(shop, release));
-        expect({ name, how, place, value, found }).toMatchObject({ found: null });
-      }
-    })(),
+          expect(release.stdout).not.toContain('not the sandbox');
+          const leak = leakFinder([secret])(collectOutgoingText(shop, release));
+          expect({ name, how, place, value, found: leak }).toMatchObject({ found: null });
+        }
+      })(),
   );
 
   test(
-    'that is right leaves nothing behind in cluster, reports and state after a whole release',
+    'leaves no valid credential in the cluster, the reports or the state after a release',
     inShop({ ...ON_PULL_REQUEST, rps: 100 }, async (shop) => {
       const [header = '', parameter = ''] = fc.sample(anyCredential, { seed: SEED, numRuns: 2 });
-      const release = await releaseIn(shop, {
+      const release = await runIsolatedRelease(shop, {
         metrics: ERRORS_METRIC,
         kubeconfig: shop.cluster.kubeconfig(),
         prometheus: `${shop.prometheus.url}?partial_response=false&token=${encodeURIComponent(parameter)}`,
@@ -80,7 +99,7 @@ describe.concurrent('a credential', () => {
 
       expect(release.outputs['status']).toBe('promoted');
       expect(shop.github.comments).toHaveLength(1);
-      expect(leakFinder([shop.cluster.adminToken, header, parameter])(leftBehind(shop, release))).toBeNull();
+      expect(leakFinder([shop.cluster.adminToken, header, parameter])(collectOutgoingText(shop, release))).toBeNull();
     }),
   );
 });

@@ -1,4 +1,5 @@
-// Log lines that tests wait for with `said` and `when`. When one is reworded, change its pattern here.
+// Patterns for the log lines that tests wait for with `said` and `onFirstMatchingLine`. If a line is reworded, update
+// its pattern here.
 
 export const ANALYSING_STABLE = /Stable is updated\. Analysing it/;
 export const ARGO_CD_REVERTED = /changed by Argo CD/;

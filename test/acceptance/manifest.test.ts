@@ -10,25 +10,30 @@ import { POD_PROGRESS } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, GOOD, inShop, STABLE, specOf, when } from './shop.ts';
 
-const FILE = 'k8s/checkout.yaml';
+const MANIFEST_PATH = 'k8s/checkout.yaml';
 const LABELS = { app: 'checkout' };
 
-const CONFIG = {
+const CONFIG_MAP = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name: 'checkout-config-7g2k', namespace: 'shop' },
   data: { LEVEL: 'info' },
 };
 
-interface Written {
+interface DeploymentOverrides {
   readonly image?: string;
   readonly config?: string;
   readonly spec?: object;
   readonly metadata?: object;
 }
 
-/** As people write it: what the API server fills in is left out. */
-const deploymentOf = ({ image = GOOD, config = CONFIG.metadata.name, spec = {}, metadata = {} }: Written = {}) => ({
+/** Builds a Deployment as users write it, without the defaults that the API server fills in. */
+const buildDeploymentManifest = ({
+  image = GOOD,
+  config = CONFIG_MAP.metadata.name,
+  spec = {},
+  metadata = {},
+}: DeploymentOverrides = {}) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'checkout', ...metadata },
@@ -52,11 +57,11 @@ const deploymentOf = ({ image = GOOD, config = CONFIG.metadata.name, spec = {}, 
   },
 });
 
-/** JSON is YAML too; several documents as `kustomize build` prints them. */
-const yamlOf = (...documents: readonly object[]): string =>
+/** Joins documents as `kustomize build` does. Each document is JSON, which is valid YAML. */
+const toMultiDocumentYaml = (...documents: readonly object[]): string =>
   documents.map((document) => JSON.stringify(document, null, 2)).join('\n---\n');
 
-const releaseFile = async (
+const runManifestRelease = async (
   shop: Shop,
   text: string,
   inputs: Readonly<Record<string, string>> = {},
@@ -64,36 +69,36 @@ const releaseFile = async (
 ): Promise<Release> => {
   const workspace = mkdtempSync(join(tmpdir(), 'canary-manifest-'));
   try {
-    const path = join(workspace, FILE);
+    const path = join(workspace, MANIFEST_PATH);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
-    return await shop.release({ image: '', manifest: FILE, ...inputs }, { workspace, ...run });
+    return await shop.release({ image: '', manifest: MANIFEST_PATH, ...inputs }, { workspace, ...run });
   } finally {
     rmSync(workspace, { recursive: true, force: true });
   }
 };
 
-const withConfig = (options: ShopOptions, body: (shop: Shop) => Promise<void>) =>
+const inShopWithConfigMap = (options: ShopOptions, body: (shop: Shop) => Promise<void>) =>
   inShop(options, async (shop) => {
-    shop.cluster.apply([CONFIG]);
+    shop.cluster.apply([CONFIG_MAP]);
     await body(shop);
   });
 
-const containerIn = (shop: Shop): Readonly<Record<string, unknown>> => {
+const readStableContainer = (shop: Shop): Readonly<Record<string, unknown>> => {
   const spec = shop.object('Deployment', 'checkout').spec as {
     template: { spec: { containers: Readonly<Record<string, unknown>>[] } };
   };
   return spec.template.spec.containers[0] ?? {};
 };
 
-describe.concurrent('a release by a manifest', () => {
+describe.concurrent('a release with `manifest`', () => {
   test(
-    'gives stable the whole template: image, environment and probe',
-    withConfig({ rps: 100 }, async (shop) => {
-      const release = await releaseFile(shop, yamlOf(CONFIG, deploymentOf()));
+    "promotes the manifest's whole pod template: image, environment and probe",
+    inShopWithConfigMap({ rps: 100 }, async (shop) => {
+      const release = await runManifestRelease(shop, toMultiDocumentYaml(CONFIG_MAP, buildDeploymentManifest()));
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
-      expect(containerIn(shop)).toMatchObject({
+      expect(readStableContainer(shop)).toMatchObject({
         image: GOOD,
         env: [{ name: 'LEVEL' }],
         readinessProbe: { httpGet: { port: 'http' } },
@@ -101,16 +106,19 @@ describe.concurrent('a release by a manifest', () => {
       expect(shop.traffic.report().lost).toBe(0);
       await expectClean(shop);
 
-      const again = await releaseFile(shop, yamlOf(CONFIG, deploymentOf()));
-      expect(again.outputs, again.stdout).toMatchObject({ status: 'unchanged', 'reason-code': 'already-running' });
+      const secondRelease = await runManifestRelease(shop, toMultiDocumentYaml(CONFIG_MAP, buildDeploymentManifest()));
+      expect(secondRelease.outputs, secondRelease.stdout).toMatchObject({
+        status: 'unchanged',
+        'reason-code': 'already-running',
+      });
     }),
   );
 
   test(
-    'goes back when the canary is worse, and stable is as before',
-    withConfig({ rps: 200 }, async (shop) => {
+    'rolls back a manifest whose canary is worse, and leaves stable unchanged',
+    inShopWithConfigMap({ rps: 200 }, async (shop) => {
       const before = specOf(shop.object('Deployment', 'checkout'));
-      const release = await releaseFile(shop, yamlOf(deploymentOf({ image: 'IMAGE' })), {
+      const release = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest({ image: 'IMAGE' })), {
         image: BAD,
         interval: '20s',
         metrics: ERRORS_METRIC,
@@ -123,14 +131,14 @@ describe.concurrent('a release by a manifest', () => {
   );
 
   test(
-    'that a step has left in the temporary folder, or that is named with the path of the workspace, is read',
-    withConfig({}, async (shop) => {
+    "reads a manifest by absolute path only from the runner's temp folder or the workspace",
+    inShopWithConfigMap({}, async (shop) => {
       const folder = mkdtempSync(join(tmpdir(), 'canary-baked-'));
       const manifest = join(folder, 'baked-template-1591632223529.yaml');
-      writeFileSync(manifest, yamlOf(CONFIG, deploymentOf()));
+      writeFileSync(manifest, toMultiDocumentYaml(CONFIG_MAP, buildDeploymentManifest()));
       try {
-        for (const place of [{ env: { RUNNER_TEMP: folder } }, { workspace: folder }]) {
-          const release = await shop.release({ command: 'plan', image: '', manifest }, place);
+        for (const runOptions of [{ env: { RUNNER_TEMP: folder } }, { workspace: folder }]) {
+          const release = await shop.release({ command: 'plan', image: '', manifest }, runOptions);
           expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
         }
         const release = await shop.release({ command: 'plan', image: '', manifest });
@@ -143,31 +151,43 @@ describe.concurrent('a release by a manifest', () => {
 
   test(
     'lets kubectl convert a document that only kubectl can read',
-    withConfig({}, async (shop) => {
-      const text = `${stringify(deploymentOf())}unusual: [http:]\n`;
+    inShopWithConfigMap({}, async (shop) => {
+      const text = `${stringify(buildDeploymentManifest())}unusual: [http:]\n`;
       const calls: (readonly string[])[] = [];
-      const remove = provideProgram('with-kubectl', 'kubectl', async (args) => {
+      const removeKubectl = provideProgram('with-kubectl', 'kubectl', async (args) => {
         calls.push(args);
-        return { stdout: JSON.stringify(deploymentOf()) };
+        return { stdout: JSON.stringify(buildDeploymentManifest()) };
       });
-      const converted = await releaseFile(shop, text, { command: 'plan' }, { env: { PATH: 'with-kubectl' } }).finally(
-        remove,
+      const converted = await runManifestRelease(
+        shop,
+        text,
+        { command: 'plan' },
+        { env: { PATH: 'with-kubectl' } },
+      ).finally(removeKubectl);
+      const withoutKubectl = await runManifestRelease(
+        shop,
+        text,
+        { command: 'plan' },
+        { env: { PATH: 'without-kubectl' } },
       );
-      const refused = await releaseFile(shop, text, { command: 'plan' }, { env: { PATH: 'without-kubectl' } });
 
       expect(converted.outputs, converted.stdout).toMatchObject({ status: 'planned' });
       expect(calls).toEqual([expect.arrayContaining(['--local'])]);
-      expectFinding(refused, 'invalid-yaml', 'error', 'put the value in quotes');
+      expectFinding(withoutKubectl, 'invalid-yaml', 'error', 'put the value in quotes');
     }),
   );
 
   test(
-    'says what it does not release',
-    withConfig({}, async (shop) => {
-      const changed = { ...CONFIG, data: { LEVEL: 'debug' } };
+    'warns about the fields and objects of a manifest that it does not release',
+    inShopWithConfigMap({}, async (shop) => {
+      const changedConfigMap = { ...CONFIG_MAP, data: { LEVEL: 'debug' } };
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' }, stringData: { KEY: 'sesame' } };
-      const text = yamlOf(secret, changed, deploymentOf({ spec: { replicas: 5, ...specPart() } }));
-      const release = await releaseFile(shop, text, { command: 'plan' });
+      const text = toMultiDocumentYaml(
+        secret,
+        changedConfigMap,
+        buildDeploymentManifest({ spec: { replicas: 5, ...buildSelectorAndTemplate() } }),
+      );
+      const release = await runManifestRelease(shop, text, { command: 'plan' });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
       expectFinding(release, 'manifest-unreleased-fields', 'warning', 'spec.replicas');
@@ -179,9 +199,9 @@ describe.concurrent('a release by a manifest', () => {
   );
 
   test(
-    'annotates a green run with the objects that changed and were not released',
-    withConfig({}, async (shop) => {
-      const worker = (image: string): object => ({
+    "annotates a successful run with the manifest's objects that changed but were not released",
+    inShopWithConfigMap({}, async (shop) => {
+      const buildWorker = (image: string): object => ({
         apiVersion: 'apps/v1',
         kind: 'Deployment',
         metadata: { name: 'worker', namespace: 'shop' },
@@ -191,26 +211,36 @@ describe.concurrent('a release by a manifest', () => {
         },
       });
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
-      const pointers = ({ annotations }: Release): string[] =>
-        annotations.map((one) => JSON.stringify(one)).filter((text) => text.includes('`apply`'));
-      shop.cluster.apply([worker(STABLE)]);
+      const listApplyHints = ({ annotations }: Release): string[] =>
+        annotations.map((annotation) => JSON.stringify(annotation)).filter((text) => text.includes('`apply`'));
+      shop.cluster.apply([buildWorker(STABLE)]);
 
       for (const status of ['promoted', 'unchanged']) {
-        const release = await releaseFile(shop, yamlOf(deploymentOf(), worker(GOOD)));
+        const release = await runManifestRelease(
+          shop,
+          toMultiDocumentYaml(buildDeploymentManifest(), buildWorker(GOOD)),
+        );
         expect(release.outputs, release.stdout).toMatchObject({ status });
-        expect(pointers(release)).toEqual([expect.stringMatching(/Deployment worker.*manifest-unreleased-objects/)]);
+        expect(listApplyHints(release)).toEqual([
+          expect.stringMatching(/Deployment worker.*manifest-unreleased-objects/),
+        ]);
       }
-      const same = await releaseFile(shop, yamlOf(deploymentOf({ image: STABLE }), worker(STABLE), secret));
-      expect([same.outputs['status'], pointers(same)]).toEqual(['promoted', []]);
+      const sameWorkerRelease = await runManifestRelease(
+        shop,
+        toMultiDocumentYaml(buildDeploymentManifest({ image: STABLE }), buildWorker(STABLE), secret),
+      );
+      expect([sameWorkerRelease.outputs['status'], listApplyHints(sameWorkerRelease)]).toEqual(['promoted', []]);
     }),
   );
 
   test(
-    'is refused with the line of each mistake',
-    withConfig({}, async (shop) => {
-      const release = await releaseFile(
+    'rejects an invalid manifest with the line and column of the mistake',
+    inShopWithConfigMap({}, async (shop) => {
+      const release = await runManifestRelease(
         shop,
-        yamlOf(deploymentOf({ image: 'registry.example/checkout:IMAGE_TAG', metadata: { namespace: 'prod' } })),
+        toMultiDocumentYaml(
+          buildDeploymentManifest({ image: 'registry.example/checkout:IMAGE_TAG', metadata: { namespace: 'prod' } }),
+        ),
       );
 
       expectRejected(shop, release, 'invalid-config');
@@ -220,9 +250,12 @@ describe.concurrent('a release by a manifest', () => {
   );
 
   test(
-    'is refused when its ConfigMap is not there, with the name that was meant',
-    withConfig({}, async (shop) => {
-      const release = await releaseFile(shop, yamlOf(deploymentOf({ config: 'checkout-config-7g2l' })));
+    'rejects a manifest that refers to a missing ConfigMap, and suggests the closest name',
+    inShopWithConfigMap({}, async (shop) => {
+      const release = await runManifestRelease(
+        shop,
+        toMultiDocumentYaml(buildDeploymentManifest({ config: 'checkout-config-7g2l' })),
+      );
 
       expectRejected(shop, release, 'invalid-config');
       expectFinding(release, 'reference-missing', 'error', 'checkout-config-7g2l');
@@ -231,14 +264,14 @@ describe.concurrent('a release by a manifest', () => {
   );
 
   test(
-    'is refused when its selector is not the one that stable has',
-    withConfig({}, async (shop) => {
+    "rejects a manifest whose selector differs from stable's",
+    inShopWithConfigMap({}, async (shop) => {
       const labels = { app: 'checkout', tier: 'web' };
-      const { spec } = deploymentOf();
+      const { spec } = buildDeploymentManifest();
       const template = { ...spec.template, metadata: { labels } };
-      const release = await releaseFile(
+      const release = await runManifestRelease(
         shop,
-        yamlOf(deploymentOf({ spec: { selector: { matchLabels: labels }, template } })),
+        toMultiDocumentYaml(buildDeploymentManifest({ spec: { selector: { matchLabels: labels }, template } })),
       );
 
       expectRejected(shop, release, 'invalid-config');
@@ -247,18 +280,21 @@ describe.concurrent('a release by a manifest', () => {
   );
 });
 
-const specPart = () => {
-  const { selector, template } = deploymentOf().spec;
+const buildSelectorAndTemplate = () => {
+  const { selector, template } = buildDeploymentManifest().spec;
   return { selector, template };
 };
 
 describe.concurrent('the first release of a Deployment', () => {
-  const EMPTY: ShopOptions = { objects: [CONFIG] };
+  const NO_DEPLOYMENT: ShopOptions = { objects: [CONFIG_MAP] };
 
   test(
-    'creates it from the manifest and says that there was nothing to compare it with',
-    inShop(EMPTY, async (shop) => {
-      const release = await releaseFile(shop, yamlOf(deploymentOf({ spec: { replicas: 2, ...specPart() } })));
+    'creates a missing Deployment from the manifest, and reports that there was no canary analysis',
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      const release = await runManifestRelease(
+        shop,
+        toMultiDocumentYaml(buildDeploymentManifest({ spec: { replicas: 2, ...buildSelectorAndTemplate() } })),
+      );
 
       expect(release.outputs, release.stdout).toMatchObject({
         status: 'promoted',
@@ -272,18 +308,25 @@ describe.concurrent('the first release of a Deployment', () => {
       expect(Object.keys(metadata.annotations ?? {}).filter((key) => key.includes('canary-rollout'))).toEqual([]);
       await expectClean(shop);
 
-      const next = await releaseFile(shop, yamlOf(deploymentOf({ spec: { replicas: 2, ...specPart() } })));
+      const next = await runManifestRelease(
+        shop,
+        toMultiDocumentYaml(buildDeploymentManifest({ spec: { replicas: 2, ...buildSelectorAndTemplate() } })),
+      );
       expect(next.outputs, next.stdout).toMatchObject({ status: 'unchanged' });
     }),
   );
 
   test(
-    'removes it again when it does not become ready, with the reason of its pods',
-    inShop(EMPTY, async (shop) => {
-      const release = await releaseFile(shop, yamlOf(deploymentOf({ image: `${STABLE}-crash` })), {
-        'ready-timeout': '3s',
-        'pod-logs': 'summary',
-      });
+    "deletes a newly created Deployment that does not become ready, and reports its pods' reason",
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      const release = await runManifestRelease(
+        shop,
+        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE}-crash` })),
+        {
+          'ready-timeout': '3s',
+          'pod-logs': 'summary',
+        },
+      );
 
       expect(release.outputs, release.stdout).toMatchObject({
         status: 'rolled-back',
@@ -299,9 +342,9 @@ describe.concurrent('the first release of a Deployment', () => {
   );
 
   test(
-    'leaves it when somebody else has changed it meanwhile',
-    inShop(EMPTY, async (shop) => {
-      const change = (): void => {
+    'halts instead of deleting a newly created Deployment that another client has changed',
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      const editDeployment = (): void => {
         const { metadata, spec } = structuredClone(shop.object('Deployment', 'checkout'));
         shop.cluster.apply([
           {
@@ -312,11 +355,11 @@ describe.concurrent('the first release of a Deployment', () => {
           },
         ]);
       };
-      const release = await releaseFile(
+      const release = await runManifestRelease(
         shop,
-        yamlOf(deploymentOf({ image: `${STABLE}-crash` })),
+        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE}-crash` })),
         { 'ready-timeout': '3s' },
-        { onLine: when(POD_PROGRESS, change) },
+        { onLine: when(POD_PROGRESS, editDeployment) },
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'canary-not-ready' });
@@ -325,27 +368,30 @@ describe.concurrent('the first release of a Deployment', () => {
     }),
   );
 
-  /** The runner is lost while the pods are waited for. */
-  const dies = async (shop: Shop, written: Written): Promise<void> => {
+  /** Kills the runner while it waits for the new Deployment's pods. */
+  const killRunnerDuringCreate = async (shop: Shop, overrides: DeploymentOverrides): Promise<void> => {
     const die = new AbortController();
-    const dead = await releaseFile(
+    const killedRun = await runManifestRelease(
       shop,
-      yamlOf(deploymentOf(written)),
+      toMultiDocumentYaml(buildDeploymentManifest(overrides)),
       {},
       { die: die.signal, onLine: when(POD_PROGRESS, () => die.abort()) },
     );
-    expect(dead.signal, dead.stdout).toBe('SIGKILL');
+    expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
   };
-  const SLOW = {
-    template: { ...specPart().template, metadata: { labels: LABELS, annotations: { 'sandbox/start-delay': '20s' } } },
+  const SLOW_START_SPEC = {
+    template: {
+      ...buildSelectorAndTemplate().template,
+      metadata: { labels: LABELS, annotations: { 'sandbox/start-delay': '20s' } },
+    },
   };
 
   test(
-    'is finished by the next run when its runner was lost',
-    inShop(EMPTY, async (shop) => {
-      const written = { spec: { ...specPart(), ...SLOW } };
-      await dies(shop, written);
-      const next = await releaseFile(shop, yamlOf(deploymentOf(written)));
+    'the next run finishes a first release whose runner was lost',
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      const overrides = { spec: { ...buildSelectorAndTemplate(), ...SLOW_START_SPEC } };
+      await killRunnerDuringCreate(shop, overrides);
+      const next = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest(overrides)));
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
       expect({ ...shop.object('Deployment', 'checkout').metadata.labels }).toEqual({});
@@ -354,12 +400,16 @@ describe.concurrent('the first release of a Deployment', () => {
   );
 
   test(
-    'is removed by the next run, and by its own release, when it cannot start',
-    inShop(EMPTY, async (shop) => {
-      await dies(shop, { image: `${STABLE}-crash` });
-      const next = await releaseFile(shop, yamlOf(deploymentOf({ image: `${STABLE}-crash` })), {
-        'ready-timeout': '3s',
-      });
+    'the next run deletes a crashing Deployment that a lost runner created',
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      await killRunnerDuringCreate(shop, { image: `${STABLE}-crash` });
+      const next = await runManifestRelease(
+        shop,
+        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE}-crash` })),
+        {
+          'ready-timeout': '3s',
+        },
+      );
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'canary-not-ready' });
       expect(shop.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')).toBeNull();
@@ -368,22 +418,24 @@ describe.concurrent('the first release of a Deployment', () => {
   );
 
   test(
-    'gives way to that of the mended version when its runner was lost',
-    inShop(EMPTY, async (shop) => {
-      await dies(shop, { image: `${STABLE}-crash` });
-      const next = await releaseFile(shop, yamlOf(deploymentOf({ image: GOOD })));
+    'a fixed version replaces a crashing Deployment that a lost runner created',
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      await killRunnerDuringCreate(shop, { image: `${STABLE}-crash` });
+      const next = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest({ image: GOOD })));
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted' });
       expect(next.outputs['reason']).toContain('there was no canary analysis');
-      expect(containerIn(shop)).toMatchObject({ image: GOOD });
+      expect(readStableContainer(shop)).toMatchObject({ image: GOOD });
       await expectClean(shop);
     }),
   );
 
   test(
-    'writes nothing for a plan, and says that it would be created',
-    inShop(EMPTY, async (shop) => {
-      const release = await releaseFile(shop, yamlOf(deploymentOf()), { command: 'plan' });
+    '`plan` reports that the Deployment would be created, and writes nothing',
+    inShop(NO_DEPLOYMENT, async (shop) => {
+      const release = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest()), {
+        command: 'plan',
+      });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned', 'reason-code': 'planned' });
       expect(release.summary).toContain('would be created');

@@ -4,21 +4,25 @@ import { expectFinding } from './findings.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectRejected, inShop } from './shop.ts';
 
-const measured = (query: string): string => `- name: load\n  query: ${JSON.stringify(query)}\n  max: 1000\n`;
+const buildQueryMetric = (query: string): string => `- name: load\n  query: ${JSON.stringify(query)}\n  max: 1000\n`;
 
-const BUSY: ShopOptions = { rps: 100 };
+const WITH_TRAFFIC: ShopOptions = { rps: 100 };
 
-const rejectsMetric = async (shop: Shop, metrics: string, code: string): Promise<Release> => {
+const expectMetricRejected = async (shop: Shop, metrics: string, code: string): Promise<Release> => {
   const release = await shop.release({ metrics });
   expectRejected(shop, release, code);
   return release;
 };
 
-describe.concurrent('a metric', () => {
+describe.concurrent('an unusable metric', () => {
   test(
-    'that gives several series is refused, with the labels that differ',
-    inShop(BUSY, async (shop) => {
-      const release = await rejectsMetric(shop, measured('http_requests_total{pod=~"{{pods}}"}'), 'metric-invalid');
+    'rejects a query that returns several series, and lists the labels that differ',
+    inShop(WITH_TRAFFIC, async (shop) => {
+      const release = await expectMetricRejected(
+        shop,
+        buildQueryMetric('http_requests_total{pod=~"{{pods}}"}'),
+        'metric-invalid',
+      );
 
       expectFinding(release, 'query-several-series', 'error', '3 series', 'stable');
       expect(release.everything).toMatch(/They differ in: .*pod/);
@@ -26,28 +30,32 @@ describe.concurrent('a metric', () => {
   );
 
   test(
-    'that does not exist is refused',
-    inShop(BUSY, async (shop) => {
-      const release = await rejectsMetric(shop, measured('sum(no_such_total{pod=~"{{pods}}"})'), 'metric-not-found');
+    'rejects a query for a metric that does not exist',
+    inShop(WITH_TRAFFIC, async (shop) => {
+      const release = await expectMetricRejected(
+        shop,
+        buildQueryMetric('sum(no_such_total{pod=~"{{pods}}"})'),
+        'metric-not-found',
+      );
 
       expectFinding(release, 'query-no-data', 'error', '"no_such_total"');
     }),
   );
 
   test(
-    'that exists without the label asked for is refused with what there is',
-    inShop(BUSY, async (shop) => {
+    'rejects a query on a label that the metric lacks, and names the label',
+    inShop(WITH_TRAFFIC, async (shop) => {
       const query = 'sum(http_requests_total{podd=~"{{pods}}"})';
-      const release = await rejectsMetric(shop, measured(query), 'metric-not-found');
+      const release = await expectMetricRejected(shop, buildQueryMetric(query), 'metric-not-found');
 
       expectFinding(release, 'query-no-data', 'error', ': podd.');
     }),
   );
 
   test(
-    'with an error in its PromQL is refused with the position before anything is asked',
+    'rejects a PromQL syntax error with its position, before any request',
     inShop({}, async (shop) => {
-      const release = await shop.release({ metrics: measured('sum(rate(http_requests_total[1m])') });
+      const release = await shop.release({ metrics: buildQueryMetric('sum(rate(http_requests_total[1m])') });
 
       expectRejected(shop, release, 'invalid-config');
       expect(release.summary).toMatch(/`metrics:2:\d+`/);
@@ -57,20 +65,20 @@ describe.concurrent('a metric', () => {
   );
 
   test(
-    'that the store itself refuses is told in its words',
-    inShop(BUSY, async (shop) => {
+    "quotes Prometheus's error when it rejects a query",
+    inShop(WITH_TRAFFIC, async (shop) => {
       const query = 'sum(http_requests_total{pod=~"{{pods}}"} / on(namespace) http_requests_total{pod=~"{{pods}}"})';
-      const release = await rejectsMetric(shop, measured(query), 'metric-invalid');
+      const release = await expectMetricRejected(shop, buildQueryMetric(query), 'metric-invalid');
 
       expectFinding(release, 'query-rejected', 'error', 'many-to-many matching not allowed');
     }),
   );
 
   test(
-    'that is not a number for stable now is a warning of the plan',
-    inShop(BUSY, async (shop) => {
+    '`plan` warns if a query returns NaN for stable',
+    inShop(WITH_TRAFFIC, async (shop) => {
       const query = 'sum(http_requests_total{pod=~"{{pods}}"}) * 0 / 0';
-      const release = await shop.release({ command: 'plan', metrics: measured(query) });
+      const release = await shop.release({ command: 'plan', metrics: buildQueryMetric(query) });
 
       expect(release.outputs['status']).toBe('planned');
       expectFinding(release, 'query-nan', 'warning', 'stable');
@@ -78,14 +86,14 @@ describe.concurrent('a metric', () => {
   );
 
   test(
-    'that is not a number for the canary rolls the release back when nobody can wait longer',
-    inShop(BUSY, async (shop) => {
+    'rolls back if a query returns NaN for the canary until `no-data-timeout`',
+    inShop(WITH_TRAFFIC, async (shop) => {
       const nan = { resultType: 'vector', result: [{ metric: {}, value: [Date.now() / 1000, 'NaN'] }] };
       shop.prometheus.faults.push({
         matches: (query) => /sum\(.*canary/.test(query),
         answer: { kind: 'result', data: nan },
       });
-      const metrics = measured('sum(http_requests_total{pod=~"{{pods}}"})');
+      const metrics = buildQueryMetric('sum(http_requests_total{pod=~"{{pods}}"})');
       const release = await shop.release({ metrics, 'no-data-timeout': '2s' });
 
       expect(release.outputs).toMatchObject({
@@ -99,12 +107,12 @@ describe.concurrent('a metric', () => {
   );
 
   test(
-    'that is empty for the canary rolls the release back when nobody can wait longer',
-    inShop(BUSY, async (shop) => {
-      const nothing = { resultType: 'vector', result: [] };
+    'rolls back if a metric has no series for the canary until `no-data-timeout`',
+    inShop(WITH_TRAFFIC, async (shop) => {
+      const emptyResult = { resultType: 'vector', result: [] };
       shop.prometheus.faults.push({
         matches: (query) => /canary/.test(query),
-        answer: { kind: 'result', data: nothing },
+        answer: { kind: 'result', data: emptyResult },
       });
       const release = await shop.release({ metrics: ERRORS_METRIC, 'no-data-timeout': '2s' });
 
@@ -117,9 +125,9 @@ describe.concurrent('a metric', () => {
   );
 });
 
-describe.concurrent('the metrics store', () => {
+describe.concurrent('the connection to the metrics provider', () => {
   test(
-    'that does not answer is told apart from a metric that does not exist',
+    'reports an unreachable Prometheus as `metrics-unreachable`, with its address',
     inShop({}, async (shop) => {
       await shop.prometheus.stop();
       const release = await shop.release({ metrics: ERRORS_METRIC });
@@ -130,7 +138,7 @@ describe.concurrent('the metrics store', () => {
   );
 
   test(
-    'that wants credentials is told apart',
+    'reports a 401 from Prometheus without printing the token',
     inShop({ prometheus: { authorization: 'Bearer right-token' } }, async (shop) => {
       const release = await shop.release({
         metrics: ERRORS_METRIC,
@@ -144,8 +152,8 @@ describe.concurrent('the metrics store', () => {
   );
 
   test(
-    'that wants credentials gets them',
-    inShop({ ...BUSY, prometheus: { authorization: 'Bearer right-token' } }, async (shop) => {
+    'authenticates to Prometheus with `prometheus-headers`, and does not print the token',
+    inShop({ ...WITH_TRAFFIC, prometheus: { authorization: 'Bearer right-token' } }, async (shop) => {
       const release = await shop.release({
         command: 'plan',
         metrics: ERRORS_METRIC,
@@ -158,10 +166,10 @@ describe.concurrent('the metrics store', () => {
   );
 
   test(
-    'that sends the request elsewhere is not followed, so that the header goes nowhere else',
+    'does not follow a redirect from Prometheus, so that its headers reach no other host',
     inShop({}, async (shop) => {
-      await inShop({}, async (elsewhere) => {
-        const location = `${elsewhere.prometheus.url}/api/v1/query?query=up`;
+      await inShop({}, async (redirectTarget) => {
+        const location = `${redirectTarget.prometheus.url}/api/v1/query?query=up`;
         shop.prometheus.faults.push({ answer: { kind: 'redirect', location } });
         const release = await shop.release({
           metrics: ERRORS_METRIC,
@@ -172,15 +180,15 @@ describe.concurrent('the metrics store', () => {
         expect(shop.prometheus.requests.map(({ headers }) => headers.authorization)).toContain(
           'Bearer travelling-token',
         );
-        expect(elsewhere.prometheus.requests).toEqual([]);
+        expect(redirectTarget.prometheus.requests).toEqual([]);
         expect(release.everything).not.toContain('travelling-token');
       })();
     }),
   );
 
   test(
-    'is reached through the API server too',
-    inShop(BUSY, async (shop) => {
+    "reaches a `service://` Prometheus through the API server's proxy",
+    inShop(WITH_TRAFFIC, async (shop) => {
       const release = await shop.release({
         command: 'plan',
         metrics: ERRORS_METRIC,
@@ -193,7 +201,7 @@ describe.concurrent('the metrics store', () => {
   );
 
   test.each(['http://169.254.169.254/latest', 'http://metadata.google.internal/'])(
-    'is never a place where machines keep their credentials: %s',
+    'rejects a cloud metadata address as the Prometheus URL: %s',
     async (prometheus) => {
       await inShop({}, async (shop) => {
         const release = await shop.release({ metrics: ERRORS_METRIC, prometheus });

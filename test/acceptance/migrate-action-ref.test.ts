@@ -4,7 +4,7 @@ import { releaseWithoutCluster } from './shop.ts';
 
 test.each([
   ['platform/canary', 'releases/v2', 'platform/canary@releases/v2'],
-  // The runner leaves both empty for an action that is used by path.
+  // The runner leaves both variables empty for an action that is used by path.
   ['', '', 'OWNER/canary-rollout@v1'],
 ])('with the action %j at %j, the workflow that `migrate` prints uses %s', async (repository, ref, uses) => {
   const { summary } = await releaseWithoutCluster(

@@ -5,14 +5,14 @@ import { expectUntouched, HEAD, type Inputs, openShop, type Release, type Shop }
 
 let shop: Shop;
 
-const ROLLOUT = {
+const ARGO_ROLLOUT = {
   apiVersion: 'argoproj.io/v1alpha1',
   kind: 'Rollout',
   metadata: { name: 'checkout', namespace: 'shop' },
   spec: { workloadRef: { kind: 'Deployment', name: 'checkout' }, strategy: { canary: { steps: [{ setWeight: 25 }] } } },
 };
 
-const migrate = (inputs: Inputs): Promise<Release> =>
+const runMigrate = (inputs: Inputs): Promise<Release> =>
   shop.release(
     { command: 'migrate', deployment: '', namespace: '', comment: 'auto', 'commit-status': 'auto', ...inputs },
     {
@@ -21,7 +21,7 @@ const migrate = (inputs: Inputs): Promise<Release> =>
     },
   );
 
-const withRight = (resources: readonly string[]): string =>
+const buildListOnlyKubeconfig = (resources: readonly string[]): string =>
   shop.cluster.kubeconfig(
     shop.cluster.token(resources.join(), [
       { apiGroups: ['argoproj.io'], resources, verbs: ['list'], namespaces: ['shop'] },
@@ -30,12 +30,12 @@ const withRight = (resources: readonly string[]): string =>
 
 beforeAll(async () => {
   shop = await openShop({ github: { pulls: [{ number: 7, headSha: HEAD }] } });
-  shop.cluster.apply([ROLLOUT]);
+  shop.cluster.apply([ARGO_ROLLOUT]);
 });
 afterAll(() => shop.stop());
 
-test('the whole workspace is translated without a word to the cluster or to GitHub', async () => {
-  const run = await migrate({});
+test('`migrate` converts the whole workspace without any request to the cluster or GitHub', async () => {
+  const run = await runMigrate({});
 
   expect([run.code, run.outputs['status'], run.outputs['reason-code']]).toEqual([0, 'accepted', 'translated']);
   expect(run.outputs['reason']).toMatch(/^10 releases converted/);
@@ -44,42 +44,50 @@ test('the whole workspace is translated without a word to the cluster or to GitH
   expect([shop.cluster.calls, shop.github.requests]).toEqual([[], []]);
 });
 
-test('a pattern and `deployment` choose one release, which gets the usual config file', async () => {
-  const { summary } = await migrate({ command: 'Migrate', from: 'shapes/w*.yaml', deployment: 'stock' });
+test('`migrate` with a glob and `deployment` converts one release into `.github/canary.yml`', async () => {
+  const { summary } = await runMigrate({ command: 'Migrate', from: 'shapes/w*.yaml', deployment: 'stock' });
 
   expect(summary).toContain('`.github/canary.yml`\n\n```yaml\ndeployment: stock');
 });
 
-test('every path that cannot be read is named at once', async () => {
-  const run = await migrate({ from: 'nowhere, ../acceptance\ncluster' });
+test('`migrate` reports all invalid `from` paths at once', async () => {
+  const run = await runMigrate({ from: 'nowhere, ../acceptance\ncluster' });
 
   expect([run.code, run.outputs['reason']]).toEqual([1, '3 configuration errors']);
   expect(run.summary).toMatch(/checked out.*inside the workspace.*cannot be combined/s);
 });
 
-test('to find nothing is no success', async () => {
-  const run = await migrate({ from: 'shapes/chart.yaml' });
+test('`migrate` is rejected if it finds nothing to convert', async () => {
+  const run = await runMigrate({ from: 'shapes/chart.yaml' });
 
   expect([run.code, run.outputs['status']]).toEqual([1, 'rejected']);
   expect(run.summary).toContain('helm template');
 });
 
-test('the cluster is only listed, and none of its Secrets', async () => {
-  const { summary } = await migrate({ from: 'cluster', namespace: '*' });
+test('`migrate` from the cluster writes nothing, and reads no Secrets or ConfigMaps', async () => {
+  const { summary } = await runMigrate({ from: 'cluster', namespace: '*' });
 
   expect(summary).toContain('image: registry.example/checkout:');
   expect(shop.cluster.calls.filter(({ resource }) => ['secrets', 'configmaps'].includes(resource))).toEqual([]);
   expectUntouched(shop);
 });
 
-test('an account that sees only the Rollout gets the files, and no order', async () => {
-  const { summary } = await migrate({ from: 'cluster', namespace: 'shop', kubeconfig: withRight(['rollouts']) });
+test('`migrate` prints the files but no cutover script if it may list only Rollouts', async () => {
+  const { summary } = await runMigrate({
+    from: 'cluster',
+    namespace: 'shop',
+    kubeconfig: buildListOnlyKubeconfig(['rollouts']),
+  });
 
   expect(summary).toMatch(/deployment: checkout.*No cutover script.*`services`/s);
 });
 
-test('an account that may not see it is told the right', async () => {
-  const { outputs } = await migrate({ from: 'cluster', namespace: 'shop', kubeconfig: withRight(['experiments']) });
+test('`migrate` names the missing RBAC permission if it may not list Rollouts', async () => {
+  const { outputs } = await runMigrate({
+    from: 'cluster',
+    namespace: 'shop',
+    kubeconfig: buildListOnlyKubeconfig(['experiments']),
+  });
 
   expect(outputs).toMatchObject({ 'reason-code': 'forbidden', reason: expect.stringContaining('rollouts') });
 });

@@ -5,7 +5,7 @@ import { AT_WEIGHT_0 } from './log-lines.ts';
 import { BAD, expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';
 
-const MIRROR = {
+const MIRROR_INPUTS = {
   mirror: '50%',
   allow: 'repeated-requests',
   weights: '50',
@@ -13,16 +13,16 @@ const MIRROR = {
   metrics: ERRORS_METRIC,
 } as const;
 
-const inMirrored = (body: (shop: Shop) => Promise<void>) =>
+const inShopWithMirroring = (body: (shop: Shop) => Promise<void>) =>
   inShop({ rps: 200 }, async (shop) => {
-    const found = shop.object('HTTPRoute', 'checkout');
-    // A gateway that copies requests, as Istio's does.
+    const httpRoute = shop.object('HTTPRoute', 'checkout');
+    // Istio's gateway controller supports request mirroring.
     const annotations = { 'sandbox/controller': 'istio.io/gateway-controller' };
     shop.cluster.apply([
       {
-        ...found,
-        spec: { ...(found.spec as object), hostnames: ['shop.example'] },
-        metadata: { ...found.metadata, annotations },
+        ...httpRoute,
+        spec: { ...(httpRoute.spec as object), hostnames: ['shop.example'] },
+        metadata: { ...httpRoute.metadata, annotations },
       },
     ]);
     await shop.until('the gateway', () =>
@@ -35,11 +35,11 @@ const inMirrored = (body: (shop: Shop) => Promise<void>) =>
     await expectClean(shop);
   });
 
-describe.concurrent('copies of requests', () => {
+describe.concurrent('traffic mirroring', () => {
   test(
-    'show a bad version before any user has met it',
-    inMirrored(async (shop) => {
-      const release = await shop.release({ ...MIRROR, image: BAD });
+    'mirroring rolls back a bad version before any user reaches it',
+    inShopWithMirroring(async (shop) => {
+      const release = await shop.release({ ...MIRROR_INPUTS, image: BAD });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(Object.keys(shop.traffic.report().versions)).toEqual(['1.4.1']);
@@ -51,9 +51,9 @@ describe.concurrent('copies of requests', () => {
   );
 
   test(
-    'let a good version go on to its users, and are no harm to them',
-    inMirrored(async (shop) => {
-      const release = await shop.release({ ...MIRROR, image: GOOD });
+    'a good version passes the mirror step, and then gets user traffic',
+    inShopWithMirroring(async (shop) => {
+      const release = await shop.release({ ...MIRROR_INPUTS, image: GOOD });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([
@@ -66,9 +66,9 @@ describe.concurrent('copies of requests', () => {
   );
 
   test(
-    'end when the release is aborted',
-    inMirrored(async (shop) => {
-      const run = begin(shop, { ...MIRROR, interval: '60s' });
+    '`abort` stops mirroring and restores the route',
+    inShopWithMirroring(async (shop) => {
+      const run = begin(shop, { ...MIRROR_INPUTS, interval: '60s' });
       await run.said(AT_WEIGHT_0);
       await give(shop, 'abort');
 
@@ -78,9 +78,9 @@ describe.concurrent('copies of requests', () => {
   );
 
   test(
-    'are not made unless somebody says that requests may come twice',
-    inMirrored(async (shop) => {
-      const release = await shop.release({ ...MIRROR, allow: '' });
+    'rejects `mirror` without `allow: repeated-requests`',
+    inShopWithMirroring(async (shop) => {
+      const release = await shop.release({ ...MIRROR_INPUTS, allow: '' });
 
       expectStatus(release, 'rejected', 'route-unsupported', 1);
       expectFinding(release, 'mirror-repeated-requests', 'error');

@@ -8,21 +8,27 @@ import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, expectUntouched, GOOD, inShop, of, STABLE } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable, spoilCanary } from './steering.ts';
 
-const LATEST = 'registry.example/checkout:latest';
-const TAG = { image: LATEST } as const;
+const LATEST_IMAGE = 'registry.example/checkout:latest';
+const LATEST_INPUTS = { image: LATEST_IMAGE } as const;
 
 interface Deployment {
   readonly spec: { readonly template: { readonly spec: object } };
 }
 
-const shopWith = (pod: object = {}, spec: object = {}): ShopOptions => {
-  const [deployment, ...rest] = JSON.parse(JSON.stringify(shopObjects()).replaceAll(STABLE, LATEST)) as [Deployment];
+const buildLatestTagShop = (podSpec: object = {}, spec: object = {}): ShopOptions => {
+  const [deployment, ...rest] = JSON.parse(JSON.stringify(shopObjects()).replaceAll(STABLE, LATEST_IMAGE)) as [
+    Deployment,
+  ];
   const { template } = deployment.spec;
-  const changed = { ...deployment.spec, ...spec, template: { ...template, spec: { ...template.spec, ...pod } } };
-  return { objects: [{ ...deployment, spec: changed }, ...rest] };
+  const changedSpec = {
+    ...deployment.spec,
+    ...spec,
+    template: { ...template, spec: { ...template.spec, ...podSpec } },
+  };
+  return { objects: [{ ...deployment, spec: changedSpec }, ...rest] };
 };
 
-const digestsOfStable = (shop: Shop): string[] => [
+const listStableDigests = (shop: Shop): string[] => [
   ...new Set(
     shop.cluster
       .list('v1', 'Pod', 'shop')
@@ -31,135 +37,144 @@ const digestsOfStable = (shop: Shop): string[] => [
   ),
 ];
 
-const push = (shop: Shop, build: string): void => void shop.cluster.movedImages.set(LATEST, build);
+const pushLatestTag = (shop: Shop, build: string): void => void shop.cluster.movedImages.set(LATEST_IMAGE, build);
 
-/** Stable runs the first build under load. `old` is its digest. */
-const onLatest = (options: ShopOptions, body: (shop: Shop, old: string) => Promise<void>): (() => Promise<void>) =>
+/**
+ * Wraps a test body in a shop with traffic, whose stable runs the first build of `:latest`. The body gets that build's
+ * digest.
+ */
+const inShopOnLatestTag = (
+  options: ShopOptions,
+  body: (shop: Shop, oldDigest: string) => Promise<void>,
+): (() => Promise<void>) =>
   inShop(options, async (shop) => {
     await shop.ready('shop', 'checkout');
     await shop.until('the gateway', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
     shop.traffic.start({ rps: 50, target: 'httproute/checkout' });
     await shop.measured();
-    await body(shop, digestsOfStable(shop)[0] ?? '');
+    await body(shop, listStableDigests(shop)[0] ?? '');
   });
 
-const expectNotReleased = async (shop: Shop, release: Release, rule: string): Promise<void> => {
+const expectRejectedWithoutRestart = async (shop: Shop, release: Release, rule: string): Promise<void> => {
   expect([release.outputs['status'], release.code], release.stdout).toEqual(['rejected', 1]);
   expectFinding(release, rule, 'error');
   expect(of(shop.cluster.writes(), 'patch', 'deployments')).toEqual([]);
   await expectClean(shop);
 };
 
-describe.concurrent('a tag that stable already uses', () => {
+describe.concurrent('a mutable tag that stable already uses', () => {
   test(
-    'is released by its new digest, push after push, and `rollback` returns to the old digest',
-    onLatest(shopWith({ imagePullSecrets: [{ name: 'registry' }] }), async (shop, old) => {
-      push(shop, 'second');
-      const release = await shop.release(TAG);
-      const [second] = digestsOfStable(shop);
+    'releases each push of a mutable tag by its digest, and `rollback` returns to the previous digest',
+    inShopOnLatestTag(buildLatestTagShop({ imagePullSecrets: [{ name: 'registry' }] }), async (shop, oldDigest) => {
+      pushLatestTag(shop, 'second');
+      const release = await shop.release(LATEST_INPUTS);
+      const [second] = listStableDigests(shop);
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(second).not.toBe(old);
-      expect(imageOfStable(shop)).toBe(`${LATEST}@${second}`);
+      expect(second).not.toBe(oldDigest);
+      expect(imageOfStable(shop)).toBe(`${LATEST_IMAGE}@${second}`);
       expect(of(shop.cluster.writes(), 'create', 'pods').map(({ body }) => body)).toMatchObject(
-        [LATEST, `${LATEST}@${old}`].map((image) => ({
+        [LATEST_IMAGE, `${LATEST_IMAGE}@${oldDigest}`].map((image) => ({
           spec: {
             imagePullSecrets: [{ name: 'registry' }],
             containers: [{ image, imagePullPolicy: 'Always', command: ['true'] }],
           },
         })),
       );
-      expectStatus(await shop.release(TAG), 'unchanged', 'already-running', 0);
-      push(shop, 'third');
-      expectStatus(await shop.release(TAG), 'promoted', 'completed', 0);
-      expect(digestsOfStable(shop)).not.toContain(second);
+      expectStatus(await shop.release(LATEST_INPUTS), 'unchanged', 'already-running', 0);
+      pushLatestTag(shop, 'third');
+      expectStatus(await shop.release(LATEST_INPUTS), 'promoted', 'completed', 0);
+      expect(listStableDigests(shop)).not.toContain(second);
       expectStatus(await shop.release({ command: 'rollback', image: '' }), 'promoted', 'completed', 0);
-      expect(digestsOfStable(shop)).toEqual([second]);
+      expect(listStableDigests(shop)).toEqual([second]);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
   test(
-    'leaves stable on the old build after a rollback, also in pods that start later',
-    onLatest(shopWith(), async (shop, old) => {
-      push(shop, 'bad');
-      const running = begin(shop, { ...TAG, metrics: ERRORS_METRIC, interval: '20s' });
+    'pins stable to the old digest, so that pods started after a rollback keep the old build',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
+      pushLatestTag(shop, 'bad');
+      const running = begin(shop, { ...LATEST_INPUTS, metrics: ERRORS_METRIC, interval: '20s' });
       await running.said(/Step 1\/1/);
       spoilCanary(shop);
 
       expectStatus(await running.ended, 'rolled-back', 'metric-failed', 1);
       for (const { metadata } of shop.cluster.list('v1', 'Pod', 'shop'))
         shop.cluster.delete('v1', 'Pod', 'shop', metadata.name);
-      await shop.until('new pods', () => digestsOfStable(shop).some((digest) => digest !== ''));
+      await shop.until('new pods', () => listStableDigests(shop).some((digest) => digest !== ''));
       await shop.ready('shop', 'checkout');
-      expect([imageOfStable(shop), digestsOfStable(shop)]).toEqual([`${LATEST}@${old}`, [old]]);
+      expect([imageOfStable(shop), listStableDigests(shop)]).toEqual([`${LATEST_IMAGE}@${oldDigest}`, [oldDigest]]);
     }),
   );
 
   test(
-    'is `unchanged` without a warning or a restart when it has not moved',
-    onLatest(shopWith(), async (shop) => {
-      const release = await shop.release(TAG);
+    'ends as `unchanged`, without a warning or a restart, if the tag has not moved',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop) => {
+      const release = await shop.release(LATEST_INPUTS);
 
       expectStatus(release, 'unchanged', 'already-running', 0);
       expect(rulesIn(release)).not.toContain('image-mutable-tag');
-      expect(imageOfStable(shop)).toBe(LATEST);
+      expect(imageOfStable(shop)).toBe(LATEST_IMAGE);
       await expectClean(shop);
     }),
   );
 
   test(
-    'reaches an init container that uses it too',
-    onLatest(shopWith({ initContainers: [{ name: 'migrate', image: LATEST }] }), async (shop) => {
-      push(shop, 'second');
+    'pins the new digest in an init container that uses the same tag',
+    inShopOnLatestTag(
+      buildLatestTagShop({ initContainers: [{ name: 'migrate', image: LATEST_IMAGE }] }),
+      async (shop) => {
+        pushLatestTag(shop, 'second');
 
-      expectStatus(await shop.release(TAG), 'promoted', 'completed', 0);
-      expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-        template: { spec: { initContainers: [{ image: `${LATEST}@${digestsOfStable(shop)[0]}` }] } },
-      });
-    }),
+        expectStatus(await shop.release(LATEST_INPUTS), 'promoted', 'completed', 0);
+        expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
+          template: { spec: { initContainers: [{ image: `${LATEST_IMAGE}@${listStableDigests(shop)[0]}` }] } },
+        });
+      },
+    ),
   );
 
   test(
-    'is released from a manifest that has not changed',
-    onLatest(shopWith(), async (shop, old) => {
-      push(shop, 'second');
+    'releases a moved tag even if the manifest has not changed',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
+      pushLatestTag(shop, 'second');
       const workspace = mkdtempSync(join(tmpdir(), 'moving-tag-'));
       onTestFinished(() => rmSync(workspace, { recursive: true }));
-      writeFileSync(join(workspace, 'app.json'), JSON.stringify(shopWith().objects?.[0]));
-      const release = (): Promise<Release> => shop.release({ manifest: 'app.json', image: '' }, { workspace });
+      writeFileSync(join(workspace, 'app.json'), JSON.stringify(buildLatestTagShop().objects?.[0]));
+      const runRelease = (): Promise<Release> => shop.release({ manifest: 'app.json', image: '' }, { workspace });
 
-      expectStatus(await release(), 'promoted', 'completed', 0);
-      expect(digestsOfStable(shop)).not.toContain(old);
-      expectStatus(await release(), 'unchanged', 'already-running', 0);
+      expectStatus(await runRelease(), 'promoted', 'completed', 0);
+      expect(listStableDigests(shop)).not.toContain(oldDigest);
+      expectStatus(await runRelease(), 'unchanged', 'already-running', 0);
     }),
   );
 
   test(
-    'is released by the next run when the runner dies while stable is pinned, or during a step',
-    onLatest(shopWith(), async (shop, old) => {
-      push(shop, 'second');
-      const first = begin(shop, TAG);
+    'the next run releases a moved tag after the runner dies while pinning stable or during a step',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
+      pushLatestTag(shop, 'second');
+      const first = begin(shop, LATEST_INPUTS);
       await first.said(/Pinning stable/);
-      await shop.until('the pin', () => imageOfStable(shop) !== LATEST);
+      await shop.until('the pin', () => imageOfStable(shop) !== LATEST_IMAGE);
       await first.die();
-      const second = begin(shop, { ...TAG, interval: '10s' });
+      const second = begin(shop, { ...LATEST_INPUTS, interval: '10s' });
       await second.said(/Step 1\/1/);
       await second.die();
-      expect(digestsOfStable(shop)).toEqual([old]);
-      const canaries = of(shop.cluster.writes(), 'create', 'deployments').length;
+      expect(listStableDigests(shop)).toEqual([oldDigest]);
+      const canaryCount = of(shop.cluster.writes(), 'create', 'deployments').length;
 
-      expectStatus(await shop.release({ ...TAG, interval: '10s' }), 'promoted', 'completed', 0);
-      expect(of(shop.cluster.writes(), 'create', 'deployments')).toHaveLength(canaries);
+      expectStatus(await shop.release({ ...LATEST_INPUTS, interval: '10s' }), 'promoted', 'completed', 0);
+      expect(of(shop.cluster.writes(), 'create', 'deployments')).toHaveLength(canaryCount);
       await expectClean(shop);
     }),
   );
 
   test(
-    'is planned without a write',
-    onLatest(shopWith(), async (shop) => {
-      const plan = await shop.release({ ...TAG, command: 'plan' });
+    '`plan` warns about a mutable tag, and writes nothing',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop) => {
+      const plan = await shop.release({ ...LATEST_INPUTS, command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
       expectFinding(plan, 'image-mutable-tag', 'warning');
@@ -168,47 +183,55 @@ describe.concurrent('a tag that stable already uses', () => {
   );
 
   test(
-    'does not restart stable for a release that pre-flight rejects',
-    onLatest(shopWith(), async (shop) => {
-      push(shop, 'second');
-      await expectNotReleased(shop, await shop.release({ ...TAG, route: 'httproute/other' }), 'route-missing');
+    'does not restart stable to pin its digest if pre-flight rejects the release',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop) => {
+      pushLatestTag(shop, 'second');
+      await expectRejectedWithoutRestart(
+        shop,
+        await shop.release({ ...LATEST_INPUTS, route: 'httproute/other' }),
+        'route-missing',
+      );
     }),
   );
 
   test(
-    'is rejected when no node can pull it',
-    onLatest(shopWith(), async (shop) => {
-      shop.cluster.goneImages.add(LATEST);
-      await expectNotReleased(shop, await shop.release(TAG), 'image-tag-unresolved');
+    'rejects a mutable tag that no node can pull',
+    inShopOnLatestTag(buildLatestTagShop(), async (shop) => {
+      shop.cluster.goneImages.add(LATEST_IMAGE);
+      await expectRejectedWithoutRestart(shop, await shop.release(LATEST_INPUTS), 'image-tag-unresolved');
     }),
   );
 
   test(
-    "is rejected when the registry has deleted stable's digest",
-    onLatest(shopWith(), async (shop, old) => {
-      push(shop, 'second');
-      shop.cluster.goneImages.add(`${LATEST}@${old}`);
-      await expectNotReleased(shop, await shop.release(TAG), 'image-stable-not-pinned');
+    "rejects a moved tag if the registry has deleted stable's digest",
+    inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
+      pushLatestTag(shop, 'second');
+      shop.cluster.goneImages.add(`${LATEST_IMAGE}@${oldDigest}`);
+      await expectRejectedWithoutRestart(shop, await shop.release(LATEST_INPUTS), 'image-stable-not-pinned');
     }),
   );
 
   test.each([
     ['would stop all its pods', { strategy: { type: 'Recreate' } }, { allow: 'Recreate' }],
     ['is left to the deploy step', {}, { until: 'promotion' }],
-  ])('is rejected when pinning stable %s', (_, spec, inputs) =>
-    onLatest(shopWith({}, spec), async (shop) => {
-      push(shop, 'second');
-      await expectNotReleased(shop, await shop.release({ ...TAG, ...inputs }), 'image-stable-not-pinned');
+  ])('rejects a moved tag if pinning stable %s', (_, spec, inputs) =>
+    inShopOnLatestTag(buildLatestTagShop({}, spec), async (shop) => {
+      pushLatestTag(shop, 'second');
+      await expectRejectedWithoutRestart(
+        shop,
+        await shop.release({ ...LATEST_INPUTS, ...inputs }),
+        'image-stable-not-pinned',
+      );
     })(),
   );
 
   test(
-    'is warned of when a unique tag is released, which restarts nothing',
-    onLatest(shopWith(), async (shop) => {
+    "warns about stable's mutable tag when a unique tag is released, and does not restart stable",
+    inShopOnLatestTag(buildLatestTagShop(), async (shop) => {
       const release = await shop.release({ image: GOOD, until: '50' });
 
       expectFinding(release, 'image-stable-mutable-tag', 'warning');
-      expect(imageOfStable(shop)).toBe(LATEST);
+      expect(imageOfStable(shop)).toBe(LATEST_IMAGE);
       expect(of(shop.cluster.writes(), 'create', 'pods')).toEqual([]);
       await give(shop, 'abort');
     }),

@@ -3,12 +3,12 @@ import { pullRequestEvent } from '../sandbox/github/events.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, HEAD, inShop, outsideFences, weightsIn } from './shop.ts';
 
-/** Why a pod is not ready has to show before it is over; a busy machine stands still for seconds. */
-const PATIENCE = '10s';
-const CRASHING = 'registry.example/checkout:1.5.0-crash';
+/** The pod's failure reason must appear before this timeout, even on a busy machine that stalls for seconds. */
+const READY_TIMEOUT = '10s';
+const CRASHING_IMAGE = 'registry.example/checkout:1.5.0-crash';
 const ESCAPE = String.fromCharCode(27);
 
-const HOSTILE = [
+const HOSTILE_LOG = [
   '::error::a command in a log',
   '##[error]an older command',
   '| a | table |',
@@ -18,7 +18,7 @@ const HOSTILE = [
   '@everyone see #1 <!-- ',
 ].join('\n');
 
-const neverHadTraffic = (shop: Shop): void => {
+const expectCanaryHadNoTraffic = (shop: Shop): void => {
   const weights = shop.cluster
     .writes()
     .flatMap((call) => weightsIn(call).filter(({ path }) => path.endsWith('/1/weight')));
@@ -27,7 +27,7 @@ const neverHadTraffic = (shop: Shop): void => {
   expect(shop.traffic.report().lost).toBe(0);
 };
 
-const expectNotReady = async (shop: Shop, release: Release): Promise<void> => {
+const expectNotReadyRollback = async (shop: Shop, release: Release): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({
     status: 'rolled-back',
     'reason-code': 'canary-not-ready',
@@ -35,29 +35,33 @@ const expectNotReady = async (shop: Shop, release: Release): Promise<void> => {
     'steps-completed': '0',
   });
   expect(release.code).toBe(1);
-  neverHadTraffic(shop);
+  expectCanaryHadNoTraffic(shop);
   await expectClean(shop);
 };
 
 describe.concurrent('a canary that never becomes ready', () => {
   test(
-    'for want of its image is rolled back without ever having had traffic',
+    'rolls back a canary whose image cannot be pulled, before it gets any traffic',
     inShop({ rps: 50 }, async (shop) => {
       const image = 'registry.example/checkout:1.5.0-missing';
-      const release = await shop.release({ image, 'ready-timeout': PATIENCE, 'pod-logs': 'summary' });
+      const release = await shop.release({ image, 'ready-timeout': READY_TIMEOUT, 'pod-logs': 'summary' });
 
-      await expectNotReady(shop, release);
+      await expectNotReadyRollback(shop, release);
       expect(release.outputs['reason']).toContain('ImagePullBackOff');
       expect(release.summary).toContain('The canary never had traffic.');
     }),
   );
 
   test(
-    'because it crashes is rolled back with its last state and its log',
+    'rolls back a crashing canary, and reports its last state and its log',
     inShop({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ image: CRASHING, 'ready-timeout': PATIENCE, 'pod-logs': 'summary' });
+      const release = await shop.release({
+        image: CRASHING_IMAGE,
+        'ready-timeout': READY_TIMEOUT,
+        'pod-logs': 'summary',
+      });
 
-      await expectNotReady(shop, release);
+      await expectNotReadyRollback(shop, release);
       expect(release.outputs['reason']).toContain('CrashLoopBackOff');
       expect(release.summary).toMatch(/CrashLoopBackOff.*last exit 1/s);
       expect(release.summary).toContain('panic: DATABASE_URL is not set');
@@ -65,30 +69,30 @@ describe.concurrent('a canary that never becomes ready', () => {
   );
 
   test(
-    'keeps its log to itself in a public repository unless it is asked for',
+    "hides a crashing canary's log in a public repository unless `pod-logs` is set",
     inShop({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ image: CRASHING, 'ready-timeout': PATIENCE });
+      const release = await shop.release({ image: CRASHING_IMAGE, 'ready-timeout': READY_TIMEOUT });
 
-      await expectNotReady(shop, release);
+      await expectNotReadyRollback(shop, release);
       expect(release.everything).not.toContain('DATABASE_URL');
     }),
   );
 
   test(
-    'cannot do harm by what it logs',
+    "a canary's log cannot inject markup or workflow commands into the reports",
     inShop(
       {
         rps: 50,
-        app: { templateAnnotations: { 'sandbox/logs': HOSTILE } },
+        app: { templateAnnotations: { 'sandbox/logs': HOSTILE_LOG } },
         github: { pulls: [{ number: 7, headSha: HEAD }] },
       },
       async (shop) => {
         const release = await shop.release(
-          { image: CRASHING, 'ready-timeout': PATIENCE, 'pod-logs': 'comment', comment: 'auto' },
+          { image: CRASHING_IMAGE, 'ready-timeout': READY_TIMEOUT, 'pod-logs': 'comment', comment: 'auto' },
           { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
         );
 
-        await expectNotReady(shop, release);
+        await expectNotReadyRollback(shop, release);
         const [comment] = shop.github.comments;
         for (const text of [release.summary, comment?.body ?? '']) {
           expect(text).toContain('a command in a log');

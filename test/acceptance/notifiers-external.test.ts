@@ -3,16 +3,19 @@ import { eventsOf, type Receivers, slackOf, startReceivers } from '../sandbox/re
 import { expectOver, type Followed, pass, under } from './followed.ts';
 import { BAD, GOOD } from './shop.ts';
 
-const told = (name: 'Flagger' | 'Argo', body: (shop: Followed, receivers: Receivers) => Promise<void>) =>
+const inControllerShopWithNotifiers = (
+  name: 'Flagger' | 'Argo',
+  body: (shop: Followed, receivers: Receivers) => Promise<void>,
+) =>
   under(name, async (shop) => {
     const receivers = await startReceivers();
     await body(shop, receivers).finally(() => receivers.stop());
   });
 
-describe.concurrent('a release that is only followed', () => {
+describe.concurrent('notifications for a release that a controller runs', () => {
   test(
-    'is one message and one trace over two jobs',
-    told('Argo', async (shop, receivers) => {
+    'sends one Slack message and one trace for an Argo release that spans two jobs',
+    inControllerShopWithNotifiers('Argo', async (shop, receivers) => {
       const env = { OTEL_EXPORTER_OTLP_ENDPOINT: `${receivers.url}/otlp`, OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
       await shop.start({ ...receivers.inputs, until: '20' }, { env }).ended;
       await shop.give('resume', receivers.inputs, { env: { ...env, GITHUB_RUN_ID: '9' } });
@@ -27,8 +30,8 @@ describe.concurrent('a release that is only followed', () => {
   );
 
   test(
-    'has its rollback told by a sweep, in the message of a runner that was lost',
-    told('Flagger', async (shop, receivers) => {
+    "a sweep reports Flagger's rollback in the Slack message of a lost runner",
+    inControllerShopWithNotifiers('Flagger', async (shop, receivers) => {
       await (await shop.underWay({ ...receivers.inputs, image: BAD })).die();
       await pass(90_000);
       await shop.give('sweep', receivers.inputs);

@@ -15,61 +15,70 @@ import {
 } from './shop.ts';
 import { annotate, begin, stateOf } from './steering.ts';
 
-interface World {
+interface NotifierSetup {
   readonly shop: Shop;
   readonly told: Receivers;
   readonly env: Inputs;
   job(inputs?: Inputs, env?: Inputs): Promise<Release>;
 }
 
-const inWorld = (options: ShopOptions, body: (world: World) => Promise<void>) =>
+const inShopWithNotifiers = (options: ShopOptions, body: (setup: NotifierSetup) => Promise<void>) =>
   inShop(options, async (shop) => {
-    const told = await startReceivers();
-    const env = { OTEL_EXPORTER_OTLP_ENDPOINT: `${told.url}/otlp`, OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
-    const job: World['job'] = (inputs, more) =>
-      shop.release({ ...told.inputs, ...inputs }, { env: { ...env, ...more } });
-    await body({ shop, told, env, job }).finally(() => told.stop());
+    const receivers = await startReceivers();
+    const env = { OTEL_EXPORTER_OTLP_ENDPOINT: `${receivers.url}/otlp`, OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
+    const job: NotifierSetup['job'] = (inputs, extraEnv) =>
+      shop.release({ ...receivers.inputs, ...inputs }, { env: { ...env, ...extraEnv } });
+    await body({ shop, told: receivers, env, job }).finally(() => receivers.stop());
   });
 
 type Span = Readonly<
   Record<'traceId' | 'spanId' | 'parentSpanId' | 'name' | 'startTimeUnixNano' | 'endTimeUnixNano', string>
 >;
 
-const spansOf = (told: Receivers): Span[] =>
-  told
+const listTraceSpans = (receivers: Receivers): Span[] =>
+  receivers
     .taken<{ resourceSpans: [{ scopeSpans: [{ spans: Span[] }] }] }>('/otlp/v1/traces')
     .flatMap(({ resourceSpans }) => resourceSpans[0].scopeSpans[0].spans);
-const complaints = ({ annotations }: Release): string[] =>
+const listNotifyWarnings = ({ annotations }: Release): string[] =>
   annotations.map(({ message }) => message).filter((message) => message.startsWith('Could not notify'));
-const like = (words: RegExp | string): unknown => expect.stringMatching(words);
-const command = (name: string): Inputs => ({ command: name, image: '' });
-const PAUSED = { weights: '20, 60', until: '20', interval: '3s' };
+const matching = (pattern: RegExp | string): unknown => expect.stringMatching(pattern);
+const buildCommandInputs = (name: string): Inputs => ({ command: name, image: '' });
+const PAUSING_INPUTS = { weights: '20, 60', until: '20', interval: '3s' };
 
-describe.concurrent('with all receivers', () => {
+describe.concurrent('all notification targets together', () => {
   test(
-    'a release over three jobs is one message, one trace and each event once',
-    inWorld({}, async ({ shop, told, job }) => {
-      const first = await job(PAUSED, { TRACEPARENT: `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01` });
-      expect(slackOf(told)).toEqual([[like(/paused at 20% as planned/)]]);
+    'a release over three jobs produces one chat message, one trace and each event once',
+    inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
+      const first = await job(PAUSING_INPUTS, { TRACEPARENT: `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01` });
+      expect(slackOf(receivers)).toEqual([[matching(/paused at 20% as planned/)]]);
       for (const key of Object.values(KEYS)) expect(JSON.stringify(stateOf(shop))).not.toContain(key);
-      await job(command('sweep'));
+      await job(buildCommandInputs('sweep'));
       await sleep(30_000);
-      const last = await job(command('resume'), { GITHUB_RUN_ID: '99' });
+      const last = await job(buildCommandInputs('resume'), { GITHUB_RUN_ID: '99' });
 
-      expect([first, last].flatMap(complaints)).toEqual([]);
-      expect(slackOf(told)).toEqual([[last.summary.split('\n')[0]?.replace(/### |`/g, '')]]);
-      expect(told.taken('/slack').map(({ text }) => text)).toContainEqual(like(/60% of traffic on 1.4.2/));
-      expect([...told.teams.values()].map(({ replies }) => replies)).toEqual([[]]);
-      expect(told.taken('/hook').map(({ text }) => text)).toEqual([like(/starting/), like(/serves all traffic/)]);
-      expect(eventsOf(told)).toBe('started step paused step promoted');
-      expect(told.taken('/pagerduty')).toHaveLength(2);
+      expect([first, last].flatMap(listNotifyWarnings)).toEqual([]);
+      expect(slackOf(receivers)).toEqual([[last.summary.split('\n')[0]?.replace(/### |`/g, '')]]);
+      expect(receivers.taken('/slack').map(({ text }) => text)).toContainEqual(matching(/60% of traffic on 1.4.2/));
+      expect([...receivers.teams.values()].map(({ replies }) => replies)).toEqual([[]]);
+      expect(receivers.taken('/hook').map(({ text }) => text)).toEqual([
+        matching(/starting/),
+        matching(/serves all traffic/),
+      ]);
+      expect(eventsOf(receivers)).toBe('started step paused step promoted');
+      expect(receivers.taken('/pagerduty')).toHaveLength(2);
       const { startedAt = '', finishedAt = '' } = last.result.rollout ?? {};
-      expect(told.taken('/grafana').map((one) => 'timeEnd' in one)).toEqual([false, false, false, false, true]);
-      expect(told.taken('/grafana').at(-1)).toMatchObject({
+      expect(receivers.taken('/grafana').map((annotation) => 'timeEnd' in annotation)).toEqual([
+        false,
+        false,
+        false,
+        false,
+        true,
+      ]);
+      expect(receivers.taken('/grafana').at(-1)).toMatchObject({
         time: Date.parse(startedAt),
         timeEnd: Date.parse(finishedAt),
       });
-      const spans = spansOf(told);
+      const spans = listTraceSpans(receivers);
       const ids = new Set(spans.map(({ spanId }) => spanId));
       expect(ids.size).toBe(spans.length);
       expect(new Set(spans.map(({ traceId }) => traceId))).toEqual(new Set(['ab'.repeat(16)]));
@@ -83,77 +92,81 @@ describe.concurrent('with all receivers', () => {
   );
 
   test(
-    'a rollback is the one reply, and a flow that cannot edit gets two cards',
-    inWorld({ rps: 50 }, async ({ told, job }) => {
-      await job({ image: BAD, metrics: ERRORS_METRIC, interval: '10s', 'teams-webhook': `${told.url}/template` });
+    'a rollback posts one Slack reply, and a Teams flow that cannot edit gets two cards',
+    inShopWithNotifiers({ rps: 50 }, async ({ told: receivers, job }) => {
+      await job({ image: BAD, metrics: ERRORS_METRIC, interval: '10s', 'teams-webhook': `${receivers.url}/template` });
 
-      expect(slackOf(told)).toEqual([[like(/rolled back at 50%/), like(/error rate too high/)]]);
-      expect(told.taken('/slack').filter((one) => JSON.stringify(one).includes('"range":"here"'))).toMatchObject([
-        { reply_broadcast: true },
-      ]);
-      expect(told.taken('/template').map(({ action }) => action)).toEqual(['post', 'post']);
-      expect(spansOf(told).find(({ name }) => name === 'step 1: 50%')).toMatchObject({
-        status: { code: 2, message: like(/^canary \d.*Evidence score/) },
+      expect(slackOf(receivers)).toEqual([[matching(/rolled back at 50%/), matching(/error rate too high/)]]);
+      expect(
+        receivers.taken('/slack').filter((message) => JSON.stringify(message).includes('"range":"here"')),
+      ).toMatchObject([{ reply_broadcast: true }]);
+      expect(receivers.taken('/template').map(({ action }) => action)).toEqual(['post', 'post']);
+      expect(listTraceSpans(receivers).find(({ name }) => name === 'step 1: 50%')).toMatchObject({
+        status: { code: 2, message: matching(/^canary \d.*Evidence score/) },
       });
     }),
   );
 
   test(
-    'an approval is called for once, also through an outage, and its wait is timed',
-    inWorld({}, async ({ shop, told, env }) => {
+    'requests an approval once despite a notification outage, and traces the wait',
+    inShopWithNotifiers({}, async ({ shop, told: receivers, env }) => {
       const steps = '- { weight: 50, interval: 3s, approval: true }';
-      const run = begin(shop, { ...told.inputs, weights: '', interval: '', steps }, { env });
+      const run = begin(shop, { ...receivers.inputs, weights: '', interval: '', steps }, { env });
       await run.said(HOLDING);
-      await fail(told, '500');
+      await fail(receivers, '500');
       await sleep(20_000);
-      told.fault = () => null;
+      receivers.fault = () => null;
       await sleep(30_000);
-      expect(slackOf(told)).toEqual([[like(/waiting for approval/), like(/waiting for approval/)]]);
+      expect(slackOf(receivers)).toEqual([[matching(/waiting for approval/), matching(/waiting for approval/)]]);
       await annotate(shop, 'resume');
       await run.ended;
 
-      expect(slackOf(told)).toEqual([[like(/serves all traffic/), like(/waiting for approval/)]]);
-      expect(eventsOf(told)).toBe('started step approval promoted');
-      const wait = spansOf(told).find(({ name }) => name === 'wait for approval');
-      expect((Number(wait?.endTimeUnixNano) - Number(wait?.startTimeUnixNano)) / 1e9).toBeCloseTo(47, -1);
+      expect(slackOf(receivers)).toEqual([[matching(/serves all traffic/), matching(/waiting for approval/)]]);
+      expect(eventsOf(receivers)).toBe('started step approval promoted');
+      const waitSpan = listTraceSpans(receivers).find(({ name }) => name === 'wait for approval');
+      expect((Number(waitSpan?.endTimeUnixNano) - Number(waitSpan?.startTimeUnixNano)) / 1e9).toBeCloseTo(47, -1);
     }),
   );
 
   test(
-    'a sweep ends the message of a runner that was lost',
-    inWorld({}, async ({ shop, told, env, job }) => {
-      const run = begin(shop, { ...told.inputs, interval: '60s' }, { env });
+    'a sweep finalises the Slack message of a lost runner',
+    inShopWithNotifiers({}, async ({ shop, told: receivers, env, job }) => {
+      const run = begin(shop, { ...receivers.inputs, interval: '60s' }, { env });
       await run.said(HOLDING);
       await run.die();
-      await job(command('sweep'));
+      await job(buildCommandInputs('sweep'));
 
-      expect(slackOf(told)).toEqual([[like(/ended without finishing/), like(/ended without finishing/)]]);
+      expect(slackOf(receivers)).toEqual([[matching(/ended without finishing/), matching(/ended without finishing/)]]);
     }),
   );
 
   test(
-    'a job without them keeps the message for the next',
-    inWorld({}, async ({ shop, told, job }) => {
-      await job(PAUSED);
-      await shop.release(command('sweep'));
-      await job(command('abort'));
+    'a job without notification inputs preserves the Slack message for the next job',
+    inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
+      await job(PAUSING_INPUTS);
+      await shop.release(buildCommandInputs('sweep'));
+      await job(buildCommandInputs('abort'));
 
-      expect(slackOf(told)).toEqual([[like(/aborted/), like(/aborted/)]]);
+      expect(slackOf(receivers)).toEqual([[matching(/aborted/), matching(/aborted/)]]);
     }),
   );
 
   test(
-    'what touches nothing tells nobody',
-    inWorld({}, async ({ told, job }) => {
-      const jobs = [await job({ command: 'plan' }), await job(command('status')), await job({ weights: 'many' })];
+    'sends no notification for `plan`, `status` or a rejected release',
+    inShopWithNotifiers({}, async ({ told: receivers, job }) => {
+      const jobs = [
+        await job({ command: 'plan' }),
+        await job(buildCommandInputs('status')),
+        await job({ weights: 'many' }),
+      ];
 
       expect(jobs.map(({ outputs }) => outputs['status'])).toEqual(['planned', 'accepted', 'rejected']);
-      expect(told.requests).toEqual([]);
+      expect(receivers.requests).toEqual([]);
     }),
   );
 });
 
-const courseOf = (shop: Shop, { code, result }: Release) => ({
+const summarizeRelease = (shop: Shop, { code, result }: Release) => ({
   how: [
     code,
     result.status,
@@ -166,23 +179,23 @@ const courseOf = (shop: Shop, { code, result }: Release) => ({
   afterMs: Date.now() - Date.parse(result.rollout?.finishedAt ?? ''),
 });
 
-describe.concurrent('receivers that all fail', () => {
-  test('change neither the writes nor the time of a release, and are warned of once each', async () => {
-    const courses: ReturnType<typeof courseOf>[] = [];
-    await inShop({}, async (shop) => void courses.push(courseOf(shop, await shop.release())))();
-    for (const how of FAILURES)
-      await inWorld({}, async ({ shop, told, job }) => {
-        await fail(told, how);
+describe.concurrent('failing notification targets', () => {
+  test("failing notifications change neither a release's writes nor its duration, and each warns once", async () => {
+    const baselines: ReturnType<typeof summarizeRelease>[] = [];
+    await inShop({}, async (shop) => void baselines.push(summarizeRelease(shop, await shop.release())))();
+    for (const failure of FAILURES)
+      await inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
+        await fail(receivers, failure);
         const release = await job();
-        const { ms, afterMs, ...course } = courseOf(shop, release);
+        const { ms, afterMs, ...summary } = summarizeRelease(shop, release);
 
-        expect(courses[0], how).toMatchObject(course);
-        expect(Math.abs(ms - (courses[0]?.ms ?? 0)), how).toBeLessThan(100);
-        expect(afterMs - (courses[0]?.afterMs ?? 0), how).toBeLessThanOrEqual(5_000);
-        const words = { down: 'ECONNREFUSED', slow: 'no response' }[String(how)] ?? `HTTP ${how}`;
-        expect(complaints(release)).toEqual(Array(8).fill(like(words)));
-        if (how === '429') expect(told.requests).toHaveLength(8);
-        for (const key of [...Object.values(KEYS), `${told.url}/`]) expect(release.everything).not.toContain(key);
+        expect(baselines[0], failure).toMatchObject(summary);
+        expect(Math.abs(ms - (baselines[0]?.ms ?? 0)), failure).toBeLessThan(100);
+        expect(afterMs - (baselines[0]?.afterMs ?? 0), failure).toBeLessThanOrEqual(5_000);
+        const expectedError = { down: 'ECONNREFUSED', slow: 'no response' }[String(failure)] ?? `HTTP ${failure}`;
+        expect(listNotifyWarnings(release)).toEqual(Array(8).fill(matching(expectedError)));
+        if (failure === '429') expect(receivers.requests).toHaveLength(8);
+        for (const key of [...Object.values(KEYS), `${receivers.url}/`]) expect(release.everything).not.toContain(key);
         await expectClean(shop);
       })();
   });
@@ -190,13 +203,15 @@ describe.concurrent('receivers that all fail', () => {
   test.each([
     ['rollback', 'aborted'],
     ['keep', 'paused'],
-  ])('leave a cancel with `on-cancel: %s` the time for its outputs', (onCancel, status) =>
-    inWorld({}, async ({ shop, told, env }) => {
-      await fail(told, 'slow');
-      const run = begin(shop, { ...told.inputs, interval: '60s', drain: '4s', 'on-cancel': onCancel }, { env });
-      await run.said(HOLDING);
+  ])(
+    'slow notifications leave a cancellation with `on-cancel: %s` enough time to set its outputs',
+    (onCancel, status) =>
+      inShopWithNotifiers({}, async ({ shop, told: receivers, env }) => {
+        await fail(receivers, 'slow');
+        const run = begin(shop, { ...receivers.inputs, interval: '60s', drain: '4s', 'on-cancel': onCancel }, { env });
+        await run.said(HOLDING);
 
-      expect((await run.cancel()).outputs).toMatchObject({ status });
-    })(),
+        expect((await run.cancel()).outputs).toMatchObject({ status });
+      })(),
   );
 });

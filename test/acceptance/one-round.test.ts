@@ -1,4 +1,4 @@
-// One rejection prints every missing RBAC permission: after applying it, the release is promoted.
+// A single rejection prints every missing RBAC permission. Once that output is applied, the release is promoted.
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { isAllowed, type Rule } from '../sandbox/cluster/access.ts';
@@ -34,40 +34,40 @@ const AUTHORIZATION_POLICY = {
   spec: { selector: { matchLabels: { app: 'checkout' } }, rules: [{}] },
 };
 
-const routeOf = (example: string, kind: string): readonly object[] =>
+const listExampleObjects = (example: string, kind: string): readonly object[] =>
   readExample(example).manifests.filter((object) => object.kind === kind);
 
-interface Setup {
+interface RouterSetup {
   readonly name: string;
   readonly objects: readonly object[];
   readonly route: string;
   readonly traffic: string;
-  /** Where the canary's weight is set. */
+  /** The resource in which the canary's weight is set. */
   readonly weights: { readonly group: string; readonly resource: string };
 }
 
-const GATEWAY: Setup = {
+const GATEWAY: RouterSetup = {
   name: 'Gateway API',
-  objects: routeOf('gateway-api', 'HTTPRoute'),
+  objects: listExampleObjects('gateway-api', 'HTTPRoute'),
   route: 'httproute/checkout',
   traffic: 'httproute/checkout',
   weights: { group: 'gateway.networking.k8s.io', resource: 'httproutes' },
 };
-const NGINX: Setup = {
+const NGINX: RouterSetup = {
   name: 'ingress-nginx',
-  objects: routeOf('ingress-nginx', 'Ingress'),
+  objects: listExampleObjects('ingress-nginx', 'Ingress'),
   route: 'nginx/checkout',
   traffic: 'ingress/checkout',
   weights: { group: 'networking.k8s.io', resource: 'ingresses' },
 };
-const ISTIO: Setup = {
+const ISTIO: RouterSetup = {
   name: 'Istio',
-  objects: [...routeOf('istio', 'VirtualService'), AUTHORIZATION_POLICY],
+  objects: [...listExampleObjects('istio', 'VirtualService'), AUTHORIZATION_POLICY],
   route: 'virtualservice/checkout',
   traffic: 'virtualservice/checkout',
   weights: { group: 'networking.istio.io', resource: 'virtualservices' },
 };
-const NO_ROUTER: Setup = {
+const NO_ROUTER: RouterSetup = {
   name: 'no router',
   objects: [],
   route: 'replicas',
@@ -75,14 +75,17 @@ const NO_ROUTER: Setup = {
   weights: { group: 'apps', resource: 'deployments' },
 };
 
-const FEATURES: Inputs = {
+const FEATURE_INPUTS: Inputs = {
   ...WATCHDOG,
   prometheus: 'service://monitoring/prometheus:9090',
   metrics: ERRORS_METRIC,
   checks: '/metrics',
 };
 
-const inSetup = ({ objects, traffic }: Setup, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
+const inShopWithRouter = (
+  { objects, traffic }: RouterSetup,
+  body: (shop: Shop) => Promise<void>,
+): (() => Promise<void>) =>
   inShop({ objects: [...shopObjects({ route: null }), ...objects, HPA, NETWORK_POLICY] }, async (shop) => {
     shop.cluster.podPages.unshift((_pod, _port, path) => (path.startsWith('/api') ? 'ok' : null));
     await shop.ready('shop', 'checkout');
@@ -91,37 +94,40 @@ const inSetup = ({ objects, traffic }: Setup, body: (shop: Shop) => Promise<void
     await body(shop);
   });
 
-const kubeconfigWith = ({ cluster }: Shop, rules: readonly Rule[]): string =>
+const buildDeployerKubeconfig = ({ cluster }: Shop, rules: readonly Rule[]): string =>
   cluster.kubeconfig(cluster.token('system:serviceaccount:shop:deployer', rules));
 
-const run = (shop: Shop, inputs: Inputs, rules: readonly Rule[]): Promise<Release> =>
-  shop.release({ ...FEATURES, ...inputs, kubeconfig: kubeconfigWith(shop, rules) });
+const runWithRbacRules = (shop: Shop, inputs: Inputs, rules: readonly Rule[]): Promise<Release> =>
+  shop.release({ ...FEATURE_INPUTS, ...inputs, kubeconfig: buildDeployerKubeconfig(shop, rules) });
 
-/** The report's only YAML block. */
-const printedBy = ({ summary }: Release): readonly KubeObject[] => {
+/** Parses the report's only YAML block. */
+const parsePrintedManifests = ({ summary }: Release): readonly KubeObject[] => {
   const blocks = [...summary.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
   expect(blocks, summary).toHaveLength(1);
-  return parseAllDocuments(blocks.join('')).map((one) => one.toJS());
+  return parseAllDocuments(blocks.join('')).map((document) => document.toJS());
 };
 
-const rulesOf = (name: string, printed: readonly KubeObject[]): readonly Rule[] =>
+const listServiceAccountRules = (name: string, printed: readonly KubeObject[]): readonly Rule[] =>
   grantedRules([{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace: 'shop' } }, ...printed]);
 
-/** `kubectl apply`, as far as the sandbox has the kinds: its RBAC rules belong to a token. */
-const apply = (shop: Shop, printed: readonly KubeObject[]): readonly Rule[] => {
+/**
+ * Simulates `kubectl apply` of the printed RBAC objects. The sandbox attaches RBAC rules to a token, so the rules are
+ * returned.
+ */
+const applyPrintedRbac = (shop: Shop, printed: readonly KubeObject[]): readonly Rule[] => {
   shop.cluster.apply(printed.filter(({ kind }) => kind === 'ServiceAccount'));
-  return rulesOf('deployer', printed);
+  return listServiceAccountRules('deployer', printed);
 };
 
-const oneByOne = (rules: readonly Rule[]): readonly Rule[] =>
+const splitRulesByVerb = (rules: readonly Rule[]): readonly Rule[] =>
   rules.flatMap((rule) => rule.verbs.map((verb) => ({ ...rule, verbs: [verb] })));
 
-const nameOf = ({ verbs, resources }: Rule): string => `${verbs} ${resources}`;
+const describeRbacRule = ({ verbs, resources }: Rule): string => `${verbs} ${resources}`;
 
-const ROUTED = [GATEWAY, NGINX, ISTIO];
+const ROUTER_SETUPS = [GATEWAY, NGINX, ISTIO];
 const CASES = [
-  ...[...ROUTED, NO_ROUTER].map((setup) => ({ setup, route: setup.route })),
-  ...ROUTED.map((setup) => ({ setup, route: '' })),
+  ...[...ROUTER_SETUPS, NO_ROUTER].map((setup) => ({ setup, route: setup.route })),
+  ...ROUTER_SETUPS.map((setup) => ({ setup, route: '' })),
   { setup: NGINX, route: 'ingress/checkout' },
 ];
 
@@ -129,28 +135,28 @@ describe.each(CASES)(
   '$setup.name with route $route, an HPA, a NetworkPolicy, checks, a watchdog and Prometheus',
   ({ setup, route }) => {
     test(
-      'from no permissions, one round promotes',
-      inSetup(setup, async (shop) => {
-        const refused = await run(shop, { route }, []);
-        expect(refused.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'forbidden' });
+      'starting from no RBAC permissions, applying the Role of one rejection is enough to promote',
+      inShopWithRouter(setup, async (shop) => {
+        const rejected = await runWithRbacRules(shop, { route }, []);
+        expect(rejected.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'forbidden' });
         expectUntouched(shop);
-        const printed = printedBy(refused);
+        const printed = parsePrintedManifests(rejected);
 
-        const release = await run(shop, { route }, apply(shop, printed));
+        const release = await runWithRbacRules(shop, { route }, applyPrintedRbac(shop, printed));
 
         expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
         expect(release.result.findings.filter(({ rule }) => rule.startsWith('rbac-'))).toEqual([]);
-        const copied = shop.cluster
+        const createdResources = shop.cluster
           .writes()
           .filter(({ verb }) => verb === 'create')
           .map(({ resource }) => resource);
-        expect(copied).toContain('jobs');
-        // Without a router the canary keeps stable's labels, and its size is the weight.
+        expect(createdResources).toContain('jobs');
+        // Without a router, the canary keeps stable's labels, and its replica count is the weight.
         if (setup !== NO_ROUTER)
-          expect(copied).toEqual(expect.arrayContaining(['networkpolicies', 'horizontalpodautoscalers']));
-        if (setup === ISTIO) expect(copied).toContain('authorizationpolicies');
+          expect(createdResources).toEqual(expect.arrayContaining(['networkpolicies', 'horizontalpodautoscalers']));
+        if (setup === ISTIO) expect(createdResources).toContain('authorizationpolicies');
         // The sandbox does not run the watchdog's script, so its Role is checked directly.
-        const watchdog = { user: 'watchdog', rules: rulesOf('watchdog', printed) };
+        const watchdog = { user: 'watchdog', rules: listServiceAccountRules('watchdog', printed) };
         const request = { ...setup.weights, verb: 'patch', name: 'checkout', namespace: 'shop' };
         expect(isAllowed(watchdog, request)).toBe(true);
       }),
@@ -158,65 +164,74 @@ describe.each(CASES)(
   },
 );
 
-test.each<{ readonly setup: Setup; readonly inputs: Inputs }>([
+test.each<{ readonly setup: RouterSetup; readonly inputs: Inputs }>([
   { setup: GATEWAY, inputs: { route: '', load: '- { path: /api, method: POST }', checks: '', interval: '10s' } },
   { setup: ISTIO, inputs: { route: '', sticky: 'true' } },
   { setup: NO_ROUTER, inputs: { route: 'selector', strategy: 'blue-green', weights: '', 'keep-stable': '5s' } },
   { setup: NO_ROUTER, inputs: { route: '', strategy: 'blue-green', weights: '', 'keep-stable': '5s' } },
-])('from no permissions, one round promotes with $inputs', ({ setup, inputs }) =>
-  inSetup(setup, async (shop) => {
-    const release = await run(shop, inputs, apply(shop, printedBy(await run(shop, inputs, []))));
+])('applying the Role of one rejection is enough to promote with $inputs', ({ setup, inputs }) =>
+  inShopWithRouter(setup, async (shop) => {
+    const release = await runWithRbacRules(
+      shop,
+      inputs,
+      applyPrintedRbac(shop, parsePrintedManifests(await runWithRbacRules(shop, inputs, []))),
+    );
 
     expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
   })(),
 );
 
-test.each(FORMS)('from no permissions, one round promotes a whole application by %s', (form) =>
-  inWholeShop(form, async (shop) => {
+test.each(FORMS)('applying the Role of one rejection is enough to promote a whole application with %s', (mode) =>
+  inWholeShop(mode, async (shop) => {
     const deploy = (rules: readonly Rule[]): Promise<Release> =>
-      shop.deploy(GOOD, { kubeconfig: kubeconfigWith(shop, rules) });
+      shop.deploy(GOOD, { kubeconfig: buildDeployerKubeconfig(shop, rules) });
 
-    const release = await deploy(apply(shop, printedBy(await deploy([]))));
+    const release = await deploy(applyPrintedRbac(shop, parsePrintedManifests(await deploy([]))));
 
     expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
   }),
 );
 
-/** A sweep is about 80 runs, so `FULL=1` does all of them. */
-const SWEPT = process.env['FULL'] === '1' ? CASES : [{ setup: NGINX, route: '' }];
+/** Each case takes about 80 runs, so all cases run only with `FULL=1`. */
+const MISSING_VERB_CASES = process.env['FULL'] === '1' ? CASES : [{ setup: NGINX, route: '' }];
 
-describe.each(SWEPT)('$setup.name with route $route', ({ setup, route }) => {
+describe.each(MISSING_VERB_CASES)('$setup.name with route $route', ({ setup, route }) => {
   test(
-    'from each single missing verb, one round passes pre-flight',
-    inSetup(setup, async (shop) => {
+    'for each single missing verb, applying the Role of one rejection passes pre-flight',
+    inShopWithRouter(setup, async (shop) => {
       const inputs = { route, command: 'plan' };
-      const all = oneByOne(apply(shop, printedBy(await run(shop, inputs, []))));
-      const plan = await run(shop, inputs, all);
+      const allRules = splitRulesByVerb(
+        applyPrintedRbac(shop, parsePrintedManifests(await runWithRbacRules(shop, inputs, []))),
+      );
+      const plan = await runWithRbacRules(shop, inputs, allRules);
       const [, role = ''] = /```yaml\n([\s\S]*?)```/.exec(plan.summary) ?? [];
       const required = role.split('\n').filter((line) => line.endsWith('}'));
       const isRequired = ({ verbs: [verb], resources }: Rule): boolean =>
         required.some(
           (line) => line.includes(`resources: ["${resources}"]`) && new RegExp(`verbs: .*\\b${verb}\\b`).test(line),
         );
-      const least = all.filter(isRequired);
-      const refusedFor: string[] = [];
+      const requiredRules = allRules.filter(isRequired);
+      const rejectedPermissions: string[] = [];
 
-      for (const missing of least) {
-        const rest = least.filter((rule) => rule !== missing);
-        const first = await run(shop, inputs, rest);
+      for (const missing of requiredRules) {
+        const otherRules = requiredRules.filter((rule) => rule !== missing);
+        const first = await runWithRbacRules(shop, inputs, otherRules);
         if (first.outputs['status'] === 'planned') continue;
-        refusedFor.push(nameOf(missing));
-        const second = await run(shop, inputs, [...rest, ...apply(shop, printedBy(first))]);
-        expect(second.outputs, `${nameOf(missing)}\n${first.stdout}\n${second.stdout}`).toMatchObject({
+        rejectedPermissions.push(describeRbacRule(missing));
+        const second = await runWithRbacRules(shop, inputs, [
+          ...otherRules,
+          ...applyPrintedRbac(shop, parsePrintedManifests(first)),
+        ]);
+        expect(second.outputs, `${describeRbacRule(missing)}\n${first.stdout}\n${second.stdout}`).toMatchObject({
           status: 'planned',
         });
       }
 
-      expect(refusedFor).toEqual(
+      expect(rejectedPermissions).toEqual(
         expect.arrayContaining(['list deployments', 'patch horizontalpodautoscalers', 'get services/proxy']),
       );
-      if (setup !== NO_ROUTER) expect(refusedFor).toContain('create networkpolicies');
-      expect(refusedFor.length).toBeGreaterThan(30);
+      if (setup !== NO_ROUTER) expect(rejectedPermissions).toContain('create networkpolicies');
+      expect(rejectedPermissions.length).toBeGreaterThan(30);
     }),
     300_000,
   );

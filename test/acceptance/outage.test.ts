@@ -1,4 +1,4 @@
-// Advice causes no outage, and a report never says that users are served while they are not.
+// Checks that following a report's advice causes no outage, and that a report never hides one.
 import { describe, expect, test } from 'vitest';
 import { installApplication, type WholeApp } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
@@ -47,19 +47,26 @@ const ROUTERS = {
 } as const;
 type RouterName = keyof typeof ROUTERS;
 
-const SAFE = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } };
-/** By the `allow` entry for the strategy. */
+const SAFE_STRATEGY = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } };
+/** Unsafe update strategies, keyed by their `allow` entry. */
 const STRATEGIES = {
   Recreate: { type: 'Recreate', rollingUpdate: null },
   maxUnavailable: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 1 } },
 } as const;
 
-const PLANS = ['image', 'last-step', 'apply', 'helm', 'helm with the route', 'helm with the autoscaler'] as const;
-type PlanName = (typeof PLANS)[number];
+const RELEASE_METHODS = [
+  'image',
+  'last-step',
+  'apply',
+  'helm',
+  'helm with the route',
+  'helm with the autoscaler',
+] as const;
+type ReleaseMethod = (typeof RELEASE_METHODS)[number];
 
 interface Setup {
   readonly router: RouterName;
-  readonly plan: PlanName;
+  readonly plan: ReleaseMethod;
   /** Stable's strategy in the cluster. */
   readonly live: object;
   /** The strategy in the chart or the manifests, if it differs. */
@@ -68,7 +75,7 @@ interface Setup {
 
 type Deploy = (inputs?: Inputs) => Promise<Release>;
 
-const install = (shop: Shop, { router, plan, live, written = live }: Setup): WholeApp | null => {
+const installShop = (shop: Shop, { router, plan, live, written = live }: Setup): WholeApp | null => {
   const routes = ROUTERS[router].objects;
   if (plan === 'image' || plan === 'last-step') {
     shop.cluster.apply([DEPLOYMENT, SERVICE, ...routes]);
@@ -87,9 +94,9 @@ const install = (shop: Shop, { router, plan, live, written = live }: Setup): Who
 };
 
 /** Runs the body in a shop with users, whose pods take 5s to start. */
-const withUsers = (setup: Setup, body: (shop: Shop, deploy: Deploy) => Promise<void>): Promise<void> =>
+const inShopWithTraffic = (setup: Setup, body: (shop: Shop, deploy: Deploy) => Promise<void>): Promise<void> =>
   inShop({ objects: [] }, async (shop) => {
-    const app = install(shop, setup);
+    const app = installShop(shop, setup);
     const { users, inputs: routeInputs } = ROUTERS[setup.router];
     change(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { strategy: setup.live } });
     await shop.ready('shop', 'checkout');
@@ -106,10 +113,10 @@ const withUsers = (setup: Setup, body: (shop: Shop, deploy: Deploy) => Promise<v
     }
   })();
 
-const listOffers = ({ summary }: Release): readonly string[] =>
+const listSuggestedAllowEntries = ({ summary }: Release): readonly string[] =>
   [...summary.matchAll(/set `allow: (\w+)`/g)].map(([, entry = '']) => entry);
 
-const expectNoneLost = (shop: Shop, release: Release): void => {
+const expectPromotedWithoutLoss = (shop: Shop, release: Release): void => {
   expectStatus(release, 'promoted', 'completed', 0);
   expect(shop.traffic.report().lostBy).toEqual({});
 };
@@ -119,25 +126,27 @@ const CANARY_SERVES_ALONE = ['httproute', 'istio'].flatMap((router) =>
 );
 
 const CASES = (Object.keys(ROUTERS) as RouterName[]).flatMap((router) =>
-  PLANS.filter((plan) => router !== 'replicas' || plan !== 'last-step').flatMap((plan) =>
+  RELEASE_METHODS.filter((plan) => router !== 'replicas' || plan !== 'last-step').flatMap((plan) =>
     Object.entries(STRATEGIES).map(([entry, live]) => ({ router, plan, entry, live })),
   ),
 );
 
-describe('`allow` for a strategy is offered and accepted only where no request is lost', () => {
-  test.each(CASES)('$entry on $router, released by $plan', ({ entry, ...setup }) =>
-    withUsers(setup, async (shop, deploy) => {
-      const isSafe = CANARY_SERVES_ALONE.includes(`${setup.router} ${setup.plan}`);
-      const rejected = await deploy();
-      const allowed = await deploy({ allow: entry });
+describe('`allow` for an unsafe update strategy', () => {
+  test.each(CASES)(
+    'suggests and accepts `allow: $entry` only if no request is lost: $router, released by $plan',
+    ({ entry, ...setup }) =>
+      inShopWithTraffic(setup, async (shop, deploy) => {
+        const isSafe = CANARY_SERVES_ALONE.includes(`${setup.router} ${setup.plan}`);
+        const rejected = await deploy();
+        const allowed = await deploy({ allow: entry });
 
-      expectStatus(rejected, 'rejected', 'unsafe-strategy', 1);
-      expect(listOffers(rejected)).toEqual(isSafe ? [entry] : []);
-      if (isSafe) return expectNoneLost(shop, allowed);
-      expectStatus(allowed, 'rejected', 'unsafe-strategy', 1);
-      expect(allowed.summary).toContain(`\`${entry}\` does not apply`);
-      expect(shop.cluster.writes()).toEqual([]);
-    }),
+        expectStatus(rejected, 'rejected', 'unsafe-strategy', 1);
+        expect(listSuggestedAllowEntries(rejected)).toEqual(isSafe ? [entry] : []);
+        if (isSafe) return expectPromotedWithoutLoss(shop, allowed);
+        expectStatus(allowed, 'rejected', 'unsafe-strategy', 1);
+        expect(allowed.summary).toContain(`\`${entry}\` does not apply`);
+        expect(shop.cluster.writes()).toEqual([]);
+      }),
   );
 });
 
@@ -145,60 +154,72 @@ describe('`allow: downtime`', () => {
   test.each([
     { router: 'nginx', plan: 'image' },
     { router: 'httproute', plan: 'helm with the route' },
-  ] as const)('is named to a workflow with the old entry, and accepts the outage on $router by $plan', (setup) =>
-    withUsers({ ...setup, live: STRATEGIES.Recreate }, async (shop, deploy) => {
-      const rejected = await deploy({ allow: 'strategy-recreate' });
-      const release = await deploy({ allow: 'downtime' });
+  ] as const)(
+    'suggests `allow: downtime` instead of the old entry, and accepts the outage on $router by $plan',
+    (setup) =>
+      inShopWithTraffic({ ...setup, live: STRATEGIES.Recreate }, async (shop, deploy) => {
+        const rejected = await deploy({ allow: 'strategy-recreate' });
+        const release = await deploy({ allow: 'downtime' });
 
-      expect(listOffers(rejected)).toEqual(['downtime']);
-      expectStatus(release, 'promoted', 'completed', 0);
-      expectFinding(release, 'strategy-recreate', 'warning', '`allow: downtime`');
-      expect(shop.traffic.report().lost).toBeGreaterThan(0);
-    }),
+        expect(listSuggestedAllowEntries(rejected)).toEqual(['downtime']);
+        expectStatus(release, 'promoted', 'completed', 0);
+        expectFinding(release, 'strategy-recreate', 'warning', '`allow: downtime`');
+        expect(shop.traffic.report().lost).toBeGreaterThan(0);
+      }),
   );
 });
 
-describe('a release that changes the strategy is judged by the strategy that replaces the pods', () => {
+describe('a release that changes the update strategy', () => {
   const { Recreate } = STRATEGIES;
 
-  test.each(['httproute', 'nginx'] as const)('a chart that fixes it is released on %s', (router) =>
-    withUsers({ router, plan: 'helm with the route', live: Recreate, written: SAFE }, async (shop, deploy) =>
-      expectNoneLost(shop, await deploy()),
-    ),
+  test.each(['httproute', 'nginx'] as const)(
+    'releases a chart that replaces Recreate with a safe strategy on %s',
+    (router) =>
+      inShopWithTraffic(
+        { router, plan: 'helm with the route', live: Recreate, written: SAFE_STRATEGY },
+        async (shop, deploy) => expectPromotedWithoutLoss(shop, await deploy()),
+      ),
   );
 
-  test('a chart that introduces Recreate is rejected, without advice to patch the cluster', () =>
-    withUsers({ router: 'nginx', plan: 'helm', live: SAFE, written: Recreate }, async (_shop, deploy) => {
-      const release = await deploy();
+  test('rejects a chart that introduces Recreate, and does not advise patching the cluster', () =>
+    inShopWithTraffic(
+      { router: 'nginx', plan: 'helm', live: SAFE_STRATEGY, written: Recreate },
+      async (_shop, deploy) => {
+        const release = await deploy();
 
-      expectFinding(release, 'strategy-recreate', 'error');
-      expect(release.summary).not.toContain('patch deployment');
-    }));
+        expectFinding(release, 'strategy-recreate', 'error');
+        expect(release.summary).not.toContain('patch deployment');
+      },
+    ));
 
-  test('manifests that fix it are rejected until the cluster has the patch that the error prints', () =>
-    withUsers({ router: 'nginx', plan: 'apply', live: Recreate, written: SAFE }, async (shop, deploy) => {
-      const rejected = await deploy();
-      const [, patch = ''] = /patch deployment checkout -p '([^']+)'/.exec(rejected.summary) ?? [];
-      change(shop.cluster, shop.object('Deployment', 'checkout'), JSON.parse(patch));
+  test('rejects manifests that replace Recreate until the printed patch is applied to the cluster', () =>
+    inShopWithTraffic(
+      { router: 'nginx', plan: 'apply', live: Recreate, written: SAFE_STRATEGY },
+      async (shop, deploy) => {
+        const rejected = await deploy();
+        const [, patch = ''] = /patch deployment checkout -p '([^']+)'/.exec(rejected.summary) ?? [];
+        change(shop.cluster, shop.object('Deployment', 'checkout'), JSON.parse(patch));
 
-      expectFinding(rejected, 'strategy-recreate', 'error');
-      expectNoneLost(shop, await deploy());
-    }));
+        expectFinding(rejected, 'strategy-recreate', 'error');
+        expectPromotedWithoutLoss(shop, await deploy());
+      },
+    ));
 
-  test('manifests that introduce Recreate are released, because it applies after the pods are replaced', () =>
-    withUsers({ router: 'nginx', plan: 'apply', live: SAFE, written: Recreate }, async (shop, deploy) =>
-      expectNoneLost(shop, await deploy()),
+  test('releases manifests that introduce Recreate, because it takes effect after the pods are replaced', () =>
+    inShopWithTraffic(
+      { router: 'nginx', plan: 'apply', live: SAFE_STRATEGY, written: Recreate },
+      async (shop, deploy) => expectPromotedWithoutLoss(shop, await deploy()),
     ));
 });
 
-describe('on ingress-nginx, while stable has no ready pod', () => {
-  const SETUP: Setup = { router: 'nginx', plan: 'image', live: SAFE };
+describe('ingress-nginx while stable has no ready pod', () => {
+  const SETUP: Setup = { router: 'nginx', plan: 'image', live: SAFE_STRATEGY };
   const INPUTS = { route: 'nginx/checkout', 'ready-timeout': '20s' };
   const NEVER_MS = 3_600_000;
   const getHeadline = ({ summary }: Release): string => summary.split('\n').find((line) => line.startsWith('#')) ?? '';
 
-  test('a halt says that users get 503, and not that the canary serves them', () =>
-    withUsers(SETUP, async (shop) => {
+  test('a halt reports that users get 503, and does not claim that the canary serves them', () =>
+    inShopWithTraffic(SETUP, async (shop) => {
       const run = begin(shop, INPUTS, LONG);
       await shop.until('the update of stable', () => imageOfStable(shop) === GOOD, 600_000);
       evict(shop, 'checkout', NEVER_MS);
@@ -210,8 +231,8 @@ describe('on ingress-nginx, while stable has no ready pod', () => {
       expect(release.summary).not.toMatch(/traffic is on the canary|canary is serving/);
     }));
 
-  test('a promotion that recovers warns of the outage', () =>
-    withUsers(SETUP, async (shop) => {
+  test('a promotion that recovers from an outage warns about the 503s', () =>
+    inShopWithTraffic(SETUP, async (shop) => {
       const run = begin(shop, INPUTS, LONG);
       await shop.until('the update of stable', () => imageOfStable(shop) === GOOD, 600_000);
       evict(shop, 'checkout', 10_000);
@@ -222,8 +243,8 @@ describe('on ingress-nginx, while stable has no ready pod', () => {
       expect(getHeadline(release)).not.toContain('503');
     }));
 
-  test('a failure before promotion takes the weight from the canary, which serves nobody', () =>
-    withUsers(SETUP, async (shop) => {
+  test('rolls back and reports 503s if stable is scaled to zero behind ingress-nginx', () =>
+    inShopWithTraffic(SETUP, async (shop) => {
       const run = begin(shop, { ...INPUTS, interval: '1m' }, LONG);
       await run.said(HOLDING);
       change(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { replicas: 0 } });
@@ -234,13 +255,13 @@ describe('on ingress-nginx, while stable has no ready pod', () => {
       expect(release.summary).toMatch(/Traffic now.*503/);
     }));
 
-  test('a rollout that an earlier release saved reports the outage too', () =>
-    withUsers(SETUP, async (shop) => {
+  test('reports the outage even for a rollout that an older version of the action saved', () =>
+    inShopWithTraffic(SETUP, async (shop) => {
       await shop.release({ ...INPUTS, until: 'promotion' }, LONG);
-      const saved = shop.object('ConfigMap', LOCK);
-      const state = JSON.parse((saved['data'] as { state: string }).state);
+      const stateConfigMap = shop.object('ConfigMap', LOCK);
+      const state = JSON.parse((stateConfigMap['data'] as { state: string }).state);
       delete state.plan.abilities.needsReadyStable;
-      change(shop.cluster, saved, { data: { state: JSON.stringify(state) } });
+      change(shop.cluster, stateConfigMap, { data: { state: JSON.stringify(state) } });
       evict(shop, 'checkout', NEVER_MS);
       const resume = await shop.release(only('resume'), LONG);
 
