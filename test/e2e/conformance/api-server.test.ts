@@ -4,14 +4,14 @@ import { type ApiClient, apiClient, at, type Entrance, type Rule } from '../../c
 import { apiServerConformance } from '../../conformance/api-server.ts';
 import { storeConformance } from '../../conformance/store.ts';
 
-interface Admin {
+interface AdminCredentials {
   readonly url: string;
   readonly ca: string;
   readonly token: string;
 }
 
-/** A ServiceAccount of its own with a Role of its own. The server makes up the name. */
-const grant = async (client: ApiClient, rules: readonly Rule[]): Promise<string> => {
+/** Creates a ServiceAccount with a generated name, binds it to a new Role with these rules, and returns its token. */
+const createTokenWithRules = async (client: ApiClient, rules: readonly Rule[]): Promise<string> => {
   const { namespace } = client;
   const accounts = `/api/v1/namespaces/${namespace}/serviceaccounts`;
   const rbac = `/apis/rbac.authorization.k8s.io/v1/namespaces/${namespace}`;
@@ -23,31 +23,33 @@ const grant = async (client: ApiClient, rules: readonly Rule[]): Promise<string>
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
     subjects: [{ kind: 'ServiceAccount', name, namespace }],
   });
-  const issued = await client.post(`${accounts}/${name}/token`, {
+  const tokenResponse = await client.post(`${accounts}/${name}/token`, {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenRequest',
     spec: {},
   });
-  const token = at(issued.body, 'status', 'token');
-  if (typeof token !== 'string') throw new Error(`no token was issued: ${issued.text}`);
+  const token = at(tokenResponse.body, 'status', 'token');
+  if (typeof token !== 'string') throw new Error(`no token was issued: ${tokenResponse.text}`);
   return token;
 };
 
-/** A namespace of its own for each group of rules, as the only name that the server makes up. */
-const connect = async (): Promise<Entrance> => {
-  const { url, ca, token } = JSON.parse(fs.readFileSync(process.env['CANARY_E2E_ENTRANCE'] ?? '', 'utf8')) as Admin;
+/** Gives each group of conformance tests a new namespace, whose name the API server generates. */
+const connectToNewNamespace = async (): Promise<Entrance> => {
+  const { url, ca, token } = JSON.parse(
+    fs.readFileSync(process.env['CANARY_E2E_ENTRANCE'] ?? '', 'utf8'),
+  ) as AdminCredentials;
   const connection = { url, ca, headers: { authorization: `Bearer ${token}` } };
-  const made = await apiClient({ ...connection, namespace: '' }).post('/api/v1/namespaces', {
+  const namespaceResponse = await apiClient({ ...connection, namespace: '' }).post('/api/v1/namespaces', {
     apiVersion: 'v1',
     kind: 'Namespace',
     metadata: { generateName: 'conformance-' },
   });
-  const { metadata } = made.body as { metadata: { name: string } };
-  const entrance = { ...connection, namespace: metadata.name };
-  return { ...entrance, grant: (rules) => grant(apiClient(entrance), rules) };
+  const { metadata } = namespaceResponse.body as { metadata: { name: string } };
+  const namespacedConnection = { ...connection, namespace: metadata.name };
+  return { ...namespacedConnection, grant: (rules) => createTokenWithRules(apiClient(namespacedConnection), rules) };
 };
 
 describe('a real API server', () => {
-  apiServerConformance(connect);
-  describe('holds state and lock', () => storeConformance(connect));
+  apiServerConformance(connectToNewNamespace);
+  describe('rollout state and lock storage', () => storeConformance(connectToNewNamespace));
 });

@@ -1,15 +1,18 @@
 import type { Fault, Rule } from '../harness/fault-proxy.ts';
 
-/** What can be wrong with a server: it is away, or its proxy follows a rule. Made anew for each case: some remember. */
+/**
+ * A server fault: either the server is down, or its proxy applies a rule. The rule is built anew for each case, because
+ * some rules keep state.
+ */
 export interface NamedFault {
   readonly name: string;
-  /** How long it lasts in the fault table; null: to the end. */
+  /** The fault's duration in the fault table. Null if it lasts until the run ends. */
   readonly ms: number | null;
-  /** null: nobody listens. */
+  /** Builds the proxy rule. Returns null if the fault is that the server refuses connections. */
   make(since: () => number): Omit<Rule, 'name' | 'when'> | null;
 }
 
-const REASONS: Readonly<Record<number, string>> = {
+const STATUS_REASONS: Readonly<Record<number, string>> = {
   401: 'Unauthorized',
   409: 'Conflict',
   410: 'Expired',
@@ -19,8 +22,8 @@ const REASONS: Readonly<Record<number, string>> = {
   503: 'ServiceUnavailable',
 };
 
-/** As the API server writes its refusals. */
-const status = (code: number, retryAfterSeconds?: number): Fault => ({
+/** Builds a fault that responds with a `Status` object, in the API server's error format. */
+const buildStatusFault = (code: number, retryAfterSeconds?: number): Fault => ({
   kind: 'status',
   code,
   body: JSON.stringify({
@@ -29,37 +32,44 @@ const status = (code: number, retryAfterSeconds?: number): Fault => ({
     metadata: {},
     status: 'Failure',
     message: `${code} by order of the fault proxy`,
-    reason: REASONS[code],
-    // With causes it is an invalid object; without, a failed test of a JSON Patch.
+    reason: STATUS_REASONS[code],
+    // A 422 with `causes` means an invalid object. Without them, it means that a JSON Patch `test` failed.
     details: code === 422 ? { causes: [{ reason: 'FieldValueInvalid', message: 'refused', field: 'spec' }] } : {},
     code,
   }),
   ...(retryAfterSeconds !== undefined && { retryAfterSeconds }),
 });
 
-const WRITES = ['POST', 'PATCH', 'PUT', 'DELETE'];
-/** The state is saved before anything else is written: what refuses its writes too is met by nothing else. */
-const OBJECTS = /^(?!.*\/(configmaps|leases))/;
-const STATE = /\/configmaps/;
+const WRITE_METHODS = ['POST', 'PATCH', 'PUT', 'DELETE'];
+/**
+ * Matches all paths except ConfigMaps and Leases. The rollout state is saved before any other write, so a fault that
+ * blocked it too would never hit another object.
+ */
+const NON_STATE_PATH = /^(?!.*\/(configmaps|leases))/;
+const STATE_PATH = /\/configmaps/;
 
-type Shape = Omit<Rule, 'name' | 'when'>;
+type FaultRuleTemplate = Omit<Rule, 'name' | 'when'>;
 
-const always = (name: string, ms: number, rule: Shape | null): NamedFault => ({ name, ms, make: () => rule });
+const defineApiFault = (name: string, ms: number, rule: FaultRuleTemplate | null): NamedFault => ({
+  name,
+  ms,
+  make: () => rule,
+});
 
-/** Every kind of trouble with the API server of issue 4, number 3. */
+/** All API server faults that the fault table and the random schedules inject. */
 export const API_FAULTS: readonly NamedFault[] = [
-  always('refused', 5000, null),
-  always('reset', 4000, { fault: { kind: 'reset' } }),
-  always('answer lost', 4000, { methods: WRITES, path: OBJECTS, fault: { kind: 'lose-answer' } }),
-  always('slow', 6000, { fault: { kind: 'delay', ms: 1500 } }),
-  // As long as the first requests take to find it; they hang for half a minute.
-  always('stall 30 s', 3000, { fault: { kind: 'stall', ms: 30_000 } }),
-  always('401', 4000, { fault: status(401) }),
-  always('409', 4000, { methods: WRITES, path: OBJECTS, fault: status(409) }),
-  always('422', 4000, { methods: WRITES, path: OBJECTS, fault: status(422) }),
-  always('429', 5000, { fault: status(429, 2) }),
-  always('503', 4000, { fault: status(503) }),
-  always('state not saved', 4000, { methods: WRITES, path: STATE, fault: status(503) }),
-  always('truncated', 4000, { fault: { kind: 'truncate' } }),
-  always('watch expired', 4000, { path: /[?&]watch=(true|1)/, fault: status(410) }),
+  defineApiFault('refused', 5000, null),
+  defineApiFault('reset', 4000, { fault: { kind: 'reset' } }),
+  defineApiFault('answer lost', 4000, { methods: WRITE_METHODS, path: NON_STATE_PATH, fault: { kind: 'lose-answer' } }),
+  defineApiFault('slow', 6000, { fault: { kind: 'delay', ms: 1500 } }),
+  // The fault lasts just long enough to catch the first requests, which then hang for 30 seconds.
+  defineApiFault('stall 30 s', 3000, { fault: { kind: 'stall', ms: 30_000 } }),
+  defineApiFault('401', 4000, { fault: buildStatusFault(401) }),
+  defineApiFault('409', 4000, { methods: WRITE_METHODS, path: NON_STATE_PATH, fault: buildStatusFault(409) }),
+  defineApiFault('422', 4000, { methods: WRITE_METHODS, path: NON_STATE_PATH, fault: buildStatusFault(422) }),
+  defineApiFault('429', 5000, { fault: buildStatusFault(429, 2) }),
+  defineApiFault('503', 4000, { fault: buildStatusFault(503) }),
+  defineApiFault('state not saved', 4000, { methods: WRITE_METHODS, path: STATE_PATH, fault: buildStatusFault(503) }),
+  defineApiFault('truncated', 4000, { fault: { kind: 'truncate' } }),
+  defineApiFault('watch expired', 4000, { path: /[?&]watch=(true|1)/, fault: buildStatusFault(410) }),
 ];

@@ -5,62 +5,65 @@ import { MOMENTS, type Moment } from './moments.ts';
 import { problemsOf, runTrial, type Tried } from './trial.ts';
 import type { World } from './world.ts';
 
-/** One cell of the fault table. */
+/** A cell of the fault table: one fault, injected in one rollout phase. */
 export interface FaultCase {
   readonly side: Side;
   readonly fault: NamedFault;
   readonly moment: Moment;
-  /** Tells the releases of one namespace apart. */
+  /** Goes into the image tag, so that releases in the same namespace differ. */
   readonly number: number;
 }
 
-const faultsOf = (side: Side): readonly NamedFault[] => (side === 'api' ? API_FAULTS : METRICS_FAULTS);
+const listFaultsForServer = (side: Side): readonly NamedFault[] => (side === 'api' ? API_FAULTS : METRICS_FAULTS);
 
 export const CASES: readonly FaultCase[] = (['api', 'metrics'] as const)
-  .flatMap((side) => faultsOf(side).flatMap((fault) => MOMENTS.map((moment) => ({ side, fault, moment }))))
-  .map((one, index) => ({ ...one, number: index + 1 }));
+  .flatMap((side) => listFaultsForServer(side).flatMap((fault) => MOMENTS.map((moment) => ({ side, fault, moment }))))
+  .map((faultCase, index) => ({ ...faultCase, number: index + 1 }));
 
-interface Expected {
+interface ExpectedOutcome {
   readonly status: string;
   readonly reasonCodes: readonly string[];
   readonly finalWeight: string;
 }
 
-const PROMOTED: Expected = { status: 'promoted', reasonCodes: ['completed'], finalWeight: '100' };
+const PROMOTED: ExpectedOutcome = { status: 'promoted', reasonCodes: ['completed'], finalWeight: '100' };
 
-/** What the promise says comes out. A release that was to be rolled back anyway is rolled back for its own reason. */
-const expectedOf = ({ side, fault, moment }: FaultCase): Expected => {
+/**
+ * Returns the outcome that a fault case must have. A bad release that is already rolling back keeps `metric-failed` as
+ * its reason.
+ */
+const getExpectedOutcome = ({ side, fault, moment }: FaultCase): ExpectedOutcome => {
   if (moment === 'rolling-back') return { status: 'rolled-back', reasonCodes: ['metric-failed'], finalWeight: '0' };
-  const isForward = moment !== 'committed';
+  const canRollBack = moment !== 'committed';
   if (side === 'api' && fault.name === '422') {
-    // A write that is invalid is so for good: it turns back, or where there is no way back it stops and calls a person.
-    return isForward
+    // A 422 is permanent, so the rollout is rolled back. Past the point of no return, it halts instead.
+    return canRollBack
       ? { status: 'rolled-back', reasonCodes: ['refused-by-cluster'], finalWeight: '0' }
       : { status: 'halted', reasonCodes: ['refused-by-cluster', 'promote-failed'], finalWeight: '100' };
   }
-  const isJudged = moment === 'preparing' || moment === 'progressing';
-  if (side === 'metrics' && isJudged && SILENCING_FAULTS.includes(fault))
+  const isDuringAnalysis = moment === 'preparing' || moment === 'progressing';
+  if (side === 'metrics' && isDuringAnalysis && SILENCING_FAULTS.includes(fault))
     return { status: 'rolled-back', reasonCodes: ['metric-no-data'], finalWeight: '0' };
   return PROMOTED;
 };
 
 export const nameOf = ({ side, fault, moment }: FaultCase): string => `${side} ${fault.name} while ${moment}`;
 
-/** The API server's clients may have no watch open, which then cannot expire. */
+/** The action may not open a watch during the fault, so `watch expired` may hit no request. */
 const mayMissRequests = ({ fault }: FaultCase): boolean => fault.name === 'watch expired';
 
-const unexpected = (one: FaultCase, { ended, injected }: Tried): readonly string[] => {
-  const { status, reasonCodes, finalWeight } = expectedOf(one);
-  const isMet = injected.every(({ hits }) => hits() > 0) || mayMissRequests(one);
+const listOutcomeMismatches = (faultCase: FaultCase, { ended, injected }: Tried): readonly string[] => {
+  const { status, reasonCodes, finalWeight } = getExpectedOutcome(faultCase);
+  const didFaultsHit = injected.every(({ hits }) => hits() > 0) || mayMissRequests(faultCase);
   return [
     ...(ended.status === status ? [] : [`${ended.status}, not ${status}`]),
     ...(reasonCodes.includes(ended.reasonCode) ? [] : [`${ended.reasonCode}, not ${reasonCodes.join(' or ')}`]),
     ...(ended.finalWeight === finalWeight ? [] : [`final weight ${ended.finalWeight}, not ${finalWeight}`]),
-    ...(isMet ? [] : ['the fault met no request']),
+    ...(didFaultsHit ? [] : ['the fault met no request']),
   ];
 };
 
-/** Runs one case. The same number makes the same release of it. */
+/** Runs one fault case. The image tag depends on the case's number, so a case always releases the same version. */
 export const runCase = (
   world: World,
   { side, fault, moment, number }: FaultCase,
@@ -73,8 +76,8 @@ export const runCase = (
     ...options,
   });
 
-/** What did not come out as it must; [] when all did. */
-export const wrongIn = (world: World, one: FaultCase, tried: Tried): readonly string[] => [
-  ...unexpected(one, tried),
-  ...problemsOf(world, tried),
+/** Lists the ways in which a fault case missed its expected outcome or broke an invariant. Empty if it passed. */
+export const wrongIn = (world: World, faultCase: FaultCase, result: Tried): readonly string[] => [
+  ...listOutcomeMismatches(faultCase, result),
+  ...problemsOf(world, result),
 ];

@@ -4,47 +4,50 @@ import type { Moment } from './moments.ts';
 
 export type Side = 'api' | 'metrics';
 
-/** One fault in one span of a rollout. */
+/** A fault, with the rollout phase in which it starts and its duration. */
 export interface Injection {
   readonly side: Side;
   readonly fault: NamedFault;
   readonly moment: Moment;
-  /** From the moment on. */
+  /** The delay from the start of the phase to the start of the fault. */
   readonly afterMs: number;
-  /** From the first request it hits; of a server that is away, from the beginning. null: to the end. */
+  /**
+   * The fault's duration, counted from the first request that it hits, or from its start if the server is down. Null if
+   * it lasts until the run ends.
+   */
   readonly forMs: number | null;
 }
 
 export interface Injected {
   readonly injection: Injection;
-  /** Epoch ms; null: its moment never came. */
+  /** The fault's start time in epoch ms. Null if the fault never started. */
   startedAt: number | null;
-  /** Requests that it hit. */
+  /** Counts the requests that the fault hit. */
   hits(): number;
 }
 
 export interface Injector {
   readonly injected: readonly Injected[];
-  /** Begins what belongs to the moment. */
+  /** Starts the faults that are scheduled for this phase. */
   enter(moment: Moment): void;
-  /** Ends everything; both servers answer as they should. */
+  /** Ends all faults, so that both servers respond normally. */
   clear(): Promise<void>;
 }
 
-/** Puts the faults into the proxies of one rollout. */
+/** Creates the injector that applies scheduled faults to a rollout's API server and metrics proxies. */
 export const createInjector = (
   injections: readonly Injection[],
   proxies: Readonly<Record<Side, FaultProxy>>,
 ): Injector => {
   const timers = new Set<NodeJS.Timeout>();
-  const later = (ms: number, act: () => void): void => void timers.add(setTimeout(act, ms));
+  const schedule = (ms: number, callback: () => void): void => void timers.add(setTimeout(callback, ms));
   const injected = injections.map((injection, index): Injected => {
     const name = `${index} ${injection.fault.name}`;
     const { log } = proxies[injection.side];
     const entry: Injected = {
       injection,
       startedAt: null,
-      // Nobody counts connections that are refused.
+      // Refused connections are not logged, so an outage counts as one hit once it has started.
       hits: () =>
         injection.fault.make(Date.now) === null
           ? Number(entry.startedAt !== null)
@@ -52,7 +55,7 @@ export const createInjector = (
     };
     return entry;
   });
-  const begin = (entry: Injected, index: number): void => {
+  const startFault = (entry: Injected, index: number): void => {
     const { side, fault, forMs } = entry.injection;
     const { rules, down, up } = proxies[side];
     const startedAt = Date.now();
@@ -63,15 +66,15 @@ export const createInjector = (
       return;
     }
     down();
-    if (forMs !== null) later(forMs, () => void up());
+    if (forMs !== null) schedule(forMs, () => void up());
   };
   return {
     injected,
     enter: (moment) => {
       injected.forEach((entry, index) => {
         if (entry.injection.moment !== moment || entry.startedAt !== null) return;
-        if (entry.injection.afterMs === 0) begin(entry, index);
-        else later(entry.injection.afterMs, () => begin(entry, index));
+        if (entry.injection.afterMs === 0) startFault(entry, index);
+        else schedule(entry.injection.afterMs, () => startFault(entry, index));
       });
     },
     clear: async () => {

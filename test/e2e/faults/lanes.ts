@@ -6,28 +6,28 @@ export interface OpenWorld {
 }
 
 /**
- * Works a list off in several worlds at once, one item after the other in each. `run` tells whether the world is as it
- * was; if not, the next item gets a new one.
+ * Processes a list in several test environments in parallel, one item at a time in each. If `run` reports that it left
+ * its environment dirty, the next item gets a new one.
  */
 export const inLanes = async <Item>(
   items: readonly Item[],
-  width: number,
+  concurrency: number,
   open: (name: string) => Promise<OpenWorld>,
   run: (world: World, item: Item) => Promise<{ readonly isClean: boolean }>,
 ): Promise<void> => {
-  const waiting = [...items];
-  const lane = async (index: number): Promise<void> => {
-    let opened: OpenWorld | null = null;
-    let turn = 0;
-    for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) {
-      turn += opened === null ? 1 : 0;
-      opened ??= await open(`${index}-${turn}`);
-      const { isClean } = await run(opened.world, item);
+  const queue = [...items];
+  const runWorker = async (index: number): Promise<void> => {
+    let environment: OpenWorld | null = null;
+    let generation = 0;
+    for (let item = queue.shift(); item !== undefined; item = queue.shift()) {
+      generation += environment === null ? 1 : 0;
+      environment ??= await open(`${index}-${generation}`);
+      const { isClean } = await run(environment.world, item);
       if (isClean) continue;
-      await opened.close();
-      opened = null;
+      await environment.close();
+      environment = null;
     }
-    await opened?.close();
+    await environment?.close();
   };
-  await Promise.all(Array.from({ length: Math.min(width, items.length) }, (_, index) => lane(index + 1)));
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, (_, index) => runWorker(index + 1)));
 };

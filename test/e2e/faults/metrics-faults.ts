@@ -3,91 +3,101 @@ import type { NamedFault } from './api-faults.ts';
 
 type Point = readonly [seconds: number, value: string];
 
-interface Result {
+interface QuerySeries {
   readonly metric: Readonly<Record<string, string>>;
-  /** Of a vector. */
+  /** The sample of an instant vector. */
   readonly value?: Point;
-  /** Of a matrix. */
+  /** The samples of a range vector (matrix). */
   readonly values?: readonly Point[];
 }
 
-type Change = (results: readonly Result[], request: ProxiedRequest) => readonly Result[];
+type SeriesTransform = (results: readonly QuerySeries[], request: ProxiedRequest) => readonly QuerySeries[];
 
-/** Changes the results of a query; refusals stay as they are. */
-const rewrite = (change: Change): Fault => ({
+/** Builds a fault that transforms the series in successful query responses. Error responses are left unchanged. */
+const buildRewriteFault = (transform: SeriesTransform): Fault => ({
   kind: 'rewrite',
   rewrite: (body, request) => {
-    const answer = JSON.parse(body) as { status: string; data?: { result?: unknown } };
-    if (answer.status !== 'success' || !Array.isArray(answer.data?.result)) return body;
-    const result = change(answer.data.result as readonly Result[], request);
-    return JSON.stringify({ ...answer, data: { ...answer.data, result } });
+    const response = JSON.parse(body) as { status: string; data?: { result?: unknown } };
+    if (response.status !== 'success' || !Array.isArray(response.data?.result)) return body;
+    const result = transform(response.data.result as readonly QuerySeries[], request);
+    return JSON.stringify({ ...response, data: { ...response.data, result } });
   },
 });
 
-const mapPoints = (result: Result, change: (point: Point) => Point): Result => ({
+const mapPoints = (result: QuerySeries, transform: (point: Point) => Point): QuerySeries => ({
   ...result,
-  ...(result.value && { value: change(result.value) }),
-  ...(result.values && { values: result.values.map(change) }),
+  ...(result.value && { value: transform(result.value) }),
+  ...(result.values && { values: result.values.map(transform) }),
 });
 
-const asNaN: Change = (results) => results.map((result) => mapPoints(result, ([at]) => [at, 'NaN']));
+const replaceValuesWithNaN: SeriesTransform = (results) =>
+  results.map((result) => mapPoints(result, ([at]) => [at, 'NaN']));
 
-/** Nothing was scraped since: raw points end there, and what a rate makes of them is nothing soon after. */
-const frozen =
-  (since: () => number): Change =>
+/** Simulates stopped scrapes: range vectors end at `since`, and instant vectors such as rates are empty. */
+const dropSamplesSince =
+  (since: () => number): SeriesTransform =>
   (results) =>
     results.flatMap((result) => {
       const values = result.values?.filter(([at]) => at * 1000 < since()) ?? [];
       return values.length === 0 ? [] : [{ ...result, values }];
     });
 
-/** Counters begin again at nought, as when every pod's process was replaced. */
-const counterReset = (since: () => number): Change => {
+/** Restarts all counters from zero at `since`, as if every pod had restarted. */
+const resetCountersAt = (since: () => number): SeriesTransform => {
   const bases = new Map<string, number>();
   return (results) =>
     results.map((result) => {
       if (result.values === undefined) return result;
       const key = JSON.stringify(result.metric);
-      const before = result.values.findLast(([at]) => at * 1000 < since());
-      if (before !== undefined && !bases.has(key)) bases.set(key, Number(before[1]));
+      const lastSampleBefore = result.values.findLast(([at]) => at * 1000 < since());
+      if (lastSampleBefore !== undefined && !bases.has(key)) bases.set(key, Number(lastSampleBefore[1]));
       const base = bases.get(key) ?? 0;
       return mapPoints(result, ([at, value]) => [at, at * 1000 < since() ? value : String(Number(value) - base)]);
     });
 };
 
-/** The placeholder of the pods holds the names of the arm's ReplicaSets. */
-const isOfCanary = ({ path, body }: ProxiedRequest): boolean =>
+/**
+ * A query's pod placeholder expands to the ReplicaSet names of one version, so only the canary's queries contain
+ * `-canary`.
+ */
+const isCanaryQuery = ({ path, body }: ProxiedRequest): boolean =>
   `${decodeURIComponent(path)}${body}`.includes('-canary');
 
-const withoutCanary: Change = (results, request) => (isOfCanary(request) ? [] : results);
+const dropCanarySeries: SeriesTransform = (results, request) => (isCanaryQuery(request) ? [] : results);
 
-const EARLIER_SECONDS = 0.35;
+const REPLICA_OFFSET_SECONDS = 0.35;
 
-/** What a server that scrapes a little earlier reads: the pods' counters as they were then. Its newest scrape has not ended. */
-const scrapedEarlier = (values: readonly Point[]): readonly Point[] =>
+/**
+ * Interpolates the counter values that a Prometheus replica would have if it scraped slightly earlier. Its newest
+ * scrape is still in progress, and is left out.
+ */
+const simulateEarlierScrapes = (values: readonly Point[]): readonly Point[] =>
   values.slice(0, -1).flatMap(([at, value], index) => {
-    const [atBefore, before] = values[index - 1] ?? [Number.NaN, ''];
-    if (!(at - atBefore > EARLIER_SECONDS)) return [];
-    const grown = Math.max(0, Number(value) - Number(before)) * (1 - EARLIER_SECONDS / (at - atBefore));
-    const isReset = Number(value) < Number(before);
-    return [[at - EARLIER_SECONDS, isReset ? value : String(Math.floor(Number(before) + grown))] as const];
+    const [previousAt, previousValue] = values[index - 1] ?? [Number.NaN, ''];
+    if (!(at - previousAt > REPLICA_OFFSET_SECONDS)) return [];
+    const increase =
+      Math.max(0, Number(value) - Number(previousValue)) * (1 - REPLICA_OFFSET_SECONDS / (at - previousAt));
+    const isReset = Number(value) < Number(previousValue);
+    return [
+      [at - REPLICA_OFFSET_SECONDS, isReset ? value : String(Math.floor(Number(previousValue) + increase))] as const,
+    ];
   });
 
-/** Every other answer is of a second server. */
-const secondReplica = (): Change => {
-  let turn = 0;
+/** Makes every other response come from a second Prometheus replica. */
+const simulateSecondReplica = (): SeriesTransform => {
+  let responseCount = 0;
   return (results) => {
-    turn += 1;
-    if (turn % 2 === 0) return results;
+    responseCount += 1;
+    if (responseCount % 2 === 0) return results;
     return results.map((result) =>
       result.values === undefined
-        ? mapPoints(result, ([at, value]) => [at - EARLIER_SECONDS, value])
-        : { ...result, values: scrapedEarlier(result.values) },
+        ? mapPoints(result, ([at, value]) => [at - REPLICA_OFFSET_SECONDS, value])
+        : { ...result, values: simulateEarlierScrapes(result.values) },
     );
   };
 };
 
-const refusal = (code: number, retryAfterSeconds?: number): Fault => ({
+const buildHttpErrorFault = (code: number, retryAfterSeconds?: number): Fault => ({
   kind: 'status',
   code,
   contentType: 'text/plain; charset=utf-8',
@@ -95,33 +105,33 @@ const refusal = (code: number, retryAfterSeconds?: number): Fault => ({
   ...(retryAfterSeconds !== undefined && { retryAfterSeconds }),
 });
 
-const lasting = (name: string, fault: ((since: () => number) => Fault) | null): NamedFault => ({
+const definePermanentFault = (name: string, fault: ((since: () => number) => Fault) | null): NamedFault => ({
   name,
   ms: null,
   make: (since) => (fault === null ? null : { fault: fault(since) }),
 });
 
-/** Trouble with the metrics store of issue 4, number 4, that leaves nobody to judge by. */
+/** Metrics provider faults that leave the canary analysis without data. */
 export const SILENCING_FAULTS: readonly NamedFault[] = [
-  lasting('down', null),
-  lasting('stall', () => ({ kind: 'stall', ms: 30_000 })),
-  lasting('401', () => refusal(401)),
-  lasting('429', () => refusal(429, 2)),
-  lasting('broken JSON', () => ({
+  definePermanentFault('down', null),
+  definePermanentFault('stall', () => ({ kind: 'stall', ms: 30_000 })),
+  definePermanentFault('401', () => buildHttpErrorFault(401)),
+  definePermanentFault('429', () => buildHttpErrorFault(429, 2)),
+  definePermanentFault('broken JSON', () => ({
     kind: 'status',
     code: 200,
     body: '{"status":"success","data":{"resultType":"matrix","result":[{"metric":{',
   })),
-  lasting('NaN', () => rewrite(asNaN)),
-  lasting('stale', (since) => rewrite(frozen(since))),
-  lasting('missing arm', () => rewrite(withoutCanary)),
+  definePermanentFault('NaN', () => buildRewriteFault(replaceValuesWithNaN)),
+  definePermanentFault('stale', (since) => buildRewriteFault(dropSamplesSince(since))),
+  definePermanentFault('missing arm', () => buildRewriteFault(dropCanarySeries)),
 ];
 
-/** And trouble that a rollout is expected to see through. */
+/** Metrics provider faults that must not change a rollout's outcome. */
 export const HARMLESS_FAULTS: readonly NamedFault[] = [
-  lasting('slow', () => ({ kind: 'delay', ms: 1500 })),
-  lasting('counter reset', (since) => rewrite(counterReset(since))),
-  lasting('two replicas', () => rewrite(secondReplica())),
+  definePermanentFault('slow', () => ({ kind: 'delay', ms: 1500 })),
+  definePermanentFault('counter reset', (since) => buildRewriteFault(resetCountersAt(since))),
+  definePermanentFault('two replicas', () => buildRewriteFault(simulateSecondReplica())),
 ];
 
 export const METRICS_FAULTS: readonly NamedFault[] = [...SILENCING_FAULTS, ...HARMLESS_FAULTS];

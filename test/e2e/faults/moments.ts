@@ -1,37 +1,42 @@
 import type { ProxiedRequest } from '../harness/fault-proxy.ts';
 
-/** The parts of a rollout's life in which faults are injected; `committed` is promoting past the point of no return. */
+/**
+ * The rollout phases in which faults are injected. `committed` is the part of `promoting` after the point of no return.
+ */
 export const MOMENTS = ['preparing', 'progressing', 'promoting', 'committed', 'rolling-back'] as const;
-/** `checking`: from the start of the process on, before anything is written. */
+/** The extra phase `checking` begins when the process starts, before anything is written. */
 export type Moment = (typeof MOMENTS)[number] | 'checking';
 
 export interface Moments {
-  /** Given to the proxy in front of the API server. */
+  /** The request callback for the proxy in front of the API server. */
   readonly see: (request: ProxiedRequest) => void;
-  /** When each was entered, epoch ms. */
+  /** The time at which each phase was entered, in epoch ms. */
   readonly entered: ReadonlyMap<Moment, number>;
 }
 
-const isMoment = (text: string): text is Moment => (MOMENTS as readonly string[]).includes(text);
+const isFaultPhase = (text: string): text is Moment => (MOMENTS as readonly string[]).includes(text);
 
-/** What the state that a request saves says; null for other requests. The state is JSON inside JSON. */
-const momentIn = ({ method, path, body }: ProxiedRequest): Moment | null => {
+/**
+ * Reads the phase from a request that saves the rollout state, which is JSON nested in JSON. Returns null for other
+ * requests.
+ */
+const parseSavedPhase = ({ method, path, body }: ProxiedRequest): Moment | null => {
   if (method === 'GET' || !path.includes('/configmaps')) return null;
   const [, phase = ''] = /\\"phase\\":\\"([a-z-]+)\\"/.exec(body) ?? [];
   if (phase === 'promoting' && /\\"committedAt\\":\d/.test(body)) return 'committed';
-  return isMoment(phase) ? phase : null;
+  return isFaultPhase(phase) ? phase : null;
 };
 
-/** Tells where a rollout is by the state it saves, which it does before what it saves is acted on. */
-export const followMoments = (onEntered: (moment: Moment) => void): Moments => {
+/** Tracks a rollout's phase by watching its state writes. A rollout saves a phase before it acts on it. */
+export const followMoments = (onEntered: (phase: Moment) => void): Moments => {
   const entered = new Map<Moment, number>();
   return {
     entered,
     see: (request) => {
-      const moment = momentIn(request);
-      if (moment === null || entered.has(moment)) return;
-      entered.set(moment, request.at);
-      onEntered(moment);
+      const phase = parseSavedPhase(request);
+      if (phase === null || entered.has(phase)) return;
+      entered.set(phase, request.at);
+      onEntered(phase);
     },
   };
 };

@@ -9,7 +9,7 @@ import { type KubeObject, listAt, numberAt, textAt } from '../harness/json.ts';
 import type { Asked, Ended, Running, World } from './world.ts';
 
 const RPS = 100;
-const KINDS: Readonly<Record<string, string>> = {
+const API_VERSION_BY_KIND: Readonly<Record<string, string>> = {
   Deployment: 'apps/v1',
   ReplicaSet: 'apps/v1',
   Pod: 'v1',
@@ -19,13 +19,13 @@ const KINDS: Readonly<Record<string, string>> = {
   HTTPRoute: 'gateway.networking.k8s.io/v1',
 };
 
-const inputsOf = (asked: Asked): RunOptions['inputs'] => ({
+const buildActionInputs = (request: Asked): RunOptions['inputs'] => ({
   deployment: 'checkout',
   namespace: 'shop',
   route: 'httproute/checkout',
-  image: asked.image,
-  kubeconfig: asked.kubeconfig,
-  prometheus: asked.prometheus,
+  image: request.image,
+  kubeconfig: request.kubeconfig,
+  prometheus: request.prometheus,
   metrics: ERRORS_METRIC,
   weights: '20, 60',
   interval: '1s',
@@ -33,7 +33,7 @@ const inputsOf = (asked: Asked): RunOptions['inputs'] => ({
   'no-data-timeout': '10s',
 });
 
-const endedOf = (run: RunResult, startedAt: number): Ended => {
+const toRunOutcome = (run: RunResult, startedAt: number): Ended => {
   const step = run.outputs['status'] === undefined && run.post !== null ? run.post : run;
   return {
     status: step.outputs['status'] ?? '',
@@ -46,63 +46,70 @@ const endedOf = (run: RunResult, startedAt: number): Ended => {
   };
 };
 
-const start = (sandbox: Sandbox, asked: Asked): Running => {
+const startSandboxRun = (sandbox: Sandbox, request: Asked): Running => {
   const cancel = new AbortController();
   const die = new AbortController();
   const startedAt = Date.now();
   const { github } = sandbox;
-  const dead = { ...github, url: 'http://127.0.0.1:9' };
+  const unreachableGitHub = { ...github, url: 'http://127.0.0.1:9' };
   const run = sandbox.run({
     bundle: BUNDLE,
     actionFile: join(dirname(BUNDLE), '../action.yml'),
-    inputs: inputsOf(asked),
-    github: asked.gitHubIsDead ? dead : github,
+    inputs: buildActionInputs(request),
+    github: request.gitHubIsDead ? unreachableGitHub : github,
     cancel: cancel.signal,
     die: die.signal,
-    skipPost: !asked.post,
+    skipPost: !request.post,
     timeoutMs: 600_000,
   });
   const finish = async (): Promise<Ended> => {
     const result = await run;
     rmSync(result.temp, { recursive: true, force: true });
-    return endedOf(result, startedAt);
+    return toRunOutcome(result, startedAt);
   };
   return { done: finish(), cancel: () => cancel.abort(), kill: () => die.abort() };
 };
 
-const remainsIn = ({ cluster }: Sandbox): readonly string[] =>
-  Object.entries(KINDS).flatMap(([kind, apiVersion]) =>
+const listLeftovers = ({ cluster }: Sandbox): readonly string[] =>
+  Object.entries(API_VERSION_BY_KIND).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
-      const marks = Object.keys({ ...metadata.labels, ...metadata.annotations });
-      const own = marks.filter((key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE);
-      const made = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
-      return [...made, ...own.map((mark) => `${mark} on ${kind} ${metadata.name}`)];
+      const metadataKeys = Object.keys({ ...metadata.labels, ...metadata.annotations });
+      const rolloutKeys = metadataKeys.filter(
+        (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE,
+      );
+      const canaryObjects = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
+      return [...canaryObjects, ...rolloutKeys.map((key) => `${key} on ${kind} ${metadata.name}`)];
     }),
   );
 
-/** At once, but for what the collector takes away in its own time. */
-const remains = async (sandbox: Sandbox): Promise<readonly string[]> => {
-  const atOnce = remainsIn(sandbox).filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
-  if (atOnce.length > 0) return atOnce;
-  await sandbox.until('the collector', () => remainsIn(sandbox).length === 0).catch(() => {});
-  return remainsIn(sandbox);
+/**
+ * Lists a rollout's leftovers. Only Pods and ReplicaSets get time to disappear, because the garbage collector deletes
+ * them asynchronously.
+ */
+const listLeftoversAfterGc = async (sandbox: Sandbox): Promise<readonly string[]> => {
+  const nonGcLeftovers = listLeftovers(sandbox).filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
+  if (nonGcLeftovers.length > 0) return nonGcLeftovers;
+  await sandbox.until('the collector', () => listLeftovers(sandbox).length === 0).catch(() => {});
+  return listLeftovers(sandbox);
 };
 
-const canaryWeight = (sandbox: Sandbox): number => {
-  const route: unknown = sandbox.cluster.get(KINDS['HTTPRoute'] ?? '', 'HTTPRoute', 'shop', 'checkout');
+const readCanaryWeight = (sandbox: Sandbox): number => {
+  const route: unknown = sandbox.cluster.get(API_VERSION_BY_KIND['HTTPRoute'] ?? '', 'HTTPRoute', 'shop', 'checkout');
   const entries = listAt(route, 'spec', 'rules', 0, 'backendRefs');
-  const weightOf = (entry: unknown): number => {
+  const getBackendWeight = (entry: unknown): number => {
     const weight = numberAt(entry, 'weight');
     return Number.isNaN(weight) ? 1 : weight;
   };
-  const total = entries.reduce<number>((sum, entry) => sum + weightOf(entry), 0);
-  const own = entries.filter((entry) => textAt(entry, 'name') === 'checkout-canary');
-  return total === 0 ? 0 : own.reduce<number>((sum, entry) => sum + weightOf(entry), 0) / total;
+  const total = entries.reduce<number>((sum, entry) => sum + getBackendWeight(entry), 0);
+  const canaryEntries = entries.filter((entry) => textAt(entry, 'name') === 'checkout-canary');
+  return total === 0 ? 0 : canaryEntries.reduce<number>((sum, entry) => sum + getBackendWeight(entry), 0) / total;
 };
 
-const usersOf = (sandbox: Sandbox, since: number, failing: string): ReturnType<World['users']> => {
+const countUserRequests = (sandbox: Sandbox, since: number, failingVersion: string): ReturnType<World['users']> => {
   const records = sandbox.traffic.records.filter(({ at }) => at >= since);
-  const lost = records.filter(({ code, version }) => (code < 200 || code > 299) && (version ?? 'none') !== failing);
+  const lost = records.filter(
+    ({ code, version }) => (code < 200 || code > 299) && (version ?? 'none') !== failingVersion,
+  );
   return {
     sent: records.length,
     lost: lost.length,
@@ -110,16 +117,16 @@ const usersOf = (sandbox: Sandbox, since: number, failing: string): ReturnType<W
   };
 };
 
-const stableOf = (found: KubeObject | null): Awaited<ReturnType<World['stable']>> => ({
-  image: textAt(found, 'spec', 'template', 'spec', 'containers', 0, 'image'),
-  ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every((key) => numberAt(found, 'status', key) === 3),
+const toStableStatus = (deployment: KubeObject | null): Awaited<ReturnType<World['stable']>> => ({
+  image: textAt(deployment, 'spec', 'template', 'spec', 'containers', 0, 'image'),
+  ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every((key) => numberAt(deployment, 'status', key) === 3),
 });
 
-const worldOf = (sandbox: Sandbox): World => {
+const createSandboxEnvironment = (sandbox: Sandbox): World => {
   const { cluster, prometheus } = sandbox;
   const state = { weight: 0, since: 0 };
-  const look = (): void => {
-    const weight = canaryWeight(sandbox);
+  const pollWeight = (): void => {
+    const weight = readCanaryWeight(sandbox);
     if (weight !== state.weight) Object.assign(state, { weight, since: Date.now() });
   };
   return {
@@ -127,18 +134,18 @@ const worldOf = (sandbox: Sandbox): World => {
     metrics: { upstream: prometheus.url },
     kubeconfig: (url) => cluster.kubeconfig().replaceAll(cluster.url, url),
     imageOf: (tag) => `registry.example/checkout:${tag}`,
-    start: (asked) => start(sandbox, asked),
-    users: (since, failing) => usersOf(sandbox, since, failing),
+    start: (request) => startSandboxRun(sandbox, request),
+    users: (since, failingVersion) => countUserRequests(sandbox, since, failingVersion),
     weight: () => {
-      look();
+      pollWeight();
       return state;
     },
-    stable: async () => stableOf(cluster.get('apps/v1', 'Deployment', 'shop', 'checkout') as KubeObject | null),
-    remains: () => remains(sandbox),
+    stable: async () => toStableStatus(cluster.get('apps/v1', 'Deployment', 'shop', 'checkout') as KubeObject | null),
+    remains: () => listLeftoversAfterGc(sandbox),
   };
 };
 
-/** A world in this process, with users until `close`. */
+/** Starts an in-process test environment, which receives user traffic until `close` is called. */
 export const openSandboxWorld = async (seed: number): Promise<{ readonly world: World; close(): Promise<void> }> => {
   const sandbox = await startSandbox({
     seed,
@@ -151,5 +158,5 @@ export const openSandboxWorld = async (seed: number): Promise<{ readonly world: 
   await sandbox.until('the gateway', () => rules.size > 0 && endpoints.get('shop/checkout')?.length === 3);
   sandbox.traffic.start({ rps: RPS, target: 'httproute/checkout' });
   await sandbox.measured();
-  return { world: worldOf(sandbox), close: () => sandbox.stop() };
+  return { world: createSandboxEnvironment(sandbox), close: () => sandbox.stop() };
 };

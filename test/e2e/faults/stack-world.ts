@@ -13,20 +13,20 @@ import { API_URL, PROMETHEUS_URL } from '../stack/settings.ts';
 import type { Asked, Ended, Running, World } from './world.ts';
 
 const RPS = 50;
-/** Nobody listens there. */
-const DEAD_URL = 'http://127.0.0.1:9';
+/** No server listens on this port. */
+const UNREACHABLE_URL = 'http://127.0.0.1:9';
 
-const inputsOf = (opened: Case, asked: Asked): Inputs => ({
-  ...releaseInputs(opened.shop, asked.image, 'checkout'),
-  kubeconfig: asked.kubeconfig,
-  prometheus: asked.prometheus,
+const buildActionInputs = (testCase: Case, request: Asked): Inputs => ({
+  ...releaseInputs(testCase.shop, request.image, 'checkout'),
+  kubeconfig: request.kubeconfig,
+  prometheus: request.prometheus,
   weights: '50',
   interval: '2s',
   drain: '2s',
   'no-data-timeout': '10s',
 });
 
-const endedOf = (run: ActionRun, post: ActionRun | null): Ended => {
+const toRunOutcome = (run: ActionRun, post: ActionRun | null): Ended => {
   const isMain = run.outputs['status'] !== undefined || post?.outputs['status'] === undefined;
   const { outputs } = isMain ? run : post;
   return {
@@ -40,14 +40,14 @@ const endedOf = (run: ActionRun, post: ActionRun | null): Ended => {
   };
 };
 
-const start = (context: Context, inputs: Inputs, gitHubIsDead: boolean): Running => {
-  const github = gitHubIsDead ? DEAD_URL : context.github.url;
+const startStackRun = (context: Context, inputs: Inputs, gitHubIsDead: boolean): Running => {
+  const github = gitHubIsDead ? UNREACHABLE_URL : context.github.url;
   const action = startAction(inputs, github);
   const state = { isCancelled: false };
   const finish = async (): Promise<Ended> => {
     const run = await action.done;
-    if (!state.isCancelled) return endedOf(run, null);
-    return endedOf(run, await startAction(inputs, github, run.state).done);
+    if (!state.isCancelled) return toRunOutcome(run, null);
+    return toRunOutcome(run, await startAction(inputs, github, run.state).done);
   };
   return {
     done: finish(),
@@ -59,12 +59,12 @@ const start = (context: Context, inputs: Inputs, gitHubIsDead: boolean): Running
   };
 };
 
-/** Claims as text, for one claim about everything. */
-const remainsOf = async (context: Context, { shop, before }: Case): Promise<readonly string[]> => {
+/** Collects the failed cleanup assertions as text, so that the caller can report them in a single assertion. */
+const listLeftovers = async (context: Context, { shop, before }: Case): Promise<readonly string[]> => {
   const failed: string[] = [];
   const claims = {
     ...context.claims,
-    claim: (_what: string, holds: boolean, measured: unknown): void => {
+    claim: (_description: string, holds: boolean, measured: unknown): void => {
       if (!holds) failed.push(JSON.stringify(measured));
     },
   };
@@ -72,12 +72,12 @@ const remainsOf = async (context: Context, { shop, before }: Case): Promise<read
   return failed;
 };
 
-const worldOf = (context: Context, opened: Case, weights: Watched): World => {
+const createStackEnvironment = (context: Context, testCase: Case, weights: Watched): World => {
   const { stack, kube } = context;
-  const { shop, traffic } = opened;
+  const { shop, traffic } = testCase;
   const certs = join(stack.folders.run, 'certs');
   return {
-    // The server's own certificate: the clients trust it, and it is good for 127.0.0.1.
+    // The proxy uses the API server's own certificate, which clients trust and which is valid for 127.0.0.1.
     api: {
       upstream: API_URL,
       upstreamCa: stack.certificate,
@@ -86,9 +86,9 @@ const worldOf = (context: Context, opened: Case, weights: Watched): World => {
     metrics: { upstream: PROMETHEUS_URL },
     kubeconfig: (url) => shop.kubeconfig.replaceAll(API_URL, url),
     imageOf: (tag) => imageOf('checkout', tag),
-    start: (asked) => start(context, inputsOf(opened, asked), asked.gitHubIsDead),
-    users: (since, failing) => {
-      const lost = lostSince(traffic.answers, since, failing);
+    start: (request) => startStackRun(context, buildActionInputs(testCase, request), request.gitHubIsDead),
+    users: (since, failingVersion) => {
+      const lost = lostSince(traffic.answers, since, failingVersion);
       const sent = traffic.answers.filter(({ sentAt }) => sentAt >= since).length;
       return { sent, lost: lost.length, text: `${lost.length} of ${sent}: ${JSON.stringify(lost.slice(0, 3))}` };
     },
@@ -97,30 +97,34 @@ const worldOf = (context: Context, opened: Case, weights: Watched): World => {
       return { weight, since: from };
     },
     stable: async () => {
-      const found = await kube.get(`${paths.deployments(shop.namespace)}/checkout`);
+      const stableDeployment = await kube.get(`${paths.deployments(shop.namespace)}/checkout`);
       return {
-        image: textAt(found, 'spec', 'template', 'spec', 'containers', 0, 'image'),
-        ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every((key) => numberAt(found, 'status', key) === 3),
+        image: textAt(stableDeployment, 'spec', 'template', 'spec', 'containers', 0, 'image'),
+        ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every(
+          (key) => numberAt(stableDeployment, 'status', key) === 3,
+        ),
       };
     },
-    remains: () => remainsOf(context, opened),
+    remains: () => listLeftovers(context, testCase),
   };
 };
 
-/** A world of its own namespace on the stack, with users until `close`. */
+/**
+ * Creates a test environment in its own namespace on the e2e stack. It receives user traffic until `close` is called.
+ */
 export const openStackWorld = async (
   context: Context,
   namespace: string,
 ): Promise<{ readonly world: World; close(): Promise<void> }> => {
   const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
-  const opened = await openCase(context, { namespace, objects, rps: RPS });
+  const testCase = await openCase(context, { namespace, objects, rps: RPS });
   const weights = await watchWeights(context.kube, route, 'checkout-canary');
   return {
-    world: worldOf(context, opened, weights),
+    world: createStackEnvironment(context, testCase, weights),
     close: async () => {
       weights.stop();
-      await opened.traffic.end();
+      await testCase.traffic.end();
     },
   };
 };

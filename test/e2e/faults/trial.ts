@@ -4,14 +4,14 @@ import { createInjector, type Injected, type Injection, type Injector } from './
 import { followMoments, type Moment } from './moments.ts';
 import type { Asked, Ended, Running, Stable, World } from './world.ts';
 
-/** How a run is ended from outside. */
+/** A cancellation or kill of the run, scheduled relative to the start of a rollout phase. */
 export interface Interruption {
   readonly kind: 'cancel' | 'kill';
   readonly moment: Moment;
   readonly afterMs: number;
 }
 
-/** One release under faults. */
+/** A release, with the faults to inject into it. */
 export interface Trial {
   readonly tag: string;
   readonly injections: readonly Injection[];
@@ -22,10 +22,10 @@ export interface Trial {
 export interface Tried {
   readonly trial: Trial;
   readonly ended: Ended;
-  /** It had to be killed. */
+  /** True if a run hit the trial's timeout and was killed. */
   readonly isTooLong: boolean;
   readonly before: Stable;
-  /** Of the next run, of another release, where this one could not end by itself; null otherwise. */
+  /** The outcome of the recovery run, which releases another version. Null if the first run needed no recovery. */
   readonly rescue: Ended | null;
   readonly injected: readonly Injected[];
   readonly after: Stable;
@@ -34,24 +34,27 @@ export interface Tried {
   readonly sent: number;
   readonly lost: number;
   readonly lostText: string;
-  /** From the first fault to the moment the canary had no weight any more; null where neither happened. */
+  /**
+   * The time from the first fault until the canary's weight returned to 0. Null if the release was promoted, or if
+   * either event did not happen.
+   */
   readonly safeAfterMs: number | null;
 }
 
-/** A minute of patience of a stage, half of one of the lease, and what stalls cost. */
-const LONGEST_MS = 180_000;
+/** Allows for a stage's 60 s timeout, the 30 s Lease, and stalled requests. */
+const RUN_TIMEOUT_MS = 180_000;
 
-const isBad = (tag: string): boolean => tag.includes('bad');
+const isBadTag = (tag: string): boolean => tag.includes('bad');
 
-/** A good version that comes after this one. */
-const nextOf = ({ tag }: Trial): string => `${tag.replace(/-bad\d*/, '')}-next`;
+/** Returns the tag of a good version to release after the trial's version. */
+const getNextGoodTag = ({ tag }: Trial): string => `${tag.replace(/-bad\d*/, '')}-next`;
 
-const bounded = async (running: Running): Promise<{ readonly ended: Ended; readonly isTooLong: boolean }> => {
+const waitForRunOrKill = async (running: Running): Promise<{ readonly ended: Ended; readonly isTooLong: boolean }> => {
   const state = { isTooLong: false };
   const timer = setTimeout(() => {
     state.isTooLong = true;
     running.kill();
-  }, LONGEST_MS);
+  }, RUN_TIMEOUT_MS);
   try {
     return { ended: await running.done, ...state };
   } finally {
@@ -59,15 +62,15 @@ const bounded = async (running: Running): Promise<{ readonly ended: Ended; reado
   }
 };
 
-/** The traffic is where it belongs, or another run has to bring it there. */
-const needsRescue = ({ status }: Ended): boolean => status === '' || status === 'halted' || status === 'paused';
+/** True if the run was killed, halted or paused, so that another run must put the traffic back on stable. */
+const needsRecoveryRun = ({ status }: Ended): boolean => status === '' || status === 'halted' || status === 'paused';
 
 interface Proxies {
   readonly api: FaultProxy;
   readonly metrics: FaultProxy;
 }
 
-const askedOf = (world: World, { api, metrics }: Proxies, trial: Trial, tag: string): Asked => ({
+const buildRunRequest = (world: World, { api, metrics }: Proxies, trial: Trial, tag: string): Asked => ({
   image: world.imageOf(tag),
   kubeconfig: world.kubeconfig(api.url),
   prometheus: metrics.url,
@@ -75,70 +78,73 @@ const askedOf = (world: World, { api, metrics }: Proxies, trial: Trial, tag: str
   post: trial.interruption?.kind === 'cancel',
 });
 
-const interrupt = ({ interruption }: Trial, moment: Moment, running: Running): void => {
+const scheduleInterruption = ({ interruption }: Trial, moment: Moment, running: Running): void => {
   if (interruption?.moment !== moment) return;
   setTimeout(() => (interruption.kind === 'kill' ? running.kill() : running.cancel()), interruption.afterMs);
 };
 
-interface Stage {
+interface ActiveTrial {
   readonly running: Running;
   readonly injector: Injector;
   readonly proxies: Proxies;
-  /** Faults are for the run that was begun: what rescues it has none. */
+  /** Ends the faults. They apply only to the first run, and not to the recovery run. */
   readonly endFaults: () => Promise<void>;
 }
 
-const begin = async (world: World, trial: Trial): Promise<Stage> => {
-  const told: { enter: (moment: Moment) => void } = { enter: () => {} };
-  const moments = followMoments((moment) => told.enter(moment));
+const startTrial = async (world: World, trial: Trial): Promise<ActiveTrial> => {
+  const phaseListener: { enter: (moment: Moment) => void } = { enter: () => {} };
+  const phaseTracker = followMoments((moment) => phaseListener.enter(moment));
   const proxies = {
-    api: await startFaultProxy({ ...world.api, onRequest: moments.see }),
+    api: await startFaultProxy({ ...world.api, onRequest: phaseTracker.see }),
     metrics: await startFaultProxy(world.metrics),
   };
   const injector = createInjector(trial.injections, proxies);
-  const running = world.start(askedOf(world, proxies, trial, trial.tag));
-  told.enter = (moment) => {
+  const running = world.start(buildRunRequest(world, proxies, trial, trial.tag));
+  phaseListener.enter = (moment) => {
     injector.enter(moment);
-    interrupt(trial, moment, running);
+    scheduleInterruption(trial, moment, running);
   };
-  told.enter('checking');
+  phaseListener.enter('checking');
   const endFaults = (): Promise<void> => {
-    told.enter = () => {};
+    phaseListener.enter = () => {};
     return injector.clear();
   };
   return { running, injector, proxies, endFaults };
 };
 
-const firstOf = (injected: readonly Injected[]): number | null =>
+const findFirstFaultTime = (injected: readonly Injected[]): number | null =>
   injected.reduce<number | null>(
     (first, { startedAt }) => (startedAt === null ? first : Math.min(first ?? startedAt, startedAt)),
     null,
   );
 
-/** Users notice a moment later than the route. */
-const AFTERMATH_MS = 300;
+/** User traffic follows a route change with a short delay. */
+const TRAFFIC_SETTLE_MS = 300;
 
-/** Runs one release with its faults to its end, and another one where that is what it takes to be safe. */
+/** Runs one release with its faults to the end. If it is left unfinished, a second run recovers it. */
 export const runTrial = async (world: World, trial: Trial): Promise<Tried> => {
   const before = await world.stable();
   const startedAt = Date.now();
-  const { running, injector, proxies, endFaults } = await begin(world, trial);
+  const { running, injector, proxies, endFaults } = await startTrial(world, trial);
   try {
-    const { ended, isTooLong } = await bounded(running);
+    const { ended, isTooLong } = await waitForRunOrKill(running);
     await endFaults();
-    const isOpen = needsRescue(ended);
-    const rescued = isOpen ? await bounded(world.start(askedOf(world, proxies, trial, nextOf(trial)))) : null;
-    await sleep(AFTERMATH_MS);
+    const isUnfinished = needsRecoveryRun(ended);
+    const recovery = isUnfinished
+      ? await waitForRunOrKill(world.start(buildRunRequest(world, proxies, trial, getNextGoodTag(trial))))
+      : null;
+    await sleep(TRAFFIC_SETTLE_MS);
     const { weight, since } = world.weight();
-    const first = firstOf(injector.injected);
-    const isBack = weight === 0 && first !== null && ended.status !== 'promoted' && since > first;
-    const { sent, lost, text } = world.users(startedAt, isBad(trial.tag) ? trial.tag : '');
+    const firstFaultAt = findFirstFaultTime(injector.injected);
+    const isTrafficRestored =
+      weight === 0 && firstFaultAt !== null && ended.status !== 'promoted' && since > firstFaultAt;
+    const { sent, lost, text } = world.users(startedAt, isBadTag(trial.tag) ? trial.tag : '');
     return {
       trial,
       ended,
-      isTooLong: isTooLong || rescued?.isTooLong === true,
+      isTooLong: isTooLong || recovery?.isTooLong === true,
       before,
-      rescue: rescued?.ended ?? null,
+      rescue: recovery?.ended ?? null,
       injected: injector.injected,
       after: await world.stable(),
       weight,
@@ -146,7 +152,7 @@ export const runTrial = async (world: World, trial: Trial): Promise<Tried> => {
       sent,
       lost,
       lostText: text,
-      safeAfterMs: isBack ? since - first : null,
+      safeAfterMs: isTrafficRestored ? since - firstFaultAt : null,
     };
   } finally {
     proxies.api.stop();
@@ -154,25 +160,28 @@ export const runTrial = async (world: World, trial: Trial): Promise<Tried> => {
   }
 };
 
-const SAFE: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'rejected', 'halted'];
+const SAFE_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'rejected', 'halted'];
 
-const wrongEnd = ({ trial, ended, rescue }: Tried): readonly string[] => {
+const listOutcomeProblems = ({ trial, ended, rescue }: Tried): readonly string[] => {
   const last = rescue ?? ended;
   return [
-    // A cancelled run may be killed right after it cleaned up, before it could say so.
-    ...(SAFE.includes(ended.status) || (ended.status === '' && trial.interruption !== null)
+    // A cancelled run may be killed right after its cleanup, before it can write its status.
+    ...(SAFE_STATUSES.includes(ended.status) || (ended.status === '' && trial.interruption !== null)
       ? []
       : [`it ended as "${ended.status}"`]),
     ...(rescue === null || rescue.status === 'promoted' ? [] : [`the next run ended as "${rescue.status}"`]),
-    ...(isBad(trial.tag) && ended.status === 'promoted' ? ['a bad version was promoted'] : []),
-    ...(!isBad(trial.tag) && last.reasonCode === 'metric-failed' ? ['a good version was blamed'] : []),
+    ...(isBadTag(trial.tag) && ended.status === 'promoted' ? ['a bad version was promoted'] : []),
+    ...(!isBadTag(trial.tag) && last.reasonCode === 'metric-failed' ? ['a good version was blamed'] : []),
   ];
 };
 
-const wrongPlace = (world: World, { trial, ended, rescue, before, after, weight }: Tried): readonly string[] => {
+const listClusterStateProblems = (
+  world: World,
+  { trial, ended, rescue, before, after, weight }: Tried,
+): readonly string[] => {
   const expected =
     rescue !== null
-      ? world.imageOf(nextOf(trial))
+      ? world.imageOf(getNextGoodTag(trial))
       : ended.status === 'promoted'
         ? world.imageOf(trial.tag)
         : before.image;
@@ -183,17 +192,17 @@ const wrongPlace = (world: World, { trial, ended, rescue, before, after, weight 
   ];
 };
 
-/** What must hold after any rollout under any faults that do not break the way of the users' requests. */
-export const problemsOf = (world: World, tried: Tried): readonly string[] => [
-  ...(tried.isTooLong ? [`it did not end within ${LONGEST_MS / 1000} s`] : []),
-  ...wrongEnd(tried),
-  ...wrongPlace(world, tried),
-  ...(tried.remains.length === 0 ? [] : [`left behind: ${tried.remains.join(', ')}`]),
-  ...(tried.lost === 0 ? [] : [`lost ${tried.lostText}`]),
-  ...(tried.sent > 0 ? [] : ['no user was there']),
+/** Checks the invariants that must hold after any rollout, under any faults outside the path of user requests. */
+export const problemsOf = (world: World, result: Tried): readonly string[] => [
+  ...(result.isTooLong ? [`it did not end within ${RUN_TIMEOUT_MS / 1000} s`] : []),
+  ...listOutcomeProblems(result),
+  ...listClusterStateProblems(world, result),
+  ...(result.remains.length === 0 ? [] : [`left behind: ${result.remains.join(', ')}`]),
+  ...(result.lost === 0 ? [] : [`lost ${result.lostText}`]),
+  ...(result.sent > 0 ? [] : ['no user was there']),
 ];
 
-const tailOf = ({ log }: Ended): string =>
+const getLogTail = ({ log }: Ended): string =>
   log
     .trimEnd()
     .split('\n')
@@ -201,13 +210,14 @@ const tailOf = ({ log }: Ended): string =>
     .slice(-60)
     .join('\n');
 
-/** Everything that helps to understand a trial that failed. */
-export const dossierOf = (tried: Tried): string => {
-  const { ended, rescue } = tried;
-  const said = ({ status, reasonCode, reason }: Ended): string => `${status || 'killed'} (${reasonCode}): ${reason}`;
+/** Formats the outcome and log tail of each run, to help debug a failed trial. */
+export const dossierOf = (result: Tried): string => {
+  const { ended, rescue } = result;
+  const formatOutcome = ({ status, reasonCode, reason }: Ended): string =>
+    `${status || 'killed'} (${reasonCode}): ${reason}`;
   return [
-    said(ended),
-    tailOf(ended),
-    ...(rescue === null ? [] : [`--- the next run: ${said(rescue)}`, tailOf(rescue)]),
+    formatOutcome(ended),
+    getLogTail(ended),
+    ...(rescue === null ? [] : [`--- the next run: ${formatOutcome(rescue)}`, getLogTail(rescue)]),
   ].join('\n');
 };

@@ -1,8 +1,8 @@
 import type { FaultProxyOptions } from '../harness/fault-proxy.ts';
 
-/** How a run of the action, its post step included, ended. */
+/** The outcome of a run of the action, including its post step. */
 export interface Ended {
-  /** '' when it was killed before it could say. */
+  /** Empty if the run was killed before it wrote its status. */
   readonly status: string;
   readonly reasonCode: string;
   readonly reason: string;
@@ -13,21 +13,21 @@ export interface Ended {
 }
 
 export interface Running {
-  /** Of both steps; of a run that was killed, of the main step alone. */
+  /** Resolves with the outcome of the main and post steps. A killed run has only a main step. */
   readonly done: Promise<Ended>;
-  /** As the runner does it: SIGINT, then less polite, then the post step. */
+  /** Cancels the run as the GitHub runner does: SIGINT, then SIGTERM and SIGKILL, then the post step. */
   cancel(): void;
-  /** The machine is gone: no post step. */
+  /** Simulates a lost runner, so the post step does not run. */
   kill(): void;
 }
 
 export interface Asked {
   readonly image: string;
   readonly kubeconfig: string;
-  /** URL. */
+  /** The Prometheus URL. */
   readonly prometheus: string;
   readonly gitHubIsDead: boolean;
-  /** Whether it may come to a post step: half of the time of a run that needs none. */
+  /** Whether the post step may run. Skipping it halves the time of a run that does not need it. */
   readonly post: boolean;
 }
 
@@ -36,20 +36,23 @@ export interface Stable {
   readonly ready: boolean;
 }
 
-/** A shop with users on a cluster, real or not, and what can be seen of it from outside. */
+/** The example app under user traffic, on a real or sandbox cluster, with functions to observe it from outside. */
 export interface World {
-  /** In front of what the proxies stand. */
+  /** The upstream settings of the fault proxy in front of the API server. */
   readonly api: Omit<FaultProxyOptions, 'onRequest'>;
   readonly metrics: Omit<FaultProxyOptions, 'onRequest'>;
-  /** For an API server at that URL. */
+  /** Returns a kubeconfig that points to an API server at this URL. */
   kubeconfig(url: string): string;
   imageOf(tag: string): string;
-  start(asked: Asked): Running;
-  /** Of the requests sent since then: how many, and how many got no good answer though not from the version that fails on purpose. */
-  users(since: number, failing: string): { readonly sent: number; readonly lost: number; readonly text: string };
-  /** The canary's share in the route, 0 to 1, with the time since when. */
+  start(request: Asked): Running;
+  /**
+   * Counts the user requests sent since that time, and the lost ones. Errors from the deliberately failing version do
+   * not count as lost.
+   */
+  users(since: number, failingVersion: string): { readonly sent: number; readonly lost: number; readonly text: string };
+  /** Returns the canary's weight in the route, from 0 to 1, and the time at which it was set. */
   weight(): { readonly weight: number; readonly since: number };
   stable(): Promise<Stable>;
-  /** What rollouts have left behind, in words; some of it goes in the collector's own time. */
+  /** Describes the objects that rollouts left behind, after waiting for garbage collection. */
   remains(): Promise<readonly string[]>;
 }

@@ -1,8 +1,11 @@
 import { collectionOf } from './kinds.ts';
 import type { Kube } from './kube.ts';
 
-/** What costs the stack as long as it is there: pods are scraped and answered for every second, routes are read at every change. */
-const COSTLY = [
+/**
+ * Kinds that load the stack for as long as they exist: pods are served and scraped every second, and routes are re-read
+ * on every change.
+ */
+const COSTLY_KINDS = [
   'HTTPRoute',
   'GRPCRoute',
   'Ingress',
@@ -12,12 +15,15 @@ const COSTLY = [
   'HorizontalPodAutoscaler',
 ];
 
-/** Of a case that is over: what follows has the machine to itself. Other kinds by the names of test/e2e/harness/kinds.ts. */
+/**
+ * Deletes a finished case's workloads and routes, so that they do not slow down later cases. Extra kinds must be listed
+ * in test/e2e/harness/kinds.ts.
+ */
 export const abandon = async (
   { kube }: { readonly kube: Kube },
   namespace: string,
-  others: readonly string[] = [],
+  extraKinds: readonly string[] = [],
 ): Promise<void> => {
-  for (const kind of new Set([...COSTLY, ...others]))
+  for (const kind of new Set([...COSTLY_KINDS, ...extraKinds]))
     await kube.call('DELETE', `${collectionOf(kind, namespace)}?propagationPolicy=Background`);
 };

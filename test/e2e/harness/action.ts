@@ -6,41 +6,41 @@ import { parse } from 'yaml';
 import { at, textAt } from './json.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-/** What is tested: the bundle as it is shipped, or another one to compare with. */
+/** The bundle under test: the shipped one, unless `CANARY_E2E_BUNDLE` names another. */
 export const BUNDLE = process.env['CANARY_E2E_BUNDLE'] ?? join(ROOT, 'dist/index.js');
-const POST = join(BUNDLE, '../post.js');
+const POST_BUNDLE = join(BUNDLE, '../post.js');
 
 export type Inputs = Readonly<Record<string, string>>;
 
 export interface ActionRun {
   readonly exitCode: number;
   readonly outputs: Readonly<Record<string, string>>;
-  /** What it left for its post step. */
+  /** The state that the step saved for its post step. */
   readonly state: Readonly<Record<string, string>>;
-  /** The output `result`, read. */
+  /** The parsed `result` output. */
   readonly result: unknown;
-  /** Standard output and error in order. */
+  /** Standard output and standard error, interleaved in order of arrival. */
   readonly log: string;
   readonly summary: string;
-  /** Epoch ms. */
+  /** The start time in epoch ms. */
   readonly startedAt: number;
   readonly endedAt: number;
-  /** From the start of the process to its first line, in ms. */
+  /** The time from the start of the process to its first log line, in ms. */
   readonly firstLineMs: number;
 }
 
-/** ms from SIGINT to SIGTERM, and from there to SIGKILL. */
+/** The delays in ms from SIGINT to SIGTERM, and from SIGTERM to SIGKILL. */
 export type Patience = readonly [term: number, kill: number];
 
 export interface RunningAction {
   readonly done: Promise<ActionRun>;
   kill(signal: NodeJS.Signals): void;
-  /** As the runner cancels a step, or with less patience (ms); resolves when the process is gone. */
-  cancel(patience?: Patience): Promise<ActionRun>;
+  /** Cancels the step as the runner does, optionally with shorter delays. Resolves when the process has exited. */
+  cancel(signalDelays?: Patience): Promise<ActionRun>;
 }
 
-/** The defaults that the runner would pass, from action.yml. */
-const defaults = (): Inputs => {
+/** Reads the input defaults from action.yml, which the runner would pass to the step. */
+const readDefaultInputs = (): Inputs => {
   const action: unknown = parse(fs.readFileSync(join(BUNDLE, '../../action.yml'), 'utf8'));
   const inputs = Object.entries((at(action, 'inputs') ?? {}) as Record<string, unknown>);
   return Object.fromEntries(
@@ -48,14 +48,16 @@ const defaults = (): Inputs => {
   );
 };
 
-/** `name=value` and `name<<mark … mark`, as the runner reads its command files. */
+/**
+ * Parses `name=value` lines and `name<<delimiter` blocks, as the runner does for `GITHUB_OUTPUT` and `GITHUB_STATE`.
+ */
 export const parseCommandFile = (text: string): Readonly<Record<string, string>> => {
   const values: Record<string, string> = {};
   const lines = text.split('\n');
   for (let index = 0; index < lines.length; index += 1) {
-    const [, name, mark] = /^([^=<]+)<<(.+)$/.exec(lines[index] ?? '') ?? [];
-    if (name !== undefined && mark !== undefined) {
-      const end = lines.indexOf(mark, index + 1);
+    const [, name, delimiter] = /^([^=<]+)<<(.+)$/.exec(lines[index] ?? '') ?? [];
+    if (name !== undefined && delimiter !== undefined) {
+      const end = lines.indexOf(delimiter, index + 1);
       values[name] = lines.slice(index + 1, end).join('\n');
       index = end;
       continue;
@@ -66,16 +68,16 @@ export const parseCommandFile = (text: string): Readonly<Record<string, string>>
   return values;
 };
 
-interface Files {
+interface StepFiles {
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
   read(name: string): string;
 }
 
-/** The files and variables that a runner gives to a step. */
-const makeFiles = (github: string): Files => {
+/** Creates the files and environment variables that a GitHub runner gives to a step. */
+const createStepFiles = (github: string): StepFiles => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-step-'));
-  const file = (name: string, content: string): string => {
+  const writeFile = (name: string, content: string): string => {
     fs.writeFileSync(join(folder, name), content);
     return join(folder, name);
   };
@@ -83,12 +85,12 @@ const makeFiles = (github: string): Files => {
   fs.mkdirSync(join(folder, 'temp'));
   const env = {
     GITHUB_ACTIONS: 'true',
-    GITHUB_OUTPUT: file('output', ''),
-    GITHUB_STATE: file('state', ''),
-    GITHUB_ENV: file('env', ''),
-    GITHUB_PATH: file('path', ''),
-    GITHUB_STEP_SUMMARY: file('summary', ''),
-    GITHUB_EVENT_PATH: file('event', JSON.stringify({ ref: 'refs/heads/main', repository: { private: true } })),
+    GITHUB_OUTPUT: writeFile('output', ''),
+    GITHUB_STATE: writeFile('state', ''),
+    GITHUB_ENV: writeFile('env', ''),
+    GITHUB_PATH: writeFile('path', ''),
+    GITHUB_STEP_SUMMARY: writeFile('summary', ''),
+    GITHUB_EVENT_PATH: writeFile('event', JSON.stringify({ ref: 'refs/heads/main', repository: { private: true } })),
     GITHUB_EVENT_NAME: 'push',
     GITHUB_REPOSITORY: 'acme/checkout',
     GITHUB_REPOSITORY_OWNER: 'acme',
@@ -108,7 +110,7 @@ const makeFiles = (github: string): Files => {
   return { folder, env, read: (name) => fs.readFileSync(join(folder, name), 'utf8') };
 };
 
-const resultOf = (text: string | undefined): unknown => {
+const parseResultOutput = (text: string | undefined): unknown => {
   try {
     return JSON.parse(text ?? 'null');
   } catch {
@@ -116,23 +118,24 @@ const resultOf = (text: string | undefined): unknown => {
   }
 };
 
-const readFiles = (files: Files): Pick<ActionRun, 'outputs' | 'state' | 'result' | 'summary'> => {
+const readStepResults = (files: StepFiles): Pick<ActionRun, 'outputs' | 'state' | 'result' | 'summary'> => {
   const outputs = parseCommandFile(files.read('output'));
   const state = parseCommandFile(files.read('state'));
-  return { outputs, state, result: resultOf(outputs['result']), summary: files.read('summary') };
+  return { outputs, state, result: parseResultOutput(outputs['result']), summary: files.read('summary') };
 };
 
 const spawnStep = (
-  files: Files,
-  given: Inputs,
+  files: StepFiles,
+  stepInputs: Inputs,
   state: Readonly<Record<string, string>> | null,
   environment: Readonly<Record<string, string>>,
   hasOwnSession: boolean,
 ): ChildProcess => {
-  const inputs = Object.entries({ ...defaults(), ...given });
-  return spawn(process.execPath, [state === null ? BUNDLE : POST], {
+  const inputs = Object.entries({ ...readDefaultInputs(), ...stepInputs });
+  return spawn(process.execPath, [state === null ? BUNDLE : POST_BUNDLE], {
     cwd: join(files.folder, 'workspace'),
-    // Linux shares processors among sessions first, and this one is the users'.
+    // Linux shares CPU time among sessions first. A separate session keeps the action from starving the load generator
+    // in this one.
     detached: hasOwnSession,
     env: {
       PATH: process.env['PATH'],
@@ -146,12 +149,12 @@ const spawnStep = (
 };
 
 /** How long the runner waits after SIGINT, and then after SIGTERM (actions/runner, ProcessInvoker.cs). */
-const PATIENCE_MS: Patience = [7500, 2500];
+const RUNNER_SIGNAL_DELAYS_MS: Patience = [7500, 2500];
 
-const cancel = async (
+const cancelStep = async (
   child: ChildProcess,
   done: Promise<ActionRun>,
-  [term, kill] = PATIENCE_MS,
+  [term, kill] = RUNNER_SIGNAL_DELAYS_MS,
 ): Promise<ActionRun> => {
   const timers = [setTimeout(() => child.kill('SIGTERM'), term), setTimeout(() => child.kill('SIGKILL'), term + kill)];
   child.kill('SIGINT');
@@ -163,24 +166,24 @@ const cancel = async (
 };
 
 /**
- * Runs the shipped bundle as a step of a workflow would; as its post step with the state that the main step left; with
- * variables of its own, such as another GITHUB_RUN_ID; with files in its workspace, by name.
+ * Starts the shipped bundle as a workflow step. If `state` is set, it runs the post step with that state. `environment`
+ * adds variables such as another GITHUB_RUN_ID, and `workspace` adds files by name.
  */
 export const startAction = (
-  given: Inputs,
+  stepInputs: Inputs,
   github: string,
   state: Readonly<Record<string, string>> | null = null,
   environment: Readonly<Record<string, string>> = {},
   workspace: Readonly<Record<string, string>> = {},
   { hasOwnSession = true } = {},
 ): RunningAction => {
-  const files = makeFiles(github);
+  const files = createStepFiles(github);
   for (const [name, text] of Object.entries(workspace)) {
     fs.mkdirSync(join(files.folder, 'workspace', name, '..'), { recursive: true });
     fs.writeFileSync(join(files.folder, 'workspace', name), text);
   }
   const startedAt = Date.now();
-  const child = spawnStep(files, given, state, environment, hasOwnSession);
+  const child = spawnStep(files, stepInputs, state, environment, hasOwnSession);
   let log = '';
   let firstLineMs = 0;
   const onData = (chunk: Buffer): void => {
@@ -192,15 +195,19 @@ export const startAction = (
   const done = new Promise<ActionRun>((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code) => {
-      const read = readFiles(files);
+      const stepResults = readStepResults(files);
       fs.rmSync(files.folder, { recursive: true, force: true });
-      resolve({ exitCode: code ?? -1, ...read, log, startedAt, endedAt: Date.now(), firstLineMs });
+      resolve({ exitCode: code ?? -1, ...stepResults, log, startedAt, endedAt: Date.now(), firstLineMs });
     });
   });
-  return { done, kill: (signal) => void child.kill(signal), cancel: (patience) => cancel(child, done, patience) };
+  return {
+    done,
+    kill: (signal) => void child.kill(signal),
+    cancel: (signalDelays) => cancelStep(child, done, signalDelays),
+  };
 };
 
-/** The end of the log, for a claim that fails. */
+/** Formats the last 12 log lines as one line, for the message of a failed assertion. */
 export const tailOf = (run: ActionRun): string =>
   run.log
     .trimEnd()

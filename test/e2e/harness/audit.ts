@@ -9,12 +9,12 @@ export interface AuditEvent {
   readonly resource: string;
   readonly subresource: string;
   readonly name: string;
-  /** Epoch ms of its arrival. */
+  /** The time at which the API server received the request, in epoch ms. */
   readonly at: number;
   readonly status: number;
 }
 
-interface RawEvent {
+interface RawAuditEvent {
   readonly auditID: string;
   readonly verb: string;
   readonly requestURI: string;
@@ -25,7 +25,7 @@ interface RawEvent {
   readonly requestReceivedTimestamp: string;
 }
 
-const eventOf = (raw: RawEvent): AuditEvent => ({
+const toAuditEvent = (raw: RawAuditEvent): AuditEvent => ({
   auditID: raw.auditID,
   user: raw.user.username,
   userAgent: raw.userAgent ?? '',
@@ -40,33 +40,40 @@ const eventOf = (raw: RawEvent): AuditEvent => ({
 
 const NEWLINE = 10;
 
-/** The whole lines with a text, found in the bytes: as long as this process reads the log, its users send nothing. */
-const linesWith = (log: Buffer, text: string): readonly string[] => {
+/**
+ * Finds the complete lines that contain a text. It searches the raw bytes for speed, because the load generator in this
+ * process is blocked meanwhile.
+ */
+const findLinesContaining = (log: Buffer, text: string): readonly string[] => {
   const lines: string[] = [];
-  let hit = log.indexOf(text);
-  while (hit >= 0) {
-    const end = log.indexOf(NEWLINE, hit);
-    if (end < 0) break; // It is being written.
-    lines.push(log.toString('utf8', log.lastIndexOf(NEWLINE, hit) + 1, end));
-    hit = log.indexOf(text, end);
+  let matchOffset = log.indexOf(text);
+  while (matchOffset >= 0) {
+    const end = log.indexOf(NEWLINE, matchOffset);
+    if (end < 0) break; // The last line is still being written.
+    lines.push(log.toString('utf8', log.lastIndexOf(NEWLINE, matchOffset) + 1, end));
+    matchOffset = log.indexOf(text, end);
   }
   return lines;
 };
 
-/** What one user asked of the API server, each request once, in order of arrival. A watch is one request. */
+/**
+ * Reads one user's API requests from the audit log, deduplicated and in order of arrival. A watch counts as one
+ * request.
+ */
 export const auditOf = (auditLog: string, user: string): readonly AuditEvent[] => {
   const events = new Map<string, AuditEvent>();
-  for (const line of linesWith(fs.readFileSync(auditLog), `"username":"${user}"`)) {
-    const event = eventOf(JSON.parse(line) as RawEvent);
+  for (const line of findLinesContaining(fs.readFileSync(auditLog), `"username":"${user}"`)) {
+    const event = toAuditEvent(JSON.parse(line) as RawAuditEvent);
     events.set(event.auditID, event);
   }
   return [...events.values()].sort((a, b) => a.at - b.at);
 };
 
-const WRITES = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
+const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 
-/** Requests that could have changed something: not dry runs, and not questions about one's own rights. */
+/** Selects the requests that could have changed something. Dry runs and `selfsubject*` reviews are excluded. */
 export const writesOf = (events: readonly AuditEvent[]): readonly AuditEvent[] =>
   events.filter(
-    ({ verb, uri, resource }) => WRITES.has(verb) && !uri.includes('dryRun=All') && !resource.startsWith('selfsubject'),
+    ({ verb, uri, resource }) =>
+      WRITE_VERBS.has(verb) && !uri.includes('dryRun=All') && !resource.startsWith('selfsubject'),
   );

@@ -6,8 +6,11 @@ import { type BrowserContextOptions, chromium, type Page } from 'playwright-core
 export const DESKTOP: BrowserContextOptions = { viewport: { width: 1100, height: 700 } };
 export const PHONE: BrowserContextOptions = { viewport: { width: 360, height: 740 }, isMobile: true, hasTouch: true };
 
-/** Left alone, Chromium calls its maker at every start. The last rule holds for pages too: only this machine is found. */
-const FLAGS = [
+/**
+ * By default, Chromium contacts Google at every start. The resolver rule also applies to pages, so that only localhost
+ * resolves.
+ */
+const CHROMIUM_FLAGS = [
   '--disable-gpu',
   '--disable-quic',
   '--no-first-run',
@@ -18,39 +21,43 @@ const FLAGS = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
 ];
 
-const PACKAGES = ['chromium', 'fonts-liberation', 'fonts-noto-color-emoji'];
+const BROWSER_PACKAGES = ['chromium', 'fonts-liberation', 'fonts-noto-color-emoji'];
 
-const onPath = (name: string): string | undefined =>
+const findOnPath = (name: string): string | undefined =>
   (process.env['PATH'] ?? '')
     .split(delimiter)
     .map((folder) => join(folder, name))
     .find(existsSync);
 
-/** The path of Chromium; as root, Debian's is installed if there is none. A stack has no network: call it before one starts. */
+/**
+ * Returns Chromium's path. As root, it installs Debian's package if none is found. Call it before a stack starts,
+ * because a stack has no network.
+ */
 export const findBrowser = (): string => {
-  const found = process.env['CHROMIUM'] ?? onPath('chromium') ?? onPath('chromium-browser') ?? onPath('google-chrome');
-  if (found !== undefined) return found;
-  if (process.getuid?.() !== 0 || onPath('apt-get') === undefined)
-    throw new Error(`no browser was found: install ${PACKAGES.join(' ')}, or set CHROMIUM to the path of one`);
-  for (const words of [['update'], ['install', '--yes', '--no-install-recommends', ...PACKAGES]])
-    execFileSync('apt-get', words, { stdio: ['ignore', 'ignore', 'inherit'] });
+  const browserPath =
+    process.env['CHROMIUM'] ?? findOnPath('chromium') ?? findOnPath('chromium-browser') ?? findOnPath('google-chrome');
+  if (browserPath !== undefined) return browserPath;
+  if (process.getuid?.() !== 0 || findOnPath('apt-get') === undefined)
+    throw new Error(`no browser was found: install ${BROWSER_PACKAGES.join(' ')}, or set CHROMIUM to the path of one`);
+  for (const args of [['update'], ['install', '--yes', '--no-install-recommends', ...BROWSER_PACKAGES]])
+    execFileSync('apt-get', args, { stdio: ['ignore', 'ignore', 'inherit'] });
   return '/usr/bin/chromium';
 };
 
-/** A page of a headless browser with an empty profile, for the time of `act`. */
+/** Runs a callback with a page of a headless browser that has an empty profile, and then closes the browser. */
 export const inBrowser = async <Value>(
   device: BrowserContextOptions,
-  act: (page: Page) => Promise<Value>,
+  callback: (page: Page) => Promise<Value>,
 ): Promise<Value> => {
-  const browser = await chromium.launch({ executablePath: findBrowser(), args: FLAGS });
+  const browser = await chromium.launch({ executablePath: findBrowser(), args: CHROMIUM_FLAGS });
   try {
-    return await act(await browser.newPage({ locale: 'en-GB', timezoneId: 'UTC', ...device }));
+    return await callback(await browser.newPage({ locale: 'en-GB', timezoneId: 'UTC', ...device }));
   } finally {
     await browser.close();
   }
 };
 
-/** Saves all of a page as a PNG file. */
+/** Saves a full-page screenshot as a PNG file. */
 export const takePicture = (
   source: { readonly html: string } | { readonly url: string },
   path: string,

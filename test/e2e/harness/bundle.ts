@@ -3,7 +3,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { BUNDLE } from './action.ts';
 
-/** One bundle for the whole run, whatever is built meanwhile: for the processes that this one starts, until it ends. */
+/**
+ * Copies the bundle for this process's children, so that a rebuild during the test run does not affect them. The copy
+ * is deleted on exit.
+ */
 export const keepBundle = (): void => {
   if (!fs.existsSync(BUNDLE)) throw new Error(`there is no ${BUNDLE}: run npm run bundle first`);
   const copy = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-bundle-'));

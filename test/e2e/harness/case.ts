@@ -33,20 +33,28 @@ export interface CaseShape {
   readonly objects: readonly KubeObject[];
   readonly rps: number;
   readonly sender?: Sender;
-  /** The counter that shows when Prometheus has seen traffic. */
+  /** The counter to wait for, which shows that Prometheus has scraped the traffic. */
   readonly metric?: string;
 }
 
-/** Each request costs two cores a millisecond or two: the short form has at most half of a usual rate. A higher one has its reason. */
-const rpsOf = ({ full }: Context, { rps }: CaseShape): number => (full || rps > 100 ? rps : Math.min(rps, 50));
+/**
+ * Without `--full`, rates of up to 100 a second are capped at 50, because each request costs 1 to 2 ms on two cores.
+ * Higher rates are deliberate, and are kept.
+ */
+const chooseRequestRate = ({ full }: Context, { rps }: CaseShape): number =>
+  full || rps > 100 ? rps : Math.min(rps, 50);
 
-/** A shop under load, measured, as it was before the release. */
-export const openCase = async (context: Context, shape: CaseShape): Promise<Case> => {
-  const shop = await openShop(context, shape.namespace, shape.objects);
-  const sender = shape.sender ?? httpSender(shop.host);
+/** Deploys the example app, starts traffic, waits for its metrics, and snapshots the namespace before the release. */
+export const openCase = async (context: Context, options: CaseShape): Promise<Case> => {
+  const shop = await openShop(context, options.namespace, options.objects);
+  const sender = options.sender ?? httpSender(shop.host);
   await untilServed(sender);
-  const traffic = startTraffic({ sender, rps: rpsOf(context, shape), seed: `${context.seed} ${shape.namespace}` });
-  await untilMeasured(shop, shape.metric);
+  const traffic = startTraffic({
+    sender,
+    rps: chooseRequestRate(context, options),
+    seed: `${context.seed} ${options.namespace}`,
+  });
+  await untilMeasured(shop, options.metric);
   return { shop, before: await snapshot(context.kube, shop), traffic };
 };
 
@@ -58,7 +66,7 @@ export interface Watching {
   readonly held: readonly Held[];
 }
 
-/** Runs the action while the route's weights are recorded from outside. */
+/** Runs the action, and records the route's weights with an independent watch. */
 export const runWatched = async (
   context: Context,
   { user }: Shop,
@@ -67,12 +75,12 @@ export const runWatched = async (
   backend: string,
   rule = 0,
 ): Promise<Watching> => {
-  const watched = await watchWeights(context.kube, route, backend, rule);
+  const weightWatch = await watchWeights(context.kube, route, backend, rule);
   try {
     const run = await runAction(context, inputs);
-    return { run, held: heldUntilWritten(context, user, [route.kind], watched.held()) };
+    return { run, held: heldUntilWritten(context, user, [route.kind], weightWatch.held()) };
   } finally {
-    watched.stop();
+    weightWatch.stop();
   }
 };
 
@@ -83,31 +91,34 @@ export const claimStatus = (
   reasonCode: string,
   exitCode: number,
 ): void => {
-  const is = [run.outputs['status'], run.outputs['reason-code'], run.exitCode];
-  const holds = isDeepStrictEqual(is, [status, reasonCode, exitCode]);
+  const actual = [run.outputs['status'], run.outputs['reason-code'], run.exitCode];
+  const holds = isDeepStrictEqual(actual, [status, reasonCode, exitCode]);
   const seconds = ((run.endedAt - run.startedAt) / 1000).toFixed(1);
-  const measured = `${is.join(', ')} after ${seconds} s: ${run.outputs['reason']}`;
+  const measured = `${actual.join(', ')} after ${seconds} s: ${run.outputs['reason']}`;
   context.claims.claim(`ends as ${status} (${reasonCode})`, holds, holds ? measured : `${measured} | ${tailOf(run)}`);
 };
 
-export const claimNoneLost = (context: Context, report: LoadReport, what = 'no request is lost'): void => {
+export const claimNoneLost = (context: Context, report: LoadReport, description = 'no request is lost'): void => {
   context.claims.figure({ kind: 'requests', sent: report.sent, lost: lost(report) });
-  context.claims.claim(what, lost(report) === 0 && report.sent > 0, lostText(report));
+  context.claims.claim(description, lost(report) === 0 && report.sent > 0, lostText(report));
 };
 
-/** Of a release that came after a bad one under the same load: what the bad version failed does not count. */
-export const claimNoneLostSince = (context: Context, { traffic }: Case, from: number, except: string): void => {
-  const harmed = lostSince(traffic.answers, from, except);
+/**
+ * Asserts that a good release lost no requests. Errors from the bad version that was released before it, under the same
+ * load, do not count.
+ */
+export const claimNoneLostSince = (context: Context, { traffic }: Case, from: number, badVersion: string): void => {
+  const lostRequests = lostSince(traffic.answers, from, badVersion);
   const sent = traffic.answers.filter(({ sentAt }) => sentAt >= from).length;
-  context.claims.figure({ kind: 'requests', sent, lost: harmed.length });
-  const measured = `${harmed.length} of ${sent} ${harmed.length > 0 ? JSON.stringify(harmed.slice(0, 3)) : ''}`;
-  context.claims.claim('nothing is lost in the good release', harmed.length === 0 && sent > 0, measured);
+  context.claims.figure({ kind: 'requests', sent, lost: lostRequests.length });
+  const measured = `${lostRequests.length} of ${sent} ${lostRequests.length > 0 ? JSON.stringify(lostRequests.slice(0, 3)) : ''}`;
+  context.claims.claim('nothing is lost in the good release', lostRequests.length === 0 && sent > 0, measured);
 };
 
-/** How long after it has accepted a change Traefik may still do as before. */
+/** The time for which Traefik may keep the old routing after it has accepted a change. */
 export const SETTLE_MS = 1000;
 
-/** Each weight asked for was held, and the users' requests were split so. */
+/** Asserts that the route held each requested weight, and that user requests were split accordingly. */
 export const claimShares = (
   context: Context,
   held: readonly Held[],
@@ -120,30 +131,32 @@ export const claimShares = (
     const share = shareOf(answers, version, (span?.from ?? 0) + SETTLE_MS, span?.to ?? 0);
     const measured = span
       ? `${percent(share.share)} of ${share.requests} requests`
-      : `never held; the route had ${held.map((one) => percent(one.weight)).join(', ')}`;
+      : `never held; the route had ${held.map((heldWeight) => percent(heldWeight.weight)).join(', ')}`;
     context.claims.figure({ kind: 'share-error', value: Math.abs(share.share - weight) });
     context.claims.claim(`${percent(weight)} asked is what users get`, fits(share, weight), measured);
   }
 };
 
-/** Stable's template is the old one with the new image, and ready. */
+/** Asserts that stable's spec is unchanged except for the new image. */
 export const claimPromoted = async (
   context: Context,
   { shop, before }: Omit<Case, 'traffic'> & Partial<Case>,
   deployment: string,
   image: string,
 ): Promise<void> => {
-  const was = before.get(`Deployment/${deployment}`);
-  const is = await context.kube.get(`${paths.deployments(shop.namespace)}/${deployment}`);
-  const [container] = listAt(was, 'spec', 'template', 'spec', 'containers');
+  const original = before.get(`Deployment/${deployment}`);
+  const current = await context.kube.get(`${paths.deployments(shop.namespace)}/${deployment}`);
+  const [container] = listAt(original, 'spec', 'template', 'spec', 'containers');
   const oldImage = JSON.stringify(textAt(container, 'image'));
-  const expected: unknown = JSON.parse(JSON.stringify(was?.spec ?? null).replaceAll(oldImage, JSON.stringify(image)));
-  const holds = isDeepStrictEqual(is.spec, expected);
-  const measured = holds ? `only the image differs: ${image}` : { expected, is: is.spec };
+  const expected: unknown = JSON.parse(
+    JSON.stringify(original?.spec ?? null).replaceAll(oldImage, JSON.stringify(image)),
+  );
+  const holds = isDeepStrictEqual(current.spec, expected);
+  const measured = holds ? `only the image differs: ${image}` : { expected, is: current.spec };
   context.claims.claim('stable runs the new image and is else what it was', holds, measured);
 };
 
-/** Neither the route nor anything else shows that a release happened. */
+/** Asserts that the named objects are unchanged, and that the release left nothing behind. */
 export const claimRestored = async (
   context: Context,
   { shop, before }: Case,

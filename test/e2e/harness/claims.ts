@@ -1,22 +1,22 @@
-/** What was measured beside the claims, for the table at the end. */
+/** A measurement that is recorded for the summary table, in addition to the assertions. */
 export type Figure =
   | { readonly kind: 'requests'; readonly sent: number; readonly lost: number }
-  /** Observed minus asked, 0 to 1, without sign. */
+  /** The absolute difference between the observed traffic share and the requested weight, from 0 to 1. */
   | { readonly kind: 'share-error'; readonly value: number }
   | { readonly kind: 'latency'; readonly what: string; readonly ms: number };
 
-/** What a suite asserts, with what was measured: one line each, whether it holds or not. */
+/** Records a suite's assertions. Each one prints a line with the measured value, whether it passes or fails. */
 export interface Claims {
-  claim(what: string, holds: boolean, measured: unknown): void;
-  /** A figure that no claim is made about. */
-  note(what: string, measured: unknown): void;
-  /** Text of several lines, as it is. */
+  claim(description: string, holds: boolean, measured: unknown): void;
+  /** Prints a measured value without asserting anything about it. */
+  note(description: string, measured: unknown): void;
+  /** Prints multi-line text unchanged. */
   print(text: string): void;
-  /** Prints nothing now. */
+  /** Records a measurement for the summary table, without printing it. */
   figure(figure: Figure): void;
 }
 
-/** One suite's row of the table. */
+/** A suite's row in the summary table. */
 export interface Account {
   readonly suite: string;
   readonly passed: number;
@@ -33,45 +33,45 @@ export interface Ledger {
   accounts(): readonly Account[];
 }
 
-interface Page {
+interface SuiteTotals {
   passed: number;
   failed: number;
   seconds: number;
   readonly figures: Figure[];
 }
 
-const shown = (measured: unknown): string => {
+const formatMeasuredValue = (measured: unknown): string => {
   const text = typeof measured === 'string' ? measured : JSON.stringify(measured);
   return text.length > 1500 ? `${text.slice(0, 1500)} …` : text;
 };
 
 export const createLedger = (print: (line: string) => void): Ledger => {
-  const pages = new Map<string, Page>();
-  const pageOf = (suite: string): Page => {
-    const page = pages.get(suite) ?? { passed: 0, failed: 0, seconds: 0, figures: [] };
-    pages.set(suite, page);
-    return page;
+  const totalsBySuite = new Map<string, SuiteTotals>();
+  const getSuiteTotals = (suite: string): SuiteTotals => {
+    const totals = totalsBySuite.get(suite) ?? { passed: 0, failed: 0, seconds: 0, figures: [] };
+    totalsBySuite.set(suite, totals);
+    return totals;
   };
-  const sum = (count: (page: Page) => number): number =>
-    [...pages.values()].reduce((total, page) => total + count(page), 0);
+  const sum = (count: (totals: SuiteTotals) => number): number =>
+    [...totalsBySuite.values()].reduce((total, totals) => total + count(totals), 0);
   return {
     of: (suite) => ({
-      claim: (what, holds, measured) => {
-        const page = pageOf(suite);
-        if (holds) page.passed += 1;
-        else page.failed += 1;
-        print(`${holds ? 'ok  ' : 'FAIL'}  ${suite}: ${what}: ${shown(measured)}`);
+      claim: (description, holds, measured) => {
+        const totals = getSuiteTotals(suite);
+        if (holds) totals.passed += 1;
+        else totals.failed += 1;
+        print(`${holds ? 'ok  ' : 'FAIL'}  ${suite}: ${description}: ${formatMeasuredValue(measured)}`);
       },
-      note: (what, measured) => print(`      ${suite}: ${what}: ${shown(measured)}`),
+      note: (description, measured) => print(`      ${suite}: ${description}: ${formatMeasuredValue(measured)}`),
       print,
-      figure: (figure) => void pageOf(suite).figures.push(figure),
+      figure: (figure) => void getSuiteTotals(suite).figures.push(figure),
     }),
     took: (suite, seconds) => {
-      pageOf(suite).seconds = seconds;
+      getSuiteTotals(suite).seconds = seconds;
       print(`      ${suite}: took ${seconds.toFixed(1)} s`);
     },
-    passed: () => sum((page) => page.passed),
-    failed: () => sum((page) => page.failed),
-    accounts: () => [...pages].map(([suite, page]) => ({ suite, ...page })),
+    passed: () => sum((totals) => totals.passed),
+    failed: () => sum((totals) => totals.failed),
+    accounts: () => [...totalsBySuite].map(([suite, totals]) => ({ suite, ...totals })),
   };
 };

@@ -10,118 +10,128 @@ import { APP, inScene, live, quickInputs, type Scenario, type Scene } from './sc
 import type { Context } from './shop.ts';
 import type { Answered } from './traffic.ts';
 
-/** A dead run's rollout, under load, for a net to find. */
+/** The rollout of a killed run, still under user traffic and waiting to be recovered. */
 export interface Wreck extends Scene {
   readonly namespace: string;
   readonly place: Place;
-  /** Of a run as the dead one was, without the proxy. */
+  /** The killed run's inputs, but without the crash proxy. */
   readonly inputs: Inputs;
-  /** Epoch ms. */
+  /** The time of the kill, in epoch ms. */
   readonly killedAt: number;
 }
 
 export interface Rescue {
-  /** What the net's runs said of themselves. */
+  /** The status and reason code that the recovery run reported. */
   readonly said: string;
-  /** Why that is not as it should be; null: it is. */
+  /** The reason why the recovery counts as failed. Null if it succeeded. */
   readonly trouble: string | null;
 }
 
-/** What a net is while one run lives, and what it does when it is dead. */
+/** A recovery method that is set up for one run, and that recovers the rollout after the run is killed. */
 export interface Attendant {
-  /** What the run needs for it. */
+  /** The extra inputs that the run needs for this recovery method. */
   readonly inputs: Inputs;
-  rescue(context: Context, wreck: Wreck): Promise<Rescue>;
+  rescue(context: Context, crashed: Wreck): Promise<Rescue>;
   end(): void;
 }
 
-/** Something that brings a dead run's rollout to safety. */
+/** A way to recover a killed run's rollout, such as the next run, a sweep or the watchdog. */
 export interface Net {
   readonly name: string;
-  /** Whether a rollout that stops before the point of no return has to end on the old version. */
+  /** True if a rollout that is killed before the point of no return must end on the old version. */
   readonly returns: boolean;
-  /** Whether it has anything to do there. */
+  /** True if this recovery method applies to a crash at that site. */
   covers(place: Place): boolean;
-  /** Called before the run begins, with its inputs. */
+  /** Sets up the recovery method. It is called with the run's inputs before the run starts. */
   attend(context: Context, scene: Scene, inputs: Inputs): Promise<Attendant>;
 }
 
-/** One row of the matrix. */
+/** A row of the crash matrix: the result of one crash site with one recovery method. */
 export interface Row {
   readonly place: Place;
   readonly net: string;
-  /** Whether the run died where it was meant to. */
+  /** True if the run was killed at the intended site. */
   readonly isReached: boolean;
-  /** Canary share of the route when the run died, and at the end. */
+  /** The canary's weight in the route when the run was killed. */
   readonly weightAtKill: number;
   readonly finalWeight: number;
   /** Stable's image at the end. */
   readonly stable: string;
-  /** Objects and marks that should not be there. */
+  /** The objects, labels and annotations that were left behind. */
   readonly left: readonly string[];
   readonly sent: number;
   readonly lost: number;
-  /** What the new version itself failed. */
+  /** The number of requests that the bad version failed after the kill. */
   readonly harmed: number;
-  /** ms from the kill until all traffic was on one arm; NaN: it never was. */
+  /** The time in ms from the kill until one good version had all traffic. NaN if that never happened. */
   readonly safeMs: number;
-  /** ms from the kill until the net was done. */
+  /** The time in ms from the kill until the recovery finished. */
   readonly cleanMs: number;
   readonly said: string;
   readonly trouble: string | null;
 }
 
 export const isLoss = ({ code, version }: Answered): boolean => (code < 200 || code > 299) && !version.includes('bad');
-const isHarm = ({ code, version }: Answered): boolean => (code < 200 || code > 299) && version.includes('bad');
+const isBadVersionError = ({ code, version }: Answered): boolean =>
+  (code < 200 || code > 299) && version.includes('bad');
 
-/** What the dead run did last may be seen a moment later; before the lease runs out nobody else moves any traffic. */
-const SEEN_MS = 3000;
+/**
+ * The watch may report the killed run's last write late. No other run changes the weights in this time, because the
+ * Lease has not expired yet.
+ */
+const WATCH_LAG_MS = 3000;
 
-/** ms from then until all traffic was on one arm that is not bad. */
-const safeAfter = (weights: Watched, at: number, isBad: boolean): number => {
+/** Returns the time in ms from `at` until one good version had all traffic, or NaN if that never happened. */
+const measureTimeToSafety = (weights: Watched, at: number, isBad: boolean): number => {
   const isSafe = (weight: number): boolean => weight === 0 || (weight === 1 && !isBad);
-  const safe = weights.held().find(({ weight, to }) => to > at + SEEN_MS && isSafe(weight));
-  return safe === undefined ? Number.NaN : Math.max(0, safe.from - at);
+  const safeSpan = weights.held().find(({ weight, to }) => to > at + WATCH_LAG_MS && isSafe(weight));
+  return safeSpan === undefined ? Number.NaN : Math.max(0, safeSpan.from - at);
 };
 
-/** What is not as before, once the garbage collector had its time. */
+/** Lists the differences from the initial snapshot, after giving the garbage collector up to 10 seconds. */
 export const leftOf = async (context: Context, { opened }: Scene): Promise<readonly string[]> => {
-  let left: readonly string[] = [];
+  let leftovers: readonly string[] = [];
   for (let tries = 0; tries < 20; tries += 1) {
-    left = differences(opened.before, await snapshot(context.kube, opened.shop));
-    if (left.length === 0) return left;
+    leftovers = differences(opened.before, await snapshot(context.kube, opened.shop));
+    if (leftovers.length === 0) return leftovers;
     await sleep(500);
   }
-  return left;
+  return leftovers;
 };
 
-const rowOf = async (context: Context, wreck: Wreck, net: Net, rescue: Rescue, cleanMs: number): Promise<Row> => {
-  const { namespace, opened, weights, killedAt, place } = wreck;
+const buildCrashResult = async (
+  context: Context,
+  crashed: Wreck,
+  method: Net,
+  rescue: Rescue,
+  cleanMs: number,
+): Promise<Row> => {
+  const { namespace, opened, weights, killedAt, place } = crashed;
   const held = weights.held();
-  const left = await leftOf(context, wreck);
+  const leftovers = await leftOf(context, crashed);
   const stable = await context.kube.get(`${paths.deployments(namespace)}/${APP}`);
   await opened.traffic.end();
   const { answers } = opened.traffic;
   return {
     place,
-    net: net.name,
+    net: method.name,
     isReached: true,
-    weightAtKill: held.findLast(({ from }) => from <= killedAt + SEEN_MS)?.weight ?? 0,
+    weightAtKill: held.findLast(({ from }) => from <= killedAt + WATCH_LAG_MS)?.weight ?? 0,
     finalWeight: weights.held().at(-1)?.weight ?? 0,
     stable: textAt(stable, 'spec', 'template', 'spec', 'containers', 0, 'image'),
-    left,
+    left: leftovers,
     sent: answers.length,
     lost: answers.filter(isLoss).length,
-    harmed: answers.filter((answer) => isHarm(answer) && answer.sentAt >= killedAt).length,
-    safeMs: safeAfter(weights, killedAt, place.scenario === 'failing'),
+    harmed: answers.filter((response) => isBadVersionError(response) && response.sentAt >= killedAt).length,
+    safeMs: measureTimeToSafety(weights, killedAt, place.scenario === 'failing'),
     cleanMs,
     ...rescue,
   };
 };
 
-const unreached = (place: Place, net: Net, run: ActionRun): Row => ({
-  place,
-  net: net.name,
+const buildUnreachedResult = (site: Place, method: Net, run: ActionRun): Row => ({
+  place: site,
+  net: method.name,
   isReached: false,
   weightAtKill: Number.NaN,
   finalWeight: Number.NaN,
@@ -143,23 +153,26 @@ export interface CrashShape {
   readonly gate: Gate;
 }
 
-/** Kills a scenario at a place, and lets a net find it. The gate is for what costs the machine: not for waiting. */
+/**
+ * Kills a run at a crash site, and then recovers its rollout. The concurrency slot is released after the kill, because
+ * the recovery mostly waits.
+ */
 export const crash = async (
   context: Context,
   namespace: string,
   { scenario, place, net, gate }: CrashShape,
 ): Promise<Row> => {
-  const leave = await gate.enter();
+  const releaseSlot = await gate.enter();
   return inScene(context, namespace, async (scene) => {
     const inputs = quickInputs(scene.opened, scenario);
-    const attendant = await net.attend(context, scene, inputs);
-    const attended = { ...scenario, inputs: { ...scenario.inputs, ...attendant.inputs } };
-    const { run, proxy } = await live(context, scene, attended, place.crash).finally(leave);
-    const struck = proxy.struck();
-    if (struck === undefined) return unreached(place, net, run);
-    const known = reached(place, struck.write);
-    const wreck: Wreck = { ...scene, namespace, place: known, inputs, killedAt: struck.at };
-    const rescue = await attendant.rescue(context, wreck).finally(attendant.end);
-    return rowOf(context, wreck, net, rescue, Date.now() - struck.at);
-  }).finally(leave);
+    const session = await net.attend(context, scene, inputs);
+    const scenarioWithInputs = { ...scenario, inputs: { ...scenario.inputs, ...session.inputs } };
+    const { run, proxy } = await live(context, scene, scenarioWithInputs, place.crash).finally(releaseSlot);
+    const crashEvent = proxy.struck();
+    if (crashEvent === undefined) return buildUnreachedResult(place, net, run);
+    const resolvedSite = reached(place, crashEvent.write);
+    const crashed: Wreck = { ...scene, namespace, place: resolvedSite, inputs, killedAt: crashEvent.at };
+    const rescue = await session.rescue(context, crashed).finally(session.end);
+    return buildCrashResult(context, crashed, net, rescue, Date.now() - crashEvent.at);
+  }).finally(releaseSlot);
 };

@@ -14,97 +14,102 @@ import {
   watchdogJob,
 } from './watchdog-pod.ts';
 
-const saidOf = (run: ActionRun): string =>
+const formatRunStatus = (run: ActionRun): string =>
   `${run.outputs['status'] || 'no status'} ${run.outputs['reason-code'] ?? ''}`;
 
-/** The end of one run of a net: as one of these, or trouble. */
-const rescueOf = (run: ActionRun, ends: readonly string[]): Rescue => {
-  const isGood = ends.includes(run.outputs['status'] ?? '');
-  return { said: saidOf(run), trouble: isGood ? null : tailOf(run) };
+/** Turns a recovery run into a result, which is a failure unless the run ended with one of the expected statuses. */
+const toRecoveryResult = (run: ActionRun, expectedStatuses: readonly string[]): Rescue => {
+  const isExpected = expectedStatuses.includes(run.outputs['status'] ?? '');
+  return { said: formatRunStatus(run), trouble: isExpected ? null : tailOf(run) };
 };
 
-const runWith = (context: Context, inputs: Inputs): Promise<ActionRun> => startAction(inputs, context.github.url).done;
+const runActionWithInputs = (context: Context, inputs: Inputs): Promise<ActionRun> =>
+  startAction(inputs, context.github.url).done;
 
-/** A net that is not there before it is needed. */
-const later = (rescue: Attendant['rescue']): Omit<Net, 'name' | 'returns'> => ({
+/** Defines a recovery method that applies to every crash site, and needs no setup before the crash. */
+const defineRecoveryWithoutSetup = (rescue: Attendant['rescue']): Omit<Net, 'name' | 'returns'> => ({
   covers: () => true,
   attend: async () => ({ inputs: {}, rescue, end: () => {} }),
 });
 
-/** A person, or the next commit, starts the same workflow again. */
+/** Recovers the rollout by running the same workflow again, as a re-run or the next commit would. */
 export const nextRun: Net = {
   name: 'next run',
   returns: false,
-  ...later(async (context, { inputs, place }) => {
-    const ends = place.scenario === 'failing' ? ['rolled-back'] : ['promoted', 'unchanged', 'rolled-back'];
-    return rescueOf(await runWith(context, inputs), ends);
+  ...defineRecoveryWithoutSetup(async (context, { inputs, place }) => {
+    const expectedStatuses = place.scenario === 'failing' ? ['rolled-back'] : ['promoted', 'unchanged', 'rolled-back'];
+    return toRecoveryResult(await runActionWithInputs(context, inputs), expectedStatuses);
   }),
 };
 
-/** The next commit brings another image: what is left of the dead run is brought to its end first. */
+/** Recovers the rollout by releasing another image. That run first finishes the killed run's rollout. */
 export const otherImage: Net = {
   name: 'other image',
   returns: false,
-  ...later(async (context, { inputs }) =>
-    rescueOf(await runWith(context, { ...inputs, image: imageOf('checkout', '3.0') }), ['promoted']),
+  ...defineRecoveryWithoutSetup(async (context, { inputs }) =>
+    toRecoveryResult(await runActionWithInputs(context, { ...inputs, image: imageOf('checkout', '3.0') }), [
+      'promoted',
+    ]),
   ),
 };
 
-const sweepInputs = ({ opened }: Wreck): Inputs => ({
+const buildSweepInputs = ({ opened }: Wreck): Inputs => ({
   command: 'sweep',
   namespace: opened.shop.namespace,
   kubeconfig: opened.shop.kubeconfig,
   prometheus: PROMETHEUS_URL,
 });
 
-/** A scheduled workflow looks for rollouts that nobody drives. */
+/** Recovers the rollout with `command: sweep`, as a scheduled workflow would. */
 export const sweep: Net = {
   name: 'sweep',
   returns: true,
-  ...later(async (context, wreck) => rescueOf(await runWith(context, sweepInputs(wreck)), ['accepted'])),
+  ...defineRecoveryWithoutSetup(async (context, crashed) =>
+    toRecoveryResult(await runActionWithInputs(context, buildSweepInputs(crashed)), ['accepted']),
+  ),
 };
 
-/** It renews nothing and asks in turns, on a machine that does other things too. */
-const WATCHDOG_MS = (AFTER_SECONDS + 40) * 1000;
+/** The watchdog's own delay, plus a margin for its polling on a busy machine. */
+const WATCHDOG_TIMEOUT_MS = (AFTER_SECONDS + 40) * 1000;
 
-/** Starts what the Job's pod would run as soon as there is a Job. */
-const awaitPod = (context: Context, { opened }: Scene): { pod(): WatchdogPod | null; end(): void } => {
+/** Starts the watchdog pod's command as soon as the watchdog Job exists. */
+const startPodWhenJobExists = (context: Context, { opened }: Scene): { pod(): WatchdogPod | null; end(): void } => {
   const { namespace } = opened.shop;
   let pod: WatchdogPod | null = null;
   let isOver = false;
-  const look = async (): Promise<void> => {
+  const pollForJob = async (): Promise<void> => {
     while (!isOver && (await watchdogJob(context, namespace, APP)) === null) await sleep(100);
     if (!isOver) pod = await startWatchdogPod(context, namespace, APP);
     if (isOver) pod?.kill();
   };
-  const looking = look().catch(() => {}); // Without a pod the rescue says so.
+  const polling = pollForJob().catch(() => {}); // If the pod does not start, the recovery result reports it.
   return {
     pod: () => pod,
     end: () => {
       isOver = true;
-      void looking.then(() => pod?.kill());
+      void polling.then(() => pod?.kill());
     },
   };
 };
 
-/** The Job in the cluster returns the traffic; a sweep later takes the rest away. */
+/** Recovers the rollout with the watchdog Job, which returns traffic to stable. A sweep then cleans up. */
 export const watchdog: Net = {
   name: 'watchdog',
   returns: true,
-  // Elsewhere there is no traffic that it may return.
+  // At other crash sites, the watchdog has no traffic that it may return to stable.
   covers: ({ name, isPastReturn }) =>
     isPastReturn === false && /progressing\/(scale|shift to 70|bake)|promoting/.test(name),
   attend: async (context, scene, inputs) => {
     await allowWatchdog(context, scene.opened.shop, inputs);
-    const { pod, end } = awaitPod(context, scene);
-    const rescue: Attendant['rescue'] = async (_context, wreck) => {
-      const { weights, killedAt } = wreck;
-      const isBack = (): boolean => weights.held().at(-1)?.weight === 0;
-      while (!isBack() && Date.now() - killedAt < WATCHDOG_MS) await sleep(100);
-      const returned = isBack();
+    const { pod, end } = startPodWhenJobExists(context, scene);
+    const rescue: Attendant['rescue'] = async (_context, crashed) => {
+      const { weights, killedAt } = crashed;
+      const isTrafficOnStable = (): boolean => weights.held().at(-1)?.weight === 0;
+      while (!isTrafficOnStable() && Date.now() - killedAt < WATCHDOG_TIMEOUT_MS) await sleep(100);
+      const wasTrafficRestored = isTrafficOnStable();
       const log = pod()?.log().split('\n').slice(-5).join(' ⏎ ') ?? 'its pod never ran';
-      const swept = rescueOf(await runWith(context, sweepInputs(wreck)), ['accepted']);
-      return returned ? swept : { ...swept, trouble: `the watchdog did nothing: ${log}` };
+      const sweepResult = toRecoveryResult(await runActionWithInputs(context, buildSweepInputs(crashed)), ['accepted']);
+      return wasTrafficRestored ? sweepResult : { ...sweepResult, trouble: `the watchdog did nothing: ${log}` };
     };
     return { inputs: watchdogInputs, rescue, end };
   },

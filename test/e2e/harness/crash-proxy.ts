@@ -4,50 +4,62 @@ import type { AddressInfo } from 'node:net';
 import { API_URL } from '../stack/settings.ts';
 import { listAt, numberAt, textAt } from './json.ts';
 
-/** One request that would change something in the cluster, but for mere renewals of the lock. */
+/** A request that changes something in the cluster. Lease renewals are not counted. */
 export interface Write {
-  /** `progressing/shift to 20 %`: what the last state that was saved says, this request's own included. */
+  /**
+   * The stage in the last saved state, including a state that this request saves. For example `progressing/shift to 20
+   * %`.
+   */
   readonly stage: string;
-  /** `PATCH httproutes/checkout`. */
+  /** The method and resource, such as `PATCH httproutes/checkout`. */
   readonly request: string;
-  /** How many of the same request came before, how many of them in this stage, and how many of any. */
+  /**
+   * The number of earlier writes with the same method and resource. `nthInStage` counts those in this stage, and
+   * `index` counts all writes.
+   */
   readonly nth: number;
   readonly nthInStage: number;
   readonly index: number;
-  /** Epoch ms of its arrival. */
+  /** The time at which the proxy received the request, in epoch ms. */
   readonly at: number;
 }
 
-/** Where something happens to a process: around one write, before the API server gets it or before its answer is passed on. */
+/**
+ * The write at which the proxy interrupts the process, either before the API server receives it or before the response
+ * is relayed.
+ */
 export interface CrashPoint {
-  /** The first write that it says yes to. */
+  /** Selects the write. Only the first match counts. */
   readonly isAt: (write: Write) => boolean;
-  /** `later`: a second after the answer was passed on, in the quiet that follows. */
+  /** `later` means one second after the response was relayed, while the process waits. */
   readonly when: 'before' | 'after' | 'later';
 }
 
 export interface CrashProxy {
-  /** In place of the API server's. */
+  /** The URL to use in place of the API server's. */
   readonly url: string;
   readonly writes: readonly Write[];
-  /** The write it died at, and when (epoch ms); undefined: the point was not reached. */
+  /**
+   * Returns the write at which the crash was triggered, and the time in epoch ms. Undefined if the crash point was not
+   * reached.
+   */
   struck(): { readonly write: Write; readonly at: number } | undefined;
   close(): void;
 }
 
-/** From the answer to a death in the quiet that follows. */
-const LATER_MS = 1000;
-const METHODS = new Set(['POST', 'PUT', 'PATCH', 'DELETE']);
+/** The delay from the response to the crash, for `when: 'later'`. */
+const LATE_CRASH_DELAY_MS = 1000;
+const WRITE_METHODS = new Set(['POST', 'PUT', 'PATCH', 'DELETE']);
 
-const isQuestion = (url: string): boolean => url.includes('dryRun=All') || /selfsubject\w+reviews/.test(url);
+const isDryRunOrReview = (url: string): boolean => url.includes('dryRun=All') || /selfsubject\w+reviews/.test(url);
 
-/** A patch of the Lease that only says that its holder lives. */
-const isRenewal = (url: string, body: unknown): boolean =>
+/** True for a Lease patch that only updates `renewTime`. */
+const isLeaseRenewal = (url: string, body: unknown): boolean =>
   url.includes('/leases/') &&
   Array.isArray(body) &&
   body.every((operation) => textAt(operation, 'op') === 'test' || textAt(operation, 'path') === '/spec/renewTime');
 
-const parse = (text: string): unknown => {
+const parseJsonOrNull = (text: string): unknown => {
   try {
     return JSON.parse(text);
   } catch {
@@ -55,29 +67,29 @@ const parse = (text: string): unknown => {
   }
 };
 
-/** The saved state in a request, if it is one that saves. */
-const stateIn = (body: unknown): unknown => {
-  const patched = listAt(body).find((operation) => textAt(operation, 'path') === '/data');
-  const text = textAt(patched, 'value', 'state') || textAt(body, 'data', 'state');
-  return text === '' ? null : parse(text);
+/** Returns the rollout state that a request saves, or null if it saves none. */
+const extractSavedState = (body: unknown): unknown => {
+  const dataOperation = listAt(body).find((operation) => textAt(operation, 'path') === '/data');
+  const text = textAt(dataOperation, 'value', 'state') || textAt(body, 'data', 'state');
+  return text === '' ? null : parseJsonOrNull(text);
 };
 
-/** `progressing/shift to 20 %`: the stage, and of a step which. */
-const stageOf = (state: unknown): string => {
+/** Formats a saved state's phase, stage and step weight, such as `progressing/shift to 20 %`. */
+const formatSavedStage = (state: unknown): string => {
   const phase = textAt(state, 'phase');
   const weight = numberAt(state, 'plan', 'steps', numberAt(state, 'step'), 'weight') / 100;
   const step = phase === 'progressing' ? ` to ${weight} %` : '';
   return `${phase}/${textAt(state, 'stage', 'name')}${step}`;
 };
 
-/** `httproutes/checkout`, or the collection alone for what is created. */
-const objectOf = (url: string): string => {
+/** Returns the resource in a URL, such as `httproutes/checkout`. For a create request, that is only the collection. */
+const parseResourcePath = (url: string): string => {
   const [path = ''] = url.split('?');
   const [, object = path] = /\/namespaces\/[^/]+\/(.+)$/.exec(path) ?? [];
   return object;
 };
 
-const readAll = async (incoming: http.IncomingMessage): Promise<Buffer> => {
+const readBody = async (incoming: http.IncomingMessage): Promise<Buffer> => {
   const chunks: Buffer[] = [];
   for await (const chunk of incoming) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks);
@@ -86,22 +98,30 @@ const readAll = async (incoming: http.IncomingMessage): Promise<Buffer> => {
 export type Fate = 'dead' | 'alive';
 
 export interface CrashOptions {
-  /** PEM, of the API server. */
+  /** The API server's certificate, in PEM format. */
   readonly certificate: string;
-  /** null: only counts. */
+  /** If null, the proxy only records the writes. */
   readonly point: CrashPoint | null;
-  /** Called once, at the point. What was held goes on when this resolves, unless the process is dead. */
+  /**
+   * Called once, at the crash point. The held request continues when this resolves, unless it reports the process as
+   * dead.
+   */
   readonly strike: (write: Write) => Fate | Promise<Fate>;
 }
 
-interface Incoming {
+interface BufferedRequest {
   readonly request: http.IncomingMessage;
   readonly response: http.ServerResponse;
   readonly body: Buffer;
 }
 
-/** Passes a request on and calls back with the whole answer of a write, or with its beginning of anything else. */
-const forward = (agent: https.Agent, { request, response, body }: Incoming): Promise<http.IncomingMessage> =>
+/**
+ * Forwards a request to the API server. Resolves as soon as the response headers arrive, with the body still unread.
+ */
+const forwardToApiServer = (
+  agent: https.Agent,
+  { request, response, body }: BufferedRequest,
+): Promise<http.IncomingMessage> =>
   new Promise((resolve, reject) => {
     const { method, url = '/', headers } = request;
     const upstream = https.request(new URL(url, API_URL), { method, agent, headers }, resolve);
@@ -110,83 +130,96 @@ const forward = (agent: https.Agent, { request, response, body }: Incoming): Pro
     upstream.end(body);
   });
 
-const answer = (response: http.ServerResponse, from: http.IncomingMessage, body: Buffer | null): void => {
-  response.writeHead(from.statusCode ?? 502, from.headers);
+const relayResponse = (
+  response: http.ServerResponse,
+  upstreamResponse: http.IncomingMessage,
+  body: Buffer | null,
+): void => {
+  response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
   if (body !== null) response.end(body);
-  else from.on('error', () => response.destroy()).pipe(response);
+  else upstreamResponse.on('error', () => response.destroy()).pipe(response);
 };
 
-/** What the proxy knows of one process. */
-interface Book {
+/** The proxy's record of one action process. */
+interface ProxyState {
   readonly writes: Write[];
   stage: string;
   struck: { readonly write: Write; readonly at: number } | undefined;
-  /** The point was met, even if nothing happened yet. */
+  /** True once the crash point has matched, even if the crash is still pending. */
   isOver: boolean;
   isDead: boolean;
 }
 
-const enter = (book: Book, incoming: http.IncomingMessage, body: unknown): Write => {
-  const state = stateIn(body);
-  if (state !== null) book.stage = stageOf(state);
-  const request = `${incoming.method} ${objectOf(incoming.url ?? '')}`;
-  const same = book.writes.filter((earlier) => earlier.request === request);
-  const nthInStage = same.filter(({ stage }) => stage === book.stage).length;
+const recordWrite = (proxyState: ProxyState, incoming: http.IncomingMessage, body: unknown): Write => {
+  const state = extractSavedState(body);
+  if (state !== null) proxyState.stage = formatSavedStage(state);
+  const request = `${incoming.method} ${parseResourcePath(incoming.url ?? '')}`;
+  const sameRequests = proxyState.writes.filter((earlier) => earlier.request === request);
+  const nthInStage = sameRequests.filter(({ stage }) => stage === proxyState.stage).length;
   const write: Write = {
-    stage: book.stage,
+    stage: proxyState.stage,
     request,
-    nth: same.length,
+    nth: sameRequests.length,
     nthInStage,
-    index: book.writes.length,
+    index: proxyState.writes.length,
     at: Date.now(),
   };
-  book.writes.push(write);
+  proxyState.writes.push(write);
   return write;
 };
 
-/** A proxy for one process, in front of the API server of the stack. */
+/**
+ * Starts a proxy in front of the stack's API server that records one process's writes, and interrupts it at the crash
+ * point.
+ */
 export const startCrashProxy = async ({ certificate, point, strike }: CrashOptions): Promise<CrashProxy> => {
   const agent = new https.Agent({ keepAlive: true, ca: certificate });
-  const book: Book = { writes: [], stage: 'before any state', struck: undefined, isOver: false, isDead: false };
-  const hit = async (write: Write): Promise<Fate> => {
-    book.struck = { write, at: Date.now() };
+  const proxyState: ProxyState = {
+    writes: [],
+    stage: 'before any state',
+    struck: undefined,
+    isOver: false,
+    isDead: false,
+  };
+  const triggerCrash = async (write: Write): Promise<Fate> => {
+    proxyState.struck = { write, at: Date.now() };
     const fate = await strike(write);
     if (fate === 'dead') {
-      book.isDead = true;
+      proxyState.isDead = true;
       server.closeAllConnections();
     }
     return fate;
   };
-  const passWrite = async (incoming: Incoming, write: Write): Promise<void> => {
-    const here = book.isOver || !point?.isAt(write) ? undefined : point.when;
-    book.isOver ||= here !== undefined;
-    if (here === 'before' && (await hit(write)) === 'dead') return;
-    const from = await forward(agent, incoming);
-    const body = await readAll(from);
-    if (here === 'after' && (await hit(write)) === 'dead') return;
-    answer(incoming.response, from, body);
-    if (here === 'later') setTimeout(hit, LATER_MS, write);
+  const proxyWrite = async (incoming: BufferedRequest, write: Write): Promise<void> => {
+    const crashTiming = proxyState.isOver || !point?.isAt(write) ? undefined : point.when;
+    proxyState.isOver ||= crashTiming !== undefined;
+    if (crashTiming === 'before' && (await triggerCrash(write)) === 'dead') return;
+    const upstreamResponse = await forwardToApiServer(agent, incoming);
+    const body = await readBody(upstreamResponse);
+    if (crashTiming === 'after' && (await triggerCrash(write)) === 'dead') return;
+    relayResponse(incoming.response, upstreamResponse, body);
+    if (crashTiming === 'later') setTimeout(triggerCrash, LATE_CRASH_DELAY_MS, write);
   };
-  const pass = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
-    const body = await readAll(request);
-    if (book.isDead) return void request.destroy();
+  const proxyRequest = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
+    const body = await readBody(request);
+    if (proxyState.isDead) return void request.destroy();
     const { method = '', url = '' } = request;
     const incoming = { request, response, body };
-    const content = METHODS.has(method) && !isQuestion(url) ? parse(body.toString()) : null;
-    const counts = content !== null && !isRenewal(url, content);
-    if (counts) return passWrite(incoming, enter(book, request, content));
-    answer(response, await forward(agent, incoming), null);
+    const content = WRITE_METHODS.has(method) && !isDryRunOrReview(url) ? parseJsonOrNull(body.toString()) : null;
+    const isTrackedWrite = content !== null && !isLeaseRenewal(url, content);
+    if (isTrackedWrite) return proxyWrite(incoming, recordWrite(proxyState, request, content));
+    relayResponse(response, await forwardToApiServer(agent, incoming), null);
   };
   const server = http.createServer((request, response) => {
-    pass(request, response).catch(() => request.destroy());
+    proxyRequest(request, response).catch(() => request.destroy());
   });
-  server.keepAliveTimeout = 120_000; // Longer than the client keeps a connection, which else might be closed under a request.
+  server.keepAliveTimeout = 120_000; // Exceeds the client's keep-alive, so that the proxy never closes a connection that is about to be reused.
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   return {
     url: `http://127.0.0.1:${port}`,
-    writes: book.writes,
-    struck: () => book.struck,
+    writes: proxyState.writes,
+    struck: () => proxyState.struck,
     close: () => {
       server.closeAllConnections();
       server.close();

@@ -2,26 +2,26 @@ import http from 'node:http';
 import https from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 
-/** One request as the proxy got it, with its whole body. */
+/** A request as the proxy received it, with its whole body. */
 export interface ProxiedRequest {
   readonly at: number;
   readonly method: string;
-  /** With the query. */
+  /** The path, including the query string. */
   readonly path: string;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: string;
 }
 
 export type Fault =
-  /** The connection is closed before anything was sent on. */
+  /** Closes the connection without forwarding the request. */
   | { readonly kind: 'reset' }
-  /** The request is carried out, the connection closed instead of an answer. */
+  /** Forwards the request, and then closes the connection instead of responding. */
   | { readonly kind: 'lose-answer' }
-  /** Sent on after `ms`. */
+  /** Forwards the request after `ms`. */
   | { readonly kind: 'delay'; readonly ms: number }
-  /** Not carried out: silence for `ms`, then the connection is closed. */
+  /** Does not forward the request. The connection hangs for `ms`, and is then closed. */
   | { readonly kind: 'stall'; readonly ms: number }
-  /** Not carried out: this answer instead. */
+  /** Sends this response instead of forwarding the request. */
   | {
       readonly kind: 'status';
       readonly code: number;
@@ -29,31 +29,34 @@ export type Fault =
       readonly contentType?: string;
       readonly retryAfterSeconds?: number;
     }
-  /** Carried out; half of the answer's body, and the connection is closed. */
+  /** Forwards the request, sends half of the response body, and closes the connection. */
   | { readonly kind: 'truncate' }
-  /** Carried out; the answer's body as `rewrite` makes it. */
+  /** Forwards the request, and transforms the response body with `rewrite`. */
   | { readonly kind: 'rewrite'; readonly rewrite: (body: string, request: ProxiedRequest) => string };
 
-/** When a fault acts: every condition given has to hold. Without any it always does. */
+/**
+ * A fault and the conditions that a request must all meet to trigger it. A rule without conditions matches every
+ * request.
+ */
 export interface Rule {
-  /** For the log. */
+  /** The rule's name in the proxy's log. */
   readonly name: string;
   readonly methods?: readonly string[];
   readonly path?: RegExp;
   readonly matches?: (request: ProxiedRequest) => boolean;
-  /** Only the n-th request that meets the other conditions, from 1. */
+  /** Matches only the n-th request that meets the other conditions, counting from 1. */
   readonly nth?: number;
-  /** Epoch ms. */
+  /** The start of the time window in which the rule applies, in epoch ms. */
   readonly from?: number;
   readonly until?: number;
-  /** For so long from the first request that it hits. */
+  /** The rule expires this long after the first request that it matches. */
   readonly forMs?: number;
-  /** While it holds. */
+  /** The rule applies only while this function returns true. */
   readonly when?: () => boolean;
   readonly fault: Fault;
 }
 
-/** A fault that acted. */
+/** A record of a fault that was applied to a request. */
 export interface Acted {
   readonly at: number;
   readonly rule: string;
@@ -62,45 +65,45 @@ export interface Acted {
 }
 
 export interface FaultProxyOptions {
-  /** `http://` or `https://`, without a path. */
+  /** The upstream's `http://` or `https://` URL, without a path. */
   readonly upstream: string;
-  /** PEM, of an upstream with TLS. */
+  /** The CA certificate of a TLS upstream, in PEM format. */
   readonly upstreamCa?: string;
-  /** PEM, of what the proxy's clients see; without it they speak plain HTTP. */
+  /** The proxy's own key and certificate, in PEM format. Without them, it serves plain HTTP. */
   readonly tls?: { readonly key: string; readonly certificate: string };
-  /** Called for each request, before the rules are asked. */
+  /** Called for each request, before the rules are matched. */
   readonly onRequest?: (request: ProxiedRequest) => void;
 }
 
 export interface FaultProxy {
   readonly url: string;
-  /** The first one that holds acts. They may be changed at any time. */
+  /** The fault rules, of which the first match applies. The list may be changed at any time. */
   readonly rules: Rule[];
   readonly log: readonly Acted[];
-  /** Nobody listens any more and every connection is cut, streams too, until `up`. */
+  /** Stops listening and closes every connection, including streams, until `up` is called. */
   down(): void;
   up(): Promise<void>;
   stop(): void;
 }
 
-interface State {
+interface FaultProxyState {
   readonly options: FaultProxyOptions;
   readonly agent: http.Agent;
   readonly rules: Rule[];
   readonly log: Acted[];
-  /** How often a rule with `nth` was met. */
+  /** The number of matching requests so far, for each rule with `nth`. */
   readonly met: Map<Rule, number>;
-  /** When a rule with `forMs` was met first. */
+  /** The time of the first match, for each rule with `forMs`. */
   readonly first: Map<Rule, number>;
 }
 
-const readAll = async (stream: AsyncIterable<Buffer>): Promise<Buffer> => {
+const readBody = async (stream: AsyncIterable<Buffer>): Promise<Buffer> => {
   const chunks: Buffer[] = [];
   for await (const chunk of stream) chunks.push(chunk);
   return Buffer.concat(chunks);
 };
 
-const holds = (rule: Rule, request: ProxiedRequest): boolean =>
+const matchesFaultRule = (rule: Rule, request: ProxiedRequest): boolean =>
   (rule.methods?.includes(request.method) ?? true) &&
   (rule.path?.test(request.path) ?? true) &&
   request.at >= (rule.from ?? 0) &&
@@ -108,17 +111,17 @@ const holds = (rule: Rule, request: ProxiedRequest): boolean =>
   (rule.when?.() ?? true) &&
   (rule.matches?.(request) ?? true);
 
-const isOver = ({ first }: State, rule: Rule, at: number): boolean => {
+const hasRuleExpired = ({ first }: FaultProxyState, rule: Rule, at: number): boolean => {
   if (rule.forMs === undefined) return false;
   const since = first.get(rule) ?? at;
   first.set(rule, since);
   return at - since >= rule.forMs;
 };
 
-const ruleFor = (state: State, request: ProxiedRequest): Rule | null => {
+const findMatchingRule = (state: FaultProxyState, request: ProxiedRequest): Rule | null => {
   const { rules, met } = state;
   for (const rule of rules) {
-    if (!holds(rule, request) || isOver(state, rule, request.at)) continue;
+    if (!matchesFaultRule(rule, request) || hasRuleExpired(state, rule, request.at)) continue;
     if (rule.nth === undefined) return rule;
     const count = (met.get(rule) ?? 0) + 1;
     met.set(rule, count);
@@ -127,62 +130,76 @@ const ruleFor = (state: State, request: ProxiedRequest): Rule | null => {
   return null;
 };
 
-/** The upstream's answer, its body still to be read. Its fate is the client's: who leaves ends both. */
-const forward = (
-  { options, agent }: State,
+/**
+ * Forwards a request, and resolves with the upstream's response before its body is read. If the client disconnects, the
+ * upstream request is aborted.
+ */
+const forwardUpstream = (
+  { options, agent }: FaultProxyState,
   request: ProxiedRequest,
   response: http.ServerResponse,
 ): Promise<http.IncomingMessage> =>
   new Promise((resolve, reject) => {
-    const { 'accept-encoding': _encoding, ...headers } = request.headers; // Bodies are rewritten as text.
-    const ask = options.upstream.startsWith('https:') ? https.request : http.request;
+    const { 'accept-encoding': _encoding, ...headers } = request.headers; // Responses must be uncompressed, because they are rewritten as text.
+    const sendRequest = options.upstream.startsWith('https:') ? https.request : http.request;
     const tls = options.upstreamCa === undefined ? {} : { ca: options.upstreamCa };
-    const sent = ask(
+    const upstreamRequest = sendRequest(
       new URL(request.path, options.upstream),
       { method: request.method, headers, agent, ...tls },
       resolve,
     );
-    sent.on('error', reject);
-    response.on('close', () => sent.destroy());
-    sent.end(request.body === '' ? undefined : request.body);
+    upstreamRequest.on('error', reject);
+    response.on('close', () => upstreamRequest.destroy());
+    upstreamRequest.end(request.body === '' ? undefined : request.body);
   });
 
-const pass = async (state: State, request: ProxiedRequest, response: http.ServerResponse): Promise<void> => {
-  const answer = await forward(state, request, response);
-  response.writeHead(answer.statusCode ?? 502, answer.headers);
-  response.flushHeaders(); // Of a watch nothing else may come for minutes.
-  answer.on('error', () => response.destroy());
-  answer.pipe(response);
+const proxyUnchanged = async (
+  state: FaultProxyState,
+  request: ProxiedRequest,
+  response: http.ServerResponse,
+): Promise<void> => {
+  const upstreamResponse = await forwardUpstream(state, request, response);
+  response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
+  response.flushHeaders(); // A watch may send no body for minutes.
+  upstreamResponse.on('error', () => response.destroy());
+  upstreamResponse.pipe(response);
 };
 
-const passWhole = async (
-  state: State,
+const proxyWithRewrittenBody = async (
+  state: FaultProxyState,
   request: ProxiedRequest,
   response: http.ServerResponse,
   rewrite: (body: string, request: ProxiedRequest) => string,
 ): Promise<void> => {
-  const answer = await forward(state, request, response);
-  const body = rewrite((await readAll(answer)).toString('utf8'), request);
-  const { 'content-length': _length, 'transfer-encoding': _encoding, ...headers } = answer.headers;
-  response.writeHead(answer.statusCode ?? 502, { ...headers, 'content-length': Buffer.byteLength(body) });
+  const upstreamResponse = await forwardUpstream(state, request, response);
+  const body = rewrite((await readBody(upstreamResponse)).toString('utf8'), request);
+  const { 'content-length': _length, 'transfer-encoding': _encoding, ...headers } = upstreamResponse.headers;
+  response.writeHead(upstreamResponse.statusCode ?? 502, { ...headers, 'content-length': Buffer.byteLength(body) });
   response.end(body);
 };
 
-const truncate = async (state: State, request: ProxiedRequest, response: http.ServerResponse): Promise<void> => {
-  const answer = await forward(state, request, response);
-  const body = await readAll(answer);
-  response.writeHead(answer.statusCode ?? 502, { ...answer.headers, 'content-length': body.length + 1 });
+const proxyWithTruncatedBody = async (
+  state: FaultProxyState,
+  request: ProxiedRequest,
+  response: http.ServerResponse,
+): Promise<void> => {
+  const upstreamResponse = await forwardUpstream(state, request, response);
+  const body = await readBody(upstreamResponse);
+  response.writeHead(upstreamResponse.statusCode ?? 502, {
+    ...upstreamResponse.headers,
+    'content-length': body.length + 1,
+  });
   response.write(body.subarray(0, Math.floor(body.length / 2)), () => response.destroy());
 };
 
-const sleep = (ms: number, response: http.ServerResponse): Promise<void> =>
+const sleepWhileConnected = (ms: number, response: http.ServerResponse): Promise<void> =>
   new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
     response.on('close', () => clearTimeout(timer));
   });
 
-const suffer = async (
-  state: State,
+const applyFault = async (
+  state: FaultProxyState,
   fault: Fault,
   request: ProxiedRequest,
   response: http.ServerResponse,
@@ -191,13 +208,13 @@ const suffer = async (
     case 'reset':
       return void response.destroy();
     case 'lose-answer':
-      await readAll(await forward(state, request, response));
+      await readBody(await forwardUpstream(state, request, response));
       return void response.destroy();
     case 'delay':
-      await sleep(fault.ms, response);
-      return pass(state, request, response);
+      await sleepWhileConnected(fault.ms, response);
+      return proxyUnchanged(state, request, response);
     case 'stall':
-      await sleep(fault.ms, response);
+      await sleepWhileConnected(fault.ms, response);
       return void response.destroy();
     case 'status': {
       const { code, body, contentType = 'application/json', retryAfterSeconds } = fault;
@@ -206,24 +223,28 @@ const suffer = async (
       return void response.end(body);
     }
     case 'truncate':
-      return truncate(state, request, response);
+      return proxyWithTruncatedBody(state, request, response);
     case 'rewrite':
-      return passWhole(state, request, response, fault.rewrite);
+      return proxyWithRewrittenBody(state, request, response, fault.rewrite);
   }
 };
 
-const serve = async (state: State, incoming: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
+const handleProxyRequest = async (
+  state: FaultProxyState,
+  incoming: http.IncomingMessage,
+  response: http.ServerResponse,
+): Promise<void> => {
   const { method = 'GET', url: path = '/', headers } = incoming;
-  const body = (await readAll(incoming)).toString('utf8');
+  const body = (await readBody(incoming)).toString('utf8');
   const request: ProxiedRequest = { at: Date.now(), method, path, headers, body };
   state.options.onRequest?.(request);
-  const rule = ruleFor(state, request);
-  if (rule === null) return pass(state, request, response);
+  const rule = findMatchingRule(state, request);
+  if (rule === null) return proxyUnchanged(state, request, response);
   state.log.push({ at: request.at, rule: rule.name, method, path });
-  return suffer(state, rule.fault, request, response);
+  return applyFault(state, rule.fault, request, response);
 };
 
-const listen = (server: http.Server, port: number): Promise<number> =>
+const listenOnLoopback = (server: http.Server, port: number): Promise<number> =>
   new Promise((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, '127.0.0.1', () => {
@@ -232,27 +253,30 @@ const listen = (server: http.Server, port: number): Promise<number> =>
     });
   });
 
-/** A reverse proxy on 127.0.0.1 that does what its rules say; everything else passes, streams and credentials too. */
+/**
+ * Starts a reverse proxy on 127.0.0.1 that injects faults by rule. Other requests are forwarded, including streams and
+ * credentials.
+ */
 export const startFaultProxy = async (options: FaultProxyOptions): Promise<FaultProxy> => {
   const agent = options.upstream.startsWith('https:')
     ? new https.Agent({ keepAlive: true })
     : new http.Agent({ keepAlive: true });
-  const state: State = { options, agent, rules: [], log: [], met: new Map(), first: new Map() };
+  const state: FaultProxyState = { options, agent, rules: [], log: [], met: new Map(), first: new Map() };
   const onRequest = (incoming: http.IncomingMessage, response: http.ServerResponse): void => {
-    serve(state, incoming, response).catch(() => response.destroy()); // The upstream is gone, or the client is.
+    handleProxyRequest(state, incoming, response).catch(() => response.destroy()); // The upstream or the client has disconnected.
   };
   const { tls } = options;
   const server =
     tls === undefined
       ? http.createServer(onRequest)
       : https.createServer({ key: tls.key, cert: tls.certificate }, onRequest);
-  server.keepAliveTimeout = 180_000; // As real servers: a client that was slow must not find its connection closed.
+  server.keepAliveTimeout = 180_000; // Keeps idle connections as long as real servers do, so that a slow client does not find its connection closed.
   const connections = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     connections.add(socket);
     socket.on('close', () => connections.delete(socket)).on('error', () => socket.destroy());
   });
-  const port = await listen(server, 0);
+  const port = await listenOnLoopback(server, 0);
   const down = (): void => {
     server.close();
     for (const socket of connections) socket.destroy();
@@ -263,7 +287,7 @@ export const startFaultProxy = async (options: FaultProxyOptions): Promise<Fault
     log: state.log,
     down,
     up: async () => {
-      if (!server.listening) await listen(server, port);
+      if (!server.listening) await listenOnLoopback(server, port);
     },
     stop: () => {
       down();

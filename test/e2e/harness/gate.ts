@@ -1,25 +1,25 @@
-/** Lets so many in at a time, in the order in which they came. */
+/** Limits concurrency, and grants slots in the order of arrival. */
 export interface Gate {
-  /** Resolves inside, with the way out, which may be taken twice. */
+  /** Waits for a slot. Resolves with a release function, which is safe to call twice. */
   enter(): Promise<() => void>;
 }
 
-export const createGate = (width: number): Gate => {
+export const createGate = (capacity: number): Gate => {
   const waiting: (() => void)[] = [];
-  let inside = 0;
-  const next = (): void => {
-    const first = waiting.shift();
-    if (first === undefined) inside -= 1;
-    else first();
+  let activeCount = 0;
+  const releaseSlot = (): void => {
+    const nextWaiter = waiting.shift();
+    if (nextWaiter === undefined) activeCount -= 1;
+    else nextWaiter();
   };
   return {
     enter: async () => {
-      if (inside < width) inside += 1;
+      if (activeCount < capacity) activeCount += 1;
       else await new Promise<void>((resolve) => waiting.push(resolve));
-      let isInside = true;
+      let holdsSlot = true;
       return () => {
-        if (isInside) next();
-        isInside = false;
+        if (holdsSlot) releaseSlot();
+        holdsSlot = false;
       };
     },
   };

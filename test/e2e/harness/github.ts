@@ -13,42 +13,45 @@ export interface FakeGitHub {
   stop(): void;
 }
 
-const readAll = async (incoming: http.IncomingMessage): Promise<string> => {
+const readBody = async (incoming: http.IncomingMessage): Promise<string> => {
   let body = '';
   for await (const chunk of incoming) body += chunk;
   return body;
 };
 
-/** Keeps comments and statuses and answers with what GitHub would at the least; its contract is tested elsewhere. */
+/**
+ * Starts a minimal GitHub mock that records requests, stores comments and accepts commit statuses. The GitHub API
+ * contract is tested elsewhere.
+ */
 export const startGitHub = async (): Promise<FakeGitHub> => {
   const requests: GitHubRequest[] = [];
   const comments: { id: number; body: string; html_url: string; user: { login: string; type: string } }[] = [];
   const bot = { login: 'github-actions[bot]', type: 'Bot' };
-  const answer = (method: string, path: string, text: string): readonly [status: number, body: unknown] => {
-    const sent = text ? (JSON.parse(text) as { body?: string }) : {};
+  const buildResponse = (method: string, path: string, text: string): readonly [status: number, body: unknown] => {
+    const payload = text ? (JSON.parse(text) as { body?: string }) : {};
     if (/\/issues\/\d+\/comments/.test(path)) {
       if (method === 'GET') return [200, comments];
       const id = comments.length + 1;
-      const comment = { id, body: sent.body ?? '', html_url: `https://github.example/comment/${id}`, user: bot };
+      const comment = { id, body: payload.body ?? '', html_url: `https://github.example/comment/${id}`, user: bot };
       comments.push(comment);
       return [201, comment];
     }
     const [, id] = /\/issues\/comments\/(\d+)/.exec(path) ?? [];
-    const known = comments.find((comment) => comment.id === Number(id));
-    if (known) {
-      known.body = sent.body ?? known.body;
-      return [200, known];
+    const existingComment = comments.find((comment) => comment.id === Number(id));
+    if (existingComment) {
+      existingComment.body = payload.body ?? existingComment.body;
+      return [200, existingComment];
     }
-    if (path.includes('/statuses/')) return [201, { id: 1, ...sent }];
+    if (path.includes('/statuses/')) return [201, { id: 1, ...payload }];
     if (/\/commits\/\w+\/pulls/.test(path))
       return [200, [{ number: 7, state: 'open', html_url: 'https://github.example/7' }]];
     return [404, { message: 'Not Found' }];
   };
   const server = http.createServer(async (incoming, response) => {
     const { method = '', url = '' } = incoming;
-    const body = await readAll(incoming);
+    const body = await readBody(incoming);
     requests.push({ method, path: url, body });
-    const [status, content] = answer(method, url, body);
+    const [status, content] = buildResponse(method, url, body);
     response.writeHead(status, { 'content-type': 'application/json' });
     response.end(JSON.stringify(content));
   });

@@ -4,18 +4,18 @@ import { collectionOf } from './kinds.ts';
 import type { Context } from './shop.ts';
 
 /**
- * A watch may tell of a write a second late on a busy machine, and the audit log knows when it came: what a weight got ends
- * with the next accepted write of the kinds that hold it.
+ * Ends each weight span at the next accepted write to a route kind, according to the audit log. On a busy machine, the
+ * watch may report that write a second late.
  */
 export const heldUntilWritten = (
   { stack }: Pick<Context, 'stack'>,
   user: string,
   kinds: readonly string[],
-  held: readonly Held[],
+  spans: readonly Held[],
 ): readonly Held[] => {
   const resources = kinds.map((kind) => collectionOf(kind, '').split('/').at(-1));
-  const writes = writesOf(auditOf(stack.auditLog, user))
+  const writeTimes = writesOf(auditOf(stack.auditLog, user))
     .filter(({ resource, status }) => resources.includes(resource) && status < 300)
     .map(({ at }) => at);
-  return held.map((span) => ({ ...span, to: Math.min(span.to, writes.find((at) => at > span.from) ?? span.to) }));
+  return spans.map((span) => ({ ...span, to: Math.min(span.to, writeTimes.find((at) => at > span.from) ?? span.to) }));
 };

@@ -9,10 +9,10 @@ import { namespaceObject } from './objects.ts';
 import type { Context } from './shop.ts';
 
 export interface Injected {
-  /** The namespace in which pods are changed, and the labels of those that are; {}: all of them. */
+  /** The namespace in which pods are mutated. `labels` selects the pods, and `{}` selects all of them. */
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** JSON Patch on each pod; its first value has a name. */
+  /** The JSON Patch for each pod. Its first operation's value must have a `name`. */
   readonly patch: readonly object[];
 }
 
@@ -22,17 +22,17 @@ const readBody = async (request: AsyncIterable<Buffer>): Promise<string> => {
   return Buffer.concat(parts).toString('utf8');
 };
 
-const review = (body: string, patch: readonly object[]): string => {
+const buildAdmissionResponse = (body: string, patch: readonly object[]): string => {
   const uid = textAt(JSON.parse(body), 'request', 'uid');
-  const answer = Buffer.from(JSON.stringify(patch)).toString('base64');
-  const response = { uid, allowed: true, patchType: 'JSONPatch', patch: answer };
+  const encodedPatch = Buffer.from(JSON.stringify(patch)).toString('base64');
+  const response = { uid, allowed: true, patchType: 'JSONPatch', patch: encodedPatch };
   return JSON.stringify({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response });
 };
 
-/** A namespace that is there before the one of the case. */
-const probeOf = (namespace: string): string => `${namespace}-probe`;
+/** Names the namespace in which the webhook is probed before the case's own namespace exists. */
+const getProbeNamespace = (namespace: string): string => `${namespace}-probe`;
 
-const registration = ({ namespace, labels }: Injected, port: number, certificate: string): object => ({
+const buildWebhookConfiguration = ({ namespace, labels }: Injected, port: number, certificate: string): object => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'MutatingWebhookConfiguration',
   metadata: { name: namespace },
@@ -43,7 +43,7 @@ const registration = ({ namespace, labels }: Injected, port: number, certificate
       rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }],
       namespaceSelector: {
         matchExpressions: [
-          { key: 'kubernetes.io/metadata.name', operator: 'In', values: [namespace, probeOf(namespace)] },
+          { key: 'kubernetes.io/metadata.name', operator: 'In', values: [namespace, getProbeNamespace(namespace)] },
         ],
       },
       objectSelector: { matchLabels: labels },
@@ -54,35 +54,42 @@ const registration = ({ namespace, labels }: Injected, port: number, certificate
 });
 
 /**
- * A mutating webhook as a mesh has one, with the API server's own certificate, which is good for 127.0.0.1. Resolves with
- * the way to end it.
+ * Starts a mutating webhook like a mesh's sidecar injector, and resolves with a function that stops it. It serves the
+ * API server's own certificate, which is valid for 127.0.0.1.
  */
-export const startInjector = async (context: Context, injected: Injected): Promise<() => Promise<void>> => {
+export const startInjector = async (context: Context, mutation: Injected): Promise<() => Promise<void>> => {
   const { kube, stack } = context;
   const key = fs.readFileSync(join(stack.folders.run, 'certs/apiserver.key'), 'utf8');
   const server = https.createServer({ key, cert: stack.certificate }, (request, response) => {
     void readBody(request).then((body) => {
       response.setHeader('content-type', 'application/json');
-      response.end(review(body, injected.patch));
+      response.end(buildAdmissionResponse(body, mutation.patch));
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const path = collectionOf('MutatingWebhookConfiguration', '');
-  const probe = probeOf(injected.namespace);
-  await kube.create(paths.namespaces(), namespaceObject(probe));
-  await kube.create(path, registration(injected, port, stack.certificate));
-  await kube.until('the webhook to answer', () => isChanged(context, probe, injected));
+  const probeNamespace = getProbeNamespace(mutation.namespace);
+  await kube.create(paths.namespaces(), namespaceObject(probeNamespace));
+  await kube.create(path, buildWebhookConfiguration(mutation, port, stack.certificate));
+  await kube.until('the webhook to answer', () => isProbePodMutated(context, probeNamespace, mutation));
   return async () => {
-    await kube.call('DELETE', `${path}/${injected.namespace}`);
-    await kube.call('DELETE', `${paths.namespaces()}/${probe}`);
+    await kube.call('DELETE', `${path}/${mutation.namespace}`);
+    await kube.call('DELETE', `${paths.namespaces()}/${probeNamespace}`);
     server.closeAllConnections();
     await new Promise<void>((resolve) => server.close(() => resolve()));
   };
 };
 
-/** The API server takes a moment to know of it, and the namespace another to have its service account. */
-const isChanged = async ({ kube }: Context, namespace: string, { labels, patch }: Injected): Promise<boolean> => {
+/**
+ * Tests the webhook with a dry-run pod. The API server needs a moment to load the webhook, and a new namespace needs
+ * one to get its ServiceAccount.
+ */
+const isProbePodMutated = async (
+  { kube }: Context,
+  namespace: string,
+  { labels, patch }: Injected,
+): Promise<boolean> => {
   const { status, body } = await kube.call('POST', `${paths.pods(namespace)}?dryRun=All`, {
     apiVersion: 'v1',
     kind: 'Pod',

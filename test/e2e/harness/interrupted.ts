@@ -8,7 +8,7 @@ export const NEW = '2.0';
 export const IMAGE = imageOf('checkout', NEW);
 export const UNTOUCHED = ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout'] as const;
 
-/** A shop with a route that is watched, and the inputs of a release. */
+/** The example app with a watch on its route's weights, and the inputs for a release. */
 export interface Opened {
   readonly opened: Case;
   readonly inputs: Inputs;
@@ -23,21 +23,23 @@ export const openRelease = async (context: Context, namespace: string, rps = 100
   return { opened, inputs: releaseInputs(opened.shop, IMAGE, 'checkout'), weights };
 };
 
-/** Resolves when `check` holds, and rejects when the run ends before. */
+/** Resolves when `check` returns true, and rejects if the action exits first. */
 export const during = async (
   context: Context,
   action: RunningAction,
-  what: string,
+  description: string,
   check: () => Promise<boolean>,
 ): Promise<void> => {
-  const ended = action.done.then((run) => Promise.reject(new Error(`it ended before ${what}: ${tailOf(run)}`)));
-  ended.catch(() => {}); // Later its end is expected.
-  await Promise.race([ended, context.kube.until(what, check)]);
+  const rejectOnExit = action.done.then((run) =>
+    Promise.reject(new Error(`it ended before ${description}: ${tailOf(run)}`)),
+  );
+  rejectOnExit.catch(() => {}); // Once the check has passed, the action is expected to exit.
+  await Promise.race([rejectOnExit, context.kube.until(description, check)]);
 };
 
 export const weightNow = (weights: Watched): number => weights.held().at(-1)?.weight ?? 0;
 
-/** Resolves in the middle of the first step, with canary traffic in the last second. */
+/** Resolves in the middle of the first step, when the canary has served a request in the last second. */
 export const untilBaking = async (
   context: Context,
   action: RunningAction,
@@ -45,14 +47,14 @@ export const untilBaking = async (
 ): Promise<void> =>
   during(context, action, 'the first step', async () => {
     const { weight, from } = weights.held().at(-1) ?? { weight: 0, from: 0 };
-    const last = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? 0;
-    return weight > 0 && Date.now() - from > 4000 && Date.now() - last < 1000;
+    const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? 0;
+    return weight > 0 && Date.now() - from > 4000 && Date.now() - lastCanaryRequestAt < 1000;
   });
 
-/** The post step, with what main left for it. */
+/** Runs the post step with the state that the main step saved, and asserts that there was such state. */
 export const post = async (context: Context, inputs: Inputs, main: ActionRun): Promise<ActionRun> => {
   const run = await startAction(inputs, context.github.url, main.state).done;
-  const wanted = Object.keys(main.state).length > 0;
-  context.claims.claim('main left its post step what it needs', wanted, Object.keys(main.state));
+  const hasSavedState = Object.keys(main.state).length > 0;
+  context.claims.claim('main left its post step what it needs', hasSavedState, Object.keys(main.state));
   return run;
 };

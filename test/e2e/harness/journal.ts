@@ -2,37 +2,39 @@ import { type KubeObject, listAt, numberAt, textAt } from './json.ts';
 import { collectionOf } from './kinds.ts';
 import type { Kube } from './kube.ts';
 
-/** One weight of a rule as the cluster had it, from when to when (epoch ms; `to` is Infinity for the last). */
+/**
+ * A period in which a route rule had one canary weight. Times are in epoch ms, and `to` is Infinity for the last span.
+ */
 export interface Held {
-  /** 0 to 1. */
+  /** The canary's share of traffic, from 0 to 1. */
   readonly weight: number;
   readonly from: number;
   readonly to: number;
 }
 
 export interface Watched {
-  /** Every weight of the canary that the route ever had, in order. */
+  /** Returns every canary weight that the route has had, in order. */
   held(): readonly Held[];
   stop(): void;
 }
 
-/** The share of the backend in a rule; 0 when it is not there. */
-const weightIn = (route: KubeObject, rule: number, backend: string): number => {
+/** Returns a backend's share of a route rule's total weight, or 0 if the rule does not have that backend. */
+const getBackendShare = (route: KubeObject, rule: number, backend: string): number => {
   const entries = listAt(route, 'spec', 'rules', rule, 'backendRefs').map((entry) => ({
     name: textAt(entry, 'name'),
     weight: Number.isNaN(numberAt(entry, 'weight')) ? 1 : numberAt(entry, 'weight'),
   }));
   const total = entries.reduce((sum, { weight }) => sum + weight, 0);
-  const own = entries.filter(({ name }) => name === backend).reduce((sum, { weight }) => sum + weight, 0);
-  return total === 0 ? 0 : own / total;
+  const backendWeight = entries.filter(({ name }) => name === backend).reduce((sum, { weight }) => sum + weight, 0);
+  return total === 0 ? 0 : backendWeight / total;
 };
 
-/** Watches a route from outside: what the action says about its weights is not asked. */
+/** Records a route's weights with a watch, independently of the weights that the action reports. */
 export const watchWeights = async (kube: Kube, route: KubeObject, backend: string, rule = 0): Promise<Watched> => {
   const changes: { weight: number; from: number }[] = [];
   const collection = collectionOf(route.kind, route.metadata.namespace ?? '');
-  const stop = await kube.watch(collection, route.metadata.name, (seen) => {
-    const weight = weightIn(seen, rule, backend);
+  const stop = await kube.watch(collection, route.metadata.name, (updatedRoute) => {
+    const weight = getBackendShare(updatedRoute, rule, backend);
     if (changes.at(-1)?.weight !== weight) changes.push({ weight, from: Date.now() });
   });
   return {

@@ -21,11 +21,11 @@ export type Fields = Readonly<Record<string, unknown>>;
 const isRecord = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** What is no object has no fields. */
+/** Returns the value if it is an object, and otherwise an empty record. */
 export const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 export const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
-/** The value at a path; undefined where the path leaves the document. */
+/** Returns the value at a path in a JSON document, or undefined if the path does not exist. */
 export const at = (document: unknown, ...path: readonly (string | number)[]): unknown => {
   let value = document;
   for (const key of path) {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { API_URL } from '../stack/settings.ts';
 import { at, type KubeObject, listAt } from './json.ts';
 
-/** Where the objects of a kind live. */
+/** The API path of an object or a collection. */
 export type Path = string;
 
 export const paths = {
@@ -26,34 +26,34 @@ export const paths = {
 } as const;
 
 export interface Kube {
-  /** The HTTP status and the body. Rejects only when the server cannot be reached. */
+  /** Resolves with the HTTP status and the body. Rejects only if the API server is unreachable. */
   call(method: string, path: Path, body?: object, contentType?: string): Promise<{ status: number; body: unknown }>;
-  /** Throws unless it is there. */
+  /** Gets an object, and throws if it does not exist. */
   get(path: Path): Promise<KubeObject>;
   list(path: Path): Promise<readonly KubeObject[]>;
-  /** Throws when it is refused. */
+  /** Creates an object, and throws if the API server rejects it. */
   create(path: Path, object: object): Promise<KubeObject>;
-  /** A JSON merge patch. Throws when it is refused. */
+  /** Applies a JSON merge patch, and throws if the API server rejects it. */
   merge(path: Path, patch: object): Promise<KubeObject>;
-  /** Every version of one object, or of all of the collection (null), from now on, until the returned function is called. */
+  /** Watches one object, or the whole collection if `name` is null, until the returned function is called. */
   watch(
     collection: Path,
     name: string | null,
     onObject: (object: KubeObject, type: string) => void,
   ): Promise<() => void>;
-  /** Polls one object or collection. Throws at the deadline. */
-  until(what: string, check: () => Promise<boolean>, timeoutMs?: number): Promise<void>;
+  /** Polls until `check` returns true. Throws after the timeout. */
+  until(description: string, check: () => Promise<boolean>, timeoutMs?: number): Promise<void>;
 }
 
-type Call = Kube['call'];
+type CallApi = Kube['call'];
 
-/** A path that nobody serves is answered with a line of text. */
-const bodyOf = (text: string): unknown => (text.startsWith('{') ? JSON.parse(text) : null);
+/** Returns null for a non-JSON body, which the API server sends for a path that it does not serve. */
+const parseResponseBody = (text: string): unknown => (text.startsWith('{') ? JSON.parse(text) : null);
 
-const callerOf = (certificate: string, token: string): { call: Call; headers: Record<string, string> } => {
+const createApiCaller = (certificate: string, token: string): { call: CallApi; headers: Record<string, string> } => {
   const agent = new https.Agent({ keepAlive: true, ca: certificate });
   const headers = { authorization: `Bearer ${token}` };
-  const call: Call = (method, path, body, contentType = 'application/json') =>
+  const call: CallApi = (method, path, body, contentType = 'application/json') =>
     new Promise((resolve, reject) => {
       const options = { method, agent, headers: { ...headers, 'content-type': contentType }, timeout: 30_000 };
       const request = https.request(new URL(path, API_URL), options, (response) => {
@@ -62,13 +62,13 @@ const callerOf = (certificate: string, token: string): { call: Call; headers: Re
         response.on('data', (chunk: string) => {
           text += chunk;
         });
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, body: bodyOf(text) }));
+        response.on('end', () => resolve({ status: response.statusCode ?? 0, body: parseResponseBody(text) }));
         response.on('error', reject);
       });
       request.on('timeout', () => request.destroy(new Error(`${method} ${path}: timeout`)));
       request.on('error', (error: NodeJS.ErrnoException) => {
-        // The server closed an idle connection just when it was used again: nothing was carried out
-        // (https://nodejs.org/api/http.html#requestreusedsocket).
+        // The server closed an idle connection just as it was reused. The request was not processed, so it is safe to
+        // retry (https://nodejs.org/api/http.html#requestreusedsocket).
         if (request.reusedSocket && error.code === 'ECONNRESET')
           call(method, path, body, contentType).then(resolve, reject);
         else reject(error);
@@ -78,15 +78,15 @@ const callerOf = (certificate: string, token: string): { call: Call; headers: Re
   return { call, headers };
 };
 
-/** Calls `onObject` with every version. Resolves once the watch is open. */
-const watcherOf =
+/** Creates a function that calls `onObject` for each watch event, and resolves once the watch is open. */
+const createWatchFunction =
   (certificate: string, headers: Record<string, string>): Kube['watch'] =>
   (collection, name, onObject) =>
     new Promise((resolve, reject) => {
       const selector = name === null ? '' : `&fieldSelector=metadata.name=${name}`;
       const url = new URL(`${collection}?watch=true${selector}`, API_URL);
       const request = https.get(url, { ca: certificate, headers, agent: false }, (response) => {
-        response.on('error', () => {}); // It ends when the case does.
+        response.on('error', () => {}); // An error is expected when the case stops the watch.
         createInterface({ input: response })
           .on('line', (line) => {
             const { type, object } = JSON.parse(line) as { type: string; object: KubeObject };
@@ -99,23 +99,24 @@ const watcherOf =
     });
 
 export const createKube = (certificate: string, token: string): Kube => {
-  const { call, headers } = callerOf(certificate, token);
-  const sure = async (method: string, path: Path, body?: object, contentType?: string): Promise<KubeObject> => {
-    const answer = await call(method, path, body, contentType);
-    if (answer.status >= 300) throw new Error(`${method} ${path}: ${answer.status} ${at(answer.body, 'message')}`);
-    return answer.body as KubeObject;
+  const { call, headers } = createApiCaller(certificate, token);
+  const callOrThrow = async (method: string, path: Path, body?: object, contentType?: string): Promise<KubeObject> => {
+    const response = await call(method, path, body, contentType);
+    if (response.status >= 300)
+      throw new Error(`${method} ${path}: ${response.status} ${at(response.body, 'message')}`);
+    return response.body as KubeObject;
   };
   return {
     call,
-    get: (path) => sure('GET', path),
-    list: async (path) => listAt(await sure('GET', path), 'items') as readonly KubeObject[],
-    create: (path, object) => sure('POST', path, object),
-    merge: (path, patch) => sure('PATCH', path, patch, 'application/merge-patch+json'),
-    watch: watcherOf(certificate, headers),
-    until: async (what, check, timeoutMs = 60_000) => {
+    get: (path) => callOrThrow('GET', path),
+    list: async (path) => listAt(await callOrThrow('GET', path), 'items') as readonly KubeObject[],
+    create: (path, object) => callOrThrow('POST', path, object),
+    merge: (path, patch) => callOrThrow('PATCH', path, patch, 'application/merge-patch+json'),
+    watch: createWatchFunction(certificate, headers),
+    until: async (description, check, timeoutMs = 60_000) => {
       const deadline = Date.now() + timeoutMs;
       while (!(await check())) {
-        if (Date.now() > deadline) throw new Error(`${what} did not happen within ${timeoutMs / 1000} s`);
+        if (Date.now() > deadline) throw new Error(`${description} did not happen within ${timeoutMs / 1000} s`);
         await sleep(100);
       }
     },

@@ -8,9 +8,9 @@ export interface AppShape {
   /** The image's tag. */
   readonly version: string;
   readonly replicas?: number;
-  /** Of selector and pods. */
+  /** The labels of both the selector and the pods. */
   readonly labels?: Labels;
-  /** Of pods only. */
+  /** Extra pod labels, which are not in the selector. */
   readonly podLabels?: Labels;
   readonly podAnnotations?: Labels;
 }
@@ -18,7 +18,7 @@ export interface AppShape {
 export const REGISTRY = 'registry.example';
 export const imageOf = (name: string, version: string): string => `${REGISTRY}/${name}:${version}`;
 
-/** A Deployment with enough in its template that an incomplete copy would show. */
+/** Builds a Deployment with a rich pod template, so that tests notice if the canary's copy omits a field. */
 export const deployment = ({
   namespace,
   name,
@@ -67,7 +67,7 @@ export const service = (namespace: string, name: string, selector: Labels = { ap
   spec: { selector: { ...selector }, ports: [{ name: 'http', port: 80, targetPort: 'http' }] },
 });
 
-/** Of an app that ends TLS itself: the farm's pods do. */
+/** Builds the Service of an app that terminates TLS itself, as the fake pods do on port 8443. */
 export const tlsService = (namespace: string, name: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
@@ -75,7 +75,7 @@ export const tlsService = (namespace: string, name: string): KubeObject => ({
   spec: { selector: { app: name }, ports: [{ name: 'https', port: 443, targetPort: 8443 }] },
 });
 
-/** https://gateway-api.sigs.k8s.io/guides/backend-protocol/: plain-text HTTP/2 must be asked for. */
+/** Cleartext HTTP/2 must be requested with `appProtocol`: https://gateway-api.sigs.k8s.io/guides/backend-protocol/ */
 export const grpcService = (namespace: string, name: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
@@ -86,22 +86,23 @@ export const grpcService = (namespace: string, name: string): KubeObject => ({
   },
 });
 
-type Rule = { readonly [key: string]: KubeObject['spec'] };
+type RouteRuleJson = { readonly [key: string]: KubeObject['spec'] };
 
-const route = (kind: 'HTTPRoute' | 'GRPCRoute') => (namespace: string, name: string, rules: readonly object[]) =>
-  ({
-    apiVersion: 'gateway.networking.k8s.io/v1',
-    kind,
-    metadata: { name, namespace },
-    spec: {
-      parentRefs: [{ name: 'canary-gateway', namespace: 'default' }],
-      hostnames: [`${namespace}.example`],
-      rules: rules as readonly Rule[],
-    },
-  }) as KubeObject;
+const createRouteBuilder =
+  (kind: 'HTTPRoute' | 'GRPCRoute') => (namespace: string, name: string, rules: readonly object[]) =>
+    ({
+      apiVersion: 'gateway.networking.k8s.io/v1',
+      kind,
+      metadata: { name, namespace },
+      spec: {
+        parentRefs: [{ name: 'canary-gateway', namespace: 'default' }],
+        hostnames: [`${namespace}.example`],
+        rules: rules as readonly RouteRuleJson[],
+      },
+    }) as KubeObject;
 
-export const httpRoute = route('HTTPRoute');
-export const grpcRoute = route('GRPCRoute');
+export const httpRoute = createRouteBuilder('HTTPRoute');
+export const grpcRoute = createRouteBuilder('GRPCRoute');
 
 export const namespaceObject = (name: string, labels: Labels = {}): object => ({
   apiVersion: 'v1',
@@ -115,7 +116,7 @@ export const serviceAccount = (namespace: string, name: string): object => ({
   metadata: { name, namespace },
 });
 
-/** Binds everything in the whole cluster: for cases that are not about rights. */
+/** Binds a ServiceAccount to `cluster-admin`, for cases that do not test RBAC. */
 export const adminBinding = (namespace: string, account: string): object => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'ClusterRoleBinding',

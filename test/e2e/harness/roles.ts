@@ -11,18 +11,21 @@ export interface Right {
   readonly verb: string;
 }
 
-/** The optional rules of a printed Role, as `VERB RESOURCE.GROUP`. */
+/** Extracts the rules that a printed Role marks as optional, as `VERB RESOURCE.GROUP`. */
 export const optionalIn = (text: string): readonly string[] =>
   [...text.matchAll(/\["([\w.-]*)"\], resources: \["([\w/]+)"\], verbs: \[([\w, ]+)\] \} # optional: /g)].flatMap(
     ([, group, resource = '', verbs = '']) => verbs.split(', ').map((verb) => `${verb} ${resource}.${group}`),
   );
 
-/** The Role that `plan` prints, as rights one by one, each once: it may be printed in several places. */
+/**
+ * Extracts the single permissions from the Role that `plan` prints. Duplicates are removed, because the Role may be
+ * printed in several places.
+ */
 export const rightsIn = (text: string): readonly Right[] => {
   const blocks = [...text.matchAll(/```ya?ml\n([\s\S]*?)```/g)].map(([, block]) => block ?? '');
-  const documents = blocks.flatMap((block) => parseAllDocuments(block).map((one): unknown => one.toJS()));
-  const roles = documents.filter((one) => textAt(one, 'kind') === 'Role');
-  const all = roles
+  const documents = blocks.flatMap((block) => parseAllDocuments(block).map((document): unknown => document.toJS()));
+  const roles = documents.filter((document) => textAt(document, 'kind') === 'Role');
+  const permissions = roles
     .flatMap((role) => listAt(role, 'rules'))
     .flatMap((rule) =>
       listAt(rule, 'apiGroups').flatMap((group) =>
@@ -35,18 +38,22 @@ export const rightsIn = (text: string): readonly Right[] => {
         ),
       ),
     );
-  return [...new Map(all.map((right) => [`${right.verb} ${right.resource}.${right.group}`, right])).values()];
+  return [
+    ...new Map(
+      permissions.map((permission) => [`${permission.verb} ${permission.resource}.${permission.group}`, permission]),
+    ).values(),
+  ];
 };
 
-/** The kubeconfig of a ServiceAccount of the namespace with exactly these rights, made first. */
+/** Creates a ServiceAccount with exactly these RBAC permissions, and returns its kubeconfig. */
 export const grant = async (
   context: Context,
   namespace: string,
   account: string,
-  rights: readonly Right[],
+  permissions: readonly Right[],
 ): Promise<string> => {
   const { kube } = context;
-  const rules = rights.map(({ group, resource, verb }) => ({
+  const rules = permissions.map(({ group, resource, verb }) => ({
     apiGroups: [group],
     resources: [resource],
     verbs: [verb],
@@ -64,13 +71,19 @@ export const grant = async (
   return identityOf(context, namespace, account);
 };
 
-/** The account that the README's quick start applies, in this namespace: what it is for beside the release is left out. */
+/**
+ * Applies the quick start's docs/account.yaml to this namespace, and returns its kubeconfig. Objects outside the
+ * namespace are left out.
+ */
 export const quickStartAccount = async (context: Context, namespace: string): Promise<string> => {
   const file = join(import.meta.dirname, '../../../docs/account.yaml');
-  const all = parseAllDocuments(readFileSync(file, 'utf8').replaceAll('shop', namespace)).map((one): unknown =>
-    one.toJS(),
+  const documents = parseAllDocuments(readFileSync(file, 'utf8').replaceAll('shop', namespace)).map(
+    (document): unknown => document.toJS(),
   );
-  const own = all.filter((one) => textAt(one, 'metadata', 'namespace') === namespace);
-  await context.stack.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: own }));
+  const namespacedDocuments = documents.filter((document) => textAt(document, 'metadata', 'namespace') === namespace);
+  await context.stack.kubectl(
+    ['apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: namespacedDocuments }),
+  );
   return kubeconfigOf(context, namespace, 'canary-rollout');
 };

@@ -1,32 +1,32 @@
 import type { Suite } from './suite.ts';
 
 /**
- * Runs suites side by side, in order, each as soon as there is room for the releases that it has under way at a time. One that
- * needs less may pass one that still waits.
+ * Runs suites in parallel, with a limit on the number of concurrent releases. Suites start in order, but a smaller one
+ * may overtake one that is waiting for capacity.
  */
 export const runBeside = async (
   suites: readonly Suite[],
-  room: number,
+  maxReleases: number,
   run: (suite: Suite) => Promise<void>,
 ): Promise<void> => {
   const waiting = [...suites];
   const running = new Set<Promise<void>>();
-  let free = room;
-  const start = (suite: Suite, releases: number): void => {
-    free -= releases;
+  let freeSlots = maxReleases;
+  const startSuite = (suite: Suite, releases: number): void => {
+    freeSlots -= releases;
     const done = run(suite).finally(() => {
-      free += releases;
+      freeSlots += releases;
       running.delete(done);
     });
     running.add(done);
   };
   while (waiting.length > 0) {
-    // A suite that needs more than there is has all of it.
-    const needs = ({ releases = 1 }: Suite): number => Math.min(releases, room);
-    const index = waiting.findIndex((suite) => needs(suite) <= free);
+    // A suite that needs more than the total capacity gets all of it.
+    const countSlotsNeeded = ({ releases = 1 }: Suite): number => Math.min(releases, maxReleases);
+    const index = waiting.findIndex((suite) => countSlotsNeeded(suite) <= freeSlots);
     const [next] = index < 0 ? [] : waiting.splice(index, 1);
     if (next === undefined) await Promise.race(running);
-    else start(next, needs(next));
+    else startSuite(next, countSlotsNeeded(next));
   }
   await Promise.all(running);
 };

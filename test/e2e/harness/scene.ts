@@ -11,42 +11,47 @@ import { type Context, releaseInputs } from './shop.ts';
 export const APP = 'checkout';
 export const OLD = imageOf(APP, '1.0');
 
-/** A rollout to which something happens somewhere. */
+/** A release that the crash and cancellation suites interrupt at different points. */
 export interface Scenario {
   readonly name: string;
-  /** The new image's tag; what a tag with `bad` fails is no loss of the rollout's. */
+  /** The new image's tag. Errors from a tag that contains `bad` do not count as requests that the rollout lost. */
   readonly version: string;
   readonly inputs: Inputs;
-  /** Sent when the canary has had users for a while. */
+  /** A signal to send once the canary has had traffic for two seconds, or null for none. */
   readonly signal: NodeJS.Signals | null;
 }
 
 export const GOOD: Scenario = { name: 'good', version: '2.0', inputs: {}, signal: null };
 
-const objectsOf = (namespace: string) => {
+const buildAppObjects = (namespace: string) => {
   const route = httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
   const objects = [deployment({ namespace, name: APP, version: '1.0', replicas: 2 }), service(namespace, APP), route];
   return { route, objects };
 };
 
-const METRICS = `
+const ERROR_METRIC = `
 - name: errors
   requests: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}
   failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
 `;
 
-/** One counted metric: the fewest requests and seconds that a step can do with. */
-export const quickInputs = (opened: Case, scenario: Pick<Scenario, 'version' | 'inputs'>): Inputs => ({
-  ...releaseInputs(opened.shop, imageOf(APP, scenario.version), APP),
-  metrics: METRICS,
+/** Builds inputs with a single counter metric, so that each step needs as few requests and seconds as possible. */
+export const quickInputs = (testCase: Case, scenario: Pick<Scenario, 'version' | 'inputs'>): Inputs => ({
+  ...releaseInputs(testCase.shop, imageOf(APP, scenario.version), APP),
+  metrics: ERROR_METRIC,
   weights: '40, 70',
   interval: '2s',
   drain: '2s',
   ...scenario.inputs,
 });
 
-/** Sends the scenario's signal once the canary has had users for two seconds. */
-const signalWhenServed = async (scenario: Scenario, action: RunningAction, weights: Watched, isOver: () => boolean) => {
+/** Sends the scenario's signal once the canary has had traffic for two seconds. */
+const signalAfterCanaryTraffic = async (
+  scenario: Scenario,
+  action: RunningAction,
+  weights: Watched,
+  isOver: () => boolean,
+) => {
   const { signal } = scenario;
   if (signal === null) return;
   while (!isOver()) {
@@ -56,13 +61,13 @@ const signalWhenServed = async (scenario: Scenario, action: RunningAction, weigh
   }
 };
 
-/** A shop under load with a route that is watched. */
+/** The example app under user traffic, with a watch on its route's weights. */
 export interface Scene {
   readonly opened: Case;
   readonly weights: Watched;
 }
 
-/** What happens to the process at the point. */
+/** Interrupts the action's process at the crash point, and reports whether it is still alive. */
 export type Blow = (action: RunningAction) => Fate | Promise<Fate>;
 
 export const kill: Blow = (action) => {
@@ -75,21 +80,21 @@ export interface Lived {
   readonly proxy: CrashProxy;
 }
 
-/** Runs a scenario to its end, with a blow at a point of it. */
+/** Runs a scenario through the crash proxy until the process exits, and applies `crashAction` at the crash point. */
 export const live = async (
   context: Context,
   { opened, weights }: Scene,
   scenario: Scenario,
   point: CrashPoint | null,
-  blow: Blow = kill,
+  crashAction: Blow = kill,
 ): Promise<Lived> => {
-  const strike = (): Fate | Promise<Fate> => blow(action);
+  const strike = (): Fate | Promise<Fate> => crashAction(action);
   const proxy = await startCrashProxy({ certificate: context.stack.certificate, point, strike });
   const inputs = quickInputs(opened, scenario);
   const kubeconfig = opened.shop.kubeconfig.replaceAll(API_URL, proxy.url);
   const action = startAction({ ...inputs, kubeconfig }, context.github.url);
   let isOver = false;
-  const signalled = signalWhenServed(scenario, action, weights, () => isOver);
+  const signalled = signalAfterCanaryTraffic(scenario, action, weights, () => isOver);
   const run = await action.done;
   isOver = true;
   await signalled;
@@ -100,13 +105,13 @@ export const live = async (
 export const inScene = async <T>(
   context: Context,
   namespace: string,
-  act: (scene: Scene) => Promise<T>,
+  callback: (scene: Scene) => Promise<T>,
 ): Promise<T> => {
-  const { route, objects } = objectsOf(namespace);
+  const { route, objects } = buildAppObjects(namespace);
   const opened = await openCase(context, { namespace, objects, rps: 20 });
   const weights = await watchWeights(context.kube, route, `${APP}-canary`);
   try {
-    return await act({ opened, weights });
+    return await callback({ opened, weights });
   } finally {
     weights.stop();
     await opened.traffic.end();
@@ -114,6 +119,6 @@ export const inScene = async <T>(
   }
 };
 
-/** A scenario that nobody disturbs: what it writes, and how it ends. */
+/** Runs a scenario without a crash, to record its writes and its outcome. */
 export const rehearse = (context: Context, namespace: string, scenario: Scenario): Promise<Lived> =>
   inScene(context, namespace, (scene) => live(context, scene, scenario, null));

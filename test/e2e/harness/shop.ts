@@ -10,7 +10,7 @@ import { collectionOf, kindName } from './kinds.ts';
 import { type Kube, paths } from './kube.ts';
 import { adminBinding, namespaceObject, serviceAccount } from './objects.ts';
 
-/** What every suite gets. */
+/** The stack, clients and options that every e2e suite receives. */
 export interface Context {
   readonly stack: Stack;
   readonly kube: Kube;
@@ -18,73 +18,79 @@ export interface Context {
   readonly claims: Claims;
   readonly seed: string;
   readonly full: boolean;
-  /** Names of cases to run instead of all, for suites that know their cases by name. */
+  /** The names of the cases to run instead of all, for suites whose cases have names. */
   readonly only: readonly string[];
-  /** The namespaces made so far; the one part of it that changes. Whoever runs the suite clears them away at its end. */
+  /**
+   * The namespaces created so far, and the only mutable part of the context. The runner cleans them up when the suite
+   * ends.
+   */
   readonly opened: Set<string>;
 }
 
-/** A namespace of its own with an identity of its own, so that the audit log tells the cases apart. */
+/**
+ * The example app in one case's namespace. Each case has its own ServiceAccount, so that its requests can be found in
+ * the audit log.
+ */
 export interface Shop {
   readonly namespace: string;
   readonly host: string;
-  /** The identity's name in the audit log. */
+  /** The ServiceAccount's user name in the audit log. */
   readonly user: string;
   readonly kubeconfig: string;
 }
 
-/** A kubeconfig for a ServiceAccount of the namespace, made first. */
+/** Creates a ServiceAccount in the namespace, and returns a kubeconfig for it. */
 export const identityOf = async (context: Context, namespace: string, account: string): Promise<string> => {
   await context.kube.create(paths.serviceAccounts(namespace), serviceAccount(namespace, account));
   return kubeconfigOf(context, namespace, account);
 };
 
-/** Of a ServiceAccount that is there. */
+/** Requests a token for an existing ServiceAccount, and returns a kubeconfig with it. */
 export const kubeconfigOf = async (context: Context, namespace: string, account: string): Promise<string> => {
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 7200 } };
-  const answer = await context.kube.create(`${paths.serviceAccounts(namespace)}/${account}/token`, request);
-  return kubeconfig(context.stack.certificate, textAt(answer, 'status', 'token'), namespace, account);
+  const response = await context.kube.create(`${paths.serviceAccounts(namespace)}/${account}/token`, request);
+  return kubeconfig(context.stack.certificate, textAt(response, 'status', 'token'), namespace, account);
 };
 
-const isReady = (deployment: KubeObject): boolean => {
-  const wanted = numberAt(deployment, 'spec', 'replicas');
+const isDeploymentReady = (deployment: KubeObject): boolean => {
+  const desiredReplicas = numberAt(deployment, 'spec', 'replicas');
   return (
-    numberAt(deployment, 'status', 'readyReplicas') === wanted &&
-    numberAt(deployment, 'status', 'availableReplicas') === wanted &&
-    numberAt(deployment, 'status', 'updatedReplicas') === wanted &&
-    numberAt(deployment, 'status', 'replicas') === wanted
+    numberAt(deployment, 'status', 'readyReplicas') === desiredReplicas &&
+    numberAt(deployment, 'status', 'availableReplicas') === desiredReplicas &&
+    numberAt(deployment, 'status', 'updatedReplicas') === desiredReplicas &&
+    numberAt(deployment, 'status', 'replicas') === desiredReplicas
   );
 };
 
-const isAccepted = (route: KubeObject): boolean =>
+const isRouteAccepted = (route: KubeObject): boolean =>
   listAt(route, 'status', 'parents', 0, 'conditions').some(
     (condition) => textAt(condition, 'type') === 'Accepted' && textAt(condition, 'status') === 'True',
   );
 
-/** Those whose acceptance the data planes of the stack tell. */
-const ACCEPTED_KINDS = ['HTTPRoute', 'GRPCRoute', 'TCPRoute', 'TLSRoute'];
+/** The route kinds for which the stack's data planes report an `Accepted` condition. */
+const KINDS_WITH_ACCEPTED_STATUS = ['HTTPRoute', 'GRPCRoute', 'TCPRoute', 'TLSRoute'];
 
-/** Resolves when Deployments are ready and routes accepted. */
-const settle = async ({ kube }: Context, objects: readonly KubeObject[]): Promise<void> => {
+/** Resolves when the Deployments are ready and the routes are accepted. */
+const waitForObjectsReady = async ({ kube }: Context, objects: readonly KubeObject[]): Promise<void> => {
   for (const object of objects) {
     const { metadata } = object;
     const kind = kindName(object);
     const path = `${collectionOf(kind, metadata.namespace ?? '')}/${metadata.name}`;
-    if (kind === 'Deployment') await kube.until(`${path} ready`, async () => isReady(await kube.get(path)));
-    if (ACCEPTED_KINDS.includes(kind))
-      await kube.until(`${path} accepted`, async () => isAccepted(await kube.get(path)));
+    if (kind === 'Deployment') await kube.until(`${path} ready`, async () => isDeploymentReady(await kube.get(path)));
+    if (KINDS_WITH_ACCEPTED_STATUS.includes(kind))
+      await kube.until(`${path} accepted`, async () => isRouteAccepted(await kube.get(path)));
   }
 };
 
 export interface ShopOptions {
   readonly namespaceLabels?: Readonly<Record<string, string>>;
-  /** By `Kind/name`: the field manager that an object comes from, as a GitOps tool would be. */
+  /** The field manager that creates each object, keyed by `Kind/name`, to imitate a GitOps tool. */
   readonly managers?: Readonly<Record<string, string>>;
-  /** What the API server does about a field that the kind has not. */
+  /** The API server's `fieldValidation` mode for unknown fields. */
   readonly validation?: 'Strict' | 'Warn';
 }
 
-/** Makes the namespace, its objects in order, and an identity that may do everything. */
+/** Creates the namespace, its objects in order, and a ServiceAccount with `cluster-admin`. */
 export const openShop = async (
   context: Context,
   namespace: string,
@@ -101,7 +107,7 @@ export const openShop = async (
   }
   const config = await identityOf(context, namespace, 'release');
   await kube.create(paths.clusterRoleBindings(), adminBinding(namespace, 'release'));
-  await settle(context, objects);
+  await waitForObjectsReady(context, objects);
   const user = `system:serviceaccount:${namespace}:release`;
   return { namespace, host: `${namespace}.example`, user, kubeconfig: config };
 };
@@ -123,7 +129,7 @@ export const GRPC_METRICS = `
   failures: grpc_server_handled_total{namespace="{{namespace}}", pod=~"{{pods}}", grpc_code!="OK"}
 `;
 
-/** The inputs of a short release; a case adds its own or replaces these. */
+/** Builds the inputs for a short release. A case may add to them or override them. */
 export const releaseInputs = (shop: Shop, image: string, deployment: string): Inputs => ({
   image,
   deployment,
@@ -137,20 +143,22 @@ export const releaseInputs = (shop: Shop, image: string, deployment: string): In
   'ready-timeout': '60s',
 });
 
-/** More than the four scrapes that no query of the action looks at less of. */
-const ENOUGH_SAMPLES = 6;
+/** Every query of the action covers at least four scrapes, so this leaves a margin. */
+const MIN_SAMPLES = 6;
 
 /**
- * Resolves when Prometheus has read every pod of the namespace that answers often enough for a rate: the action asks stable
- * first. The samples are counted, because time does not tell: Prometheus takes a change of its targets up to 5 s late, so a
- * pod with the IP of one that is gone is read once, then dropped, then found again.
+ * Resolves when every scraped pod in the namespace has enough samples for a rate, because the action queries stable
+ * first.
+ *
+ * A fixed delay would not work. Prometheus applies target changes up to 5 s late, so a pod that reuses a deleted pod's
+ * IP is scraped once, dropped, and then rediscovered.
  */
 export const untilMeasured = async (shop: Pick<Shop, 'namespace'>, metric = 'http_requests_total'): Promise<void> => {
-  const samples = `min(count_over_time(${metric}{namespace="${shop.namespace}"}[10s]))`;
-  const query = encodeURIComponent(samples);
+  const sampleCountQuery = `min(count_over_time(${metric}{namespace="${shop.namespace}"}[10s]))`;
+  const query = encodeURIComponent(sampleCountQuery);
   for (let tries = 0; tries < 300; tries += 1) {
-    const answer: unknown = await (await fetch(`${PROMETHEUS_URL}/api/v1/query?query=${query}`)).json();
-    if (Number(textAt(answer, 'data', 'result', 0, 'value', 1)) >= ENOUGH_SAMPLES) return;
+    const response: unknown = await (await fetch(`${PROMETHEUS_URL}/api/v1/query?query=${query}`)).json();
+    if (Number(textAt(response, 'data', 'result', 0, 'value', 1)) >= MIN_SAMPLES) return;
     await sleep(200);
   }
   throw new Error(`${metric} of ${shop.namespace} does not show in Prometheus`);

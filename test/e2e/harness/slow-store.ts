@@ -6,11 +6,11 @@ import type { Stack } from '../stack/stack.ts';
 import { textAt } from './json.ts';
 import type { Context, Shop } from './shop.ts';
 
-const LISTEN = 9191;
-export const SLOW_STORE_URL = `http://127.0.0.1:${LISTEN}`;
+const SLOW_PROMETHEUS_PORT = 9191;
+export const SLOW_STORE_URL = `http://127.0.0.1:${SLOW_PROMETHEUS_PORT}`;
 export const SLOW_SCRAPE_SECONDS = 15;
 
-/** A second Prometheus that reads the same pods as seldom as most in production do. */
+/** Starts a second Prometheus that scrapes the same pods every 15 seconds, as is common in production. */
 export const startSlowStore = async ({ processes, folders }: Stack): Promise<void> => {
   const interval = `${SLOW_SCRAPE_SECONDS}s`;
   const discovery = [{ url: `http://127.0.0.1:${PORT.farmMetrics}/targets`, refresh_interval: '1s' }];
@@ -21,18 +21,18 @@ export const startSlowStore = async ({ processes, folders }: Stack): Promise<voi
   processes.start('prometheus-slow', 'prometheus', [
     `--config.file=${file}`,
     `--storage.tsdb.path=${join(folders.data, 'prometheus-slow')}`,
-    `--web.listen-address=127.0.0.1:${LISTEN}`,
+    `--web.listen-address=127.0.0.1:${SLOW_PROMETHEUS_PORT}`,
     '--log.level=warn',
   ]);
   await processes.until('the slow store ready', async () => (await fetch(`${SLOW_STORE_URL}/-/ready`)).ok);
 };
 
-/** Four scrapes of each pod, as a release finds a stable that has run for a while. */
+/** Waits for four scrapes of each pod, so that stable has the history that a real release would find. */
 export const untilSlowlyMeasured = async (context: Context, { namespace }: Pick<Shop, 'namespace'>): Promise<void> => {
   const query = encodeURIComponent(`min(count_over_time(http_requests_total{namespace="${namespace}"}[5m]))`);
   for (let tries = 0; tries < 10 * SLOW_SCRAPE_SECONDS; tries += 1) {
-    const answer: unknown = await (await fetch(`${SLOW_STORE_URL}/api/v1/query?query=${query}`)).json();
-    if (Number(textAt(answer, 'data', 'result', 0, 'value', 1)) >= 4) return;
+    const response: unknown = await (await fetch(`${SLOW_STORE_URL}/api/v1/query?query=${query}`)).json();
+    if (Number(textAt(response, 'data', 'result', 0, 'value', 1)) >= 4) return;
     await sleep(1000);
   }
   context.claims.claim('the slow store reads the pods', false, namespace);

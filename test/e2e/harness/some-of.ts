@@ -1,6 +1,6 @@
 import { randomOf } from '../stack/random.ts';
 
-/** So many of the items, by the seed: the same one chooses the same, and another one others. */
+/** Picks `count` items at random. The same seed always picks the same items. */
 export const someOf = <Item>(items: readonly Item[], count: number, ...seed: readonly string[]): readonly Item[] => {
   const random = randomOf(...seed);
   return items

@@ -1,4 +1,4 @@
-/** NaN when there is nothing, or one that was not measured. */
+/** Returns NaN if the list is empty, or if any value is NaN because it was not measured. */
 export const median = (values: readonly number[]): number => {
   if (values.some(Number.isNaN)) return Number.NaN;
   const sorted = values.toSorted((a, b) => a - b);
@@ -7,6 +7,6 @@ export const median = (values: readonly number[]): number => {
   return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? Number.NaN) + upper) / 2;
 };
 
-/** `median 61 ms, 40 to 90 ms, 20 times`. */
+/** Summarises measurements, for example as `median 61 ms, 40 to 90 ms, 20 times`. */
 export const spread = (values: readonly number[], unit: string): string =>
   `median ${median(values)} ${unit}, ${Math.min(...values)} to ${Math.max(...values)} ${unit}, ${values.length} times`;

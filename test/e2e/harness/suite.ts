@@ -2,17 +2,22 @@ import type { Context } from './shop.ts';
 
 export interface Suite {
   readonly name: string;
-  /** What it shows, in one line. */
+  /** A one-line description of the behaviour that the suite tests. */
   readonly title: string;
-  /** Measures times, or fills the machine, and has it to itself; `full`: only in its full form. */
+  /**
+   * True if the suite must run alone, because it measures times or uses the whole machine. `full` means only with
+   * `--full`.
+   */
   readonly alone: boolean | 'full';
-  /** How many releases it has under way at a time, where it is not alone: for the room that it needs. 1 otherwise. */
+  /** The number of releases that the suite runs at once, for scheduling it next to other suites. The default is 1. */
   readonly releases?: number;
-  /** What `build.sh` has to build for it beside tier 1. */
+  /** The components that `build.sh` must install for this suite, in addition to tier 1. */
   readonly components?: readonly string[];
-  /** Runs Helm 3 and 4, which `real-node/build.sh` installs. */
+  /** Set if the suite runs Helm 3 and 4, which `real-node/build.sh` installs. */
   readonly needsHelm?: true;
-  /** Needs a larger machine than the nightly run has: it is no part of the full form. */
+  /**
+   * Set if the suite needs a larger machine than the nightly run has. It runs only when named, and not with `--full`.
+   */
   readonly isOnlyByName?: true;
   run(context: Context): Promise<void>;
 }

@@ -1,11 +1,11 @@
 import type { Account, Figure } from './claims.ts';
 import { median } from './statistics.ts';
 
-type Of<Kind extends Figure['kind']> = Extract<Figure, { readonly kind: Kind }>;
+type MeasurementOfKind<Kind extends Figure['kind']> = Extract<Figure, { readonly kind: Kind }>;
 
-const HEAD = ['suite', 'claims', 'seconds', 'requests', 'lost', 'share off by', 'medians'] as const;
+const HEADER = ['suite', 'claims', 'seconds', 'requests', 'lost', 'share off by', 'medians'] as const;
 
-const latencyText = (figures: readonly Of<'latency'>[]): string => {
+const formatMedianLatencies = (figures: readonly MeasurementOfKind<'latency'>[]): string => {
   const names = [...new Set(figures.map(({ what }) => what))];
   return names
     .map((name) => {
@@ -15,10 +15,10 @@ const latencyText = (figures: readonly Of<'latency'>[]): string => {
     .join(', ');
 };
 
-const rowOf = ({ suite, passed, failed, seconds, figures }: Account): readonly string[] => {
-  const requests = figures.filter((figure): figure is Of<'requests'> => figure.kind === 'requests');
-  const shares = figures.filter((figure): figure is Of<'share-error'> => figure.kind === 'share-error');
-  const latencies = figures.filter((figure): figure is Of<'latency'> => figure.kind === 'latency');
+const buildSuiteRow = ({ suite, passed, failed, seconds, figures }: Account): readonly string[] => {
+  const requests = figures.filter((figure): figure is MeasurementOfKind<'requests'> => figure.kind === 'requests');
+  const shares = figures.filter((figure): figure is MeasurementOfKind<'share-error'> => figure.kind === 'share-error');
+  const latencies = figures.filter((figure): figure is MeasurementOfKind<'latency'> => figure.kind === 'latency');
   return [
     suite,
     failed === 0 ? `${passed}` : `${passed}, ${failed} FAILED`,
@@ -26,19 +26,19 @@ const rowOf = ({ suite, passed, failed, seconds, figures }: Account): readonly s
     requests.length === 0 ? '' : `${requests.reduce((sum, { sent }) => sum + sent, 0)}`,
     requests.length === 0 ? '' : `${requests.reduce((sum, { lost }) => sum + lost, 0)}`,
     shares.length === 0 ? '' : `≤ ${(Math.max(...shares.map(({ value }) => value)) * 100).toFixed(1)} points`,
-    latencyText(latencies),
+    formatMedianLatencies(latencies),
   ];
 };
 
-/** Rows under a head, as a Markdown table that is also readable as it is. */
+/** Formats a header and rows as a Markdown table, with padded columns so that it is also readable as plain text. */
 export const aligned = (rows: readonly (readonly string[])[]): string => {
   const [first = []] = rows;
   const widths = first.map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)));
-  const lineOf = (row: readonly string[]): string =>
+  const formatRow = (row: readonly string[]): string =>
     `| ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join(' | ')} |`;
-  const [head = '', ...body] = rows.map(lineOf);
+  const [head = '', ...body] = rows.map(formatRow);
   return [head, `| ${widths.map((width) => '-'.repeat(width)).join(' | ')} |`, ...body].join('\n');
 };
 
-/** One row for each suite. */
-export const table = (accounts: readonly Account[]): string => aligned([HEAD, ...accounts.map(rowOf)]);
+/** Formats the final summary table, with one row for each suite. */
+export const table = (results: readonly Account[]): string => aligned([HEADER, ...results.map(buildSuiteRow)]);

@@ -6,17 +6,17 @@ import type { LoadReport } from '../stack/tally.ts';
 
 export interface Answered {
   readonly version: string;
-  /** 0: a connection error. */
+  /** The HTTP status, or 0 for a connection error. */
   readonly code: number;
-  /** Epoch ms. */
+  /** The time at which the request was sent, in epoch ms. */
   readonly sentAt: number;
   readonly endedAt: number;
 }
 
 export interface Traffic {
-  /** Everything so far, in order of the answers. */
+  /** All responses so far, in order of arrival. */
   readonly answers: readonly Answered[];
-  /** Ends the load. */
+  /** Stops the load, and resolves with its report. */
   end(): Promise<LoadReport>;
 }
 
@@ -29,34 +29,36 @@ export interface TrafficShape {
 export type Headers = Readonly<Record<string, string>>;
 
 export const httpSender = (host: string, path = '/', headers: Headers = {}): Sender =>
-  createHttpSender({ url: GATEWAY_URL, host, path, headers, method: 'POST' }); // A proxy would repeat a GET and hide a loss.
+  createHttpSender({ url: GATEWAY_URL, host, path, headers, method: 'POST' }); // A proxy would retry a GET, which hides a lost request.
 
-/** A new TCP connection for each request, to a port of the gateway that knows no hosts. */
+/** Creates a sender that opens a new TCP connection for each request, to a gateway port without host routing. */
 export const tcpSender = (port: number): Sender =>
   createHttpSender({ url: `http://127.0.0.1:${port}`, host: 'tcp.example', method: 'POST', isFresh: true });
 
-/** The same by TLS: the host is the name that the client asks for. */
+/** Creates a sender that opens a new TLS connection for each request, with the host as its SNI name. */
 export const tlsSender = (host: string, port: number): Sender =>
   createHttpSender({ url: `https://127.0.0.1:${port}`, host, method: 'POST', isFresh: true });
 
 export const grpcSender = (host: string, headers: Headers = {}): Sender =>
   createGrpcSender({ url: GATEWAY_URL, host, headers });
 
-/** Resolves when twenty requests in a row were answered well: a route is accepted a moment before its endpoints are known. */
+/**
+ * Resolves after 20 successful requests in a row. A route is accepted slightly before the gateway knows its endpoints.
+ */
 export const untilServed = async (sender: Sender): Promise<void> => {
   const deadline = Date.now() + 30_000;
-  for (let inRow = 0; inRow < 20; ) {
+  for (let consecutiveSuccesses = 0; consecutiveSuccesses < 20; ) {
     const code = await sender.send().then(
       (reply) => (reply.version === 'none' ? 0 : reply.code),
       () => 0,
     );
-    inRow = code === 200 ? inRow + 1 : 0;
+    consecutiveSuccesses = code === 200 ? consecutiveSuccesses + 1 : 0;
     if (Date.now() > deadline) throw new Error('the shop does not answer its users');
     await sleep(code === 200 ? 5 : 100);
   }
 };
 
-/** Users, from now until `end`. */
+/** Starts simulated user traffic, which runs until `end` is called. */
 export const startTraffic = ({ sender, rps, seed }: TrafficShape): Traffic => {
   const answers: Answered[] = [];
   const load = startLoad({
@@ -81,37 +83,45 @@ export const startTraffic = ({ sender, rps, seed }: TrafficShape): Traffic => {
   };
 };
 
-/** Requests that a user sent and got no good answer to, whoever's fault it was. */
+/** Counts the user requests that got no successful response, whatever the cause. */
 export const lost = (report: LoadReport): number => report.non2xx + report.connectionErrors + report.notSent;
 
-const timeOf = (ms: number): string => new Date(performance.timeOrigin + ms).toISOString();
+const formatTimestamp = (ms: number): string => new Date(performance.timeOrigin + ms).toISOString();
 
-const failuresText = ({ failures }: LoadReport): string =>
+const formatFailedRequests = ({ failures }: LoadReport): string =>
   failures
-    .map(({ version, code, sentAt, endedAt }) => ` | ${code} of ${version}, ${timeOf(sentAt)} to ${timeOf(endedAt)}`)
+    .map(
+      ({ version, code, sentAt, endedAt }) =>
+        ` | ${code} of ${version}, ${formatTimestamp(sentAt)} to ${formatTimestamp(endedAt)}`,
+    )
     .join('');
 
 export const lostText = (report: LoadReport): string =>
-  `${lost(report)} of ${report.sent} ${JSON.stringify({ ...report.statuses, ...report.errorCodes })}, p99 ${report.p99Ms} ms, generator late by ≤ ${report.maxLateMs} ms${failuresText(report)}`;
+  `${lost(report)} of ${report.sent} ${JSON.stringify({ ...report.statuses, ...report.errorCodes })}, p99 ${report.p99Ms} ms, generator late by ≤ ${report.maxLateMs} ms${formatFailedRequests(report)}`;
 
-/** The answers to requests sent since a moment that were no good, but for those of a version that is meant to fail. */
-export const lostSince = (answers: readonly Answered[], from: number, except: string): readonly Answered[] =>
-  answers.filter(({ sentAt, code, version }) => sentAt >= from && version !== except && (code < 200 || code > 299));
+/** Lists the failed requests sent since a time, except those served by the deliberately bad version. */
+export const lostSince = (responses: readonly Answered[], from: number, badVersion: string): readonly Answered[] =>
+  responses.filter(
+    ({ sentAt, code, version }) => sentAt >= from && version !== badVersion && (code < 200 || code > 299),
+  );
 
 export interface Share {
   readonly requests: number;
-  /** 0 to 1; NaN without requests. */
+  /** The share from 0 to 1, or NaN if there were no requests. */
   readonly share: number;
 }
 
-/** The share of a version among the requests sent in a span, epoch ms. */
-export const shareOf = (answers: readonly Answered[], version: string, from: number, to: number): Share => {
-  const inside = answers.filter(({ sentAt }) => sentAt >= from && sentAt < to);
-  const hits = inside.filter((answer) => answer.version === version).length;
-  return { requests: inside.length, share: hits / inside.length };
+/** Measures a version's share of the requests sent between two times, in epoch ms. */
+export const shareOf = (responses: readonly Answered[], version: string, from: number, to: number): Share => {
+  const responsesInSpan = responses.filter(({ sentAt }) => sentAt >= from && sentAt < to);
+  const hits = responsesInSpan.filter((response) => response.version === version).length;
+  return { requests: responsesInSpan.length, share: hits / responsesInSpan.length };
 };
 
-/** Whether an observed share fits: within the larger of 3 points and 4 standard errors. */
+/**
+ * True if an observed share is within 3 percentage points or 4 standard errors of the expected one, whichever is
+ * larger.
+ */
 export const fits = ({ requests, share }: Share, expected: number): boolean => {
   const standardError = Math.sqrt((expected * (1 - expected)) / requests);
   return requests > 0 && Math.abs(share - expected) <= Math.max(0.03, 4 * standardError);

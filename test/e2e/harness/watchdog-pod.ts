@@ -10,47 +10,48 @@ import { paths } from './kube.ts';
 import { serviceAccount } from './objects.ts';
 import type { Context, Shop } from './shop.ts';
 
-// The stack has no kubelet, so the watchdog's container runs here as a process. It gets what a kubelet provides and no more:
-// the ServiceAccount's files at their usual path, the API server's address, and only `sh`, `sleep` and `kubectl` on its PATH.
-// kwok reports the pod as ready without running its probe; test/e2e/real-node runs the real pod.
+// The stack has no kubelet, so the watchdog's container runs here as a process. It gets only the things that a kubelet
+// provides: the ServiceAccount's files at their usual path, the API server's address, and `sh`, `sleep` and `kubectl`
+// on its PATH. kwok reports the pod as ready without running its probe; test/e2e/real-node runs the real pod.
 
 export const ACCOUNT = 'watchdog';
-/** Nobody pulls it. */
-const IMAGE = `registry.example/kubectl@sha256:${'0'.repeat(64)}`;
-/** The least that `watchdog-after` may be. */
+/** This image is never pulled. */
+const WATCHDOG_IMAGE = `registry.example/kubectl@sha256:${'0'.repeat(64)}`;
+/** The minimum value of `watchdog-after`. */
 export const AFTER_SECONDS = 30;
 
 export const watchdogInputs: Inputs = {
-  'watchdog-image': IMAGE,
+  'watchdog-image': WATCHDOG_IMAGE,
   'watchdog-service-account': ACCOUNT,
   'watchdog-after': `${AFTER_SECONDS}s`,
 };
 
 export const watchdogUser = ({ namespace }: Shop): string => `system:serviceaccount:${namespace}:${ACCOUNT}`;
 
-/** The watchdog's Role and RoleBinding as `plan` printed them; null when it printed none. */
-const roleIn = (plan: ActionRun): string | null => {
+/** Returns the watchdog's Role and RoleBinding as `plan` printed them, or null if it printed none. */
+const findWatchdogRoleYaml = (plan: ActionRun): string | null => {
   const blocks = [...plan.summary.matchAll(/```ya?ml\n([\s\S]*?)```/g)].map(([, block]) => block ?? '');
-  const isOfWatchdog = (block: string): boolean =>
+  const bindsWatchdogAccount = (block: string): boolean =>
     parseAllDocuments(block).some(
-      (one) => textAt(one.toJS(), 'kind') === 'RoleBinding' && textAt(one.toJS(), 'subjects', 0, 'name') === ACCOUNT,
+      (document) =>
+        textAt(document.toJS(), 'kind') === 'RoleBinding' && textAt(document.toJS(), 'subjects', 0, 'name') === ACCOUNT,
     );
-  return blocks.find(isOfWatchdog) ?? null;
+  return blocks.find(bindsWatchdogAccount) ?? null;
 };
 
-/** What a user does before the first rollout with a watchdog: makes the account, asks for the plan, applies its Role. */
+/** Prepares the watchdog as a user would: creates its ServiceAccount, runs `plan`, and applies the printed Role. */
 export const allowWatchdog = async (context: Context, shop: Shop, inputs: Inputs): Promise<string> => {
   const { kube, stack, github } = context;
   await kube.create(paths.serviceAccounts(shop.namespace), serviceAccount(shop.namespace, ACCOUNT));
   const plan = await startAction({ ...inputs, ...watchdogInputs, command: 'plan' }, github.url).done;
-  const role = roleIn(plan);
+  const role = findWatchdogRoleYaml(plan);
   if (role === null) throw new Error(`plan prints no Role for the watchdog: ${tailOf(plan)}`);
   await stack.kubectl(['apply', '-f', '-'], role);
   return role;
 };
 
-/** `$(NAME)` of a variable that is set, and `$$`, as Kubernetes replaces them in commands, arguments and variables. */
-const expand = (text: string, env: Readonly<Record<string, string>>): string =>
+/** Expands `$(NAME)` for defined variables, and `$$`, as Kubernetes does in `command`, `args` and `env`. */
+const expandEnvReferences = (text: string, env: Readonly<Record<string, string>>): string =>
   text.replace(/\$(?:\$|\(([^)]*)\))/g, (whole, name: string | undefined) =>
     name === undefined ? '$' : (env[name] ?? whole),
   );
@@ -58,56 +59,59 @@ const expand = (text: string, env: Readonly<Record<string, string>>): string =>
 interface Container {
   readonly words: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Where the container may write. */
+  /** The container's volume mount paths, where it may write. */
   readonly mounts: readonly string[];
 }
 
-const containerOf = (pod: unknown): Container => {
+const readContainerSpec = (pod: unknown): Container => {
   const [container] = listAt(pod, 'spec', 'containers');
   const env: Record<string, string> = {};
   for (const variable of listAt(container, 'env'))
-    env[textAt(variable, 'name')] = expand(textAt(variable, 'value'), env);
+    env[textAt(variable, 'name')] = expandEnvReferences(textAt(variable, 'value'), env);
   const words = [...listAt(container, 'command'), ...listAt(container, 'args')].map((word) =>
-    expand(String(word), env),
+    expandEnvReferences(String(word), env),
   );
   return { words, env, mounts: listAt(container, 'volumeMounts').map((mount) => textAt(mount, 'mountPath')) };
 };
 
 export interface WatchdogPod {
-  /** As the Job has it. */
+  /** The Job's pod template. */
   readonly template: unknown;
   log(): string;
-  /** Its exit code, once it ended; null before. */
+  /** Returns the container's exit code, or null while it is running. */
   ended(): number | null;
   kill(): void;
 }
 
-/** The files of the pod's ServiceAccount, as the kubelet would mount them. */
-const writeAccount = async (
+/** Writes the token, CA certificate and namespace of the pod's ServiceAccount, as the kubelet would mount them. */
+const writeServiceAccountFiles = async (
   { kube, stack }: Context,
   folder: string,
   namespace: string,
   account: string,
 ): Promise<void> => {
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 7200 } };
-  const answer = await kube.create(`${paths.serviceAccounts(namespace)}/${account}/token`, request);
-  const files = { token: textAt(answer, 'status', 'token'), 'ca.crt': stack.certificate, namespace };
+  const response = await kube.create(`${paths.serviceAccounts(namespace)}/${account}/token`, request);
+  const files = { token: textAt(response, 'status', 'token'), 'ca.crt': stack.certificate, namespace };
   fs.mkdirSync(folder);
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, name), text, { mode: 0o600 });
 };
 
-/** The programs that docs/operate/watchdog.md asks of the image. */
-const writeImage = (folder: string): void => {
+/** Links the programs that the watchdog's image must contain, according to docs/operate/watchdog.md. */
+const linkImagePrograms = (folder: string): void => {
   fs.mkdirSync(folder);
   for (const path of ['/bin/sh', '/bin/sleep', join(BIN, 'kubectl')])
     fs.symlinkSync(path, join(folder, basename(path)));
 };
 
-/** Run in a mount namespace of its own, with the account's folder, the container's PATH and the container's command. */
-const KUBELET = `mount -t tmpfs tmpfs /var/run && mkdir -p /var/run/secrets/kubernetes.io &&
+/**
+ * Runs in its own mount namespace. Its arguments are the ServiceAccount folder, the container's PATH and the
+ * container's command.
+ */
+const CONTAINER_START_SCRIPT = `mount -t tmpfs tmpfs /var/run && mkdir -p /var/run/secrets/kubernetes.io &&
   ln -s "$1" /var/run/secrets/kubernetes.io/serviceaccount && export PATH="$2" && shift 2 && exec "$@"`;
 
-const jobPath = (namespace: string, deployment: string): string =>
+const getWatchdogJobPath = (namespace: string, deployment: string): string =>
   `${paths.jobs(namespace)}/${deployment}-canary-watchdog`;
 
 export const watchdogJob = async (
@@ -115,29 +119,32 @@ export const watchdogJob = async (
   namespace: string,
   deployment: string,
 ): Promise<KubeObject | null> => {
-  const { status, body } = await kube.call('GET', jobPath(namespace, deployment));
+  const { status, body } = await kube.call('GET', getWatchdogJobPath(namespace, deployment));
   return status === 200 ? (body as KubeObject) : null;
 };
 
-/** Runs what the Job's pod would run: its command, arguments and variables, and nothing of this process' own. */
+/**
+ * Runs the watchdog Job's container as a local process, with its command, arguments and variables. It does not inherit
+ * this process's environment.
+ */
 export const startWatchdogPod = async (
   context: Context,
   namespace: string,
   deployment: string,
 ): Promise<WatchdogPod> => {
-  const job = await context.kube.get(jobPath(namespace, deployment));
+  const job = await context.kube.get(getWatchdogJobPath(namespace, deployment));
   const template = at(job, 'spec', 'template');
-  const { words, env, mounts } = containerOf(template);
+  const { words, env, mounts } = readContainerSpec(template);
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-watchdog-'));
   const [account, image] = [join(folder, 'account'), join(folder, 'bin')];
-  await writeAccount(context, account, namespace, textAt(template, 'spec', 'serviceAccountName'));
-  writeImage(image);
-  const mounted = ([name, value]: readonly [string, string]) => [name, mounts.includes(value) ? folder : value];
-  const child = spawn('unshare', ['--mount', 'sh', '-c', KUBELET, 'kubelet', account, image, ...words], {
+  await writeServiceAccountFiles(context, account, namespace, textAt(template, 'spec', 'serviceAccountName'));
+  linkImagePrograms(image);
+  const remapMountPath = ([name, value]: readonly [string, string]) => [name, mounts.includes(value) ? folder : value];
+  const child = spawn('unshare', ['--mount', 'sh', '-c', CONTAINER_START_SCRIPT, 'kubelet', account, image, ...words], {
     cwd: '/',
     detached: true,
     env: {
-      ...Object.fromEntries(Object.entries(env).map(mounted)),
+      ...Object.fromEntries(Object.entries(env).map(remapMountPath)),
       PATH: process.env['PATH'],
       KUBERNETES_SERVICE_HOST: '127.0.0.1',
       KUBERNETES_SERVICE_PORT: String(PORT.api),
@@ -157,12 +164,12 @@ export const startWatchdogPod = async (
     template,
     log: () => log,
     ended: () => code,
-    // The group: its sleep and its kubectl too.
+    // Kills the process group, which includes `sleep` and `kubectl`.
     kill: () => void (child.pid !== undefined && code === null && process.kill(-child.pid, 'SIGKILL')),
   };
 };
 
-/** Why a namespace that enforces the restricted profile would refuse the pod; null: it takes it. */
+/** Returns the reason why the `restricted` Pod Security Standard rejects the pod, or null if the pod is admitted. */
 export const restrictedProblem = async ({ kube }: Context, pod: WatchdogPod): Promise<string | null> => {
   const namespace = 'watchdog-restricted';
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
@@ -173,9 +180,9 @@ export const restrictedProblem = async ({ kube }: Context, pod: WatchdogPod): Pr
   });
   await kube.call('POST', paths.serviceAccounts(namespace), serviceAccount(namespace, ACCOUNT));
   const body = { apiVersion: 'v1', kind: 'Pod', ...Object(pod.template), metadata: { name: 'watchdog', namespace } };
-  const answer = await kube.call('POST', `${paths.pods(namespace)}?dryRun=All`, body);
-  return answer.status === 201 ? null : `${answer.status} ${textAt(answer.body, 'message')}`;
+  const response = await kube.call('POST', `${paths.pods(namespace)}?dryRun=All`, body);
+  return response.status === 201 ? null : `${response.status} ${textAt(response.body, 'message')}`;
 };
 
-/** For a claim that fails. */
+/** Formats the pod's exit code and log, for the message of a failed assertion. */
 export const podText = (pod: WatchdogPod): string => stringify({ ended: pod.ended(), log: pod.log() });

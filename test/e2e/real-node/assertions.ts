@@ -6,10 +6,10 @@ import type { Release, Scene } from './scene.ts';
 export const failedOf = (samples: readonly Sample[]): readonly Sample[] =>
   samples.filter(({ result }) => result !== '200');
 
-/** As in `44 of 2400 (timeout: 40, 502: 4)`. */
+/** Summarises the failed requests, for example as `44 of 2400 (timeout: 40, 502: 4)`. */
 export const failuresText = (samples: readonly Sample[]): string => {
   const failed = failedOf(samples);
-  const kinds = [...Map.groupBy(failed, ({ result }) => result)].map(([result, all]) => `${result}: ${all.length}`);
+  const kinds = [...Map.groupBy(failed, ({ result }) => result)].map(([result, group]) => `${result}: ${group.length}`);
   return `${failed.length} of ${samples.length}${kinds.length === 0 ? '' : ` (${kinds.join(', ')})`}`;
 };
 
@@ -18,7 +18,7 @@ export const outcomeOf = ({ run: { outputs } }: Release): string =>
 
 export const stepsOf = ({ run }: Release): number => listAt(run.result, 'steps').length;
 
-/** `result.harm` of the report; null where it has no count. */
+/** Returns a count from the `result.harm` output, or null if the output does not have it. */
 export const harmOf = (
   { run }: Release,
   field: 'canaryFailures' | 'canaryRequests' | 'canaryUnanswered',
@@ -27,7 +27,7 @@ export const harmOf = (
   return typeof count === 'number' ? count : null;
 };
 
-/** The report gives its count of failed requests as a lower bound. */
+/** True if the report gives its count of failed requests as a lower bound. */
 export const isLowerBound = ({ run }: Release): boolean => at(run.result, 'harm', 'isLowerBound') === true;
 
 export const assertOutcome = ({ claim }: Scene, release: Release, expected: string): void => {
@@ -42,12 +42,12 @@ export const assertOutcome = ({ claim }: Scene, release: Release, expected: stri
 export const assertRolledBack = (
   scene: Scene,
   release: Release,
-  mostSteps: number,
+  maxSteps: number,
   reasonCode = 'metric-failed',
 ): void => {
   assertOutcome(scene, release, `rolled-back, ${reasonCode}`);
   const steps = stepsOf(release);
-  scene.claim(`${release.label} gets no further than step ${mostSteps}`, steps <= mostSteps, `step ${steps}`);
+  scene.claim(`${release.label} gets no further than step ${maxSteps}`, steps <= maxSteps, `step ${steps}`);
 };
 
 export const assertNoFailures = ({ claim }: Scene, { label, samples }: Release): void =>
@@ -57,31 +57,43 @@ export const assertNoFailures = ({ claim }: Scene, { label, samples }: Release):
     failuresText(samples),
   );
 
-/** The count equals the clients' own, or is marked as a lower bound and is one above 0. */
+/**
+ * Asserts that the report counts as many failed requests as the clients did. A count that is marked as a lower bound
+ * may be smaller, but not 0.
+ */
 export const assertTrueHarm = ({ claim }: Scene, release: Release): void => {
-  const [reported, seen] = [harmOf(release, 'canaryFailures'), failedOf(release.samples).length];
-  const isTrue = reported !== null && (isLowerBound(release) ? reported > 0 && reported <= seen : reported === seen);
-  const text = `report: ${isLowerBound(release) ? 'at least ' : ''}${reported}, clients: ${seen}`;
-  claim(`the failed-request count of ${release.label} is true`, seen > 0 && isTrue, text);
+  const [reported, observed] = [harmOf(release, 'canaryFailures'), failedOf(release.samples).length];
+  const isAccurate =
+    reported !== null && (isLowerBound(release) ? reported > 0 && reported <= observed : reported === observed);
+  const text = `report: ${isLowerBound(release) ? 'at least ' : ''}${reported}, clients: ${observed}`;
+  claim(`the failed-request count of ${release.label} is true`, observed > 0 && isAccurate, text);
 };
 
 /** Requests that hang are in none of the pods' counters, so the report estimates them from the weight. */
 export const assertEstimatedHarm = ({ claim }: Scene, release: Release): void => {
-  const [estimate, seen] = [harmOf(release, 'canaryUnanswered'), failedOf(release.samples).length];
-  const isNear = estimate !== null && seen > 0 && Math.abs(estimate - seen) <= seen / 4;
-  claim('the estimate of unanswered requests is within 25%', isNear, `report: about ${estimate}, clients: ${seen}`);
+  const [estimate, observed] = [harmOf(release, 'canaryUnanswered'), failedOf(release.samples).length];
+  const isNear = estimate !== null && observed > 0 && Math.abs(estimate - observed) <= observed / 4;
+  claim('the estimate of unanswered requests is within 25%', isNear, `report: about ${estimate}, clients: ${observed}`);
 };
 
-/** The namespace contains the case's name, so it is no match. */
-export const assertReports = ({ claim }: Scene, { run }: Release, what: string, pattern: RegExp): void => {
+/**
+ * Asserts that the job summary matches a pattern. The namespace is removed first, because it contains the case's name
+ * and could match.
+ */
+export const assertReports = ({ claim }: Scene, { run }: Release, description: string, pattern: RegExp): void => {
   const match = pattern.exec(run.summary.replaceAll(/canary-e2e[\w-]*/g, ''));
-  claim(`the report ${what}`, match !== null, match?.[0] ?? `no match for ${pattern}`);
+  claim(`the report ${description}`, match !== null, match?.[0] ?? `no match for ${pattern}`);
 };
 
-export const assertAllOn = ({ claim }: Scene, what: string, samples: readonly Sample[], version: string): void => {
+export const assertAllOn = (
+  { claim }: Scene,
+  description: string,
+  samples: readonly Sample[],
+  version: string,
+): void => {
   const others = samples.filter((sample) => sample.version !== version || sample.result !== '200');
   claim(
-    what,
+    description,
     samples.length > 0 && others.length === 0,
     `${samples.length - others.length} of ${samples.length} answered by ${version}`,
   );

@@ -14,11 +14,11 @@ export const kubectl = (args: readonly string[], input = ''): Promise<string> =>
     const child = execFile(join(BIN, 'kubectl'), args, { maxBuffer: 64 << 20 }, (error, output) =>
       error === null ? resolve(output) : reject(error),
     );
-    // kubectl may exit without reading its input; its exit code tells.
+    // kubectl may exit without reading its input. Its exit code reports any failure.
     child.stdin?.on('error', () => undefined).end(input);
   });
 
-/** A file of manifests/ with its `${name}` filled in. */
+/** Reads a file from manifests/, and fills in its `${name}` placeholders. */
 export const manifest = (file: string, values: Readonly<Record<string, string | number>>): string =>
   fs
     .readFileSync(join(import.meta.dirname, 'manifests', file), 'utf8')
@@ -27,29 +27,29 @@ export const manifest = (file: string, values: Readonly<Record<string, string | 
       return String(values[name]);
     });
 
-export const until = async (what: string, limitMs: number, holds: () => Promise<boolean>): Promise<void> => {
-  const deadline = Date.now() + limitMs;
-  while (!(await holds())) {
-    if (Date.now() > deadline) throw new Error(`timed out after ${limitMs / 1000} s waiting for ${what}`);
+export const until = async (description: string, timeoutMs: number, check: () => Promise<boolean>): Promise<void> => {
+  const deadline = Date.now() + timeoutMs;
+  while (!(await check())) {
+    if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1000} s waiting for ${description}`);
     await sleep(2_000);
   }
 };
 
-const platform = (images: Images): string =>
+const renderPlatformManifest = (images: Images): string =>
   manifest('platform.yaml', { traefik: images.byDigest('traefik'), prometheus: images.byDigest('prometheus') });
 
-/** Leaves Gateway API CRDs alone that the cluster already has. */
+/** Installs Traefik and Prometheus. The Gateway API CRDs are installed only if the cluster does not have them. */
 export const installPlatform = async (images: Images): Promise<void> => {
   const crd = await kubectl(['get', 'crd', 'httproutes.gateway.networking.k8s.io', '--ignore-not-found']);
   if (crd === '') {
     await kubectl(['apply', '--server-side', '-f', manifests('gatewayapi')]);
     await kubectl(['wait', '--for=condition=Established', 'crd', '--all']);
   }
-  await kubectl(['apply', '-f', '-'], platform(images));
+  await kubectl(['apply', '-f', '-'], renderPlatformManifest(images));
   for (const name of ['traefik', 'prometheus'])
     await kubectl(['-n', PLATFORM, 'rollout', 'status', `deployment/${name}`, '--timeout=5m']);
 };
 
 export const removePlatform = async (images: Images): Promise<void> => {
-  await kubectl(['delete', '--wait=false', '-f', '-'], platform(images));
+  await kubectl(['delete', '--wait=false', '-f', '-'], renderPlatformManifest(images));
 };

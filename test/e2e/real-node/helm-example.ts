@@ -1,4 +1,5 @@
-// The README's Helm step with the chart of examples/helm, after an incident on stable: a good and a bad release, twice in a row.
+// Runs the README's Helm step with the chart in examples/helm, after an incident on stable. A bad and a good release
+// are run twice in a row.
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,12 +16,15 @@ import type { Release, Scene } from './scene.ts';
 const ROOT = join(import.meta.dirname, '../../..');
 const HELM_FOLDER = join(BIN, 'real-node/helm4');
 const INCIDENT_SECONDS = 60;
-/** The most that a total failure may cost with the quick start's steps at 12 requests/s. */
+/**
+ * The maximum number of failed requests from a version that fails them all, with the quick start's steps at 12
+ * requests/s.
+ */
 const MAX_FAILED_REQUESTS = 25;
 /** The app reports its tag and the chart's page size as its version. */
 const BAD_VERSION = 'fail100+20';
 
-/** The example's chart, with this cluster's Gateway, and commands that the test image has. */
+/** Copies the example's chart, and adapts it to this cluster's Gateway and to the commands that the test image has. */
 const buildWorkspace = (namespace: string, images: Images): Readonly<Record<string, string>> => {
   const example = join(ROOT, 'examples/helm');
   const adapt = (text: string): string =>
@@ -37,13 +41,13 @@ const buildWorkspace = (namespace: string, images: Images): Readonly<Record<stri
   return { ...Object.fromEntries(chart), 'production.yaml': `image: { repository: "${repository}" }\n` };
 };
 
-/** The `helm` input as the README has it. */
+/** Reads the `helm` input from the README, and fills in the image tag. */
 const readHelmInput = (tag: string): string => {
   const [, line = ''] = /^ {2}helm: (upgrade .*)$/m.exec(fs.readFileSync(join(ROOT, 'README.md'), 'utf8')) ?? [];
   return line.replace(/\$\{\{ github\.sha \}\}/, tag);
 };
 
-const install = async (namespace: string, images: Images): Promise<void> => {
+const installExampleChart = async (namespace: string, images: Images): Promise<void> => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-example-'));
   for (const [name, text] of Object.entries(buildWorkspace(namespace, images))) {
     fs.mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -70,7 +74,7 @@ const causeIncident = async (scene: Scene): Promise<void> => {
   scene.claim('stable has an incident', failedOf(samples).length > 100, failuresText(samples));
 };
 
-const play = async (scene: Scene): Promise<void> => {
+const runHelmExampleCase = async (scene: Scene): Promise<void> => {
   const release = (label: string, tag: string, interval: string): Promise<Release> => {
     const inputs = { image: '', helm: readHelmInput(tag), interval };
     return scene.finish(
@@ -111,6 +115,6 @@ export const HELM_EXAMPLE_CASE: Case = {
   app: 'express',
   isShort: true,
   loads: [{ rps: 12 }],
-  deploy: install,
-  play,
+  deploy: installExampleChart,
+  play: runHelmExampleCase,
 };

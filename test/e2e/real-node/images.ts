@@ -6,11 +6,11 @@ import { BIN } from '../stack/settings.ts';
 
 const OCI = 'application/vnd.oci.image';
 
-interface Image {
-  /** On top of `base`; steps of build.sh. */
+interface ImageRecipe {
+  /** The layers on top of `base`, named after the steps of build.sh. */
   readonly layers: readonly string[];
   readonly command: readonly string[];
-  /** A tag is the container's VERSION and its FAULT. The apps know no fault `v1` or `v2`. */
+  /** Each tag sets the container's VERSION and FAULT variables. `v1` and `v2` name no fault, so they are healthy. */
   readonly tags: readonly string[];
 }
 
@@ -49,11 +49,11 @@ const IMAGES = {
     tags: ['v1', 'v2', 'hang', 'fail-pay'],
   },
   spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
-} as const satisfies Readonly<Record<string, Image>>;
+} as const satisfies Readonly<Record<string, ImageRecipe>>;
 
 export type ImageName = keyof typeof IMAGES;
 
-/** What every run needs beside its apps. */
+/** The images that every run needs in addition to its apps. */
 export const PLATFORM_IMAGES: readonly ImageName[] = ['pause', 'kubectl', 'traefik', 'prometheus', 'client', 'queue'];
 
 export const layersOf = (names: readonly ImageName[]): readonly string[] => [
@@ -66,44 +66,56 @@ interface Descriptor {
   readonly size: number;
 }
 
-const digestOf = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+const computeDigest = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
-const send = async (url: URL, options: RequestInit): Promise<Response> => {
+const fetchOrThrow = async (url: URL, options: RequestInit): Promise<Response> => {
   const response = await fetch(url, options);
   if (!response.ok) throw new Error(`${options.method} ${url}: ${response.status} ${await response.text()}`);
   return response;
 };
 
-/** A monolithic upload: https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md#post-then-put */
+/**
+ * Pushes a blob with a monolithic upload:
+ * https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md#post-then-put
+ */
 const pushBlob = async (repository: URL, body: Buffer<ArrayBuffer>, mediaType: string): Promise<Descriptor> => {
-  const digest = digestOf(body);
+  const digest = computeDigest(body);
   if (!(await fetch(new URL(`blobs/${digest}`, repository), { method: 'HEAD' })).ok) {
-    const session = await send(new URL('blobs/uploads/', repository), { method: 'POST' });
+    const session = await fetchOrThrow(new URL('blobs/uploads/', repository), { method: 'POST' });
     const upload = new URL(session.headers.get('location') ?? '', repository);
     upload.searchParams.set('digest', digest);
-    await send(upload, { method: 'PUT', body, headers: { 'content-type': 'application/octet-stream' } });
+    await fetchOrThrow(upload, { method: 'PUT', body, headers: { 'content-type': 'application/octet-stream' } });
   }
   return { mediaType, digest, size: body.length };
 };
 
-const pushTag = async (repository: URL, image: Image, layers: readonly Descriptor[], tag: string): Promise<string> => {
+const pushTag = async (
+  repository: URL,
+  image: ImageRecipe,
+  layers: readonly Descriptor[],
+  tag: string,
+): Promise<string> => {
   const env = ['PATH=/usr/local/bin:/usr/bin:/bin', `VERSION=${tag}`, `FAULT=${tag}`];
-  const description = {
+  const imageConfig = {
     architecture: 'amd64',
     os: 'linux',
     config: { Cmd: image.command, WorkingDir: '/app', Env: env },
     rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
   };
-  const config = await pushBlob(repository, Buffer.from(JSON.stringify(description)), `${OCI}.config.v1+json`);
+  const config = await pushBlob(repository, Buffer.from(JSON.stringify(imageConfig)), `${OCI}.config.v1+json`);
   const mediaType = `${OCI}.manifest.v1+json`;
   const body = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, config, layers }));
-  await send(new URL(`manifests/${tag}`, repository), { method: 'PUT', body, headers: { 'content-type': mediaType } });
-  return digestOf(body);
+  await fetchOrThrow(new URL(`manifests/${tag}`, repository), {
+    method: 'PUT',
+    body,
+    headers: { 'content-type': mediaType },
+  });
+  return computeDigest(body);
 };
 
 export interface Images {
   byTag(name: ImageName, tag: string): string;
-  /** Of an image that has only the tag `1`. */
+  /** Returns a reference by digest, for an image whose only tag is `1`. */
   byDigest(name: ImageName): string;
 }
 

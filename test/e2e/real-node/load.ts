@@ -1,11 +1,12 @@
-// `load`, without Prometheus: the action's own requests decide, before the canary gets a weight.
+// Cases for the `load` input. The action's own requests catch a bad canary before it gets any weight, without
+// Prometheus.
 import type { Inputs } from '../harness/action.ts';
 import { at, listAt } from '../harness/json.ts';
 import { assertAllOn, assertNoFailures, assertOutcome, assertRolledBack, harmOf } from './assertions.ts';
 import type { Case } from './cases.ts';
 import type { Release, Scene } from './scene.ts';
 
-const LOAD: Inputs = {
+const LOAD_INPUTS: Inputs = {
   load: '/api/orders',
   metrics: '',
   prometheus: '',
@@ -14,51 +15,52 @@ const LOAD: Inputs = {
   drain: '5s',
 };
 
-/** Image tags, and the comparison that catches each. */
-const FAULTS = { hang: 'load: errors', 'not-found': 'load: errors', empty: 'load: size' } as const;
+/** Maps each faulty image tag to the `load` metric that catches it. */
+const FAILING_METRIC_BY_TAG = { hang: 'load: errors', 'not-found': 'load: errors', empty: 'load: size' } as const;
 
-const allowProxy = async (scene: Scene, verbs: readonly string[] = ['get']): Promise<void> => {
+const grantPodProxyAccess = async (scene: Scene, verbs: readonly string[] = ['get']): Promise<void> => {
   const rule = { apiGroups: [''], resources: ['pods/proxy'], verbs };
   const patch = JSON.stringify([{ op: 'add', path: '/rules/-', value: rule }]);
   await scene.kubectl(['patch', 'role/canary-rollout', '--type=json', '-p', patch]);
 };
 
-const assertCaught = (scene: Scene, release: Release, metric: string): void => {
+const expectRolledBackByLoad = (scene: Scene, release: Release, metric: string): void => {
   assertRolledBack(scene, release, 0);
-  const { 'failed-metric': failed, reason = '' } = release.run.outputs;
-  scene.claim(`${release.label} fails ${metric}`, failed === metric, reason);
+  const { 'failed-metric': failedMetric, reason = '' } = release.run.outputs;
+  scene.claim(`${release.label} fails ${metric}`, failedMetric === metric, reason);
 };
 
-const assertAnswered = (scene: Scene, { label, run }: Release): void => {
-  const counts = listAt(run.result, 'load').map((one) => at(one, 'errors', 'canary'));
-  const isWell =
-    counts.length > 0 && counts.every((one) => at(one, 'failures') === 0 && Number(at(one, 'requests')) >= 20);
-  scene.claim(`${label} answers every generated request`, isWell, JSON.stringify(counts));
+const expectGeneratedRequestsSucceed = (scene: Scene, { label, run }: Release): void => {
+  const counts = listAt(run.result, 'load').map((loadResult) => at(loadResult, 'errors', 'canary'));
+  const didAllSucceed =
+    counts.length > 0 && counts.every((count) => at(count, 'failures') === 0 && Number(at(count, 'requests')) >= 20);
+  scene.claim(`${label} answers every generated request`, didAllSucceed, JSON.stringify(counts));
 };
 
-const withoutUsers = async (scene: Scene): Promise<void> => {
-  await allowProxy(scene, ['get', 'create']);
-  for (const [tag, metric] of Object.entries(FAULTS)) assertCaught(scene, await scene.release(tag, LOAD), metric);
-  // Express answers 404 to a POST of this path.
+const runLoadWithoutUsersCase = async (scene: Scene): Promise<void> => {
+  await grantPodProxyAccess(scene, ['get', 'create']);
+  for (const [tag, metric] of Object.entries(FAILING_METRIC_BY_TAG))
+    expectRolledBackByLoad(scene, await scene.release(tag, LOAD_INPUTS), metric);
+  // Express responds with 404 to a POST to this path.
   const load =
     '- /api/orders\n- HEAD /api/orders\n- { path: /api/orders, method: POST, body: "{}", status: 404, rate: 2 }';
-  const good = await scene.release('v2', { ...LOAD, load, 'load-headers': 'X-Api-Key: load-key-7f3c91d2e8' });
+  const good = await scene.release('v2', { ...LOAD_INPUTS, load, 'load-headers': 'X-Api-Key: load-key-7f3c91d2e8' });
   assertOutcome(scene, good, 'promoted, completed');
-  assertAnswered(scene, good);
+  expectGeneratedRequestsSucceed(scene, good);
 };
 
-const withUsers = async (scene: Scene): Promise<void> => {
-  await allowProxy(scene);
-  for (const [tag, metric] of Object.entries(FAULTS)) {
-    const release = await scene.release(tag, LOAD);
-    assertCaught(scene, release, metric);
+const runLoadWithUsersCase = async (scene: Scene): Promise<void> => {
+  await grantPodProxyAccess(scene);
+  for (const [tag, metric] of Object.entries(FAILING_METRIC_BY_TAG)) {
+    const release = await scene.release(tag, LOAD_INPUTS);
+    expectRolledBackByLoad(scene, release, metric);
     assertAllOn(scene, `no user reaches ${tag}`, release.samples, 'v1');
   }
 };
 
-/** The pods count generated requests like any other. */
-const besideMetrics = async (scene: Scene): Promise<void> => {
-  await allowProxy(scene);
+/** The pods count generated requests like any others, so the report must subtract them. */
+const runLoadWithMetricsCase = async (scene: Scene): Promise<void> => {
+  await grantPodProxyAccess(scene);
   const inputs = {
     load: '- { path: /api/orders, rate: 10 }',
     metrics: '- preset: http',
@@ -76,13 +78,24 @@ const besideMetrics = async (scene: Scene): Promise<void> => {
 };
 
 export const LOAD_CASES: readonly Case[] = [
-  { name: 'load', title: '`load` without users or Prometheus', app: 'express', loads: [], play: withoutUsers },
-  { name: 'load-users', title: '`load` keeps users from three bad versions', app: 'express', play: withUsers },
+  {
+    name: 'load',
+    title: '`load` without users or Prometheus',
+    app: 'express',
+    loads: [],
+    play: runLoadWithoutUsersCase,
+  },
+  {
+    name: 'load-users',
+    title: '`load` keeps users from three bad versions',
+    app: 'express',
+    play: runLoadWithUsersCase,
+  },
   {
     name: 'load-metrics',
     title: "`load` is subtracted from the pods' counters",
     app: 'express',
     loads: [{ rps: 10 }],
-    play: besideMetrics,
+    play: runLoadWithMetricsCase,
   },
 ];

@@ -12,7 +12,7 @@ import { takePicture } from '../harness/browser.ts';
 import { chatHtml } from '../receivers/chat.ts';
 import { REPORT_TAG } from './report.ts';
 
-const IMAGES = join(import.meta.dirname, '../../../docs/images');
+const IMAGES_FOLDER = join(import.meta.dirname, '../../../docs/images');
 
 const STYLE = `body { font: 14px/1.5 sans-serif; color: #1f2328; margin: 16px }
   h3 { font-size: 17px; margin: 0 0 14px } p, ul, table { margin: 0 0 14px } li + li { margin-top: 4px } a { color: #0969da }
@@ -21,36 +21,40 @@ const STYLE = `body { font: 14px/1.5 sans-serif; color: #1f2328; margin: 16px }
   table { border-collapse: collapse } td { border: 1px solid #d1d9e0; padding: 4px 12px } td p { margin: 0 }
   tr:first-child { font-weight: bold }`;
 
-const html = (markdown: string): string => micromark(markdown, { allowDangerousHtml: true });
+const renderMarkdown = (markdown: string): string => micromark(markdown, { allowDangerousHtml: true });
 
-/** CommonMark has no tables. */
-const tableHtml = (table: string): string => {
+/** Renders a Markdown table by hand, because CommonMark has no tables. */
+const renderTableHtml = (table: string): string => {
   const [head = '', , ...rows] = table.trim().split('\n');
-  const cells = (row: string): readonly string[] => row.slice(1, -1).split('|');
-  const tr = (row: string): string =>
-    `<tr>${cells(row)
-      .map((cell) => `<td>${html(cell)}</td>`)
+  const splitCells = (row: string): readonly string[] => row.slice(1, -1).split('|');
+  const renderRow = (row: string): string =>
+    `<tr>${splitCells(row)
+      .map((cell) => `<td>${renderMarkdown(cell)}</td>`)
       .join('')}</tr>`;
-  return `<table>${[head, ...rows].map(tr).join('')}</table>\n`;
+  return `<table>${[head, ...rows].map(renderRow).join('')}</table>\n`;
 };
 
-/** The job summary with its details folded, as in the pull request comment. */
-const reportHtml = (summary: string): string => {
-  const [shown = '', ...details] = summary.split(/^#### /m);
+/** Renders the job summary with its details folded, as in the pull request comment. */
+const renderReportHtml = (summary: string): string => {
+  const [overview = '', ...details] = summary.split(/^#### /m);
   const folded = details.map((text) => `<details><summary>${text.split('\n')[0]}</summary></details>`);
-  return `<!doctype html><meta charset="utf-8"><style>${STYLE}</style>${html(shown.replace(/(?:^\|.*\n)+/gm, tableHtml))}${folded.join('')}`;
+  return `<!doctype html><meta charset="utf-8"><style>${STYLE}</style>${renderMarkdown(overview.replace(/(?:^\|.*\n)+/gm, renderTableHtml))}${folded.join('')}`;
 };
 
-const release = (): string => {
+const runReportCaseForLogs = (): string => {
   const logs = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-pictures-'));
   execFileSync(process.execPath, [join(import.meta.dirname, 'run.ts'), 'report', '--logs', logs], { stdio: 'inherit' });
   return logs;
 };
 
-const logs = process.argv[2] ?? release();
-const read = (name: string): string => fs.readFileSync(join(logs, 'report', name), 'utf8');
+const logs = process.argv[2] ?? runReportCaseForLogs();
+const readCaseFile = (name: string): string => fs.readFileSync(join(logs, 'report', name), 'utf8');
 const device = { viewport: { width: 900, height: 100 }, deviceScaleFactor: 1.5 };
-await takePicture({ html: reportHtml(read(`${REPORT_TAG}.summary.md`)) }, join(IMAGES, 'report.png'), device);
-await takePicture({ html: chatHtml(JSON.parse(read('slack.json'))) }, join(IMAGES, 'chat.png'), device);
-// Where it is installed: a third of the bytes.
-spawnSync('pngquant', ['--force', '--nofs', '--ext', '.png', '128', 'report.png', 'chat.png'], { cwd: IMAGES });
+await takePicture(
+  { html: renderReportHtml(readCaseFile(`${REPORT_TAG}.summary.md`)) },
+  join(IMAGES_FOLDER, 'report.png'),
+  device,
+);
+await takePicture({ html: chatHtml(JSON.parse(readCaseFile('slack.json'))) }, join(IMAGES_FOLDER, 'chat.png'), device);
+// If `pngquant` is installed, it shrinks the files to a third of their size.
+spawnSync('pngquant', ['--force', '--nofs', '--ext', '.png', '128', 'report.png', 'chat.png'], { cwd: IMAGES_FOLDER });

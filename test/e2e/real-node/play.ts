@@ -1,4 +1,4 @@
-// Plays cases on the cluster of KUBECONFIG. run.ts starts it:  play.ts REGISTRY FOLDER CASE...
+// Runs cases on the cluster that KUBECONFIG points to. run.ts starts it as `play.ts REGISTRY FOLDER CASE...`.
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { createLedger, type Ledger } from '../harness/claims.ts';
@@ -11,12 +11,22 @@ import { installPlatform, removePlatform } from './cluster.ts';
 import { PLATFORM_IMAGES, pushImages } from './images.ts';
 import { closeScene, namespaceOf, openScene, type Release, type Stage } from './scene.ts';
 
-/** Cases at a time, for two cores. */
-const PARALLEL = 7;
+/** The number of cases that run at once, chosen for two cores. */
+const MAX_PARALLEL_CASES = 7;
 
-const HEAD = ['case', 'app', 'image', 'outcome', 'steps', 'seconds', 'failed: clients', 'failed: report', 'assertions'];
+const HEADER = [
+  'case',
+  'app',
+  'image',
+  'outcome',
+  'steps',
+  'seconds',
+  'failed: clients',
+  'failed: report',
+  'assertions',
+];
 
-const reportedText = (release: Release): string => {
+const formatReportedHarm = (release: Release): string => {
   const failures = harmOf(release, 'canaryFailures');
   const bound = isLowerBound(release) ? 'at least ' : '';
   const unanswered = harmOf(release, 'canaryUnanswered');
@@ -24,58 +34,73 @@ const reportedText = (release: Release): string => {
   return failures === null ? '' : `${bound}${failures} of ${harmOf(release, 'canaryRequests')}${estimate}`;
 };
 
-const cellsOf = (release: Release): readonly string[] => [
+const buildReleaseCells = (release: Release): readonly string[] => [
   release.label,
   outcomeOf(release),
   String(stepsOf(release) || ''),
   ((release.run.endedAt - release.run.startedAt) / 1000).toFixed(0),
   failuresText(release.samples),
-  reportedText(release),
+  formatReportedHarm(release),
 ];
 
-/** Returns the case's rows of the table. */
-const playCase = async (stage: Stage, ledger: Ledger, one: Case): Promise<readonly (readonly string[])[]> => {
-  const [claims, folder, namespace] = [ledger.of(one.name), join(stage.folder, one.name), namespaceOf(one.name)];
-  const started = Date.now();
+/** Runs one case, and returns its rows for the results table. */
+const runCaseAndBuildRows = async (
+  environment: Stage,
+  recorder: Ledger,
+  testCase: Case,
+): Promise<readonly (readonly string[])[]> => {
+  const [assertions, folder, namespace] = [
+    recorder.of(testCase.name),
+    join(environment.folder, testCase.name),
+    namespaceOf(testCase.name),
+  ];
+  const startedAt = Date.now();
   const rows: (readonly string[])[] = [];
   fs.mkdirSync(folder, { recursive: true });
   try {
-    await one.play(
-      await openScene({ ...stage, folder }, namespace, one, claims, (release) => rows.push(cellsOf(release))),
+    await testCase.play(
+      await openScene({ ...environment, folder }, namespace, testCase, assertions, (release) =>
+        rows.push(buildReleaseCells(release)),
+      ),
     );
   } catch (error) {
-    claims.claim('it runs to its end', false, error instanceof Error ? error.message : String(error));
+    assertions.claim('it runs to its end', false, error instanceof Error ? error.message : String(error));
   }
   await closeScene(folder, namespace);
-  ledger.took(one.name, (Date.now() - started) / 1000);
-  const { passed = 0, failed = 0 } = ledger.accounts().find(({ suite }) => suite === one.name) ?? {};
+  recorder.took(testCase.name, (Date.now() - startedAt) / 1000);
+  const { passed = 0, failed = 0 } = recorder.accounts().find(({ suite }) => suite === testCase.name) ?? {};
   const verdict = failed === 0 ? `${passed} passed` : `${failed} FAILED`;
-  const all = rows.length === 0 ? [['', 'not run', '', '', '', '']] : rows;
-  return all.map((cells, index) => [one.name, one.app, ...cells, index === all.length - 1 ? verdict : '']);
+  const releaseRows = rows.length === 0 ? [['', 'not run', '', '', '', '']] : rows;
+  return releaseRows.map((cells, index) => [
+    testCase.name,
+    testCase.app,
+    ...cells,
+    index === releaseRows.length - 1 ? verdict : '',
+  ]);
 };
 
-const main = async ([registry = '', folder = '', ...names]: readonly string[]): Promise<void> => {
-  const started = Date.now();
+const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly string[]): Promise<void> => {
+  const startedAt = Date.now();
   const cases = casesNamed(names);
   const images = await pushImages(registry, [...PLATFORM_IMAGES, ...new Set(cases.map(({ app }) => app))]);
   await installPlatform(images);
   const github = await startGitHub();
-  const ledger = createLedger(console.log);
-  const gate = createGate(PARALLEL);
-  const stage = { images, github: github.url, folder };
-  const play = async (one: Case): Promise<readonly (readonly string[])[]> => {
-    const leave = await gate.enter();
-    return playCase(stage, ledger, one).finally(leave);
+  const recorder = createLedger(console.log);
+  const semaphore = createGate(MAX_PARALLEL_CASES);
+  const environment = { images, github: github.url, folder };
+  const runCaseWhenFree = async (testCase: Case): Promise<readonly (readonly string[])[]> => {
+    const releaseSlot = await semaphore.enter();
+    return runCaseAndBuildRows(environment, recorder, testCase).finally(releaseSlot);
   };
-  const rows = await Promise.all(cases.filter(({ isAlone }) => isAlone !== true).map(play));
-  for (const one of cases.filter(({ isAlone }) => isAlone)) rows.push(await play(one));
+  const rows = await Promise.all(cases.filter(({ isAlone }) => isAlone !== true).map(runCaseWhenFree));
+  for (const testCase of cases.filter(({ isAlone }) => isAlone)) rows.push(await runCaseWhenFree(testCase));
   github.stop();
   await removePlatform(images);
-  console.log(`\n${aligned([HEAD, ...rows.flat()])}\n\nlogs: ${folder}`);
+  console.log(`\n${aligned([HEADER, ...rows.flat()])}\n\nlogs: ${folder}`);
   console.log(
-    `${ledger.passed()} passed, ${ledger.failed()} failed in ${((Date.now() - started) / 1000).toFixed(0)} s`,
+    `${recorder.passed()} passed, ${recorder.failed()} failed in ${((Date.now() - startedAt) / 1000).toFixed(0)} s`,
   );
-  process.exitCode = ledger.failed() === 0 ? 0 : 1;
+  process.exitCode = recorder.failed() === 0 ? 0 : 1;
 };
 
-await main(process.argv.slice(2));
+await runSelectedCases(process.argv.slice(2));

@@ -1,4 +1,4 @@
-// The report and the chat message of a default quick-start release that is rolled back. pictures.ts draws them.
+// Captures the report and the Slack message of a quick-start release that is rolled back. pictures.ts renders them.
 import { startReceivers } from '../../sandbox/receivers.ts';
 import { at } from '../harness/json.ts';
 import { assertOutcome } from './assertions.ts';
@@ -7,8 +7,8 @@ import type { Scene } from './scene.ts';
 
 export const REPORT_TAG = 'fail50';
 
-/** The highest value of a query over the time of the release; NaN: it has no data. */
-const highest = async (scene: Scene, query: string, from: number, to: number): Promise<number> => {
+/** Returns the maximum of a PromQL query over a time range, or NaN if it has no data. */
+const queryMaxValue = async (scene: Scene, query: string, from: number, to: number): Promise<number> => {
   const range = new URLSearchParams({ query, start: `${from / 1000}`, end: `${to / 1000}`, step: '5' });
   const path = `/api/v1/namespaces/${PLATFORM}/services/prometheus:9090/proxy/api/v1/query_range?${range}`;
   const points = at(JSON.parse(await scene.kubectl(['get', '--raw', path])), 'data', 'result', 0, 'values') ?? [];
@@ -25,7 +25,7 @@ export const rollbackReport = async (scene: Scene): Promise<void> => {
     scene.keep('slack.json', JSON.stringify([...receivers.slack.values()]));
     const { summary, startedAt } = release.run;
     const queries = [...summary.matchAll(/^```promql\n([\s\S]*?)\n```$/gm)].map(([, query = '']) => query);
-    const values = await Promise.all(queries.map((query) => highest(scene, query, startedAt, Date.now())));
+    const values = await Promise.all(queries.map((query) => queryMaxValue(scene, query, startedAt, Date.now())));
     const [canary = 0, stable = 1] = values;
     scene.claim('Prometheus has data for each query of the report', values.every(Number.isFinite), values.join(', '));
     scene.claim('they show the failures on the canary only', canary > 0.2 && stable === 0, `${canary}, ${stable}`);

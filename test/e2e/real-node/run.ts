@@ -1,6 +1,6 @@
-// The shipped bundle against a real kubelet and real apps, with the failures counted by the clients.
+// Tests the shipped bundle against a real kubelet and real apps. Client pods count the failed requests.
 //
-//   npm run e2e:node [-- CASE... --short --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
+//    npm run e2e:node [-- CASE... --short --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
 
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
@@ -11,19 +11,19 @@ import { keepBundle } from '../harness/bundle.ts';
 import { CASES, type Case, casesNamed } from './cases.ts';
 import { layersOf, PLATFORM_IMAGES } from './images.ts';
 
-/** Of the local node, as in env.sh. */
-const REGISTRY = 'localhost:5000';
+/** The local node's registry. It must match env.sh. */
+const LOCAL_REGISTRY = 'localhost:5000';
 
 interface Options {
   readonly cases: readonly Case[];
   readonly logs: string;
-  /** null: start the local node. */
+  /** An existing cluster to use. If null, the local node is started. */
   readonly cluster: { readonly kubeconfig: string; readonly registry: string } | null;
 }
 
-const here = (file: string): string => join(import.meta.dirname, file);
+const resolveSiblingFile = (file: string): string => join(import.meta.dirname, file);
 
-const readOptions = (): Options => {
+const parseCommandLine = (): Options => {
   const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
   const options = { short: flag, list: flag, logs: text, kubeconfig: text, registry: text };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
@@ -41,18 +41,28 @@ const readOptions = (): Options => {
   };
 };
 
-const main = ({ cases, logs, cluster }: Options): void => {
+const buildAndRunCases = ({ cases, logs, cluster }: Options): void => {
   keepBundle();
   const layers = layersOf([...PLATFORM_IMAGES, ...cases.map(({ app }) => app)]);
-  execFileSync(here('build.sh'), [...(cluster === null ? ['runtime'] : []), 'helm', ...layers], { stdio: 'inherit' });
-  const play = [here('play.ts'), cluster?.registry ?? REGISTRY, logs, ...cases.map(({ name }) => name)];
+  execFileSync(resolveSiblingFile('build.sh'), [...(cluster === null ? ['runtime'] : []), 'helm', ...layers], {
+    stdio: 'inherit',
+  });
+  const playArgs = [
+    resolveSiblingFile('play.ts'),
+    cluster?.registry ?? LOCAL_REGISTRY,
+    logs,
+    ...cases.map(({ name }) => name),
+  ];
   const child =
     cluster === null
-      ? spawn(here('node.sh'), [process.execPath, ...play], {
+      ? spawn(resolveSiblingFile('node.sh'), [process.execPath, ...playArgs], {
           stdio: 'inherit',
           env: { ...process.env, NODE_LOGS: join(logs, 'node') },
         })
-      : spawn(process.execPath, play, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: cluster.kubeconfig } });
+      : spawn(process.execPath, playArgs, {
+          stdio: 'inherit',
+          env: { ...process.env, KUBECONFIG: cluster.kubeconfig },
+        });
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill('SIGTERM'));
   child.on('exit', (code) => {
     process.exitCode = code ?? 1;
@@ -60,7 +70,7 @@ const main = ({ cases, logs, cluster }: Options): void => {
 };
 
 try {
-  main(readOptions());
+  buildAndRunCases(parseCommandLine());
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exit(1);

@@ -1,4 +1,5 @@
-// One case's namespace: an app as people deploy it, the quick start's ServiceAccount, and a pod of users.
+// Sets up one case's namespace: a typically deployed app, the quick start's ServiceAccount, and a client pod that
+// simulates users.
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,21 +19,24 @@ const APPS = {
 export interface Setup {
   readonly app: keyof typeof APPS;
   readonly replicas?: number;
-  /** uvicorn's worker processes. */
+  /** The number of uvicorn worker processes. */
   readonly workers?: number;
   readonly cpuLimit?: string;
   readonly hasProbe?: boolean;
   /** Deploys the app with the team's own tools, instead of manifests/app.yaml. */
   readonly deploy?: (namespace: string, images: Images) => Promise<void>;
-  /** `direct`: through the app's Service and kube-proxy, not through Traefik. Absent: 20 requests/s through Traefik. */
+  /**
+   * The user traffic. `direct` sends it through the app's Service and kube-proxy instead of Traefik. The default is 20
+   * requests/s through Traefik.
+   */
   readonly loads?: readonly (Partial<Load> & { readonly direct?: boolean })[];
 }
 
 export interface Stage {
   readonly images: Images;
-  /** URL of the mock GitHub API. */
+  /** The URL of the mock GitHub API. */
   readonly github: string;
-  /** Where logs, summaries and the clients' samples are kept. */
+  /** The folder for logs, job summaries and the clients' samples. */
   readonly folder: string;
 }
 
@@ -49,25 +53,25 @@ export interface Scene extends Pick<Claims, 'claim'> {
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Starts the quick start's workflow step for this image tag. */
   start(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>, environment?: Inputs): RunningAction;
-  /** Waits for the step and for its requests to end, and adds a row to the table. */
+  /** Waits for the step and its requests to end, and adds a row to the results table. */
   finish(label: string, action: RunningAction): Promise<Release>;
   release(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>): Promise<Release>;
   /** Saves a file with the case's logs. */
   keep(name: string, text: string): void;
-  /** The requests sent in this time, once all of them have ended. */
+  /** Returns the requests sent in this time range, once all of them have ended. */
   samples(from: number, to: number): Promise<readonly Sample[]>;
 }
 
 const CLIENT_TIMEOUT_MS = 10_000;
-/** Three scrapes of stable under load before the release starts. */
+/** Allows for three scrapes of stable under load before the release starts. */
 const WARM_UP_MS = 45_000;
 /** A run that takes longer is killed, and its case fails. */
-const LONGEST_RUN_MS = 15 * 60_000;
+const RUN_TIMEOUT_MS = 15 * 60_000;
 
-/** As the runner sets them for `uses: OWNER/canary-rollout@v1`. */
-const ACTION = { GITHUB_ACTION_REPOSITORY: 'OWNER/canary-rollout', GITHUB_ACTION_REF: 'v1' } as const;
+/** The variables that the runner sets for `uses: OWNER/canary-rollout@v1`. */
+const ACTION_ENV = { GITHUB_ACTION_REPOSITORY: 'OWNER/canary-rollout', GITHUB_ACTION_REF: 'v1' } as const;
 
-const QUICK_START: Inputs = {
+const QUICK_START_INPUTS: Inputs = {
   deployment: 'checkout',
   route: 'httproute/checkout',
   weights: '5, 10, 20, 50, 80',
@@ -78,8 +82,8 @@ const QUICK_START: Inputs = {
 
 export const namespaceOf = (name: string): string => `${PLATFORM}-${name}`;
 
-/** Step 1 of the README's quick start: docs/account.yaml, and a kubeconfig with its token. */
-const createAccount = async (namespace: string): Promise<string> => {
+/** Follows step 1 of the README's quick start: applies docs/account.yaml, and returns a kubeconfig with its token. */
+const createQuickStartAccount = async (namespace: string): Promise<string> => {
   const account = fs
     .readFileSync(join(import.meta.dirname, '../../../docs/account.yaml'), 'utf8')
     .replaceAll(/namespace: "?shop"?/g, `namespace: ${namespace}`)
@@ -109,8 +113,8 @@ const deployApp = async (images: Images, namespace: string, setup: Setup): Promi
   await kubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);
 };
 
-const startClient = async (images: Images, namespace: string, { loads = [{}] }: Setup): Promise<void> => {
-  const complete = loads.map(
+const startClientPod = async (images: Images, namespace: string, { loads = [{}] }: Setup): Promise<void> => {
+  const clientLoads = loads.map(
     ({ direct = false, ...load }): Load => ({
       address: `${direct ? `checkout.${namespace}` : `traefik.${PLATFORM}`}.svc.cluster.local.`,
       host: `${namespace}.test`,
@@ -121,27 +125,27 @@ const startClient = async (images: Images, namespace: string, { loads = [{}] }: 
       ...load,
     }),
   );
-  const values = { image: images.byDigest('client'), loads: JSON.stringify(complete) };
+  const values = { image: images.byDigest('client'), loads: JSON.stringify(clientLoads) };
   await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('client.yaml', values));
   await kubectl(['-n', namespace, 'wait', '--for=condition=Ready', 'pod/client', '--timeout=5m']);
   await sleep(WARM_UP_MS);
 };
 
-const samplesIn = async (namespace: string, from: number, to: number): Promise<readonly Sample[]> => {
-  const read = async (...flags: readonly string[]): Promise<readonly Sample[]> =>
+const readClientSamples = async (namespace: string, from: number, to: number): Promise<readonly Sample[]> => {
+  const readLog = async (...flags: readonly string[]): Promise<readonly Sample[]> =>
     (await kubectl(['-n', namespace, 'logs', 'client', ...flags]))
       .split('\n')
       .filter((line) => line.startsWith('{'))
       .map((line) => JSON.parse(line) as Sample);
-  const ended = to + CLIENT_TIMEOUT_MS + 1_000;
-  await sleep(Math.max(0, ended - Date.now()));
+  const allEndedAt = to + CLIENT_TIMEOUT_MS + 1_000;
+  await sleep(Math.max(0, allEndedAt - Date.now()));
   await until('the client to log later requests', 60_000, async () =>
-    (await read('--tail=50')).some((sample) => sample.at > ended),
+    (await readLog('--tail=50')).some((sample) => sample.at > allEndedAt),
   );
-  return (await read()).filter((sample) => sample.at >= from && sample.at <= to);
+  return (await readLog()).filter((sample) => sample.at >= from && sample.at <= to);
 };
 
-const keep = (folder: string, { label, run }: Release): void => {
+const saveReleaseFiles = (folder: string, { label, run }: Release): void => {
   const log = run.log.replaceAll(/^::add-mask::.*\n/gm, '');
   const files = { log, 'summary.md': run.summary, 'result.json': JSON.stringify(run.result, null, 2) };
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, `${label}.${name}`), text);
@@ -155,28 +159,28 @@ export const openScene = async (
   onRelease: (release: Release) => void,
 ): Promise<Scene> => {
   await kubectl(['create', 'namespace', namespace]);
-  const kubeconfig = await createAccount(namespace);
+  const kubeconfig = await createQuickStartAccount(namespace);
   await (setup.deploy?.(namespace, images) ?? deployApp(images, namespace, setup));
   const hasUsers = setup.loads?.length !== 0;
-  if (hasUsers) await startClient(images, namespace, setup);
-  const samples: Scene['samples'] = async (from, to) => (hasUsers ? samplesIn(namespace, from, to) : []);
+  if (hasUsers) await startClientPod(images, namespace, setup);
+  const samples: Scene['samples'] = async (from, to) => (hasUsers ? readClientSamples(namespace, from, to) : []);
   const start: Scene['start'] = (tag, inputs = {}, files = {}, environment = {}) => {
-    const all = { ...QUICK_START, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
-    // A runner need not have kubectl or any other tool.
+    const stepInputs = { ...QUICK_START_INPUTS, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
+    // PATH is empty, because the action must not need kubectl or any other tool.
     const action = startAction(
-      all,
+      stepInputs,
       github,
       null,
-      { ...ACTION, PATH: '', GITHUB_RUN_ID: String(Date.now()), ...environment },
+      { ...ACTION_ENV, PATH: '', GITHUB_RUN_ID: String(Date.now()), ...environment },
       files,
     );
-    const limit = setTimeout(() => action.kill('SIGKILL'), LONGEST_RUN_MS);
-    return { ...action, done: action.done.finally(() => clearTimeout(limit)) };
+    const killTimer = setTimeout(() => action.kill('SIGKILL'), RUN_TIMEOUT_MS);
+    return { ...action, done: action.done.finally(() => clearTimeout(killTimer)) };
   };
   const finish: Scene['finish'] = async (label, action) => {
     const run = await action.done;
     const release = { label, run, samples: await samples(run.startedAt, run.endedAt) };
-    keep(folder, release);
+    saveReleaseFiles(folder, release);
     onRelease(release);
     return release;
   };
@@ -188,15 +192,15 @@ export const openScene = async (
   };
 };
 
-/** Keeps what helps to explain a failure, and deletes the namespace. */
+/** Saves the namespace's events, objects and logs for debugging, and then deletes the namespace. */
 export const closeScene = async (folder: string, namespace: string): Promise<void> => {
-  const records = {
+  const commandsByFile = {
     'events.log': ['get', 'events', '--sort-by=.lastTimestamp'],
     'objects.log': ['get', 'deployments,services,jobs,pods', '-o', 'wide'],
     'client.jsonl': ['logs', 'client'],
     'watchdog.log': ['logs', '--timestamps', 'job/checkout-canary-watchdog'],
   };
-  for (const [name, args] of Object.entries(records)) {
+  for (const [name, args] of Object.entries(commandsByFile)) {
     const text = await kubectl(['-n', namespace, ...args]).catch(() => null);
     if (text !== null) fs.writeFileSync(join(folder, name), text);
   }

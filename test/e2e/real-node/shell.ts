@@ -1,4 +1,4 @@
-// A user's shell in a pseudo-terminal: an empty folder, an empty home, and the admin's kubeconfig.
+// Runs a user's shell in a pseudo-terminal, with an empty folder, an empty home and the admin's kubeconfig.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,15 +9,15 @@ import { BIN } from '../stack/settings.ts';
 const ROOT = join(import.meta.dirname, '../../..');
 export const SCREEN = { columns: 110, rows: 50 } as const;
 
-/** The prompt starts with an invisible mark that has the last exit code. */
+/** The prompt starts with an invisible escape sequence that holds the last exit code. */
 const PROMPT = String.raw`\[\e]133;D;$?\a\]$ `;
-const MARK = /\]133;D;(\d+)/g;
-/** The terminal is closed after this, and its case fails. */
-const LONGEST_SESSION_MS = 12 * 60_000;
+const EXIT_CODE_MARKER = /\]133;D;(\d+)/g;
+/** The terminal is closed after this time, and its case fails. */
+const SESSION_TIMEOUT_MS = 12 * 60_000;
 
 export interface Shell extends Pty {
   readonly folder: string;
-  /** What `npm pack` makes of this checkout, relative to `folder`. */
+  /** The path of this checkout's `npm pack` tarball, relative to `folder`. */
   readonly tarball: string;
   /** Types a command line, and resolves to its exit code at the next prompt. */
   enter(line: string): Promise<number>;
@@ -32,22 +32,23 @@ export const inShell = async (body: (shell: Shell) => Promise<void>): Promise<vo
     ...{ npm_config_prefix: join(home, '.local'), npm_config_offline: 'true', npm_config_update_notifier: 'false' },
     PATH: [join(home, '.local/bin'), BIN, dirname(process.execPath), process.env['PATH']].join(':'),
   };
-  const packed = execFileSync('npm', ['pack', '--silent', ROOT], { cwd: home, env, encoding: 'utf8' }).trim();
+  const tarballName = execFileSync('npm', ['pack', '--silent', ROOT], { cwd: home, env, encoding: 'utf8' }).trim();
   // A wrapper script around Python, such as pyenv's, would unset PS1.
   const pty = startInPty(['env', `PS1=${PROMPT}`, 'bash', '--norc', '--noprofile'], { cwd: folder, env, ...SCREEN });
-  const limit = setTimeout(pty.hangUp, LONGEST_SESSION_MS);
-  const codes = (): readonly number[] => [...pty.raw().matchAll(MARK)].map(([, code]) => Number(code));
+  const hangUpTimer = setTimeout(pty.hangUp, SESSION_TIMEOUT_MS);
+  const listExitCodes = (): readonly number[] =>
+    [...pty.raw().matchAll(EXIT_CODE_MARKER)].map(([, code]) => Number(code));
   const enter: Shell['enter'] = async (line) => {
-    const before = codes().length;
+    const before = listExitCodes().length;
     pty.type(`${line}\r`);
-    await pty.shows({ test: (text) => codes().length > before && /\$ ?$/.test(text) });
-    return codes()[before] ?? -1;
+    await pty.shows({ test: (text) => listExitCodes().length > before && /\$ ?$/.test(text) });
+    return listExitCodes()[before] ?? -1;
   };
   try {
     await pty.shows(/\$ ?$/);
-    await body({ ...pty, folder, tarball: `../${packed}`, enter });
+    await body({ ...pty, folder, tarball: `../${tarballName}`, enter });
   } finally {
-    clearTimeout(limit);
+    clearTimeout(hangUpTimer);
     pty.hangUp();
     await pty.exited;
     fs.rmSync(home, { recursive: true, force: true });

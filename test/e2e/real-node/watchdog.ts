@@ -3,33 +3,36 @@ import { assertAllOn, assertOutcome, failedOf, failuresText } from './assertions
 import { until } from './cluster.ts';
 import type { Scene } from './scene.ts';
 
-const AFTER_MS = 30_000;
-/** One poll of the watchdog, kubectl under its CPU limit, and Traefik's throttle of 2 s. */
-const SLACK_MS = 25_000;
+const WATCHDOG_AFTER_MS = 30_000;
+/** Allows for one watchdog poll, kubectl under its CPU limit, and Traefik's 2 s throttle. */
+const MARGIN_MS = 25_000;
 
 export const watchdogInputs = ({ images }: Scene): Inputs => ({
   weights: '50',
   interval: '5m',
   'watchdog-image': images.byDigest('kubectl'),
   'watchdog-service-account': 'canary-watchdog',
-  'watchdog-after': `${AFTER_MS / 1000}s`,
+  'watchdog-after': `${WATCHDOG_AFTER_MS / 1000}s`,
 });
 
-/** The steps of docs/operate/watchdog.md. Returns the watchdog's own Role and RoleBinding, not yet applied. */
+/**
+ * Follows the setup steps of docs/operate/watchdog.md. Returns the watchdog's own Role and RoleBinding without applying
+ * them.
+ */
 export const setUp = async (scene: Scene, inputs: Inputs = watchdogInputs(scene)): Promise<string> => {
   await scene.kubectl(['create', 'serviceaccount', 'canary-watchdog']);
   const { summary } = await scene.start('v2', { ...inputs, command: 'plan' }).done;
-  const blocksIn = (text: string): readonly string[] =>
+  const extractYamlBlocks = (text: string): readonly string[] =>
     [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, yaml = '']) => yaml);
-  // The first plan is refused, and prints the runner's Role with Jobs.
-  for (const yaml of blocksIn(summary)) await scene.kubectl(['apply', '-f', '-'], yaml);
+  // The first plan is rejected, and prints the runner's Role with permissions for Jobs.
+  for (const yaml of extractYamlBlocks(summary)) await scene.kubectl(['apply', '-f', '-'], yaml);
   const plan = await scene.start('v2', { ...inputs, command: 'plan' }).done;
-  const role = blocksIn(plan.summary).find((yaml) => yaml.includes('name: "canary-watchdog"'));
+  const role = extractYamlBlocks(plan.summary).find((yaml) => yaml.includes('name: "canary-watchdog"'));
   if (role === undefined) throw new Error(`the plan prints no Role for the watchdog: ${plan.summary}`);
   return role;
 };
 
-const canaryWeight = async (scene: Scene): Promise<number> => {
+const readCanaryWeight = async (scene: Scene): Promise<number> => {
   const path = '{.spec.rules[0].backendRefs[?(@.name=="checkout-canary")].weight}';
   return Number(await scene.kubectl(['get', 'httproute/checkout', '-o', `jsonpath=${path}`]));
 };
@@ -38,7 +41,7 @@ export const lostRunner = async (scene: Scene): Promise<void> => {
   await scene.kubectl(['apply', '-f', '-'], await setUp(scene));
   const action = scene.start('v2', watchdogInputs(scene));
   try {
-    await until('the first weight', 180_000, async () => (await canaryWeight(scene)) > 0);
+    await until('the first weight', 180_000, async () => (await readCanaryWeight(scene)) > 0);
     const ready = await scene.kubectl(['get', 'job/checkout-canary-watchdog', '-o', 'jsonpath={.status.ready}']);
     scene.claim('the watchdog is ready when traffic shifts', ready === '1', `${ready} ready pods`);
   } finally {
@@ -46,11 +49,11 @@ export const lostRunner = async (scene: Scene): Promise<void> => {
     await scene.finish('v2', action);
   }
   const { endedAt } = await action.done;
-  const due = endedAt + AFTER_MS + SLACK_MS;
-  const samples = await scene.samples(endedAt, due + 10_000);
+  const deadline = endedAt + WATCHDOG_AFTER_MS + MARGIN_MS;
+  const samples = await scene.samples(endedAt, deadline + 10_000);
   const lastMs = Math.max(0, ...samples.filter(({ version }) => version === 'v2').map(({ at }) => at - endedAt));
   // The Lease was last renewed up to 10 s before the kill.
-  const isInTime = lastMs >= AFTER_MS - 12_000 && lastMs <= AFTER_MS + SLACK_MS;
+  const isInTime = lastMs >= WATCHDOG_AFTER_MS - 12_000 && lastMs <= WATCHDOG_AFTER_MS + MARGIN_MS;
   scene.claim(
     'the canary loses its traffic after `watchdog-after`',
     isInTime,
@@ -59,7 +62,7 @@ export const lostRunner = async (scene: Scene): Promise<void> => {
   assertAllOn(
     scene,
     'all traffic is on stable afterwards',
-    samples.filter(({ at }) => at > due),
+    samples.filter(({ at }) => at > deadline),
     'v1',
   );
   scene.claim('no request fails', failedOf(samples).length === 0, failuresText(samples));

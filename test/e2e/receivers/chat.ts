@@ -1,18 +1,18 @@
-// What was sent to Slack, drawn block by block.
+// Renders the messages that were sent to Slack as HTML, block by block.
 import type { Thread } from '../../sandbox/receivers.ts';
 
-interface Element {
+interface SlackElement {
   readonly type: string;
   readonly text?: string;
   readonly range?: string;
   readonly style?: { readonly bold?: boolean; readonly code?: boolean };
-  readonly elements?: readonly Element[];
+  readonly elements?: readonly SlackElement[];
 }
 
-export const escaped = (text: string): string => text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+export const escaped = (text: string): string => text.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
 
-const drawn = ({ type, text = '', range, style, elements }: Element): string => {
-  const inner = elements?.map(drawn).join('') ?? escaped(range === undefined ? text : `@${range}`);
+const renderSlackElement = ({ type, text = '', range, style, elements }: SlackElement): string => {
+  const inner = elements?.map(renderSlackElement).join('') ?? escaped(range === undefined ? text : `@${range}`);
   return `<span class="${type} ${style?.bold ? 'bold' : ''} ${style?.code ? 'code' : ''}">${inner}</span>`;
 };
 
@@ -23,13 +23,13 @@ const STYLE = `body { font: 14px/1.45 sans-serif; color: #1d1c1d; margin: 14px }
   .code, .rich_text_preformatted { font: 12px monospace; color: #c01343; background: #f4f4f4; padding: 1px 3px }
   .broadcast { background: #fdf0c4; font-weight: bold }`;
 
-const message = (body: Thread['versions'][number] | undefined, note: string): string =>
-  `<b>Canary Rollout</b> <small>${note}</small>${((body?.['blocks'] ?? []) as readonly Element[]).map(drawn).join('')}`;
+const renderSlackMessage = (body: Thread['versions'][number] | undefined, note: string): string =>
+  `<b>Canary Rollout</b> <small>${note}</small>${((body?.['blocks'] ?? []) as readonly SlackElement[]).map(renderSlackElement).join('')}`;
 
 export const chatHtml = (threads: readonly Thread[]): string => {
   const articles = threads.map(({ versions, replies }) => {
-    const below = replies.map((reply) => `<div class="reply">${message(reply, 'reply')}</div>`);
-    return `<article>${message(versions.at(-1), `edited ${versions.length - 1} times`)}${below.join('')}</article>`;
+    const replyHtml = replies.map((reply) => `<div class="reply">${renderSlackMessage(reply, 'reply')}</div>`);
+    return `<article>${renderSlackMessage(versions.at(-1), `edited ${versions.length - 1} times`)}${replyHtml.join('')}</article>`;
   });
   return `<meta charset="utf-8"><style>${STYLE}</style>${articles.join('')}`;
 };

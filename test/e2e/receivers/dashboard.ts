@@ -1,4 +1,4 @@
-// The stack has no Grafana. This asks its Prometheus what a dashboard's file asks, and draws the answers.
+// The stack has no Grafana, so this file runs a dashboard's queries against Prometheus and draws the results itself.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
@@ -7,7 +7,7 @@ import { escaped } from './chat.ts';
 const FOLDER = join(import.meta.dirname, '../../../examples/dashboards');
 export const DASHBOARDS: readonly string[] = readdirSync(FOLDER);
 
-interface File {
+interface DashboardFile {
   readonly title: string;
   readonly templating: { readonly list: readonly { readonly name: string; readonly query: string }[] };
   readonly annotations: { readonly list: readonly [{ readonly target: { readonly tags: readonly string[] } }] };
@@ -25,7 +25,7 @@ export interface Annotation {
 }
 
 type Points = readonly (readonly [ms: number, value: number])[];
-type Range = readonly [from: number, to: number];
+type TimeRange = readonly [from: number, to: number];
 
 interface Panel {
   readonly title: string;
@@ -35,36 +35,40 @@ interface Panel {
 
 export interface Dashboard {
   readonly title: string;
-  readonly range: Range;
+  readonly range: TimeRange;
   readonly panels: readonly Panel[];
   readonly annotations: readonly Annotation[];
 }
 
-const pointsOf = async (query: string, [from, to]: Range): Promise<Points> => {
+const queryRange = async (query: string, [from, to]: TimeRange): Promise<Points> => {
   const body = new URLSearchParams({ query, start: String(from / 1000), end: String(to / 1000), step: '1' });
-  const answer = await fetch(`${PROMETHEUS_URL}/api/v1/query_range`, { method: 'POST', body });
-  if (!answer.ok) throw new Error(`Prometheus refuses a query of a dashboard: ${await answer.text()}`);
-  const { data } = (await answer.json()) as { data: { result: { values: [number, string][] }[] } };
+  const response = await fetch(`${PROMETHEUS_URL}/api/v1/query_range`, { method: 'POST', body });
+  if (!response.ok) throw new Error(`Prometheus refuses a query of a dashboard: ${await response.text()}`);
+  const { data } = (await response.json()) as { data: { result: { values: [number, string][] }[] } };
   return (data.result[0]?.values ?? []).map(([seconds, value]) => [seconds * 1000, Number(value)]);
 };
 
-/** With its variables as they are when it is imported. */
-export const openDashboard = async (name: string, range: Range, all: readonly Annotation[]): Promise<Dashboard> => {
-  const file = JSON.parse(readFileSync(join(FOLDER, name), 'utf8')) as File;
-  const filled = (text: string): string =>
+/** Runs a dashboard's queries and selects its annotations, with each variable at its default value. */
+export const openDashboard = async (
+  name: string,
+  range: TimeRange,
+  allAnnotations: readonly Annotation[],
+): Promise<Dashboard> => {
+  const file = JSON.parse(readFileSync(join(FOLDER, name), 'utf8')) as DashboardFile;
+  const fillVariables = (text: string): string =>
     file.templating.list.reduce(
-      (rest, one) => rest.replaceAll(`\${${one.name}}`, one.query),
+      (rest, variable) => rest.replaceAll(`\${${variable.name}}`, variable.query),
       text.replaceAll('$__rate_interval', '4s'),
     );
   const panels = file.panels.map(async ({ title, fieldConfig, targets }) => {
-    const lines = targets.map(async (one) => ({
-      name: one.legendFormat,
-      points: await pointsOf(filled(one.expr), range),
+    const lines = targets.map(async (target) => ({
+      name: target.legendFormat,
+      points: await queryRange(fillVariables(target.expr), range),
     }));
     return { title, unit: fieldConfig.defaults.unit, lines: await Promise.all(lines) };
   });
-  const wanted = file.annotations.list[0].target.tags.map(filled);
-  const annotations = all.filter(({ tags }) => wanted.every((tag) => tags.includes(tag)));
+  const requiredTags = file.annotations.list[0].target.tags.map(fillVariables);
+  const annotations = allAnnotations.filter(({ tags }) => requiredTags.every((tag) => tags.includes(tag)));
   return { title: file.title, range, panels: await Promise.all(panels), annotations };
 };
 
@@ -76,14 +80,14 @@ const UNITS: Readonly<Record<string, readonly [number, string]>> = {
   reqps: [1, '/s'],
 };
 
-const panelSvg = ({ title, unit, lines }: Panel, { range: [from, to], annotations }: Dashboard): string => {
-  const most = Math.max(1e-3, ...lines.flatMap(({ points }) => points.map(([, value]) => value)));
+const renderPanelSvg = ({ title, unit, lines }: Panel, { range: [from, to], annotations }: Dashboard): string => {
+  const maxValue = Math.max(1e-3, ...lines.flatMap(({ points }) => points.map(([, value]) => value)));
   const x = (ms: number): number => LEFT + ((ms - from) / (to - from)) * WIDTH;
-  const y = (value: number): number => TOP + HEIGHT * (1 - value / most);
-  const [factor, sign] = UNITS[unit] ?? [1, ''];
-  const grid = [0, most / 2, most].map(
+  const y = (value: number): number => TOP + HEIGHT * (1 - value / maxValue);
+  const [factor, suffix] = UNITS[unit] ?? [1, ''];
+  const grid = [0, maxValue / 2, maxValue].map(
     (value) => `<path d="M${LEFT} ${y(value)}h${WIDTH}" stroke="#ddd"/>
-      <text x="${LEFT - 5}" y="${y(value) + 4}" text-anchor="end">${Math.round(value * factor)}${sign}</text>`,
+      <text x="${LEFT - 5}" y="${y(value) + 4}" text-anchor="end">${Math.round(value * factor)}${suffix}</text>`,
   );
   const times = [0.1, 0.5, 0.9]
     .map((part) => from + part * (to - from))
@@ -91,22 +95,22 @@ const panelSvg = ({ title, unit, lines }: Panel, { range: [from, to], annotation
       (ms) =>
         `<text x="${x(ms)}" y="${TOP + HEIGHT + 15}" text-anchor="middle">${new Date(ms).toISOString().slice(11, 19)}</text>`,
     );
-  const marks = annotations.map(({ time, timeEnd }) =>
+  const annotationShapes = annotations.map(({ time, timeEnd }) =>
     timeEnd === undefined
       ? `<path d="M${x(time)} ${TOP}v${HEIGHT}" stroke="#a352cc" stroke-dasharray="3"/>`
       : `<path d="M${x(time)} ${TOP}v${HEIGHT}H${x(timeEnd)}V${TOP}" fill="#a352cc" opacity=".09"/>`,
   );
-  const paths = lines.map(({ name, points }, at) => {
+  const paths = lines.map(({ name, points }, lineIndex) => {
     const path = points.map(
       ([ms, value], index) => `${ms - (points[index - 1]?.[0] ?? 0) > 1500 ? 'M' : 'L'}${x(ms)} ${y(value)}`,
     );
     return `<path d="${path.join('')}" fill="none" stroke="${COLOURS[name]}" stroke-width="1.6"/>
-      <text x="${320 + at * 45}" y="17" fill="${COLOURS[name]}">${name}</text>`;
+      <text x="${320 + lineIndex * 45}" y="17" fill="${COLOURS[name]}">${name}</text>`;
   });
   return `<svg width="412" height="164" font-size="11" style="border:1px solid #ddd;margin:3px">
-    <text x="8" y="17" font-size="13" font-weight="bold">${escaped(title)}</text>${[...grid, ...times, ...marks, ...paths].join('')}</svg>`;
+    <text x="8" y="17" font-size="13" font-weight="bold">${escaped(title)}</text>${[...grid, ...times, ...annotationShapes, ...paths].join('')}</svg>`;
 };
 
 export const dashboardHtml = (dashboard: Dashboard): string =>
   `<body style="font:14px sans-serif;margin:10px"><p style="margin:3px"><b>${escaped(dashboard.title)}</b>
-  · the file's queries and annotations, drawn without Grafana</p>${dashboard.panels.map((panel) => panelSvg(panel, dashboard)).join('')}`;
+  · the file's queries and annotations, drawn without Grafana</p>${dashboard.panels.map((panel) => renderPanelSvg(panel, dashboard)).join('')}`;

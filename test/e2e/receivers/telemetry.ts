@@ -1,4 +1,5 @@
-// A real OpenTelemetry Collector takes OTLP. It hands spans on to a real Jaeger, and shows metrics as Prometheus names them.
+// Runs a real OpenTelemetry Collector, which receives OTLP, forwards spans to a real Jaeger, and exposes metrics under
+// their Prometheus names.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Context } from '../harness/shop.ts';
@@ -8,8 +9,8 @@ const [OTLP, METRICS, ZIPKIN] = ['127.0.0.1:4318', '127.0.0.1:8889', '127.0.0.1:
 export const OTLP_URL = `http://${OTLP}`;
 export const JAEGER_URL = 'http://127.0.0.1:16686';
 
-/** This Jaeger is older than its own door for OTLP, and the only one that comes ready with its pages. */
-const CONFIG = {
+/** Spans reach Jaeger in Zipkin format. The only Jaeger available with a prebuilt UI predates its OTLP receiver. */
+const COLLECTOR_CONFIG = {
   receivers: { otlp: { protocols: { http: { endpoint: OTLP } } } },
   exporters: { zipkin: { endpoint: `http://${ZIPKIN}/api/v2/spans` }, prometheus: { endpoint: METRICS } },
   service: {
@@ -23,8 +24,8 @@ const CONFIG = {
 
 export const startTelemetry = async ({ stack: { processes, folders } }: Context): Promise<void> => {
   const config = join(folders.run, 'collector.json');
-  writeFileSync(config, JSON.stringify(CONFIG));
-  // Left alone, Jaeger traces itself.
+  writeFileSync(config, JSON.stringify(COLLECTOR_CONFIG));
+  // By default, Jaeger traces itself.
   processes.start('jaeger', join(BIN, 'jaeger'), [`--collector.zipkin.host-port=${ZIPKIN}`], {
     JAEGER_DISABLED: 'true',
   });
@@ -36,7 +37,7 @@ export interface Span {
   readonly spanID: string;
   readonly operationName: string;
   readonly references: readonly { readonly spanID: string }[];
-  /** Microseconds. */
+  /** The duration in microseconds. */
   readonly duration: number;
   readonly tags: readonly { readonly key: string; readonly value: unknown }[];
   readonly logs: readonly unknown[];
@@ -57,7 +58,7 @@ export interface Workflow {
   readonly span: string;
 }
 
-/** What a tracer of workflows would send when the run is over. */
+/** Sends the parent span that a workflow tracing tool would send at the end of the run. */
 export const endWorkflow = async ({ trace, span }: Workflow, from: number): Promise<void> => {
   const times = { startTimeUnixNano: `${from}000000`, endTimeUnixNano: `${Date.now()}000000` };
   const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'workflow' } }] };

@@ -1,11 +1,11 @@
 import { definitionOf, fields, list, oneOf, type Schema, text, textMap, whole } from './definition.ts';
 
-const reference = (name: string): Readonly<Record<string, Schema>> => ({
+const buildReferenceField = (name: string): Readonly<Record<string, Schema>> => ({
   [name]: fields({ name: text, namespace: text }, 'name'),
 });
 
 const target = fields(
-  { ...reference('virtualNodeRef'), weight: whole(0, 100), port: whole(1, 65_535) },
+  { ...buildReferenceField('virtualNodeRef'), weight: whole(0, 100), port: whole(1, 65_535) },
   'virtualNodeRef',
   'weight',
 );
@@ -50,7 +50,10 @@ const condition = fields(
 );
 const observedGeneration = whole(0, Number.MAX_SAFE_INTEGER);
 
-/** https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html (weight: 0 to 100, relative) */
+/**
+ * App Mesh weights are relative, from 0 to 100:
+ * https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html
+ */
 export const virtualRouter = definitionOf({
   group: 'appmesh.k8s.aws',
   version: 'v1beta2',
@@ -72,7 +75,7 @@ export const virtualRouter = definitionOf({
         'name',
       ),
     ),
-    ...reference('meshRef'),
+    ...buildReferenceField('meshRef'),
   }),
   status: fields({
     virtualRouterARN: text,
@@ -82,7 +85,7 @@ export const virtualRouter = definitionOf({
   }),
 });
 
-/** Only what a VirtualNode of a Service needs. */
+/** Defines only the fields that a VirtualNode for a Kubernetes Service needs. */
 export const virtualNode = definitionOf({
   group: 'appmesh.k8s.aws',
   version: 'v1beta2',
@@ -93,7 +96,7 @@ export const virtualNode = definitionOf({
     podSelector: fields({ matchLabels: textMap }),
     listeners: list(fields({ portMapping }, 'portMapping')),
     serviceDiscovery: fields({ dns: fields({ hostname: text }, 'hostname') }),
-    ...reference('meshRef'),
+    ...buildReferenceField('meshRef'),
   }),
   status: fields({ virtualNodeARN: text, conditions: list(condition), observedGeneration }),
 });

@@ -1,12 +1,12 @@
 import { definitionOf, fields, list, type Schema, text, textMap, texts } from './definition.ts';
 
-// https://developer.hashicorp.com/consul/docs/reference/config-entry/service-splitter, with the members of
-// github.com/hashicorp/consul-k8s at a507b1d, control-plane/api/v1alpha1/servicesplitter_types.go. No Go module that a proxy
-// serves has the official definition.
+// The ServiceSplitter CRD follows https://developer.hashicorp.com/consul/docs/reference/config-entry/service-splitter,
+// with the fields of github.com/hashicorp/consul-k8s at a507b1d, control-plane/api/v1alpha1/servicesplitter_types.go.
+// No Go module proxy serves the official CRD.
 
 const headers = fields({ add: textMap, set: textMap, remove: texts });
 
-/** Its bounds are looked after by a webhook, and by Consul. */
+/** The weight has no bounds here, because a webhook and Consul itself enforce them. */
 const weight: Schema = { type: 'number' };
 
 export const serviceSplitter = definitionOf({

@@ -1,7 +1,7 @@
-// Definitions of our own, for kinds whose official ones no Go module carries: only documented fields, with their types,
-// bounds and required members, and nothing that the API server would keep without knowing it.
+// Builders for this project's own CRDs, for kinds whose official CRD is in no Go module. They have only documented
+// fields, with their types, bounds and required members, and never preserve unknown fields.
 
-/** A schema as the API server takes it. */
+/** An OpenAPI v3 schema, as used in a CRD. */
 export type Schema = Readonly<Record<string, unknown>>;
 
 export const text: Schema = { type: 'string' };
@@ -11,7 +11,7 @@ export const textMap: Schema = { type: 'object', additionalProperties: text };
 
 export const oneOf = (...values: readonly string[]): Schema => ({ type: 'string', enum: values });
 
-/** A whole number, both ends allowed. */
+/** Builds the schema of an integer with inclusive bounds. */
 export const whole = (minimum: number, maximum: number): Schema => ({
   type: 'integer',
   ...(maximum > 2 ** 31 ? { format: 'int64' } : { format: 'int32' }),
@@ -21,7 +21,7 @@ export const whole = (minimum: number, maximum: number): Schema => ({
 
 export const list = (items: Schema, bounds: Schema = {}): Schema => ({ type: 'array', items, ...bounds });
 
-/** An object with these fields and no others. */
+/** Builds the schema of an object that has only these fields. */
 export const fields = (properties: Readonly<Record<string, Schema>>, ...required: readonly string[]): Schema => ({
   type: 'object',
   properties,
@@ -34,7 +34,7 @@ export interface Kind {
   readonly kind: string;
   readonly plural: string;
   readonly spec: Schema;
-  /** Has a subresource of its own. */
+  /** The schema of `status`, which is served as a subresource. */
   readonly status: Schema;
 }
 

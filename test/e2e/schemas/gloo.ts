@@ -18,7 +18,7 @@ const headerManipulation = fields({
   responseHeadersToRemove: texts,
 });
 
-const weighted = fields(
+const weightedDestination = fields(
   { destination: fields(destination), weight: whole(0, MAX_WEIGHT), options: fields({ headerManipulation }) },
   'destination',
 );
@@ -46,7 +46,7 @@ const route = fields({
   matchers: list(matcher),
   routeAction: fields({
     single: fields(destination),
-    multi: fields({ destinations: list(weighted, { minItems: 1 }) }, 'destinations'),
+    multi: fields({ destinations: list(weightedDestination, { minItems: 1 }) }, 'destinations'),
     upstreamGroup: reference,
     clusterHeader: text,
   }),
@@ -63,17 +63,20 @@ const status: Schema = fields({
   },
 });
 
-const kindOf = (kind: string, plural: string, spec: Schema): object =>
+const buildGlooCrd = (kind: string, plural: string, spec: Schema): object =>
   definitionOf({ group: 'gateway.solo.io', version: 'v1', kind, plural, spec, status });
 
-/** https://docs.solo.io/gloo-edge/latest/reference/api/ (gateway.solo.io RouteTable, VirtualService; multi.destinations[].weight: uint32) */
-export const glooRouteTable = kindOf(
+/**
+ * Gloo's RouteTable and VirtualService have a uint32 in `multi.destinations[].weight`:
+ * https://docs.solo.io/gloo-edge/latest/reference/api/
+ */
+export const glooRouteTable = buildGlooCrd(
   'RouteTable',
   'routetables',
   fields({ routes: list(route), weight: whole(-2_147_483_648, 2_147_483_647) }),
 );
 
-export const glooVirtualService = kindOf(
+export const glooVirtualService = buildGlooCrd(
   'VirtualService',
   'virtualservices',
   fields({

@@ -4,7 +4,7 @@ import { glooRouteTable, glooVirtualService } from './gloo.ts';
 import { meshHttpRoute, meshTcpRoute } from './kuma.ts';
 import { linkerdHttpRoute } from './linkerd.ts';
 
-/** Every definition of our own. */
+/** All CRDs that this project wrote from vendor documentation. */
 export const OWN_DEFINITIONS: readonly object[] = [
   meshHttpRoute,
   meshTcpRoute,

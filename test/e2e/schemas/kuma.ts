@@ -15,7 +15,7 @@ const condition: Schema = fields(
   'status',
 );
 
-const reference = (more: Readonly<Record<string, Schema>> = {}): Schema =>
+const buildTargetRefSchema = (extraFields: Readonly<Record<string, Schema>> = {}): Schema =>
   fields(
     {
       kind: oneOf(
@@ -35,16 +35,20 @@ const reference = (more: Readonly<Record<string, Schema>> = {}): Schema =>
       labels: textMap,
       tags: textMap,
       proxyTypes: texts,
-      ...more,
+      ...extraFields,
     },
     'kind',
   );
 
-const backend = reference({ port: whole(1, 65_535), weight: { ...whole(0, MAX_WEIGHT), default: 1 } });
+const backend = buildTargetRefSchema({ port: whole(1, 65_535), weight: { ...whole(0, MAX_WEIGHT), default: 1 } });
 
 const header = fields({ name: text, value: text }, 'name', 'value');
-const keyed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
-const modifier = fields({ set: list(header, keyed), add: list(header, keyed), remove: list(text, { maxItems: 16 }) });
+const mapListByName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
+const modifier = fields({
+  set: list(header, mapListByName),
+  add: list(header, mapListByName),
+  remove: list(text, { maxItems: 16 }),
+});
 
 const filter = fields(
   {
@@ -75,24 +79,28 @@ const rule = fields(
   'default',
 );
 
-const kindOf = (kind: string, plural: string, rules: Schema): object =>
+const buildKumaCrd = (kind: string, plural: string, rules: Schema): object =>
   definitionOf({
     group: 'kuma.io',
     version: 'v1alpha1',
     kind,
     plural,
     spec: fields({
-      targetRef: reference(),
-      to: list(fields({ targetRef: reference({ port: whole(1, 65_535) }), hostnames: texts, rules }, 'targetRef')),
+      targetRef: buildTargetRefSchema(),
+      to: list(
+        fields({ targetRef: buildTargetRefSchema({ port: whole(1, 65_535) }), hostnames: texts, rules }, 'targetRef'),
+      ),
     }),
     status: fields({ conditions: list(condition) }),
   });
 
-/** https://kuma.io/docs/latest/policies/meshhttproute/ (2.x; weight: 0 to 4294967295, 1 when absent) */
-export const meshHttpRoute = kindOf('MeshHTTPRoute', 'meshhttproutes', list(rule));
+/**
+ * In Kuma 2.x, a weight is from 0 to 4294967295, and defaults to 1: https://kuma.io/docs/latest/policies/meshhttproute/
+ */
+export const meshHttpRoute = buildKumaCrd('MeshHTTPRoute', 'meshhttproutes', list(rule));
 
-/** https://kuma.io/docs/latest/policies/meshtcproute/ (2.x) */
-export const meshTcpRoute = kindOf(
+/** The MeshTCPRoute of Kuma 2.x: https://kuma.io/docs/latest/policies/meshtcproute/ */
+export const meshTcpRoute = buildKumaCrd(
   'MeshTCPRoute',
   'meshtcproutes',
   list(fields({ default: fields({ backendRefs: list(backend) }) }, 'default'), { maxItems: 1 }),

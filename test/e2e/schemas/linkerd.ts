@@ -8,8 +8,12 @@ const parent: Schema = fields(
 );
 
 const header = fields({ name: text, value: text }, 'name', 'value');
-const keyed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
-const modifier = fields({ set: list(header, keyed), add: list(header, keyed), remove: list(text, { maxItems: 16 }) });
+const mapListByName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
+const modifier = fields({
+  set: list(header, mapListByName),
+  add: list(header, mapListByName),
+  remove: list(text, { maxItems: 16 }),
+});
 
 const filter = fields(
   {
@@ -61,7 +65,7 @@ const condition = fields(
   'status',
 );
 
-/** https://linkerd.io/2/reference/httproute/ (as HTTPRoute of the Gateway API, with fewer fields) */
+/** Linkerd's HTTPRoute is like the Gateway API's, with fewer fields: https://linkerd.io/2/reference/httproute/ */
 export const linkerdHttpRoute = definitionOf({
   group: 'policy.linkerd.io',
   version: 'v1beta3',

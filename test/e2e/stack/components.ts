@@ -40,26 +40,26 @@ export const startApiserver = (processes: Processes, folders: Folders): void =>
     `--service-account-issuer=${API_URL}/`,
     `--service-account-key-file=${join(folders.run, 'sa.pub')}`,
     `--service-account-signing-key-file=${join(folders.run, 'sa.key')}`,
-    '--endpoint-reconciler-type=none', // It would publish 127.0.0.1, which the API refuses.
+    '--endpoint-reconciler-type=none', // The reconciler would publish 127.0.0.1, which the API rejects.
     '--profiling=false',
     `--audit-policy-file=${join(HERE, 'audit-policy.yaml')}`,
     `--audit-log-path=${auditLogOf(folders)}`,
-    '--audit-log-maxsize=4096', // MB. Rotated at 100, what a case wrote before would not be found any more.
+    '--audit-log-maxsize=4096', // In MB. With rotation at the default of 100, a case's earlier requests would be lost.
   ]);
 
-const clientFlags = (folders: Folders, user: User): readonly string[] =>
+const buildKubeconfigFlags = (folders: Folders, user: User): readonly string[] =>
   ['kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig'].map(
     (flag) => `--${flag}=${kubeconfigOf(folders, user)}`,
   );
 
 export const startControllers = (processes: Processes, folders: Folders): void => {
   processes.start('kube-controller-manager', join(BIN, 'kube-controller-manager'), [
-    ...clientFlags(folders, 'controller-manager'),
+    ...buildKubeconfigFlags(folders, 'controller-manager'),
     '--leader-elect=false',
     `--service-account-private-key-file=${join(folders.run, 'sa.key')}`,
     `--root-ca-file=${join(folders.run, 'certs/apiserver.crt')}`,
     '--use-service-account-credentials',
-    // By default 20 requests a second for each controller: endpoints would wait for other cases' turns.
+    // The default is 20 requests a second for each controller, so one case's endpoints would queue behind other cases.
     '--kube-api-qps=500',
     '--kube-api-burst=1000',
     `--cert-dir=${join(folders.run, 'controller-manager')}`,
@@ -67,7 +67,7 @@ export const startControllers = (processes: Processes, folders: Folders): void =
     `--secure-port=${PORT.controllerManager}`,
   ]);
   processes.start('kube-scheduler', join(BIN, 'kube-scheduler'), [
-    ...clientFlags(folders, 'scheduler'),
+    ...buildKubeconfigFlags(folders, 'scheduler'),
     '--leader-elect=false',
     `--cert-dir=${join(folders.run, 'scheduler')}`,
     '--bind-address=127.0.0.1',
@@ -99,8 +99,11 @@ export const startFarm = (processes: Processes, folders: Folders, seed: string):
     `--metrics-port=${PORT.farmMetrics}`,
   ]);
 
-/** Each pod is a target of its own, as in a cluster; the farm lists them, because Debian builds Prometheus without Kubernetes discovery. */
-const prometheusConfig = (folders: Folders): object => ({
+/**
+ * Makes each pod a separate scrape target, as in a cluster. The pod farm lists the targets, because Debian builds
+ * Prometheus without Kubernetes discovery.
+ */
+const buildPrometheusConfig = (folders: Folders): object => ({
   global: { scrape_interval: SCRAPE_INTERVAL, scrape_timeout: SCRAPE_INTERVAL },
   scrape_configs: [
     {
@@ -116,11 +119,11 @@ const prometheusConfig = (folders: Folders): object => ({
 export const startPrometheus = (processes: Processes, folders: Folders): void => {
   const { run, data } = folders;
   makeTargetsFolder(folders);
-  fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(prometheusConfig(folders)));
+  fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(buildPrometheusConfig(folders)));
   processes.start('prometheus', 'prometheus', [
     `--config.file=${join(run, 'prometheus.yml')}`,
     `--storage.tsdb.path=${join(data, 'prometheus')}`,
-    `--web.listen-address=0.0.0.0:${PORT.prometheus}`, // Also on the IP of its pod, see monitoringObjects.
+    `--web.listen-address=0.0.0.0:${PORT.prometheus}`, // Also listens on its fake pod's IP, for the Service proxy.
     '--log.level=warn',
   ]);
 };
@@ -134,7 +137,8 @@ export const startTraefik = (processes: Processes, folders: Folders): void =>
       `--entrypoints.tcp.address=127.0.0.1:${PORT.gatewayTcp}`,
       `--entrypoints.tcproutes.address=127.0.0.1:${PORT.gatewayTcpRoutes}`,
       `--entrypoints.tls.address=127.0.0.1:${PORT.gatewayTls}`,
-      // On every address, those of pods too: a fake pod lends its own, so that Traefik is found as in a cluster.
+      // Listens on every address, including that of Traefik's fake pod, so that its metrics are discovered as in a real
+      // cluster.
       `--entrypoints.metrics.address=:${PORT.traefik}`,
       '--ping=true',
       '--ping.entrypoint=metrics',
@@ -144,7 +148,7 @@ export const startTraefik = (processes: Processes, folders: Folders): void =>
       '--providers.kubernetescrd=true',
       '--providers.kubernetescrd.allowcrossnamespace=true',
       '--providers.kubernetesgateway=true',
-      '--providers.kubernetesgateway.experimentalchannel=true', // TCPRoute. Without its definition nothing would be served.
+      '--providers.kubernetesgateway.experimentalchannel=true', // Enables TCPRoute. Traefik then serves nothing unless that CRD is installed.
       '--providers.kubernetesgateway.statusaddress.ip=127.0.0.1',
       '--providers.kubernetesingressnginx=true',
       '--providers.providersthrottleduration=200ms',

@@ -1,9 +1,10 @@
-// The pod farm: answers HTTP and gRPC for every fake pod of the cluster.
+// The pod farm is one process that serves HTTP and gRPC for every fake pod in the cluster.
 //
-// All pod IPs are local addresses of this network namespace, so one listener sees the traffic to all pods and tells them
-// apart by the address a connection was made to. Which pods exist, and which of them proxies send to, comes from watches.
+// All pod IPs are local addresses of this network namespace, so one listener receives the traffic for all pods, and
+// tells them apart by the destination address. It watches Pods and EndpointSlices to learn which pods exist and which
+// of them receive traffic.
 //
-//   node farm.ts --kubeconfig FILE --seed WORD --certificates FOLDER
+// node farm.ts --kubeconfig FILE --seed WORD --certificates FOLDER
 //     [--port 8080] [--grpc-port 8081] [--tls-port 8443] [--metrics-port 9102]
 
 import { parseArgs } from 'node:util';
@@ -28,9 +29,9 @@ const { values: options } = parseArgs({
 
 const endpoints = createEndpoints();
 const pods = createPods(options.seed, endpoints.isListed);
-const web = createHttpServer(pods);
-web.listen(Number(options.port), '0.0.0.0', 4096);
-createTlsServer(web, options.certificates).listen(Number(options['tls-port']), '0.0.0.0', 4096);
+const httpServer = createHttpServer(pods);
+httpServer.listen(Number(options.port), '0.0.0.0', 4096);
+createTlsServer(httpServer, options.certificates).listen(Number(options['tls-port']), '0.0.0.0', 4096);
 createGrpcServer(pods).listen(Number(options['grpc-port']), '0.0.0.0', 4096);
 createMetricsServer(pods, Number(options['metrics-port'])).listen(Number(options['metrics-port']), '0.0.0.0');
 await Promise.all([

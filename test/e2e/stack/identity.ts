@@ -5,7 +5,10 @@ import { API_URL, type Folders, kubeconfigOf, USERS } from './settings.ts';
 
 export type Tokens = ReadonlyMap<string, string>;
 
-/** Keys for ServiceAccount tokens, and one cluster-admin token for each component, so that the audit log tells them apart. */
+/**
+ * Writes the signing keys for ServiceAccount tokens, and a separate cluster-admin token for each component, so that the
+ * audit log distinguishes them.
+ */
 export const writeIdentities = ({ run }: Folders): Tokens => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   fs.writeFileSync(join(run, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
@@ -18,7 +21,7 @@ export const writeIdentities = ({ run }: Folders): Tokens => {
 
 export const certificateOf = ({ run }: Folders): string => fs.readFileSync(join(run, 'certs/apiserver.crt'), 'utf8');
 
-/** JSON is YAML, and needs no YAML parser to be read. */
+/** Builds a kubeconfig as JSON, which is valid YAML and can be read without a YAML parser. */
 export const kubeconfig = (certificate: string, token: string, namespace: string, user: string): string => {
   const cluster = { server: API_URL, 'certificate-authority-data': Buffer.from(certificate).toString('base64') };
   return JSON.stringify({

@@ -1,10 +1,10 @@
 export interface Latencies {
   add(ms: number): void;
-  /** ms; 0 when there are none. */
+  /** Returns the quantile in ms, or 0 if no latency was recorded. */
   quantile(q: number): number;
 }
 
-/** A constant-size sketch of latencies: buckets 5 % apart, so a quantile is within 5 %. */
+/** Creates a constant-size latency sketch. Its buckets are 5% apart, so a quantile is accurate to 5%. */
 export const createLatencies = (): Latencies => {
   const counts = new Map<number, number>();
   let total = 0;
@@ -15,10 +15,10 @@ export const createLatencies = (): Latencies => {
       total += 1;
     },
     quantile: (q) => {
-      let left = q * total;
+      let remaining = q * total;
       for (const [bucket, count] of [...counts].sort(([a], [b]) => a - b)) {
-        left -= count;
-        if (left <= 0) return Number((1.05 ** bucket).toFixed(2));
+        remaining -= count;
+        if (remaining <= 0) return Number((1.05 ** bucket).toFixed(2));
       }
       return 0;
     },

@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const line = (auditID: string, username: string, second: number): string =>
+const buildAuditLine = (auditID: string, username: string, second: number): string =>
   JSON.stringify({
     auditID,
     verb: 'get',
@@ -19,10 +19,15 @@ const line = (auditID: string, username: string, second: number): string =>
     requestReceivedTimestamp: `2026-01-01T00:00:0${second}Z`,
   });
 
-test('the requests of one user are found, each once and in order, without the one that is being written', () => {
+test("reads one user's audit events in order, without duplicates or a half-written last line", () => {
   const file = join(folder, 'audit.log');
-  const lines = [line('b', 'anna', 2), line('x', 'bert', 1), line('a', 'anna', 1), line('b', 'anna', 2)];
-  writeFileSync(file, `${lines.join('\n')}\n${line('c', 'anna', 3).slice(0, -5)}`);
+  const lines = [
+    buildAuditLine('b', 'anna', 2),
+    buildAuditLine('x', 'bert', 1),
+    buildAuditLine('a', 'anna', 1),
+    buildAuditLine('b', 'anna', 2),
+  ];
+  writeFileSync(file, `${lines.join('\n')}\n${buildAuditLine('c', 'anna', 3).slice(0, -5)}`);
 
   expect(auditOf(file, 'anna').map(({ auditID }) => auditID)).toEqual(['a', 'b']);
   expect(auditOf(file, 'ann')).toEqual([]);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { runBeside } from '../room.ts';
 import type { Suite } from '../suite.ts';
 
-const suite = (name: string, releases?: number): Suite => ({
+const buildSuite = (name: string, releases?: number): Suite => ({
   name,
   title: name,
   alone: false,
@@ -10,12 +10,12 @@ const suite = (name: string, releases?: number): Suite => ({
   run: async () => {},
 });
 
-/** Every suite runs until it is told to end. */
-const begin = (suites: readonly Suite[], room: number) => {
+/** Starts suites that each run until the test calls `end` with their name. */
+const startManualSuites = (suites: readonly Suite[], maxReleases: number) => {
   const running = new Map<string, () => void>();
-  const all = runBeside(
+  const allFinished = runBeside(
     suites,
-    room,
+    maxReleases,
     ({ name }) =>
       new Promise((resolve) => {
         running.set(name, () => {
@@ -28,11 +28,15 @@ const begin = (suites: readonly Suite[], room: number) => {
     running.get(name)?.();
     await new Promise(setImmediate);
   };
-  return { all, end, names: () => [...running.keys()] };
+  return { all: allFinished, end, names: () => [...running.keys()] };
 };
 
-test('a suite begins as soon as there is room for it, and a smaller one passes it meanwhile', async () => {
-  const { all, end, names } = begin([suite('large', 3), suite('middle', 2), suite('small'), suite('last')], 4);
+test('starts an e2e suite as soon as it fits, and lets smaller suites overtake it until then', async () => {
+  const {
+    all: allFinished,
+    end,
+    names,
+  } = startManualSuites([buildSuite('large', 3), buildSuite('middle', 2), buildSuite('small'), buildSuite('last')], 4);
 
   expect(names()).toEqual(['large', 'small']);
   await end('small');
@@ -41,15 +45,15 @@ test('a suite begins as soon as there is room for it, and a smaller one passes i
   expect(names()).toEqual(['last', 'middle']);
   await end('last');
   await end('middle');
-  await all;
+  await allFinished;
 });
 
-test('a suite that needs more than there is has all of it', async () => {
-  const { all, end, names } = begin([suite('huge', 9), suite('small')], 4);
+test('runs an e2e suite alone if it needs more than the total capacity', async () => {
+  const { all: allFinished, end, names } = startManualSuites([buildSuite('huge', 9), buildSuite('small')], 4);
 
   expect(names()).toEqual(['huge']);
   await end('huge');
   expect(names()).toEqual(['small']);
   await end('small');
-  await all;
+  await allFinished;
 });

@@ -1,37 +1,46 @@
-/** How a pod answers, read from its template's annotations or, because a release is often nothing but a new image, from its image tag. */
+/**
+ * A fake pod's error rate and latency. They come from its annotations or its image tag, because a release often changes
+ * only the image.
+ */
 export interface Behaviour {
-  /** Share of requests that fail, 0 to 1, while all is well around the pod. */
+  /** The share of requests that fail when there is no incident, from 0 to 1. */
   readonly errorRate: number;
-  /** True if a failing request is cut off in its body, instead of being answered with 500. */
+  /** True if a failing response is cut off in its body, instead of having status 500. */
   readonly cutsOff: boolean;
   readonly latencyMs: number;
-  /** Time to answer for 2 % of requests, so that it is the p99. */
+  /** The latency of 2% of requests, which makes it the p99. */
   readonly latencyP99Ms: number;
-  /** How long requests are still accepted after deletion, as with a preStop sleep; null: as long as proxies may send some. */
+  /**
+   * The time for which a deleted pod still accepts requests, as with a preStop sleep. If null, it does so for as long
+   * as proxies may send any.
+   */
   readonly drainMs: number | null;
 }
 
-const durationMs = (text: string): number => {
+const parseDurationMs = (text: string): number => {
   const [, amount, unit] = /^([\d.]+)(ms|s)$/.exec(text) ?? [];
   return Number(amount) * (unit === 's' ? 1000 : 1);
 };
 
-/** `bad2` is 2 for the word `bad`; a bare `bad` is `whenBare`; undefined when the word is missing. */
-const ofTag = (tag: string, word: string, whenBare: number): number | undefined => {
+/**
+ * Reads the number after a word in an image tag, so `bad2` gives 2. Returns `defaultValue` for the bare word, and
+ * undefined if the word is missing.
+ */
+const parseTagNumber = (tag: string, word: string, defaultValue: number): number | undefined => {
   const [match, digits] = new RegExp(`${word}(\\d*)`).exec(tag) ?? [];
   if (match === undefined) return undefined;
-  return digits ? Number(digits) : whenBare;
+  return digits ? Number(digits) : defaultValue;
 };
 
 export const behaviourOf = (annotations: Readonly<Record<string, string>>, tag: string): Behaviour => {
   const drain = annotations['farm/drain'];
-  const latencyMs = Number(annotations['farm/latency-ms'] ?? ofTag(tag, 'slow', 300) ?? 2);
+  const latencyMs = Number(annotations['farm/latency-ms'] ?? parseTagNumber(tag, 'slow', 300) ?? 2);
   return {
-    // A release adds its own failures to those that the app has always had.
-    errorRate: Number(annotations['farm/error-rate'] ?? 0) + (ofTag(tag, 'bad', 50) ?? 0) / 100,
+    // The image tag's error rate is added to the app's baseline error rate.
+    errorRate: Number(annotations['farm/error-rate'] ?? 0) + (parseTagNumber(tag, 'bad', 50) ?? 0) / 100,
     cutsOff: tag.includes('cutoff'),
     latencyMs,
     latencyP99Ms: Number(annotations['farm/latency-p99-ms'] ?? latencyMs),
-    drainMs: drain === undefined ? null : durationMs(drain),
+    drainMs: drain === undefined ? null : parseDurationMs(drain),
   };
 };

@@ -10,20 +10,20 @@ export interface Slice {
     | null;
 }
 
-/** What the proxies of the cluster are told. */
+/** Tracks the pods that EndpointSlices list as ready, and that proxies therefore send traffic to. */
 export interface Endpoints extends Mirror<Slice> {
-  /** Whether any Service leads to the pod. */
+  /** True if any EndpointSlice lists the pod as ready. */
   isListed(podUid: string): boolean;
 }
 
-const readyIn = ({ endpoints }: Slice): ReadonlySet<string> =>
+const listReadyPodUids = ({ endpoints }: Slice): ReadonlySet<string> =>
   new Set((endpoints ?? []).flatMap(({ conditions, targetRef }) => (conditions?.ready && targetRef?.uid) || []));
 
 export const createEndpoints = (): Endpoints => {
   const bySlice = new Map<string, ReadonlySet<string>>();
   const remove = (uid: string): void => void bySlice.delete(uid);
   return {
-    upsert: (slice) => void bySlice.set(slice.metadata.uid, readyIn(slice)),
+    upsert: (slice) => void bySlice.set(slice.metadata.uid, listReadyPodUids(slice)),
     remove,
     keep: (uids) => {
       for (const uid of bySlice.keys()) if (!uids.has(uid)) remove(uid);

@@ -2,13 +2,13 @@ import http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Connection, nextOutcome, type Pod, type Pods, record } from './pods.ts';
 
-/** https://github.com/grpc/grpc/blob/master/doc/statuscodes.md */
+/** The gRPC status codes are listed at https://github.com/grpc/grpc/blob/master/doc/statuscodes.md */
 const OK = { status: '0', name: 'OK' } as const;
 const INTERNAL = { status: '13', name: 'Internal' } as const;
-/** An uncompressed message of no bytes: one flag, four bytes of length. */
+/** An empty, uncompressed gRPC message: one flag byte and four length bytes. */
 const EMPTY_MESSAGE = Buffer.alloc(5);
 
-const answer = (pod: Pod, stream: http2.ServerHttp2Stream): void => {
+const respondToGrpcCall = (pod: Pod, stream: http2.ServerHttp2Stream): void => {
   const { fails, ms } = nextOutcome(pod);
   const code = fails ? INTERNAL : OK;
   const send = (): void => {
@@ -29,9 +29,9 @@ const answer = (pod: Pod, stream: http2.ServerHttp2Stream): void => {
   setTimeout(send, ms);
 };
 
-/** Answers every gRPC call of every pod over HTTP/2 without TLS. */
+/** Creates the server that responds to the gRPC calls of all fake pods, over cleartext HTTP/2. */
 export const createGrpcServer = (pods: Pods): http2.Http2Server => {
-  const podOf = new WeakMap<http2.Http2Session, Pod>();
+  const podBySession = new WeakMap<http2.Http2Session, Pod>();
   const server = http2.createServer();
   server.prependListener('connection', (socket: Socket) => {
     const pod = pods.at(socket.localAddress);
@@ -44,17 +44,17 @@ export const createGrpcServer = (pods: Pods): http2.Http2Server => {
       session.destroy();
       return;
     }
-    podOf.set(session, pod);
-    const open: Connection = { finish: () => session.close(), reset: () => session.destroy() };
-    pod.connections.add(open);
-    session.on('close', () => pod.connections.delete(open));
+    podBySession.set(session, pod);
+    const connection: Connection = { finish: () => session.close(), reset: () => session.destroy() };
+    pod.connections.add(connection);
+    session.on('close', () => pod.connections.delete(connection));
     session.on('error', () => {});
   });
   server.on('stream', (stream) => {
-    const pod = stream.session && podOf.get(stream.session);
+    const pod = stream.session && podBySession.get(stream.session);
     stream.on('error', () => {});
     stream.resume();
-    if (pod) answer(pod, stream);
+    if (pod) respondToGrpcCall(pod, stream);
     else stream.close(http2.constants.NGHTTP2_REFUSED_STREAM);
   });
   server.on('sessionError', () => {});

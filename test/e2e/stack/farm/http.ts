@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 import { type Connection, nextOutcome, type Pod, type Pods, record } from './pods.ts';
 
-interface Open extends Connection {
+interface HttpConnection extends Connection {
   readonly pod: Pod;
   busy: number;
 }
 
-/** As a worker does that crashes after its headers. */
-const cutOff = (response: http.ServerResponse): void => {
+/** Simulates a worker that crashes after it has sent the response headers. */
+const sendTruncatedResponse = (response: http.ServerResponse): void => {
   response.writeHead(200, { 'content-type': 'application/json', 'content-length': 200 });
   response.write('{', () => response.destroy());
 };
 
-const answer = (open: Open, response: http.ServerResponse): void => {
-  const { pod } = open;
+const respondToHttpRequest = (connection: HttpConnection, response: http.ServerResponse): void => {
+  const { pod } = connection;
   const { fails, ms } = nextOutcome(pod);
   const code = fails ? 500 : 200;
   const send = (): void => {
@@ -25,65 +25,68 @@ const answer = (open: Open, response: http.ServerResponse): void => {
       'content-type': 'application/json',
       'x-version': pod.identity.version,
       'x-pod': pod.identity.pod,
-      ...(pod.draining && { connection: 'close' }), // A draining server sends its clients away.
+      ...(pod.draining && { connection: 'close' }), // A draining server tells clients to reconnect.
     });
     response.end(JSON.stringify(pod.identity));
     record(pod.http, String(code), ms);
   };
-  setTimeout(fails && pod.behaviour.cutsOff ? () => cutOff(response) : send, ms);
+  setTimeout(fails && pod.behaviour.cutsOff ? () => sendTruncatedResponse(response) : send, ms);
 };
 
-/** As nobody answers for a pod that is gone. Under TLS there is no way to reset. */
-const hangUp = (socket: Socket): void => {
+/** Simulates a pod that is gone. A TLS socket cannot be reset, so it is closed instead. */
+const resetConnection = (socket: Socket): void => {
   if (socket instanceof tls.TLSSocket) socket.destroy();
   else socket.resetAndDestroy();
 };
 
-/** Answers for every pod on the pod's own address. */
+/** Creates the server that responds to the HTTP requests of all fake pods, each on its own IP. */
 export const createHttpServer = (pods: Pods): http.Server => {
-  const connections = new WeakMap<Socket, Open>();
+  const connections = new WeakMap<Socket, HttpConnection>();
   const server = http.createServer((incoming, response) => {
-    const open = connections.get(incoming.socket);
-    if (!open || open.pod.stopped) {
+    const connection = connections.get(incoming.socket);
+    if (!connection || connection.pod.stopped) {
       incoming.socket.destroy();
       return;
     }
-    open.busy += 1;
+    connection.busy += 1;
     incoming.resume();
-    answer(open, response);
+    respondToHttpRequest(connection, response);
     response.on('close', () => {
-      open.busy -= 1;
-      if (open.pod.stopped) open.finish();
+      connection.busy -= 1;
+      if (connection.pod.stopped) connection.finish();
     });
   });
-  // Longer than any client keeps an idle connection: a server that hangs up first races with requests.
+  // Exceeds every client's idle timeout, because a server that closes first races with new requests.
   server.keepAliveTimeout = 600_000;
   server.on('connection', (socket: Socket) => {
     const pod = pods.at(socket.localAddress);
     if (!pod?.running || pod.stopped) {
-      hangUp(socket);
+      resetConnection(socket);
       return;
     }
-    const open: Open = {
+    const connection: HttpConnection = {
       pod,
       busy: 0,
       finish: () => {
-        if (open.busy === 0) socket.destroy();
+        if (connection.busy === 0) socket.destroy();
       },
-      reset: () => hangUp(socket),
+      reset: () => resetConnection(socket),
     };
-    connections.set(socket, open);
-    pod.connections.add(open);
-    socket.on('close', () => pod.connections.delete(open));
-    socket.on('error', () => {}); // A client that hangs up is not the farm's problem.
+    connections.set(socket, connection);
+    pod.connections.add(connection);
+    socket.on('close', () => pod.connections.delete(connection));
+    socket.on('error', () => {}); // Client disconnects are expected.
   });
   return server;
 };
 
-/** The same behind TLS, with the API server's certificate: clients here look at no names. */
+/**
+ * Puts the HTTP server behind TLS. It uses the API server's certificate, because the test clients do not verify host
+ * names.
+ */
 export const createTlsServer = (server: http.Server, certificates: string): tls.Server => {
   const [key, cert] = ['apiserver.key', 'apiserver.crt'].map((name) => fs.readFileSync(join(certificates, name)));
-  const secure = tls.createServer({ key, cert }, (socket) => server.emit('connection', socket));
-  secure.on('tlsClientError', () => {}); // A client that hangs up is not the farm's problem.
-  return secure;
+  const tlsServer = tls.createServer({ key, cert }, (socket) => server.emit('connection', socket));
+  tlsServer.on('tlsClientError', () => {}); // Client disconnects are expected.
+  return tlsServer;
 };

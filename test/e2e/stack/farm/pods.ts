@@ -23,9 +23,9 @@ export interface Tally {
   readonly buckets: number[];
 }
 
-/** One open connection, HTTP/1 or HTTP/2. */
+/** An open HTTP/1 or HTTP/2 connection to a fake pod. */
 export interface Connection {
-  /** Ends when the requests in flight are answered. */
+  /** Closes the connection once its requests in flight have completed. */
   finish(): void;
   reset(): void;
 }
@@ -41,41 +41,46 @@ export interface Pod {
   };
   readonly labels: string;
   readonly behaviour: Behaviour;
-  /** How many times as often as usual requests fail. */
+  /** The factor by which an incident multiplies the pod's error rate. */
   incident: number;
   readonly random: () => number;
   running: boolean;
   draining: boolean;
   stopped: boolean;
   readonly connections: Set<Connection>;
-  /** By HTTP status, and by gRPC status code. */
+  /** Request counts and latencies by HTTP status. `grpc` has them by gRPC status code. */
   readonly http: Map<string, Tally>;
   readonly grpc: Map<string, Tally>;
 }
 
-/** Of the time that a request was to take: what a busy machine adds to it is no fault of the pod's version. */
-export const record = (tallies: Map<string, Tally>, code: string, ms: number): void => {
+/**
+ * Records a request with its intended latency, so that delays from a busy machine are not blamed on the pod's version.
+ */
+export const record = (histogramsByCode: Map<string, Tally>, code: string, ms: number): void => {
   const seconds = ms / 1000;
-  const tally = tallies.get(code) ?? { count: 0, sumSeconds: 0, buckets: LATENCY_BUCKETS.map(() => 0) };
-  tallies.set(code, tally);
-  tally.count += 1;
-  tally.sumSeconds += seconds;
+  const histogram = histogramsByCode.get(code) ?? { count: 0, sumSeconds: 0, buckets: LATENCY_BUCKETS.map(() => 0) };
+  histogramsByCode.set(code, histogram);
+  histogram.count += 1;
+  histogram.sumSeconds += seconds;
   const bucket = LATENCY_BUCKETS.findIndex((limit) => seconds <= limit);
-  if (bucket >= 0) tally.buckets[bucket] = (tally.buckets[bucket] ?? 0) + 1;
+  if (bucket >= 0) histogram.buckets[bucket] = (histogram.buckets[bucket] ?? 0) + 1;
 };
 
-const labelText = (labels: Readonly<Record<string, string>>): string =>
+const formatMetricLabels = (labels: Readonly<Record<string, string>>): string =>
   Object.entries(labels)
     .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
     .join(',');
 
-/** What becomes of the next request: always two numbers of the seed, in this order. */
+/**
+ * Draws the next request's result and latency. It always takes two random numbers in this order, so that a seed is
+ * reproducible.
+ */
 export const nextOutcome = ({ behaviour, incident, random }: Pod): { readonly fails: boolean; readonly ms: number } => {
   const fails = random() < behaviour.errorRate * incident;
   return { fails, ms: random() < 0.02 ? behaviour.latencyP99Ms : behaviour.latencyMs };
 };
 
-const podOf = (manifest: Manifest, ip: string, random: () => number): Pod => {
+const createFarmPod = (manifest: Manifest, ip: string, random: () => number): Pod => {
   const { uid, name, namespace, labels = {}, annotations = {} } = manifest.metadata;
   const image = manifest.spec.containers[0]?.image ?? '';
   const version = image.split(/[:@]/).at(-1) ?? image;
@@ -84,7 +89,7 @@ const podOf = (manifest: Manifest, ip: string, random: () => number): Pod => {
     ip,
     identity: { pod: name, namespace, image, version },
     // Both spellings of namespace and pod: dashboards use the short one, Flagger's built-in queries the long one.
-    labels: labelText({
+    labels: formatMetricLabels({
       namespace,
       pod: name,
       kubernetes_namespace: namespace,
@@ -105,64 +110,80 @@ const podOf = (manifest: Manifest, ip: string, random: () => number): Pod => {
   };
 };
 
-/** Like a server's graceful shutdown: requests in flight finish, everything else is refused. */
-const stop = (pod: Pod): void => {
+/** Simulates a graceful shutdown: requests in flight finish, and new ones are refused. */
+const stopPodGracefully = (pod: Pod): void => {
   pod.stopped = true;
   for (const connection of pod.connections) connection.finish();
 };
 
-const TURN_MS = 50;
+const DRAIN_TICK_MS = 50;
 
-/** As a usual preStop sleep, from the moment no Service leads to a pod. A proxy on two busy cores took more than five seconds to hear of it. */
+/**
+ * Acts as a typical preStop sleep, counted from when no EndpointSlice lists the pod as ready. On two busy cores, a
+ * proxy has taken over five seconds to notice that.
+ */
 export const PROXIES_MS = 10_000;
 
 /**
- * Stops the pod after a time in which it was not wanted. Counted in turns of the event loop: a machine that held the farm up
- * for seconds has not let it read its requests either, and a server with a core of its own would have answered them.
+ * Stops the pod once `mayReceiveTraffic` has been false for `ms`. Time is counted in timer ticks: if the machine stalls
+ * the farm for seconds, the farm cannot read requests that a real server would have answered.
  */
-const stopAfter = (pod: Pod, ms: number, isWanted: () => boolean, left = ms): void => {
-  if (left <= 0) stop(pod);
-  else setTimeout(() => stopAfter(pod, ms, isWanted, isWanted() ? ms : left - TURN_MS), TURN_MS);
+const stopPodAfterDrain = (pod: Pod, ms: number, mayReceiveTraffic: () => boolean, remainingMs = ms): void => {
+  if (remainingMs <= 0) stopPodGracefully(pod);
+  else
+    setTimeout(
+      () => stopPodAfterDrain(pod, ms, mayReceiveTraffic, mayReceiveTraffic() ? ms : remainingMs - DRAIN_TICK_MS),
+      DRAIN_TICK_MS,
+    );
 };
 
-const follow = (pod: Pod, manifest: Manifest, isListed: IsListed): void => {
-  // From its address on: whoever reads that it runs may know that sooner than the farm. Readiness decides only whether
-  // endpoints list the pod.
+const syncPodWithManifest = (pod: Pod, manifest: Manifest, isListed: IsListed): void => {
+  // A pod serves as soon as it has an IP, because other watchers may see it running before the farm does. Readiness
+  // only decides whether EndpointSlices list it.
   pod.running = manifest.status?.phase !== 'Succeeded' && !pod.identity.version.includes('crash');
   if (manifest.metadata.deletionTimestamp && !pod.draining) {
     pod.draining = true;
     const { drainMs } = pod.behaviour;
-    if (drainMs === null) stopAfter(pod, PROXIES_MS, () => isListed(pod.uid));
-    else stopAfter(pod, drainMs, () => false);
+    if (drainMs === null) stopPodAfterDrain(pod, PROXIES_MS, () => isListed(pod.uid));
+    else stopPodAfterDrain(pod, drainMs, () => false);
   }
 };
 
-/** Whether any Service leads to the pod with this uid. */
+/** Returns true if any EndpointSlice lists the pod with this uid as ready. */
 type IsListed = (uid: string) => boolean;
 
 export interface Pods extends Mirror<Manifest> {
-  /** The process is gone. One that was told to stop ended when it had answered; of any other, whatever is open breaks. */
+  /**
+   * Handles a deleted Pod object. A draining pod finishes its requests, and any other pod has its connections reset.
+   */
   remove(uid: string): void;
-  /** From now on every pod of a namespace, also one to come, fails so many times as often as it does by itself. */
-  disturb(namespace: string, incident: number): void;
+  /** Multiplies the error rate of all current and future pods in a namespace by this factor. */
+  disturb(namespace: string, errorFactor: number): void;
   at(ip: string | undefined): Pod | undefined;
   all(): readonly Pod[];
 }
 
-/** The pods of the cluster as the farm plays them. Outcomes depend on the seed, the version and how many pods of it came before: names are random. */
+/**
+ * Creates the farm's registry of fake pods. Pod names are random, so a pod's request outcomes depend on the seed, its
+ * image and the number of earlier pods with that image.
+ */
 export const createPods = (seed: string, isListed: IsListed): Pods => {
   const byUid = new Map<string, Pod>();
   const byIp = new Map<string, Pod>();
-  const born = new Map<string, number>();
+  const podCounts = new Map<string, number>();
   const incidents = new Map<string, number>();
 
-  const adopt = (manifest: Manifest, ip: string): Pod => {
-    const kin = `${manifest.metadata.namespace} ${manifest.spec.containers[0]?.image}`;
-    const ordinal = born.get(kin) ?? 0;
-    born.set(kin, ordinal + 1);
-    const pod = podOf(manifest, ip, randomOf(manifest.metadata.annotations?.['farm/seed'] ?? seed, kin, ordinal));
+  const addPod = (manifest: Manifest, ip: string): Pod => {
+    const versionKey = `${manifest.metadata.namespace} ${manifest.spec.containers[0]?.image}`;
+    const ordinal = podCounts.get(versionKey) ?? 0;
+    podCounts.set(versionKey, ordinal + 1);
+    const pod = createFarmPod(
+      manifest,
+      ip,
+      randomOf(manifest.metadata.annotations?.['farm/seed'] ?? seed, versionKey, ordinal),
+    );
     const predecessor = byIp.get(ip);
-    if (predecessor) stop(predecessor); // Requests on its connections would be meant for this one.
+    if (predecessor) stopPodGracefully(predecessor); // Requests on the old pod's connections are meant for the new pod.
     pod.incident = incidents.get(manifest.metadata.namespace) ?? 1;
     byUid.set(pod.uid, pod);
     byIp.set(ip, pod);
@@ -172,16 +193,16 @@ export const createPods = (seed: string, isListed: IsListed): Pods => {
     const pod = byUid.get(uid);
     if (!pod) return;
     byUid.delete(uid);
-    if (pod.draining) return; // New connections are refused from its stop on.
+    if (pod.draining) return; // A draining pod keeps serving until its own timer stops it.
     pod.stopped = true;
     for (const connection of pod.connections) connection.reset();
-    if (byIp.get(pod.ip) === pod) byIp.delete(pod.ip); // The IP may belong to a new pod already.
+    if (byIp.get(pod.ip) === pod) byIp.delete(pod.ip); // The IP may already belong to a new pod.
   };
   const upsert = (manifest: Manifest): void => {
     const ip = manifest.status?.podIP;
     if (!ip) return;
-    const pod = byUid.get(manifest.metadata.uid) ?? adopt(manifest, ip);
-    follow(pod, manifest, isListed);
+    const pod = byUid.get(manifest.metadata.uid) ?? addPod(manifest, ip);
+    syncPodWithManifest(pod, manifest, isListed);
   };
   return {
     upsert,
@@ -189,9 +210,9 @@ export const createPods = (seed: string, isListed: IsListed): Pods => {
     keep: (uids) => {
       for (const uid of byUid.keys()) if (!uids.has(uid)) remove(uid);
     },
-    disturb: (namespace, incident) => {
-      incidents.set(namespace, incident);
-      for (const pod of byUid.values()) if (pod.identity.namespace === namespace) pod.incident = incident;
+    disturb: (namespace, errorFactor) => {
+      incidents.set(namespace, errorFactor);
+      for (const pod of byUid.values()) if (pod.identity.namespace === namespace) pod.incident = errorFactor;
     },
     at: (ip) => byIp.get(ip ?? ''),
     all: () => [...byUid.values()],

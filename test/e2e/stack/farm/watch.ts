@@ -3,22 +3,22 @@ import type http from 'node:http';
 import https from 'node:https';
 import { createInterface } from 'node:readline';
 
-/** Keeps what it needs of the objects of a kind, as the cluster has them. */
+/** A cache that a list and watch keeps in sync with the cluster's objects of one kind. */
 export interface Mirror<T> {
   upsert(object: T): void;
   remove(uid: string): void;
-  /** Drops every object that is not listed. */
+  /** Drops every cached object whose uid is not in this set. */
   keep(uids: ReadonlySet<string>): void;
 }
 
-interface Identified {
+interface ObjectWithUid {
   readonly metadata: { readonly uid: string };
 }
 
-type Open = (path: string) => Promise<http.IncomingMessage>;
+type OpenApiStream = (path: string) => Promise<http.IncomingMessage>;
 
 /** The stack writes its kubeconfig as JSON. */
-const openerOf = (kubeconfigFile: string): Open => {
+const createApiStreamOpener = (kubeconfigFile: string): OpenApiStream => {
   const kubeconfig = JSON.parse(readFileSync(kubeconfigFile, 'utf8'));
   const { server, 'certificate-authority-data': certificate } = kubeconfig.clusters[0].cluster;
   const options = {
@@ -38,31 +38,35 @@ const openerOf = (kubeconfigFile: string): Open => {
     });
 };
 
-const follow = async <T extends Identified>(open: Open, path: string, mirror: Mirror<T>): Promise<void> => {
+const listAndWatch = async <T extends ObjectWithUid>(
+  open: OpenApiStream,
+  path: string,
+  cache: Mirror<T>,
+): Promise<void> => {
   let body = '';
   for await (const chunk of await open(path)) body += chunk;
   const list = JSON.parse(body) as { metadata: { resourceVersion: string }; items: T[] };
-  mirror.keep(new Set(list.items.map((item) => item.metadata.uid)));
-  list.items.forEach(mirror.upsert);
+  cache.keep(new Set(list.items.map((item) => item.metadata.uid)));
+  list.items.forEach(cache.upsert);
 
   const watch = `${path}?watch=true&resourceVersion=${list.metadata.resourceVersion}`;
   for await (const line of createInterface({ input: await open(watch) })) {
     const { type, object } = JSON.parse(line) as { type: string; object: T };
     if (type === 'ERROR') return;
-    if (type === 'DELETED') mirror.remove(object.metadata.uid);
-    else mirror.upsert(object);
+    if (type === 'DELETED') cache.remove(object.metadata.uid);
+    else cache.upsert(object);
   }
 };
 
-/** Keeps a mirror in step with the objects at a path until the process ends. */
-export const followForever = async <T extends Identified>(
+/** Keeps a cache in sync with the objects at an API path until the process ends. */
+export const followForever = async <T extends ObjectWithUid>(
   kubeconfigFile: string,
   path: string,
-  mirror: Mirror<T>,
+  cache: Mirror<T>,
 ): Promise<never> => {
-  const open = openerOf(kubeconfigFile);
+  const open = createApiStreamOpener(kubeconfigFile);
   for (;;) {
-    await follow(open, path, mirror).catch((error: Error) => console.error(`watch: ${error.message}`));
+    await listAndWatch(open, path, cache).catch((error: Error) => console.error(`watch: ${error.message}`));
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
 };

@@ -1,17 +1,18 @@
-// The users of a case, as a pod: open-loop load without retries. Prints one JSON line for each finished request.
+// The client pod that simulates a case's users, with open-loop load and no retries. It prints one JSON line for each
+// finished request.
 import http from 'node:http';
 
 export interface Load {
-  /** DNS name to connect to, and the Host header. */
+  /** The DNS name to connect to. `host` is the Host header. */
   readonly address: string;
   readonly host: string;
   readonly rps: number;
   /** Each client has its own connection pool. */
   readonly clients: number;
   readonly keepAlive: boolean;
-  /** Connections in a pool; absent: as many as needed. */
+  /** The maximum number of connections in a pool. Unlimited if unset. */
   readonly maxSockets?: number;
-  /** A client replaces its pool this often; absent: never. */
+  /** The interval at which a client replaces its connection pool. If unset, it never does. */
   readonly reconnectMs?: number;
   readonly timeoutMs: number;
   /** Each client keeps cookies until it replaces its pool. */
@@ -19,13 +20,13 @@ export interface Load {
 }
 
 export interface Sample {
-  /** When the request was sent, epoch ms. */
+  /** The time at which the request was sent, in epoch ms. */
   readonly at: number;
   /** The HTTP status, `timeout`, or the socket error's code. */
   readonly result: string;
   /** The response header `x-version`. */
   readonly version: string;
-  /** Names the cookie jar; absent: the client keeps no cookies. */
+  /** Identifies the client's cookie jar. Unset if the client keeps no cookies. */
   readonly client?: string;
 }
 
@@ -33,19 +34,19 @@ interface Client {
   readonly generation: number;
   readonly agent: http.Agent;
   readonly id: string;
-  /** `name=value` by name. */
+  /** The client's cookies as `name=value`, keyed by name. */
   readonly jar: Map<string, string>;
 }
 
 /** One request in 50 goes to /api/pay. */
 const PAY_SHARE = 0.02;
 
-const request = (load: Load, { agent, jar }: Client): Promise<Sample> =>
+const sendRequest = (load: Load, { agent, jar }: Client): Promise<Sample> =>
   new Promise((resolve) => {
     const at = Date.now();
     const path = Math.random() < PAY_SHARE ? '/api/pay' : '/api/orders';
     const signal = AbortSignal.timeout(load.timeoutMs);
-    const failed = ({ code = 'error' }: NodeJS.ErrnoException): void =>
+    const onError = ({ code = 'error' }: NodeJS.ErrnoException): void =>
       resolve({ at, result: signal.aborted ? 'timeout' : code, version: '' });
     const headers = { host: load.host, ...(jar.size > 0 && { cookie: [...jar.values()].join('; ') }) };
     http
@@ -55,16 +56,16 @@ const request = (load: Load, { agent, jar }: Client): Promise<Sample> =>
           jar.set(pair.split('=')[0] ?? '', pair);
         }
         const version = String(response.headers['x-version'] ?? '');
-        response.on('error', failed).on('end', () => resolve({ at, result: String(response.statusCode), version }));
+        response.on('error', onError).on('end', () => resolve({ at, result: String(response.statusCode), version }));
         response.resume();
       })
-      .on('error', failed);
+      .on('error', onError);
   });
 
-const start = (load: Load): void => {
+const startLoad = (load: Load): void => {
   const { rps, clients, keepAlive, maxSockets = Number.POSITIVE_INFINITY, reconnectMs, timeoutMs } = load;
   const pools = new Map<number, Client>();
-  const clientOf = (client: number): Client => {
+  const getOrRenewClient = (client: number): Client => {
     // Clients reconnect one after the other, not all at once.
     const generation = reconnectMs === undefined ? 0 : Math.floor(performance.now() / reconnectMs + client / clients);
     const pool = pools.get(client);
@@ -75,16 +76,16 @@ const start = (load: Load): void => {
     pools.set(client, next);
     return next;
   };
-  const began = performance.now();
+  const startedAt = performance.now();
   let sent = 0;
   setInterval(() => {
-    for (; sent < ((performance.now() - began) * rps) / 1000; sent += 1) {
-      const client = clientOf(sent % clients);
-      const named = load.cookies === true ? { client: client.id } : {};
-      void request(load, client).then((sample) => console.log(JSON.stringify({ ...sample, ...named })));
+    for (; sent < ((performance.now() - startedAt) * rps) / 1000; sent += 1) {
+      const client = getOrRenewClient(sent % clients);
+      const clientField = load.cookies === true ? { client: client.id } : {};
+      void sendRequest(load, client).then((sample) => console.log(JSON.stringify({ ...sample, ...clientField })));
     }
   }, 1000 / rps);
 };
 
 process.on('SIGTERM', () => process.exit(0));
-for (const load of JSON.parse(process.env['LOADS'] ?? '[]') as readonly Load[]) start(load);
+for (const load of JSON.parse(process.env['LOADS'] ?? '[]') as readonly Load[]) startLoad(load);
