@@ -31,13 +31,13 @@ const parseSavedState = (object: unknown): unknown => JSON.parse(textAt(object, 
 
 /** Records each command that the rollout acted on, with the time when it appeared in the saved state. */
 const watchHandledCommands = async ({ kube }: Context, namespace: string) => {
-  const seen: { readonly name: string; readonly at: number }[] = [];
+  const handledCommands: { readonly name: string; readonly at: number }[] = [];
   const stop = await kube.watch(paths.configMaps(namespace), STATE_CONFIG_MAP, (object) => {
     const savedCommands = listAt(parseSavedState(object), 'asked');
-    for (const command of savedCommands.slice(seen.length))
-      seen.push({ name: textAt(command, 'name'), at: Date.now() });
+    for (const command of savedCommands.slice(handledCommands.length))
+      handledCommands.push({ name: textAt(command, 'name'), at: Date.now() });
   });
-  return { seen, stop };
+  return { seen: handledCommands, stop };
 };
 
 const runCommandJob = (

@@ -6,8 +6,8 @@ import { grant, quickStartAccount, rightsIn } from '../harness/roles.ts';
 import type { Context } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 
-/** kwok ends the pod of a Job with 0 as soon as it has started. */
-const jobText = (startDelay: string, pod = ''): string => `
+/** kwok ends a Job's pod with exit code 0 as soon as it has started. */
+const buildJobManifest = (startDelay: string, podField = ''): string => `
 apiVersion: batch/v1
 kind: Job
 metadata: { name: smoke }
@@ -16,42 +16,47 @@ spec:
   template:
     metadata: { annotations: { farm/start-delay: ${startDelay} } }
     spec:
-      ${pod}
+      ${podField}
       containers: [{ name: test, image: "registry.example/test:1", args: ["http://{{service}}/"] }]
 `;
 
-const begin = (context: Context, { inputs }: Opened, text: string, more: Inputs = {}): RunningAction =>
+const startActionWithJobCheck = (
+  context: Context,
+  { inputs }: Opened,
+  jobManifest: string,
+  extraInputs: Inputs = {},
+): RunningAction =>
   startAction(
-    { ...inputs, metrics: '', checks: '- job: smoke.yaml', ...more },
+    { ...inputs, metrics: '', checks: '- job: smoke.yaml', ...extraInputs },
     context.github.url,
     null,
     {},
-    { 'smoke.yaml': text },
+    { 'smoke.yaml': jobManifest },
   );
 
-const podsPath = ({ opened }: Opened): string => `/api/v1/namespaces/${opened.shop.namespace}/pods`;
-const podsOf = ({ kube }: Context, release: Opened): Promise<readonly KubeObject[]> =>
-  kube.list(`${podsPath(release)}?labelSelector=job-name`);
+const getPodsPath = ({ opened }: Opened): string => `/api/v1/namespaces/${opened.shop.namespace}/pods`;
+const listJobPods = ({ kube }: Context, release: Opened): Promise<readonly KubeObject[]> =>
+  kube.list(`${getPodsPath(release)}?labelSelector=job-name`);
 
-const leftOf = async (context: Context, release: Opened): Promise<number> =>
+const countJobsAndPods = async (context: Context, release: Opened): Promise<number> =>
   (await context.kube.list(`/apis/batch/v1/namespaces/${release.opened.shop.namespace}/jobs`)).length +
-  (await podsOf(context, release)).length;
+  (await listJobPods(context, release)).length;
 
-/** A release whose first Job has a pod that does not end by itself. */
-const waiting = async (context: Context, release: Opened): Promise<RunningAction> => {
-  const action = begin(context, release, jobText('1h'));
+/** Starts a release whose first Job has a pod that does not finish by itself, and waits for that pod. */
+const startReleaseWithStuckJob = async (context: Context, release: Opened): Promise<RunningAction> => {
+  const action = startActionWithJobCheck(context, release, buildJobManifest('1h'));
   await during(context, action, "the Job's pod", async () =>
-    (await podsOf(context, release)).some((pod) => textAt(pod, 'status', 'podIP') !== ''),
+    (await listJobPods(context, release)).some((pod) => textAt(pod, 'status', 'podIP') !== ''),
   );
   return action;
 };
 
-const passes = async (context: Context, release: Opened): Promise<void> => {
-  const plan = await begin(context, release, jobText('1s'), { command: 'plan' }).done;
+const runPassingJobCase = async (context: Context, release: Opened): Promise<void> => {
+  const plan = await startActionWithJobCheck(context, release, buildJobManifest('1s'), { command: 'plan' }).done;
   const kubeconfig = await grant(context, release.opened.shop.namespace, 'least', rightsIn(plan.summary));
-  const run = await begin(context, release, jobText('1s'), { kubeconfig }).done;
+  const run = await startActionWithJobCheck(context, release, buildJobManifest('1s'), { kubeconfig }).done;
   claimStatus(context, run, 'promoted', 'completed', 0);
-  const states = listAt(run.result, 'workflows').map((one) => textAt(one, 'state'));
+  const states = listAt(run.result, 'workflows').map((check) => textAt(check, 'state'));
   context.claims.claim(
     'three Jobs passed, with the Role of the plan',
     states.join() === 'passed,passed,passed',
@@ -59,13 +64,19 @@ const passes = async (context: Context, release: Opened): Promise<void> => {
   );
 };
 
-const fails = async (context: Context, release: Opened): Promise<void> => {
-  for (const wrong of ['restartPolicy: Always', 'serviceAccountName: nobody'])
-    claimStatus(context, await begin(context, release, jobText('1s', wrong)).done, 'rejected', 'refused-by-cluster', 1);
-  const action = await waiting(context, release);
-  const [pod] = await podsOf(context, release);
+const runFailingJobCase = async (context: Context, release: Opened): Promise<void> => {
+  for (const invalidPodField of ['restartPolicy: Always', 'serviceAccountName: nobody'])
+    claimStatus(
+      context,
+      await startActionWithJobCheck(context, release, buildJobManifest('1s', invalidPodField)).done,
+      'rejected',
+      'refused-by-cluster',
+      1,
+    );
+  const action = await startReleaseWithStuckJob(context, release);
+  const [pod] = await listJobPods(context, release);
   const container = { name: 'test', image: 'test', state: { terminated: { exitCode: 22, reason: 'Error' } } };
-  await context.kube.merge(`${podsPath(release)}/${pod?.metadata.name}/status`, {
+  await context.kube.merge(`${getPodsPath(release)}/${pod?.metadata.name}/status`, {
     status: { phase: 'Failed', containerStatuses: [container] },
   });
   const run = await action.done;
@@ -75,12 +86,12 @@ const fails = async (context: Context, release: Opened): Promise<void> => {
   await claimRestored(context, release.opened, UNTOUCHED);
 };
 
-const killed = async (context: Context, release: Opened): Promise<void> => {
-  const action = await waiting(context, release);
+const runKilledDuringJobCase = async (context: Context, release: Opened): Promise<void> => {
+  const action = await startReleaseWithStuckJob(context, release);
   action.kill('SIGKILL');
   await action.done;
-  const left = await leftOf(context, release);
-  context.claims.claim('a kill leaves the Job and its pod', left === 2, left);
+  const leftoverCount = await countJobsAndPods(context, release);
+  context.claims.claim('a kill leaves the Job and its pod', leftoverCount === 2, leftoverCount);
   const { namespace } = release.opened.shop;
   const kubeconfig = await quickStartAccount(context, namespace);
   claimStatus(
@@ -98,15 +109,19 @@ export const jobs: Suite = {
   alone: false,
   releases: 3,
   run: async (context) => {
-    const cases = Object.entries({ passes, fails, killed }).map(async ([name, play]) => {
+    const cases = Object.entries({
+      passes: runPassingJobCase,
+      fails: runFailingJobCase,
+      killed: runKilledDuringJobCase,
+    }).map(async ([name, runCase]) => {
       const release = await openRelease(context, `job-${name}`, 20);
-      await play(context, release);
+      await runCase(context, release);
       release.weights.stop();
       await context.kube.until(
         `the end of the Jobs of job-${name}`,
-        async () => (await leftOf(context, release)) === 0,
+        async () => (await countJobsAndPods(context, release)) === 0,
       );
-      context.claims.note(`Jobs and pods left of job-${name}`, String(await leftOf(context, release)));
+      context.claims.note(`Jobs and pods left of job-${name}`, String(await countJobsAndPods(context, release)));
       claimNoneLost(context, await release.opened.traffic.end());
     });
     await Promise.all(cases);

@@ -13,21 +13,28 @@ import type { Answered } from '../harness/traffic.ts';
 
 const APP = 'checkout';
 const RPS = 200;
-/** What both versions fail, as most apps do. */
-const BASE = '0.005';
+/** Both versions fail this share of requests, because most apps have some errors. */
+const BASELINE_ERROR_RATE = '0.005';
 const INCIDENT = { factor: 8, ms: 30_000 } as const;
-/** The share at which the incident begins: users are on both versions. */
-const INCIDENT_FROM = 0.1;
-/** Two cores carry so many releases under load at a time. */
-const SIDE_BY_SIDE = 4;
-/** Where the harm is to be quoted: Traefik begins its turns anew with every change of any route, which keeps users from canaries. */
-const ALONE = 1;
+/** The incident begins at this canary weight, when both versions have traffic. */
+const INCIDENT_START_WEIGHT = 0.1;
+/** Two cores can run this many releases under load at a time. */
+const MAX_CONCURRENT_RELEASES = 4;
 /**
- * One good release in 200 is rolled back by chance, and rightly so (docs/concepts/canary-analysis.md). Where a promotion is claimed, pods and
- * users follow this seed in every run: of 12 000 releases simulated with it and with timings as they come, one was.
+ * Releases whose harm is quoted run one at a time. Traefik restarts its round robin whenever any route changes, which
+ * keeps requests away from canaries.
  */
-const FAIR_SEED = '452';
-/** How long stable has had users, where there is time: how its failures come is read from its past. */
+const HARM_MEASUREMENT_CONCURRENCY = 1;
+/**
+ * One good release in 200 is rolled back by chance, as designed (docs/concepts/canary-analysis.md). So a case that
+ * asserts a promotion always uses this seed for its pods and traffic. Of 12,000 releases simulated with this seed and
+ * varying timings, one was rolled back.
+ */
+const PROMOTION_SEED = '452';
+/**
+ * In the full form, stable serves traffic this long before the release, because the analysis learns its failure pattern
+ * from its history.
+ */
 const WARM_UP_MS = 30_000;
 
 const METRICS = `
@@ -36,17 +43,17 @@ const METRICS = `
   failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
 `;
 
-interface Release {
+interface AnalysisCase {
   readonly name: string;
   readonly what: string;
   readonly version: string;
   readonly incident: boolean;
-  /** Null where chance may decide. */
+  /** The expected status, or null if chance may decide it. */
   readonly verdict: 'promoted' | 'rolled-back' | null;
   readonly short: boolean;
 }
 
-const RELEASES: readonly Release[] = [
+const ANALYSIS_CASES: readonly AnalysisCase[] = [
   {
     name: 'worst',
     what: 'fails 50 % more',
@@ -68,46 +75,51 @@ const RELEASES: readonly Release[] = [
   },
 ];
 
-interface Outcome {
-  readonly release: Release;
+interface AnalysisOutcome {
+  readonly release: AnalysisCase;
   readonly status: string;
   /** Requests that failed on the canary, counted at the client. */
   readonly harmed: number;
-  /** From the first request that the canary answered to the last. */
+  /** The time from the first request that the canary answered to the last. */
   readonly exposedMs: number;
 }
 
-const inputsOf = ({ full }: Context, { shop }: Case, { version }: Release): Inputs => ({
+const buildAnalysisInputs = ({ full }: Context, { shop }: Case, { version }: AnalysisCase): Inputs => ({
   ...releaseInputs(shop, imageOf(APP, version), APP),
   metrics: METRICS,
   weights: '5, 10, 20, 50, 80',
   interval: full ? '10s' : '8s',
 });
 
-const routeOf = (namespace: string) => httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
+const buildCheckoutRoute = (namespace: string) =>
+  httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
 
-const objectsOf = (namespace: string, seed: string) => [
+const buildShopWithBaselineErrors = (namespace: string, seed: string) => [
   deployment({
     namespace,
     name: APP,
     version: '1.0',
-    podAnnotations: { 'farm/error-rate': BASE, 'farm/seed': seed },
+    podAnnotations: { 'farm/error-rate': BASELINE_ERROR_RATE, 'farm/seed': seed },
   }),
   service(namespace, APP),
-  routeOf(namespace),
+  buildCheckoutRoute(namespace),
 ];
 
-/** Runs the release; an incident comes over both versions when the canary has had users for a while. */
-const runRelease = async (context: Context, opened: Case, release: Release): Promise<ActionRun> => {
+/** Runs the release. If the case has an incident, it hits both versions once the canary's weight reaches 10%. */
+const runReleaseWithOptionalIncident = async (
+  context: Context,
+  opened: Case,
+  release: AnalysisCase,
+): Promise<ActionRun> => {
   const { namespace } = opened.shop;
-  const action = startAction(inputsOf(context, opened, release), context.github.url);
+  const action = startAction(buildAnalysisInputs(context, opened, release), context.github.url);
   if (!release.incident) return action.done;
-  const weights = await watchWeights(context.kube, routeOf(namespace), `${APP}-canary`);
+  const weights = await watchWeights(context.kube, buildCheckoutRoute(namespace), `${APP}-canary`);
   let isOver = false;
   const ended = action.done.finally(() => {
     isOver = true;
   });
-  const hasUsers = (): boolean => weights.held().some(({ weight }) => weight >= INCIDENT_FROM);
+  const hasUsers = (): boolean => weights.held().some(({ weight }) => weight >= INCIDENT_START_WEIGHT);
   while (!isOver && !hasUsers()) await sleep(50);
   weights.stop();
   context.claims.claim('the incident comes while both versions have users', !isOver, namespace);
@@ -115,81 +127,105 @@ const runRelease = async (context: Context, opened: Case, release: Release): Pro
   return ended;
 };
 
-const harmOf = (answers: readonly Answered[], version: string): Pick<Outcome, 'harmed' | 'exposedMs'> => {
-  const own = answers.filter((answer) => answer.version === version);
-  const sentAt = own.map((answer) => answer.sentAt);
-  const exposedMs = own.length === 0 ? 0 : Math.round(Math.max(...sentAt) - Math.min(...sentAt));
-  return { harmed: own.filter(({ code }) => code >= 500).length, exposedMs };
+const measureCanaryHarm = (
+  answers: readonly Answered[],
+  version: string,
+): Pick<AnalysisOutcome, 'harmed' | 'exposedMs'> => {
+  const canaryResponses = answers.filter((answer) => answer.version === version);
+  const sentAt = canaryResponses.map((answer) => answer.sentAt);
+  const exposedMs = canaryResponses.length === 0 ? 0 : Math.round(Math.max(...sentAt) - Math.min(...sentAt));
+  return { harmed: canaryResponses.filter(({ code }) => code >= 500).length, exposedMs };
 };
 
-/** The app's own failures are 500s; whatever else is no good answer was lost on the way. */
-const lostOnTheWay = (answers: readonly Answered[]): readonly Answered[] =>
+/** The app's own failures are 500s. A request with any other code but 200 was lost before it reached the app. */
+const listRequestsLostInTransit = (answers: readonly Answered[]): readonly Answered[] =>
   answers.filter(({ code }) => code !== 200 && code !== 500);
 
-const judge = async (context: Context, release: Release, turn: number, releasing: Gate): Promise<Outcome> => {
+const runAnalysisCase = async (
+  context: Context,
+  release: AnalysisCase,
+  attempt: number,
+  releaseSlots: Gate,
+): Promise<AnalysisOutcome> => {
   const { claims } = context;
-  const namespace = `judged-${release.name}-${turn}`;
-  const seed = release.verdict === 'promoted' ? FAIR_SEED : context.seed;
-  const opened = await openCase({ ...context, seed }, { namespace, objects: objectsOf(namespace, seed), rps: RPS });
+  const namespace = `judged-${release.name}-${attempt}`;
+  const seed = release.verdict === 'promoted' ? PROMOTION_SEED : context.seed;
+  const opened = await openCase(
+    { ...context, seed },
+    { namespace, objects: buildShopWithBaselineErrors(namespace, seed), rps: RPS },
+  );
   if (context.full) await sleep(WARM_UP_MS);
-  const leave = await releasing.enter();
-  const run = await runRelease(context, opened, release).finally(leave);
+  const freeSlot = await releaseSlots.enter();
+  const run = await runReleaseWithOptionalIncident(context, opened, release).finally(freeSlot);
   const { sent, notSent } = await opened.traffic.end();
 
   const status = run.outputs['status'] ?? '';
   if (release.verdict === 'promoted') claimStatus(context, run, 'promoted', 'completed', 0);
   else if (release.verdict === 'rolled-back') claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const { answers } = opened.traffic;
-  const lost = lostOnTheWay(answers);
+  const lost = listRequestsLostInTransit(answers);
   claims.figure({ kind: 'requests', sent, lost: lost.length + notSent });
   claims.claim('nothing is lost but what the app fails', lost.length + notSent === 0, lost.slice(0, 3));
-  const harm = harmOf(answers, release.version);
+  const harm = measureCanaryHarm(answers, release.version);
   if (status === 'rolled-back') {
     claims.figure({ kind: 'latency', what: 'exposed', ms: harm.exposedMs });
-    claims.note(`${release.what} (${turn})`, `${harm.harmed} harmed in ${harm.exposedMs} ms: ${run.outputs['reason']}`);
+    claims.note(
+      `${release.what} (${attempt})`,
+      `${harm.harmed} harmed in ${harm.exposedMs} ms: ${run.outputs['reason']}`,
+    );
   }
   return { release, status, ...harm };
 };
 
-const count = (values: readonly string[]): string =>
-  [...new Set(values)].map((value) => `${values.filter((one) => one === value).length} ${value}`).join(', ');
+const formatValueCounts = (values: readonly string[]): string =>
+  [...new Set(values)]
+    .map((value) => `${values.filter((candidate) => candidate === value).length} ${value}`)
+    .join(', ');
 
-const range = (values: readonly number[], unit: string): string =>
+const formatMedianAndRange = (values: readonly number[], unit: string): string =>
   values.length === 0 ? '' : `${median(values)}${unit} (${Math.min(...values)} to ${Math.max(...values)})`;
 
-const HEAD = ['the release', 'verdicts', 'requests harmed, median', 'from first to last canary request, median'];
+const TABLE_HEADER = [
+  'the release',
+  'verdicts',
+  'requests harmed, median',
+  'from first to last canary request, median',
+];
 
-const rowOf = (release: Release, outcomes: readonly Outcome[]): readonly string[] => {
-  const own = outcomes.filter((outcome) => outcome.release === release);
-  const back = own.filter(({ status }) => status === 'rolled-back');
+const formatAnalysisRow = (release: AnalysisCase, outcomes: readonly AnalysisOutcome[]): readonly string[] => {
+  const releaseOutcomes = outcomes.filter((outcome) => outcome.release === release);
+  const rollbacks = releaseOutcomes.filter(({ status }) => status === 'rolled-back');
   return [
     release.what,
-    count(own.map(({ status }) => status)),
-    range(
-      back.map(({ harmed }) => harmed),
+    formatValueCounts(releaseOutcomes.map(({ status }) => status)),
+    formatMedianAndRange(
+      rollbacks.map(({ harmed }) => harmed),
       '',
     ),
-    range(
-      back.map(({ exposedMs }) => Math.round(exposedMs / 100) / 10),
+    formatMedianAndRange(
+      rollbacks.map(({ exposedMs }) => Math.round(exposedMs / 100) / 10),
       ' s',
     ),
   ];
 };
 
-/** Each release as often as there are turns, so many at a time; the next one's users are there already. */
-const judgeAll = (
+/**
+ * Runs each release once per attempt, `concurrency` at a time. The next release's traffic is already running while it
+ * waits.
+ */
+const runAnalysisCases = (
   context: Context,
-  releases: readonly Release[],
-  turns: readonly number[],
-  width: number,
-): Promise<readonly Outcome[]> => {
-  const releasing = createGate(width);
-  const open = createGate(width + 1);
-  const one = async (release: Release, turn: number): Promise<Outcome> => {
-    const leave = await open.enter();
-    return judge(context, release, turn, releasing).finally(leave);
+  releases: readonly AnalysisCase[],
+  attempts: readonly number[],
+  concurrency: number,
+): Promise<readonly AnalysisOutcome[]> => {
+  const releaseSlots = createGate(concurrency);
+  const shopSlots = createGate(concurrency + 1);
+  const runWhenAdmitted = async (release: AnalysisCase, attempt: number): Promise<AnalysisOutcome> => {
+    const freeSlot = await shopSlots.enter();
+    return runAnalysisCase(context, release, attempt, releaseSlots).finally(freeSlot);
   };
-  return Promise.all(turns.flatMap((turn) => releases.map((release) => one(release, turn))));
+  return Promise.all(attempts.flatMap((attempt) => releases.map((release) => runWhenAdmitted(release, attempt))));
 };
 
 export const judgement: Suite = {
@@ -198,14 +234,17 @@ export const judgement: Suite = {
   alone: 'full',
   releases: 4,
   run: async (context) => {
-    const releases = RELEASES.filter(({ short }) => context.full || short);
-    const turns = context.full ? [1, 2, 3, 4, 5] : [1];
+    const releases = ANALYSIS_CASES.filter(({ short }) => context.full || short);
+    const attempts = context.full ? [1, 2, 3, 4, 5] : [1];
     const good = releases.filter(({ verdict }) => verdict === 'promoted');
     const bad = releases.filter(({ verdict }) => verdict !== 'promoted');
     const outcomes = context.full
-      ? [...(await judgeAll(context, bad, turns, ALONE)), ...(await judgeAll(context, good, turns, SIDE_BY_SIDE))]
-      : await judgeAll(context, releases, turns, SIDE_BY_SIDE);
-    const rows = releases.map((release) => rowOf(release, outcomes));
-    context.claims.print(`\n${RPS} requests/s, both versions fail 0.5 %\n${aligned([HEAD, ...rows])}\n`);
+      ? [
+          ...(await runAnalysisCases(context, bad, attempts, HARM_MEASUREMENT_CONCURRENCY)),
+          ...(await runAnalysisCases(context, good, attempts, MAX_CONCURRENT_RELEASES)),
+        ]
+      : await runAnalysisCases(context, releases, attempts, MAX_CONCURRENT_RELEASES);
+    const rows = releases.map((release) => formatAnalysisRow(release, outcomes));
+    context.claims.print(`\n${RPS} requests/s, both versions fail 0.5 %\n${aligned([TABLE_HEADER, ...rows])}\n`);
   },
 };

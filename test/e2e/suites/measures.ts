@@ -22,180 +22,230 @@ import { aligned } from '../harness/table.ts';
 
 const NAMESPACE = 'measures';
 
-/** What is released, and how often a start is timed. */
-interface Shape {
+/** The steps of the measured release, and how many times the startup is timed. */
+interface MeasurementPlan {
   readonly weights: readonly number[];
   readonly stepSeconds: number;
   readonly starts: number;
 }
 
-const SHAPES: Readonly<Record<'full' | 'short', Shape>> = {
+const MEASUREMENT_PLANS: Readonly<Record<'full' | 'short', MeasurementPlan>> = {
   full: { weights: [5, 10, 20, 50, 80], stepSeconds: 10, starts: 20 },
   short: { weights: [20, 50], stepSeconds: 15, starts: 3 },
 };
-const BUDGET_BYTES = 7 * 2 ** 20;
+const MAX_BUNDLE_BYTES = 7 * 2 ** 20;
 
-const perMinute = (events: readonly AuditEvent[], spans: readonly Held[]): number => {
-  const inside = events.filter(({ at }) => spans.some(({ from, to }) => at >= from && at < to));
+const computeEventsPerMinute = (events: readonly AuditEvent[], spans: readonly Held[]): number => {
+  const eventsInSpans = events.filter(({ at }) => spans.some(({ from, to }) => at >= from && at < to));
   const minutes = spans.reduce((sum, { from, to }) => sum + to - from, 0) / 60_000;
-  return Math.round(inside.length / minutes);
+  return Math.round(eventsInSpans.length / minutes);
 };
 
-/** Each step from a second after its weight was written to its verdict: what follows makes room for the next weight. */
-const baking = (held: readonly Held[], { result }: ActionRun, { weights }: Shape): readonly Held[] =>
+/**
+ * Returns each step's span, from a second after its weight was written until its verdict. The time after the verdict
+ * prepares the next weight.
+ */
+const listBakeSpans = (held: readonly Held[], { result }: ActionRun, { weights }: MeasurementPlan): readonly Held[] =>
   weights.flatMap((weight, index) => {
-    const span = held.find((one) => Math.abs(one.weight - weight / 100) < 0.0005);
+    const span = held.find((candidate) => Math.abs(candidate.weight - weight / 100) < 0.0005);
     const endedAt = Date.parse(textAt(listAt(result, 'steps')[index], 'endedAt'));
     return span === undefined ? [] : [{ ...span, from: span.from + 1000, to: endedAt }];
   });
 
-const inSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
+const formatAsSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
-/** Where a release spent its time: beside the steps, nothing of it is what a user asked for. */
-interface Spent {
+/** The time in ms that a release spent in addition to the step intervals that the user configured. */
+interface ReleaseOverhead {
   readonly before: number;
-  /** From the first weight to the last verdict, without the intervals. */
+  /** The time from the first weight to the last verdict, minus the intervals. */
   readonly within: number;
   readonly after: number;
   readonly beyond: number;
 }
 
-const spentOf = ({ weights, stepSeconds }: Shape, held: readonly Held[], run: ActionRun): Spent => {
-  const first = held.find(({ weight }) => weight > 0)?.from ?? Number.NaN;
-  const last = Date.parse(textAt(listAt(run.result, 'steps').at(-1), 'endedAt'));
+const computeReleaseOverhead = (
+  { weights, stepSeconds }: MeasurementPlan,
+  held: readonly Held[],
+  run: ActionRun,
+): ReleaseOverhead => {
+  const firstWeightAt = held.find(({ weight }) => weight > 0)?.from ?? Number.NaN;
+  const lastVerdictAt = Date.parse(textAt(listAt(run.result, 'steps').at(-1), 'endedAt'));
   const stepsMs = weights.length * stepSeconds * 1000;
   return {
-    before: first - run.startedAt,
-    within: last - first - stepsMs,
-    after: run.endedAt - last,
+    before: firstWeightAt - run.startedAt,
+    within: lastVerdictAt - firstWeightAt - stepsMs,
+    after: run.endedAt - lastVerdictAt,
     beyond: run.endedAt - run.startedAt - stepsMs,
   };
 };
 
-const claimRequests = (context: Context, shape: Shape, user: string, held: readonly Held[], run: ActionRun): void => {
+const expectApiRequestRate = (
+  context: Context,
+  plan: MeasurementPlan,
+  user: string,
+  held: readonly Held[],
+  run: ActionRun,
+): void => {
   const { claims, stack } = context;
   const events = auditOf(stack.auditLog, user);
-  const spans = baking(held, run, shape);
-  const ofProxy = (isProxied: boolean): number =>
-    perMinute(
+  const spans = listBakeSpans(held, run, plan);
+  const computeRate = (isProxied: boolean): number =>
+    computeEventsPerMinute(
       events.filter(({ subresource }) => (subresource === 'proxy') === isProxied),
       spans,
     );
-  const own = ofProxy(false);
-  const all = spans.length === shape.weights.length;
-  claims.claim('at most 60 API requests a minute while a step bakes', all && own <= 60, `${own} a minute`);
-  claims.note('proxied metric reads', `${ofProxy(true)} a minute`);
+  const directRate = computeRate(false);
+  const hasAllSteps = spans.length === plan.weights.length;
+  claims.claim(
+    'at most 60 API requests a minute while a step bakes',
+    hasAllSteps && directRate <= 60,
+    `${directRate} a minute`,
+  );
+  claims.note('proxied metric reads', `${computeRate(true)} a minute`);
 };
 
-const timeStarts = async (context: Context, inputs: Inputs, times: number): Promise<void> => {
+const measureStartupTime = async (context: Context, inputs: Inputs, times: number): Promise<void> => {
   const { claims, full } = context;
   const starts: number[] = [];
-  for (let turn = 0; turn < times; turn += 1) {
+  for (let attempt = 0; attempt < times; attempt += 1) {
     const { firstLineMs } = await runAction(context, inputs);
     starts.push(firstLineMs);
     claims.figure({ kind: 'latency', what: 'first line', ms: firstLineMs });
   }
-  const what = 'the first line comes within two seconds';
-  if (full) claims.claim(what, median(starts) <= 2000, spread(starts, 'ms'));
-  else claims.note(what, spread(starts, 'ms')); // A few are no measurement.
+  const label = 'the first line comes within two seconds';
+  if (full) claims.claim(label, median(starts) <= 2000, spread(starts, 'ms'));
+  else claims.note(label, spread(starts, 'ms')); // The short form has too few samples for an assertion.
 };
 
-const PODS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
-const COUNTED = [
-  { name: 'errors', requests: `http_requests_total{${PODS}}`, failures: `http_requests_total{${PODS}, code=~"5.."}` },
+const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
+const COUNTER_METRICS = [
+  {
+    name: 'errors',
+    requests: `http_requests_total{${POD_MATCHERS}}`,
+    failures: `http_requests_total{${POD_MATCHERS}, code=~"5.."}`,
+  },
 ];
-const p99 = (window: string): string =>
-  `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket{${PODS}}[${window}])))`;
-const WINDOWED = [{ name: 'p99 latency', query: p99('{{window}}'), max: 0.5, unit: 's' }];
-/** Of everything since the pods began: one number that needs no window. */
-const PLAIN = [
+const buildP99Query = (window: string): string =>
+  `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket{${POD_MATCHERS}}[${window}])))`;
+const WINDOWED_QUERY_METRICS = [{ name: 'p99 latency', query: buildP99Query('{{window}}'), max: 0.5, unit: 's' }];
+/** This query covers the pods' whole lifetime, so it needs no window. */
+const PLAIN_QUERY_METRICS = [
   {
     name: 'mean latency',
-    query: `sum(http_request_duration_seconds_sum{${PODS}}) / sum(http_request_duration_seconds_count{${PODS}})`,
+    query: `sum(http_request_duration_seconds_sum{${POD_MATCHERS}}) / sum(http_request_duration_seconds_count{${POD_MATCHERS}})`,
     max: 0.5,
     unit: 's',
   },
 ];
 
-/** The same release, judged in another way, and how long it may take beyond its steps. */
-interface Way {
+/** One way to configure the release's metrics, and how long the release may then take beyond its steps. */
+interface MetricsVariant {
   readonly name: string;
   readonly what: string;
   readonly metrics: readonly object[];
   /**
-   * Of a store that scrapes every 15 s: how many of these nobody can do without. Each weight has to be seen, a rate needs two
-   * points where there was no traffic before, and all traffic at once rests on the last step alone.
+   * The number of unavoidable scrapes, if Prometheus scrapes every 15 s. Each weight must be confirmed, a rate needs
+   * two samples if there was no traffic before, and the switch to all traffic depends on the last step alone.
    */
   readonly scrapes: number;
-  /** For all that is no scrape, on a machine of its own. */
+  /** The seconds allowed for everything other than scrapes, on an otherwise idle machine. */
   readonly seconds: number;
 }
 
-const WAYS: readonly Way[] = [
-  { name: 'counted', what: 'counted', metrics: COUNTED, scrapes: 0, seconds: 10 },
-  { name: 'query', what: '`query`, scraped every second', metrics: WINDOWED, scrapes: 0, seconds: 15 },
-  { name: 'slow-window', what: '`query` with {{window}}, every 15 s', metrics: WINDOWED, scrapes: 8, seconds: 15 },
-  { name: 'slow-plain', what: '`query` without, every 15 s', metrics: PLAIN, scrapes: 5, seconds: 15 },
+const METRICS_VARIANTS: readonly MetricsVariant[] = [
+  { name: 'counted', what: 'counted', metrics: COUNTER_METRICS, scrapes: 0, seconds: 10 },
+  { name: 'query', what: '`query`, scraped every second', metrics: WINDOWED_QUERY_METRICS, scrapes: 0, seconds: 15 },
+  {
+    name: 'slow-window',
+    what: '`query` with {{window}}, every 15 s',
+    metrics: WINDOWED_QUERY_METRICS,
+    scrapes: 8,
+    seconds: 15,
+  },
+  { name: 'slow-plain', what: '`query` without, every 15 s', metrics: PLAIN_QUERY_METRICS, scrapes: 5, seconds: 15 },
 ];
-const isSlow = ({ scrapes }: Way): boolean => scrapes > 0;
+const usesSlowPrometheus = ({ scrapes }: MetricsVariant): boolean => scrapes > 0;
 
-const openWay = (context: Context, namespace: string, rps: number): Promise<Case> => {
+const openShopUnderLoad = (context: Context, namespace: string, rps: number): Promise<Case> => {
   const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   const app = deployment({ namespace, name: 'checkout', version: '1.0' });
   return openCase(context, { namespace, objects: [app, service(namespace, 'checkout'), route], rps });
 };
 
-/** The inputs of a release with the default drain: what a user waits who does not set it. */
-const inputsOf = ({ shop }: Case, { weights, stepSeconds }: Shape, way: Way): Inputs => ({
+/** Builds the inputs of a release with the default `drain`, to measure the wait of a user who does not set it. */
+const buildVariantInputs = (
+  { shop }: Case,
+  { weights, stepSeconds }: MeasurementPlan,
+  variant: MetricsVariant,
+): Inputs => ({
   ...releaseInputs(shop, imageOf('checkout', '2.0'), 'checkout'),
-  ...(isSlow(way) && { prometheus: SLOW_STORE_URL }),
-  metrics: JSON.stringify(way.metrics),
+  ...(usesSlowPrometheus(variant) && { prometheus: SLOW_STORE_URL }),
+  metrics: JSON.stringify(variant.metrics),
   drain: '30s',
   weights: weights.join(', '),
   interval: `${stepSeconds}s`,
 });
 
-/** One release from start to end, and what it spent. */
-const timeWay = async (context: Context, shape: Shape, opened: Case, way: Way): Promise<readonly string[]> => {
+/** Runs one release from start to end, and returns its overhead as a table row. */
+const measureVariantOverhead = async (
+  context: Context,
+  plan: MeasurementPlan,
+  opened: Case,
+  variant: MetricsVariant,
+): Promise<readonly string[]> => {
   const { claims, full } = context;
   const route = httpRoute(opened.shop.namespace, 'checkout', []);
-  const inputs = inputsOf(opened, shape, way);
+  const inputs = buildVariantInputs(opened, plan, variant);
   const { run, held } = await runWatched(context, opened.shop, inputs, route, 'checkout-canary');
   claimStatus(context, run, 'promoted', 'completed', 0);
-  if (!isSlow(way)) claimRequests(context, shape, opened.shop.user, held, run);
-  const { before, within, after, beyond } = spentOf(shape, held, run);
-  const scrapesMs = way.scrapes * SLOW_SCRAPE_SECONDS * 1000;
-  const most = `${way.scrapes === 0 ? '' : `${way.scrapes} scrapes and `}${way.seconds} s`;
-  const what = `${way.what}: at most ${most} beyond ${shape.weights.length} steps of ${shape.stepSeconds} s, or twice the seconds here`;
-  if (full) claims.claim(what, beyond <= scrapesMs + 2 * way.seconds * 1000, inSeconds(beyond));
-  else claims.note(what, `${inSeconds(beyond)}, beside others`);
+  if (!usesSlowPrometheus(variant)) expectApiRequestRate(context, plan, opened.shop.user, held, run);
+  const { before, within, after, beyond } = computeReleaseOverhead(plan, held, run);
+  const scrapesMs = variant.scrapes * SLOW_SCRAPE_SECONDS * 1000;
+  const limitText = `${variant.scrapes === 0 ? '' : `${variant.scrapes} scrapes and `}${variant.seconds} s`;
+  const label = `${variant.what}: at most ${limitText} beyond ${plan.weights.length} steps of ${plan.stepSeconds} s, or twice the seconds here`;
+  if (full) claims.claim(label, beyond <= scrapesMs + 2 * variant.seconds * 1000, formatAsSeconds(beyond));
+  else claims.note(label, `${formatAsSeconds(beyond)}, beside others`);
   claimNoneLost(context, await opened.traffic.end());
   await claimRestored(context, opened, ['HTTPRoute/checkout']);
-  return [way.what, ...[before, within, after, beyond].map(inSeconds), inSeconds(scrapesMs + way.seconds * 1000)];
+  return [
+    variant.what,
+    ...[before, within, after, beyond].map(formatAsSeconds),
+    formatAsSeconds(scrapesMs + variant.seconds * 1000),
+  ];
 };
 
-const HEAD = ['judged by', 'before the first weight', 'within the steps', 'after them', 'beyond the steps', 'at most'];
+const TABLE_HEADER = [
+  'judged by',
+  'before the first weight',
+  'within the steps',
+  'after them',
+  'beyond the steps',
+  'at most',
+];
 
-/** Those with a quick store one after the other; the others wait most of the time, and share the load. */
-const timeWays = async (context: Context, shape: Shape): Promise<void> => {
-  const ways = context.full ? WAYS : WAYS.slice(0, 1);
+/**
+ * Variants with the fast Prometheus run one after another. The others wait most of the time, so they run concurrently
+ * and share the load.
+ */
+const measureAllVariants = async (context: Context, plan: MeasurementPlan): Promise<void> => {
+  const variants = context.full ? METRICS_VARIANTS : METRICS_VARIANTS.slice(0, 1);
   const rps = context.full ? 200 : 50;
-  const chosen = ways.filter(({ name }) => context.only.length === 0 || context.only.includes(name));
+  const selectedVariants = variants.filter(({ name }) => context.only.length === 0 || context.only.includes(name));
   const rows: (readonly string[])[] = [];
-  for (const way of chosen.filter((one) => !isSlow(one))) {
-    const opened = await openWay(context, `${NAMESPACE}-${way.name}`, rps);
+  for (const variant of selectedVariants.filter((candidate) => !usesSlowPrometheus(candidate))) {
+    const opened = await openShopUnderLoad(context, `${NAMESPACE}-${variant.name}`, rps);
     if (rows.length === 0)
-      await timeStarts(context, { ...inputsOf(opened, shape, way), command: 'plan' }, shape.starts);
-    rows.push(await timeWay(context, shape, opened, way));
+      await measureStartupTime(context, { ...buildVariantInputs(opened, plan, variant), command: 'plan' }, plan.starts);
+    rows.push(await measureVariantOverhead(context, plan, opened, variant));
   }
-  const slow = chosen.filter(isSlow);
+  const slow = selectedVariants.filter(usesSlowPrometheus);
   if (slow.length > 0) await startSlowStore(context.stack);
-  const slowRows = slow.map(async (way) => {
-    const opened = await openWay(context, `${NAMESPACE}-${way.name}`, rps / slow.length);
+  const slowRows = slow.map(async (variant) => {
+    const opened = await openShopUnderLoad(context, `${NAMESPACE}-${variant.name}`, rps / slow.length);
     await untilSlowlyMeasured(context, opened.shop);
-    return timeWay(context, shape, opened, way);
+    return measureVariantOverhead(context, plan, opened, variant);
   });
-  context.claims.print(`\n${aligned([HEAD, ...rows, ...(await Promise.all(slowRows))])}\n`);
+  context.claims.print(`\n${aligned([TABLE_HEADER, ...rows, ...(await Promise.all(slowRows))])}\n`);
 };
 
 export const measures: Suite = {
@@ -207,7 +257,7 @@ export const measures: Suite = {
     const folder = dirname(BUNDLE);
     const size = fs.readdirSync(folder).reduce((sum, file) => sum + fs.statSync(join(folder, file)).size, 0);
     const measured = `${(size / 2 ** 20).toFixed(2)} MB`;
-    context.claims.claim('the bundle has at most 7 MB', size <= BUDGET_BYTES, measured);
-    await timeWays(context, SHAPES[context.full ? 'full' : 'short']);
+    context.claims.claim('the bundle has at most 7 MB', size <= MAX_BUNDLE_BYTES, measured);
+    await measureAllVariants(context, MEASUREMENT_PLANS[context.full ? 'full' : 'short']);
   },
 };

@@ -9,21 +9,21 @@ import { claimBack } from './routers/claims.ts';
 import { defineRoutes, startPlanes } from './routers/definitions.ts';
 import { before, inputsOf, openIn } from './routers/open.ts';
 
-/** What copies requests here: Traefik's provider of the Gateway API does not. */
-const COPYING = ['virtualservice-host', 'httproute-istio'] as const;
-const BAD = '3.0-bad50';
-const GOOD = '2.0';
+/** The router cases that can mirror requests on the stack. Traefik's Gateway API provider cannot. */
+const MIRRORING_CASE_NAMES = ['virtualservice-host', 'httproute-istio'] as const;
+const BAD_VERSION = '3.0-bad50';
+const GOOD_VERSION = '2.0';
 
-const caseOf = async (context: Context, one: RouterCase, plane: Plane): Promise<void> => {
-  const namespace = `mirror-${one.name}`;
-  const shop = await openIn(context, one, namespace);
+const runMirrorCase = async (context: Context, routerCase: RouterCase, plane: Plane): Promise<void> => {
+  const namespace = `mirror-${routerCase.name}`;
+  const shop = await openIn(context, routerCase, namespace);
   const sender = plane.sender(hostOf(namespace));
   await untilServed(sender);
-  for (const version of [BAD, GOOD]) {
-    const opened = { one, shop, before: await before(context, one, shop) };
-    const users = startTraffic({ sender, rps: context.full ? 200 : 50, seed: `${context.seed} ${version}` });
+  for (const version of [BAD_VERSION, GOOD_VERSION]) {
+    const opened = { one: routerCase, shop, before: await before(context, routerCase, shop) };
+    const traffic = startTraffic({ sender, rps: context.full ? 200 : 50, seed: `${context.seed} ${version}` });
     const run = await runAction(context, {
-      ...inputsOf(one, shop, version),
+      ...inputsOf(routerCase, shop, version),
       ...(plane.metrics === undefined ? {} : { metrics: plane.metrics }),
       mirror: '50%',
       allow: 'repeated-requests',
@@ -31,18 +31,22 @@ const caseOf = async (context: Context, one: RouterCase, plane: Plane): Promise<
       interval: '10s',
       drain: '2s',
     });
-    const report = await users.end();
-    const isBad = version === BAD;
+    const report = await traffic.end();
+    const isBad = version === BAD_VERSION;
     if (isBad) claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
     else claimStatus(context, run, 'promoted', 'completed', 0);
     claimNoneLost(context, report, `no user request fails by ${isBad ? 'the bad' : 'the good'} version`);
     if (isBad) {
-      const met = users.answers.filter((answer) => answer.version === BAD).length;
-      context.claims.claim('no user ever meets the bad version', met === 0, `${met} of ${users.answers.length}`);
+      const badResponseCount = traffic.answers.filter((answer) => answer.version === BAD_VERSION).length;
+      context.claims.claim(
+        'no user ever meets the bad version',
+        badResponseCount === 0,
+        `${badResponseCount} of ${traffic.answers.length}`,
+      );
     }
     await claimBack(context, opened, !isBad);
   }
-  await abandon(context, namespace, one.watched);
+  await abandon(context, namespace, routerCase.watched);
 };
 
 export const mirror: Suite = {
@@ -51,13 +55,15 @@ export const mirror: Suite = {
   alone: false,
   components: ['meshes', 'routers'],
   run: async (context) => {
-    const wanted = context.only.length > 0 ? context.only : context.full ? COPYING : COPYING.slice(0, 1);
-    const cases = CASES.filter(({ name }) => wanted.some((one) => one === name));
+    const selectedNames =
+      context.only.length > 0 ? context.only : context.full ? MIRRORING_CASE_NAMES : MIRRORING_CASE_NAMES.slice(0, 1);
+    const cases = CASES.filter(({ name }) => selectedNames.some((selectedName) => selectedName === name));
     await defineRoutes(context);
     await startPlanes(
       context,
       cases.flatMap(({ plane }) => plane ?? []),
     );
-    for (const one of cases) if (one.plane !== undefined) await caseOf(context, one, one.plane);
+    for (const routerCase of cases)
+      if (routerCase.plane !== undefined) await runMirrorCase(context, routerCase, routerCase.plane);
   },
 };

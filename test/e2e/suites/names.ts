@@ -12,12 +12,15 @@ import { type Context, releaseInputs } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 
 const NAMESPACE = 'names';
-/** 60 characters: with what a ReplicaSet adds, pod names are cut by the API server, and no suffix fits a label value. */
+/**
+ * This name has 60 characters. With the ReplicaSet's hash, the API server truncates the pod names, and no suffix fits
+ * in a label value.
+ */
 const APP = 'storefront-checkout-payments-and-loyalty-points-eu-central-1';
-/** 55 characters: `-canary` just fits the 63 of a Service. */
+/** This name has 55 characters, so that with `-canary` it just fits a Service's limit of 63. */
 const SERVICE = 'storefront-checkout-payments-and-loyalty-points-eu-cent';
 
-const release = async (context: Context): Promise<void> => {
+const runLongNamesRelease = async (context: Context): Promise<void> => {
   const rule = {
     name: 'everything',
     matches: [{ path: { type: 'PathPrefix', value: '/' } }],
@@ -25,7 +28,7 @@ const release = async (context: Context): Promise<void> => {
     backendRefs: [{ name: SERVICE, port: 80 }],
   };
   const route = httpRoute(NAMESPACE, APP, [rule]);
-  // The Service finds the pods by a label that the Deployment's selector does not know.
+  // The Service selects the pods by a label that is not in the Deployment's selector.
   const app = deployment({
     namespace: NAMESPACE,
     name: APP,
@@ -52,5 +55,5 @@ export const names: Suite = {
   name: 'names',
   title: 'names near the limits, selectors without a common key, a rule with timeouts',
   alone: false,
-  run: release,
+  run: runLongNamesRelease,
 };

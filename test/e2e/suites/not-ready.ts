@@ -3,11 +3,11 @@ import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
 import { type Context, releaseInputs } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 
-const release = async (
+const runUnreadyRelease = async (
   context: Context,
   namespace: string,
   version: string,
-  wanted: readonly RegExp[],
+  expectedPatterns: readonly RegExp[],
 ): Promise<void> => {
   const { claims } = context;
   const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
@@ -22,10 +22,10 @@ const release = async (
   const answered = report.versions[version]?.total ?? 0;
   const weights = [...new Set(held.map(({ weight }) => weight))];
   claims.claim('it never had traffic', answered === 0 && weights.join() === '0', { answered, weights });
-  const told = `${run.outputs['reason']}\n${run.summary}`;
+  const reportText = `${run.outputs['reason']}\n${run.summary}`;
   claims.claim(
     'the report says why',
-    wanted.every((words) => words.test(told)),
+    expectedPatterns.every((pattern) => pattern.test(reportText)),
     run.outputs['reason'],
   );
   claimNoneLost(context, report);
@@ -39,8 +39,8 @@ export const notReady: Suite = {
   releases: 2,
   run: async (context) => {
     await Promise.all([
-      release(context, 'never', '2.0-never', [/ready/i]),
-      release(context, 'crash', '2.0-crash', [/CrashLoopBackOff/, /exit code 1|exited with 1|Error/]),
+      runUnreadyRelease(context, 'never', '2.0-never', [/ready/i]),
+      runUnreadyRelease(context, 'crash', '2.0-crash', [/CrashLoopBackOff/, /exit code 1|exited with 1|Error/]),
     ]);
   },
 };

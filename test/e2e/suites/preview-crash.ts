@@ -19,32 +19,43 @@ import { claimBack } from './routers/claims.ts';
 import { defineRoutes, startPlanes } from './routers/definitions.ts';
 import { before, type Opened, openIn } from './routers/open.ts';
 
-/** One for each router that has a data plane here. */
-const ROUTES = ['httproute-traefik', 'virtualservice-host', 'ingressroute', 'nginx', 'httpproxy'];
-/** Of users, and of testers: a dozen shops wait for their sweep at any time. */
+/** One router case for each router that has a data plane on the stack. */
+const DEFAULT_ROUTER_CASES = ['httproute-traefik', 'virtualservice-host', 'ingressroute', 'nginx', 'httpproxy'];
+/** The request rates are low, because about a dozen shops are waiting for their sweep at any time. */
 const RPS = { users: 5, testers: 5 };
-const RELEASES_AT_ONCE = 4;
+const MAX_CONCURRENT_RELEASES = 4;
 
-type Scenario = 'good' | 'cancelled';
+type PreviewScenario = 'good' | 'cancelled';
 
-interface Scene {
+interface PreviewScene {
   readonly context: Context;
   readonly opened: Opened;
   readonly plane: Plane;
 }
 
-const open = async (shared: Context, one: RouterCase, plane: Plane, name: string, title: string): Promise<Scene> => {
-  const claim: Context['claims']['claim'] = (what, ...rest) => shared.claims.claim(`${title}: ${what}`, ...rest);
-  const context = { ...shared, claims: { ...shared.claims, claim } };
-  const shop = await openIn(context, one, `killed-${one.name}-${name}`);
-  return { context, plane, opened: { one, shop, before: await before(context, one, shop) } };
+const openPreviewScene = async (
+  suiteContext: Context,
+  routerCase: RouterCase,
+  plane: Plane,
+  name: string,
+  title: string,
+): Promise<PreviewScene> => {
+  const claim: Context['claims']['claim'] = (label, ...rest) =>
+    suiteContext.claims.claim(`${title}: ${label}`, ...rest);
+  const context = { ...suiteContext, claims: { ...suiteContext.claims, claim } };
+  const shop = await openIn(context, routerCase, `killed-${routerCase.name}-${name}`);
+  return { context, plane, opened: { one: routerCase, shop, before: await before(context, routerCase, shop) } };
 };
 
-/** A release with a preview, which dies at the point if there is one. */
-const live = async (scene: Scene, scenario: Scenario, point: CrashPoint | null): Promise<CrashProxy> => {
+/** Runs a release with a preview. If `point` is set, the action is killed there. */
+const runPreviewRelease = async (
+  scene: PreviewScene,
+  scenario: PreviewScenario,
+  point: CrashPoint | null,
+): Promise<CrashProxy> => {
   const { context, opened, plane } = scene;
   let isCancelled = false;
-  const isAt = (write: Write): boolean => {
+  const isCrashWrite = (write: Write): boolean => {
     if (scenario === 'cancelled' && !isCancelled && write.stage === 'progressing/bake to 50 %') {
       isCancelled = true;
       action.kill('SIGINT');
@@ -52,7 +63,11 @@ const live = async (scene: Scene, scenario: Scenario, point: CrashPoint | null):
     return point?.isAt(write) === true;
   };
   const { certificate } = context.stack;
-  const proxy = await startCrashProxy({ certificate, point: { isAt, when: 'after' }, strike: () => kill(action) });
+  const proxy = await startCrashProxy({
+    certificate,
+    point: { isAt: isCrashWrite, when: 'after' },
+    strike: () => kill(action),
+  });
   const kubeconfig = opened.shop.kubeconfig.replaceAll(API_URL, proxy.url);
   const inputs = { ...inputsFor(opened, plane, BY_HEADER), interval: '1s', metrics: '', prometheus: '', kubeconfig };
   const action = startAction(inputs, context.github.url);
@@ -61,35 +76,45 @@ const live = async (scene: Scene, scenario: Scenario, point: CrashPoint | null):
   return proxy;
 };
 
-const isEffect = ({ request }: Write): boolean => !/configmaps|leases/.test(request);
+const isClusterChange = ({ request }: Write): boolean => !/configmaps|leases/.test(request);
 
-/** Which of them adds the pods for the next weight is a matter of time. The suite `preview` kills while a weight is held. */
-const ADDS_PODS = /\/(bake|scale|capacity)\b/;
+/**
+ * Timing decides which of these stages adds the pods for the next weight, so they are skipped. The `preview` suite
+ * kills the action while a weight is held.
+ */
+const POD_ADDING_STAGE_PATTERN = /\/(bake|scale|capacity)\b/;
 
-/** The stages that change something in the cluster, as a release that nobody kills goes through them. */
-const placesOf = async (context: Context, one: RouterCase, plane: Plane, scenario: Scenario): Promise<Place[]> => {
-  const scene = await open(context, one, plane, scenario, one.name);
-  const { writes } = await live(scene, scenario, null);
-  await abandon(context, scene.opened.shop.namespace, one.watched);
+/** Runs a release without a crash, and returns a crash point for each stage that changes the cluster. */
+const discoverCrashStages = async (
+  context: Context,
+  routerCase: RouterCase,
+  plane: Plane,
+  scenario: PreviewScenario,
+): Promise<Place[]> => {
+  const scene = await openPreviewScene(context, routerCase, plane, scenario, routerCase.name);
+  const { writes } = await runPreviewRelease(scene, scenario, null);
+  await abandon(context, scene.opened.shop.namespace, routerCase.watched);
   const phases = scenario === 'good' ? /^(preparing|progressing|promoting)\// : /^rolling-back\//;
-  const effects = writes.filter((write) => isEffect(write) && phases.test(write.stage) && !ADDS_PODS.test(write.stage));
+  const effects = writes.filter(
+    (write) => isClusterChange(write) && phases.test(write.stage) && !POD_ADDING_STAGE_PATTERN.test(write.stage),
+  );
   const stages = [...new Set(effects.map(({ stage }) => stage))];
   scene.context.claims.claim(`a ${scenario} release has stages that write`, stages.length > 3, stages);
-  const named = context.only.filter((name) => name.includes('/'));
+  const selectedStages = context.only.filter((name) => name.includes('/'));
   return stages
-    .filter((stage) => named.length === 0 || named.includes(stage))
+    .filter((stage) => selectedStages.length === 0 || selectedStages.includes(stage))
     .map((stage) => ({
       ...placeIn(scenario, stage),
-      crash: { isAt: (write) => isEffect(write) && write.stage === stage, when: 'after' },
+      crash: { isAt: (write) => isClusterChange(write) && write.stage === stage, when: 'after' },
     }));
 };
 
-interface Counted {
+interface RequestTotals {
   readonly sent: number;
   readonly lost: number;
 }
 
-const sweep = async ({ context, opened }: Scene, { isPastReturn }: Place): Promise<void> => {
+const runSweepAndExpectRecovery = async ({ context, opened }: PreviewScene, { isPastReturn }: Place): Promise<void> => {
   const { namespace, kubeconfig } = opened.shop;
   claimStatus(context, await runAction(context, { command: 'sweep', namespace, kubeconfig }), 'accepted', 'swept', 0);
   const stable = await context.kube.get(`${paths.deployments(namespace)}/${STABLE}`);
@@ -99,55 +124,77 @@ const sweep = async ({ context, opened }: Scene, { isPastReturn }: Place): Promi
   await claimBack(context, opened, isPromoted);
 };
 
-/** The gate is for what costs the machine, not for the half minute in which a sweep watches the lock. */
-const killAt = async (gate: Gate, opening: () => Promise<Scene>, place: Place): Promise<Counted> => {
-  const leave = await gate.enter();
+/**
+ * The concurrency slot is held only until the kill. The half minute in which the sweep watches the lock does not load
+ * the machine.
+ */
+const killReleaseAndSweep = async (
+  gate: Gate,
+  openScene: () => Promise<PreviewScene>,
+  crashSite: Place,
+): Promise<RequestTotals> => {
+  const freeSlot = await gate.enter();
   try {
-    const scene = await opening();
+    const scene = await openScene();
     const { context, opened, plane } = scene;
-    const played = await startUsers(context, plane, opened.shop.namespace, BY_HEADER, RPS);
-    const proxy = await live(scene, place.scenario as Scenario, place.crash);
-    leave();
+    const traffic = await startUsers(context, plane, opened.shop.namespace, BY_HEADER, RPS);
+    const proxy = await runPreviewRelease(scene, crashSite.scenario as PreviewScenario, crashSite.crash);
+    freeSlot();
     context.claims.claim('it dies there', proxy.struck() !== undefined, proxy.struck()?.write.request ?? 'not reached');
-    await sweep(scene, place);
-    const [users, testers] = await Promise.all([played.users.end(), played.testers.end()]);
+    await runSweepAndExpectRecovery(scene, crashSite);
+    const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);
     claimNoneLost(context, users);
     claimNoneLost(context, testers, 'no request of testers is lost');
     await abandon(context, opened.shop.namespace, opened.one.watched);
     return { sent: users.sent + testers.sent, lost: lost(users) + lost(testers) };
   } finally {
-    leave();
+    freeSlot();
   }
 };
 
-const rowOf = async (context: Context, gate: Gate, one: RouterCase, plane: Plane): Promise<readonly string[]> => {
-  const scenarios: readonly Scenario[] = ['good', 'cancelled'];
-  const places = (await Promise.all(scenarios.map((scenario) => placesOf(context, one, plane, scenario)))).flat();
-  const counted = await Promise.all(
-    places.map((place, index) =>
-      killAt(gate, () => open(context, one, plane, `${index}`, `${one.name}, ${place.name}`), place),
+const runRouterCrashes = async (
+  context: Context,
+  gate: Gate,
+  routerCase: RouterCase,
+  plane: Plane,
+): Promise<readonly string[]> => {
+  const scenarios: readonly PreviewScenario[] = ['good', 'cancelled'];
+  const crashSites = (
+    await Promise.all(scenarios.map((scenario) => discoverCrashStages(context, routerCase, plane, scenario)))
+  ).flat();
+  const allTotals = await Promise.all(
+    crashSites.map((crashSite, index) =>
+      killReleaseAndSweep(
+        gate,
+        () => openPreviewScene(context, routerCase, plane, `${index}`, `${routerCase.name}, ${crashSite.name}`),
+        crashSite,
+      ),
     ),
   );
-  const sum = (key: keyof Counted): number => counted.reduce((all, each) => all + each[key], 0);
-  return [one.name, ...[places.length, sum('sent'), sum('lost')].map(String)];
+  const sum = (key: keyof RequestTotals): number => allTotals.reduce((total, totals) => total + totals[key], 0);
+  return [routerCase.name, ...[crashSites.length, sum('sent'), sum('lost')].map(String)];
 };
 
-/** `--only` takes routes, and stages such as `preparing/canary`. */
+/** `--only` accepts router case names, and stages such as `preparing/canary`. */
 export const previewCrash: Suite = {
   name: 'preview-crash',
   title: 'a release with a preview is killed in each stage, and a sweep leaves the route as it was',
   alone: true,
   components: ['meshes', 'routers'],
   run: async (context) => {
-    const named = context.only.filter((name) => !name.includes('/'));
-    const cases = CASES.filter(({ name }) => (named.length > 0 ? named : ROUTES).includes(name));
+    const selectedRoutes = context.only.filter((name) => !name.includes('/'));
+    const cases = CASES.filter(({ name }) =>
+      (selectedRoutes.length > 0 ? selectedRoutes : DEFAULT_ROUTER_CASES).includes(name),
+    );
     await defineRoutes(context);
     await startPlanes(
       context,
       cases.flatMap(({ plane }) => plane ?? []),
     );
-    const gate = createGate(RELEASES_AT_ONCE);
-    const rows = cases.flatMap((one) => (one.plane === undefined ? [] : rowOf(context, gate, one, one.plane)));
+    const gate = createGate(MAX_CONCURRENT_RELEASES);
+    const rows = cases.flatMap((routerCase) =>
+      routerCase.plane === undefined ? [] : runRouterCrashes(context, gate, routerCase, routerCase.plane),
+    );
     context.claims.print(
       `\n${aligned([['route', 'killed in stages', 'requests', 'lost'], ...(await Promise.all(rows))])}\n`,
     );

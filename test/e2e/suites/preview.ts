@@ -12,8 +12,8 @@ import { claimBack } from './routers/claims.ts';
 import { defineRoutes, startPlanes } from './routers/definitions.ts';
 import { before, inputsOf, type Opened, openIn } from './routers/open.ts';
 
-/** One of each kind that leads chosen requests elsewhere, on a data plane that runs here. */
-const SEEN = [
+/** One router case for each kind that can route by header or cookie and has a data plane on the stack. */
+const PREVIEW_CASE_NAMES = [
   'httproute-traefik',
   'httproute-istio',
   'virtualservice-host',
@@ -23,24 +23,28 @@ const SEEN = [
   'grpcroute',
 ] as const;
 
-interface Way {
+interface PreviewSelector {
   readonly input: 'preview' | 'match';
   readonly who: string;
   readonly headers: Headers;
 }
 
-export const BY_HEADER: Way = { input: 'preview', who: 'header x-canary=always', headers: { 'x-canary': 'always' } };
+export const BY_HEADER: PreviewSelector = {
+  input: 'preview',
+  who: 'header x-canary=always',
+  headers: { 'x-canary': 'always' },
+};
 
-const WAYS: readonly Way[] = [
+const PREVIEW_SELECTORS: readonly PreviewSelector[] = [
   BY_HEADER,
   { input: 'preview', who: 'cookie canary=always', headers: { cookie: 'theme=dark; canary=always; lang=en' } },
   { input: 'match', who: 'header x-plan=beta', headers: { 'x-plan': 'beta' } },
 ];
 
 export const NEW = '2.0';
-const LONG_MS = 60_000;
+const PREVIEW_TIMEOUT_MS = 60_000;
 
-interface Played {
+interface PreviewTraffic {
   readonly users: Traffic;
   readonly testers: Traffic;
 }
@@ -49,9 +53,9 @@ export const startUsers = async (
   context: Context,
   plane: Plane,
   namespace: string,
-  { headers }: Way,
+  { headers }: PreviewSelector,
   rps = { users: context.full ? 200 : 50, testers: 20 },
-): Promise<Played> => {
+): Promise<PreviewTraffic> => {
   const host = hostOf(namespace);
   const [user, tester] = [plane.sender(host), plane.sender(host, headers)];
   await Promise.all([untilServed(user), untilServed(tester)]);
@@ -61,97 +65,137 @@ export const startUsers = async (
   };
 };
 
-const versionsIn = (answers: readonly Answered[], from: number, to: number): Readonly<Record<string, number>> => {
+const countResponsesByVersion = (
+  answers: readonly Answered[],
+  from: number,
+  to: number,
+): Readonly<Record<string, number>> => {
   const counts: Record<string, number> = {};
   for (const { version, sentAt, endedAt } of answers)
     if (sentAt >= from && endedAt < to) counts[version] = (counts[version] ?? 0) + 1;
   return counts;
 };
 
-const stepAt = ({ result }: ActionRun, index: number, field: 'startedAt' | 'endedAt'): number =>
+const readStepTime = ({ result }: ActionRun, index: number, field: 'startedAt' | 'endedAt'): number =>
   Date.parse(textAt(listAt(result, 'steps')[index], field));
 
-/** From the first step on, which no user meets, until everybody has the new version. */
-const claimSeen = (context: Context, run: ActionRun, { users, testers }: Played, { input }: Way): void => {
-  const [opened, first] = [stepAt(run, 0, 'startedAt') + SETTLE_MS, stepAt(run, 1, 'startedAt')];
-  const tried = versionsIn(testers.answers, opened, stepAt(run, input === 'match' ? 0 : 1, 'endedAt'));
+/** Asserts that testers get only the new version, and that users do not get it before its first weight. */
+const expectOnlyTestersSeePreview = (
+  context: Context,
+  run: ActionRun,
+  { users, testers }: PreviewTraffic,
+  { input }: PreviewSelector,
+): void => {
+  const [previewStartedAt, firstWeightAt] = [
+    readStepTime(run, 0, 'startedAt') + SETTLE_MS,
+    readStepTime(run, 1, 'startedAt'),
+  ];
+  const testerVersions = countResponsesByVersion(
+    testers.answers,
+    previewStartedAt,
+    readStepTime(run, input === 'match' ? 0 : 1, 'endedAt'),
+  );
   if (input === 'match') {
-    const split = versionsIn(testers.answers, first + SETTLE_MS, stepAt(run, 1, 'endedAt'));
-    context.claims.claim('after its time the cohort is split like all users', Object.keys(split).length === 2, split);
+    const cohortVersions = countResponsesByVersion(
+      testers.answers,
+      firstWeightAt + SETTLE_MS,
+      readStepTime(run, 1, 'endedAt'),
+    );
+    context.claims.claim(
+      'after its time the cohort is split like all users',
+      Object.keys(cohortVersions).length === 2,
+      cohortVersions,
+    );
   }
   context.claims.claim(
     'testers get the new version and no other',
-    (tried[NEW] ?? 0) > 20 && Object.keys(tried).length === 1,
-    tried,
+    (testerVersions[NEW] ?? 0) > 20 && Object.keys(testerVersions).length === 1,
+    testerVersions,
   );
-  const met = versionsIn(users.answers, 0, first);
+  const userVersions = countResponsesByVersion(users.answers, 0, firstWeightAt);
   context.claims.claim(
     'no user meets it before its first weight',
-    (met[NEW] ?? 0) === 0 && (met['1.0'] ?? 0) > 100,
-    met,
+    (userVersions[NEW] ?? 0) === 0 && (userVersions['1.0'] ?? 0) > 100,
+    userVersions,
   );
 };
 
-export const inputsFor = (opened: Opened, plane: Plane, way: Way): Inputs => ({
+export const inputsFor = (opened: Opened, plane: Plane, selector: PreviewSelector): Inputs => ({
   ...inputsOf(opened.one, opened.shop, NEW),
   ...(plane.metrics === undefined ? {} : { metrics: plane.metrics }),
-  [way.input]: way.who,
+  [selector.input]: selector.who,
   weights: '0, 50',
   interval: '5s',
   drain: '2s',
-  ...(opened.one.name === 'nginx' && way.input === 'preview' ? { allow: 'counted-preview' } : {}),
+  ...(opened.one.name === 'nginx' && selector.input === 'preview' ? { allow: 'counted-preview' } : {}),
 });
 
-const good = async (context: Context, opened: Opened, plane: Plane, way: Way): Promise<void> => {
-  const played = await startUsers(context, plane, opened.shop.namespace, way);
-  const run = await runAction(context, inputsFor(opened, plane, way));
-  const [users, testers] = await Promise.all([played.users.end(), played.testers.end()]);
+const runPreviewPromotion = async (
+  context: Context,
+  opened: Opened,
+  plane: Plane,
+  selector: PreviewSelector,
+): Promise<void> => {
+  const traffic = await startUsers(context, plane, opened.shop.namespace, selector);
+  const run = await runAction(context, inputsFor(opened, plane, selector));
+  const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);
   claimStatus(context, run, 'promoted', 'completed', 0);
   claimNoneLost(context, users);
   claimNoneLost(context, testers, 'no request of testers is lost');
-  claimSeen(context, run, played, way);
+  expectOnlyTestersSeePreview(context, run, traffic, selector);
   await claimBack(context, opened, true);
 };
 
-/** Killed while nobody but testers has the new version, and again with half of the users on it. */
-const killed = async (context: Context, opened: Opened, plane: Plane, way: Way): Promise<void> => {
+/**
+ * Kills the action while only testers get the new version. For `preview`, kills it again with a first weight of 50%.
+ */
+const runKilledPreview = async (
+  context: Context,
+  opened: Opened,
+  plane: Plane,
+  selector: PreviewSelector,
+): Promise<void> => {
   const { namespace } = opened.shop;
-  const played = await startUsers(context, plane, namespace, way);
-  for (const weights of way.input === 'match' ? ['0, 50'] : ['0, 50', '50']) {
-    const action = startAction({ ...inputsFor(opened, plane, way), weights, interval: '60s' }, context.github.url);
-    const isSeen = (): boolean => {
-      const answer = played.testers.answers.at(-1);
+  const traffic = await startUsers(context, plane, namespace, selector);
+  for (const weights of selector.input === 'match' ? ['0, 50'] : ['0, 50', '50']) {
+    const action = startAction({ ...inputsFor(opened, plane, selector), weights, interval: '60s' }, context.github.url);
+    const isPreviewServed = (): boolean => {
+      const answer = traffic.testers.answers.at(-1);
       return answer?.version === NEW;
     };
-    const until = Date.now() + LONG_MS;
-    while (!isSeen() && Date.now() < until) await new Promise((resolve) => setTimeout(resolve, 50));
-    context.claims.claim(`a tester sees it at ${weights}`, isSeen(), played.testers.answers.at(-1));
+    const deadline = Date.now() + PREVIEW_TIMEOUT_MS;
+    while (!isPreviewServed() && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, 50));
+    context.claims.claim(`a tester sees it at ${weights}`, isPreviewServed(), traffic.testers.answers.at(-1));
     action.kill('SIGKILL');
     await action.done;
-    const { prometheus = '', kubeconfig = '' } = inputsFor(opened, plane, way);
-    const swept = await runAction(context, { command: 'sweep', namespace, kubeconfig, prometheus });
-    claimStatus(context, swept, 'accepted', 'swept', 0);
+    const { prometheus = '', kubeconfig = '' } = inputsFor(opened, plane, selector);
+    const sweepRun = await runAction(context, { command: 'sweep', namespace, kubeconfig, prometheus });
+    claimStatus(context, sweepRun, 'accepted', 'swept', 0);
     await claimBack(context, opened, false);
   }
-  claimNoneLost(context, await played.users.end(), 'no request is lost by the kills');
-  claimNoneLost(context, await played.testers.end(), 'none of testers either');
+  claimNoneLost(context, await traffic.users.end(), 'no request is lost by the kills');
+  claimNoneLost(context, await traffic.testers.end(), 'none of testers either');
 };
 
-const caseOf = async (context: Context, one: RouterCase, plane: Plane): Promise<void> => {
-  for (const [index, way] of WAYS.entries()) {
-    const namespace = `preview-${one.name}-${index}`;
+const runPreviewCase = async (context: Context, routerCase: RouterCase, plane: Plane): Promise<void> => {
+  for (const [index, selector] of PREVIEW_SELECTORS.entries()) {
+    const namespace = `preview-${routerCase.name}-${index}`;
     const claims = {
       ...context.claims,
-      claim: (what: string, holds: boolean, measured: unknown) =>
-        context.claims.claim(`${one.name}, ${way.input} by ${way.who.split(' ')[0]}: ${what}`, holds, measured),
+      claim: (label: string, holds: boolean, measured: unknown) =>
+        context.claims.claim(
+          `${routerCase.name}, ${selector.input} by ${selector.who.split(' ')[0]}: ${label}`,
+          holds,
+          measured,
+        ),
     };
-    const inside = { ...context, claims };
-    const shop = await openIn(inside, one, namespace);
-    const opened = { one, shop, before: await before(inside, one, shop) };
-    // The sweep comes first: a promoted Deployment is not what it was.
-    if (context.full || index === 0) await killed(inside, opened, plane, way);
-    await good(inside, opened, plane, way);
-    await abandon(context, namespace, one.watched);
+    const caseContext = { ...context, claims };
+    const shop = await openIn(caseContext, routerCase, namespace);
+    const opened = { one: routerCase, shop, before: await before(caseContext, routerCase, shop) };
+    // The kill and its sweep come first, because a promotion changes the Deployment that they are compared with.
+    if (context.full || index === 0) await runKilledPreview(caseContext, opened, plane, selector);
+    await runPreviewPromotion(caseContext, opened, plane, selector);
+    await abandon(context, namespace, routerCase.watched);
   }
 };
 
@@ -163,7 +207,9 @@ export const preview: Suite = {
   components: ['meshes', 'routers'],
   run: async (context) => {
     const { only } = context;
-    const cases = CASES.filter(({ name }) => (only.length > 0 ? only : SEEN).some((one) => one === name));
+    const cases = CASES.filter(({ name }) =>
+      (only.length > 0 ? only : PREVIEW_CASE_NAMES).some((selectedName) => selectedName === name),
+    );
     await defineRoutes(context);
     await startPlanes(
       context,
@@ -171,12 +217,12 @@ export const preview: Suite = {
     );
     const gate = createGate(4);
     await Promise.all(
-      cases.map(async (one) => {
-        const leave = await gate.enter();
+      cases.map(async (routerCase) => {
+        const freeSlot = await gate.enter();
         try {
-          if (one.plane !== undefined) await caseOf(context, one, one.plane);
+          if (routerCase.plane !== undefined) await runPreviewCase(context, routerCase, routerCase.plane);
         } finally {
-          leave();
+          freeSlot();
         }
       }),
     );

@@ -6,30 +6,34 @@ import { type Context, releaseInputs } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 
 const NAMESPACE = 'metrics';
-const PODS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
+const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 
-interface Trouble {
+interface PrometheusCase {
   readonly what: string;
   readonly metrics: string;
   readonly prometheus?: string;
   readonly status: 'planned' | 'rejected';
   readonly reasonCode: string;
-  /** What the report has to say. */
+  /** Patterns that the report or the log must match. */
   readonly words: readonly RegExp[];
-  /** Whether the short form asks for it too: what else is told apart by the conformance suite. */
+  /** True if the short form runs the case too. The conformance suite covers the others' distinctions. */
   readonly isShort?: boolean;
 }
 
-const measured = (query: string): string => JSON.stringify([{ name: 'probe', query, max: 1 }]);
-const counted = (requests: string, failures: string): string => JSON.stringify([{ name: 'probe', requests, failures }]);
+const buildQueryMetricInput = (query: string): string => JSON.stringify([{ name: 'probe', query, max: 1 }]);
+const buildCounterMetricInput = (requests: string, failures: string): string =>
+  JSON.stringify([{ name: 'probe', requests, failures }]);
 
-const GOOD = counted(`http_requests_total{${PODS}}`, `http_requests_total{${PODS}, code=~"5.."}`);
+const VALID_METRICS = buildCounterMetricInput(
+  `http_requests_total{${POD_MATCHERS}}`,
+  `http_requests_total{${POD_MATCHERS}, code=~"5.."}`,
+);
 
-/** The words are those of a real server, which differ by version in little but their order. */
-const CASES: readonly Trouble[] = [
+/** The patterns match a real Prometheus's messages, which differ between versions mainly in word order. */
+const PROMETHEUS_CASES: readonly PrometheusCase[] = [
   {
     what: 'counters, of which the failures have no series yet',
-    metrics: GOOD,
+    metrics: VALID_METRICS,
     status: 'planned',
     reasonCode: 'planned',
     words: [],
@@ -37,7 +41,7 @@ const CASES: readonly Trouble[] = [
   {
     what: 'a store inside the cluster, asked through the API server',
     isShort: true,
-    metrics: GOOD,
+    metrics: VALID_METRICS,
     prometheus: 'service://monitoring/prometheus:9090',
     status: 'planned',
     reasonCode: 'planned',
@@ -45,21 +49,24 @@ const CASES: readonly Trouble[] = [
   },
   {
     what: 'a query that gives one number',
-    metrics: measured(`sum(rate(http_requests_total{${PODS}}[{{window}}]))`),
+    metrics: buildQueryMetricInput(`sum(rate(http_requests_total{${POD_MATCHERS}}[{{window}}]))`),
     status: 'planned',
     reasonCode: 'planned',
     words: [],
   },
   {
     what: 'a number without labels',
-    metrics: measured('scalar(vector(1))'),
+    metrics: buildQueryMetricInput('scalar(vector(1))'),
     status: 'planned',
     reasonCode: 'planned',
     words: [],
   },
   {
     what: 'no metric of this name',
-    metrics: counted(`http_request_total{${PODS}}`, `http_request_total{${PODS}, code=~"5.."}`),
+    metrics: buildCounterMetricInput(
+      `http_request_total{${POD_MATCHERS}}`,
+      `http_request_total{${POD_MATCHERS}, code=~"5.."}`,
+    ),
     status: 'rejected',
     reasonCode: 'metric-not-found',
     words: [/"http_request_total" does not exist/],
@@ -67,14 +74,14 @@ const CASES: readonly Trouble[] = [
   {
     what: 'a label that the metric does not have',
     isShort: true,
-    metrics: measured(`sum(http_requests_total{${PODS}, region="eu"})`),
+    metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}, region="eu"})`),
     status: 'rejected',
     reasonCode: 'metric-not-found',
     words: [/Unknown labels: region/, /Example series/],
   },
   {
     what: 'a syntax error',
-    metrics: measured(`sum(http_requests_total{${PODS}}`),
+    metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}}`),
     status: 'rejected',
     reasonCode: 'invalid-config',
     words: [/PromQL/, /\b1:\d+\b/],
@@ -82,28 +89,28 @@ const CASES: readonly Trouble[] = [
   {
     what: 'an error that only the server sees',
     isShort: true,
-    metrics: measured(`sum(http_requests_total{${PODS}, code=~"5(.."})`),
+    metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}, code=~"5(.."})`),
     status: 'rejected',
     reasonCode: 'metric-invalid',
     words: [/parse error/, /1:\d+|missing closing \)/],
   },
   {
     what: 'one series for each pod',
-    metrics: measured(`http_requests_total{${PODS}}`),
+    metrics: buildQueryMetricInput(`http_requests_total{${POD_MATCHERS}}`),
     status: 'rejected',
     reasonCode: 'metric-invalid',
     words: [/returns \d+ series/, /sum\(/, /\bpod\b/],
   },
   {
     what: 'not a number',
-    metrics: measured(`0 * sum(http_requests_total{${PODS}}) / 0`),
+    metrics: buildQueryMetricInput(`0 * sum(http_requests_total{${POD_MATCHERS}}) / 0`),
     status: 'planned',
     reasonCode: 'planned',
     words: [/NaN/, /no data/],
   },
   {
     what: 'a port where nobody listens',
-    metrics: GOOD,
+    metrics: VALID_METRICS,
     prometheus: 'http://127.0.0.1:9',
     status: 'rejected',
     reasonCode: 'metrics-unreachable',
@@ -111,7 +118,7 @@ const CASES: readonly Trouble[] = [
   },
   {
     what: 'an address that is no metrics store',
-    metrics: GOOD,
+    metrics: VALID_METRICS,
     prometheus: 'http://127.0.0.1:8000',
     status: 'rejected',
     reasonCode: 'metrics-unreachable',
@@ -119,16 +126,16 @@ const CASES: readonly Trouble[] = [
   },
 ];
 
-const check = async (context: Context, inputs: Inputs, trouble: Trouble): Promise<void> => {
-  const { metrics, prometheus, status, reasonCode, words, what } = trouble;
+const runPrometheusCase = async (context: Context, inputs: Inputs, prometheusCase: PrometheusCase): Promise<void> => {
+  const { metrics, prometheus, status, reasonCode, words, what } = prometheusCase;
   const run = await runAction(context, { ...inputs, metrics, ...(prometheus && { prometheus }) });
   claimStatus(context, run, status, reasonCode, status === 'planned' ? 0 : 1);
-  const told = `${tailOf(run)}\n${run.summary}`;
-  const missing = words.filter((word) => !word.test(told)).map(String);
+  const output = `${tailOf(run)}\n${run.summary}`;
+  const missing = words.filter((pattern) => !pattern.test(output)).map(String);
   context.claims.claim(
     `${what}: told in words`,
     missing.length === 0,
-    missing.length === 0 ? run.outputs['reason'] : { missing, told },
+    missing.length === 0 ? run.outputs['reason'] : { missing, told: output },
   );
 };
 
@@ -143,8 +150,8 @@ export const prometheus: Suite = {
     const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 20 });
     const inputs = { ...releaseInputs(opened.shop, imageOf('checkout', '2.0'), 'checkout'), command: 'plan' };
 
-    for (const trouble of CASES.filter(({ isShort }) => context.full || isShort === true))
-      await check(context, inputs, trouble);
+    for (const prometheusCase of PROMETHEUS_CASES.filter(({ isShort }) => context.full || isShort === true))
+      await runPrometheusCase(context, inputs, prometheusCase);
     await opened.traffic.end();
     const writes = writesOf(auditOf(context.stack.auditLog, opened.shop.user));
     const texts = writes.map(({ verb, uri }) => `${verb} ${uri}`);

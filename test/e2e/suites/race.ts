@@ -9,31 +9,31 @@ import { type Blow, GOOD, inScene, type Lived, live, quickInputs, type Scene } f
 import type { Context } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 
-const AT_ONCE = 20;
-/** Twenty processes that start at once keep the machine busy. */
-const PATIENCE_MS = 240_000;
-const RUNS = 'https://github.example/acme/checkout/actions/runs/';
+const CONCURRENT_RUNS = 20;
+/** The timeout is long, because twenty processes that start at once keep the machine busy. */
+const WAKE_TIMEOUT_MS = 240_000;
+const RUN_URL_PREFIX = 'https://github.example/acme/checkout/actions/runs/';
 
-/** Who wrote what, in order: only what the API server accepted. */
-const acceptedBy = ({ stack }: Context, user: string): readonly AuditEvent[] =>
+/** Lists the user's writes that the API server accepted, in order. */
+const listAcceptedWrites = ({ stack }: Context, user: string): readonly AuditEvent[] =>
   writesOf(auditOf(stack.auditLog, user)).filter(({ status }) => status < 300);
 
-const writersOf = (events: readonly AuditEvent[]): readonly string[] => [
+const listDistinctWriters = (events: readonly AuditEvent[]): readonly string[] => [
   ...new Set(events.map(({ userAgent }) => userAgent)),
 ];
 
-/** Names the run that holds the lock, since when, and where its rollout stands. */
-const explains = (run: ActionRun, winner: string): boolean => {
+/** True if the rejection names the run that holds the lock, since when it has held it, and the stage of its rollout. */
+const explainsLockHolder = (run: ActionRun, winner: string): boolean => {
   const reason = run.outputs['reason'] ?? '';
-  const where = /(preparing|step \d+\/\d+|promoting)/.test(reason);
-  return reason.includes(winner) && /since \d{4}-\d\d-\d\dT/.test(reason) && where;
+  const namesStage = /(preparing|step \d+\/\d+|promoting)/.test(reason);
+  return reason.includes(winner) && /since \d{4}-\d\d-\d\dT/.test(reason) && namesStage;
 };
 
-/** Workflow runs of one push. */
-const many = async (context: Context): Promise<void> => {
+/** Starts twenty workflow runs for the same push at once. */
+const runConcurrentStartsCase = async (context: Context): Promise<void> => {
   const { claims, github } = context;
   const { opened, inputs, weights } = await openRelease(context, 'race');
-  const started = Array.from({ length: AT_ONCE }, (_, index) =>
+  const started = Array.from({ length: CONCURRENT_RUNS }, (_, index) =>
     startAction({ ...inputs, interval: '15s' }, github.url, null, { GITHUB_RUN_ID: `${1000 + index}` }),
   );
   const runs = await Promise.all(started.map(({ done }) => done));
@@ -41,13 +41,14 @@ const many = async (context: Context): Promise<void> => {
 
   const statuses = runs.map(({ outputs }) => `${outputs['status']} ${outputs['reason-code']}`);
   const winner = statuses.indexOf('promoted completed');
-  const refused = runs.filter(({ outputs }) => outputs['reason-code'] === 'lock-held');
-  const isOne = winner >= 0 && refused.length === AT_ONCE - 1 && refused.every(({ exitCode }) => exitCode === 1);
-  claims.claim(`of ${AT_ONCE} runs one releases, the others are refused`, isOne, statuses);
-  const silent = refused.filter((run) => !explains(run, `${RUNS}${1000 + winner}`));
-  const example = (silent[0] ?? refused[0])?.outputs['reason'] ?? 'none was refused';
-  claims.claim('each is told by which run, since when and at which step', silent.length === 0, example);
-  const writers = writersOf(acceptedBy(context, opened.shop.user));
+  const rejectedRuns = runs.filter(({ outputs }) => outputs['reason-code'] === 'lock-held');
+  const hasOneWinner =
+    winner >= 0 && rejectedRuns.length === CONCURRENT_RUNS - 1 && rejectedRuns.every(({ exitCode }) => exitCode === 1);
+  claims.claim(`of ${CONCURRENT_RUNS} runs one releases, the others are refused`, hasOneWinner, statuses);
+  const unexplainedRuns = rejectedRuns.filter((run) => !explainsLockHolder(run, `${RUN_URL_PREFIX}${1000 + winner}`));
+  const example = (unexplainedRuns[0] ?? rejectedRuns[0])?.outputs['reason'] ?? 'none was refused';
+  claims.claim('each is told by which run, since when and at which step', unexplainedRuns.length === 0, example);
+  const writers = listDistinctWriters(listAcceptedWrites(context, opened.shop.user));
   const isNamed = writers.every((name) => /^canary-rollout\/[0-9a-f]+$/.test(name));
   claims.claim('the API server saw one writer', writers.length === 1 && isNamed, writers);
   claimNoneLost(context, await opened.traffic.end());
@@ -55,70 +56,73 @@ const many = async (context: Context): Promise<void> => {
   await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
-/** When the first run, stopped for longer than its lease lasts, wakes up again. */
-interface Wake {
+/** The moment at which the first run wakes up, after it was suspended for longer than its Lease lasts. */
+interface WakeCondition {
   readonly name: string;
-  /** Of the state that the second run saved last; null: it has ended, and there is none. */
+  /** Tests the state that the second run saved last. The state is null once that run has ended. */
   readonly isTime: (state: unknown) => boolean;
 }
 
-const WAKES: readonly Wake[] = [
+const WAKE_CONDITIONS: readonly WakeCondition[] = [
   { name: 'under-way', isTime: (state) => textAt(state, 'phase') === 'progressing' },
   { name: 'committed', isTime: (state) => typeof at(state, 'committedAt') === 'number' },
   { name: 'over', isTime: (state) => state === null },
 ];
 
-const savedState = async ({ kube }: Context, namespace: string): Promise<unknown> => {
+const readSavedState = async ({ kube }: Context, namespace: string): Promise<unknown> => {
   const { status, body } = await kube.call('GET', `${paths.configMaps(namespace)}/canary-rollout-checkout`);
   return status === 200 ? JSON.parse(textAt(body, 'data', 'state') || 'null') : null;
 };
 
-const holderOf = async ({ kube }: Context, namespace: string): Promise<string> => {
+const readLeaseHolder = async ({ kube }: Context, namespace: string): Promise<string> => {
   const { body } = await kube.call('GET', `${paths.leases(namespace)}/canary-rollout-checkout`);
   return textAt(body, 'spec', 'holderIdentity');
 };
 
-/** The mark that fences forward writes to the route; '' when there is none. */
-const markOf = async ({ kube }: Context, namespace: string): Promise<string> => {
+/** Reads the fencing token that guards forward writes to the route. Returns '' if there is none. */
+const readFencingToken = async ({ kube }: Context, namespace: string): Promise<string> => {
   const { body } = await kube.call('GET', `${paths.httpRoutes(namespace)}/checkout`);
   const annotations = Object.entries((at(body, 'metadata', 'annotations') ?? {}) as Record<string, string>);
   return annotations.find(([name]) => name.startsWith('canary-rollout.github.io/holder-'))?.[1] ?? '';
 };
 
-/** The shift to the second weight: decided, on its way, and not there yet. */
-const SECOND_SHIFT: CrashPoint = {
+/** The point at which the write of the second weight has been sent, but has not reached the API server. */
+const BEFORE_SECOND_SHIFT: CrashPoint = {
   isAt: ({ stage, request }) => stage === 'progressing/shift to 70 %' && request.includes('httproutes/'),
   when: 'before',
 };
 
-/** The sequence of writers, without repeats: `A B` when the second took over once and for all. */
-const turnsOf = (events: readonly AuditEvent[]): readonly string[] =>
-  events.map(({ userAgent }) => userAgent).filter((name, index, all) => name !== all[index - 1]);
+/** Lists the writers in order, without consecutive repeats. The result is `A B` if the second took over for good. */
+const listWriterSequence = (events: readonly AuditEvent[]): readonly string[] =>
+  events.map(({ userAgent }) => userAgent).filter((name, index, writers) => name !== writers[index - 1]);
 
-const claimFenced = (context: Context, user: string, zombie: Lived, wake: string): void => {
+const expectStaleRunFenced = (context: Context, user: string, staleRun: Lived, wake: string): void => {
   const { claims, stack } = context;
-  const all = writesOf(auditOf(stack.auditLog, user));
-  const turns = turnsOf(all.filter(({ status }) => status < 300));
-  const text = turns.map((name) => `${name} ${all.filter(({ userAgent }) => userAgent === name).length}`);
-  claims.claim(`${wake}: two writers never alternate`, turns.length === 2, text);
-  const refused = all.filter(({ userAgent, status }) => userAgent === turns[0] && status >= 400);
-  const held = refused.findLast(({ resource }) => resource === 'httproutes');
-  const measured = refused.map(({ verb, resource, status }) => `${verb} ${resource} ${status}`);
-  claims.claim(`${wake}: the write that was on its way is refused`, held !== undefined, measured);
-  claimStatus(context, zombie.run, 'halted', 'lock-lost', 1);
+  const writes = writesOf(auditOf(stack.auditLog, user));
+  const writerSequence = listWriterSequence(writes.filter(({ status }) => status < 300));
+  const text = writerSequence.map((name) => `${name} ${writes.filter(({ userAgent }) => userAgent === name).length}`);
+  claims.claim(`${wake}: two writers never alternate`, writerSequence.length === 2, text);
+  const rejectedWrites = writes.filter(({ userAgent, status }) => userAgent === writerSequence[0] && status >= 400);
+  const delayedWrite = rejectedWrites.findLast(({ resource }) => resource === 'httproutes');
+  const measured = rejectedWrites.map(({ verb, resource, status }) => `${verb} ${resource} ${status}`);
+  claims.claim(`${wake}: the write that was on its way is refused`, delayedWrite !== undefined, measured);
+  claimStatus(context, staleRun.run, 'halted', 'lock-lost', 1);
 };
 
-/** A first run, stopped at the second shift, which is on its way to the API server until it is woken. */
-interface Sleeper {
+/**
+ * A first run that is suspended at its second weight change. That write is held back from the API server until the run
+ * wakes.
+ */
+interface SuspendedRun {
   readonly stoppedAt: number;
-  /** Of the lock. */
+  /** The Lease's holder when the run was suspended. */
   readonly holder: string;
-  /** Of the route. */
+  /** The route's fencing token when the run was suspended. */
   readonly mark: string;
   wake(): Promise<Lived>;
 }
 
-const sleeper = async (context: Context, scene: Scene): Promise<Sleeper> => {
+const startSuspendedRun = async (context: Context, scene: Scene): Promise<SuspendedRun> => {
   const stopped = Promise.withResolvers<number>();
   const released = Promise.withResolvers<void>();
   const stop: Blow = async (action) => {
@@ -128,7 +132,7 @@ const sleeper = async (context: Context, scene: Scene): Promise<Sleeper> => {
     action.kill('SIGCONT');
     return 'alive' as const;
   };
-  const first = live(context, scene, GOOD, SECOND_SHIFT, stop);
+  const first = live(context, scene, GOOD, BEFORE_SECOND_SHIFT, stop);
   first.then(
     ({ run }) => stopped.reject(new Error(`it ended before the second shift: ${tailOf(run)}`)),
     (error) => stopped.reject(error),
@@ -139,48 +143,57 @@ const sleeper = async (context: Context, scene: Scene): Promise<Sleeper> => {
     return first;
   };
   const { namespace } = scene.opened.shop;
-  return { stoppedAt, holder: await holderOf(context, namespace), mark: await markOf(context, namespace), wake };
+  return {
+    stoppedAt,
+    holder: await readLeaseHolder(context, namespace),
+    mark: await readFencingToken(context, namespace),
+    wake,
+  };
 };
 
-/** A machine that was paused in the middle of a write, and a second run that takes the rollout over meanwhile. */
-const steal = (context: Context, wake: Wake, stopped: () => void): Promise<void> =>
+/** Simulates a machine that is paused in the middle of a write, while a second run takes over the rollout. */
+const runLockTakeoverCase = (context: Context, wake: WakeCondition, onSuspended: () => void): Promise<void> =>
   inScene(context, `stolen-${wake.name}`, async (scene) => {
     const { kube, claims, github } = context;
     const { namespace, user } = scene.opened.shop;
-    const first = await sleeper(context, scene);
-    stopped();
+    const first = await startSuspendedRun(context, scene);
+    onSuspended();
     const inputs = quickInputs(scene.opened, GOOD);
     const second = startAction(inputs, github.url, null, { GITHUB_RUN_ID: '43' });
-    // Until the new holder has marked the route, what was on its way may still land: it is seen and gone on from.
-    const isTime = async (): Promise<boolean> =>
-      (await holderOf(context, namespace)) !== first.holder &&
-      (await markOf(context, namespace)) !== first.mark &&
-      wake.isTime(await savedState(context, namespace));
-    await kube.until(`the moment to wake (${wake.name})`, isTime, PATIENCE_MS);
+    // Until the new holder has put its fencing token on the route, the delayed write can still succeed. The new holder
+    // would then see it and continue from there.
+    const isTimeToWake = async (): Promise<boolean> =>
+      (await readLeaseHolder(context, namespace)) !== first.holder &&
+      (await readFencingToken(context, namespace)) !== first.mark &&
+      wake.isTime(await readSavedState(context, namespace));
+    await kube.until(`the moment to wake (${wake.name})`, isTimeToWake, WAKE_TIMEOUT_MS);
     claims.note(`${wake.name}: woken after`, `${((Date.now() - first.stoppedAt) / 1000).toFixed(1)} s`);
-    const zombie = await first.wake();
-    const post = await startAction(inputs, github.url, zombie.run.state).done;
-    const taken = await second.done;
-    claimFenced(context, user, zombie, wake.name);
+    const staleRun = await first.wake();
+    const post = await startAction(inputs, github.url, staleRun.run.state).done;
+    const takeoverRun = await second.done;
+    expectStaleRunFenced(context, user, staleRun, wake.name);
     const measured = post.exitCode === 0 ? 'exit 0' : tailOf(post);
     claims.claim(`${wake.name}: its post step leaves it so`, post.exitCode === 0, measured);
-    claimStatus(context, taken, 'promoted', 'completed', 0);
+    claimStatus(context, takeoverRun, 'promoted', 'completed', 0);
     claimNoneLost(context, await scene.opened.traffic.end());
     await claimRestored(context, scene.opened, ['HTTPRoute/checkout', 'Service/checkout']);
   });
 
-/** The many begin while the stopped run's lease is waited for: before, they would keep it from its work. */
+/**
+ * The twenty concurrent runs start while the suspended run's Lease is expiring. Any earlier, they would starve that run
+ * of CPU.
+ */
 export const race: Suite = {
   name: 'race',
   title: 'twenty runs at once are one rollout; a run that lost its lock in its sleep writes nothing more',
   alone: 'full',
   releases: 2,
   run: async (context) => {
-    const random = Number(context.seed.replace(/\D/g, '') || 0) % WAKES.length;
-    const wakes = context.full ? WAKES : WAKES.slice(random, random + 1);
+    const seededIndex = Number(context.seed.replace(/\D/g, '') || 0) % WAKE_CONDITIONS.length;
+    const wakes = context.full ? WAKE_CONDITIONS : WAKE_CONDITIONS.slice(seededIndex, seededIndex + 1);
     const stops = wakes.map(() => Promise.withResolvers<void>());
-    const stolen = wakes.map((wake, index) => steal(context, wake, () => stops[index]?.resolve()));
-    await Promise.race([Promise.all(stops.map(({ promise }) => promise)), Promise.all(stolen)]);
-    await Promise.all([...(context.full ? [many(context)] : []), ...stolen]);
+    const takeovers = wakes.map((wake, index) => runLockTakeoverCase(context, wake, () => stops[index]?.resolve()));
+    await Promise.race([Promise.all(stops.map(({ promise }) => promise)), Promise.all(takeovers)]);
+    await Promise.all([...(context.full ? [runConcurrentStartsCase(context)] : []), ...takeovers]);
   },
 };

@@ -14,23 +14,27 @@ import { type Annotation, DASHBOARDS, type Dashboard, openDashboard } from '../r
 import { PICTURES, takePictures } from '../receivers/pictures.ts';
 import { endWorkflow, metricLines, OTLP_URL, spansOf, startTelemetry, type Workflow } from '../receivers/telemetry.ts';
 
-const GOOD: Workflow = { trace: '4bf92f3577b34da6a3ce929d0e0e4736', span: '00f067aa0ba902b7' };
-const BAD: Workflow = { trace: '7ac1d90e22f84b15b6d03c58e1a94f20', span: '51c3e87d9a20b6f4' };
+const GOOD_WORKFLOW: Workflow = { trace: '4bf92f3577b34da6a3ce929d0e0e4736', span: '00f067aa0ba902b7' };
+const BAD_WORKFLOW: Workflow = { trace: '7ac1d90e22f84b15b6d03c58e1a94f20', span: '51c3e87d9a20b6f4' };
 const BAD_VERSION = '1.5.0-bad20';
 
-const complaints = ({ log }: ActionRun): readonly string[] => log.match(/Could not notify .*/g) ?? [];
-const instantOf = ({ result }: ActionRun, key: string): number => Date.parse(textAt(result, 'rollout', key));
+const listNotificationWarnings = ({ log }: ActionRun): readonly string[] => log.match(/Could not notify .*/g) ?? [];
+const readRolloutTime = ({ result }: ActionRun, key: string): number => Date.parse(textAt(result, 'rollout', key));
 
-const claimTrace = async ({ claims, stack }: Context, { trace, span }: Workflow, run: ActionRun): Promise<void> => {
+const expectTraceInJaeger = async (
+  { claims, stack }: Context,
+  { trace, span }: Workflow,
+  run: ActionRun,
+): Promise<void> => {
   const status = run.outputs['status'];
   await stack.processes.until('the trace', async () =>
-    (await spansOf(trace)).some((one) => one.operationName === `verdict: ${status}`),
+    (await spansOf(trace)).some((candidate) => candidate.operationName === `verdict: ${status}`),
   );
   const spans = await spansOf(trace);
   const ids = [span, ...spans.map(({ spanID }) => spanID)];
   const root = spans.find(({ references }) => references[0]?.spanID === span);
   const isTree = spans.every(({ references }) => references.every(({ spanID }) => ids.includes(spanID)));
-  const tookMs = instantOf(run, 'finishedAt') - instantOf(run, 'startedAt');
+  const tookMs = readRolloutTime(run, 'finishedAt') - readRolloutTime(run, 'startedAt');
   claims.claim(
     `${status}: Jaeger has one tree below the workflow, as long as the rollout`,
     isTree && root?.duration === tookMs * 1000,
@@ -42,11 +46,11 @@ const claimTrace = async ({ claims, stack }: Context, { trace, span }: Workflow,
   claims.claim(
     `${status}: steps carry verdicts, and only a rollback is an error`,
     holds,
-    steps.map((one) => one.operationName),
+    steps.map((stepSpan) => stepSpan.operationName),
   );
 };
 
-const claimMetrics = async ({ claims }: Context, { outputs }: ActionRun): Promise<void> => {
+const expectCollectorMetrics = async ({ claims }: Context, { outputs }: ActionRun): Promise<void> => {
   const lines = await metricLines();
   const weight = lines
     .find((line) => line.startsWith('canary_rollout_weight_percent{'))
@@ -60,24 +64,32 @@ const claimMetrics = async ({ claims }: Context, { outputs }: ActionRun): Promis
   );
 };
 
-const claimChat = ({ claims }: Context, { slack, teams }: Receivers, runs: readonly ActionRun[]): void => {
+const expectChatMessages = ({ claims }: Context, { slack, teams }: Receivers, runs: readonly ActionRun[]): void => {
   const threads = [...slack.values(), ...teams.values()];
   const holds = threads.map(({ replies }) => replies.length).join() === '0,1,0,1';
   claims.claim('each release is one message in each chat, and only the rollback has a reply', holds, {
     edits: threads.map(({ versions }) => versions.length - 1),
   });
-  claims.claim('no receiver refuses anything', runs.flatMap(complaints).length === 0, runs.flatMap(complaints));
+  claims.claim(
+    'no receiver refuses anything',
+    runs.flatMap(listNotificationWarnings).length === 0,
+    runs.flatMap(listNotificationWarnings),
+  );
 };
 
-/** Of the presets whose series the stack has. `good` ended with a step at 50 %. */
-const claimDashboard = ({ claims }: Context, { title, panels, annotations }: Dashboard, good: ActionRun): void => {
-  const end = Date.parse(textAt(listAt(good.result, 'steps').at(-1), 'endedAt'));
-  const held = panels[0]?.lines[1]?.points.filter(([ms]) => ms > end - 8_000 && ms < end) ?? [];
-  const share = held.reduce((sum, [, value]) => sum + value, 0) / held.length;
+/** Checks the dashboard of a preset whose series the stack has. The good release ended with a step at 50%. */
+const expectDashboardData = (
+  { claims }: Context,
+  { title, panels, annotations }: Dashboard,
+  goodRun: ActionRun,
+): void => {
+  const end = Date.parse(textAt(listAt(goodRun.result, 'steps').at(-1), 'endedAt'));
+  const sharePoints = panels[0]?.lines[1]?.points.filter(([ms]) => ms > end - 8_000 && ms < end) ?? [];
+  const share = sharePoints.reduce((sum, [, value]) => sum + value, 0) / sharePoints.length;
   const failed = panels[2]?.lines.map(({ points }) => points.some(([, value]) => value > 0)).join();
-  const isFull = panels.every(({ lines }) => lines.every(({ points }) => points.length > 0));
+  const hasDataInAllPanels = panels.every(({ lines }) => lines.every(({ points }) => points.length > 0));
   const regions = annotations.filter(({ timeEnd }) => timeEnd !== undefined).length;
-  const holds = isFull && Math.abs(share - 0.5) < 0.05 && failed === 'false,true' && regions === 2;
+  const holds = hasDataInAllPanels && Math.abs(share - 0.5) < 0.05 && failed === 'false,true' && regions === 2;
   claims.claim(`${title}: both versions in all panels, the share, who failed, two regions`, holds, {
     share,
     failed,
@@ -85,7 +97,7 @@ const claimDashboard = ({ claims }: Context, { title, panels, annotations }: Das
   });
 };
 
-const openCheckout = (context: Context, namespace: string) => {
+const openCheckoutUnderLoad = (context: Context, namespace: string) => {
   const route = httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
   const objects = [deployment({ namespace, name: APP, version: '1.4.1' }), service(namespace, APP), route];
   return openCase(context, { namespace, objects, rps: 200 });
@@ -96,13 +108,13 @@ const COMMITS = [
   { sha: '7d4e5f60'.repeat(5), message: 'Keep carts in the new cache' },
 ] as const;
 
-/** Jobs with all receivers, and all that GitHub is told of clusters. */
-const openJobs = async (context: Context) => {
-  const [told, opened] = [await startReceivers(), await openCheckout(context, 'shop')];
+/** Sets up jobs that use every notification target, and every input that reports clusters to GitHub. */
+const setUpNotifyingJobs = async (context: Context) => {
+  const [mockReceivers, opened] = [await startReceivers(), await openCheckoutUnderLoad(context, 'shop')];
   const github = await startGitHub({ commits: COMMITS });
-  const usual = {
+  const baseInputs = {
     ...releaseInputs(opened.shop, '', APP),
-    ...told.inputs,
+    ...mockReceivers.inputs,
     ...{
       'github-token': github.token,
       'cluster-name': 'eu',
@@ -112,75 +124,85 @@ const openJobs = async (context: Context) => {
     },
     ...{ metrics: '- preset: http', weights: '10, 25, 50', interval: '15s' },
   };
-  const job = (inputs: Inputs, workflow: Workflow, more: Inputs = {}): Promise<ActionRun> =>
-    startAction({ ...usual, ...inputs }, github.url, null, {
+  const runJob = (inputs: Inputs, workflow: Workflow, extraEnv: Inputs = {}): Promise<ActionRun> =>
+    startAction({ ...baseInputs, ...inputs }, github.url, null, {
       OTEL_EXPORTER_OTLP_ENDPOINT: OTLP_URL,
       TRACEPARENT: `00-${workflow.trace}-${workflow.span}-01`,
-      GITHUB_SHA: COMMITS[workflow === GOOD ? 0 : 1].sha,
+      GITHUB_SHA: COMMITS[workflow === GOOD_WORKFLOW ? 0 : 1].sha,
       GITHUB_WORKSPACE: context.stack.folders.run,
-      ...more,
+      ...extraEnv,
     }).done;
-  return { told, opened, job, stop: () => Promise.all([told.stop(), github.stop(), abandon(context, 'shop')]) };
+  return {
+    told: mockReceivers,
+    opened,
+    job: runJob,
+    stop: () => Promise.all([mockReceivers.stop(), github.stop(), abandon(context, 'shop')]),
+  };
 };
 
-/** A good release over two jobs, by Protobuf; then a bad one, by JSON with gzip. */
-const shown = async (context: Context): Promise<void> => {
+/** Runs a good release over two jobs with OTLP as Protobuf, then a bad release with OTLP as gzipped JSON. */
+const runNotificationsCase = async (context: Context): Promise<void> => {
   await startTelemetry(context);
-  const { told, opened, job, stop } = await openJobs(context);
-  const first = await job({ image: imageOf(APP, '1.4.2'), until: '10' }, GOOD);
-  await sleep(20_000); // A runner takes its time to start the next job, and a shorter time counts as no gap.
-  const good = await job({ command: 'resume' }, GOOD);
-  await endWorkflow(GOOD, first.startedAt);
-  claimStatus(context, good, 'promoted', 'completed', 0);
-  await claimMetrics(context, good);
-  const json = {
+  const { told: mockReceivers, opened, job, stop } = await setUpNotifyingJobs(context);
+  const firstRun = await job({ image: imageOf(APP, '1.4.2'), until: '10' }, GOOD_WORKFLOW);
+  await sleep(20_000); // A real runner takes time to start the next job, and a shorter pause would not count as a gap.
+  const goodRun = await job({ command: 'resume' }, GOOD_WORKFLOW);
+  await endWorkflow(GOOD_WORKFLOW, firstRun.startedAt);
+  claimStatus(context, goodRun, 'promoted', 'completed', 0);
+  await expectCollectorMetrics(context, goodRun);
+  const jsonExporterEnv = {
     OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
     OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
     GITHUB_RUN_ID: '43',
   };
-  const bad = await job({ image: imageOf(APP, BAD_VERSION) }, BAD, json);
-  claimStatus(context, bad, 'rolled-back', 'metric-failed', 1);
-  await claimMetrics(context, bad);
-  await sleep(3_000); // A margin to the right of the last region.
-  const range = [first.startedAt, Date.now()] as const;
+  const badRun = await job({ image: imageOf(APP, BAD_VERSION) }, BAD_WORKFLOW, jsonExporterEnv);
+  claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+  await expectCollectorMetrics(context, badRun);
+  await sleep(3_000); // Leaves a margin to the right of the dashboard's last annotation region.
+  const range = [firstRun.startedAt, Date.now()] as const;
   await opened.traffic.end();
-  claimNoneLostSince(context, opened, first.startedAt, BAD_VERSION);
-  claimChat(context, told, [first, good, bad]);
-  await claimTrace(context, GOOD, good);
-  await claimTrace(context, BAD, bad);
-  const open = (name: string): Promise<Dashboard> => openDashboard(name, range, told.taken<Annotation>('/grafana'));
-  context.claims.note('dashboards whose queries Prometheus takes', (await Promise.all(DASHBOARDS.map(open))).length);
-  for (const name of ['http.json', 'traefik.json']) claimDashboard(context, await open(name), good);
-  claimStatus(context, await job({ command: 'status', page: 'site' }, BAD), 'accepted', 'listed', 0);
+  claimNoneLostSince(context, opened, firstRun.startedAt, BAD_VERSION);
+  expectChatMessages(context, mockReceivers, [firstRun, goodRun, badRun]);
+  await expectTraceInJaeger(context, GOOD_WORKFLOW, goodRun);
+  await expectTraceInJaeger(context, BAD_WORKFLOW, badRun);
+  const loadDashboard = (name: string): Promise<Dashboard> =>
+    openDashboard(name, range, mockReceivers.taken<Annotation>('/grafana'));
+  context.claims.note(
+    'dashboards whose queries Prometheus takes',
+    (await Promise.all(DASHBOARDS.map(loadDashboard))).length,
+  );
+  for (const name of ['http.json', 'traefik.json']) expectDashboardData(context, await loadDashboard(name), goodRun);
+  claimStatus(context, await job({ command: 'status', page: 'site' }, BAD_WORKFLOW), 'accepted', 'listed', 0);
   const site = join(context.stack.folders.run, 'site/index.html');
-  if (PICTURES !== null) await takePictures(PICTURES, { dashboard: await open('http.json'), trace: GOOD.trace, site });
+  if (PICTURES !== null)
+    await takePictures(PICTURES, { dashboard: await loadDashboard('http.json'), trace: GOOD_WORKFLOW.trace, site });
   await stop();
 };
 
-/** The 5 s that receivers get, and twice as much for a machine that others use too. */
-const LIMIT_MS = 10_000;
+/** Notification targets get 5 s. The limit is twice that, because other processes may share the machine. */
+const MAX_NOTIFICATION_DELAY_MS = 10_000;
 
-const failing = (context: Context, how: (typeof FAILURES)[number]): Promise<void> =>
-  inScene(context, `receivers-${how}`, async ({ opened }) => {
-    const told = await startReceivers();
-    await fail(told, how);
-    const job = (version: string, inputs: Inputs): Promise<ActionRun> =>
+const runFailingReceiversCase = (context: Context, failureMode: (typeof FAILURES)[number]): Promise<void> =>
+  inScene(context, `receivers-${failureMode}`, async ({ opened }) => {
+    const mockReceivers = await startReceivers();
+    await fail(mockReceivers, failureMode);
+    const runJob = (version: string, inputs: Inputs): Promise<ActionRun> =>
       startAction(quickInputs(opened, { version, inputs }), context.github.url, null, {
-        OTEL_EXPORTER_OTLP_ENDPOINT: `${told.url}/otlp`,
+        OTEL_EXPORTER_OTLP_ENDPOINT: `${mockReceivers.url}/otlp`,
       }).done;
-    const bad = await job('2.0-bad', { ...told.inputs, interval: '30s' });
-    const good = await job('2.0', told.inputs);
-    await told.stop();
-    claimStatus(context, bad, 'rolled-back', 'metric-failed', 1);
-    claimStatus(context, good, 'promoted', 'completed', 0);
-    claimNoneLostSince(context, opened, bad.startedAt, '2.0-bad');
-    const ends = [bad, good].map((run) => ({
-      warnings: complaints(run).length,
-      afterMs: run.endedAt - instantOf(run, 'finishedAt'),
+    const badRun = await runJob('2.0-bad', { ...mockReceivers.inputs, interval: '30s' });
+    const goodRun = await runJob('2.0', mockReceivers.inputs);
+    await mockReceivers.stop();
+    claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+    claimStatus(context, goodRun, 'promoted', 'completed', 0);
+    claimNoneLostSince(context, opened, badRun.startedAt, '2.0-bad');
+    const ends = [badRun, goodRun].map((run) => ({
+      warnings: listNotificationWarnings(run).length,
+      afterMs: run.endedAt - readRolloutTime(run, 'finishedAt'),
     }));
     context.claims.claim(
-      `${how}: one warning a receiver, and the job ends`,
-      ends.every(({ warnings, afterMs }) => warnings === 8 && afterMs < LIMIT_MS),
+      `${failureMode}: one warning a receiver, and the job ends`,
+      ends.every(({ warnings, afterMs }) => warnings === 8 && afterMs < MAX_NOTIFICATION_DELAY_MS),
       ends,
     );
     await claimRestored(context, opened, [`HTTPRoute/${APP}`]);
@@ -194,7 +216,7 @@ export const receivers: Suite = {
   components: ['collector', 'jaeger'],
   run: async (context) => {
     const isWanted = (name: string): boolean => context.only.length === 0 || context.only.includes(name);
-    if (isWanted('shown')) await shown(context);
-    for (const how of isWanted('failing') ? FAILURES : []) await failing(context, how);
+    if (isWanted('shown')) await runNotificationsCase(context);
+    for (const failureMode of isWanted('failing') ? FAILURES : []) await runFailingReceiversCase(context, failureMode);
   },
 };

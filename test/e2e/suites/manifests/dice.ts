@@ -3,7 +3,7 @@ import { randomOf } from '../../stack/random.ts';
 /** Random choices that depend only on the seed. */
 export interface Dice {
   chance(probability: number): boolean;
-  /** Both ends are included. */
+  /** Returns a random integer from `min` to `max`, both included. */
   between(min: number, max: number): number;
   pick<Item>(items: readonly Item[]): Item;
   repeat<Item>(min: number, max: number, make: (index: number) => Item): Item[];

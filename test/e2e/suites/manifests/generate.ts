@@ -1,15 +1,15 @@
-// Generates manifest files: objects in many styles, and the same after a few random edits.
+// Generates manifest files with objects in many YAML and JSON styles, and mutates them with a few random edits.
 import type { Dice } from './dice.ts';
 import { generateBlockScalar, generateInlineScalar, generateWord, spaces } from './scalars.ts';
 
-interface Writer {
+interface YamlGeneratorState {
   readonly dice: Dice;
-  /** The anchors whose value is complete. */
+  /** The anchors that an alias may refer to, because their values are complete. */
   readonly anchors: { readonly name: string; readonly isMap: boolean }[];
 }
 
-const KEYS = ['a', 'b', 'c', 'name', 'env', 'args', 'app.kubernetes.io/name', '"a"', "'b c'"];
-const EDITS = [
+const MAP_KEYS = ['a', 'b', 'c', 'name', 'env', 'args', 'app.kubernetes.io/name', '"a"', "'b c'"];
+const MUTATION_INSERTS = [
   ...' \n\t\r:-#,?"\'\\[]{}|>&*!%@.~\u00a0\ufeff\u0085\u2028',
   ...[
     '  ',
@@ -32,36 +32,39 @@ const EDITS = [
   ],
 ];
 
-const generateKey = ({ dice }: Writer): string => (dice.chance(0.15) ? generateWord(dice) : dice.pick(KEYS));
+const generateMapKey = ({ dice }: YamlGeneratorState): string =>
+  dice.chance(0.15) ? generateWord(dice) : dice.pick(MAP_KEYS);
 
-const generateComment = ({ dice }: Writer): string =>
+const generateYamlComment = ({ dice }: YamlGeneratorState): string =>
   dice.chance(0.1) ? dice.pick([' # why', '  #: "', '\t# [']) : '';
 
-const generateAlias = ({ dice, anchors }: Writer, needsMap: boolean): string | null => {
-  // A name stands for the last value that took it.
+const generateYamlAlias = ({ dice, anchors }: YamlGeneratorState, needsMap: boolean): string | null => {
+  // An alias refers to the last anchor with its name.
   const current = [...new Map(anchors.map((anchor) => [anchor.name, anchor])).values()];
   const candidates = current.filter(({ isMap }) => isMap || !needsMap);
   return candidates.length === 0 ? null : `*${dice.pick(candidates).name}`;
 };
 
-const generateMerge = (writer: Writer): string => {
-  const maps = writer.dice.repeat(1, 3, (index) => generateAlias(writer, true) ?? `{a: ${index}, m${index}: x}`);
+const generateMergeKey = (writer: YamlGeneratorState): string => {
+  const maps = writer.dice.repeat(1, 3, (index) => generateYamlAlias(writer, true) ?? `{a: ${index}, m${index}: x}`);
   return `<<: ${maps.length === 1 ? maps[0] : `[${maps.join(', ')}]`}`;
 };
 
-const generateFlow = (writer: Writer, indent: number, depth: number): string => {
+const generateFlowCollection = (writer: YamlGeneratorState, indent: number, depth: number): string => {
   const { dice } = writer;
   const gap = (): string =>
-    dice.chance(0.2) ? `${generateComment(writer)}\n${spaces(dice.between(0, indent + 3))}` : dice.pick(['', ' ', ' ']);
+    dice.chance(0.2)
+      ? `${generateYamlComment(writer)}\n${spaces(dice.between(0, indent + 3))}`
+      : dice.pick(['', ' ', ' ']);
   const value = (): string => {
-    if (depth > 0 && dice.chance(0.2)) return generateFlow(writer, indent, depth - 1);
+    if (depth > 0 && dice.chance(0.2)) return generateFlowCollection(writer, indent, depth - 1);
     if (dice.chance(0.02)) return '-';
-    return (dice.chance(0.05) ? generateAlias(writer, false) : null) ?? generateInlineScalar(dice, indent);
+    return (dice.chance(0.05) ? generateYamlAlias(writer, false) : null) ?? generateInlineScalar(dice, indent);
   };
   const pair = (): string => {
-    if (dice.chance(0.05)) return generateMerge(writer);
+    if (dice.chance(0.05)) return generateMergeKey(writer);
     if (dice.chance(0.1)) return `"k":${value()}`;
-    return dice.chance(0.05) ? generateKey(writer) : `${generateKey(writer)}: ${value()}`;
+    return dice.chance(0.05) ? generateMapKey(writer) : `${generateMapKey(writer)}: ${value()}`;
   };
   const isMap = dice.chance(0.5);
   const items = dice.repeat(0, 3, () => gap() + (isMap || dice.chance(0.05) ? pair() : value()));
@@ -69,73 +72,76 @@ const generateFlow = (writer: Writer, indent: number, depth: number): string => 
   return isMap ? `{${body}}` : `[${body}]`;
 };
 
-/** Returns what follows `key:` or `-`, up to the end of the value's last line. */
-const generateBareValue = (writer: Writer, indent: number, depth: number): string => {
+/** Returns the text that follows `key:` or `-`, up to the end of the value's last line. */
+const generateUnanchoredValue = (writer: YamlGeneratorState, indent: number, depth: number): string => {
   const { dice } = writer;
   const inner = indent + dice.pick([2, 2, 2, 1, 4]);
-  if (depth > 0 && dice.chance(0.25)) return `${generateComment(writer)}\n${generateMap(writer, inner, depth - 1)}`;
-  if (depth > 0 && dice.chance(0.2)) return `\n${generateList(writer, dice.pick([indent, inner]), depth - 1)}`;
+  if (depth > 0 && dice.chance(0.25))
+    return `${generateYamlComment(writer)}\n${generateBlockMap(writer, inner, depth - 1)}`;
+  if (depth > 0 && dice.chance(0.2)) return `\n${generateBlockList(writer, dice.pick([indent, inner]), depth - 1)}`;
   if (dice.chance(0.2))
     return dice.pick([' ', ' ', ' ', `\n${spaces(indent)}`, `\n${spaces(inner)}`]) + generateBlockScalar(dice, indent);
-  if (dice.chance(0.04)) return generateComment(writer);
-  const value = dice.chance(0.25) ? generateFlow(writer, indent, 2) : generateInlineScalar(dice, indent);
-  const comment = /["'\]}]$/.test(value) && dice.chance(0.05) ? '#why' : generateComment(writer);
+  if (dice.chance(0.04)) return generateYamlComment(writer);
+  const value = dice.chance(0.25) ? generateFlowCollection(writer, indent, 2) : generateInlineScalar(dice, indent);
+  const comment = /["'\]}]$/.test(value) && dice.chance(0.05) ? '#why' : generateYamlComment(writer);
   return dice.pick([' ', ' ', ' ', '  ', `\n${spaces(inner)}`]) + value + comment;
 };
 
-const generateValue = (writer: Writer, indent: number, depth: number): string => {
+const generateYamlValue = (writer: YamlGeneratorState, indent: number, depth: number): string => {
   const { dice, anchors } = writer;
-  const alias = dice.chance(0.08) ? generateAlias(writer, false) : null;
+  const alias = dice.chance(0.08) ? generateYamlAlias(writer, false) : null;
   if (alias !== null) return ` ${alias}`;
-  if (!dice.chance(0.12)) return generateBareValue(writer, indent, depth);
+  if (!dice.chance(0.12)) return generateUnanchoredValue(writer, indent, depth);
   const anchor = { name: dice.pick(['x', 'base', 'a-1', `n${anchors.length}`]), isMap: dice.chance(0.6) };
-  const others = { dice, anchors: anchors.filter(({ name }) => name !== anchor.name) };
-  const value = anchor.isMap ? `\n${generateMap(others, indent + 2, 0)}` : generateBareValue(others, indent, depth);
+  const nestedWriter = { dice, anchors: anchors.filter(({ name }) => name !== anchor.name) };
+  const value = anchor.isMap
+    ? `\n${generateBlockMap(nestedWriter, indent + 2, 0)}`
+    : generateUnanchoredValue(nestedWriter, indent, depth);
   anchors.push(anchor);
   return ` &${anchor.name}${value}`;
 };
 
-const generateMap = (writer: Writer, indent: number, depth: number): string => {
+const generateBlockMap = (writer: YamlGeneratorState, indent: number, depth: number): string => {
   const { dice } = writer;
   const entries = dice.repeat(1, 4, () => {
-    if (dice.chance(0.08)) return generateMerge(writer);
-    const key = generateKey(writer);
+    if (dice.chance(0.08)) return generateMergeKey(writer);
+    const key = generateMapKey(writer);
     const head = dice.chance(0.03) ? `? ${key}\n${spaces(indent)}:` : `${key}${dice.pick([':', ':', ':', ' :'])}`;
-    return head + generateValue(writer, indent, depth);
+    return head + generateYamlValue(writer, indent, depth);
   });
   const between = (): string =>
     dice.chance(0.08) ? `\n${spaces(dice.between(0, indent))}${dice.pick(['', '# note'])}` : '';
   return entries.map((entry) => spaces(indent) + entry + between()).join('\n');
 };
 
-const generateList = (writer: Writer, indent: number, depth: number): string => {
+const generateBlockList = (writer: YamlGeneratorState, indent: number, depth: number): string => {
   const { dice } = writer;
   const items = dice.repeat(1, 3, () => {
-    if (dice.chance(0.3)) return ` ${generateMap(writer, indent + 2, depth).trimStart()}`;
-    if (depth > 0 && dice.chance(0.1)) return ` ${generateList(writer, indent + 2, depth - 1).trimStart()}`;
-    return generateValue(writer, indent, depth);
+    if (dice.chance(0.3)) return ` ${generateBlockMap(writer, indent + 2, depth).trimStart()}`;
+    if (depth > 0 && dice.chance(0.1)) return ` ${generateBlockList(writer, indent + 2, depth - 1).trimStart()}`;
+    return generateYamlValue(writer, indent, depth);
   });
   return items.map((item) => `${spaces(indent)}-${item}`).join('\n');
 };
 
-const generateObject = (dice: Dice, indent: number, isTyped = true): string => {
+const generateKubernetesObject = (dice: Dice, indent: number, isTyped = true): string => {
   const head = [
     ...(isTyped ? ['apiVersion: example.com/v1', 'kind: Thing'] : []),
     `metadata: {name: t${dice.between(0, 99)}}`,
     'spec:',
   ];
-  return `${head.map((line) => spaces(indent) + line).join('\n')}\n${generateMap({ dice, anchors: [] }, indent + 2, 2)}`;
+  return `${head.map((line) => spaces(indent) + line).join('\n')}\n${generateBlockMap({ dice, anchors: [] }, indent + 2, 2)}`;
 };
 
-const generateDocument = (dice: Dice): string => {
+const generateYamlDocument = (dice: Dice): string => {
   if (dice.chance(0.05)) return dice.pick(['', '# nothing', 'null', '~']);
-  if (!dice.chance(0.12)) return generateObject(dice, dice.chance(0.03) ? 2 : 0);
+  if (!dice.chance(0.12)) return generateKubernetesObject(dice, dice.chance(0.03) ? 2 : 0);
   const isTyped = dice.chance(0.5);
-  const items = dice.repeat(0, 2, () => `\n- ${generateObject(dice, 2, !isTyped).trimStart()}`);
+  const items = dice.repeat(0, 2, () => `\n- ${generateKubernetesObject(dice, 2, !isTyped).trimStart()}`);
   return `apiVersion: example.com/v1\nkind: ${isTyped ? 'ThingList' : 'List'}\nitems:${items.join('')}`;
 };
 
-const generateJson = (dice: Dice): string => {
+const generateJsonManifest = (dice: Dice): string => {
   const gap = (): string => dice.pick(['', '', ' ', '\n', '\n\t']);
   const literals = [
     '1.0',
@@ -159,8 +165,9 @@ const generateJson = (dice: Dice): string => {
   return `{${gap()}"apiVersion":"example.com/v1","kind":"Thing","metadata":{"name":"j"},"spec":${value(3)}${gap()}}`;
 };
 
-const joinDocuments = (dice: Dice): string => {
-  if (dice.chance(0.1)) return dice.repeat(1, 3, () => generateJson(dice)).join(dice.pick(['', '\n', '\n---\n']));
+const generateDocumentStream = (dice: Dice): string => {
+  if (dice.chance(0.1))
+    return dice.repeat(1, 3, () => generateJsonManifest(dice)).join(dice.pick(['', '\n', '\n---\n']));
   const separators = [
     '\n---\n',
     '\n---\n',
@@ -173,17 +180,18 @@ const joinDocuments = (dice: Dice): string => {
   const documents = dice.repeat(
     1,
     dice.pick([1, 1, 3]),
-    (index) => (index === 0 ? '' : dice.pick(separators)) + generateDocument(dice),
+    (index) => (index === 0 ? '' : dice.pick(separators)) + generateYamlDocument(dice),
   );
   return dice.pick(['', '', '', '---\n', '# header\n---\n']) + documents.join('');
 };
 
 export const generateManifest = (dice: Dice): string => {
-  const text = (dice.chance(0.05) ? '\ufeff' : '') + joinDocuments(dice) + dice.pick(['\n', '\n', '', '\n\n', '\n---']);
+  const text =
+    (dice.chance(0.05) ? '\ufeff' : '') + generateDocumentStream(dice) + dice.pick(['\n', '\n', '', '\n\n', '\n---']);
   return dice.chance(0.12) ? text.replaceAll('\n', text.includes('---') || dice.chance(0.7) ? '\r\n' : '\r') : text;
 };
 
-const editLine = (dice: Dice, text: string): string => {
+const mutateRandomLine = (dice: Dice, text: string): string => {
   const lines = text.split('\n');
   const index = dice.between(0, lines.length - 1);
   const line = lines[index] ?? '';
@@ -203,11 +211,13 @@ export const mutateManifest = (dice: Dice, manifest: string): string => {
   let text = manifest;
   for (let remaining = dice.between(1, 3); remaining > 0; remaining -= 1) {
     const characters = [...text];
-    // Most edits spare the first lines, where they would only make the file no Kubernetes object.
+    // Most edits avoid the first lines, where they would only stop the file from being a Kubernetes object.
     const position = dice.between(dice.chance(0.9) ? Math.min(65, characters.length) : 0, characters.length);
-    if (dice.chance(0.3)) text = editLine(dice, text);
+    if (dice.chance(0.3)) text = mutateRandomLine(dice, text);
     else
-      text = characters.toSpliced(position, dice.pick([0, 0, 1, 2]), dice.chance(0.8) ? dice.pick(EDITS) : '').join('');
+      text = characters
+        .toSpliced(position, dice.pick([0, 0, 1, 2]), dice.chance(0.8) ? dice.pick(MUTATION_INSERTS) : '')
+        .join('');
   }
   return text;
 };

@@ -11,11 +11,14 @@ import { generateManifest, mutateManifest } from './generate.ts';
 import { type KubectlReading, readWithKubectl } from './kubectl.ts';
 import { type Reading, readWithProduct } from './reader.ts';
 
-const FILES = { short: 2_000, full: 50_000 } as const;
-/** Each conversion starts a program. */
+const FILE_COUNTS = { short: 2_000, full: 50_000 } as const;
+/** The number of converted files is limited, because each conversion starts a process. */
 const MAX_CONVERTED_FILES = { short: 4, full: 300 } as const;
 const BATCH_SIZE = 2_000;
-/** The generator writes unusual YAML on purpose, and about 2% of what kubectl accepts needs conversion or is unsupported. */
+/**
+ * The generator writes unusual YAML on purpose. About 2% of the files that kubectl accepts need conversion or are
+ * unsupported.
+ */
 const MIN_READ_SHARE = 0.95;
 
 const CONVERTERS = {
@@ -24,10 +27,10 @@ const CONVERTERS = {
   'Helm 4': join(BIN, 'real-node/helm4'),
 } as const;
 
-const HEAD = 'apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}\n';
-/** kubectl accepts these, and the reader alone does not. */
+const OBJECT_HEADER = 'apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}\n';
+/** kubectl accepts these manifests, but the action's reader needs kubectl or Helm to convert them. */
 const NEEDS_CONVERSION = [
-  `${HEAD}---\n${HEAD}spec: {args: [--url, http:, ., 12e4567, 0644, "{{ x }}", <no value>, é]}\n`,
+  `${OBJECT_HEADER}---\n${OBJECT_HEADER}spec: {args: [--url, http:, ., 12e4567, 0644, "{{ x }}", <no value>, é]}\n`,
   `apiVersion: v1\nkind: Thing\nmetadata: {name: a, managedFields: [{manager: b}]}\nspec: [a:]\n`,
   `apiVersion: v1\nkind: List\nitems:\n${'- {apiVersion: v1, kind: Thing, metadata: {name: a}, spec: "one\\\n\n  two"}\n'.repeat(2)}`,
 ];
@@ -38,22 +41,23 @@ interface Comparison {
   readonly product: Reading;
 }
 
-const isSame = ({ kubectl, product }: Comparison): boolean => product.ok && isDeepStrictEqual(product.value, kubectl);
-const isDifferent = (comparison: Comparison): boolean =>
-  comparison.product.ok && comparison.kubectl !== null && !isSame(comparison);
+const matchesKubectl = ({ kubectl, product }: Comparison): boolean =>
+  product.ok && isDeepStrictEqual(product.value, kubectl);
+const differsFromKubectl = (comparison: Comparison): boolean =>
+  comparison.product.ok && comparison.kubectl !== null && !matchesKubectl(comparison);
 const isRefusedByProductOnly = ({ kubectl, product }: Comparison): boolean => kubectl !== null && !product.ok;
 
-const describeShortest = (comparisons: readonly Comparison[]): string =>
+const describeShortestExample = (comparisons: readonly Comparison[]): string =>
   `${comparisons.length}, such as ${JSON.stringify(comparisons.toSorted((a, b) => a.text.length - b.text.length)[0])}`;
 
-/** Every second file is mutated. */
-const generateFile = (seed: string, index: number): string => {
+/** Generates the manifest with this index. Every second manifest is mutated. */
+const generateManifestFile = (seed: string, index: number): string => {
   const dice = createDice(seed, index);
   const manifest = generateManifest(dice);
   return index % 2 === 0 ? manifest : mutateManifest(dice, manifest);
 };
 
-const compare = async (
+const compareWithKubectl = async (
   folder: string,
   texts: readonly string[],
   toolFolder?: string,
@@ -67,21 +71,23 @@ const compare = async (
   }));
 };
 
-const claimNoDifference = (claims: Claims, subject: string, comparisons: readonly Comparison[]): void => {
-  const different = comparisons.filter(isDifferent);
+const expectNoDifferenceFromKubectl = (claims: Claims, subject: string, comparisons: readonly Comparison[]): void => {
+  const different = comparisons.filter(differsFromKubectl);
   const measured =
-    different.length > 0 ? describeShortest(different) : `${comparisons.filter(isSame).length} files equal`;
+    different.length > 0
+      ? describeShortestExample(different)
+      : `${comparisons.filter(matchesKubectl).length} files equal`;
   claims.claim(`${subject}: no value differs from kubectl's`, different.length === 0, measured);
 };
 
-const countProblems = (comparisons: readonly Comparison[]): Readonly<Record<string, number>> => {
+const countProblemsByMessage = (comparisons: readonly Comparison[]): Readonly<Record<string, number>> => {
   const groups = Map.groupBy(comparisons, ({ product }) =>
     product.ok ? '' : (/: (.{0,45})/.exec(product.problem)?.[1] ?? ''),
   );
   return Object.fromEntries([...groups].map(([problem, group]) => [problem, group.length]));
 };
 
-const checkReader = (claims: Claims, comparisons: readonly Comparison[]): void => {
+const expectReaderMatchesKubectl = (claims: Claims, comparisons: readonly Comparison[]): void => {
   const accepted = comparisons.filter(({ kubectl }) => kubectl !== null);
   const read = accepted.filter(({ product }) => product.ok);
   const refused = comparisons.filter(({ kubectl }) => kubectl === null);
@@ -90,36 +96,47 @@ const checkReader = (claims: Claims, comparisons: readonly Comparison[]): void =
     accepted.length > comparisons.length / 3,
     `${accepted.length} of ${comparisons.length}`,
   );
-  claimNoDifference(claims, 'reader', comparisons);
+  expectNoDifferenceFromKubectl(claims, 'reader', comparisons);
   claims.claim(
     'reader: it needs no tool for nearly all of them',
     read.length >= MIN_READ_SHARE * accepted.length,
     `${read.length} of ${accepted.length}`,
   );
-  claims.note('reader: refused, though kubectl accepts them', countProblems(accepted.filter(isRefusedByProductOnly)));
+  claims.note(
+    'reader: refused, though kubectl accepts them',
+    countProblemsByMessage(accepted.filter(isRefusedByProductOnly)),
+  );
   claims.note(
     'reader: read, though kubectl refuses them',
     `${refused.filter(({ product }) => product.ok).length} of ${refused.length}`,
   );
 };
 
-const checkConversion = async (claims: Claims, folder: string, refusedTexts: readonly string[]): Promise<void> => {
-  const alone = await compare(folder, NEEDS_CONVERSION);
-  claims.claim('the conversion examples need a tool', alone.every(isRefusedByProductOnly), countProblems(alone));
+const expectConvertersMatchKubectl = async (
+  claims: Claims,
+  folder: string,
+  refusedTexts: readonly string[],
+): Promise<void> => {
+  const withoutConverter = await compareWithKubectl(folder, NEEDS_CONVERSION);
+  claims.claim(
+    'the conversion examples need a tool',
+    withoutConverter.every(isRefusedByProductOnly),
+    countProblemsByMessage(withoutConverter),
+  );
   for (const [name, toolFolder] of Object.entries(CONVERTERS)) {
-    const comparisons = await compare(folder, [...NEEDS_CONVERSION, ...refusedTexts], toolFolder);
-    const failed = comparisons.slice(0, NEEDS_CONVERSION.length).filter((comparison) => !isSame(comparison));
+    const comparisons = await compareWithKubectl(folder, [...NEEDS_CONVERSION, ...refusedTexts], toolFolder);
+    const failed = comparisons.slice(0, NEEDS_CONVERSION.length).filter((comparison) => !matchesKubectl(comparison));
     claims.claim(
       `${name}: it converts the examples`,
       failed.length === 0,
-      failed.length > 0 ? describeShortest(failed) : 'all',
+      failed.length > 0 ? describeShortestExample(failed) : 'all',
     );
-    claimNoDifference(claims, name, comparisons);
-    claims.note(`${name}: still refused`, countProblems(comparisons.filter(isRefusedByProductOnly)));
+    expectNoDifferenceFromKubectl(claims, name, comparisons);
+    claims.note(`${name}: still refused`, countProblemsByMessage(comparisons.filter(isRefusedByProductOnly)));
   }
 };
 
-/** Needs no stack: only kubectl and Helm. */
+/** Compares the action's manifest reader with kubectl. Needs only kubectl and Helm, not the stack. */
 export const runManifests = async ({
   claims,
   full,
@@ -133,15 +150,15 @@ export const runManifests = async ({
   const folder = mkdtempSync(join(tmpdir(), 'manifests-'));
   try {
     const comparisons: Comparison[] = [];
-    for (let start = 0; start < FILES[form]; start += BATCH_SIZE) {
-      const texts = Array.from({ length: BATCH_SIZE }, (_, index) => generateFile(seed, start + index));
-      comparisons.push(...(await compare(folder, texts)));
+    for (let start = 0; start < FILE_COUNTS[form]; start += BATCH_SIZE) {
+      const texts = Array.from({ length: BATCH_SIZE }, (_, index) => generateManifestFile(seed, start + index));
+      comparisons.push(...(await compareWithKubectl(folder, texts)));
     }
-    checkReader(claims, comparisons);
+    expectReaderMatchesKubectl(claims, comparisons);
     const convertible = comparisons.filter(
       ({ kubectl, product }) => kubectl !== null && !product.ok && !product.problem.includes('cannot be read'),
     );
-    await checkConversion(
+    await expectConvertersMatchKubectl(
       claims,
       folder,
       convertible.slice(0, MAX_CONVERTED_FILES[form]).map(({ text }) => text),
@@ -154,7 +171,7 @@ export const runManifests = async ({
 export const manifests: Suite = {
   name: 'manifests',
   title: 'generated and mutated manifests mean what they mean to kubectl',
-  // It fills a core, and would disturb the suites that time requests.
+  // The suite uses a whole core, which would disturb the suites that time requests.
   alone: true,
   needsHelm: true,
   run: runManifests,

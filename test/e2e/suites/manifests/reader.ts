@@ -1,4 +1,4 @@
-// Runs the product's reader in a process of its own.
+// Runs the action's manifest reader in a separate process.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,7 +9,7 @@ export type Reading =
 
 const SCRIPT = join(import.meta.dirname, '../../../../scripts/read-manifests.ts');
 
-/** With `toolFolder`, the kubectl or Helm in it converts what the reader refuses. */
+/** If `toolFolder` is set, the kubectl or Helm in that folder converts the manifests that the reader rejects. */
 export const readWithProduct = async (texts: readonly string[], toolFolder?: string): Promise<readonly Reading[]> => {
   const args = toolFolder === undefined ? [SCRIPT] : [SCRIPT, toolFolder];
   const running = promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 28 });

@@ -18,15 +18,18 @@ const WORDS = [
   '100m',
   '1Gi',
 ];
-const LOOKALIKES =
+const TYPE_LOOKALIKES =
   `. .. - + e1 E5 e123456 12e4567 1e3 1E+3 1e-400 .5 -.5 5. ._5 .5_0 .e1 1_000 1__0 _1 1_ 0 -0 +0 -0.0 00 08 09.5 0644 0o644 0O7 0o8
   0x1F 0X1f -0x1 0x 0x_f 0b11 0B1 -0b1 0b-1 0b2 1:30 190:20:30.15 2026-01-01 2026-1-1T1:2:3Z 2026-01-01T00:00:00.5+01:00 1.10 1.2.3 y Y n N yes
   Yes YES yEs no on On OFF oFF true True tRUE null Null NULL nULL ~ = << NaN Infinity inf .iNF 9007199254740991 -9007199254740992 10000000000000000
   18446744073709551615 18446744073709551616 123456789012345678901234567890 1e21 1e20 0.1 0.000001 1e-7 __proto__ constructor`.split(
     /\s+/,
   );
-/** kubectl refuses some of these, and the reader refuses the integers. They are rare, because one spoils a whole file. */
-const HAZARDS = [
+/**
+ * kubectl rejects some of these scalars, and the action's reader rejects the integers. They are picked rarely, because
+ * one invalidates a whole file.
+ */
+const HAZARDOUS_SCALARS = [
   '.inf',
   '-.Inf',
   '.nan',
@@ -59,7 +62,7 @@ const ESCAPES = [
   '\\U0001F680',
   '\\\t',
 ];
-const TAGGED = [
+const TAGGED_SCALARS = [
   '!!str 1',
   '!!str',
   '!!int "7"',
@@ -80,16 +83,16 @@ const TAGGED = [
 export const spaces = (count: number): string => ' '.repeat(Math.max(0, count));
 
 export const generateWord = (dice: Dice): string => {
-  if (dice.chance(0.005)) return dice.pick(HAZARDS);
+  if (dice.chance(0.005)) return dice.pick(HAZARDOUS_SCALARS);
   if (dice.chance(0.1)) return dice.repeat(7, 7, () => dice.pick([...'0123456789abcdeee0'])).join('');
   if (dice.chance(0.15)) return dice.repeat(1, 6, () => dice.pick([...'00112789._+-eExob'])).join('');
-  return dice.pick(dice.chance(0.5) ? WORDS : LOOKALIKES);
+  return dice.pick(dice.chance(0.5) ? WORDS : TYPE_LOOKALIKES);
 };
 
 const generateLineBreak = (dice: Dice, indent: number): string =>
   `${dice.pick(['', '', ' ', '\t'])}\n${dice.pick(['', '', '', '\n', '  \n\n'])}${spaces(indent)}`;
 
-const generateQuoted = (dice: Dice, indent: number): string => {
+const generateQuotedScalar = (dice: Dice, indent: number): string => {
   const quote = dice.pick(['"', "'"]);
   const parts = dice.repeat(0, 4, () => {
     if (dice.chance(0.15)) return generateLineBreak(dice, dice.between(0, indent + 3));
@@ -102,8 +105,8 @@ const generateQuoted = (dice: Dice, indent: number): string => {
 
 /** `indent` is the column of the enclosing map or list. */
 export const generateInlineScalar = (dice: Dice, indent: number): string => {
-  if (dice.chance(0.3)) return generateQuoted(dice, indent);
-  if (dice.chance(0.06)) return dice.pick(TAGGED);
+  if (dice.chance(0.3)) return generateQuotedScalar(dice, indent);
+  if (dice.chance(0.06)) return dice.pick(TAGGED_SCALARS);
   if (dice.chance(0.06))
     return `${dice.pick(WORDS)}${generateLineBreak(dice, indent + dice.between(1, 3))}${generateWord(dice)}`;
   const word = generateWord(dice);

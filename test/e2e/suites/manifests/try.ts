@@ -1,6 +1,6 @@
-// The suite by itself, without a stack. Once before: test/e2e/real-node/build.sh helm
+// Runs the `manifests` suite without a stack. First run `test/e2e/real-node/build.sh helm` once.
 //
-//   node test/e2e/suites/manifests/try.ts [--full] [--seed WORD]
+// Usage: node test/e2e/suites/manifests/try.ts [--full] [--seed WORD]
 
 import { parseArgs } from 'node:util';
 import { createLedger } from '../../harness/claims.ts';
@@ -12,7 +12,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Date.now() / 1000) % 100_000) },
   },
 });
-const ledger = createLedger(console.log);
-await runManifests({ claims: ledger.of('manifests'), ...values });
-console.log(`${ledger.passed()} passed, ${ledger.failed()} failed`);
-process.exit(ledger.failed() === 0 ? 0 : 1);
+const recorder = createLedger(console.log);
+await runManifests({ claims: recorder.of('manifests'), ...values });
+console.log(`${recorder.passed()} passed, ${recorder.failed()} failed`);
+process.exit(recorder.failed() === 0 ? 0 : 1);

@@ -1,55 +1,65 @@
 import { httpRoute, service } from '../../harness/objects.ts';
 import { APP, appIn, autoscaler, type Case, ingress, ingressRoute, objectOf, successOf } from './case.ts';
 
-const API = 'argoproj.io/v1alpha1';
-const ISTIO = 'networking.istio.io/v1';
-const CANARY = `${APP}-canary`;
+const ARGO_API_VERSION = 'argoproj.io/v1alpha1';
+const ISTIO_API_VERSION = 'networking.istio.io/v1';
+const CANARY_SERVICE = `${APP}-canary`;
 const ANALYSIS = {
   templates: [{ templateName: APP }],
   args: [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' } }],
 };
-const COURSE = {
+const CANARY_STEPS = {
   analysis: { ...ANALYSIS, startingStep: 1 },
   steps: [{ setWeight: 25 }, { pause: { duration: '10s' } }],
 };
-const SPLIT = { ...COURSE, stableService: APP, canaryService: CANARY };
+const CANARY_STEPS_WITH_SERVICES = { ...CANARY_STEPS, stableService: APP, canaryService: CANARY_SERVICE };
 
-/** As a controller in a cluster has it. The action reaches it through the API server. */
-const template = (namespace: string): object => {
+/**
+ * The template has Prometheus's in-cluster address, as a controller would use. The action reaches it through the API
+ * server.
+ */
+const buildAnalysisTemplate = (namespace: string): object => {
   const query = successOf(`namespace="${namespace}",rollouts_pod_template_hash="{{args.hash}}"`, '1m');
   const provider = { prometheus: { address: 'http://prometheus.monitoring.svc:9090', query } };
-  return objectOf(API, 'AnalysisTemplate', namespace, {
+  return objectOf(ARGO_API_VERSION, 'AnalysisTemplate', namespace, {
     args: [{ name: 'hash' }],
     metrics: [{ name: 'success', interval: '10s', count: 2, successCondition: 'result[0] >= 0.99', provider }],
   });
 };
 
-const rollout = (namespace: string, strategy: object, pods = appIn(namespace).spec as object): readonly object[] => [
-  template(namespace),
-  objectOf(API, 'Rollout', namespace, { ...pods, strategy }),
+const buildRolloutAndTemplate = (
+  namespace: string,
+  strategy: object,
+  workloadSpec = appIn(namespace).spec as object,
+): readonly object[] => [
+  buildAnalysisTemplate(namespace),
+  objectOf(ARGO_API_VERSION, 'Rollout', namespace, { ...workloadSpec, strategy }),
 ];
 
-const both = (namespace: string): readonly object[] =>
-  [APP, CANARY].map((name) => service(namespace, name, { app: APP }));
-const route = (namespace: string): object => httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
+const buildStableAndCanaryServices = (namespace: string): readonly object[] =>
+  [APP, CANARY_SERVICE].map((name) => service(namespace, name, { app: APP }));
+const buildStableHttpRoute = (namespace: string): object =>
+  httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
 
 export const ARGO_CASES: readonly Case[] = [
   {
     name: 'argo-traefik',
     engine: 'argo',
     objects: (namespace) => [
-      ...both(namespace),
+      ...buildStableAndCanaryServices(namespace),
       objectOf('traefik.io/v1alpha1', 'TraefikService', namespace, {
         weighted: {
           services: [
             { name: APP, port: 80, weight: 100 },
-            { name: CANARY, port: 80, weight: 0 },
+            { name: CANARY_SERVICE, port: 80, weight: 0 },
           ],
         },
       }),
       ingressRoute(namespace),
-      autoscaler(namespace, API, 'Rollout'),
-      ...rollout(namespace, { canary: { ...SPLIT, trafficRouting: { traefik: { weightedTraefikServiceName: APP } } } }),
+      autoscaler(namespace, ARGO_API_VERSION, 'Rollout'),
+      ...buildRolloutAndTemplate(namespace, {
+        canary: { ...CANARY_STEPS_WITH_SERVICES, trafficRouting: { traefik: { weightedTraefikServiceName: APP } } },
+      }),
     ],
     left: ['TraefikService', 'HorizontalPodAutoscaler Deployment 2 6'],
   },
@@ -57,9 +67,11 @@ export const ARGO_CASES: readonly Case[] = [
     name: 'argo-nginx',
     engine: 'argo',
     objects: (namespace) => [
-      ...both(namespace),
+      ...buildStableAndCanaryServices(namespace),
       ingress(namespace),
-      ...rollout(namespace, { canary: { ...SPLIT, maxSurge: 1, trafficRouting: { nginx: { stableIngress: APP } } } }),
+      ...buildRolloutAndTemplate(namespace, {
+        canary: { ...CANARY_STEPS_WITH_SERVICES, maxSurge: 1, trafficRouting: { nginx: { stableIngress: APP } } },
+      }),
     ],
     left: ['Ingress'],
   },
@@ -70,10 +82,10 @@ export const ARGO_CASES: readonly Case[] = [
     objects: (namespace) => [
       appIn(namespace),
       service(namespace, APP),
-      route(namespace),
-      ...rollout(
+      buildStableHttpRoute(namespace),
+      ...buildRolloutAndTemplate(
         namespace,
-        { canary: COURSE },
+        { canary: CANARY_STEPS },
         {
           replicas: 3,
           workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP, scaleDown: 'progressively' },
@@ -87,8 +99,8 @@ export const ARGO_CASES: readonly Case[] = [
     engine: 'argo',
     objects: (namespace) => [
       service(namespace, APP),
-      route(namespace),
-      ...rollout(namespace, {
+      buildStableHttpRoute(namespace),
+      ...buildRolloutAndTemplate(namespace, {
         blueGreen: {
           activeService: APP,
           activeMetadata: { labels: { role: 'active' } },
@@ -106,11 +118,11 @@ export const ARGO_CASES: readonly Case[] = [
     isOfIstio: true,
     objects: (namespace) => [
       service(namespace, APP),
-      objectOf(ISTIO, 'DestinationRule', namespace, {
+      objectOf(ISTIO_API_VERSION, 'DestinationRule', namespace, {
         host: APP,
         subsets: ['stable', 'canary'].map((name) => ({ name, labels: { app: APP } })),
       }),
-      objectOf(ISTIO, 'VirtualService', namespace, {
+      objectOf(ISTIO_API_VERSION, 'VirtualService', namespace, {
         hosts: [`${namespace}.example`],
         gateways: ['istio-system/canary-gateway'],
         http: [
@@ -122,9 +134,9 @@ export const ARGO_CASES: readonly Case[] = [
           },
         ],
       }),
-      ...rollout(namespace, {
+      ...buildRolloutAndTemplate(namespace, {
         canary: {
-          ...COURSE,
+          ...CANARY_STEPS,
           trafficRouting: {
             istio: {
               virtualService: { name: APP },

@@ -9,9 +9,12 @@ export interface Case {
   readonly engine: 'flagger' | 'argo';
   readonly objects: (namespace: string) => readonly object[];
   readonly isOfIstio?: true;
-  /** Stable would be updated in place, which pods that stop at once do not bear: the workflow is run as a plan only. */
+  /**
+   * Set if the printed workflow runs only as a plan. It would update stable in place, which loses requests with pods
+   * that stop at once.
+   */
   readonly byPods?: true;
-  /** What the namespace has afterwards, beside the Deployment and its Service. */
+  /** The objects that must remain in the namespace afterwards, in addition to the Deployment and its Service. */
   readonly left: readonly string[];
 }
 
@@ -22,7 +25,10 @@ export const objectOf = (apiVersion: string, kind: string, namespace: string, sp
   spec,
 });
 
-/** Its pods start slowly, and stop the moment that they are deleted: any move out of order loses requests. */
+/**
+ * Builds a Deployment whose pods start slowly and stop as soon as they are deleted, so that any step in the wrong order
+ * loses requests.
+ */
 export const appIn = (namespace: string): KubeObject =>
   deployment({
     namespace,
@@ -57,6 +63,6 @@ export const ingressRoute = (namespace: string): object =>
     ],
   });
 
-/** The share of successes, as queries for both engines have it. */
+/** Builds the success rate query that the Flagger and Argo Rollouts cases share. */
 export const successOf = (pods: string, window: string): string =>
   `sum(rate(http_requests_total{${pods},code!~"5.."}[${window}])) / sum(rate(http_requests_total{${pods}}[${window}]))`;

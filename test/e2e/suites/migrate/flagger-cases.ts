@@ -2,28 +2,28 @@ import { httpRoute } from '../../harness/objects.ts';
 import { PROMETHEUS_URL } from '../../stack/settings.ts';
 import { APP, appIn, autoscaler, type Case, ingress, ingressRoute, objectOf, successOf } from './case.ts';
 
-const API = 'flagger.app/v1beta1';
+const FLAGGER_API_VERSION = 'flagger.app/v1beta1';
 
-const template = (namespace: string): object =>
-  objectOf(API, 'MetricTemplate', namespace, {
+const buildMetricTemplate = (namespace: string): object =>
+  objectOf(FLAGGER_API_VERSION, 'MetricTemplate', namespace, {
     provider: { type: 'prometheus', address: PROMETHEUS_URL },
     query: `100 * ${successOf('namespace="{{ namespace }}",pod=~"{{ target }}-[0-9a-z]+(-[0-9a-z]+)"', '{{ interval }}')}`,
   });
 
-const OWN = [{ name: 'success', templateRef: { name: APP }, thresholdRange: { min: 99 } }];
-const BUILT_IN = [
+const CUSTOM_METRICS = [{ name: 'success', templateRef: { name: APP }, thresholdRange: { min: 99 } }];
+const BUILT_IN_METRICS = [
   { name: 'request-success-rate', thresholdRange: { min: 99 } },
   { name: 'request-duration', thresholdRange: { max: 5000 } },
 ];
 
-const canary = (
+const buildCanaryAndTemplate = (
   namespace: string,
   spec: object,
   service: object = {},
-  metrics: readonly object[] = OWN,
+  metrics: readonly object[] = CUSTOM_METRICS,
 ): readonly object[] => [
-  template(namespace),
-  objectOf(API, 'Canary', namespace, {
+  buildMetricTemplate(namespace),
+  objectOf(FLAGGER_API_VERSION, 'Canary', namespace, {
     targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP },
     service: { port: 80, targetPort: 8080, ...service },
     analysis: { interval: '10s', threshold: 1, stepWeights: [30], metrics },
@@ -31,8 +31,8 @@ const canary = (
   }),
 ];
 
-/** Flagger gives its primary copies of both. */
-const configured = (namespace: string): readonly object[] => {
+/** Flagger copies both the ConfigMap and the Secret for its primary Deployment. */
+const buildAppWithConfigAndSecret = (namespace: string): readonly object[] => {
   const envFrom = JSON.stringify([{ configMapRef: { name: APP } }, { secretRef: { name: APP } }]);
   const metadata = { name: APP, namespace };
   return [
@@ -47,16 +47,16 @@ export const FLAGGER_CASES: readonly Case[] = [
     name: 'flagger-httproute',
     engine: 'flagger',
     objects: (namespace) => [
-      ...configured(namespace),
+      ...buildAppWithConfigAndSecret(namespace),
       autoscaler(namespace, 'apps/v1', 'Deployment'),
-      ...canary(
+      ...buildCanaryAndTemplate(
         namespace,
         {
           revertOnDeletion: true,
           autoscalerRef: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', name: APP },
         },
         { hosts: [`${namespace}.example`], gatewayRefs: [{ name: 'canary-gateway', namespace: 'default' }] },
-        BUILT_IN,
+        BUILT_IN_METRICS,
       ),
     ],
     left: ['ConfigMap', 'Secret', 'HorizontalPodAutoscaler Deployment 2 6', 'HTTPRoute'],
@@ -64,7 +64,11 @@ export const FLAGGER_CASES: readonly Case[] = [
   {
     name: 'flagger-traefik',
     engine: 'flagger',
-    objects: (namespace) => [appIn(namespace), ingressRoute(namespace), ...canary(namespace, { provider: 'traefik' })],
+    objects: (namespace) => [
+      appIn(namespace),
+      ingressRoute(namespace),
+      ...buildCanaryAndTemplate(namespace, { provider: 'traefik' }),
+    ],
     left: ['TraefikService'],
   },
   {
@@ -73,7 +77,7 @@ export const FLAGGER_CASES: readonly Case[] = [
     objects: (namespace) => [
       appIn(namespace),
       ingress(namespace),
-      ...canary(namespace, {
+      ...buildCanaryAndTemplate(namespace, {
         provider: 'nginx',
         ingressRef: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: APP },
       }),
@@ -87,7 +91,7 @@ export const FLAGGER_CASES: readonly Case[] = [
     objects: (namespace) => [
       appIn(namespace),
       httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]),
-      ...canary(namespace, { provider: 'kubernetes' }),
+      ...buildCanaryAndTemplate(namespace, { provider: 'kubernetes' }),
     ],
     left: ['HTTPRoute'],
   },
@@ -97,7 +101,7 @@ export const FLAGGER_CASES: readonly Case[] = [
     isOfIstio: true,
     objects: (namespace) => [
       appIn(namespace),
-      ...canary(
+      ...buildCanaryAndTemplate(
         namespace,
         { provider: 'istio' },
         {

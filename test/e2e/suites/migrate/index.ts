@@ -20,66 +20,78 @@ import { FLAGGER_CASES } from './flagger-cases.ts';
 import { blocksIn, runScript, runWorkflow } from './printed.ts';
 
 const CASES = [...FLAGGER_CASES, ...ARGO_CASES];
-/** These also show a failed release before, and what it costs to just delete the engine's object. */
-const THOROUGH = ['flagger-traefik', 'argo-traefik'];
+/**
+ * These cases also test a failed release before the migration, and the requests lost by simply deleting the Canary or
+ * Rollout.
+ */
+const THOROUGH_CASE_NAMES = ['flagger-traefik', 'argo-traefik'];
 const RPS = 100;
-const AT_ONCE = 3;
-/** Longer than a tick of Flagger: an engine that had not let go would show. */
-const AFTER_MS = 12_000;
+const MAX_CONCURRENT_CASES = 3;
+/** Longer than Flagger's reconcile interval, so that a controller that still manages the app would show. */
+const OBSERVATION_MS = 12_000;
 
-const ENGINES = {
+const CONTROLLERS = {
   flagger: { api: 'flagger.app/v1beta1', plural: 'canaries', idle: 'Initialized', failed: 'Failed' },
   argo: { api: 'argoproj.io/v1alpha1', plural: 'rollouts', idle: 'Healthy', failed: 'Degraded' },
 } as const;
 
-interface Scene {
+interface MigrationScene {
   readonly context: Context;
+  /** The migration case that is being run. */
   readonly one: Case;
   readonly shop: Shop;
-  /** Of the Canary or Rollout. */
+  /** The API path of the Canary or Rollout. */
   readonly path: string;
 }
 
-const untilPhase = ({ context: { kube }, path }: Scene, phase: string): Promise<void> =>
+const waitForControllerPhase = ({ context: { kube }, path }: MigrationScene, phase: string): Promise<void> =>
   kube.until(`${path} ${phase}`, async () => textAt(await kube.get(path), 'status', 'phase') === phase, 120_000);
 
-/** Only the pods that serve are left. */
-const untilQuiet = ({ context: { kube }, shop }: Scene): Promise<void> =>
+/** Waits until only the pods that serve traffic are left. */
+const waitForSingleSetOfPods = ({ context: { kube }, shop }: MigrationScene): Promise<void> =>
   kube.until(
     `one set of pods in ${shop.namespace}`,
     async () => (await kube.list(paths.pods(shop.namespace))).length === 3,
     120_000,
   );
 
-const open = async (shared: Context, one: Case, namespace: string): Promise<Scene> => {
-  const claim: Context['claims']['claim'] = (what, ...rest) => shared.claims.claim(`${one.name}: ${what}`, ...rest);
-  const context = { ...shared, claims: { ...shared.claims, claim } };
+const openMigrationScene = async (
+  suiteContext: Context,
+  migrationCase: Case,
+  namespace: string,
+): Promise<MigrationScene> => {
+  const claim: Context['claims']['claim'] = (label, ...rest) =>
+    suiteContext.claims.claim(`${migrationCase.name}: ${label}`, ...rest);
+  const context = { ...suiteContext, claims: { ...suiteContext.claims, claim } };
   const shop = await openShop(context, namespace, []);
   await context.stack.kubectl(
     ['apply', '-f', '-'],
-    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: one.objects(namespace) }),
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: migrationCase.objects(namespace) }),
   );
-  const { api, plural, idle } = ENGINES[one.engine];
-  const scene = { context, one, shop, path: `/apis/${api}/namespaces/${namespace}/${plural}/${APP}` };
-  await untilPhase(scene, idle);
-  await untilQuiet(scene);
+  const { api, plural, idle } = CONTROLLERS[migrationCase.engine];
+  const scene = { context, one: migrationCase, shop, path: `/apis/${api}/namespaces/${namespace}/${plural}/${APP}` };
+  await waitForControllerPhase(scene, idle);
+  await waitForSingleSetOfPods(scene);
   return scene;
 };
 
-const users = async ({ context, one, shop }: Scene): Promise<Traffic> => {
-  const url = one.isOfIstio ? `http://127.0.0.1:${PORT.istioGateway}` : GATEWAY_URL;
+const startGatewayTraffic = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<Traffic> => {
+  const url = migrationCase.isOfIstio ? `http://127.0.0.1:${PORT.istioGateway}` : GATEWAY_URL;
   const sender = createHttpSender({ url, host: shop.host, method: 'POST' });
   await untilServed(sender);
   return startTraffic({ sender, rps: RPS, seed: `${context.seed} ${shop.namespace}` });
 };
 
-const ask = ({ context, shop }: Scene): Promise<ActionRun> =>
+const runMigrateCommand = ({ context, shop }: MigrationScene): Promise<ActionRun> =>
   runAction(context, { command: 'migrate', from: 'cluster', kubeconfig: shop.kubeconfig });
 
-/** The template then has a version that must not get the traffic. Flagger fails one without users; Argo is told to. */
-const afterFailure = async (scene: Scene): Promise<void> => {
-  const { context, one, shop, path } = scene;
-  const isArgo = one.engine === 'argo';
+/**
+ * After a failed release, the pod template has a version that must not get traffic. Flagger fails the release because
+ * it has no traffic, and the test aborts Argo's.
+ */
+const expectNoCutoverAfterFailedRelease = async (scene: MigrationScene): Promise<void> => {
+  const { context, one: migrationCase, shop, path } = scene;
+  const isArgo = migrationCase.engine === 'argo';
   const setImage = (version: string): Promise<unknown> =>
     context.kube.call(
       'PATCH',
@@ -87,40 +99,43 @@ const afterFailure = async (scene: Scene): Promise<void> => {
       [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: imageOf(APP, version) }],
       'application/json-patch+json',
     );
-  const [earlier = ''] = blocksIn(await ask(scene), 'sh');
+  const [earlierScript = ''] = blocksIn(await runMigrateCommand(scene), 'sh');
   await setImage(isArgo ? '2.0-never' : '2.0-bad');
-  await untilPhase(scene, 'Progressing');
+  await waitForControllerPhase(scene, 'Progressing');
   if (isArgo) await context.kube.merge(`${path}/status`, { status: { abort: true } });
-  await untilPhase(scene, ENGINES[one.engine].failed);
-  const stale = await runScript(context, earlier);
+  await waitForControllerPhase(scene, CONTROLLERS[migrationCase.engine].failed);
+  const staleResult = await runScript(context, earlierScript);
   const isStopped =
-    !stale.isDone && /\+ test [^\n]*\n$/.test(stale.output) && !/ (?:patch|delete|create) /.test(stale.output);
+    !staleResult.isDone &&
+    /\+ test [^\n]*\n$/.test(staleResult.output) &&
+    !/ (?:patch|delete|create) /.test(staleResult.output);
   context.claims.claim(
     'an order of before a release stops before its first write',
     isStopped,
-    stale.output.trim().split('\n').at(-1),
+    staleResult.output.trim().split('\n').at(-1),
   );
-  const refused = await ask(scene);
-  const why = /No cutover script was generated.*/.exec(refused.summary)?.[0] ?? null;
+  const migrateRun = await runMigrateCommand(scene);
+  const explanation = /No cutover script was generated.*/.exec(migrateRun.summary)?.[0] ?? null;
   context.claims.claim(
     'after a failed release no order is printed',
-    why !== null && blocksIn(refused, 'sh').length === 0,
-    why,
+    explanation !== null && blocksIn(migrateRun, 'sh').length === 0,
+    explanation,
   );
   await setImage(STABLE);
-  if (isArgo) await untilPhase(scene, 'Healthy');
-  await untilQuiet(scene);
+  if (isArgo) await waitForControllerPhase(scene, 'Healthy');
+  await waitForSingleSetOfPods(scene);
 };
 
-const KINDS = 'deployments,services,configmaps,secrets,hpa,httproutes,ingresses,traefikservices,canaries,rollouts';
+const INSPECTED_KINDS =
+  'deployments,services,configmaps,secrets,hpa,httproutes,ingresses,traefikservices,canaries,rollouts';
 
-const claimLeft = async ({ context, one, shop }: Scene): Promise<void> => {
-  const kinds = `${KINDS}${one.isOfIstio ? ',virtualservices.networking.istio.io,destinationrules' : ''}`;
-  const all = listAt(
+const expectNoControllerLeftovers = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<void> => {
+  const kinds = `${INSPECTED_KINDS}${migrationCase.isOfIstio ? ',virtualservices.networking.istio.io,destinationrules' : ''}`;
+  const objects = listAt(
     JSON.parse(await context.stack.kubectl(['-n', shop.namespace, 'get', kinds, '-o', 'json'])),
     'items',
   ).filter((object) => textAt(object, 'metadata', 'name').includes(APP));
-  const found = all.map((object) => {
+  const descriptions = objects.map((object) => {
     const spec = at(object, 'spec');
     const traces = JSON.stringify(spec ?? null).match(/checkout-(?:primary|canary)|pod-template-hash/g) ?? [];
     const range = [at(spec, 'scaleTargetRef', 'kind'), at(spec, 'minReplicas'), at(spec, 'maxReplicas')];
@@ -130,58 +145,64 @@ const claimLeft = async ({ context, one, shop }: Scene): Promise<void> => {
   });
   context.claims.claim(
     'nothing of the engine is left',
-    isDeepStrictEqual(found.sort(), ['Deployment', 'Service', ...one.left].sort()),
-    found,
+    isDeepStrictEqual(descriptions.sort(), ['Deployment', 'Service', ...migrationCase.left].sort()),
+    descriptions,
   );
 };
 
-const release = async (scene: Scene, printed: ActionRun): Promise<string> => {
-  const { context, one, shop } = scene;
-  const traffic = await users(scene);
+const runPrintedWorkflowUnderLoad = async (scene: MigrationScene, migrateRun: ActionRun): Promise<string> => {
+  const { context, one: migrationCase, shop } = scene;
+  const traffic = await startGatewayTraffic(scene);
   await untilMeasured(shop);
-  const run = await runWorkflow(context, shop, printed, '3.0', one.byPods ? {} : { command: 'run' });
-  claimStatus(context, run, one.byPods ? 'planned' : 'promoted', one.byPods ? 'planned' : 'completed', 0);
+  const run = await runWorkflow(context, shop, migrateRun, '3.0', migrationCase.byPods ? {} : { command: 'run' });
+  claimStatus(
+    context,
+    run,
+    migrationCase.byPods ? 'planned' : 'promoted',
+    migrationCase.byPods ? 'planned' : 'completed',
+    0,
+  );
   claimNoneLost(context, await traffic.end(), 'the printed workflow loses no request');
   return run.outputs['status'] ?? '';
 };
 
-const leave = async (shared: Context, one: Case): Promise<readonly string[]> => {
-  const scene = await open(shared, one, `leave-${one.name}`);
+const runCutoverCase = async (suiteContext: Context, migrationCase: Case): Promise<readonly string[]> => {
+  const scene = await openMigrationScene(suiteContext, migrationCase, `leave-${migrationCase.name}`);
   const { context } = scene;
-  if (THOROUGH.includes(one.name)) await afterFailure(scene);
-  const traffic = await users(scene);
-  const printed = await ask(scene);
-  claimStatus(context, printed, 'accepted', 'translated', 0);
-  if (context.only.length === 1) context.claims.print(printed.summary);
-  const [script = 'echo no order >&2; false'] = blocksIn(printed, 'sh');
+  if (THOROUGH_CASE_NAMES.includes(migrationCase.name)) await expectNoCutoverAfterFailedRelease(scene);
+  const traffic = await startGatewayTraffic(scene);
+  const migrateRun = await runMigrateCommand(scene);
+  claimStatus(context, migrateRun, 'accepted', 'translated', 0);
+  if (context.only.length === 1) context.claims.print(migrateRun.summary);
+  const [script = 'echo no order >&2; false'] = blocksIn(migrateRun, 'sh');
   const { isDone, output } = await runScript(context, script);
   context.claims.claim(
     'the printed order runs to its end',
     isDone,
     isDone ? `${output.match(/^\+ kubectl/gm)?.length} calls of kubectl` : output.slice(-1000),
   );
-  await sleep(AFTER_MS);
+  await sleep(OBSERVATION_MS);
   const report = await traffic.end();
   claimNoneLost(context, report, 'leaving loses no request');
-  await claimLeft(scene);
-  const then = await release(scene, printed);
+  await expectNoControllerLeftovers(scene);
+  const workflowStatus = await runPrintedWorkflowUnderLoad(scene, migrateRun);
   await abandon(context, scene.shop.namespace);
-  return [one.name, 'the printed order', String(report.sent), String(lost(report)), then];
+  return [migrationCase.name, 'the printed order', String(report.sent), String(lost(report)), workflowStatus];
 };
 
-/** Shows that these users would notice. */
-const justDelete = async (shared: Context, one: Case): Promise<readonly string[]> => {
-  const scene = await open(shared, one, `delete-${one.name}`);
-  const traffic = await users(scene);
-  await shared.kube.call('DELETE', scene.path);
-  await sleep(AFTER_MS);
+/** Deletes the Canary or Rollout without the cutover script, to show that this test's traffic detects an outage. */
+const runPlainDeleteCase = async (suiteContext: Context, migrationCase: Case): Promise<readonly string[]> => {
+  const scene = await openMigrationScene(suiteContext, migrationCase, `delete-${migrationCase.name}`);
+  const traffic = await startGatewayTraffic(scene);
+  await suiteContext.kube.call('DELETE', scene.path);
+  await sleep(OBSERVATION_MS);
   const report = await traffic.end();
   scene.context.claims.claim(
     'just deleting its object loses requests',
     lost(report) > 0,
     `${lost(report)} of ${report.sent}`,
   );
-  return [one.name, 'kubectl delete', String(report.sent), String(lost(report)), ''];
+  return [migrationCase.name, 'kubectl delete', String(report.sent), String(lost(report)), ''];
 };
 
 export const migrate: Suite = {
@@ -195,18 +216,20 @@ export const migrate: Suite = {
     if (cases.some(({ isOfIstio }) => isOfIstio)) await startIstio(stack);
     await startRivals(stack);
     const queue = [
-      ...cases.map((one) => () => leave(context, one)),
-      ...cases.filter(({ name }) => THOROUGH.includes(name)).map((one) => () => justDelete(context, one)),
+      ...cases.map((migrationCase) => () => runCutoverCase(context, migrationCase)),
+      ...cases
+        .filter(({ name }) => THOROUGH_CASE_NAMES.includes(name))
+        .map((migrationCase) => () => runPlainDeleteCase(context, migrationCase)),
     ].values();
     const rows: (readonly string[])[] = [];
-    const work = async (): Promise<void> => {
-      for (const next of queue)
-        await next().then(
+    const runWorker = async (): Promise<void> => {
+      for (const runNextCase of queue)
+        await runNextCase().then(
           (row) => rows.push(row),
           (error: unknown) => context.claims.claim('a case runs to its end', false, String(error)),
         );
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    await Promise.all(Array.from({ length: MAX_CONCURRENT_CASES }, runWorker));
     context.claims.print(aligned([['case', 'left by', 'requests', 'lost', 'printed workflow'], ...rows.sort()]));
   },
 };

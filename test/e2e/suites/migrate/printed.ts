@@ -5,7 +5,7 @@ import { at } from '../../harness/json.ts';
 import type { Context, Shop } from '../../harness/shop.ts';
 import { BIN, PROMETHEUS_URL } from '../../stack/settings.ts';
 
-/** What a user copies out of the job summary. */
+/** Returns the job summary's code blocks in this language, as a user would copy them. */
 export const blocksIn = ({ summary }: ActionRun, language: string): readonly string[] =>
   [...summary.matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'gms'))].map(([, text = '']) => text);
 
@@ -14,7 +14,7 @@ export interface Ran {
   readonly output: string;
 }
 
-/** By a real shell and a real kubectl, with not a letter changed. */
+/** Runs the printed script unchanged, with a real shell and a real kubectl. */
 export const runScript = ({ stack }: Context, script: string): Promise<Ran> =>
   new Promise((resolve) => {
     const env = { PATH: `${BIN}:${process.env['PATH']}`, KUBECONFIG: stack.kubeconfig, HOME: stack.folders.run };
@@ -23,15 +23,17 @@ export const runScript = ({ stack }: Context, script: string): Promise<Ran> =>
     );
   });
 
-/** The printed workflow's step with the printed config file; `more` is what the user changes. */
+/**
+ * Runs the printed workflow's step with the printed config file. `overrides` holds the inputs that the user changes.
+ */
 export const runWorkflow = (
   context: Context,
   shop: Shop,
-  printed: ActionRun,
+  migrateRun: ActionRun,
   commit: string,
-  more: Inputs,
+  overrides: Inputs,
 ): Promise<ActionRun> => {
-  const [config = '', workflow = ''] = blocksIn(printed, 'yaml');
+  const [config = '', workflow = ''] = blocksIn(migrateRun, 'yaml');
   const values: Inputs = {
     'github.sha': commit,
     'secrets.KUBECONFIG': shop.kubeconfig,
@@ -40,6 +42,6 @@ export const runWorkflow = (
   const inputs = Object.entries(at(parse(workflow), 'jobs', 'release', 'steps', 1, 'with') as Inputs).map(
     ([name, text]) => [name, text.replace(/\$\{\{ (.*?) \}\}/g, (_, key: string) => values[key] ?? '')],
   );
-  const given = { ...Object.fromEntries(inputs), config: 'canary.yml', ...more };
-  return startAction(given, context.github.url, null, {}, { 'canary.yml': config }).done;
+  const finalInputs = { ...Object.fromEntries(inputs), config: 'canary.yml', ...overrides };
+  return startAction(finalInputs, context.github.url, null, {}, { 'canary.yml': config }).done;
 };

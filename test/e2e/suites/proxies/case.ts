@@ -5,30 +5,30 @@ import type { Question } from './users.ts';
 
 export const HOST = 'shop.example';
 
-/** An object of a user's with one setting that matters, and the proxy that its controller runs. */
+/** A user's route with one setting under test, and the proxy that its controller runs. */
 export interface ProxyCase {
-  /** Router and setting: `f5: a route that ends in /`. */
+  /** The router and the setting, such as `f5: a route that ends in /`. */
   readonly name: string;
   readonly program: Program;
   readonly router: 'f5' | 'openshift';
-  /** What the route is, for the release. */
+  /** The route that the release changes. */
   readonly route: Placed['ref'];
-  /** Everything that the controller reads for this host. */
+  /** All objects that the controller reads for this host. */
   readonly objects: readonly Placed[];
   readonly render: (objects: readonly Placed['object'][], pods: Pods, port: number, folder: string) => string;
-  /** Of the pods, where they speak TLS. */
+  /** The pods' key and certificate. Set only if the pods serve TLS. */
   readonly keys?: KeyPair;
   readonly isTls?: boolean;
-  /** Asked before, during and after the release: what comes back has to be the same. */
+  /** Probe requests that are sent before, during and after the release. Their responses must stay the same. */
   readonly questions: readonly Question[];
-  /** Whether a user has one pod of stable's, and has to keep it. */
+  /** True if a user is pinned to one stable pod, and must stay on it. */
   readonly keepsPod?: boolean;
-  /** What steady users ask for all the time: their requests are counted. */
+  /** The path that the steady traffic requests. These requests are counted. Unset if the case has no steady traffic. */
   readonly path?: string;
-  /** Other Services, with the share that each has all the time, 0 to 1. */
+  /** The route's other Services, with the share of traffic (0 to 1) that each must keep throughout. */
   readonly others?: Readonly<Record<string, number>>;
-  /** Has its steady users in the short form too. */
+  /** True if a case with steady traffic also runs in the short form. */
   readonly isShort?: boolean;
-  /** What users notice is told of in a warning with these words. */
+  /** Matches the warning that announces a change that users will notice. */
   readonly told?: RegExp;
 }

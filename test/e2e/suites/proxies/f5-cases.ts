@@ -2,7 +2,7 @@ import type { Placed } from '../../../conformance/world.ts';
 import { HOST, type ProxyCase } from './case.ts';
 import { renderF5 } from './f5.ts';
 
-const refOf = (kind: string, name: string): Placed['ref'] => ({
+const buildF5Ref = (kind: string, name: string): Placed['ref'] => ({
   apiVersion: 'k8s.nginx.org/v1',
   kind,
   plural: `${kind.toLowerCase()}s`,
@@ -10,120 +10,130 @@ const refOf = (kind: string, name: string): Placed['ref'] => ({
   name,
 });
 
-const placed = (kind: string, name: string, spec: object): Placed => {
-  const ref = refOf(kind, name);
+const buildF5Entry = (kind: string, name: string, spec: object): Placed => {
+  const ref = buildF5Ref(kind, name);
   const metadata = { name, namespace: 'shop', uid: `uid-${kind}`, generation: 1, resourceVersion: '1' };
   const status = { state: 'Valid', reason: 'AddedOrUpdated' };
   return { ref, object: { apiVersion: ref.apiVersion, kind, metadata, spec, status } };
 };
 
-const upstream = (service: string, changes: object = {}) => ({ name: service, service, port: 80, ...changes });
-const SEARCH = upstream('search');
-const ELSE = { path: '/', action: { pass: 'search' } };
+const buildUpstreamSpec = (service: string, changes: object = {}) => ({ name: service, service, port: 80, ...changes });
+const SEARCH_UPSTREAM = buildUpstreamSpec('search');
+const FALLBACK_ROUTE = { path: '/', action: { pass: 'search' } };
 
-/** A VirtualServer with one route to stable, and everything else elsewhere. */
-const server = (route: object, changes: object = {}): readonly Placed[] => [
-  placed('VirtualServer', 'checkout', {
+/** Builds a VirtualServer with one route to stable. All other paths go to the `search` Service. */
+const buildVirtualServerEntries = (route: object, changes: object = {}): readonly Placed[] => [
+  buildF5Entry('VirtualServer', 'checkout', {
     host: HOST,
-    upstreams: [SEARCH, upstream('checkout', changes)],
-    routes: [route, ELSE],
+    upstreams: [SEARCH_UPSTREAM, buildUpstreamSpec('checkout', changes)],
+    routes: [route, FALLBACK_ROUTE],
   }),
 ];
 
-type Setting = Pick<ProxyCase, 'name' | 'objects' | 'questions'> & Partial<ProxyCase>;
+type F5CaseOptions = Pick<ProxyCase, 'name' | 'objects' | 'questions'> & Partial<ProxyCase>;
 
-const one = ({ name, ...rest }: Setting): ProxyCase => ({
+const buildF5Case = ({ name, ...rest }: F5CaseOptions): ProxyCase => ({
   program: 'nginx',
   router: 'f5',
-  route: refOf('VirtualServer', 'checkout'),
+  route: buildF5Ref('VirtualServer', 'checkout'),
   render: renderF5,
   ...rest,
   name: `f5: ${name}`,
 });
 
-const HEADERS = {
+const HEADER_POLICIES = {
   requestHeaders: { set: [{ name: 'X-Team', value: 'shop' }] },
   responseHeaders: { hide: ['x-powered-by'], add: [{ name: 'X-Frame-Options', value: 'DENY', always: true }] },
 };
-const proxied = (rewritePath?: string) => ({
-  proxy: { upstream: 'checkout', ...HEADERS, ...(rewritePath !== undefined && { rewritePath }) },
+const buildProxyAction = (rewritePath?: string) => ({
+  proxy: { upstream: 'checkout', ...HEADER_POLICIES, ...(rewritePath !== undefined && { rewritePath }) },
 });
-const PASS = { pass: 'checkout' };
+const PASS_ACTION = { pass: 'checkout' };
 
-const MATCHES = [{ conditions: [{ header: 'x-shop', value: 'one' }], action: { pass: 'search' } }];
+const HEADER_MATCHES = [{ conditions: [{ header: 'x-shop', value: 'one' }], action: { pass: 'search' } }];
 
 export const F5_CASES: readonly ProxyCase[] = [
-  one({
+  buildF5Case({
     name: 'a VirtualServer',
-    objects: server({ path: '/pay', action: proxied() }, { keepalive: 16, 'connect-timeout': '2s' }),
+    objects: buildVirtualServerEntries(
+      { path: '/pay', action: buildProxyAction() },
+      { keepalive: 16, 'connect-timeout': '2s' },
+    ),
     questions: [{ path: '/pay/a%20b?c=d%2Fe' }, { path: '/search' }, { path: '/pay', bytes: 900_000 }],
     path: '/pay',
     isShort: true,
   }),
-  one({
+  buildF5Case({
     name: 'a VirtualServerRoute, with a rule for a header',
-    route: refOf('VirtualServerRoute', 'checkout'),
+    route: buildF5Ref('VirtualServerRoute', 'checkout'),
     objects: [
-      placed('VirtualServer', 'shop', { host: HOST, routes: [{ path: '/shop', route: 'checkout' }] }),
-      placed('VirtualServerRoute', 'checkout', {
+      buildF5Entry('VirtualServer', 'shop', { host: HOST, routes: [{ path: '/shop', route: 'checkout' }] }),
+      buildF5Entry('VirtualServerRoute', 'checkout', {
         host: HOST,
-        upstreams: [SEARCH, upstream('checkout')],
-        subroutes: [{ path: '/shop/pay', matches: MATCHES, action: PASS }],
+        upstreams: [SEARCH_UPSTREAM, buildUpstreamSpec('checkout')],
+        subroutes: [{ path: '/shop/pay', matches: HEADER_MATCHES, action: PASS_ACTION }],
       }),
     ],
     questions: [{ path: '/shop/pay/a%20b' }, { path: '/shop/pay', headers: { 'x-shop': 'one' } }],
     path: '/shop/pay',
   }),
-  one({
+  buildF5Case({
     name: 'a rewritePath for a prefix',
-    objects: server({ path: '/pay', action: proxied('/v2') }),
+    objects: buildVirtualServerEntries({ path: '/pay', action: buildProxyAction('/v2') }),
     questions: [{ path: '/pay/a?b=c' }, { path: '/pay/a%20b' }],
   }),
-  one({
+  buildF5Case({
     name: 'a rewritePath for an exact path',
-    objects: server({ path: '= /pay', action: proxied('/v2') }),
+    objects: buildVirtualServerEntries({ path: '= /pay', action: buildProxyAction('/v2') }),
     questions: [{ path: '/pay' }],
   }),
-  one({
+  buildF5Case({
     name: 'a fixed rewritePath for a regular expression',
-    objects: server({ path: '~ ^/pay/[a-z]+$', action: proxied('/v2/pay') }),
+    objects: buildVirtualServerEntries({ path: '~ ^/pay/[a-z]+$', action: buildProxyAction('/v2/pay') }),
     questions: [{ path: '/pay/now?b=c' }],
   }),
-  one({
+  buildF5Case({
     name: 'lb-method ip_hash',
-    objects: server({ path: '/pay', action: PASS }, { 'lb-method': 'ip_hash' }),
+    objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'lb-method': 'ip_hash' }),
     questions: [{ path: '/pay' }, { path: '/pay/now' }],
     keepsPod: true,
   }),
 ];
 
-/** What is another thing for nginx as soon as the route is only a way to others. */
+/**
+ * Settings that nginx treats differently once the route has splits, because its location then only redirects to
+ * internal locations.
+ */
 export const F5_ROUTE_CASES: readonly ProxyCase[] = [
-  one({
+  buildF5Case({
     name: 'bodies of more than 1 MB',
-    objects: server({ path: '/pay', action: PASS }, { 'client-max-body-size': '8m' }),
+    objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'client-max-body-size': '8m' }),
     questions: [{ path: '/pay', bytes: 3_000_000 }],
   }),
-  one({
+  buildF5Case({
     name: 'a regular expression with braces',
-    objects: server({ path: '~ ^/pay/[0-9]{3}$', action: PASS }),
+    objects: buildVirtualServerEntries({ path: '~ ^/pay/[0-9]{3}$', action: PASS_ACTION }),
     questions: [{ path: '/pay/123' }],
   }),
-  one({
+  buildF5Case({
     name: 'a route that ends in /',
     told: /NGINX no longer redirects/,
-    objects: server({ path: '/pay/', action: PASS }),
+    objects: buildVirtualServerEntries({ path: '/pay/', action: PASS_ACTION }),
     questions: [{ path: '/pay' }, { path: '/pay/now' }],
   }),
-  one({
+  buildF5Case({
     name: 'lb-method hash $uri',
-    objects: server({ path: '/pay', action: PASS }, { 'lb-method': 'hash $uri consistent' }),
+    objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'lb-method': 'hash $uri consistent' }),
     questions: Array.from({ length: 16 }, (_, index) => ({ path: `/pay/${index}` })),
     keepsPod: true,
   }),
-  one({
+  buildF5Case({
     name: 'location-snippets that rewrite',
-    objects: server({ path: '/pay', action: PASS, 'location-snippets': 'rewrite ^/pay/(.*)$ /v2/$1 break;' }),
+    objects: buildVirtualServerEntries({
+      path: '/pay',
+      action: PASS_ACTION,
+      'location-snippets': 'rewrite ^/pay/(.*)$ /v2/$1 break;',
+    }),
     questions: [{ path: '/pay/now' }],
   }),
 ];

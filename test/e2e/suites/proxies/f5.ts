@@ -1,8 +1,9 @@
-// A VirtualServer, and the VirtualServerRoutes that it names, as the configuration that F5's controller gives to nginx.
+// Renders a VirtualServer and its VirtualServerRoutes as the nginx configuration that F5's controller would generate.
 //
-// After https://github.com/nginx/kubernetes-ingress at 0eb3072: internal/configs/virtualserver.go (which locations there are,
-// what rewrites them), internal/configs/version2/nginx.virtualserver.tmpl and version1/nginx.tmpl (what stands in each).
-// Fields of an upstream that no case here sets are left out; the controller writes them alike for an action and a split.
+// It follows https://github.com/nginx/kubernetes-ingress at 0eb3072: internal/configs/virtualserver.go for the
+// locations and their rewrites, and internal/configs/version2/nginx.virtualserver.tmpl and version1/nginx.tmpl for
+// their contents. Upstream fields that no case sets are omitted. The controller writes them the same way for an action
+// and for a split.
 
 import type { Placed } from '../../../conformance/world.ts';
 import { at, type Fields, fieldsOf, listAt, textOf } from '../../harness/json.ts';
@@ -10,28 +11,28 @@ import type { Pods } from './pods.ts';
 
 type KubeObject = Placed['object'];
 
-const entriesAt = (value: unknown, ...path: readonly string[]): readonly Fields[] =>
+const getRecordsAtPath = (value: unknown, ...path: readonly string[]): readonly Fields[] =>
   listAt(value, ...path).map(fieldsOf);
-const upstreamOf = (action: Fields): string | null =>
+const getActionUpstream = (action: Fields): string | null =>
   textOf(at(action, 'pass')) ?? textOf(at(action, 'proxy', 'upstream'));
 
-/** A route of the server or a subroute, with what its upstreams are called. */
-interface Route {
+/** A VirtualServer's route or a subroute, with its upstreams and the prefix of their names. */
+interface F5Route {
   readonly fields: Fields;
   readonly prefix: string;
   readonly upstreams: readonly Fields[];
 }
 
-/** What one route adds to the configuration. */
-interface Part {
+/** The nginx configuration blocks that one route adds. */
+interface RouteConfig {
   readonly maps: readonly string[];
   readonly clients: readonly string[];
-  /** Its own location, where that only sends on to others. */
+  /** The route's own location, if it only redirects to internal locations. */
   readonly redirects: readonly string[];
   readonly locations: readonly string[];
 }
 
-const upstream = (prefix: string, fields: Fields, pods: Pods): string => {
+const renderUpstreamBlock = (prefix: string, fields: Fields, pods: Pods): string => {
   const method = textOf(fields['lb-method']) ?? 'random two least_conn';
   const service = (textOf(fields['service']) ?? '').split('/').at(-1) ?? '';
   const keepalive = Number(fields['keepalive'] ?? 0);
@@ -47,36 +48,36 @@ upstream ${prefix}_${fields['name']} {
 }`;
 };
 
-/** A path with its modifier, as nginx reads it: a regular expression is quoted. */
-const locationPath = (path: string): string => {
+/** Formats a path and its modifier for an nginx `location`. A regular expression is quoted. */
+const formatLocationPath = (path: string): string => {
   const [, modifier = '', rest = ''] = /^(\^~|~\*|~|=)?\s*(.*)$/s.exec(path) ?? [];
   if (modifier === '') return path;
   return modifier.startsWith('~') ? `${modifier} "${rest}"` : `${modifier} ${rest}`;
 };
 
-/** Where requests go, and what becomes of their path: an action by itself leaves both to proxy_pass. */
-const passing = (route: Route, action: Fields, isInternal: boolean): readonly string[] => {
-  const name = upstreamOf(action) ?? '';
+/** Renders the directives that choose the upstream and rewrite the path. A plain action leaves both to `proxy_pass`. */
+const renderProxyPass = (route: F5Route, action: Fields, isInternal: boolean): readonly string[] => {
+  const name = getActionUpstream(action) ?? '';
   const scheme = at(
-    route.upstreams.find((one) => one['name'] === name),
+    route.upstreams.find((candidate) => candidate['name'] === name),
     'tls',
     'enable',
   );
-  const to = `${scheme === true ? 'https' : 'http'}://${route.prefix}_${name}`;
+  const target = `${scheme === true ? 'https' : 'http'}://${route.prefix}_${name}`;
   const path = textOf(route.fields['path']) ?? '';
   const rewritten = textOf(at(action, 'proxy', 'rewritePath'));
-  if (rewritten === null) return [`proxy_pass ${to}${isInternal ? '$request_uri' : ''};`];
+  if (rewritten === null) return [`proxy_pass ${target}${isInternal ? '$request_uri' : ''};`];
   const isExpression = path.startsWith('~');
-  if (!isInternal && !isExpression) return [`proxy_pass ${to}${rewritten};`];
+  if (!isInternal && !isExpression) return [`proxy_pass ${target}${rewritten};`];
   const from = path.replace(/^~/, '').replace(/^\*/, '').trim();
   return [
     ...(isInternal ? ['rewrite ^ $request_uri_no_args;'] : []),
     isExpression ? `rewrite "^${from}" "${rewritten}" break;` : `rewrite "^${from}(.*)$" "${rewritten}$1" break;`,
-    `proxy_pass ${to};`,
+    `proxy_pass ${target};`,
   ];
 };
 
-const HEADERS = {
+const FORWARDING_HEADERS = {
   'X-Real-IP': '$remote_addr',
   'X-Forwarded-For': '$proxy_add_x_forwarded_for',
   'X-Forwarded-Host': '$host',
@@ -84,128 +85,141 @@ const HEADERS = {
   'X-Forwarded-Proto': '$scheme',
 };
 
-const location = (route: Route, action: Fields, internalPath: string | null): string => {
-  const name = upstreamOf(action);
-  const own = fieldsOf(route.upstreams.find((one) => one['name'] === name));
-  const set = entriesAt(action, 'proxy', 'requestHeaders', 'set');
-  const add = entriesAt(action, 'proxy', 'responseHeaders', 'add');
+const renderLocationBlock = (route: F5Route, action: Fields, internalPath: string | null): string => {
+  const name = getActionUpstream(action);
+  const upstreamSpec = fieldsOf(route.upstreams.find((candidate) => candidate['name'] === name));
+  const set = getRecordsAtPath(action, 'proxy', 'requestHeaders', 'set');
+  const add = getRecordsAtPath(action, 'proxy', 'responseHeaders', 'add');
   const hide = listAt(action, 'proxy', 'responseHeaders', 'hide');
   const lines = [
     ...(internalPath === null ? [] : ['internal;']),
     ...(textOf(route.fields['location-snippets']) ?? '').split('\n'),
-    `set $default_connection_header ${Number(own['keepalive'] ?? 0) === 0 ? 'close' : '""'};`,
-    `proxy_connect_timeout ${own['connect-timeout'] ?? '60s'};`,
-    `client_max_body_size ${own['client-max-body-size'] ?? '1m'};`,
+    `set $default_connection_header ${Number(upstreamSpec['keepalive'] ?? 0) === 0 ? 'close' : '""'};`,
+    `proxy_connect_timeout ${upstreamSpec['connect-timeout'] ?? '60s'};`,
+    `client_max_body_size ${upstreamSpec['client-max-body-size'] ?? '1m'};`,
     'proxy_http_version 1.1;',
     'proxy_set_header Upgrade $http_upgrade;',
     'proxy_set_header Connection $vs_connection_header;',
-    ...Object.entries(HEADERS).map(([header, value]) => `proxy_set_header ${header} ${value};`),
+    ...Object.entries(FORWARDING_HEADERS).map(([header, value]) => `proxy_set_header ${header} ${value};`),
     ...set.map((header) => `proxy_set_header ${header['name']} "${header['value']}";`),
     ...(set.some((header) => header['name'] === 'Host') ? [] : ['proxy_set_header Host "$host";']),
     ...hide.map((header) => `proxy_hide_header ${header};`),
     ...add.map((header) => `add_header ${header['name']} "${header['value']}" ${header['always'] ? 'always' : ''};`),
-    ...passing(route, action, internalPath !== null),
+    ...renderProxyPass(route, action, internalPath !== null),
     'proxy_next_upstream error timeout;',
   ];
-  return `location ${internalPath ?? locationPath(textOf(route.fields['path']) ?? '')} {\n    ${lines.join('\n    ')}\n  }`;
+  return `location ${internalPath ?? formatLocationPath(textOf(route.fields['path']) ?? '')} {\n    ${lines.join('\n    ')}\n  }`;
 };
 
-interface Splitting {
+interface SplitConfig {
   readonly variable: string;
   readonly client: string;
   readonly locations: readonly string[];
 }
 
-/** A weight of 0 gets no part; its location stays. */
-const splitting = (route: Route, splits: readonly Fields[], index: number): Splitting => {
+/** A split with weight 0 is left out of `split_clients`, but keeps its location. */
+const renderSplitClients = (route: F5Route, splits: readonly Fields[], index: number): SplitConfig => {
   const variable = `$vs_splits_${index}`;
-  const pathOf = (entry: number): string => `/internal_location_splits_${index}_split_${entry}`;
-  const parts = splits.flatMap(({ weight }, entry) => (weight === 0 ? [] : [`${weight}% ${pathOf(entry)};`]));
+  const getSplitPath = (entry: number): string => `/internal_location_splits_${index}_split_${entry}`;
+  const parts = splits.flatMap(({ weight }, entry) => (weight === 0 ? [] : [`${weight}% ${getSplitPath(entry)};`]));
   return {
     variable,
     client: `split_clients $request_id ${variable} {\n  ${parts.join('\n  ')}\n}`,
-    locations: splits.map(({ action }, entry) => location(route, fieldsOf(action), pathOf(entry))),
+    locations: splits.map(({ action }, entry) => renderLocationBlock(route, fieldsOf(action), getSplitPath(entry))),
   };
 };
 
-const sourceOf = ({ header, cookie, argument, variable }: Fields): string => {
+const getConditionVariable = ({ header, cookie, argument, variable }: Fields): string => {
   if (header !== undefined) return `$http_${String(header).replaceAll('-', '_')}`;
   if (cookie !== undefined) return `$cookie_${cookie}`;
   return argument === undefined ? String(variable) : `$arg_${argument}`;
 };
 
-/** One condition for each match: the cases need no more. */
-const matching = (route: Route, splitsBefore: number, index: number): Part => {
-  const places = [...entriesAt(route.fields, 'matches'), route.fields];
+/** Supports only one condition for each match, because the cases need no more. */
+const renderRouteWithMatches = (route: F5Route, splitsBefore: number, index: number): RouteConfig => {
+  const branches = [...getRecordsAtPath(route.fields, 'matches'), route.fields];
   const clients: string[] = [];
   const locations: string[] = [];
-  const targets = places.map((place, entry) => {
-    const splits = entriesAt(place, 'splits');
+  const targets = branches.map((branch, entry) => {
+    const splits = getRecordsAtPath(branch, 'splits');
     if (splits.length === 0) {
       const path = `/internal_location_matches_${index}_${entry}`;
-      locations.push(location(route, fieldsOf(place['action']), path));
+      locations.push(renderLocationBlock(route, fieldsOf(branch['action']), path));
       return path;
     }
-    const { variable, client, locations: own } = splitting(route, splits, splitsBefore + clients.length);
+    const {
+      variable,
+      client,
+      locations: splitLocations,
+    } = renderSplitClients(route, splits, splitsBefore + clients.length);
     clients.push(client);
-    locations.push(...own);
+    locations.push(...splitLocations);
     return variable;
   });
-  const conditions = places.slice(0, -1).map((match) => entriesAt(match, 'conditions')[0] ?? {});
-  const variableOf = (entry: number): string => `$vs_matches_${index}_${entry}`;
+  const conditions = branches.slice(0, -1).map((match) => getRecordsAtPath(match, 'conditions')[0] ?? {});
+  const getMatchVariable = (entry: number): string => `$vs_matches_${index}_${entry}`;
   const maps = conditions.map(
     (condition, entry) =>
-      `map ${sourceOf(condition)} ${variableOf(entry)} {\n  "${condition['value']}" 1;\n  default 0;\n}`,
+      `map ${getConditionVariable(condition)} ${getMatchVariable(entry)} {\n  "${condition['value']}" 1;\n  default 0;\n}`,
   );
   const choices = targets.map((target, entry) =>
     entry === conditions.length ? `default ${target};` : `~^${'0'.repeat(entry)}1 ${target};`,
   );
-  const chosen = `$vs_matches_${index}`;
-  const all = conditions.map((_, entry) => variableOf(entry)).join('');
-  const main = `map ${all} ${chosen} {\n  ${choices.join('\n  ')}\n}`;
-  return { maps: [...maps, main], clients, redirects: [redirect(route, chosen)], locations };
+  const targetVariable = `$vs_matches_${index}`;
+  const conditionVariables = conditions.map((_, entry) => getMatchVariable(entry)).join('');
+  const selectorMap = `map ${conditionVariables} ${targetVariable} {\n  ${choices.join('\n  ')}\n}`;
+  return {
+    maps: [...maps, selectorMap],
+    clients,
+    redirects: [renderInternalRedirect(route, targetVariable)],
+    locations,
+  };
 };
 
-/** The path stands there as the user wrote it: not quoted, unlike that of an action. */
-const redirect = ({ fields }: Route, variable: string): string =>
+/** The path appears as the user wrote it. Unlike an action's path, it is not quoted. */
+const renderInternalRedirect = ({ fields }: F5Route, variable: string): string =>
   `location ${fields['path']} {\n    rewrite ^ ${variable} last;\n  }`;
 
-const partOf = (route: Route, splitsBefore: number, index: number): Part => {
-  if (entriesAt(route.fields, 'matches').length > 0) return matching(route, splitsBefore, index);
-  const splits = entriesAt(route.fields, 'splits');
+const renderRouteConfig = (route: F5Route, splitsBefore: number, index: number): RouteConfig => {
+  if (getRecordsAtPath(route.fields, 'matches').length > 0) return renderRouteWithMatches(route, splitsBefore, index);
+  const splits = getRecordsAtPath(route.fields, 'splits');
   if (splits.length === 0) {
-    const own = location(route, fieldsOf(route.fields['action']), null);
-    return { maps: [], clients: [], redirects: [], locations: [own] };
+    const actionLocation = renderLocationBlock(route, fieldsOf(route.fields['action']), null);
+    return { maps: [], clients: [], redirects: [], locations: [actionLocation] };
   }
-  const { variable, client, locations } = splitting(route, splits, splitsBefore);
-  return { maps: [], clients: [client], redirects: [redirect(route, variable)], locations };
+  const { variable, client, locations } = renderSplitClients(route, splits, splitsBefore);
+  return { maps: [], clients: [client], redirects: [renderInternalRedirect(route, variable)], locations };
 };
 
-const routesOf = (server: KubeObject, others: readonly KubeObject[]): readonly Route[] => {
+const listRoutesAndSubroutes = (server: KubeObject, virtualServerRoutes: readonly KubeObject[]): readonly F5Route[] => {
   const prefix = `vs_${server.metadata.namespace}_${server.metadata.name}`;
-  const own = entriesAt(server, 'spec', 'routes')
+  const serverRoutes = getRecordsAtPath(server, 'spec', 'routes')
     .filter(({ route }) => route === undefined)
-    .map((fields) => ({ fields, prefix, upstreams: entriesAt(server, 'spec', 'upstreams') }));
-  const subroutes = others.flatMap((object) => {
-    const longer = `${prefix}_vsr_${object.metadata.namespace}_${object.metadata.name}`;
-    const upstreams = entriesAt(object, 'spec', 'upstreams');
-    return entriesAt(object, 'spec', 'subroutes').map((fields) => ({ fields, prefix: longer, upstreams }));
+    .map((fields) => ({ fields, prefix, upstreams: getRecordsAtPath(server, 'spec', 'upstreams') }));
+  const subroutes = virtualServerRoutes.flatMap((object) => {
+    const subroutePrefix = `${prefix}_vsr_${object.metadata.namespace}_${object.metadata.name}`;
+    const upstreams = getRecordsAtPath(object, 'spec', 'upstreams');
+    return getRecordsAtPath(object, 'spec', 'subroutes').map((fields) => ({
+      fields,
+      prefix: subroutePrefix,
+      upstreams,
+    }));
   });
-  return [...own, ...subroutes];
+  return [...serverRoutes, ...subroutes];
 };
 
-/** Splits and matches are counted through the whole server. */
-const partsOf = (routes: readonly Route[]): readonly Part[] => {
-  const parts: Part[] = [];
+/** Splits and matches are numbered across the whole VirtualServer. */
+const renderAllRouteConfigs = (routes: readonly F5Route[]): readonly RouteConfig[] => {
+  const parts: RouteConfig[] = [];
   for (const [index, route] of routes.entries()) {
     const splits = parts.reduce((sum, { clients }) => sum + clients.length, 0);
-    parts.push(partOf(route, splits, index));
+    parts.push(renderRouteConfig(route, splits, index));
   }
   return parts;
 };
 
-/** What stands around the server of each host. */
-const main = (folder: string, inside: string): string => `
+/** Renders the global nginx settings around a host's `server` block. */
+const renderNginxMainConfig = (folder: string, httpContent: string): string => `
 user root;
 worker_processes 2;
 daemon off;
@@ -222,20 +236,20 @@ map_hash_bucket_size 256;
 map $request_uri $request_uri_no_args { "~^(?P<path>[^?]*)(\\?.*)?$" $path; }
 map $http_upgrade $default_connection_header { default ""; }
 map $http_upgrade $vs_connection_header { default upgrade; '' $default_connection_header; }
-${inside}
+${httpContent}
 }
 `;
 
 export const renderF5 = (objects: readonly KubeObject[], pods: Pods, port: number, folder: string): string => {
-  const [server, ...others] = objects;
+  const [server, ...virtualServerRoutes] = objects;
   if (server === undefined) throw new Error('there is no VirtualServer');
-  const routes = routesOf(server, others);
-  const parts = partsOf(routes);
+  const routes = listRoutesAndSubroutes(server, virtualServerRoutes);
+  const parts = renderAllRouteConfigs(routes);
   const upstreams = new Map(routes.map(({ prefix, upstreams: list }) => [prefix, list]));
-  return main(
+  return renderNginxMainConfig(
     folder,
     [
-      ...[...upstreams].flatMap(([prefix, list]) => list.map((fields) => upstream(prefix, fields, pods))),
+      ...[...upstreams].flatMap(([prefix, list]) => list.map((fields) => renderUpstreamBlock(prefix, fields, pods))),
       ...parts.flatMap(({ clients }) => clients),
       ...parts.flatMap(({ maps }) => maps),
       'server {',

@@ -3,26 +3,26 @@ import { fieldsOf } from '../../harness/json.ts';
 import type { ProxyCase } from './case.ts';
 import { ask, connectionTo, type Door, type Question, type Reply } from './users.ts';
 
-/** What a user sees of one answer, and what the pod saw of the question. */
-type Sight = Readonly<Record<string, unknown>>;
+/** The response that a user got, and the request that the pod received. */
+type Observation = Readonly<Record<string, unknown>>;
 
 export interface Noticed {
-  readonly sights: readonly Sight[];
-  /** What each question got to keep. */
+  readonly sights: readonly Observation[];
+  /** The cookies that each probe request sends from then on. */
   readonly cookies: readonly string[];
 }
 
-/** Another at each answer, or told by others. */
-const VOLATILE = ['date', 'x-service', 'x-pod', 'set-cookie', 'content-length'];
+/** Headers that differ in every response, or that are compared separately. */
+const VOLATILE_HEADERS = ['date', 'x-service', 'x-pod', 'set-cookie', 'content-length'];
 
-const cookieOf = ({ headers }: Reply): string =>
+const buildCookieHeader = ({ headers }: Reply): string =>
   (headers['set-cookie'] ?? []).map((text) => text.split(';')[0]).join('; ');
 
-/** Of a cookie the name and what stands behind its value. */
-const cookieForm = ({ headers }: Reply): readonly string[] =>
+/** Returns each cookie's name and attributes, without its value. */
+const listCookiesWithoutValues = ({ headers }: Reply): readonly string[] =>
   (headers['set-cookie'] ?? []).map((text) => text.replace(/=[^;]*/, ''));
 
-const parsed = (text: string): unknown => {
+const parseJsonOrText = (text: string): unknown => {
   try {
     return JSON.parse(text);
   } catch {
@@ -30,72 +30,83 @@ const parsed = (text: string): unknown => {
   }
 };
 
-const sightOf = (reply: Reply, keepsPod: boolean): Sight => {
-  const own = Object.fromEntries(Object.entries(reply.headers).filter(([name]) => !VOLATILE.includes(name)));
-  const { headers, ...came } = fieldsOf(parsed(reply.body));
+const toObservation = (reply: Reply, keepsPod: boolean): Observation => {
+  const stableHeaders = Object.fromEntries(
+    Object.entries(reply.headers).filter(([name]) => !VOLATILE_HEADERS.includes(name)),
+  );
+  const { headers, ...receivedRequest } = fieldsOf(parseJsonOrText(reply.body));
   return {
     'the status': reply.problem ?? reply.code,
-    'the answer': own,
-    'its cookies': cookieForm(reply),
-    'what the pod is asked': came,
+    'the answer': stableHeaders,
+    'its cookies': listCookiesWithoutValues(reply),
+    'what the pod is asked': receivedRequest,
     'the headers that the pod gets': headers,
     ...(keepsPod && { 'the pod': reply.headers['x-pod'] }),
   };
 };
 
-const MOST = 400;
+const MAX_PROBE_ATTEMPTS = 400;
 
-/** Users on stable are meant, as long as there are any: each question is asked until stable answers it, or nobody does. */
-const askStable = async (door: Door, question: Question, canary: number): Promise<Reply> => {
-  for (let tries = 1; ; tries += 1) {
-    const agent = connectionTo(door, false);
-    const reply = await ask(door, agent, question);
+/**
+ * The probes test stable's users while there are any. Each probe is repeated until the response is not the canary's, or
+ * the attempts run out.
+ */
+const probeStable = async (address: Door, probe: Question, canaryWeight: number): Promise<Reply> => {
+  for (let attempt = 1; ; attempt += 1) {
+    const agent = connectionTo(address, false);
+    const reply = await ask(address, agent, probe);
     agent.destroy();
-    if (canary === 1 || tries === MOST || reply.headers['x-service'] !== 'checkout-canary') return reply;
+    if (canaryWeight === 1 || attempt === MAX_PROBE_ATTEMPTS || reply.headers['x-service'] !== 'checkout-canary')
+      return reply;
   }
 };
 
-const withCookie = (question: Question, cookie: string | undefined): Question =>
-  cookie ? { ...question, headers: { ...question.headers, cookie } } : question;
+const withCookie = (probe: Question, cookie: string | undefined): Question =>
+  cookie ? { ...probe, headers: { ...probe.headers, cookie } } : probe;
 
-/** A user who has to keep a pod comes with the cookies of the first answer, and is asked several times. */
+/** Sends all of a case's probe requests. A user who must stay on one pod sends the cookies of the first response. */
 export const notice = async (
-  door: Door,
+  address: Door,
   { questions, keepsPod = false }: ProxyCase,
-  canary: number,
-  first: Noticed | null,
+  canaryWeight: number,
+  baseline: Noticed | null,
 ): Promise<Noticed> => {
-  const sights: Sight[] = [];
+  const observations: Observation[] = [];
   const cookies: string[] = [];
-  for (const [index, question] of questions.entries()) {
-    const cookie = first?.cookies[index] ?? (keepsPod ? cookieOf(await askStable(door, question, canary)) : '');
-    const reply = await askStable(door, withCookie(question, cookie), canary);
+  for (const [index, probe] of questions.entries()) {
+    const cookie =
+      baseline?.cookies[index] ?? (keepsPod ? buildCookieHeader(await probeStable(address, probe, canaryWeight)) : '');
+    const reply = await probeStable(address, withCookie(probe, cookie), canaryWeight);
     cookies.push(cookie);
-    sights.push(sightOf(reply, keepsPod && canary < 1));
+    observations.push(toObservation(reply, keepsPod && canaryWeight < 1));
   }
-  return { sights, cookies };
+  return { sights: observations, cookies };
 };
 
-const shortened = (value: unknown): string => {
+const formatTruncatedJson = (value: unknown): string => {
   const text = JSON.stringify(value) ?? 'nothing';
   return text.length > 160 ? `${text.slice(0, 159)}…` : text;
 };
 
-/** Of an object, only what is another. */
-const apart = (before: unknown, now: unknown): string => {
-  const [a, b] = [fieldsOf(before), fieldsOf(now)];
+/** Describes the difference between two values. For objects, it lists only the keys that changed. */
+const describeChangedValues = (before: unknown, current: unknown): string => {
+  const [a, b] = [fieldsOf(before), fieldsOf(current)];
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])].filter(
     (name) => !isDeepStrictEqual(a[name], b[name]),
   );
-  if (names.length === 0) return `${shortened(now)} in place of ${shortened(before)}`;
-  return names.map((name) => `${name} ${shortened(b[name])} in place of ${shortened(a[name])}`).join(', ');
+  if (names.length === 0) return `${formatTruncatedJson(current)} in place of ${formatTruncatedJson(before)}`;
+  return names
+    .map((name) => `${name} ${formatTruncatedJson(b[name])} in place of ${formatTruncatedJson(a[name])}`)
+    .join(', ');
 };
 
-export const differences = (first: Noticed, now: Noticed): readonly string[] =>
-  now.sights.flatMap((sight, index) => {
-    const before = first.sights[index] ?? {};
-    const changed = Object.keys(sight).filter((name) => !isDeepStrictEqual(sight[name], before[name]));
-    // Where there is no answer of the shop's, the rest says nothing.
-    const [told = ''] = changed;
-    return changed.length === 0 ? [] : [`${told}: ${apart(before[told], sight[told])}`];
+export const differences = (baseline: Noticed, current: Noticed): readonly string[] =>
+  current.sights.flatMap((observation, index) => {
+    const before = baseline.sights[index] ?? {};
+    const changed = Object.keys(observation).filter((name) => !isDeepStrictEqual(observation[name], before[name]));
+    // Only the first difference is reported. If the status changed, the others mean nothing.
+    const [firstChanged = ''] = changed;
+    return changed.length === 0
+      ? []
+      : [`${firstChanged}: ${describeChangedValues(before[firstChanged], observation[firstChanged])}`];
   });

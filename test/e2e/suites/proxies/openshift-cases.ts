@@ -3,7 +3,7 @@ import { HOST, type ProxyCase } from './case.ts';
 import { renderOpenShift } from './openshift.ts';
 import type { KeyPair } from './pods.ts';
 
-const REF: Placed['ref'] = {
+const ROUTE_REF: Placed['ref'] = {
   apiVersion: 'route.openshift.io/v1',
   kind: 'Route',
   plural: 'routes',
@@ -11,22 +11,22 @@ const REF: Placed['ref'] = {
   name: 'checkout',
 };
 
-type Setting = Pick<ProxyCase, 'name'> &
+type OpenShiftCaseOptions = Pick<ProxyCase, 'name'> &
   Partial<ProxyCase> & {
     readonly annotations?: Readonly<Record<string, string>>;
     readonly spec?: object;
     readonly tls?: { readonly termination: 'edge' | 'reencrypt' | 'passthrough' };
-    /** The Route has the CA of the pods' certificates; otherwise only the router has it. */
+    /** True if the Route has the CA of the pods' certificates. Otherwise only the router has it. */
     readonly hasCa?: boolean;
   };
 
-const PREFIX = 'haproxy.router.openshift.io';
-const NO_COOKIES = { [`${PREFIX}/disable_cookies`]: 'true' };
+const ANNOTATION_PREFIX = 'haproxy.router.openshift.io';
+const NO_COOKIES = { [`${ANNOTATION_PREFIX}/disable_cookies`]: 'true' };
 
-const SETTINGS: readonly Setting[] = [
+const CASE_OPTIONS: readonly OpenShiftCaseOptions[] = [
   {
     name: 'a Route with rewrite-target',
-    annotations: { ...NO_COOKIES, [`${PREFIX}/rewrite-target`]: '/v2' },
+    annotations: { ...NO_COOKIES, [`${ANNOTATION_PREFIX}/rewrite-target`]: '/v2' },
     spec: { path: '/pay' },
     questions: [{ path: '/pay/a%20b?c=d%2Fe' }, { path: '/pay', bytes: 3_000_000 }],
     path: '/pay',
@@ -43,7 +43,11 @@ const SETTINGS: readonly Setting[] = [
     others: { legacy: 1 / 3 },
   },
   { name: 'cookies', keepsPod: true, path: '/' },
-  { name: 'balance: leastconn', annotations: { ...NO_COOKIES, [`${PREFIX}/balance`]: 'leastconn' }, path: '/' },
+  {
+    name: 'balance: leastconn',
+    annotations: { ...NO_COOKIES, [`${ANNOTATION_PREFIX}/balance`]: 'leastconn' },
+    path: '/',
+  },
   { name: 'edge', tls: { termination: 'edge' } },
   {
     name: 'reencrypt with a destinationCACertificate',
@@ -62,29 +66,41 @@ const SETTINGS: readonly Setting[] = [
   },
 ];
 
-const placed = ({ annotations = {}, spec = {}, tls, hasCa = false }: Setting, ca: string): Placed => {
-  const { apiVersion, kind, name, namespace } = REF;
+const buildRouteEntry = (
+  { annotations = {}, spec = {}, tls, hasCa = false }: OpenShiftCaseOptions,
+  ca: string,
+): Placed => {
+  const { apiVersion, kind, name, namespace } = ROUTE_REF;
   const metadata = { name, namespace, annotations, uid: 'uid-route', generation: 1, resourceVersion: '1' };
   const to = { kind: 'Service', name: 'checkout', weight: 100 };
   const status = { ingress: [{ routerName: 'default', conditions: [{ type: 'Admitted', status: 'True' }] }] };
   const security = tls && { tls: { ...tls, ...(hasCa && { destinationCACertificate: ca }) } };
-  return { ref: REF, object: { apiVersion, kind, metadata, spec: { host: HOST, to, ...spec, ...security }, status } };
+  return {
+    ref: ROUTE_REF,
+    object: { apiVersion, kind, metadata, spec: { host: HOST, to, ...spec, ...security }, status },
+  };
 };
 
-/** `own`: what the router's users see; `podKeys`: of the pods, whose certificate names stable's Service. */
-export const openshiftCases = (own: KeyPair, podKeys: KeyPair): readonly ProxyCase[] =>
-  SETTINGS.map((setting) => ({
+/**
+ * `routerKeys` is the certificate that the router shows to users. `podKeys` is the pods' certificate, which names
+ * stable's Service.
+ */
+export const openshiftCases = (routerKeys: KeyPair, podKeys: KeyPair): readonly ProxyCase[] =>
+  CASE_OPTIONS.map((options) => ({
     program: 'haproxy',
     router: 'openshift',
-    route: REF,
-    objects: [placed(setting, podKeys.cert)],
+    route: ROUTE_REF,
+    objects: [buildRouteEntry(options, podKeys.cert)],
     render: ([object], pods, port, folder) => {
       if (object === undefined) throw new Error('there is no Route');
-      return renderOpenShift(object, pods, port, folder, { certificate: own.cert + own.key, defaultCa: podKeys.cert });
+      return renderOpenShift(object, pods, port, folder, {
+        certificate: routerKeys.cert + routerKeys.key,
+        defaultCa: podKeys.cert,
+      });
     },
     questions: [{ path: '/' }],
-    isTls: setting.tls !== undefined,
-    ...(['reencrypt', 'passthrough'].includes(setting.tls?.termination ?? '') && { keys: podKeys }),
-    ...setting,
-    name: `openshift: ${setting.name}`,
+    isTls: options.tls !== undefined,
+    ...(['reencrypt', 'passthrough'].includes(options.tls?.termination ?? '') && { keys: podKeys }),
+    ...options,
+    name: `openshift: ${options.name}`,
   }));

@@ -1,8 +1,8 @@
-// A Route as the configuration that OpenShift's router gives to HAProxy.
+// Renders a Route as the HAProxy configuration that OpenShift's router would generate.
 //
-// After https://github.com/openshift/router at 4b401a8: images/router/haproxy/conf/haproxy-config.template (the backend, and
-// one server for each pod) and pkg/router/template/router.go (the weight of each). The router ends TLS in a frontend of its
-// own behind a socket; here the public one does.
+// It follows https://github.com/openshift/router at 4b401a8: images/router/haproxy/conf/haproxy-config.template for the
+// backend and its server for each pod, and pkg/router/template/router.go for the weights. The real router terminates
+// TLS in a separate frontend behind a socket. Here the public frontend does.
 
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
@@ -11,17 +11,17 @@ import type { Placed } from '../../../conformance/world.ts';
 import { type Fields, fieldsOf, listAt, textOf } from '../../harness/json.ts';
 import type { Pod, Pods } from './pods.ts';
 
-/** What the router is given beside the Route. */
+/** The certificates that the router has in addition to the Route. */
 export interface RouterFiles {
-  /** Its own certificate with the key: what its users see. */
+  /** The certificate that the router shows to users, with its key. */
   readonly certificate: string;
-  /** The CA that it takes the pods' certificates for where a Route names none; their name is checked then. */
+  /** The CA for the pods' certificates if the Route names none. The router then also verifies their host name. */
   readonly defaultCa: string | null;
 }
 
 type Route = Placed['object'];
 
-const HAPROXY = 'haproxy.router.openshift.io';
+const ANNOTATION_PREFIX = 'haproxy.router.openshift.io';
 
 interface Backend {
   readonly service: string;
@@ -29,19 +29,26 @@ interface Backend {
   readonly pods: readonly Pod[];
 }
 
-const backendsOf = (spec: Fields, pods: Pods): readonly Backend[] =>
+const listRouteBackends = (spec: Fields, pods: Pods): readonly Backend[] =>
   [spec['to'], ...listAt(spec['alternateBackends'])].map(fieldsOf).map(({ name, weight }) => {
     const service = textOf(name) ?? '';
     return { service, weight: Number(weight ?? 1), pods: pods.of(service) };
   });
 
-/** Of each pod: 1 where one Service has all, else in proportion, with 256 for the heaviest and never less than 1. */
-const podWeights = (backends: readonly Backend[]): ReadonlyMap<string, number> => {
-  const filled = backends.filter(({ pods }) => pods.length > 0);
-  const active = filled.filter(({ weight }) => weight > 0);
-  if (active.length === 1) return new Map(filled.map(({ service, weight }) => [service, Math.min(weight, 1)]));
-  const shares = filled.map(({ service, weight, pods }) => ({ service, share: Math.fround(weight / pods.length) }));
-  // With the router's precision: 255 and 256 differ by it.
+/**
+ * Returns the weight of each Service's pods. It is 1 if a single Service has all traffic. Otherwise the weights are
+ * proportional, with 256 for the heaviest, and at least 1 for a Service that has any weight.
+ */
+const computePodWeights = (backends: readonly Backend[]): ReadonlyMap<string, number> => {
+  const backendsWithPods = backends.filter(({ pods }) => pods.length > 0);
+  const active = backendsWithPods.filter(({ weight }) => weight > 0);
+  if (active.length === 1)
+    return new Map(backendsWithPods.map(({ service, weight }) => [service, Math.min(weight, 1)]));
+  const shares = backendsWithPods.map(({ service, weight, pods }) => ({
+    service,
+    share: Math.fround(weight / pods.length),
+  }));
+  // Uses the router's 32-bit precision, which decides between 255 and 256.
   const scale = Math.fround(256 / Math.max(...shares.map(({ share }) => share)));
   return new Map(
     shares.map(({ service, share }) => {
@@ -51,28 +58,36 @@ const podWeights = (backends: readonly Backend[]): ReadonlyMap<string, number> =
   );
 };
 
-const md5 = (text: string): string => createHash('md5').update(text).digest('hex');
+const computeMd5 = (text: string): string => createHash('md5').update(text).digest('hex');
 
-/** Without a CA of its own, a Route that encrypts again is held to the name of each Service. */
-const encrypting = (tls: Fields, service: string, namespace: string, folder: string, defaultCa: string | null) => {
+/**
+ * If a `reencrypt` Route has no CA of its own, the router verifies the pod's certificate against each Service's name.
+ */
+const renderReencryptOptions = (
+  tls: Fields,
+  service: string,
+  namespace: string,
+  folder: string,
+  defaultCa: string | null,
+) => {
   if (tls['termination'] !== 'reencrypt') return '';
-  const own = textOf(tls['destinationCACertificate']);
-  const ca = own ?? defaultCa;
+  const routeCa = textOf(tls['destinationCACertificate']);
+  const ca = routeCa ?? defaultCa;
   if (ca === null) return 'ssl alpn h2,http/1.1 verify none';
-  const file = join(folder, own === null ? 'default-ca.pem' : 'route-ca.pem');
+  const file = join(folder, routeCa === null ? 'default-ca.pem' : 'route-ca.pem');
   fs.writeFileSync(file, ca);
-  const name = own === null ? `verifyhost ${service}.${namespace}.svc ` : '';
+  const name = routeCa === null ? `verifyhost ${service}.${namespace}.svc ` : '';
   return `ssl alpn h2,http/1.1 ${name}verify required ca-file ${file}`;
 };
 
-const rewriting = (path: string, target: string | undefined): readonly string[] => {
+const renderPathRewrite = (path: string, target: string | undefined): readonly string[] => {
   if (target === undefined) return [];
   return target === '/'
     ? [`http-request replace-path '^${path}/?(.*)$' '/\\1'`]
     : [`http-request replace-path '^${path}(.*)$' '${target}\\1'`];
 };
 
-const FORWARDED = [
+const FORWARDED_HEADER_LINES = [
   'option forwardfor',
   'http-request add-header X-Forwarded-Host %[req.hdr(host)]',
   'http-request add-header X-Forwarded-Port %[dst_port]',
@@ -81,46 +96,46 @@ const FORWARDED = [
   'http-request add-header Forwarded for=%[src];host=%[req.hdr(host)];proto=%[req.hdr(X-Forwarded-Proto)]',
 ];
 
-/** What only HTTP has. */
-const httpLines = (route: Route, spec: Fields, tls: Fields): readonly string[] => {
+/** Renders the backend directives that apply only in HTTP mode. */
+const renderHttpDirectives = (route: Route, spec: Fields, tls: Fields): readonly string[] => {
   const annotations = route.metadata.annotations ?? {};
-  const name = md5(` ${route.metadata.namespace}:${route.metadata.name}`);
+  const name = computeMd5(` ${route.metadata.namespace}:${route.metadata.name}`);
   const secure = tls['termination'] === undefined ? '' : ' secure attr SameSite=None';
-  const isSticky = !['true', 'TRUE'].includes(annotations[`${HAPROXY}/disable_cookies`] ?? '');
+  const isSticky = !['true', 'TRUE'].includes(annotations[`${ANNOTATION_PREFIX}/disable_cookies`] ?? '');
   return [
     'option redispatch',
-    ...FORWARDED,
-    ...rewriting(textOf(spec['path']) ?? '', annotations[`${HAPROXY}/rewrite-target`]),
+    ...FORWARDED_HEADER_LINES,
+    ...renderPathRewrite(textOf(spec['path']) ?? '', annotations[`${ANNOTATION_PREFIX}/rewrite-target`]),
     ...(isSticky ? [`cookie ${name} insert indirect nocache httponly${secure}`] : []),
   ];
 };
 
-const backend = (route: Route, pods: Pods, folder: string, defaultCa: string | null): string => {
+const renderBackendSection = (route: Route, pods: Pods, folder: string, defaultCa: string | null): string => {
   const spec = fieldsOf(route['spec']);
   const tls = fieldsOf(spec['tls']);
   const isPassthrough = tls['termination'] === 'passthrough';
-  const backends = backendsOf(spec, pods);
+  const backends = listRouteBackends(spec, pods);
   const active = backends.filter(({ weight }) => weight > 0);
-  const weights = podWeights(backends);
-  const chosen = active.length > 1 ? 'roundrobin' : isPassthrough ? 'source' : 'random';
-  const checked = active.flatMap((one) => one.pods).length > 1 ? 'check inter 5000ms' : '';
-  const servers = backends.flatMap(({ service, pods: own }) => {
+  const weights = computePodWeights(backends);
+  const defaultBalance = active.length > 1 ? 'roundrobin' : isPassthrough ? 'source' : 'random';
+  const healthCheck = active.flatMap((activeBackend) => activeBackend.pods).length > 1 ? 'check inter 5000ms' : '';
+  const servers = backends.flatMap(({ service, pods: servicePods }) => {
     const weight = weights.get(service) ?? 0;
-    // A cookie may still lead to a pod of weight 0; passthrough has none.
+    // A cookie can still route to a pod with weight 0. Passthrough has no cookies, so it omits those pods.
     if (isPassthrough && weight === 0) return [];
-    const security = encrypting(tls, service, route.metadata.namespace ?? '', folder, defaultCa);
-    return own.map(({ name, port }) => {
+    const security = renderReencryptOptions(tls, service, route.metadata.namespace ?? '', folder, defaultCa);
+    return servicePods.map(({ name, port }) => {
       const id = `pod:${name}:${service}:http:127.0.0.1:${port}`;
-      const cookie = isPassthrough ? '' : `cookie ${md5(id)}`;
-      return `server ${id} 127.0.0.1:${port} ${cookie} weight ${weight} ${security} ${checked}`;
+      const cookie = isPassthrough ? '' : `cookie ${computeMd5(id)}`;
+      return `server ${id} 127.0.0.1:${port} ${cookie} weight ${weight} ${security} ${healthCheck}`;
     });
   });
   return [
     'backend route',
     `mode ${isPassthrough ? 'tcp' : 'http'}`,
-    `balance ${route.metadata.annotations?.[`${HAPROXY}/balance`] ?? chosen}`,
+    `balance ${route.metadata.annotations?.[`${ANNOTATION_PREFIX}/balance`] ?? defaultBalance}`,
     'timeout check 5000ms',
-    ...(isPassthrough ? ['hash-type consistent'] : httpLines(route, spec, tls)),
+    ...(isPassthrough ? ['hash-type consistent'] : renderHttpDirectives(route, spec, tls)),
     ...servers,
   ].join('\n  ');
 };
@@ -136,8 +151,9 @@ export const renderOpenShift = (
   const isPassthrough = tls['termination'] === 'passthrough';
   const file = join(folder, 'router.pem');
   fs.writeFileSync(file, certificate);
-  // The template says no-alpn, which HAProxy has since 2.8: before, it offers no protocol by itself.
-  const ending = isPassthrough || tls['termination'] === undefined ? '' : ` ssl crt ${file}`;
+  // The router's template sets `no-alpn`, which HAProxy has had since 2.8. Older versions offer no ALPN protocol by
+  // default.
+  const tlsOptions = isPassthrough || tls['termination'] === undefined ? '' : ` ssl crt ${file}`;
   return `
 global
   no strict-limits
@@ -155,9 +171,9 @@ defaults
   timeout http-keep-alive 300s
   timeout tunnel 1h
 frontend public
-  bind 127.0.0.1:${port}${ending}
+  bind 127.0.0.1:${port}${tlsOptions}
   mode ${isPassthrough ? 'tcp' : 'http'}
   default_backend route
-${backend(route, pods, folder, defaultCa)}
+${renderBackendSection(route, pods, folder, defaultCa)}
 `;
 };

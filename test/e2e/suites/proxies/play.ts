@@ -8,78 +8,85 @@ import { type Answered, type Door, startUsers, type Users } from './users.ts';
 
 export interface Step {
   readonly what: string;
-  /** 0 to 1. */
+  /** The canary's weight, from 0 to 1. */
   readonly canary: number;
   readonly answers: readonly Answered[];
 }
 
 export interface Played {
   readonly findings: Release['findings'];
-  /** In words, what users saw that was not so before. */
+  /** Descriptions of the changes that users saw, compared with the first stage. */
   readonly changes: readonly string[];
   readonly steps: readonly Step[];
   readonly all: readonly Answered[];
 }
 
-const PODS = { checkout: 3, 'checkout-canary': 1, search: 1, legacy: 1 } as const;
+const POD_COUNTS = { checkout: 3, 'checkout-canary': 1, search: 1, legacy: 1 } as const;
 
-/** Requests of the steady users that begin after the proxy has taken the weight in. */
-const sample = async (users: Users, requests: number): Promise<readonly Answered[]> => {
+/** Collects the responses to steady requests that start after the proxy has loaded the weight. */
+const collectResponseSample = async (users: Users, requests: number): Promise<readonly Answered[]> => {
   const from = performance.now();
-  const inside = (): readonly Answered[] => users.answers.filter(({ sentAt }) => sentAt >= from);
-  for (const deadline = Date.now() + 60_000; inside().length < requests; await sleep(20))
+  const listNewResponses = (): readonly Answered[] => users.answers.filter(({ sentAt }) => sentAt >= from);
+  for (const deadline = Date.now() + 60_000; listNewResponses().length < requests; await sleep(20))
     if (Date.now() > deadline) break;
-  return inside();
+  return listNewResponses();
 };
 
-interface Scene {
+interface ProxyScene {
+  /** The proxy case that is being run. */
   readonly one: ProxyCase;
   readonly pods: Pods;
   readonly proxy: Plane;
   readonly door: Door;
 }
 
-/** Plays one stage, and says what the proxy makes of it. */
-const load = ({ one, pods, proxy, door }: Scene, { objects }: Stage): Promise<string | null> =>
-  proxy.load(one.render(objects, pods, door.port, proxy.folder));
+/** Loads one stage's configuration into the proxy. Returns the proxy's error, or null if it was accepted. */
+const loadStageConfig = (
+  { one: proxyCase, pods, proxy, door }: ProxyScene,
+  { objects }: Stage,
+): Promise<string | null> => proxy.load(proxyCase.render(objects, pods, door.port, proxy.folder));
 
-const playStages = async (
-  scene: Scene,
+const runReleaseStages = async (
+  scene: ProxyScene,
   stages: readonly Stage[],
   requests: number,
 ): Promise<Omit<Played, 'findings'>> => {
-  const { one, door } = scene;
+  const { one: proxyCase, door } = scene;
   const steps: Step[] = [];
   const changes: string[] = [];
-  let first: Noticed | null = null;
+  let baseline: Noticed | null = null;
   let users: Users | null = null;
   for (const stage of stages) {
-    const refused = await load(scene, stage);
-    if (refused !== null) changes.push(`${stage.what}: ${one.program} refuses the configuration: ${refused}`);
-    users ??= one.path === undefined ? null : startUsers(door, one.path);
-    const seen: Noticed = await notice(door, one, stage.canary, first);
-    first ??= seen;
-    changes.push(...differences(first, seen).map((text) => `${stage.what}: ${text}`));
+    const configError = await loadStageConfig(scene, stage);
+    if (configError !== null)
+      changes.push(`${stage.what}: ${proxyCase.program} refuses the configuration: ${configError}`);
+    users ??= proxyCase.path === undefined ? null : startUsers(door, proxyCase.path);
+    const probeResults: Noticed = await notice(door, proxyCase, stage.canary, baseline);
+    baseline ??= probeResults;
+    changes.push(...differences(baseline, probeResults).map((text) => `${stage.what}: ${text}`));
     const isSplit = stage.canary > 0 && stage.canary < 1;
     if (users !== null)
       steps.push({
         what: stage.what,
         canary: stage.canary,
-        answers: await sample(users, isSplit ? requests : requests / 5),
+        answers: await collectResponseSample(users, isSplit ? requests : requests / 5),
       });
   }
   await users?.end();
   return { changes, steps, all: users?.answers ?? [] };
 };
 
-/** `requests`: how many are counted at each weight that splits; fewer where one version has all. */
-export const play = async (one: ProxyCase, requests: number): Promise<Played> => {
-  const { findings, stages } = releaseOf(one.router, one.route, one.objects);
-  const pods = await startPods(PODS, one.keys);
-  const proxy = startPlane(one.program);
-  const door = { port: await freePort(), host: HOST, isTls: one.isTls ?? false };
+/**
+ * `requests` is the number of requests to count at each weight that splits traffic. A fifth as many are counted when
+ * one version has all of it.
+ */
+export const play = async (proxyCase: ProxyCase, requests: number): Promise<Played> => {
+  const { findings, stages } = releaseOf(proxyCase.router, proxyCase.route, proxyCase.objects);
+  const pods = await startPods(POD_COUNTS, proxyCase.keys);
+  const proxy = startPlane(proxyCase.program);
+  const address = { port: await freePort(), host: HOST, isTls: proxyCase.isTls ?? false };
   try {
-    return { findings, ...(await playStages({ one, pods, proxy, door }, stages, requests)) };
+    return { findings, ...(await runReleaseStages({ one: proxyCase, pods, proxy, door: address }, stages, requests)) };
   } finally {
     await proxy.stop();
     pods.end();

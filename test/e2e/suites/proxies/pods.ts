@@ -4,14 +4,14 @@ import https from 'node:https';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 
-/** What a Service leads to. */
+/** A local HTTP server that acts as one pod of a Service. */
 export interface Pod {
   readonly name: string;
   readonly service: string;
   readonly port: number;
 }
 
-/** The pods' own certificate: which CA has to know it, and for which name, is the router's business. */
+/** A TLS key and certificate. The router's configuration decides which CA and host name it verifies. */
 export interface KeyPair {
   readonly key: string;
   readonly cert: string;
@@ -23,13 +23,13 @@ export interface Pods {
   end(): void;
 }
 
-const nameOf = ({ socket }: http.IncomingMessage): string => {
+const getTlsServerName = ({ socket }: http.IncomingMessage): string => {
   const { servername } = socket as Partial<TLSSocket>;
   return servername ? servername : '';
 };
 
-/** Tells what came, so that whoever asked sees what the router made of it. */
-const answer =
+/** Echoes the request in the response, so that the client sees how the router changed it. */
+const createEchoHandler =
   (service: string, pod: string) =>
   (request: http.IncomingMessage, response: http.ServerResponse): void => {
     let bytes = 0;
@@ -38,7 +38,7 @@ const answer =
     });
     request.on('end', () => {
       const { method, url, headers } = request;
-      const body = JSON.stringify({ method, url, headers, bytes, tlsName: nameOf(request) });
+      const body = JSON.stringify({ method, url, headers, bytes, tlsName: getTlsServerName(request) });
       response.writeHead(200, {
         'content-type': 'application/json',
         'content-length': Buffer.byteLength(body),
@@ -50,14 +50,16 @@ const answer =
     });
   };
 
-const serverOf = (service: string, pod: string, keys: KeyPair | undefined): Server => {
+const createEchoServer = (service: string, pod: string, keys: KeyPair | undefined): Server => {
   const server =
-    keys === undefined ? http.createServer(answer(service, pod)) : https.createServer(keys, answer(service, pod));
-  server.keepAliveTimeout = 120_000; // Longer than any proxy's: none may find a connection closed under a request.
+    keys === undefined
+      ? http.createServer(createEchoHandler(service, pod))
+      : https.createServer(keys, createEchoHandler(service, pod));
+  server.keepAliveTimeout = 120_000; // This timeout is longer than any proxy's, so that no connection closes during a request.
   return server;
 };
 
-/** A port that nobody has now. */
+/** Returns a port that is not in use at the moment. */
 export const freePort = async (): Promise<number> => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -67,18 +69,18 @@ export const freePort = async (): Promise<number> => {
   return port;
 };
 
-/** `counts`: how many pods each Service has. */
+/** `counts` is the number of pods for each Service. */
 export const startPods = async (counts: Readonly<Record<string, number>>, keys?: KeyPair): Promise<Pods> => {
   const names = Object.entries(counts).flatMap(([service, count]) =>
     Array.from({ length: count }, (_, index) => ({ service, name: `${service}-${index}` })),
   );
-  const servers = names.map(({ service, name }) => serverOf(service, name, keys).listen(0, '127.0.0.1'));
+  const servers = names.map(({ service, name }) => createEchoServer(service, name, keys).listen(0, '127.0.0.1'));
   await Promise.all(servers.map((server) => once(server, 'listening')));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  const all = names.map((pod, index) => ({ ...pod, port: ports[index] ?? 0 }));
+  const pods = names.map((pod, index) => ({ ...pod, port: ports[index] ?? 0 }));
   return {
-    all,
-    of: (service) => all.filter((pod) => pod.service === service),
+    all: pods,
+    of: (service) => pods.filter((pod) => pod.service === service),
     end: () => {
       for (const server of servers) {
         server.close();

@@ -6,60 +6,66 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BIN } from '../../stack/settings.ts';
 
-/** A proxy in front of the pods, as a controller runs it. */
+/** A proxy process in front of the pods, run the way its controller runs it. */
 export interface Plane {
-  /** Where it keeps what a configuration names. */
+  /** The folder for the files that a configuration refers to. */
   readonly folder: string;
-  /** Takes a configuration in, and resolves when nothing serves by the one before. Text: it was refused, and that one stays. */
+  /**
+   * Loads a configuration, and resolves to null once no process serves with the previous one. If the proxy rejects it,
+   * resolves to the error, and the previous configuration stays.
+   */
   load(configuration: string): Promise<string | null>;
   stop(): Promise<void>;
 }
 
 export type Program = 'nginx' | 'haproxy';
 
-const ROOT = join(BIN, 'proxies');
-const LIBRARIES = ['lib', 'usr/lib'].flatMap((folder) => {
-  const inside = join(ROOT, folder);
-  return fs.existsSync(inside) ? fs.readdirSync(inside).map((name) => join(inside, name)) : [];
+const PROXIES_FOLDER = join(BIN, 'proxies');
+const LIBRARY_FOLDERS = ['lib', 'usr/lib'].flatMap((folder) => {
+  const parent = join(PROXIES_FOLDER, folder);
+  return fs.existsSync(parent) ? fs.readdirSync(parent).map((name) => join(parent, name)) : [];
 });
-const ENVIRONMENT = { ...process.env, LD_LIBRARY_PATH: LIBRARIES.join(':') };
+const ENVIRONMENT = { ...process.env, LD_LIBRARY_PATH: LIBRARY_FOLDERS.join(':') };
 
-const pathOf = (program: Program): string => {
-  const path = join(ROOT, 'usr/sbin', program);
+const getProxyBinaryPath = (program: Program): string => {
+  const path = join(PROXIES_FOLDER, 'usr/sbin', program);
   if (!fs.existsSync(path)) throw new Error(`${path} is missing: run test/e2e/stack/build.sh proxies`);
   return path;
 };
 
-/** `nginx 1.22.1`. */
+/** Returns the proxy's name and version, such as `nginx 1.22.1`. */
 export const versionOf = (program: Program): string => {
-  const { stdout, stderr } = spawnSync(pathOf(program), ['-v'], { env: ENVIRONMENT, encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(getProxyBinaryPath(program), ['-v'], { env: ENVIRONMENT, encoding: 'utf8' });
   return `${program} ${/\d+\.\d+\.\d+/.exec(stdout + stderr)?.[0] ?? '?'}`;
 };
 
-/** What a check of a configuration says; null: it is good. */
-const problemOf = (program: Program, args: readonly string[]): string | null => {
-  const { status, stdout, stderr } = spawnSync(pathOf(program), args, { env: ENVIRONMENT, encoding: 'utf8' });
+/** Runs the proxy's configuration check. Returns its error, or null if the configuration is valid. */
+const findConfigError = (program: Program, args: readonly string[]): string | null => {
+  const { status, stdout, stderr } = spawnSync(getProxyBinaryPath(program), args, {
+    env: ENVIRONMENT,
+    encoding: 'utf8',
+  });
   return status === 0 ? null : `${stdout}${stderr}`.trim().split('\n').slice(0, 2).join(' ');
 };
 
-const until = async (what: string, holds: () => boolean): Promise<void> => {
-  for (const deadline = Date.now() + 60_000; !holds(); await sleep(5))
-    if (Date.now() > deadline) throw new Error(`${what} did not happen within a minute`);
+const pollUntil = async (description: string, condition: () => boolean): Promise<void> => {
+  for (const deadline = Date.now() + 60_000; !condition(); await sleep(5))
+    if (Date.now() > deadline) throw new Error(`${description} did not happen within a minute`);
 };
 
-const hasEnded = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
+const hasProcessExited = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
 
-const end = async (child: ChildProcess | null): Promise<void> => {
-  if (child === null || hasEnded(child)) return;
+const terminateProcess = async (child: ChildProcess | null): Promise<void> => {
+  if (child === null || hasProcessExited(child)) return;
   child.kill('SIGTERM');
   await once(child, 'exit');
 };
 
-const folderOf = (program: Program): string => fs.mkdtempSync(join(tmpdir(), `canary-${program}-`));
+const createProxyTempFolder = (program: Program): string => fs.mkdtempSync(join(tmpdir(), `canary-${program}-`));
 
-const start = (program: Program, args: readonly string[], folder: string): ChildProcess => {
+const spawnProxy = (program: Program, args: readonly string[], folder: string): ChildProcess => {
   const log = fs.openSync(join(folder, 'log'), 'a');
-  const child = spawn(pathOf(program), args, { env: ENVIRONMENT, stdio: ['ignore', log, log] });
+  const child = spawn(getProxyBinaryPath(program), args, { env: ENVIRONMENT, stdio: ['ignore', log, log] });
   fs.closeSync(log);
   const kill = (): boolean => child.kill('SIGTERM');
   process.once('exit', kill);
@@ -67,13 +73,16 @@ const start = (program: Program, args: readonly string[], folder: string): Child
   return child;
 };
 
-/** Its worker processes: after a reload the old ones are there until their last connection has ended. */
-const workersOf = ({ pid }: ChildProcess): readonly string[] =>
+/** Lists nginx's worker processes. After a reload, the old workers remain until their last connection has closed. */
+const listWorkerPids = ({ pid }: ChildProcess): readonly string[] =>
   fs.readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
 
-/** Reloaded by a signal, after a check, as by F5's controller: https://github.com/nginx/kubernetes-ingress at 0eb3072, internal/nginx/manager.go */
+/**
+ * Checks each configuration and then reloads nginx with a signal, as F5's controller does:
+ * https://github.com/nginx/kubernetes-ingress at 0eb3072, internal/nginx/manager.go
+ */
 const startNginx = (): Plane => {
-  const folder = folderOf('nginx');
+  const folder = createProxyTempFolder('nginx');
   const file = join(folder, 'nginx.conf');
   let master: ChildProcess | null = null;
   return {
@@ -81,33 +90,36 @@ const startNginx = (): Plane => {
     load: async (configuration) => {
       fs.writeFileSync(file, configuration);
       const args = ['-p', folder, '-c', file];
-      const problem = problemOf('nginx', ['-t', '-q', ...args]);
+      const problem = findConfigError('nginx', ['-t', '-q', ...args]);
       if (problem !== null) return problem;
       if (master === null) {
-        const started = start('nginx', args, folder);
+        const started = spawnProxy('nginx', args, folder);
         master = started;
-        await until('the start of nginx', () => workersOf(started).length > 0);
+        await pollUntil('the start of nginx', () => listWorkerPids(started).length > 0);
         return null;
       }
       const running = master;
-      const before = workersOf(running);
+      const oldPids = listWorkerPids(running);
       running.kill('SIGHUP');
-      await until('a reload of nginx', () => {
-        const now = workersOf(running);
-        return now.length > 0 && !now.some((pid) => before.includes(pid));
+      await pollUntil('a reload of nginx', () => {
+        const currentPids = listWorkerPids(running);
+        return currentPids.length > 0 && !currentPids.some((pid) => oldPids.includes(pid));
       });
       return null;
     },
     stop: async () => {
-      await end(master);
+      await terminateProcess(master);
       fs.rmSync(folder, { recursive: true });
     },
   };
 };
 
-/** A new process takes the sockets over, and the old one ends: https://github.com/openshift/router at 4b401a8, images/router/haproxy/reload-haproxy */
+/**
+ * On a reload, a new HAProxy process takes over the sockets and the old one exits: https://github.com/openshift/router
+ * at 4b401a8, images/router/haproxy/reload-haproxy
+ */
 const startHaproxy = (): Plane => {
-  const folder = folderOf('haproxy');
+  const folder = createProxyTempFolder('haproxy');
   const file = join(folder, 'haproxy.config');
   const socket = join(folder, 'haproxy.sock');
   let running: ChildProcess | null = null;
@@ -115,16 +127,20 @@ const startHaproxy = (): Plane => {
     folder,
     load: async (configuration) => {
       fs.writeFileSync(file, configuration);
-      const old = running;
-      const over = old === null ? [] : ['-x', socket, '-sf', `${old.pid}`];
-      const next = start('haproxy', ['-db', '-f', file, ...over], folder);
-      await until('a start of haproxy', () => hasEnded(next) || (old === null ? fs.existsSync(socket) : hasEnded(old)));
-      if (hasEnded(next)) return problemOf('haproxy', ['-c', '-f', file]) ?? 'it ended';
-      running = next;
+      const oldProcess = running;
+      const takeoverArgs = oldProcess === null ? [] : ['-x', socket, '-sf', `${oldProcess.pid}`];
+      const newProcess = spawnProxy('haproxy', ['-db', '-f', file, ...takeoverArgs], folder);
+      await pollUntil(
+        'a start of haproxy',
+        () =>
+          hasProcessExited(newProcess) || (oldProcess === null ? fs.existsSync(socket) : hasProcessExited(oldProcess)),
+      );
+      if (hasProcessExited(newProcess)) return findConfigError('haproxy', ['-c', '-f', file]) ?? 'it ended';
+      running = newProcess;
       return null;
     },
     stop: async () => {
-      await end(running);
+      await terminateProcess(running);
       fs.rmSync(folder, { recursive: true });
     },
   };
@@ -132,7 +148,7 @@ const startHaproxy = (): Plane => {
 
 export const startPlane = (program: Program): Plane => (program === 'nginx' ? startNginx() : startHaproxy());
 
-/** A certificate that is its own CA, for one name. */
+/** Creates a self-signed certificate for one host name. */
 export const certificateFor = (name: string): { readonly key: string; readonly cert: string } => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-keys-'));
   const [key, cert] = [join(folder, 'key'), join(folder, 'cert')];

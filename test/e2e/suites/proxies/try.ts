@@ -1,6 +1,6 @@
-// The suite by itself, without a stack. Once before: test/e2e/stack/build.sh proxies
+// Runs the `proxies` suite without a stack. First run `test/e2e/stack/build.sh proxies` once.
 //
-//   node test/e2e/suites/proxies/try.ts [--full] [--only PART_OF_A_NAME]
+// Usage: node test/e2e/suites/proxies/try.ts [--full] [--only PART_OF_A_NAME]
 
 import { parseArgs } from 'node:util';
 import { createLedger } from '../../harness/claims.ts';
@@ -9,7 +9,7 @@ import { runProxies } from './index.ts';
 const { values } = parseArgs({
   options: { full: { type: 'boolean', default: false }, only: { type: 'string', multiple: true, default: [] } },
 });
-const ledger = createLedger(console.log);
-await runProxies({ claims: ledger.of('proxies'), ...values });
-console.log(`${ledger.passed()} passed, ${ledger.failed()} failed`);
-process.exit(ledger.failed() === 0 ? 0 : 1);
+const recorder = createLedger(console.log);
+await runProxies({ claims: recorder.of('proxies'), ...values });
+console.log(`${recorder.passed()} passed, ${recorder.failed()} failed`);
+process.exit(recorder.failed() === 0 ? 0 : 1);

@@ -2,23 +2,23 @@ import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Where the users find the shop. */
+/** The address at which clients reach the proxy. */
 export interface Door {
   readonly port: number;
   readonly host: string;
-  /** By TLS: whose certificate it is does not matter here. */
+  /** True if clients connect with TLS. They do not verify the certificate. */
   readonly isTls: boolean;
 }
 
 export interface Question {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Bytes that are sent along. */
+  /** The size of the request body, in bytes. */
   readonly bytes?: number;
 }
 
 export interface Reply {
-  /** 0: there was none. */
+  /** The HTTP status, or 0 if there was no complete response. */
   readonly code: number;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: string;
@@ -27,32 +27,38 @@ export interface Reply {
 
 export type Connection = http.Agent;
 
-export const connectionTo = ({ isTls }: Door, isKept: boolean): Connection =>
-  isTls ? new https.Agent({ keepAlive: isKept, maxSockets: 1 }) : new http.Agent({ keepAlive: isKept, maxSockets: 1 });
+export const connectionTo = ({ isTls }: Door, isKeepAlive: boolean): Connection =>
+  isTls
+    ? new https.Agent({ keepAlive: isKeepAlive, maxSockets: 1 })
+    : new http.Agent({ keepAlive: isKeepAlive, maxSockets: 1 });
 
-const isClosed = (problem: string): boolean => ['ECONNRESET', 'EPIPE'].includes(problem);
+const isConnectionClosedError = (problem: string): boolean => ['ECONNRESET', 'EPIPE'].includes(problem);
 
-const once = (door: Door, agent: Connection, { path, headers = {}, bytes = 0 }: Question) =>
+const sendRequestOnce = (address: Door, agent: Connection, { path, headers = {}, bytes = 0 }: Question) =>
   new Promise<Reply & { readonly isReused: boolean }>((resolve) => {
     const options = {
       agent,
       host: '127.0.0.1',
-      port: door.port,
+      port: address.port,
       path,
-      method: 'POST', // A proxy would repeat a GET and hide a loss.
-      headers: { host: door.host, 'content-length': bytes, ...headers },
-      ...(door.isTls && { servername: door.host, rejectUnauthorized: false }),
+      method: 'POST', // A proxy would retry a GET, which would hide a lost request.
+      headers: { host: address.host, 'content-length': bytes, ...headers },
+      ...(address.isTls && { servername: address.host, rejectUnauthorized: false }),
       timeout: 20_000,
     };
-    const request = (door.isTls ? https : http).request(options, (response) => {
+    const request = (address.isTls ? https : http).request(options, (response) => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => {
         body += chunk;
       });
-      const told = { code: response.statusCode ?? 0, headers: response.headers, isReused: request.reusedSocket };
-      response.on('end', () => resolve({ ...told, body }));
-      response.on('error', ({ message }) => resolve({ ...told, code: 0, body, problem: message }));
+      const responseHead = {
+        code: response.statusCode ?? 0,
+        headers: response.headers,
+        isReused: request.reusedSocket,
+      };
+      response.on('end', () => resolve({ ...responseHead, body }));
+      response.on('error', ({ message }) => resolve({ ...responseHead, code: 0, body, problem: message }));
     });
     request.on('timeout', () => request.destroy(new Error('no answer for 20 s')));
     request.on('error', (error: NodeJS.ErrnoException) =>
@@ -61,10 +67,14 @@ const once = (door: Door, agent: Connection, { path, headers = {}, bytes = 0 }: 
     request.end(Buffer.alloc(bytes, 'x'));
   });
 
-/** Asks again where a kept connection was closed under the question, as every client has to: RFC 9112, section 9.3.1. */
-export const ask = async (door: Door, agent: Connection, question: Question): Promise<Reply> => {
-  const reply = await once(door, agent, question);
-  return reply.isReused && isClosed(reply.problem ?? '') ? once(door, agent, question) : reply;
+/**
+ * Retries once if a keep-alive connection was closed during the request, as every client must: RFC 9112, section 9.3.1.
+ */
+export const ask = async (address: Door, agent: Connection, probe: Question): Promise<Reply> => {
+  const reply = await sendRequestOnce(address, agent, probe);
+  return reply.isReused && isConnectionClosedError(reply.problem ?? '')
+    ? sendRequestOnce(address, agent, probe)
+    : reply;
 };
 
 export interface Answered {
@@ -81,15 +91,18 @@ export interface Users {
   end(): Promise<void>;
 }
 
-/** Users who keep their connection and as many who open a new one each time, each with one request at a time. */
-export const startUsers = (door: Door, path: string, each = 4): Users => {
+/**
+ * Starts clients that keep their connection, and as many that open a new one for each request. Each client sends one
+ * request at a time.
+ */
+export const startUsers = (address: Door, path: string, clientsPerKind = 4): Users => {
   const answers: Answered[] = [];
   let isOver = false;
-  const user = async (isKept: boolean): Promise<void> => {
-    const agent = connectionTo(door, isKept);
+  const runClient = async (isKeepAlive: boolean): Promise<void> => {
+    const agent = connectionTo(address, isKeepAlive);
     while (!isOver) {
       const sentAt = performance.now();
-      const { code, headers, problem } = await ask(door, agent, { path });
+      const { code, headers, problem } = await ask(address, agent, { path });
       const [service, pod] = [String(headers['x-service'] ?? ''), String(headers['x-pod'] ?? '')];
       const endedAt = performance.now();
       answers.push({ service, pod, code, sentAt, endedAt, ...(problem !== undefined && { problem }) });
@@ -97,12 +110,14 @@ export const startUsers = (door: Door, path: string, each = 4): Users => {
     }
     agent.destroy();
   };
-  const all = [true, false].flatMap((isKept) => Array.from({ length: each }, () => user(isKept)));
+  const clients = [true, false].flatMap((isKeepAlive) =>
+    Array.from({ length: clientsPerKind }, () => runClient(isKeepAlive)),
+  );
   return {
     answers,
     end: async () => {
       isOver = true;
-      await Promise.all(all);
+      await Promise.all(clients);
     },
   };
 };
