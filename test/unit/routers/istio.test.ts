@@ -191,7 +191,7 @@ describe("subsets of stable's host", () => {
   test.each([
     ['first', [v1(100), v2(0)]],
     ['last', [v2(0), v1(100)]],
-  ])('treats the subset that had all weight as stable, even at 100%% canary, if it is listed %s', (_, route) => {
+  ])('treats the subset that had all traffic as stable throughout the rollout, if listed %s', (_, route) => {
     const start = buildClaimedSnapshot(...route);
     const original = recordOriginal(start);
     const findV2Destination = (world: World) =>

@@ -16,11 +16,11 @@ export const ref: ObjectRef = {
 export const [STABLE, CANARY] = ['checkout-00007', 'checkout-00008'];
 export const revisionRef = (name: string): ObjectRef => createObjectRef(KNATIVE_REVISION_KIND, 'shop', name);
 
-const buildRevisionTemplate = (image: string) => ({
+const buildKnativeTemplate = (image: string) => ({
   metadata: { annotations: { 'autoscaling.knative.dev/max-scale': '10' } },
   spec: { containerConcurrency: 0, containers: [{ name: 'user-container', image, resources: {} }] },
 });
-export const [OLD, NEW] = [buildRevisionTemplate('app:1'), buildRevisionTemplate('app:2')];
+export const [OLD, NEW] = [buildKnativeTemplate('app:1'), buildKnativeTemplate('app:2')];
 
 export const LATEST = { latestRevision: true, percent: 100 };
 export const pin = (revisionName: string, percent: number, rest: object = {}) => ({
@@ -99,6 +99,6 @@ export const revisionOf = (
   apiVersion: ref.apiVersion,
   kind: 'Revision',
   metadata: { name, namespace: 'shop', uid: `uid-${name}`, generation: 1 },
-  spec: buildRevisionTemplate(image).spec,
+  spec: buildKnativeTemplate(image).spec,
   status: { observedGeneration: 1, conditions },
 });

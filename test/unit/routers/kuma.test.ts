@@ -22,35 +22,35 @@ import { targetOf } from './routes.ts';
 const ref = meshRoute();
 const target = targetOf([ref], { router: 'kuma' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const claimed = (world: World): World => {
+const withFencingTokens = (world: World): World => {
   const object = objectAt(world, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
   return new Map(world).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const read = (world: World) => seenOf(world, kumaRouter.reads(target));
-const set = (world: World, weight: number): World => {
+const readCache = (world: World) => seenOf(world, kumaRouter.reads(target));
+const setWeight = (world: World, weight: number): World => {
   const result = kumaRouter.plan(
-    read(world),
+    readCache(world),
     target,
     toWeightOnlyTraffic(weight),
     guard,
-    kumaRouter.original(read(world), target),
+    kumaRouter.original(readCache(world), target),
   );
   if (!result.ok) throw new Error(result.problem);
   return sendAll(world, result.value);
 };
-const refsAfter = (entry: unknown): readonly unknown[] =>
-  allRules(objectAt(set(claimed(worldWith([toOf([ruleOf([entry])])])), 1000), ref)).flatMap(refsOf);
-const check = (object: KubeObject) => kumaRouter.check(read(worldOf([{ ref, object }])), target).map(lineOf);
-const plain = [toOf([ruleOf([byName('checkout')])])];
+const getBackendsAfterSplit = (entry: unknown): readonly unknown[] =>
+  allRules(objectAt(setWeight(withFencingTokens(worldWith([toOf([ruleOf([entry])])])), 1000), ref)).flatMap(refsOf);
+const runCheck = (object: KubeObject) => kumaRouter.check(readCache(worldOf([{ ref, object }])), target).map(lineOf);
+const stableOnlyDestinations = [toOf([ruleOf([byName('checkout')])])];
 
-describe('an entry for the canary', () => {
+describe("the canary's backend in a MeshHTTPRoute", () => {
   test.each([
     ['name', byName('checkout', { namespace: 'shop' }), byName('checkout-canary', { namespace: 'shop' })],
     ['tag', byTag('checkout'), byTag('checkout-canary')],
     ['labels', byLabels('checkout'), byLabels('checkout-canary')],
-  ])('copies that of stable, and names its Service in the same way: by %s', (_way, stable, canary) => {
-    expect(refsAfter(stable)).toEqual([
+  ])("copies stable's backend for the canary, and identifies its Service by %s too", (_way, stable, canary) => {
+    expect(getBackendsAfterSplit(stable)).toEqual([
       { ...stable, weight: 90 },
       { ...canary, weight: 10 },
     ]);
@@ -62,66 +62,79 @@ describe('an entry for the canary', () => {
     ['labels without a namespace', { kind: 'MeshService', labels: { 'kuma.io/display-name': 'checkout' } }],
     ['something that is no Service of this zone', { kind: 'MeshMultiZoneService', name: 'checkout' }],
     ['a Service outside the mesh', { kind: 'MeshExternalService', name: 'checkout' }],
-  ])('is not made beside %s', (_what, entry) => {
-    const [first] = check(routeOf([toOf([ruleOf([entry])], 'search')]));
+  ])('does not treat a Kuma backend with %s as stable', (_name, entry) => {
+    const [first] = runCheck(routeOf([toOf([ruleOf([entry])], 'search')]));
 
     expect(first).toMatch(/route-no-stable-backend .*Service checkout/);
   });
 });
 
-describe('whom the policy is for', () => {
-  test('one that is for some proxies leaves the others with stable, which is said', () => {
-    const object = routeOf(plain);
+describe('the scope of a MeshHTTPRoute policy', () => {
+  test('warns that a policy for only some proxies leaves the other callers on stable', () => {
+    const object = routeOf(stableOnlyDestinations);
 
-    expect(check(object)).toEqual([]);
-    expect(check({ ...object, spec: { targetRef: { kind: 'Dataplane', labels: { app: 'web' } }, to: plain } })).toEqual(
-      [expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*\(spec\.targetRef\)/)],
-    );
+    expect(runCheck(object)).toEqual([]);
+    expect(
+      runCheck({
+        ...object,
+        spec: { targetRef: { kind: 'Dataplane', labels: { app: 'web' } }, to: stableOnlyDestinations },
+      }),
+    ).toEqual([
+      expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*\(spec\.targetRef\)/),
+    ]);
   });
 
-  test('one of a consumer is for callers of its namespace, which is said', () => {
-    expect(check(routeOf(plain, ref, { labels: { 'kuma.io/policy-role': 'consumer' } }))).toEqual([
+  test('warns that a consumer policy only splits callers in its own namespace', () => {
+    expect(runCheck(routeOf(stableOnlyDestinations, ref, { labels: { 'kuma.io/policy-role': 'consumer' } }))).toEqual([
       expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*consumer policy/),
     ]);
   });
 
-  test('one that the zone wrote is worked with', () => {
-    expect(check(routeOf(plain, ref, { labels: { 'kuma.io/origin': 'zone' } }))).toEqual([]);
+  test('accepts a MeshHTTPRoute that originates in the zone', () => {
+    expect(runCheck(routeOf(stableOnlyDestinations, ref, { labels: { 'kuma.io/origin': 'zone' } }))).toEqual([]);
   });
 });
 
-describe('rules without backends', () => {
-  const empty = { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} };
+describe('MeshHTTPRoute rules without backendRefs', () => {
+  const ruleWithoutBackends = { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} };
 
-  test('are refused with what to write', () => {
-    const world = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), empty])]) }]);
+  test('suggests the backendRefs to add to a rule for stable that has none', () => {
+    const world = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), ruleWithoutBackends])]) }]);
 
-    expect(kumaRouter.check(read(world), target).map(({ advice }) => advice)).toEqual([
+    expect(kumaRouter.check(readCache(world), target).map(({ advice }) => advice)).toEqual([
       'Add `backendRefs: [{ kind: MeshService, name: checkout, namespace: shop, port: PORT }]`.',
     ]);
   });
 
-  test('are fine for another destination, and where they redirect', () => {
-    const redirect = { ...empty, default: { filters: [{ type: 'RequestRedirect', requestRedirect: {} }] } };
+  test('accepts a rule without backendRefs if it redirects or is for another destination', () => {
+    const redirect = {
+      ...ruleWithoutBackends,
+      default: { filters: [{ type: 'RequestRedirect', requestRedirect: {} }] },
+    };
 
-    expect(check(routeOf([toOf([empty], 'search'), toOf([ruleOf([byName('checkout')]), redirect])]))).toEqual([]);
+    expect(
+      runCheck(routeOf([toOf([ruleWithoutBackends], 'search'), toOf([ruleOf([byName('checkout')]), redirect])])),
+    ).toEqual([]);
   });
 });
 
-test('TCP connections that are open stay, which is said', () => {
+test("reports that a MeshTCPRoute's open connections stay on their current version", () => {
   const tcp = meshRoute('MeshTCPRoute', 'meshtcproutes');
-  const to = targetOf([tcp], { router: 'kuma' });
+  const tcpTarget = targetOf([tcp], { router: 'kuma' });
   const world = worldWith([toOf([{ default: { backendRefs: [byName('checkout')] } }])], tcp);
 
-  expect(kumaRouter.check(seenOf(world, kumaRouter.reads(to)), to).map(lineOf)).toEqual([
+  expect(kumaRouter.check(seenOf(world, kumaRouter.reads(tcpTarget)), tcpTarget).map(lineOf)).toEqual([
     expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/),
   ]);
 });
 
-test('nothing tells that the proxies have a weight, so the settle time is waited', () => {
-  const written = set(claimed(worldWith(plain)), 1000);
+test('waits a settle time of 15s, because Kuma does not confirm that its proxies have a weight', () => {
+  const written = setWeight(withFencingTokens(worldWith(stableOnlyDestinations)), 1000);
 
-  expect(kumaRouter.verify(read(written), target, toWeightOnlyTraffic(1000))).toEqual({ kind: 'reached', rung: 'V0' });
+  expect(kumaRouter.verify(readCache(written), target, toWeightOnlyTraffic(1000))).toEqual({
+    kind: 'reached',
+    rung: 'V0',
+  });
   expect(kumaRouter.abilities).toMatchObject({ rung: 'V0', settleMs: 15_000 });
 });
 
@@ -131,14 +144,14 @@ test.each([
   [null],
   [{ rules: [null, 7] }],
   [{ targetRef: 7, rules: [{ default: { backendRefs: [{ kind: 'MeshService', labels: 7 }, {}] } }] }],
-])('a destination of a strange shape is looked at without a fall: %j', (to) => {
-  expect(() => check(routeOf(to))).not.toThrow();
+])('does not throw on a malformed `spec.to`: %j', (to) => {
+  expect(() => runCheck(routeOf(to))).not.toThrow();
 });
 
-test('weights that are too large together for Envoy, once multiplied, are refused', () => {
-  const large = [byName('checkout', { weight: 3_000_001 }), byName('search', { weight: 2_000_001 })];
+test('rejects rescaled weights whose sum is too large for Envoy', () => {
+  const largeWeightBackends = [byName('checkout', { weight: 3_000_001 }), byName('search', { weight: 2_000_001 })];
 
-  expect(check(routeOf([toOf([ruleOf(large)])])).join('\n')).toMatch(
+  expect(runCheck(routeOf([toOf([ruleOf(largeWeightBackends)])])).join('\n')).toMatch(
     /error route-weights-inexact .*MeshHTTPRoute shop\/checkout.*spec\.to\[0\]\.rules\[0\].*1000.*100000000/,
   );
 });

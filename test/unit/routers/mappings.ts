@@ -3,7 +3,7 @@ import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts
 import { asRecord } from '../../../src/util/shape.ts';
 import { type World, worldOf } from '../../conformance/world.ts';
 
-// Mappings of Emissary, for tests. Nothing here asks the adapter anything.
+// Builders and readers of Emissary Mappings for tests. They are independent of the adapter under test.
 
 export const mapping = (name = 'checkout', version = 'v3alpha1'): ObjectRef => ({
   apiVersion: `getambassador.io/${version}`,
@@ -43,21 +43,26 @@ export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
   ),
 });
 
-const specOf = (object: KubeObject) => asRecord(object['spec']);
-const matchOf = (object: KubeObject): string => {
-  const { service: _s, weight: _w, stats_name: _n, add_linkerd_headers: _l, ...match } = specOf(object);
+const getSpec = (object: KubeObject) => asRecord(object['spec']);
+const computeMappingGroupKey = (object: KubeObject): string => {
+  const { service: _s, weight: _w, stats_name: _n, add_linkerd_headers: _l, ...match } = getSpec(object);
   return JSON.stringify(match);
 };
 
-/** What Emissary makes of each group: one Mapping alone gets everything, one without a weight gets the rest. */
+/**
+ * Computes Emissary's traffic split for each group of Mappings. Stable's Mapping has no weight, so it gets the traffic
+ * that the canary's does not.
+ */
 export const splitsOf = (world: World): readonly { stable: number; canary: number }[] => {
-  const all = [...world.values()].filter(({ kind }) => kind === 'Mapping');
-  const isCanary = (object: KubeObject): boolean => /checkout-canary/.test(String(specOf(object)['service']));
-  return all
-    .filter((object) => specOf(object)['shadow'] !== true && /checkout(?!-)/.test(String(specOf(object)['service'])))
+  const mappings = [...world.values()].filter(({ kind }) => kind === 'Mapping');
+  const isCanary = (object: KubeObject): boolean => /checkout-canary/.test(String(getSpec(object)['service']));
+  return mappings
+    .filter((object) => getSpec(object)['shadow'] !== true && /checkout(?!-)/.test(String(getSpec(object)['service'])))
     .map((object) => {
-      const beside = all.find((one) => isCanary(one) && matchOf(one) === matchOf(object));
-      const canary = beside === undefined ? 0 : Number(specOf(beside)['weight']);
+      const canaryMapping = mappings.find(
+        (candidate) => isCanary(candidate) && computeMappingGroupKey(candidate) === computeMappingGroupKey(object),
+      );
+      const canary = canaryMapping === undefined ? 0 : Number(getSpec(canaryMapping)['weight']);
       return { stable: 100 - canary, canary };
     });
 };

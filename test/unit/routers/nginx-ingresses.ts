@@ -3,7 +3,7 @@ import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts
 import { asArray, asRecord } from '../../../src/util/shape.ts';
 import { type World, worldOf } from '../../conformance/world.ts';
 
-// Ingresses as ingress-nginx reads them, for tests. Nothing here asks the adapter anything.
+// Builds Ingresses, and reads them as ingress-nginx does, independently of the adapter under test.
 
 export const NGINX = 'nginx.ingress.kubernetes.io/';
 
@@ -51,7 +51,7 @@ export const ingressOf = (
 export const ingressWorld = (...objects: readonly KubeObject[]): World =>
   worldOf(objects.map((object) => ({ ref: ingress(object.metadata.name), object })));
 
-/** Everything but our marks and the counters of the API server. */
+/** Returns the Ingress without the rollout's annotations and the metadata that the API server maintains. */
 export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
   ...content,
   name: metadata.name,
@@ -61,45 +61,57 @@ export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
   ),
 });
 
-interface Location {
+interface NginxLocation {
   readonly key: string;
   readonly service: unknown;
 }
 
-const locationsOf = (object: KubeObject): readonly Location[] =>
-  asArray(asRecord(object['spec'])['rules']).flatMap((one) =>
-    asArray(asRecord(asRecord(one)['http'])['paths']).map((entry) => {
+const listLocations = (object: KubeObject): readonly NginxLocation[] =>
+  asArray(asRecord(object['spec'])['rules']).flatMap((ingressRule) =>
+    asArray(asRecord(asRecord(ingressRule)['http'])['paths']).map((entry) => {
       const { path: value, pathType, backend } = asRecord(entry);
       return {
-        key: JSON.stringify([asRecord(one)['host'] ?? '', value, pathType]),
+        key: JSON.stringify([asRecord(ingressRule)['host'] ?? '', value, pathType]),
         service: asRecord(asRecord(backend)['service'])['name'],
       };
     }),
   );
 
-const annotation = (object: KubeObject, key: string): string | undefined =>
+const getNginxAnnotation = (object: KubeObject, key: string): string | undefined =>
   object.metadata.annotations?.[`${NGINX}${key}`];
 
-/** What it refuses, or takes for no weight: kubernetes/ingress-nginx, internal/ingress/annotations/canary/main.go (Parse). */
+/**
+ * Lists the canary annotations that ingress-nginx would reject or ignore: kubernetes/ingress-nginx,
+ * internal/ingress/annotations/canary/main.go (Parse).
+ */
 export const faultsIn = (object: KubeObject): readonly string[] => {
-  const weight = annotation(object, 'canary-weight');
-  const texts = [weight, annotation(object, 'canary-weight-total')].filter((text) => text !== undefined);
+  const weight = getNginxAnnotation(object, 'canary-weight');
+  const texts = [weight, getNginxAnnotation(object, 'canary-weight-total')].filter((text) => text !== undefined);
   return [
     ...texts.filter((text) => !/^\d+$/.test(text)).map((text) => `${text} is no whole number`),
-    ...(weight !== undefined && annotation(object, 'canary') !== 'true' ? ['a weight without `canary: "true"`'] : []),
+    ...(weight !== undefined && getNginxAnnotation(object, 'canary') !== 'true'
+      ? ['a weight without `canary: "true"`']
+      : []),
   ];
 };
 
-/** What ingress-nginx would do at each location of stable: a total below 100 counts as 100 (balancer.lua). */
+/**
+ * Computes ingress-nginx's traffic split at each location that routes to stable. A weight total below 100 counts as 100
+ * (balancer.lua).
+ */
 export const splitsOf = (world: World): readonly { stable: number; canary: number }[] => {
-  const all = [...world.values()].filter(({ kind }) => kind === 'Ingress');
-  const canaries = all.filter((object) => annotation(object, 'canary') === 'true');
-  const mains = all.filter((object) => !canaries.includes(object));
-  return mains.flatMap(locationsOf).flatMap(({ key, service }) => {
+  const ingresses = [...world.values()].filter(({ kind }) => kind === 'Ingress');
+  const canaries = ingresses.filter((object) => getNginxAnnotation(object, 'canary') === 'true');
+  const mainIngresses = ingresses.filter((object) => !canaries.includes(object));
+  return mainIngresses.flatMap(listLocations).flatMap(({ key, service }) => {
     if (service !== 'checkout') return [];
-    const ours = canaries.find((object) => locationsOf(object).some((one) => one.key === key));
-    const total = Math.max(100, Number((ours && annotation(ours, 'canary-weight-total')) ?? 100));
-    const canary = ours === undefined ? 0 : Math.min(total, Number(annotation(ours, 'canary-weight')));
+    const canaryIngress = canaries.find((object) => listLocations(object).some((location) => location.key === key));
+    const total = Math.max(
+      100,
+      Number((canaryIngress && getNginxAnnotation(canaryIngress, 'canary-weight-total')) ?? 100),
+    );
+    const canary =
+      canaryIngress === undefined ? 0 : Math.min(total, Number(getNginxAnnotation(canaryIngress, 'canary-weight')));
     return [{ stable: total - canary, canary }];
   });
 };

@@ -6,103 +6,122 @@ import { seenOf } from '../../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
 import { targetOf } from './routes.ts';
 
-// What ingress-nginx makes of settings of stable as soon as the canary's Ingress is there.
+// Tests the settings of stable's Ingress that behave differently in ingress-nginx once a canary Ingress exists.
 
 const target = targetOf([ingress()], { router: 'nginx' });
 
-const made = (name: string, host: string, service: string, annotations: object = {}, more: object = {}): KubeObject => {
-  const named = Object.fromEntries(Object.entries(annotations).map(([key, value]) => [`${NGINX}${key}`, value]));
-  const object = ingressOf(ingress(name), [rule(host, path(service))], { annotations: named });
-  return { ...object, metadata: { ...object.metadata, creationTimestamp: '2026-01-02T00:00:00Z', ...more } };
+const buildAnnotatedIngress = (
+  name: string,
+  host: string,
+  service: string,
+  annotations: object = {},
+  metadata: object = {},
+): KubeObject => {
+  const prefixedAnnotations = Object.fromEntries(
+    Object.entries(annotations).map(([key, value]) => [`${NGINX}${key}`, value]),
+  );
+  const object = ingressOf(ingress(name), [rule(host, path(service))], { annotations: prefixedAnnotations });
+  return { ...object, metadata: { ...object.metadata, creationTimestamp: '2026-01-02T00:00:00Z', ...metadata } };
 };
-const main = (annotations: object = {}): KubeObject => made('checkout', 'shop.example', 'checkout', annotations);
+const buildStableIngress = (annotations: object = {}): KubeObject =>
+  buildAnnotatedIngress('checkout', 'shop.example', 'checkout', annotations);
 const OLDER = { creationTimestamp: '2026-01-01T00:00:00Z' };
 const NEWER = { creationTimestamp: '2026-01-03T00:00:00Z' };
 
-const found = (...objects: readonly KubeObject[]) =>
+const listFindings = (...objects: readonly KubeObject[]) =>
   nginxRouter
     .check(seenOf(ingressWorld(...objects), nginxRouter.reads(target)), target)
     .filter(({ rule }) => rule !== 'router-end-of-life');
 
-describe('hashing by a value of the request', () => {
+describe("upstream-hash-by on stable's Ingress", () => {
   const HASH = { 'upstream-hash-by': '$remote_addr' };
 
-  test('is told: requests of one client are split all the same', () => {
-    expect(found(main(HASH))).toMatchObject([
+  test('warns that upstream-hash-by does not keep a client on one version', () => {
+    expect(listFindings(buildStableIngress(HASH))).toMatchObject([
       { severity: 'warning', rule: 'route-pod-affinity', message: expect.stringMatching(/upstream-hash-by/) },
     ]);
   });
 
-  test('is not told where cookies come first, or where another Ingress decides', () => {
-    const older = made('first', 'one.example', 'checkout', {}, OLDER);
+  test('does not warn about upstream-hash-by if cookie affinity or an older Ingress overrides it', () => {
+    const older = buildAnnotatedIngress('first', 'one.example', 'checkout', {}, OLDER);
 
-    expect(found(main({ ...HASH, affinity: 'cookie' })).map(lineOf)).toEqual([
+    expect(listFindings(buildStableIngress({ ...HASH, affinity: 'cookie' })).map(lineOf)).toEqual([
       expect.stringMatching(/route-version-affinity/),
     ]);
-    expect(found(main(HASH), older)).toEqual([]);
+    expect(listFindings(buildStableIngress(HASH), older)).toEqual([]);
   });
 
-  test('by subsets is refused: such an upstream never learns of a canary, nor a canary of its weight', () => {
+  test("rejects upstream-hash-by-subset, because such an upstream ignores the canary's weight", () => {
     const subset = { ...HASH, 'upstream-hash-by-subset': 'true' };
-    const older = made('first', 'one.example', 'checkout', subset, OLDER);
+    const older = buildAnnotatedIngress('first', 'one.example', 'checkout', subset, OLDER);
 
-    for (const [whose, objects] of [
-      [/Ingress shop\/checkout.*upstream-hash-by-subset/, [main(subset)]],
-      [/upstream-hash-by-subset.*Ingress first/, [main(), older]],
+    for (const [expectedMessage, objects] of [
+      [/Ingress shop\/checkout.*upstream-hash-by-subset/, [buildStableIngress(subset)]],
+      [/upstream-hash-by-subset.*Ingress first/, [buildStableIngress(), older]],
     ] as const)
-      expect(found(...objects)).toMatchObject([
+      expect(listFindings(...objects)).toMatchObject([
         {
           severity: 'error',
           code: 'route-unsupported',
           rule: 'nginx-hash-by-subset',
           allow: 'hash-by-subset',
-          message: expect.stringMatching(whose),
+          message: expect.stringMatching(expectedMessage),
         },
       ]);
   });
 });
 
-describe('error pages of a backend of their own', () => {
+describe('custom error pages served by a default-backend', () => {
   const PAGES = { 'custom-http-errors': '404,503', 'default-backend': 'pages' };
 
-  test('are told: the canary answers its part of them', () => {
-    expect(found(main(PAGES))).toMatchObject([
+  test('warns that the canary would answer its share of the requests for custom error pages', () => {
+    expect(listFindings(buildStableIngress(PAGES))).toMatchObject([
       { severity: 'warning', rule: 'nginx-error-pages', message: expect.stringMatching(/\//) },
     ]);
-    expect(found(main(), made('second', 'two.example', 'checkout', PAGES))).toHaveLength(1);
+    expect(
+      listFindings(buildStableIngress(), buildAnnotatedIngress('second', 'two.example', 'checkout', PAGES)),
+    ).toHaveLength(1);
   });
 
-  test.each(['custom-http-errors', 'default-backend'] as const)('need both annotations: %s alone is fine', (key) => {
-    expect(found(main({ [key]: PAGES[key] }))).toEqual([]);
-  });
+  test.each(['custom-http-errors', 'default-backend'] as const)(
+    'does not warn about error pages if only the %s annotation is set',
+    (key) => {
+      expect(listFindings(buildStableIngress({ [key]: PAGES[key] }))).toEqual([]);
+    },
+  );
 });
 
-describe('an Ingress that Traefik serves', () => {
-  const served = (annotations: object): KubeObject => {
-    const object = main(annotations);
+describe('an nginx-class Ingress that Traefik serves', () => {
+  const buildTraefikServedIngress = (annotations: object): KubeObject => {
+    const object = buildStableIngress(annotations);
     const managedFields = [{ manager: 'traefik', fieldsV1: { 'f:status': { 'f:loadBalancer': { 'f:ingress': {} } } } }];
     return { ...object, metadata: { ...object.metadata, managedFields } };
   };
 
-  test('has error pages and subsets that no canary changes', () => {
-    expect(found(served({ 'custom-http-errors': '404', 'default-backend': 'pages' }))).toEqual([]);
-    expect(found(served({ 'upstream-hash-by': '$arg_id', 'upstream-hash-by-subset': 'true' }))).toMatchObject([
+  test('on Traefik, accepts error pages and upstream-hash-by-subset, and only warns about hashing', () => {
+    expect(
+      listFindings(buildTraefikServedIngress({ 'custom-http-errors': '404', 'default-backend': 'pages' })),
+    ).toEqual([]);
+    expect(
+      listFindings(buildTraefikServedIngress({ 'upstream-hash-by': '$arg_id', 'upstream-hash-by-subset': 'true' })),
+    ).toMatchObject([
       { severity: 'warning', rule: 'route-pod-affinity', message: expect.stringMatching(/upstream-hash-by/) },
     ]);
   });
 
-  test('gives each client with a cookie a version, and keeps it there', () => {
-    expect(found(served({ affinity: 'cookie' }))).toMatchObject([
+  test('on Traefik, warns that cookie affinity keeps each client on one version', () => {
+    expect(listFindings(buildTraefikServedIngress({ affinity: 'cookie' }))).toMatchObject([
       { severity: 'warning', rule: 'route-version-affinity', message: expect.stringMatching(/version/) },
     ]);
   });
 });
 
-describe('a path that two Ingresses have', () => {
-  const rival = (more: object, service = 'web', host = 'shop.example') => made('rival', host, service, {}, more);
+describe('a host and path that two Ingresses share', () => {
+  const buildConflictingIngress = (metadata: object, service = 'web', host = 'shop.example') =>
+    buildAnnotatedIngress('rival', host, service, {}, metadata);
 
-  test('is refused where the other was first: the canary would take the requests of its Service', () => {
-    expect(found(main(), rival(OLDER))).toMatchObject([
+  test('rejects a path that an older Ingress routes to another Service, whose traffic the canary would take', () => {
+    expect(listFindings(buildStableIngress(), buildConflictingIngress(OLDER))).toMatchObject([
       {
         severity: 'error',
         code: 'route-unsupported',
@@ -113,41 +132,44 @@ describe('a path that two Ingresses have', () => {
   });
 
   test.each([
-    ['the other came later', rival(NEWER)],
-    ['both lead to the Service', rival(OLDER, 'checkout')],
-    ['the hosts differ', rival(OLDER, 'web', 'web.example')],
-  ])('is none where %s', (_name, other) => {
-    expect(found(main(), other)).toEqual([]);
+    ['the other came later', buildConflictingIngress(NEWER)],
+    ['both lead to the Service', buildConflictingIngress(OLDER, 'checkout')],
+    ['the hosts differ', buildConflictingIngress(OLDER, 'web', 'web.example')],
+  ])('reports no path conflict between two Ingresses if %s', (_name, other) => {
+    expect(listFindings(buildStableIngress(), other)).toEqual([]);
   });
 
-  test('is none where another controller reads the other Ingress, or the type of the path differs', () => {
-    const elsewhere = rival(OLDER);
+  test('reports no path conflict if the other Ingress has a different class or pathType', () => {
+    const otherClassIngress = buildConflictingIngress(OLDER);
     const exact = ingressOf(ingress('rival'), [rule('shop.example', path('web', '/', { number: 80 }, 'Exact'))]);
 
-    expect(found(main(), { ...elsewhere, spec: { ...(elsewhere['spec'] as object), ingressClassName: 'x' } })).toEqual(
-      [],
-    );
-    expect(found(main(), { ...exact, metadata: { ...exact.metadata, ...OLDER } })).toEqual([]);
+    expect(
+      listFindings(buildStableIngress(), {
+        ...otherClassIngress,
+        spec: { ...(otherClassIngress['spec'] as object), ingressClassName: 'x' },
+      }),
+    ).toEqual([]);
+    expect(listFindings(buildStableIngress(), { ...exact, metadata: { ...exact.metadata, ...OLDER } })).toEqual([]);
   });
 });
 
-describe('a name that a mesh goes by', () => {
+describe('headers by which a service mesh chooses the destination', () => {
   test.each([
     { 'upstream-vhost': '$service_name.$namespace.svc.cluster.local' },
     { 'upstream-vhost': 'checkout.shop.svc.cluster.local' },
     { 'configuration-snippet': 'proxy_set_header l5d-dst-override $service_name.$namespace.svc.cluster.local:80;' },
-  ])("is told, for it is stable's in every request: %o", (annotations) => {
-    expect(found(main(annotations))).toMatchObject([
+  ])("warns about a header that names stable's Service in every request: %o", (annotations) => {
+    expect(listFindings(buildStableIngress(annotations))).toMatchObject([
       { severity: 'warning', rule: 'mesh-destination-header', message: expect.stringMatching(/Service checkout/) },
     ]);
   });
 
-  test('is none in the host that users call', () => {
-    expect(found(main({ 'upstream-vhost': 'shop.example' }))).toEqual([]);
+  test('does not warn about an upstream-vhost that is the public host', () => {
+    expect(listFindings(buildStableIngress({ 'upstream-vhost': 'shop.example' }))).toEqual([]);
   });
 });
 
-test("an Ingress of F5's controller is told to be another's, with what works there", () => {
+test('suggests a VirtualServer for an Ingress of the F5 NGINX controller', () => {
   const annotations = { 'nginx.org/proxy-connect-timeout': '30s' };
   const object = ingressOf(ingress(), [rule('shop.example', path('checkout'))], { annotations });
 

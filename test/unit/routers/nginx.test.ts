@@ -11,40 +11,45 @@ import { targetOf } from './routes.ts';
 
 const target = targetOf([ingress()], { router: 'nginx' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const made = ingress('checkout-canary');
-const ours = [rule('shop.example', path('checkout'))];
-const plain = (more: Parameters<typeof ingressOf>[2] = {}, rules: readonly unknown[] = ours): KubeObject =>
-  ingressOf(ingress(), rules, more);
+const canaryIngressRef = ingress('checkout-canary');
+const stableRules = [rule('shop.example', path('checkout'))];
+const buildStableIngress = (
+  options: Parameters<typeof ingressOf>[2] = {},
+  rules: readonly unknown[] = stableRules,
+): KubeObject => ingressOf(ingress(), rules, options);
 
-const driver = (to: Target = target) =>
-  driverOf({ router: nginxRouter, target: to, written: [made], kept: to.routes } as never, guard);
-const started = (object: KubeObject, weight = 0) => {
-  const { world, original } = driver().start(ingressWorld(object));
-  return { world: driver().set(world, weight, original), original };
+const createDriver = (rolloutTarget: Target = target) =>
+  driverOf(
+    { router: nginxRouter, target: rolloutTarget, written: [canaryIngressRef], kept: rolloutTarget.routes } as never,
+    guard,
+  );
+const startAtWeight = (object: KubeObject, weight = 0) => {
+  const { world, original } = createDriver().start(ingressWorld(object));
+  return { world: createDriver().set(world, weight, original), original };
 };
-const madeFrom = (object: KubeObject): KubeObject => objectAt(started(object).world, made);
-const annotationsOf = (object: KubeObject) => object.metadata.annotations ?? {};
-const check = (world: World, original?: Parameters<typeof nginxRouter.check>[2]) =>
-  nginxRouter.check(driver().read(world), target, original);
-const messages = (world: World, severity: 'error' | 'warning') =>
-  check(world)
+const createCanaryIngress = (object: KubeObject): KubeObject => objectAt(startAtWeight(object).world, canaryIngressRef);
+const getAnnotations = (object: KubeObject) => object.metadata.annotations ?? {};
+const runCheck = (world: World, original?: Parameters<typeof nginxRouter.check>[2]) =>
+  nginxRouter.check(createDriver().read(world), target, original);
+const listFindings = (world: World, severity: 'error' | 'warning') =>
+  runCheck(world)
     .filter((finding) => finding.severity === severity)
     .map(lineOf);
-const annotate = (world: World, changes: Record<string, string | undefined>): World => {
-  const object = objectAt(world, made);
-  const annotations = Object.entries({ ...annotationsOf(object), ...changes }).flatMap(([key, value]) =>
+const editCanaryAnnotations = (world: World, changes: Record<string, string | undefined>): World => {
+  const object = objectAt(world, canaryIngressRef);
+  const annotations = Object.entries({ ...getAnnotations(object), ...changes }).flatMap(([key, value]) =>
     value === undefined ? [] : [[key, value]],
   );
-  return write(world, made, {
+  return write(world, canaryIngressRef, {
     ...object,
     metadata: { ...object.metadata, annotations: Object.fromEntries(annotations) },
   });
 };
 
 describe("the canary's Ingress", () => {
-  test('has the rules that lead to the Service, with their ports and types, and no others', () => {
-    const object = madeFrom(
-      plain({}, [
+  test('copies only the rules that route to the Service, with their ports and path types', () => {
+    const object = createCanaryIngress(
+      buildStableIngress({}, [
         rule('a.example', path('search', '/s'), path('checkout', '/pay', { name: 'http' }, 'Exact')),
         rule('b.example', path('search')),
         { host: 'c.example' },
@@ -56,16 +61,20 @@ describe("the canary's Ingress", () => {
     ]);
   });
 
-  test('names a certificate that nobody has: Traefik before 3.7 passes it over, and would split by no weight', () => {
+  test("names a nonexistent TLS Secret in the canary's Ingress, so that Traefik before 3.7 skips it", () => {
     const spec = { tls: [{ hosts: ['shop.example'], secretName: 'shop' }] };
 
-    expect(asRecord(madeFrom(plain())['spec'])['tls']).toEqual([{ secretName: 'canary-rollout-none' }]);
-    expect(asRecord(madeFrom(plain({ spec }))['spec'])['tls']).toEqual([{ secretName: 'canary-rollout-none' }]);
+    expect(asRecord(createCanaryIngress(buildStableIngress())['spec'])['tls']).toEqual([
+      { secretName: 'canary-rollout-none' },
+    ]);
+    expect(asRecord(createCanaryIngress(buildStableIngress({ spec }))['spec'])['tls']).toEqual([
+      { secretName: 'canary-rollout-none' },
+    ]);
   });
 
-  test('has only the annotations of the upstream', () => {
-    const object = madeFrom(
-      plain({
+  test("copies only the upstream's annotations to the canary's Ingress", () => {
+    const object = createCanaryIngress(
+      buildStableIngress({
         annotations: {
           'cert-manager.io/cluster-issuer': 'letsencrypt',
           'external-dns.alpha.kubernetes.io/target': 'lb.example',
@@ -79,7 +88,7 @@ describe("the canary's Ingress", () => {
       }),
     );
 
-    expect(Object.keys(annotationsOf(object)).filter((key) => !key.startsWith('canary-rollout'))).toEqual([
+    expect(Object.keys(getAnnotations(object)).filter((key) => !key.startsWith('canary-rollout'))).toEqual([
       `${NGINX}backend-protocol`,
       `${NGINX}load-balance`,
       'external-dns.alpha.kubernetes.io/controller',
@@ -90,10 +99,10 @@ describe("the canary's Ingress", () => {
     ]);
   });
 
-  test('is not taken for an object of a delivery tool', () => {
+  test("omits Helm and GitOps ownership labels from the canary's Ingress", () => {
     const labels = { app: 'shop', 'app.kubernetes.io/instance': 'shop', 'app.kubernetes.io/managed-by': 'Helm' };
 
-    expect(madeFrom(plain({ labels })).metadata.labels).toEqual({
+    expect(createCanaryIngress(buildStableIngress({ labels })).metadata.labels).toEqual({
       app: 'shop',
       'app.kubernetes.io/managed-by': 'canary-rollout',
     });
@@ -114,49 +123,51 @@ describe("the canary's Ingress", () => {
       undefined,
     ],
     ['none, where there is none', { spec: { ingressClassName: undefined } }, undefined, undefined],
-  ] as const)('has the class by %s', (_name, more, field, annotation) => {
-    const object = madeFrom(plain(more));
+  ] as const)("takes the class of the canary's Ingress from stable's: %s", (_name, options, field, annotation) => {
+    const object = createCanaryIngress(buildStableIngress(options));
 
     expect(asRecord(object['spec'])['ingressClassName']).toBe(field);
-    expect(annotationsOf(object)['kubernetes.io/ingress.class']).toBe(annotation);
+    expect(getAnnotations(object)['kubernetes.io/ingress.class']).toBe(annotation);
   });
 
-  test('keeps nobody on the canary by a cookie, whichever Ingress of the Service sets one', () => {
-    expect(annotationsOf(madeFrom(plain()))[`${NGINX}affinity-canary-behavior`]).toBe('legacy');
+  test('always sets `affinity-canary-behavior: legacy`, so no cookie keeps users on the canary', () => {
+    expect(getAnnotations(createCanaryIngress(buildStableIngress()))[`${NGINX}affinity-canary-behavior`]).toBe(
+      'legacy',
+    );
   });
 
-  test('lets go of users from its next weight on, where an older action made it', () => {
+  test("updates the affinity annotations of an older action's canary Ingress at the next weight", () => {
     const [behaviour, subset] = [`${NGINX}affinity-canary-behavior`, `${NGINX}upstream-hash-by-subset`];
-    const { world, original } = started(plain(), 500);
-    const older = annotate(world, { [behaviour]: undefined, [subset]: 'true' });
-    const now = annotationsOf(objectAt(driver().set(older, 1000, original), made));
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
+    const older = editCanaryAnnotations(world, { [behaviour]: undefined, [subset]: 'true' });
+    const annotations = getAnnotations(objectAt(createDriver().set(older, 1000, original), canaryIngressRef));
 
-    expect(driver().share(older, original)).toBe(500);
-    expect(now).toMatchObject({ [behaviour]: 'legacy', [`${NGINX}canary-weight`]: '10' });
-    expect(now).not.toHaveProperty([subset]);
+    expect(createDriver().share(older, original)).toBe(500);
+    expect(annotations).toMatchObject({ [behaviour]: 'legacy', [`${NGINX}canary-weight`]: '10' });
+    expect(annotations).not.toHaveProperty([subset]);
   });
 
-  test('hashes as stable does, but not by subsets: such an upstream would keep its first weight', () => {
+  test('copies upstream-hash-by, but not upstream-hash-by-subset, which would freeze the weight', () => {
     const annotations = { [`${NGINX}upstream-hash-by`]: '$arg_id', [`${NGINX}upstream-hash-by-subset`]: 'true' };
-    const copied = annotationsOf(madeFrom(plain({ annotations })));
+    const copied = getAnnotations(createCanaryIngress(buildStableIngress({ annotations })));
 
     expect(copied[`${NGINX}upstream-hash-by`]).toBe('$arg_id');
     expect(copied).not.toHaveProperty([`${NGINX}upstream-hash-by-subset`]);
   });
 
-  test('is named after the Ingress where that is not called like the Service', () => {
+  test("prefixes the canary Ingress's name with stable's if it differs from the Service's", () => {
     expect(nginxRouter.creates?.(targetOf([ingress('shop')]))).toEqual([ingress('shop-checkout-canary')]);
     expect(nginxRouter.creates?.(targetOf([ingress('x'.repeat(253))]))?.[0]?.name).toHaveLength(253);
   });
 });
 
-describe('what others do meanwhile', () => {
-  test('another weight is seen, and the one that was wanted comes back', () => {
-    const { world, original } = started(plain(), 500);
-    const changed = annotate(world, { [`${NGINX}canary-weight`]: '90' });
+describe('external edits to the Ingresses during the rollout', () => {
+  test('reads an externally changed canary-weight, and sets the desired weight again', () => {
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
+    const changed = editCanaryAnnotations(world, { [`${NGINX}canary-weight`]: '90' });
 
-    expect(driver().share(changed, original)).toBe(9000);
-    expect(driver().share(driver().set(changed, 500, original), original)).toBe(500);
+    expect(createDriver().share(changed, original)).toBe(9000);
+    expect(createDriver().share(createDriver().set(changed, 500, original), original)).toBe(500);
   });
 
   test.each([
@@ -165,62 +176,73 @@ describe('what others do meanwhile', () => {
     ['more than all', { [`${NGINX}canary-weight`]: '101' }],
     ['another total', { [`${NGINX}canary-weight-total`]: '200' }],
     ['an Ingress that is no canary any more', { [`${NGINX}canary`]: 'false' }],
-  ])('%s is told, and mended', (_name, changes) => {
-    const { world, original } = started(plain(), 500);
-    const changed = annotate(world, changes);
+  ])('reports and repairs invalid canary annotations: %s', (_name, changes) => {
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
+    const changed = editCanaryAnnotations(world, changes);
 
-    expect(driver().share(changed, original)).toMatch(/canary-weight\] no longer holds a weight/);
-    expect(driver().share(driver().set(changed, 500, original), original)).toBe(500);
-    expect(driver().share(driver().set(driver().back(changed, original), 0, original), original)).toBe(0);
+    expect(createDriver().share(changed, original)).toMatch(/canary-weight\] no longer holds a weight/);
+    expect(createDriver().share(createDriver().set(changed, 500, original), original)).toBe(500);
+    expect(
+      createDriver().share(createDriver().set(createDriver().back(changed, original), 0, original), original),
+    ).toBe(0);
   });
 
-  test('a removed annotation is put back only where nobody else has', () => {
-    const { world, original } = started(plain(), 500);
-    const changed = annotate(world, { [`${NGINX}canary-weight`]: undefined });
-    const [request] = driver().planned(changed, 500, original);
+  test('a patch that re-adds canary-weight fails if another writer has added it first', () => {
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
+    const changed = editCanaryAnnotations(world, { [`${NGINX}canary-weight`]: undefined });
+    const [request] = createDriver().planned(changed, 500, original);
 
-    expect(request && send(annotate(changed, { [`${NGINX}canary-weight`]: '900' }), request)).toBeNull();
-    expect(request && send(annotate(changed, { other: '1' }), request)).not.toBeNull();
+    expect(request && send(editCanaryAnnotations(changed, { [`${NGINX}canary-weight`]: '900' }), request)).toBeNull();
+    expect(request && send(editCanaryAnnotations(changed, { other: '1' }), request)).not.toBeNull();
   });
 
   test.each([
     ['the default class, as the API server writes it', { spec: { ingressClassName: undefined } }, {}, 'other'],
     ['none any more', {}, {}, undefined],
     ['a class by annotation', {}, { 'kubernetes.io/ingress.class': 'other' }, 'nginx'],
-  ] as const)('a copy that has %s gets no traffic', (_name, more, annotations, ingressClassName) => {
-    const { world, original } = started(plain(more));
-    const object = objectAt(annotate(world, annotations), made);
-    const spec = { ...asRecord(object['spec']), ingressClassName };
-    const other = write(world, made, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
-    const want = { canary: 2000, cohort: null, mirror: 0 };
+  ] as const)(
+    "rejects a canary Ingress whose class no longer matches stable's: %s",
+    (_name, options, annotations, ingressClassName) => {
+      const { world, original } = startAtWeight(buildStableIngress(options));
+      const object = objectAt(editCanaryAnnotations(world, annotations), canaryIngressRef);
+      const spec = { ...asRecord(object['spec']), ingressClassName };
+      const other = write(world, canaryIngressRef, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
+      const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
 
-    expect(nginxRouter.plan(driver().read(other), target, want, guard, original)).toMatchObject({
-      ok: false,
-      problem: expect.stringContaining('A different controller may serve it'),
-    });
-    for (const request of driver().planned(world, 2000, original)) expect(send(other, request)).toBeNull();
-    expect(nginxRouter.verify(driver().read(other), target, { ...want, canary: 0 })).toMatchObject({ kind: 'refused' });
-  });
+      expect(nginxRouter.plan(createDriver().read(other), target, desiredTraffic, guard, original)).toMatchObject({
+        ok: false,
+        problem: expect.stringContaining('A different controller may serve it'),
+      });
+      for (const request of createDriver().planned(world, 2000, original)) expect(send(other, request)).toBeNull();
+      expect(nginxRouter.verify(createDriver().read(other), target, { ...desiredTraffic, canary: 0 })).toMatchObject({
+        kind: 'refused',
+      });
+    },
+  );
 
-  test('a rule that leads elsewhere stops the raising, and not the way back', () => {
-    const { world, original } = started(plain(), 500);
+  test("cannot raise the weight once stable's rule routes elsewhere, but can still roll back", () => {
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
     const moved = write(world, ingress(), {
       ...objectAt(world, ingress()),
       spec: { ingressClassName: 'nginx', rules: [rule('shop.example', path('other'))] },
     });
-    const want = { canary: 2000, cohort: null, mirror: 0 };
+    const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
 
-    expect(driver().share(moved, original)).toMatch(/shop\.example\/ no longer routes to Service checkout/);
-    expect(nginxRouter.plan(driver().read(moved), target, want, guard, original)).toMatchObject({ ok: false });
-    expect(annotationsOf(objectAt(driver().back(moved, original), made))[`${NGINX}canary-weight`]).toBe('0');
+    expect(createDriver().share(moved, original)).toMatch(/shop\.example\/ no longer routes to Service checkout/);
+    expect(nginxRouter.plan(createDriver().read(moved), target, desiredTraffic, guard, original)).toMatchObject({
+      ok: false,
+    });
+    expect(
+      getAnnotations(objectAt(createDriver().back(moved, original), canaryIngressRef))[`${NGINX}canary-weight`],
+    ).toBe('0');
   });
 
-  test("somebody's canary of the same path is told", () => {
-    const { world, original } = started(plain(), 500);
+  test('warns if another canary Ingress for the same path appears during the rollout', () => {
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
     const annotations = { [`${NGINX}canary`]: 'true', [`${NGINX}canary-weight`]: '50' };
-    const rival = ingressOf(ingress('rival'), [rule('shop.example', path('rival'))], { annotations });
+    const competingCanary = ingressOf(ingress('rival'), [rule('shop.example', path('rival'))], { annotations });
 
-    expect(check(new Map([...world, ...ingressWorld(rival)]), original)).toMatchObject([
+    expect(runCheck(new Map([...world, ...ingressWorld(competingCanary)]), original)).toMatchObject([
       {
         severity: 'warning',
         code: 'route-changed',
@@ -230,15 +252,15 @@ describe('what others do meanwhile', () => {
     ]);
   });
 
-  test('an added host is told, once it is known what was there at the start', () => {
-    const { world, original } = started(plain(), 500);
-    const more = write(world, ingress(), {
+  test("warns about a host that is added to stable's Ingress during the rollout", () => {
+    const { world, original } = startAtWeight(buildStableIngress(), 500);
+    const withNewHost = write(world, ingress(), {
       ...objectAt(world, ingress()),
-      spec: { ingressClassName: 'nginx', rules: [...ours, rule('new.example', path('checkout'))] },
+      spec: { ingressClassName: 'nginx', rules: [...stableRules, rule('new.example', path('checkout'))] },
     });
 
-    expect(driver().share(more, original)).toBe(500);
-    expect(check(more, original)).toMatchObject([
+    expect(createDriver().share(withNewHost, original)).toBe(500);
+    expect(runCheck(withNewHost, original)).toMatchObject([
       {
         severity: 'warning',
         code: 'route-changed',
@@ -246,100 +268,107 @@ describe('what others do meanwhile', () => {
         message: expect.stringMatching(/new\.example\//),
       },
     ]);
-    expect(check(world, original)).toEqual([]);
+    expect(runCheck(world, original)).toEqual([]);
   });
 });
 
-describe('an Ingress that does not show whose it is', () => {
-  const told = (ingressClassName: string) =>
+describe("an Ingress that is not recognised as ingress-nginx's", () => {
+  const describeController = (ingressClassName: string) =>
     nginxRouter.describeOtherController?.(ingressOf(ingress(), [], { spec: { ingressClassName } }));
 
-  test('is told by the class, with the way on where its controller is known', () => {
-    expect(told('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
-    expect(told('public')).toMatchObject({
+  test('suggests a `route` value that depends on whether the Ingress class is known', () => {
+    expect(describeController('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
+    expect(describeController('public')).toMatchObject({
       whose: 'has class public, which does not identify its controller',
       wayOut: expect.stringContaining('nginx/checkout'),
     });
   });
 });
 
-describe('an Ingress whose class says nothing', () => {
-  const servedBy = (manager: string, ingressClassName?: string) => {
+describe('an Ingress whose class does not identify its controller', () => {
+  const buildIngressServedBy = (manager: string, ingressClassName?: string) => {
     const managedFields = [{ manager, fieldsV1: { 'f:status': { 'f:loadBalancer': { 'f:ingress': {} } } } }];
     const object = ingressOf(ingress(), [rule('one.example', path('checkout'))], { spec: { ingressClassName } });
     return { ...object, metadata: { ...object.metadata, managedFields } } as KubeObject;
   };
-  const found = (object: KubeObject) => nginxRouter.candidates([object], { namespace: 'shop', name: 'checkout' });
+  const listCandidates = (object: KubeObject) =>
+    nginxRouter.candidates([object], { namespace: 'shop', name: 'checkout' });
 
-  test('is known by the program that wrote its address', () => {
-    expect(found(servedBy('nginx-ingress-controller', 'public'))).toHaveLength(1);
-    expect(found(servedBy('nginx-ingress-controller'))).toHaveLength(1);
-    expect(found(servedBy('another', 'public'))).toEqual([]);
-    expect(messages(ingressWorld(servedBy('nginx-ingress-controller', 'public')), 'warning')).toHaveLength(1);
+  test("detects ingress-nginx from the field manager that wrote the Ingress's status address", () => {
+    expect(listCandidates(buildIngressServedBy('nginx-ingress-controller', 'public'))).toHaveLength(1);
+    expect(listCandidates(buildIngressServedBy('nginx-ingress-controller'))).toHaveLength(1);
+    expect(listCandidates(buildIngressServedBy('another', 'public'))).toEqual([]);
+    expect(
+      listFindings(ingressWorld(buildIngressServedBy('nginx-ingress-controller', 'public')), 'warning'),
+    ).toHaveLength(1);
   });
 
-  test('is refused where that is Traefik, which would take the canary’s for a second rule', () => {
-    expect(found(servedBy('traefik'))).toEqual([]);
-    expect(nginxRouter.describeOtherController?.(servedBy('traefik'))?.whose).toMatch(
+  test("rejects a classless Ingress served by Traefik, which would treat the canary's as a second rule", () => {
+    expect(listCandidates(buildIngressServedBy('traefik'))).toEqual([]);
+    expect(nginxRouter.describeOtherController?.(buildIngressServedBy('traefik'))?.whose).toMatch(
       /^is served by Traefik, which does not support/,
     );
-    expect(messages(ingressWorld(servedBy('traefik')), 'error')).toEqual([
+    expect(listFindings(ingressWorld(buildIngressServedBy('traefik')), 'error')).toEqual([
       expect.stringMatching(/nginx-other-controller .*Traefik/),
     ]);
-    expect(found(servedBy('traefik', 'nginx'))).toHaveLength(1);
+    expect(listCandidates(buildIngressServedBy('traefik', 'nginx'))).toHaveLength(1);
   });
 });
 
-describe('the check', () => {
-  test('tells that ingress-nginx is retired, and nothing else of a plain Ingress', () => {
-    expect(messages(ingressWorld(plain()), 'error')).toEqual([]);
-    expect(messages(ingressWorld(plain()), 'warning')).toEqual([expect.stringMatching(/router-end-of-life .*2026/)]);
+describe('ingress-nginx pre-flight findings', () => {
+  test('warns only about the end of life of ingress-nginx for a plain Ingress', () => {
+    expect(listFindings(ingressWorld(buildStableIngress()), 'error')).toEqual([]);
+    expect(listFindings(ingressWorld(buildStableIngress()), 'warning')).toEqual([
+      expect.stringMatching(/router-end-of-life .*2026/),
+    ]);
   });
 
   test.each([
     ['a class that says nothing', { spec: { ingressClassName: 'public' } }, /nginx-unknown-class .*public/],
     ['no class', { spec: { ingressClassName: undefined } }, /nginx-unknown-class .*no ingress class/],
     ['cookie affinity', { annotations: { [`${NGINX}affinity`]: 'cookie' } }, /route-version-affinity/],
-  ])('warns of %s', (_name, more, message) => {
-    expect(messages(ingressWorld(plain(more)), 'error')).toEqual([]);
-    expect(messages(ingressWorld(plain(more)), 'warning').join('\n')).toMatch(message);
+  ])('warns about an Ingress with %s', (_name, options, message) => {
+    expect(listFindings(ingressWorld(buildStableIngress(options)), 'error')).toEqual([]);
+    expect(listFindings(ingressWorld(buildStableIngress(options)), 'warning').join('\n')).toMatch(message);
   });
 
-  test('warns of cookie affinity that another Ingress sets for the Service', () => {
+  test('warns about cookie affinity that another Ingress sets for the Service', () => {
     const sticky = { annotations: { [`${NGINX}affinity`]: 'cookie' } };
-    const ofService = ingressOf(ingress('second'), [rule('two.example', path('checkout'))], sticky);
-    const ofOthers = ingressOf(ingress('other'), [rule('three.example', path('search'))], sticky);
+    const secondStableIngress = ingressOf(ingress('second'), [rule('two.example', path('checkout'))], sticky);
+    const unrelatedIngress = ingressOf(ingress('other'), [rule('three.example', path('search'))], sticky);
 
-    expect(messages(ingressWorld(plain(), ofService), 'warning').join('\n')).toMatch(
+    expect(listFindings(ingressWorld(buildStableIngress(), secondStableIngress), 'warning').join('\n')).toMatch(
       /route-version-affinity .*Ingress second/,
     );
-    expect(messages(ingressWorld(plain(), ofOthers), 'warning').join('\n')).not.toMatch(/route-version-affinity/);
+    expect(listFindings(ingressWorld(buildStableIngress(), unrelatedIngress), 'warning').join('\n')).not.toMatch(
+      /route-version-affinity/,
+    );
   });
 
-  test.each(['x', 'traefik'])('quotes the beginning of a class that is a long text: %s', (name) => {
+  test.each(['x', 'traefik'])('truncates a very long Ingress class in its findings: %s', (name) => {
     const annotations = { 'kubernetes.io/ingress.class': name.repeat(5000) };
-    const findings = check(ingressWorld(plain({ annotations, spec: { ingressClassName: undefined } })));
+    const findings = runCheck(ingressWorld(buildStableIngress({ annotations, spec: { ingressClassName: undefined } })));
 
     expect(findings.length).toBeGreaterThan(0);
     for (const { message } of findings) expect(message.length).toBeLessThan(250);
   });
 
-  test('sees a canary of another Ingress that leads to the Service, and passes over one of another path', () => {
+  test('rejects an existing canary on another Ingress of the Service, but not on an unrelated host', () => {
     const canary = { annotations: { [`${NGINX}canary`]: 'true' } };
     const second = ingressOf(ingress('second'), [rule('two.example', path('checkout'))]);
-    const rival = ingressOf(ingress('rival'), [rule('two.example', path('rival'))], canary);
+    const competingCanary = ingressOf(ingress('rival'), [rule('two.example', path('rival'))], canary);
     const other = ingressOf(ingress('other'), [rule('three.example', path('rival'))], canary);
 
-    expect(messages(ingressWorld(plain(), second, rival), 'error')).toEqual([
+    expect(listFindings(ingressWorld(buildStableIngress(), second, competingCanary), 'error')).toEqual([
       expect.stringMatching(/nginx-canary-exists .*Ingress rival.*two\.example\//),
     ]);
-    expect(messages(ingressWorld(plain(), second, other), 'error')).toEqual([]);
+    expect(listFindings(ingressWorld(buildStableIngress(), second, other), 'error')).toEqual([]);
   });
 });
 
-describe('finding the Ingress', () => {
-  const found = (more: Parameters<typeof ingressOf>[2], rules = ours) =>
-    nginxRouter.candidates([ingressOf(ingress(), rules, more)], { namespace: 'shop', name: 'checkout' }).length;
+describe('ingress-nginx route auto-detection', () => {
+  const countCandidates = (options: Parameters<typeof ingressOf>[2], rules = stableRules) =>
+    nginxRouter.candidates([ingressOf(ingress(), rules, options)], { namespace: 'shop', name: 'checkout' }).length;
 
   test.each([
     ['a class of nginx', {}, 1],
@@ -362,11 +391,11 @@ describe('finding the Ingress', () => {
     ["annotations of F5's controller", { annotations: { 'nginx.org/rewrites': 'a' } }, 0],
     ['a canary Ingress', { annotations: { [`${NGINX}canary`]: 'true' } }, 0],
     ['an Ingress that a rollout made', { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } }, 0],
-  ])('%s', (_name, more, count) => {
-    expect(found(more)).toBe(count);
+  ])('auto-detects only user-owned, non-canary Ingresses of ingress-nginx: %s', (_name, options, count) => {
+    expect(countCandidates(options)).toBe(count);
   });
 
-  test('one that leads elsewhere is none', () => {
-    expect(found({}, [rule('shop.example', path('search'))])).toBe(0);
+  test('does not auto-detect an Ingress that routes to another Service', () => {
+    expect(countCandidates({}, [rule('shop.example', path('search'))])).toBe(0);
   });
 });

@@ -5,74 +5,91 @@ import { objectAt, type World } from '../../conformance/world.ts';
 import { httpRoute, routeOf, routesWorld } from './routes.ts';
 import { entriesOf, rulesOf, to, virtualService, worldWith } from './virtual-services.ts';
 
-// What routes of the Gateway API and of Istio say of a Service that is served alone, and where that goes beside the canary.
+// Describes how adding the canary as a second backend affects the settings of Gateway API and Istio routes.
 
-const entryIn = (entries: readonly unknown[], named: (entry: unknown) => unknown, service: string, field: string) =>
-  asRecord(entries.find((entry) => named(entry) === service))[field] ?? null;
+const findBackendField = (
+  entries: readonly unknown[],
+  getServiceName: (entry: unknown) => unknown,
+  service: string,
+  field: string,
+) => asRecord(entries.find((entry) => getServiceName(entry) === service))[field] ?? null;
 
-const untouched = (source: string): Fares => ({ how: 'not touched', source });
+const buildUnaffectedSetting = (source: string): Fares => ({ how: 'not touched', source });
 
 // --- Gateway API ------------------------------------------------------------------------
 
-const HTTP_TYPES = 'sigs.k8s.io/gateway-api v1.5.1, apis/v1/httproute_types.go';
-/** What hangs on a Service is no part of a route: `gatewayPoliciesCheck` refuses it where the canary's Service lacks it. */
-const ON_THE_SERVICE = 'src/rules/policies/services.ts refuses policies that only the Service of stable has';
+const HTTP_ROUTE_SOURCE = 'sigs.k8s.io/gateway-api v1.5.1, apis/v1/httproute_types.go';
+/**
+ * A policy attached to a Service is not part of the route. `gatewayPoliciesCheck` rejects it if the canary's Service
+ * lacks it.
+ */
+const SERVICE_POLICY_SOURCE = 'src/rules/policies/services.ts refuses policies that only the Service of stable has';
 
 const httpRef: ObjectRef = httpRoute();
-const httpWorld = (rule: object, entry: object = {}): World =>
+const buildHttpRouteSnapshot = (rule: object, entry: object = {}): World =>
   routesWorld({
     ref: httpRef,
     object: routeOf(httpRef, [{ backendRefs: [{ name: 'checkout', port: 80, ...entry }], ...rule }]),
   });
-const backendsIn = (world: World): readonly unknown[] =>
+const getBackendRefs = (world: World): readonly unknown[] =>
   asArray(asRecord(asArray(asRecord(objectAt(world, httpRef)['spec'])['rules'])[0])['backendRefs']);
 
 export const httpRouteSettings: OneBackend = {
-  authentication: untouched(`${HTTP_TYPES}, HTTPRouteRule.Filters (ExternalAuth)`),
+  authentication: buildUnaffectedSetting(`${HTTP_ROUTE_SOURCE}, HTTPRouteRule.Filters (ExternalAuth)`),
   rewrites: {
     how: 'with each backend',
-    source: `${HTTP_TYPES}, HTTPBackendRef.Filters`,
-    world: httpWorld({}, { filters: [{ type: 'URLRewrite', urlRewrite: { hostname: 'checkout.internal' } }] }),
-    read: (world, service) => entryIn(backendsIn(world), (entry) => asRecord(entry)['name'], service, 'filters'),
+    source: `${HTTP_ROUTE_SOURCE}, HTTPBackendRef.Filters`,
+    world: buildHttpRouteSnapshot(
+      {},
+      { filters: [{ type: 'URLRewrite', urlRewrite: { hostname: 'checkout.internal' } }] },
+    ),
+    read: (world, service) =>
+      findBackendField(getBackendRefs(world), (entry) => asRecord(entry)['name'], service, 'filters'),
   },
   stickiness: {
     how: 'warned of',
-    source: `${HTTP_TYPES}, HTTPRouteRule.SessionPersistence; https://gateway-api.sigs.k8s.io/geps/gep-1619/`,
-    world: httpWorld({ sessionPersistence: { type: 'Cookie' } }),
+    source: `${HTTP_ROUTE_SOURCE}, HTTPRouteRule.SessionPersistence; https://gateway-api.sigs.k8s.io/geps/gep-1619/`,
+    world: buildHttpRouteSnapshot({ sessionPersistence: { type: 'Cookie' } }),
     rule: 'route-version-affinity',
     data: /sessionPersistence/,
   },
-  'health checks': untouched(ON_THE_SERVICE),
-  'TLS to the pods': untouched(`BackendTLSPolicy: ${ON_THE_SERVICE}`),
-  'timeouts and buffers': untouched(`${HTTP_TYPES}, HTTPRouteRule.Timeouts`),
-  retries: untouched(`${HTTP_TYPES}, HTTPRouteRule.Retry`),
-  'rate limits': untouched(`${HTTP_TYPES} has none; ${ON_THE_SERVICE}`),
-  'choice of a pod': untouched(`src/rules/policies/services.ts refuses Envoy Gateway's ConsistentHash`),
+  'health checks': buildUnaffectedSetting(SERVICE_POLICY_SOURCE),
+  'TLS to the pods': buildUnaffectedSetting(`BackendTLSPolicy: ${SERVICE_POLICY_SOURCE}`),
+  'timeouts and buffers': buildUnaffectedSetting(`${HTTP_ROUTE_SOURCE}, HTTPRouteRule.Timeouts`),
+  retries: buildUnaffectedSetting(`${HTTP_ROUTE_SOURCE}, HTTPRouteRule.Retry`),
+  'rate limits': buildUnaffectedSetting(`${HTTP_ROUTE_SOURCE} has none; ${SERVICE_POLICY_SOURCE}`),
+  'choice of a pod': buildUnaffectedSetting(`src/rules/policies/services.ts refuses Envoy Gateway's ConsistentHash`),
 };
 
 // --- Istio ------------------------------------------------------------------------------
 
-const VIRTUAL_SERVICE = 'istio.io/api v1.31, networking/v1alpha3/virtual_service.proto';
-/** A DestinationRule is for a host, and the canary has another one. */
-const ON_THE_HOST = 'src/rules/policies refuses a DestinationRule that only the host of stable has';
+const VIRTUAL_SERVICE_SOURCE = 'istio.io/api v1.31, networking/v1alpha3/virtual_service.proto';
+/** A DestinationRule applies to one host, and the canary has a different host from stable. */
+const DESTINATION_RULE_SOURCE = 'src/rules/policies refuses a DestinationRule that only the host of stable has';
 
 export const virtualServiceSettings: OneBackend = {
-  authentication: untouched('src/rules/policies/mesh.ts refuses policies that select the pods of stable only'),
+  authentication: buildUnaffectedSetting(
+    'src/rules/policies/mesh.ts refuses policies that select the pods of stable only',
+  ),
   rewrites: {
     how: 'with each backend',
-    source: `${VIRTUAL_SERVICE}, HTTPRouteDestination.headers`,
+    source: `${VIRTUAL_SERVICE_SOURCE}, HTTPRouteDestination.headers`,
     world: worldWith({ http: [{ route: [{ ...to('checkout'), headers: { request: { set: { 'x-team': 'a' } } } }] }] }),
     read: (world, service) => {
       const [rule] = rulesOf(objectAt(world, virtualService()));
-      const hostOf = (entry: unknown): unknown => asRecord(asRecord(entry)['destination'])['host'];
-      return entryIn(entriesOf(rule), hostOf, service, 'headers');
+      const getHost = (entry: unknown): unknown => asRecord(asRecord(entry)['destination'])['host'];
+      return findBackendField(entriesOf(rule), getHost, service, 'headers');
     },
   },
-  stickiness: untouched(`src/rules/policies/unapplied-routes.ts warns of consistentHash; ${ON_THE_HOST}`),
-  'health checks': untouched(`outlierDetection: ${ON_THE_HOST}`),
-  'TLS to the pods': untouched(ON_THE_HOST),
-  'timeouts and buffers': untouched(`${VIRTUAL_SERVICE}, HTTPRoute.timeout`),
-  retries: untouched(`${VIRTUAL_SERVICE}, HTTPRoute.retries`),
-  'rate limits': untouched(`${VIRTUAL_SERVICE} has none; connectionPool: ${ON_THE_HOST}`),
-  'choice of a pod': untouched(ON_THE_HOST),
+  stickiness: buildUnaffectedSetting(
+    `src/rules/policies/unapplied-routes.ts warns of consistentHash; ${DESTINATION_RULE_SOURCE}`,
+  ),
+  'health checks': buildUnaffectedSetting(`outlierDetection: ${DESTINATION_RULE_SOURCE}`),
+  'TLS to the pods': buildUnaffectedSetting(DESTINATION_RULE_SOURCE),
+  'timeouts and buffers': buildUnaffectedSetting(`${VIRTUAL_SERVICE_SOURCE}, HTTPRoute.timeout`),
+  retries: buildUnaffectedSetting(`${VIRTUAL_SERVICE_SOURCE}, HTTPRoute.retries`),
+  'rate limits': buildUnaffectedSetting(
+    `${VIRTUAL_SERVICE_SOURCE} has none; connectionPool: ${DESTINATION_RULE_SOURCE}`,
+  ),
+  'choice of a pod': buildUnaffectedSetting(DESTINATION_RULE_SOURCE),
 };

@@ -20,7 +20,7 @@ import {
 } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-const ref = (name = 'checkout'): ObjectRef => ({
+const buildRouteRef = (name = 'checkout'): ObjectRef => ({
   apiVersion: 'route.openshift.io/v1',
   kind: 'Route',
   plural: 'routes',
@@ -28,13 +28,17 @@ const ref = (name = 'checkout'): ObjectRef => ({
   name,
 });
 
-const alternatesOf = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['alternateBackends']);
-const entriesOf = (object: KubeObject): readonly unknown[] => [asRecord(object['spec'])['to'], ...alternatesOf(object)];
+const getAlternateBackends = (object: KubeObject): readonly unknown[] =>
+  asArray(asRecord(object['spec'])['alternateBackends']);
+const listBackends = (object: KubeObject): readonly unknown[] => [
+  asRecord(object['spec'])['to'],
+  ...getAlternateBackends(object),
+];
 
-const reading: Reading = {
+const backendReader: Reading = {
   kind: 'Route',
   lists: (object) => [
-    entriesOf(object).map((entry) => {
+    listBackends(object).map((entry) => {
       const { name, weight, ...rest } = asRecord(entry);
       return { name: String(name), weight: typeof weight === 'number' ? weight : 100, rest };
     }),
@@ -45,15 +49,18 @@ const reading: Reading = {
   },
 };
 
-/** What the API server fills in, and that it keeps no empty list. */
-const defaulted = (object: KubeObject): KubeObject => {
-  const fill = (entry: unknown) => ({ kind: 'Service', weight: 100, ...asRecord(entry) });
+/** Applies the API server's defaults to a Route's backends, and drops an empty alternateBackends list as it does. */
+const withServerDefaults = (object: KubeObject): KubeObject => {
+  const withBackendDefaults = (entry: unknown) => ({ kind: 'Service', weight: 100, ...asRecord(entry) });
   const { to, alternateBackends, ...spec } = asRecord(object['spec']);
-  const list = asArray(alternateBackends).map(fill);
-  return { ...object, spec: { ...spec, to: fill(to), ...(list.length === 0 ? {} : { alternateBackends: list }) } };
+  const list = asArray(alternateBackends).map(withBackendDefaults);
+  return {
+    ...object,
+    spec: { ...spec, to: withBackendDefaults(to), ...(list.length === 0 ? {} : { alternateBackends: list }) },
+  };
 };
 
-const admitted = (object: KubeObject, status = 'True'): KubeObject => ({
+const withAdmittedStatus = (object: KubeObject, status = 'True'): KubeObject => ({
   ...object,
   status: {
     ingress: [
@@ -75,13 +82,13 @@ const admitted = (object: KubeObject, status = 'True'): KubeObject => ({
   },
 });
 
-const entry = (name: string, weight?: number) => ({
+const buildBackend = (name: string, weight?: number) => ({
   kind: 'Service',
   name,
   ...(weight === undefined ? {} : { weight }),
 });
-const routeWith = (to: unknown, alternateBackends?: unknown): KubeObject =>
-  objectFor(ref(), {
+const buildRoute = (to: unknown, alternateBackends?: unknown): KubeObject =>
+  objectFor(buildRouteRef(), {
     host: 'shop.example',
     port: { targetPort: 'http' },
     tls: { termination: 'edge' },
@@ -89,68 +96,75 @@ const routeWith = (to: unknown, alternateBackends?: unknown): KubeObject =>
     to,
     ...(alternateBackends === undefined ? {} : { alternateBackends }),
   });
-const bare = worldWith('routes');
-const worldOfRoutes = (object: KubeObject): World => bare(admitted(defaulted(object)));
+const buildRawSnapshot = worldWith('routes');
+const buildAdmittedSnapshot = (object: KubeObject): World =>
+  buildRawSnapshot(withAdmittedStatus(withServerDefaults(object)));
 
-// Weights whose proportion to the others can be split into a hundred parts below 256.
-const ownArbitrary = fc.constantFrom(50, 100, 200);
+// These stable weights can be split into whole percentages without scaling any weight above the limit of 256.
+const stableWeightArbitrary = fc.constantFrom(50, 100, 200);
 const routeArbitrary = fc
   .tuple(
-    ownArbitrary,
+    stableWeightArbitrary,
     fc.uniqueArray(fc.constantFrom('search', 'legacy', 'checkout-v2'), { maxLength: 2 }),
     fc.array(fc.integer({ min: 0, max: 128 }), { minLength: 2, maxLength: 2 }),
     fc.nat({ max: 2 }),
   )
-  .map(([own, names, weights, at]) => {
-    const foreign = names.map((name, index) => entry(name, weights[index]));
-    const [to, ...alternates] = [...foreign.slice(0, at), entry('checkout', own), ...foreign.slice(at)];
-    return routeWith(to, alternates);
+  .map(([stableWeight, names, weights, stableIndex]) => {
+    const foreign = names.map((name, index) => buildBackend(name, weights[index]));
+    const [to, ...alternates] = [
+      ...foreign.slice(0, stableIndex),
+      buildBackend('checkout', stableWeight),
+      ...foreign.slice(stableIndex),
+    ];
+    return buildRoute(to, alternates);
   });
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'a route that leads elsewhere',
-    worldOfRoutes(routeWith(entry('search'))),
+    buildAdmittedSnapshot(buildRoute(buildBackend('search'))),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'a route without a backend',
-    bare(admitted(routeWith(undefined))),
+    buildRawSnapshot(withAdmittedStatus(buildRoute(undefined))),
     'route-unreadable',
     /spec\.to.*spec\.alternateBackends/,
   ),
   wrong(
     'a route whose alternates are no list',
-    bare(admitted(routeWith(entry('checkout', 100), { name: 'x' }))),
+    buildRawSnapshot(withAdmittedStatus(buildRoute(buildBackend('checkout', 100), { name: 'x' }))),
     'route-unreadable',
     /Services/,
   ),
   wrong(
     'a route that names a Service twice',
-    worldOfRoutes(routeWith(entry('checkout', 100), [entry('search', 10), entry('search', 20)])),
+    buildAdmittedSnapshot(
+      buildRoute(buildBackend('checkout', 100), [buildBackend('search', 10), buildBackend('search', 20)]),
+    ),
     'route-unreadable',
     /Service search/,
   ),
   wrong(
     'a route whose stable Service has weight 0',
-    worldOfRoutes(routeWith(entry('checkout', 0), [entry('search', 10)])),
+    buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 0), [buildBackend('search', 10)])),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a route that names the canary already',
-    worldOfRoutes(routeWith(entry('checkout', 90), [entry('checkout-canary', 10)])),
+    buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 90), [buildBackend('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'a route without a place for one more backend',
-    worldOfRoutes(
-      routeWith(
-        entry('checkout', 100),
-        ['a', 'b', 'c'].map((name) => entry(name, 0)),
+    buildAdmittedSnapshot(
+      buildRoute(
+        buildBackend('checkout', 100),
+        ['a', 'b', 'c'].map((name) => buildBackend(name, 0)),
       ),
     ),
     'route-too-many-backends',
@@ -158,99 +172,107 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a route whose weights would exceed the limit',
-    worldOfRoutes(routeWith(entry('checkout', 3), [entry('search', 1)])),
+    buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 3), [buildBackend('search', 1)])),
     'route-weights-inexact',
     /100.*256/,
   ),
   wrong(
     'a route that the router refuses',
-    bare(admitted(routeWith(entry('checkout', 100)), 'False')),
+    buildRawSnapshot(withAdmittedStatus(buildRoute(buildBackend('checkout', 100)), 'False')),
     'route-not-accepted',
     /Route shop\/checkout.*HostAlreadyClaimed/,
   ),
   wrong(
     'a route that no router has seen',
-    bare(routeWith(entry('checkout', 100))),
+    buildRawSnapshot(buildRoute(buildBackend('checkout', 100))),
     'route-not-accepted',
     /admitted Route shop\/checkout/,
   ),
   wrong(
     'a route with a strange status',
-    mapWorld(bare(routeWith(entry('checkout', 100))), (object) => ({ ...object, status: { ingress: [null] } })),
+    mapWorld(buildRawSnapshot(buildRoute(buildBackend('checkout', 100))), (object) => ({
+      ...object,
+      status: { ingress: [null] },
+    })),
     'route-not-accepted',
     /\?.*not/,
   ),
 ];
 
-const ofBackend: Fares = {
+const routeLevelSetting: Fares = {
   how: 'not touched',
   source:
     'openshift/router 4b401a8, images/router/haproxy/conf/haproxy-config.template: a Route is one backend of HAProxy, whose settings are for all of its servers',
 };
-const TEMPLATE = 'openshift/router 4b401a8, images/router/haproxy/conf/haproxy-config.template';
+const HAPROXY_TEMPLATE_SOURCE = 'openshift/router 4b401a8, images/router/haproxy/conf/haproxy-config.template';
 
-const oneBackendOf = (object: KubeObject): OneBackend => ({
-  authentication: ofBackend,
-  rewrites: ofBackend,
+const buildSecondBackendEffects = (object: KubeObject): OneBackend => ({
+  authentication: routeLevelSetting,
+  rewrites: routeLevelSetting,
   stickiness: {
     how: 'warned of',
-    source: `${TEMPLATE}: a cookie for each server`,
-    world: worldOfRoutes(object),
+    source: `${HAPROXY_TEMPLATE_SOURCE}: a cookie for each server`,
+    world: buildAdmittedSnapshot(object),
     rule: 'route-version-affinity',
   },
   'health checks': {
     how: 'not touched',
-    source: `${TEMPLATE}: pods are checked from the second on (ActiveEndpoints), by a connection each 5s, whichever Service they are of`,
+    source: `${HAPROXY_TEMPLATE_SOURCE}: pods are checked from the second on (ActiveEndpoints), by a connection each 5s, whichever Service they are of`,
   },
   'TLS to the pods': {
     how: 'refused',
-    source: `${TEMPLATE}: verifyhost; pkg/router/template/router.go: VerifyServiceHostname`,
-    world: worldOfRoutes(withSpec(object, { tls: { termination: 'reencrypt' } })),
+    source: `${HAPROXY_TEMPLATE_SOURCE}: verifyhost; pkg/router/template/router.go: VerifyServiceHostname`,
+    world: buildAdmittedSnapshot(withSpec(object, { tls: { termination: 'reencrypt' } })),
     rule: 'openshift-reencrypt',
   },
-  'timeouts and buffers': ofBackend,
-  retries: ofBackend,
-  'rate limits': ofBackend,
+  'timeouts and buffers': routeLevelSetting,
+  retries: routeLevelSetting,
+  'rate limits': routeLevelSetting,
   'choice of a pod': {
     how: 'refused',
-    source: `${TEMPLATE}: balance`,
-    world: worldOfRoutes(withAnnotations(object, { 'haproxy.router.openshift.io/balance': 'leastconn' })),
+    source: `${HAPROXY_TEMPLATE_SOURCE}: balance`,
+    world: buildAdmittedSnapshot(withAnnotations(object, { 'haproxy.router.openshift.io/balance': 'leastconn' })),
     rule: 'openshift-leastconn',
     data: /leastconn/,
   },
 });
 
-const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
+const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `openshift, ${title}`,
   router: openshiftRouter,
-  target: targetOf([ref()], { router: 'openshift' }),
-  written: [ref()],
-  world: worldOfRoutes(object),
-  worlds: routeArbitrary.map(worldOfRoutes),
+  target: targetOf([buildRouteRef()], { router: 'openshift' }),
+  written: [buildRouteRef()],
+  world: buildAdmittedSnapshot(object),
+  worlds: routeArbitrary.map(buildAdmittedSnapshot),
   weights: [100, 500, 2000, 5000, 8000, 9900, 10_000],
-  onWrite: defaulted,
-  // github.com/openshift/api 20260501, route/v1/types.go (weight, alternateBackends).
-  faults: (object) => weightFaults(entriesOf(object), { most: 256, entries: 4 }),
+  onWrite: withServerDefaults,
+  // The limits are from github.com/openshift/api 20260501, route/v1/types.go (weight, alternateBackends).
+  faults: (object) => weightFaults(listBackends(object), { most: 256, entries: 4 }),
   settle: (world) => world,
-  refuse: { world: (world) => mapWorld(world, (one) => admitted(one, 'False')), code: 'route-not-accepted' },
-  splits: splitsBy([reading]),
-  foreign: foreignBy([reading]),
+  refuse: {
+    world: (world) => mapWorld(world, (route) => withAdmittedStatus(route, 'False')),
+    code: 'route-not-accepted',
+  },
+  splits: splitsBy([backendReader]),
+  foreign: foreignBy([backendReader]),
   inserts: [
-    (one) => withSpec(one, { alternateBackends: [entry('new', 0), ...alternatesOf(one)] }),
-    // Somebody makes another backend the first one.
-    (one) => withSpec(one, { to: entry('new', 0), alternateBackends: entriesOf(one) }),
+    (route) => withSpec(route, { alternateBackends: [buildBackend('new', 0), ...getAlternateBackends(route)] }),
+    // Simulates an external edit that makes another backend the Route's primary one.
+    (route) => withSpec(route, { to: buildBackend('new', 0), alternateBackends: listBackends(route) }),
   ],
   revert: (_object, start) => start,
-  broken,
-  oneBackend: oneBackendOf(object),
+  broken: invalidRouteCases,
+  oneBackend: buildSecondBackendEffects(object),
   restores: true,
   testsGeneration: true,
 });
 
-routerConformance(fixtureOf('one backend', routeWith(entry('checkout', 100))));
-routerConformance(fixtureOf('a backend without a weight', routeWith(entry('checkout'))));
+routerConformance(buildFixture('one backend', buildRoute(buildBackend('checkout', 100))));
+routerConformance(buildFixture('a backend without a weight', buildRoute(buildBackend('checkout'))));
 routerConformance(
-  // With the canary and the one that somebody inserts, these are as many as a route takes.
-  fixtureOf('an alternate', routeWith(entry('checkout', 100), [entry('search', 25)])),
+  // With the canary and the backend that the suite inserts, this Route reaches the limit of four backends.
+  buildFixture('an alternate', buildRoute(buildBackend('checkout', 100), [buildBackend('search', 25)])),
 );
-routerConformance(fixtureOf('stable as an alternate', routeWith(entry('search', 50), [entry('checkout', 50)])));
+routerConformance(
+  buildFixture('stable as an alternate', buildRoute(buildBackend('search', 50), [buildBackend('checkout', 50)])),
+);

@@ -19,9 +19,9 @@ const target = targetOf([ref], { router: 'openshift' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = driverOf({ router: openshiftRouter, target, written: [ref] } as never, guard);
 
-const to = (name: string, weight = 100) => ({ kind: 'Service', name, weight });
+const buildBackend = (name: string, weight = 100) => ({ kind: 'Service', name, weight });
 const COOKIES_OFF = { 'haproxy.router.openshift.io/disable_cookies': 'true' };
-const route = (
+const buildRoute = (
   termination: string | null = 'edge',
   annotations: Readonly<Record<string, string>> = COOKIES_OFF,
 ): KubeObject =>
@@ -29,27 +29,27 @@ const route = (
     {
       ...objectFor(ref, {
         host: 'shop.example',
-        to: to('checkout'),
+        to: buildBackend('checkout'),
         ...(termination === null ? {} : { tls: { termination } }),
       }),
       status: { ingress: [{ routerName: 'default', conditions: [{ type: 'Admitted', status: 'True' }] }] },
     },
     annotations,
   );
-const world = (object: KubeObject): World => worldWith('routes')(object);
-const bare = (now: World): World => {
-  const object = objectAt(now, ref);
+const toSnapshot = (object: KubeObject): World => worldWith('routes')(object);
+const withoutGeneration = (snapshot: World): World => {
+  const object = objectAt(snapshot, ref);
   const { generation: _generation, ...metadata } = object.metadata;
-  return world({ ...object, metadata });
+  return toSnapshot({ ...object, metadata });
 };
-const specOf = (now: World) => asRecord(objectAt(now, ref)['spec']);
-const messages = (object: KubeObject): string =>
+const getRouteSpec = (snapshot: World) => asRecord(objectAt(snapshot, ref)['spec']);
+const formatFindings = (object: KubeObject): string =>
   openshiftRouter
-    .check(driver.read(world(object)), target)
+    .check(driver.read(toSnapshot(object)), target)
     .map(lineOf)
     .join('\n');
 
-describe('what keeps clients where they are', () => {
+describe('session affinity on an OpenShift Route', () => {
   test.each([
     ['a plain route', null, {}, /warning route-version-affinity/],
     ['an edge route', 'edge', {}, /route-version-affinity/],
@@ -84,33 +84,33 @@ describe('what keeps clients where they are', () => {
       { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'source' },
       /^warning openshift-source-balance .*balance: source.*different pod/,
     ],
-  ])('%s', (_name, termination, annotations, expected) => {
-    expect(messages(route(termination, annotations))).toMatch(expected);
+  ])('reports the affinity warnings that apply to %s', (_name, termination, annotations, expected) => {
+    expect(formatFindings(buildRoute(termination, annotations))).toMatch(expected);
   });
 
-  test('a passthrough route with two Services goes in turn already, and changes nothing', () => {
-    const object = withSpec(route('passthrough', {}), { alternateBackends: [to('search', 100)] });
+  test('does not warn about source balancing on a passthrough Route that already has two Services', () => {
+    const object = withSpec(buildRoute('passthrough', {}), { alternateBackends: [buildBackend('search', 100)] });
 
-    expect(messages(object)).not.toMatch(/openshift-source-balance/);
+    expect(formatFindings(object)).not.toMatch(/openshift-source-balance/);
   });
 
-  test('the way back takes the entry out, so that nobody stays with the canary by a cookie', () => {
-    const { world: start, original } = driver.start(world(route()));
-    const home = driver.back(driver.set(start, 5000, original), original);
+  test('a rollback removes the canary backend, so that no cookie keeps a client on it', () => {
+    const { world: start, original } = driver.start(toSnapshot(buildRoute()));
+    const rolledBack = driver.back(driver.set(start, 5000, original), original);
 
-    expect(specOf(home)['alternateBackends']).toBeUndefined();
-    expect(specOf(home)['to']).toEqual(to('checkout'));
+    expect(getRouteSpec(rolledBack)['alternateBackends']).toBeUndefined();
+    expect(getRouteSpec(rolledBack)['to']).toEqual(buildBackend('checkout'));
   });
 });
 
-describe('what a second Service would break is refused before the start', () => {
+describe('Route settings that a second Service would break', () => {
   const LEASTCONN = { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'leastconn' };
-  const reencrypt = (tls: object = {}): KubeObject =>
-    withSpec(route('reencrypt'), { tls: { termination: 'reencrypt', ...tls } });
-  const found = (object: KubeObject) => openshiftRouter.check(driver.read(world(object)), target);
+  const buildReencryptRoute = (tls: object = {}): KubeObject =>
+    withSpec(buildRoute('reencrypt'), { tls: { termination: 'reencrypt', ...tls } });
+  const runCheck = (object: KubeObject) => openshiftRouter.check(driver.read(toSnapshot(object)), target);
 
-  test('reencrypt without a CA: the certificate of the canary names another Service', () => {
-    expect(found(reencrypt())).toEqual([
+  test("rejects reencrypt without a destination CA, because the canary's certificate has another name", () => {
+    expect(runCheck(buildReencryptRoute())).toEqual([
       {
         rule: 'openshift-reencrypt',
         severity: 'error',
@@ -121,88 +121,98 @@ describe('what a second Service would break is refused before the start', () => 
         allow: 'reencrypt',
       },
     ]);
-    expect(found(reencrypt({ destinationCACertificate: '' }))).toHaveLength(1);
+    expect(runCheck(buildReencryptRoute({ destinationCACertificate: '' }))).toHaveLength(1);
   });
 
-  test.each(['edge', 'passthrough'])('leastconn, on a route that is %s: it does not go by weights', (termination) => {
-    const errors = found(route(termination, LEASTCONN)).filter(({ severity }) => severity === 'error');
+  test.each(['edge', 'passthrough'])(
+    'rejects leastconn balancing, which does not follow the weights, with %s termination',
+    (termination) => {
+      const errors = runCheck(buildRoute(termination, LEASTCONN)).filter(({ severity }) => severity === 'error');
 
-    expect(errors).toMatchObject([
-      {
-        code: 'route-unsupported',
-        rule: 'openshift-leastconn',
-        message: expect.stringMatching(/leastconn.*25%/),
-        allow: 'leastconn',
-      },
-    ]);
-  });
+      expect(errors).toMatchObject([
+        {
+          code: 'route-unsupported',
+          rule: 'openshift-leastconn',
+          message: expect.stringMatching(/leastconn.*25%/),
+          allow: 'leastconn',
+        },
+      ]);
+    },
+  );
 
   test.each([
-    ['reencrypt with a CA, whose pods are not asked for a name', reencrypt({ destinationCACertificate: 'PEM' })],
-    ['roundrobin', route('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'roundrobin' })],
-    ['random', route('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'random' })],
+    [
+      'reencrypt with a CA, whose pods are not asked for a name',
+      buildReencryptRoute({ destinationCACertificate: 'PEM' }),
+    ],
+    ['roundrobin', buildRoute('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'roundrobin' })],
+    ['random', buildRoute('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'random' })],
     [
       'a balance that the router does not know, and passes over',
-      route('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'leastconn ' }),
+      buildRoute('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'leastconn ' }),
     ],
-  ])('and not %s', (_name, object) => {
-    expect(found(object)).toEqual([]);
+  ])('accepts a Route with %s', (_name, object) => {
+    expect(runCheck(object)).toEqual([]);
   });
 
-  test('but not where a rollout is open on such a route: it goes on, and back', () => {
-    const object = withAnnotations(reencrypt(), LEASTCONN);
-    const { world: start, original } = driver.start(world(object));
-    const now = driver.set(start, 500, original);
+  test('continues and rolls back a started rollout on a Route with reencrypt and leastconn', () => {
+    const object = withAnnotations(buildReencryptRoute(), LEASTCONN);
+    const { world: start, original } = driver.start(toSnapshot(object));
+    const snapshot = driver.set(start, 500, original);
 
-    expect(openshiftRouter.check(driver.read(now), target, original)).toEqual([]);
-    expect(driver.share(driver.set(now, 2000, original), original)).toBe(2000);
-    expect(specOf(driver.restore(driver.back(now, original), original))).toEqual(asRecord(object['spec']));
+    expect(openshiftRouter.check(driver.read(snapshot), target, original)).toEqual([]);
+    expect(driver.share(driver.set(snapshot, 2000, original), original)).toBe(2000);
+    expect(getRouteSpec(driver.restore(driver.back(snapshot, original), original))).toEqual(asRecord(object['spec']));
   });
 });
 
-describe('what is written', () => {
-  test('before the first weight there is no entry, and both weights come in one patch', () => {
-    const { world: start, original } = driver.start(world(route()));
+describe('patches on an OpenShift Route', () => {
+  test('adds no canary backend at weight 0, and sets both weights with the first step', () => {
+    const { world: start, original } = driver.start(toSnapshot(buildRoute()));
 
     expect(driver.planned(start, 0, original)).toEqual([]);
-    const spec = specOf(driver.set(start, 500, original));
-    expect(spec['to']).toEqual(to('checkout', 95));
-    expect(spec['alternateBackends']).toEqual([to('checkout-canary', 5)]);
+    const spec = getRouteSpec(driver.set(start, 500, original));
+    expect(spec['to']).toEqual(buildBackend('checkout', 95));
+    expect(spec['alternateBackends']).toEqual([buildBackend('checkout-canary', 5)]);
   });
 
-  test('where somebody made the canary the first backend, the way back makes it stable, with the weight of both', () => {
-    const { world: start, original } = driver.start(world(route()));
-    const now = driver.set(start, 3000, original);
+  test('a rollback makes stable the primary backend again if it was swapped with the canary', () => {
+    const { world: start, original } = driver.start(toSnapshot(buildRoute()));
+    const snapshot = driver.set(start, 3000, original);
     const swapped = write(
-      now,
+      snapshot,
       ref,
-      withSpec(objectAt(now, ref), { to: to('checkout-canary', 30), alternateBackends: [to('checkout', 70)] }),
+      withSpec(objectAt(snapshot, ref), {
+        to: buildBackend('checkout-canary', 30),
+        alternateBackends: [buildBackend('checkout', 70)],
+      }),
     );
 
-    const home = driver.back(swapped, original);
+    const rolledBack = driver.back(swapped, original);
 
-    expect(specOf(home)['to']).toEqual(to('checkout', 100));
-    expect(specOf(home)['alternateBackends']).toBeUndefined();
+    expect(getRouteSpec(rolledBack)['to']).toEqual(buildBackend('checkout', 100));
+    expect(getRouteSpec(rolledBack)['alternateBackends']).toBeUndefined();
   });
 
-  test('a way back from before somebody added an alternate is refused: it would take that one out too', () => {
-    const { world: start, original } = driver.start(world(route()));
-    const now = driver.set(start, 3000, original);
-    const back = openshiftRouter.planDeferredRollback(driver.read(now), target, guard);
-    const alternateBackends = [to('checkout-canary', 30), to('other', 50)];
-    const added = write(now, ref, withSpec(objectAt(now, ref), { alternateBackends }));
+  test('a deferred rollback patch fails if an alternate backend was added, which it would remove', () => {
+    const { world: start, original } = driver.start(toSnapshot(buildRoute()));
+    const snapshot = driver.set(start, 3000, original);
+    const deferredRollback = openshiftRouter.planDeferredRollback(driver.read(snapshot), target, guard);
+    const alternateBackends = [buildBackend('checkout-canary', 30), buildBackend('other', 50)];
+    const added = write(snapshot, ref, withSpec(objectAt(snapshot, ref), { alternateBackends }));
 
-    for (const request of back) expect(send(added, request)).toBeNull();
-    expect(specOf(sendAll(now, back))['alternateBackends']).toBeUndefined();
-    expect(specOf(driver.back(added, original))['alternateBackends']).toEqual([to('other', 50)]);
+    for (const request of deferredRollback) expect(send(added, request)).toBeNull();
+    expect(getRouteSpec(sendAll(snapshot, deferredRollback))['alternateBackends']).toBeUndefined();
+    expect(getRouteSpec(driver.back(added, original))['alternateBackends']).toEqual([buildBackend('other', 50)]);
   });
 
-  // https://github.com/openshift/openshift-apiserver/blob/main/pkg/route/apiserver/registry/route/strategy.go sets none.
-  test('a route without a generation is tested by its version: an alternate added since is not written over', () => {
-    const { world: claimed, original } = driver.start(world(route()));
-    const start = bare(claimed);
+  // OpenShift sets no generation on Routes:
+  // https://github.com/openshift/openshift-apiserver/blob/main/pkg/route/apiserver/registry/route/strategy.go
+  test('tests the resourceVersion of a Route without a generation, so new alternates are not overwritten', () => {
+    const { world: claimed, original } = driver.start(toSnapshot(buildRoute()));
+    const start = withoutGeneration(claimed);
     const planned = driver.planned(start, 3000, original);
-    const added = withSpec(objectAt(start, ref), { alternateBackends: [to('other', 50)] });
+    const added = withSpec(objectAt(start, ref), { alternateBackends: [buildBackend('other', 50)] });
 
     expect(planned.flatMap(operationsOf)).toContainEqual({
       op: 'test',
@@ -212,34 +222,34 @@ describe('what is written', () => {
     for (const request of planned) expect(send(write(start, ref, added), request)).toBeNull();
   });
 
-  test('where somebody took stable out, the entry of the canary becomes stable', () => {
-    const { world: start, original } = driver.start(world(route()));
-    const now = driver.set(start, 3000, original);
+  test("a rollback renames the canary backend to stable if stable's was removed", () => {
+    const { world: start, original } = driver.start(toSnapshot(buildRoute()));
+    const snapshot = driver.set(start, 3000, original);
     const lost = write(
-      now,
+      snapshot,
       ref,
-      withSpec(objectAt(now, ref), { to: to('checkout-canary', 30), alternateBackends: undefined }),
+      withSpec(objectAt(snapshot, ref), { to: buildBackend('checkout-canary', 30), alternateBackends: undefined }),
     );
 
-    expect(specOf(driver.back(lost, original))['to']).toEqual(to('checkout', 30));
+    expect(getRouteSpec(driver.back(lost, original))['to']).toEqual(buildBackend('checkout', 30));
   });
 
-  test('a Service of the same name in another kind or namespace is somebody else', () => {
-    const other = withSpec(route(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
+  test('does not mistake a backend of another kind or namespace for stable', () => {
+    const other = withSpec(buildRoute(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
 
-    expect(messages(other)).toMatch(/route-no-stable-backend .*Service checkout/);
+    expect(formatFindings(other)).toMatch(/route-no-stable-backend .*Service checkout/);
     expect(openshiftRouter.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
-    expect(openshiftRouter.candidates([route()], { namespace: 'other', name: 'checkout' })).toEqual([]);
+    expect(openshiftRouter.candidates([buildRoute()], { namespace: 'other', name: 'checkout' })).toEqual([]);
   });
 });
 
-test('a refusal that the router writes at length is cut', () => {
+test('truncates a long rejection message from the OpenShift router', () => {
   const message = 'x'.repeat(10_000);
   const refused = {
-    ...route(),
+    ...buildRoute(),
     status: { ingress: [{ routerName: 'default', conditions: [{ type: 'Admitted', status: 'False', message }] }] },
   };
 
-  expect(messages(refused)).toMatch(/^error route-not-accepted .*router default/);
-  expect(messages(refused).length).toBeLessThan(400);
+  expect(formatFindings(refused)).toMatch(/^error route-not-accepted .*router default/);
+  expect(formatFindings(refused).length).toBeLessThan(400);
 });

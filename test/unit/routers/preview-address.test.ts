@@ -18,18 +18,18 @@ import { ingressOf, pathTo } from './ingresses.ts';
 import { objectFor } from './lists.ts';
 import { refOf } from './preview-opening.ts';
 
-const entry = { name: 'checkout', port: 80 };
-const kube = { single: { kube: { ref: { name: 'checkout', namespace: 'shop' }, port: 80 } } };
-const group = { backends: [{ name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80 }] };
-const action = { pass: 'app' };
+const stableBackend = { name: 'checkout', port: 80 };
+const glooRouteAction = { single: { kube: { ref: { name: 'checkout', namespace: 'shop' }, port: 80 } } };
+const routeGroupBackends = { backends: [{ name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80 }] };
+const f5Action = { pass: 'app' };
 
-/** Each leads `shop.example/pay` to the Service. */
+/** Each of these routes sends `shop.example/pay` to the stable Service. */
 const ROUTES: readonly (readonly [router: TrafficRouter, apiVersion: string, kind: string, spec: UnknownRecord])[] = [
   [
     gatewayApiRouter,
     'gateway.networking.k8s.io/v1',
     'HTTPRoute',
-    { hostnames: ['shop.example'], rules: [{ matches: [{ path: { value: '/pay' } }], backendRefs: [entry] }] },
+    { hostnames: ['shop.example'], rules: [{ matches: [{ path: { value: '/pay' } }], backendRefs: [stableBackend] }] },
   ],
   [
     istioRouter,
@@ -44,19 +44,26 @@ const ROUTES: readonly (readonly [router: TrafficRouter, apiVersion: string, kin
     traefikRouter,
     'traefik.io/v1alpha1',
     'IngressRoute',
-    { routes: [{ match: 'Host(`shop.example`) && PathPrefix(`/pay`)', services: [entry] }] },
+    { routes: [{ match: 'Host(`shop.example`) && PathPrefix(`/pay`)', services: [stableBackend] }] },
   ],
   [
     contourRouter,
     'projectcontour.io/v1',
     'HTTPProxy',
-    { virtualhost: { fqdn: 'shop.example' }, routes: [{ conditions: [{ prefix: '/pay' }], services: [entry] }] },
+    {
+      virtualhost: { fqdn: 'shop.example' },
+      routes: [{ conditions: [{ prefix: '/pay' }], services: [stableBackend] }],
+    },
   ],
   [
     f5Router,
     'k8s.nginx.org/v1',
     'VirtualServer',
-    { host: 'shop.example', upstreams: [{ name: 'app', service: 'checkout' }], routes: [{ path: '= /pay', action }] },
+    {
+      host: 'shop.example',
+      upstreams: [{ name: 'app', service: 'checkout' }],
+      routes: [{ path: '= /pay', action: f5Action }],
+    },
   ],
   [
     apisixRouter,
@@ -74,19 +81,24 @@ const ROUTES: readonly (readonly [router: TrafficRouter, apiVersion: string, kin
     glooRouter,
     'gateway.solo.io/v1',
     'VirtualService',
-    { virtualHost: { domains: ['shop.example'], routes: [{ matchers: [{ prefix: '/pay' }], routeAction: kube }] } },
+    {
+      virtualHost: {
+        domains: ['shop.example'],
+        routes: [{ matchers: [{ prefix: '/pay' }], routeAction: glooRouteAction }],
+      },
+    },
   ],
   [
     skipperRouter,
     'zalando.org/v1',
     'RouteGroup',
-    { ...group, hosts: ['shop.example'], routes: [{ path: '/pay', backends: [{ backendName: 'app' }] }] },
+    { ...routeGroupBackends, hosts: ['shop.example'], routes: [{ path: '/pay', backends: [{ backendName: 'app' }] }] },
   ],
 ];
 
-describe('the address at which testers meet the preview', () => {
+describe('the preview address for testers', () => {
   test.each(ROUTES.map(([router, ...route]) => [router.name, router, ...route] as const))(
-    'is that of the route: %s',
+    "returns the route's host and path as the preview address, or null without a host: %s",
     (_name, router, apiVersion, kind, spec) => {
       const object = objectFor(refOf(apiVersion, kind), spec);
 
@@ -95,10 +107,10 @@ describe('the address at which testers meet the preview', () => {
     },
   );
 
-  test('is that of an Ingress, whoever serves it', () => {
+  test('reads the preview address from an Ingress for ingress-nginx, Skipper and ALB', () => {
     const ingress = ingressOf([{ host: 'shop.example', paths: [pathTo('search', '/'), pathTo('checkout', '/pay')] }]);
     const { spec, metadata } = withAction(ALONE);
-    const byAction = {
+    const albIngress = {
       ...withAction(ALONE),
       spec: JSON.parse(JSON.stringify(spec).replace('{"http"', '{"host":"shop.example","http"')),
       metadata,
@@ -106,10 +118,10 @@ describe('the address at which testers meet the preview', () => {
 
     expect(nginxRouter.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
     expect(skipperRouter.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
-    expect(albRouter.preview?.address(byAction, 'checkout')).toBe('shop.example/');
+    expect(albRouter.preview?.address(albIngress, 'checkout')).toBe('shop.example/');
   });
 
-  test('is not known for calls inside a mesh, nor for a host that stands for many', () => {
+  test('returns no preview address for a mesh route or a wildcard host', () => {
     const mapping = objectFor(refOf('getambassador.io/v3alpha1', 'Mapping'), {
       hostname: '*',
       prefix: '/',

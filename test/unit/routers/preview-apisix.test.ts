@@ -8,7 +8,7 @@ const ref = refOf('apisix.apache.org/v2', 'ApisixRoute');
 const backends = [{ serviceName: 'checkout', servicePort: 80 }];
 const match = { hosts: ['shop.example'], paths: ['/*'] };
 
-describe('a route beside an ApisixRoute', () => {
+describe("the preview's ApisixRoute", () => {
   const login = { enable: true, type: 'jwtAuth' };
   const rewrite = { name: 'proxy-rewrite', enable: true, config: { uri: '/' } };
   const pay = {
@@ -41,27 +41,27 @@ describe('a route beside an ApisixRoute', () => {
       upstreams: [{ name: 'outside' }],
     },
   ];
-  const asked = { subject: { scope: 'Header', name: 'x-canary' }, op: 'Equal', value: 'always' };
+  const previewExpression = { subject: { scope: 'Header', name: 'x-canary' }, op: 'Equal', value: 'always' };
   const preview = [{ serviceName: 'preview-checkout', servicePort: 80 }];
 
-  test('comes before what it is a copy of by its priority, with its login, plugins and timeouts', () => {
+  test("copies stable's rules with a higher priority, and keeps authentication, plugins and timeouts", () => {
     expect(opened(apisixRouter, ref, { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] }, HEADER)).toEqual({
       ingressClassName: 'apisix',
       http: [
-        { ...http[1], priority: 8, match: { ...pay, exprs: [...pay.exprs, asked] }, backends: preview },
-        { name: 'rest', priority: 1, match: { ...match, exprs: [asked] }, backends: preview },
+        { ...http[1], priority: 8, match: { ...pay, exprs: [...pay.exprs, previewExpression] }, backends: preview },
+        { name: 'rest', priority: 1, match: { ...match, exprs: [previewExpression] }, backends: preview },
       ],
     });
   });
 
-  test('asks for a cookie by its name', () => {
+  test('matches the preview cookie by name in an APISIX expression', () => {
     expect(opened(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE)).toMatchObject({
       http: [{ match: { exprs: [{ subject: { scope: 'Cookie', name: 'canary' }, op: 'Equal', value: 'always' }] } }],
     });
   });
 });
 
-describe('a preview by an ApisixRoute', () => {
+describe('pre-flight checks of a preview on an ApisixRoute', () => {
   const exprs = [{ subject: { scope: 'Header', name: 'x-team' }, op: 'Equal', value: 'pay' }];
 
   test.each<[string, UnknownRecord, boolean]>([
@@ -72,22 +72,25 @@ describe('a preview by an ApisixRoute', () => {
     ['that comes after the Service', { priority: -1, match }, false],
     ['of another host', { match: { ...match, hosts: ['other.example'] } }, false],
     ['for other methods', { match: { ...match, methods: ['PUT'] } }, false],
-  ])('looks at a rule for another Service %s', (_name, other, isRefused) => {
-    const http = [
-      { name: 'pay', backends: [{ serviceName: 'pay', servicePort: 80 }], ...other },
-      { name: 'rest', match: { ...match, methods: ['GET'] }, backends },
-    ];
+  ])(
+    "rejects a preview only if it would take requests from another Service's rule: a rule %s",
+    (_name, other, isRefused) => {
+      const http = [
+        { name: 'pay', backends: [{ serviceName: 'pay', servicePort: 80 }], ...other },
+        { name: 'rest', match: { ...match, methods: ['GET'] }, backends },
+      ];
 
-    const text = refusal(apisixRouter, ref, { http }, HEADER);
+      const errors = refusal(apisixRouter, ref, { http }, HEADER);
 
-    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
-    else expect(text).toBe('');
-  });
+      if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
+      else expect(errors).toBe('');
+    },
+  );
 
-  test('needs the settings that an ApisixUpstream has for the Service', () => {
+  test('rejects a preview whose Service lacks the ApisixUpstream that stable has', () => {
     const upstream = refOf('apisix.apache.org/v2', 'ApisixUpstream');
     const object = objectFor(ref, { http: [{ name: 'rest', match, backends }] });
-    const refused = (...names: readonly string[]): string =>
+    const getErrorsWithUpstreams = (...names: readonly string[]): string =>
       refusalOf({
         router: apisixRouter,
         ref,
@@ -96,9 +99,9 @@ describe('a preview by an ApisixRoute', () => {
         others: beside(upstream, Object.fromEntries(names.map((name) => [name, { scheme: 'https' }]))),
       });
 
-    expect(refused('checkout', 'checkout-canary')).toMatch(
+    expect(getErrorsWithUpstreams('checkout', 'checkout-canary')).toMatch(
       /apisix-upstream-mismatch .*ApisixUpstream shop\/checkout.*`preview`/,
     );
-    expect(refused('checkout', 'checkout-canary', 'preview-checkout')).toBe('');
+    expect(getErrorsWithUpstreams('checkout', 'checkout-canary', 'preview-checkout')).toBe('');
   });
 });

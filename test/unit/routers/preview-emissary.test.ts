@@ -4,7 +4,7 @@ import type { UnknownRecord } from '../../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, PATTERN, refOf, refusal, refusalOf } from './preview-opening.ts';
 
-describe('a Mapping beside the one that leads to the Service', () => {
+describe("the preview's Mapping", () => {
   const ref = refOf('getambassador.io/v3alpha1', 'Mapping');
   const mapping = {
     hostname: 'shop.example',
@@ -17,7 +17,7 @@ describe('a Mapping beside the one that leads to the Service', () => {
     stats_name: 'pay',
   };
 
-  test('is a copy of it with one header more', () => {
+  test("copies stable's Mapping for the preview, and adds the preview header", () => {
     expect(opened(emissaryRouter, ref, mapping, HEADER)).toEqual({
       ...mapping,
       service: 'https://preview-checkout.shop:443',
@@ -26,14 +26,14 @@ describe('a Mapping beside the one that leads to the Service', () => {
     });
   });
 
-  test('asks for a cookie by an expression', () => {
+  test('matches the preview cookie with regex_headers', () => {
     expect(opened(emissaryRouter, ref, mapping, COOKIE)).toMatchObject({
       headers: { 'x-team': 'pay' },
       regex_headers: { Cookie: PATTERN },
     });
   });
 
-  test('is refused where the Mapping asks for that header already', () => {
+  test("rejects a preview header that stable's Mapping already matches", () => {
     expect(refusal(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toMatch(
       /preview-route-unsupported .*x-canary.*x-canary/,
     );
@@ -49,13 +49,13 @@ describe('a Mapping beside the one that leads to the Service', () => {
     ['has a longer prefix, and keeps them', { prefix: '/pay/', headers: { a: 'b' } }, ''],
     ['is of another host', { hostname: 'other.example', headers: { 'x-team': 'pay' } }, ''],
     ['outranks all others', { precedence: 1, headers: { 'x-team': 'pay' } }, ''],
-  ])('looks at a Mapping that %s', (_name, other, message) => {
+  ])('rejects a preview only if it takes requests from another Mapping: a Mapping that %s', (_name, other, message) => {
     const spec = { hostname: 'shop.example', prefix: '/', service: 'checkout' };
     const others = beside(ref, { other: { ...spec, service: 'pay', ...other } });
 
-    const text = refusalOf({ router: emissaryRouter, ref, object: objectFor(ref, spec), cohort: HEADER, others });
+    const errors = refusalOf({ router: emissaryRouter, ref, object: objectFor(ref, spec), cohort: HEADER, others });
 
-    if (message === '') expect(text).toBe('');
-    else expect(text).toMatch(message);
+    if (message === '') expect(errors).toBe('');
+    else expect(errors).toMatch(message);
   });
 });

@@ -11,36 +11,39 @@ const upstreams = [
   { name: 'shop', service: 'checkout', port: 80, 'read-timeout': '5s', sessionCookie: { enable: true, name: 'pod' } },
   { name: 'pay', service: 'pay', port: 80 },
 ];
-const object = (routes: readonly UnknownRecord[], more: readonly UnknownRecord[] = []) => ({
-  ...objectFor(ref, { host: 'shop.example', upstreams: [...upstreams, ...more], routes }),
+const buildVirtualServer = (routes: readonly UnknownRecord[], extraUpstreams: readonly UnknownRecord[] = []) => ({
+  ...objectFor(ref, { host: 'shop.example', upstreams: [...upstreams, ...extraUpstreams], routes }),
   status: { state: 'Valid' },
 });
-const opened = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER): UnknownRecord =>
-  asRecord(objectAt(openedWorld({ router: f5Router, ref, object: object(routes), cohort }), ref)['spec']);
+const openPreviewSpec = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER): UnknownRecord =>
+  asRecord(objectAt(openedWorld({ router: f5Router, ref, object: buildVirtualServer(routes), cohort }), ref)['spec']);
 
-const team = { header: 'x-team', value: 'pay' };
-const asked = { header: 'x-canary', value: 'always' };
-const preview = { pass: 'shop-preview' };
+const teamCondition = { header: 'x-team', value: 'pay' };
+const previewCondition = { header: 'x-canary', value: 'always' };
+const previewAction = { pass: 'shop-preview' };
 
-describe('matches within a VirtualServer', () => {
-  test('take what goes to stable, and nothing that another match leads elsewhere', () => {
+describe('preview matches in a VirtualServer', () => {
+  test('adds preview matches only for requests that would go to stable, with their own upstream', () => {
     const beta = {
       conditions: [{ argument: 'beta', value: '1' }],
       action: { proxy: { upstream: 'shop', rewritePath: '/' } },
     };
-    const elsewhere = { conditions: [team], action: { pass: 'pay' } };
+    const payMatch = { conditions: [teamCondition], action: { pass: 'pay' } };
 
-    const { routes, upstreams: defined } = opened([
-      { path: '/', matches: [elsewhere, beta], action: { pass: 'shop' } },
+    const { routes, upstreams: defined } = openPreviewSpec([
+      { path: '/', matches: [payMatch, beta], action: { pass: 'shop' } },
       { path: '/pay', action: { pass: 'pay' } },
     ]);
 
     const [first, second] = (routes as readonly UnknownRecord[]).map(({ matches }) => matches);
     expect(first).toMatchObject([
-      elsewhere,
-      { conditions: [...beta.conditions, asked], action: { proxy: { upstream: 'shop-preview', rewritePath: '/' } } },
+      payMatch,
+      {
+        conditions: [...beta.conditions, previewCondition],
+        action: { proxy: { upstream: 'shop-preview', rewritePath: '/' } },
+      },
       { conditions: beta.conditions },
-      { conditions: [asked], action: preview },
+      { conditions: [previewCondition], action: previewAction },
     ]);
     expect(second).toBeUndefined();
     expect(defined).toContainEqual({
@@ -51,35 +54,35 @@ describe('matches within a VirtualServer', () => {
     });
   });
 
-  test('leave the preview of another Service of the host alone', () => {
-    const theirs = { conditions: [asked], action: { pass: 'pay-preview' } };
-    const pay = { path: '/pay', matches: [theirs], action: { pass: 'pay' } };
-    const shared = object(
+  test("a rollback keeps another Service's preview on the same VirtualServer", () => {
+    const otherPreviewMatch = { conditions: [previewCondition], action: { pass: 'pay-preview' } };
+    const pay = { path: '/pay', matches: [otherPreviewMatch], action: { pass: 'pay' } };
+    const shared = buildVirtualServer(
       [pay, { path: '/', action: { pass: 'shop' } }],
       [{ name: 'pay-preview', service: 'preview-pay' }],
     );
 
     const world = openedWorld({ router: f5Router, ref, object: shared, cohort: HEADER });
-    const home = returned(f5Router, ref, HEADER, world);
+    const rolledBack = returned(f5Router, ref, HEADER, world);
 
     expect(isOpen(f5Router, ref, HEADER, world)).toBe(true);
-    const { upstreams: defined, routes } = asRecord(home['spec']);
+    const { upstreams: defined, routes } = asRecord(rolledBack['spec']);
     expect(defined).toContainEqual({ name: 'pay-preview', service: 'preview-pay' });
     expect(routes).toContainEqual(pay);
   });
 
-  test('are made where a route has none, or splits', () => {
+  test('adds a preview match to a route without matches, whether it has an action or splits', () => {
     const splits = [
       { weight: 100, action: { pass: 'shop' } },
       { weight: 0, action: { pass: 'pay' } },
     ];
 
-    const asksFor = (route: UnknownRecord): unknown =>
-      (opened([route], COOKIE)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
+    const getPreviewMatches = (route: UnknownRecord): unknown =>
+      (openPreviewSpec([route], COOKIE)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
 
-    const match = { conditions: [{ cookie: 'canary', value: 'always' }], action: preview };
-    expect(asksFor({ path: '/', action: { pass: 'shop' } })).toEqual([[match]]);
-    expect(asksFor({ path: '/', splits })).toEqual([[match]]);
+    const match = { conditions: [{ cookie: 'canary', value: 'always' }], action: previewAction };
+    expect(getPreviewMatches({ path: '/', action: { pass: 'shop' } })).toEqual([[match]]);
+    expect(getPreviewMatches({ path: '/', splits })).toEqual([[match]]);
   });
 
   test.each<[string, Cohort, readonly UnknownRecord[], readonly UnknownRecord[], RegExp]>([
@@ -105,9 +108,11 @@ describe('matches within a VirtualServer', () => {
       [{ name: 'shop-preview', service: 'pay', port: 80 }],
       /preview-route-unsupported .*spec\.upstreams.*shop-preview/,
     ],
-  ])('are refused for %s', (_name, cohort, matches, more, message) => {
+  ])('rejects a preview on a VirtualServer with %s', (_name, cohort, matches, extraUpstreams, message) => {
     const route = { path: '/', action: { pass: 'shop' }, ...(matches.length === 0 ? {} : { matches }) };
 
-    expect(refusalOf({ router: f5Router, ref, object: object([route], more), cohort })).toMatch(message);
+    expect(refusalOf({ router: f5Router, ref, object: buildVirtualServer([route], extraUpstreams), cohort })).toMatch(
+      message,
+    );
   });
 });

@@ -17,11 +17,11 @@ import {
 } from './gloo-routes.ts';
 import { COOKIE, HEADER, openedWorld, PATTERN, refusalOf } from './preview-opening.ts';
 
-const name = 'canary-rollout-preview-checkout';
-const asked = { name: 'x-canary', value: 'always' };
+const PREVIEW_ROUTE_NAME = 'canary-rollout-preview-checkout';
+const previewHeader = { name: 'x-canary', value: 'always' };
 
-describe.each([routeTable, virtualService])('routes within a $kind of Gloo', (ref) => {
-  const opened = (routes: readonly unknown[], cohort = HEADER) => {
+describe.each([routeTable, virtualService])('preview routes in a Gloo $kind', (ref) => {
+  const openPreviewRoutes = (routes: readonly unknown[], cohort = HEADER) => {
     const object = objectAt(
       openedWorld({ router: glooRouter, ref, object: withStatus(routeOf(routes, ref), 'Accepted'), cohort }),
       ref,
@@ -30,34 +30,40 @@ describe.each([routeTable, virtualService])('routes within a $kind of Gloo', (re
     return routesOf(object);
   };
 
-  test('stand before those that they are copies of, with their options', () => {
-    const { matchers: _all, ...everything } = single(upstream('checkout'));
+  test('inserts each preview route before its original, with the same options', () => {
+    const { matchers: _all, ...catchAllRoute } = single(upstream('checkout'));
     const options = { headerManipulation: { requestHeadersToRemove: ['x-a'] } };
-    const rest = multi([{ ...weighted(kube('checkout'), 9), options }, weighted(kube('legacy'), 1)], '/pay');
+    const payRoute = multi([{ ...weighted(kube('checkout'), 9), options }, weighted(kube('legacy'), 1)], '/pay');
 
-    const routes = opened([single(kube('search'), '/search'), rest, everything]);
+    const routes = openPreviewRoutes([single(kube('search'), '/search'), payRoute, catchAllRoute]);
 
-    expect(routes.map((route) => route['name'] ?? null)).toEqual([null, name, null, name, null]);
+    expect(routes.map((route) => route['name'] ?? null)).toEqual([
+      null,
+      PREVIEW_ROUTE_NAME,
+      null,
+      PREVIEW_ROUTE_NAME,
+      null,
+    ]);
     expect(routes[1]).toEqual({
-      name,
-      matchers: [{ prefix: '/pay', headers: [asked] }],
+      name: PREVIEW_ROUTE_NAME,
+      matchers: [{ prefix: '/pay', headers: [previewHeader] }],
       routeAction: { multi: { destinations: [{ destination: kube('preview-checkout'), options, weight: 1 }] } },
     });
     expect(routes[3]).toEqual({
-      ...everything,
-      name,
-      matchers: [{ prefix: '/', headers: [asked] }],
+      ...catchAllRoute,
+      name: PREVIEW_ROUTE_NAME,
+      matchers: [{ prefix: '/', headers: [previewHeader] }],
       routeAction: { multi: { destinations: [{ destination: upstream('preview-checkout'), weight: 1 }] } },
     });
   });
 
-  test('ask for a cookie by an expression', () => {
-    expect(opened([single(kube('checkout'))], COOKIE)[0]).toMatchObject({
+  test('matches the preview cookie with a regex header matcher', () => {
+    expect(openPreviewRoutes([single(kube('checkout'))], COOKIE)[0]).toMatchObject({
       matchers: [{ headers: [{ name: 'Cookie', value: PATTERN, regex: true }] }],
     });
   });
 
-  test('are refused where the routes ask for that header already', () => {
+  test('rejects a preview header that a Gloo route already matches', () => {
     const route = { ...single(kube('checkout')), matchers: [{ prefix: '/', headers: [{ name: 'X-Canary' }] }] };
     const object = withStatus(routeOf([route], ref), 'Accepted');
 

@@ -7,11 +7,11 @@ import { byLabels, byName, byTag, meshRoute, routeOf, ruleOf, toOf } from './kum
 import { COOKIE, HEADER, openedWorld, PATTERN, refusalOf } from './preview-opening.ts';
 
 const ref = meshRoute();
-const path = (value: string) => ({ path: { type: 'PathPrefix', value } });
-const asked = { type: 'Exact', name: 'x-canary', value: 'always' };
+const buildPathMatch = (value: string) => ({ path: { type: 'PathPrefix', value } });
+const previewHeader = { type: 'Exact', name: 'x-canary', value: 'always' };
 
-describe('a policy beside a MeshHTTPRoute', () => {
-  test('has every rule that leads to the Service with one header more, and none of another destination', () => {
+describe("the preview's MeshHTTPRoute", () => {
+  test('copies only the rules that route to stable, and adds the preview header to them', () => {
     const labels = { 'kuma.io/mesh': 'default', 'kuma.io/display-name': 'checkout', team: 'shop' };
     const rest = ruleOf([byLabels('checkout', { weight: 7 }), byName('legacy', { weight: 1 })]);
     const to = [
@@ -22,24 +22,30 @@ describe('a policy beside a MeshHTTPRoute', () => {
 
     const world = openedWorld({ router: kumaRouter, ref, object: routeOf(to, ref, { labels }), cohort: HEADER });
 
-    const made = objectAt(world, { ...ref, name: 'preview-checkout' });
+    const previewRoute = objectAt(world, { ...ref, name: 'preview-checkout' });
     const { weight: _weight, ...preview } = byLabels('preview-checkout');
-    expect(made['spec']).toEqual({
+    expect(previewRoute['spec']).toEqual({
       targetRef: { kind: 'Mesh' },
       to: [
         toOf([
-          { ...ruleOf([byName('preview-checkout')]), matches: [{ ...path('/pay'), headers: [asked] }] },
-          { ...ruleOf([preview]), matches: [{ ...path('/'), headers: [asked] }] },
+          {
+            ...ruleOf([byName('preview-checkout')]),
+            matches: [{ ...buildPathMatch('/pay'), headers: [previewHeader] }],
+          },
+          { ...ruleOf([preview]), matches: [{ ...buildPathMatch('/'), headers: [previewHeader] }] },
         ]),
-        toOf([{ ...ruleOf([byTag('preview-checkout')]), matches: [{ ...path('/'), headers: [asked] }] }], 'shop'),
+        toOf(
+          [{ ...ruleOf([byTag('preview-checkout')]), matches: [{ ...buildPathMatch('/'), headers: [previewHeader] }] }],
+          'shop',
+        ),
       ],
     });
-    expect(made.metadata.labels).toMatchObject({ 'kuma.io/mesh': 'default', team: 'shop' });
-    expect(made.metadata.labels).not.toHaveProperty(['kuma.io/display-name']);
-    expect(schemaFaults(meshHttpRoute)(made)).toEqual([]);
+    expect(previewRoute.metadata.labels).toMatchObject({ 'kuma.io/mesh': 'default', team: 'shop' });
+    expect(previewRoute.metadata.labels).not.toHaveProperty(['kuma.io/display-name']);
+    expect(schemaFaults(meshHttpRoute)(previewRoute)).toEqual([]);
   });
 
-  test('asks for a cookie by an expression', () => {
+  test('matches the preview cookie with a RegularExpression header', () => {
     const object = routeOf([toOf([ruleOf([byName('checkout')])])]);
 
     const world = openedWorld({ router: kumaRouter, ref, object, cohort: COOKIE });
@@ -52,16 +58,19 @@ describe('a policy beside a MeshHTTPRoute', () => {
 
   test.each([
     ['one header', { headers: [{ name: 'x-team', value: 'pay' }] }, true],
-    ['two headers', { headers: [asked, { name: 'x-team', value: 'pay' }] }, false],
-    ['a longer path', { ...path('/pay'), headers: [asked] }, false],
-    ['a method', { method: 'PUT', headers: [asked] }, false],
-  ])('looks at a rule that leads elsewhere and asks for %s', (_name, match, isRefused) => {
-    const other = { ...ruleOf([byName('pay')]), matches: [{ ...path('/'), ...match }] };
-    const object = routeOf([toOf([other, ruleOf([byName('checkout')])])]);
+    ['two headers', { headers: [previewHeader, { name: 'x-team', value: 'pay' }] }, false],
+    ['a longer path', { ...buildPathMatch('/pay'), headers: [previewHeader] }, false],
+    ['a method', { method: 'PUT', headers: [previewHeader] }, false],
+  ])(
+    "rejects a preview only if it would take requests from another Service's rule: a rule with %s",
+    (_name, match, isRefused) => {
+      const other = { ...ruleOf([byName('pay')]), matches: [{ ...buildPathMatch('/'), ...match }] };
+      const object = routeOf([toOf([other, ruleOf([byName('checkout')])])]);
 
-    const text = refusalOf({ router: kumaRouter, ref, object, cohort: HEADER });
+      const errors = refusalOf({ router: kumaRouter, ref, object, cohort: HEADER });
 
-    if (isRefused) expect(text).toMatch(/preview-route-unsupported/);
-    else expect(text).toBe('');
-  });
+      if (isRefused) expect(errors).toMatch(/preview-route-unsupported/);
+      else expect(errors).toBe('');
+    },
+  );
 });

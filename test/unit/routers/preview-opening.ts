@@ -11,7 +11,11 @@ import { targetOf } from './routes.ts';
 export const HEADER: Cohort = { kind: 'header', name: 'x-canary', value: 'always' };
 export const COOKIE: Cohort = { kind: 'cookie', name: 'canary', value: 'always' };
 export const PATTERN = '^(.*; *)?canary=always(;.*)?$';
-const OWN = { deployment: 'preview-checkout', service: 'preview-checkout', relabel: { app: 'preview-checkout' } };
+const PREVIEW_WORKLOAD = {
+  deployment: 'preview-checkout',
+  service: 'preview-checkout',
+  relabel: { app: 'preview-checkout' },
+};
 
 export const refOf = (apiVersion: string, kind: string, plural = `${kind.toLowerCase()}s`): ObjectRef => ({
   apiVersion,
@@ -21,7 +25,7 @@ export const refOf = (apiVersion: string, kind: string, plural = `${kind.toLower
   name: 'checkout',
 });
 
-/** The user's route, and what else is in the cluster. */
+/** The input of a preview test: the user's route, the preview's cohort, and any other objects in the cluster. */
 export interface Asked {
   readonly router: TrafficRouter;
   readonly object: KubeObject;
@@ -30,39 +34,45 @@ export interface Asked {
   readonly others?: World;
 }
 
-const startOf = ({ router, object, ref, cohort, others }: Asked) => {
-  const target = targetOf([ref], { router: router.name, preview: { cohort, own: OWN } });
+const createPreviewHarness = ({ router, object, ref, cohort, others }: Asked) => {
+  const target = targetOf([ref], { router: router.name, preview: { cohort, own: PREVIEW_WORKLOAD } });
   const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = driverOf({ router, target, written: [ref] }, guard);
   const world: World = new Map([...(others ?? []), ...worldOf([{ ref, object }])]);
   return { target, guard, driver, world };
 };
 
-/** The cluster once chosen requests are led to the preview, while no user gets the new version. */
-export const openedWorld = (asked: Asked): World => {
-  const { target, guard, driver, world: found } = startOf(asked);
-  const { world, original } = driver.start(found);
-  const want = { canary: 0, cohort: asked.cohort, mirror: 0 };
-  const planned = asked.router.plan(driver.read(world), target, want, guard, original);
+/** Opens the preview at canary weight 0, and returns the resulting cluster snapshot. */
+export const openedWorld = (setup: Asked): World => {
+  const { target, guard, driver, world: initial } = createPreviewHarness(setup);
+  const { world, original } = driver.start(initial);
+  const desiredTraffic = { canary: 0, cohort: setup.cohort, mirror: 0 };
+  const planned = setup.router.plan(driver.read(world), target, desiredTraffic, guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return sendAll(world, planned.value);
 };
 
-const readIn = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World) => {
-  const { target, guard, driver } = startOf({ router, ref, cohort, object: objectAt(world, ref) });
+const readPreviewContext = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World) => {
+  const { target, guard, driver } = createPreviewHarness({ router, ref, cohort, object: objectAt(world, ref) });
   return { target, guard, seen: driver.read(world) };
 };
 
 export const isOpen = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World): boolean => {
-  const { target, seen } = readIn(router, ref, cohort, world);
-  const now = router.current(seen, target);
-  return now.ok && now.value.cohort !== null;
+  const { target, seen: cache } = readPreviewContext(router, ref, cohort, world);
+  const traffic = router.current(cache, target);
+  return traffic.ok && traffic.value.cohort !== null;
 };
 
-/** The object after the way back. */
-export const returned = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World, at = ref): KubeObject => {
-  const { target, guard, seen } = readIn(router, ref, cohort, world);
-  return objectAt(sendAll(world, router.planRollback(seen, target, guard, null)), at);
+/** Applies the router's rollback requests, and returns the resulting object. */
+export const returned = (
+  router: TrafficRouter,
+  ref: ObjectRef,
+  cohort: Cohort,
+  world: World,
+  resultRef = ref,
+): KubeObject => {
+  const { target, guard, seen: cache } = readPreviewContext(router, ref, cohort, world);
+  return objectAt(sendAll(world, router.planRollback(cache, target, guard, null)), resultRef);
 };
 
 export const withoutAnnotation = (world: World, ref: ObjectRef, key: string): World => {
@@ -71,7 +81,7 @@ export const withoutAnnotation = (world: World, ref: ObjectRef, key: string): Wo
   return write(world, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
 
-/** The spec of the object that leads them there. */
+/** Opens the preview, and returns the spec of the named route object. */
 export const opened = (
   router: TrafficRouter,
   ref: ObjectRef,
@@ -80,10 +90,10 @@ export const opened = (
   name = 'preview-checkout',
 ): unknown => objectAt(openedWorld({ router, ref, object: objectFor(ref, spec), cohort }), { ...ref, name })['spec'];
 
-/** Why a preview is refused; empty: it is not. */
-export const refusalOf = (asked: Asked): string => {
-  const { target, driver, world } = startOf(asked);
-  return asked.router
+/** Returns the router's pre-flight errors for the preview as one string, which is empty if there are none. */
+export const refusalOf = (setup: Asked): string => {
+  const { target, driver, world } = createPreviewHarness(setup);
+  return setup.router
     .check(driver.read(world), target)
     .filter(({ severity }) => severity === 'error')
     .map(lineOf)
@@ -93,13 +103,13 @@ export const refusalOf = (asked: Asked): string => {
 export const refusal = (router: TrafficRouter, ref: ObjectRef, spec: UnknownRecord, cohort: Cohort): string =>
   refusalOf({ router, ref, object: objectFor(ref, spec), cohort });
 
-/** What is written to the user's route, as a plan tells it. */
+/** Lists the fields of the user's route that the router writes, as a plan shows them. */
 export const writtenFields = (router: TrafficRouter, ref: ObjectRef, spec: UnknownRecord): readonly string[] => {
-  const { target, driver, world } = startOf({ router, ref, object: objectFor(ref, spec), cohort: HEADER });
+  const { target, driver, world } = createPreviewHarness({ router, ref, object: objectFor(ref, spec), cohort: HEADER });
   return router.fields(driver.read(world), target)[toCacheKey(ref)] ?? [];
 };
 
-/** Other objects of the kind in the namespace. */
+/** Builds a snapshot of other objects with the same kind and namespace as `ref`, from their specs by name. */
 export const beside = (ref: ObjectRef, specs: Readonly<Record<string, UnknownRecord>>): World =>
   new Map(
     Object.entries(specs).map(

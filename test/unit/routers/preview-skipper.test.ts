@@ -16,9 +16,9 @@ import {
   withoutAnnotation,
 } from './preview-opening.ts';
 
-describe('an Ingress beside one of Skipper', () => {
+describe("the preview's Ingress for Skipper", () => {
   const ref = refOf('networking.k8s.io/v1', 'Ingress', 'ingresses');
-  const pathTo = (name: string, path = '/') => ({
+  const buildPath = (name: string, path = '/') => ({
     path,
     pathType: 'Prefix',
     backend: { service: { name, port: { number: 80 } } },
@@ -27,8 +27,11 @@ describe('an Ingress beside one of Skipper', () => {
     ingressClassName: 'skipper',
     tls: [{ hosts: ['shop.example'], secretName: 'shop' }],
     rules: [
-      { host: 'shop.example', http: { paths: [pathTo('checkout'), pathTo('legacy'), pathTo('search', '/search')] } },
-      { host: 'search.example', http: { paths: [pathTo('search')] } },
+      {
+        host: 'shop.example',
+        http: { paths: [buildPath('checkout'), buildPath('legacy'), buildPath('search', '/search')] },
+      },
+      { host: 'search.example', http: { paths: [buildPath('search')] } },
     ],
   };
   const annotations = {
@@ -39,7 +42,7 @@ describe('an Ingress beside one of Skipper', () => {
     'external-dns.alpha.kubernetes.io/hostname': 'shop.example',
   };
 
-  test('has its filters, and predicates that come before those of the canary', () => {
+  test("copies Skipper's filters to the preview's Ingress, with predicates that outrank the canary's", () => {
     const world = openedWorld({
       router: skipperRouter,
       ref,
@@ -47,46 +50,48 @@ describe('an Ingress beside one of Skipper', () => {
       cohort: HEADER,
     });
 
-    const made = objectAt(world, { ...ref, name: 'preview-checkout' });
-    expect(made['spec']).toEqual({
+    const previewIngress = objectAt(world, { ...ref, name: 'preview-checkout' });
+    expect(previewIngress['spec']).toEqual({
       ingressClassName: 'skipper',
-      rules: [{ host: 'shop.example', http: { paths: [pathTo('preview-checkout')] } }],
+      rules: [{ host: 'shop.example', http: { paths: [buildPath('preview-checkout')] } }],
     });
-    const own = Object.entries(made.metadata.annotations ?? {}).filter(([key]) => !key.startsWith('canary-rollout'));
-    expect(Object.fromEntries(own)).toEqual({
+    const copiedAnnotations = Object.entries(previewIngress.metadata.annotations ?? {}).filter(
+      ([key]) => !key.startsWith('canary-rollout'),
+    );
+    expect(Object.fromEntries(copiedAnnotations)).toEqual({
       'zalando.org/skipper-filter': 'oauthOidcAnyClaims("login")',
       'zalando.org/skipper-predicate': 'Method("GET") && Header("x-canary", "always") && Weight(2)',
     });
   });
 
-  test('is closed where somebody took its predicates away: it would take half of the users', () => {
-    const made = { ...ref, name: 'preview-checkout' };
+  test('treats a preview Ingress whose predicates were removed as closed, and rolls it back to stable', () => {
+    const previewRef = { ...ref, name: 'preview-checkout' };
     const world = openedWorld({
       router: skipperRouter,
       ref,
       object: objectFor(ref, spec, annotations),
       cohort: HEADER,
     });
-    const now = withoutAnnotation(world, made, 'zalando.org/skipper-predicate');
+    const edited = withoutAnnotation(world, previewRef, 'zalando.org/skipper-predicate');
 
     expect(isOpen(skipperRouter, ref, HEADER, world)).toBe(true);
-    expect(isOpen(skipperRouter, ref, HEADER, now)).toBe(false);
-    expect(returned(skipperRouter, ref, HEADER, now, made)['spec']).toMatchObject({
-      rules: [{ http: { paths: [pathTo('checkout')] } }],
+    expect(isOpen(skipperRouter, ref, HEADER, edited)).toBe(false);
+    expect(returned(skipperRouter, ref, HEADER, edited, previewRef)['spec']).toMatchObject({
+      rules: [{ http: { paths: [buildPath('checkout')] } }],
     });
   });
 
   test.each([
     ['zalando.org/skipper-predicate', 'Header("X-Canary", "1")', /preview-route-unsupported .*x-canary.*x-canary/],
     ['zalando.org/skipper-routes', 'a: Weight(3) -> "https://pay.example"', /preview-route-unsupported .*would/],
-  ])('is refused for what annotation %s has', (key, text, message) => {
+  ])('rejects a preview that conflicts with the annotation %s', (key, text, message) => {
     const object = objectFor(ref, spec, { [key]: text });
 
     expect(refusalOf({ router: skipperRouter, ref, object, cohort: HEADER })).toMatch(message);
   });
 });
 
-describe('routes within a RouteGroup', () => {
+describe('preview routes in a RouteGroup', () => {
   const ref = refOf('zalando.org/v1', 'RouteGroup');
   const backends = [
     { name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80 },
@@ -96,7 +101,7 @@ describe('routes within a RouteGroup', () => {
   const predicates = ['Header("x-canary", "always")', 'Weight(1)'];
   const preview = [{ backendName: 'app-preview' }];
 
-  test('have more predicates, and the filters of the route that they are copies of', () => {
+  test("copies stable's routes with their filters, and adds the preview's predicates", () => {
     const routes = [
       { pathSubtree: '/pay', methods: ['POST'], predicates: ['QueryParam("a")'], filters: ['setPath("/")'] },
       { pathSubtree: '/search', backends: [{ backendName: 'search' }] },
@@ -111,20 +116,29 @@ describe('routes within a RouteGroup', () => {
     expect(spec['backends']).toContainEqual({ ...backends[0], name: 'app-preview', serviceName: 'preview-checkout' });
   });
 
-  test('leave the preview of another Service of the host alone', () => {
-    const theirs = { path: '/search', predicates, backends: [{ backendName: 'search-preview' }] };
-    const defined = { name: 'search-preview', type: 'service', serviceName: 'preview-search', servicePort: 80 };
-    const shared = { ...group, backends: [...backends, defined], routes: [{ path: '/' }, theirs] };
+  test("a rollback keeps another Service's preview in the same RouteGroup", () => {
+    const otherPreviewRoute = { path: '/search', predicates, backends: [{ backendName: 'search-preview' }] };
+    const otherPreviewBackend = {
+      name: 'search-preview',
+      type: 'service',
+      serviceName: 'preview-search',
+      servicePort: 80,
+    };
+    const shared = {
+      ...group,
+      backends: [...backends, otherPreviewBackend],
+      routes: [{ path: '/' }, otherPreviewRoute],
+    };
 
     const world = openedWorld({ router: skipperRouter, ref, object: objectFor(ref, shared), cohort: HEADER });
-    const home = asRecord(returned(skipperRouter, ref, HEADER, world)['spec']);
+    const rolledBack = asRecord(returned(skipperRouter, ref, HEADER, world)['spec']);
 
     expect(isOpen(skipperRouter, ref, HEADER, world)).toBe(true);
-    expect(home['backends']).toContainEqual(defined);
-    expect(home['routes']).toContainEqual(theirs);
+    expect(rolledBack['backends']).toContainEqual(otherPreviewBackend);
+    expect(rolledBack['routes']).toContainEqual(otherPreviewRoute);
   });
 
-  test('come with what a group without routes means', () => {
+  test('adds the implicit default route too when it opens a preview in a RouteGroup without routes', () => {
     expect(opened(skipperRouter, ref, group, COOKIE, 'checkout')).toMatchObject({
       routes: [
         { filters: [], methods: [], predicates: [] },
@@ -149,7 +163,7 @@ describe('routes within a RouteGroup', () => {
       { backends: [...backends, { name: 'app-preview', type: 'shunt' }] },
       /preview-route-unsupported .*app-preview/,
     ],
-  ])('are refused for %s', (_name, changes, message) => {
+  ])('rejects a preview on a RouteGroup with %s', (_name, changes, message) => {
     expect(refusal(skipperRouter, ref, { ...group, ...changes }, HEADER)).toMatch(message);
   });
 });

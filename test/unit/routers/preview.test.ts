@@ -6,26 +6,28 @@ import type { UnknownRecord } from '../../../src/util/shape.ts';
 import { COOKIE, HEADER, opened, PATTERN, refOf, refusal, writtenFields } from './preview-opening.ts';
 import { targetOf } from './routes.ts';
 
-test('two Services that share a route have a preview each', () => {
+test('Services that share a route each get their own preview route name', () => {
   const routes = [{ ...refOf('gateway.networking.k8s.io/v1', 'HTTPRoute'), name: 'shop' }];
-  const own = { deployment: 'preview', service: 'preview', relabel: {} };
-  const madeFor = (service: string) =>
-    gatewayApiRouter.creates?.(targetOf(routes, { service, preview: { cohort: HEADER, own } })).map(({ name }) => name);
+  const previewWorkload = { deployment: 'preview', service: 'preview', relabel: {} };
+  const listCreatedNames = (service: string) =>
+    gatewayApiRouter
+      .creates?.(targetOf(routes, { service, preview: { cohort: HEADER, own: previewWorkload } }))
+      .map(({ name }) => name);
 
-  expect([madeFor('checkout'), madeFor('search'), madeFor('shop')]).toEqual([
+  expect([listCreatedNames('checkout'), listCreatedNames('search'), listCreatedNames('shop')]).toEqual([
     ['preview-shop-checkout'],
     ['preview-shop-search'],
     ['preview-shop'],
   ]);
 });
 
-describe('a route beside an HTTPRoute', () => {
+describe("the preview's HTTPRoute", () => {
   const ref = refOf('gateway.networking.k8s.io/v1', 'HTTPRoute');
   const parentRefs = [{ name: 'public', sectionName: 'https' }];
   const hostnames = ['shop.example'];
   const rewrite = { type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/' } } };
 
-  test('has every way to stable with one header more, its filters, and nothing that leads elsewhere', () => {
+  test("copies only stable's rules with their filters, and adds the preview header to each match", () => {
     const spec = {
       parentRefs,
       hostnames,
@@ -48,17 +50,17 @@ describe('a route beside an HTTPRoute', () => {
         { matches: [{ path: { type: 'PathPrefix', value: '/search' } }], backendRefs: [{ name: 'search', port: 80 }] },
       ],
     };
-    const asked = { type: 'Exact', name: 'x-canary', value: 'always' };
+    const previewMatch = { type: 'Exact', name: 'x-canary', value: 'always' };
 
     expect(opened(gatewayApiRouter, ref, spec, HEADER)).toEqual({
       parentRefs,
       hostnames,
       rules: [
-        { matches: [{ headers: [asked] }], backendRefs: [{ name: 'preview-checkout', port: 80 }] },
+        { matches: [{ headers: [previewMatch] }], backendRefs: [{ name: 'preview-checkout', port: 80 }] },
         {
           matches: [
-            { path: { type: 'PathPrefix', value: '/pay' }, method: 'POST', headers: [asked] },
-            { headers: [asked, { name: 'x-team', value: 'pay' }] },
+            { path: { type: 'PathPrefix', value: '/pay' }, method: 'POST', headers: [previewMatch] },
+            { headers: [previewMatch, { name: 'x-team', value: 'pay' }] },
           ],
           filters: [rewrite],
           backendRefs: [{ name: 'preview-checkout', port: 80 }],
@@ -67,7 +69,7 @@ describe('a route beside an HTTPRoute', () => {
     });
   });
 
-  test('finds the cookie wherever it stands in its header, and no other that ends like it', () => {
+  test('matches the preview cookie anywhere in the Cookie header, but not similar cookies', () => {
     const spec = { parentRefs, rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] };
 
     expect(opened(gatewayApiRouter, ref, spec, COOKIE)).toMatchObject({
@@ -90,19 +92,22 @@ describe('a route beside an HTTPRoute', () => {
     ['asks for a query parameter', { queryParams: [{ name: 'beta', value: '1' }] }, true],
     ['asks for a header, and is of an older route', { headers: [{ name: 'x-team', value: 'pay' }] }, false],
     ['has a path of its own', { path: { type: 'PathPrefix', value: '/pay' } }, false],
-  ])('looks at a rule that leads elsewhere and %s', (_name, match, isRefused) => {
-    const rules = [
-      { matches: [match], backendRefs: [{ name: 'pay', port: 80 }] },
-      { backendRefs: [{ name: 'checkout', port: 80 }] },
-    ];
+  ])(
+    "rejects a preview only if it would take requests from another Service's rule: a rule that %s",
+    (_name, match, isRefused) => {
+      const rules = [
+        { matches: [match], backendRefs: [{ name: 'pay', port: 80 }] },
+        { backendRefs: [{ name: 'checkout', port: 80 }] },
+      ];
 
-    const text = refusal(gatewayApiRouter, ref, { parentRefs, rules }, HEADER);
+      const errors = refusal(gatewayApiRouter, ref, { parentRefs, rules }, HEADER);
 
-    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*another backend/);
-    else expect(text).not.toContain('preview-route-unsupported');
-  });
+      if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*another backend/);
+      else expect(errors).not.toContain('preview-route-unsupported');
+    },
+  );
 
-  test('is refused where the rules ask for that header already', () => {
+  test('rejects a preview header that an HTTPRoute rule already matches', () => {
     const rule = {
       matches: [{ headers: [{ name: 'X-Canary', value: '1' }] }],
       backendRefs: [{ name: 'checkout', port: 80 }],
@@ -114,11 +119,11 @@ describe('a route beside an HTTPRoute', () => {
   });
 });
 
-describe('a route beside an IngressRoute', () => {
+describe("the preview's IngressRoute", () => {
   const ref = refOf('traefik.io/v1alpha1', 'IngressRoute');
   const services = [{ name: 'checkout', port: 80 }];
 
-  test('outranks what it is a copy of by one, and so no longer path that leads elsewhere', () => {
+  test('gives each preview route a priority one above its original, so longer paths still win', () => {
     const match = 'Host(`shop.example`)';
     const spec = {
       entryPoints: ['websecure'],
@@ -156,20 +161,23 @@ describe('a route beside an IngressRoute', () => {
     ['has the priority that ours would have', '/ab', true],
     ['has a higher one', '/abc', false],
     ['has another path', '/cd', false],
-  ])('looks at a route for another Service that %s', (_name, path, isRefused) => {
-    const match = (value: string): string => `Host(\`shop.example\`) && PathPrefix(\`${value}\`)`;
-    const routes = [
-      { kind: 'Rule', match: match('/a'), services },
-      { kind: 'Rule', match: match(path), services: [{ name: 'search', port: 80 }] },
-    ];
+  ])(
+    "rejects a preview only if it conflicts with another Service's route: a route that %s",
+    (_name, path, isRefused) => {
+      const match = (value: string): string => `Host(\`shop.example\`) && PathPrefix(\`${value}\`)`;
+      const routes = [
+        { kind: 'Rule', match: match('/a'), services },
+        { kind: 'Rule', match: match(path), services: [{ name: 'search', port: 80 }] },
+      ];
 
-    const text = refusal(traefikRouter, ref, { routes }, HEADER);
+      const errors = refusal(traefikRouter, ref, { routes }, HEADER);
 
-    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
-    else expect(text).toBe('');
-  });
+      if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
+      else expect(errors).toBe('');
+    },
+  );
 
-  test('speaks the syntax of the rule', () => {
+  test("uses Traefik's v2 matcher syntax for the preview if the original route does", () => {
     const routes = [{ kind: 'Rule', match: 'PathPrefix(`/`)', syntax: 'v2', services }];
 
     expect(opened(traefikRouter, ref, { routes }, COOKIE)).toMatchObject({
@@ -178,30 +186,30 @@ describe('a route beside an IngressRoute', () => {
   });
 });
 
-describe('rules within a VirtualService', () => {
+describe('preview rules in a VirtualService', () => {
   const ref = refOf('networking.istio.io/v1', 'VirtualService');
 
-  test('are among the fields that a GitOps tool has to leave alone', () => {
+  test('lists the preview rule among the written fields that a GitOps tool must ignore', () => {
     const spec = { hosts: ['shop.example'], http: [{ route: [{ destination: { host: 'checkout' } }] }] };
 
     expect(writtenFields(istioRouter, ref, spec)).toContain('spec.http[canary-rollout-preview-checkout]');
   });
 
-  test('stand before those that they are copies of, so that what leads elsewhere still does', () => {
+  test('inserts each preview rule right before its original, so other Services keep their requests', () => {
     const search = { match: [{ uri: { prefix: '/search' } }], route: [{ destination: { host: 'search' } }] };
     const pay = {
       match: [{ uri: { prefix: '/pay' } }],
       rewrite: { uri: '/' },
       route: [{ destination: { host: 'checkout.shop.svc.cluster.local', subset: 'v1' } }],
     };
-    const rest = { timeout: '5s', route: [{ destination: { host: 'checkout', port: { number: 80 } } }] };
-    const asked = { headers: { 'x-canary': { exact: 'always' } } };
+    const catchAll = { timeout: '5s', route: [{ destination: { host: 'checkout', port: { number: 80 } } }] };
+    const previewMatch = { headers: { 'x-canary': { exact: 'always' } } };
     const name = 'canary-rollout-preview-checkout';
 
     const { http } = opened(
       istioRouter,
       ref,
-      { hosts: ['shop.example'], http: [search, pay, rest] },
+      { hosts: ['shop.example'], http: [search, pay, catchAll] },
       HEADER,
       'checkout',
     ) as {
@@ -211,13 +219,13 @@ describe('rules within a VirtualService', () => {
     expect(http.map((rule) => rule['name'] ?? null)).toEqual([null, name, null, name, null]);
     expect(http[1]).toEqual({
       name,
-      match: [{ uri: { prefix: '/pay' }, ...asked }],
+      match: [{ uri: { prefix: '/pay' }, ...previewMatch }],
       rewrite: { uri: '/' },
       route: [{ destination: { host: 'preview-checkout.shop.svc.cluster.local' } }],
     });
     expect(http[3]).toEqual({
       name,
-      match: [asked],
+      match: [previewMatch],
       timeout: '5s',
       route: [{ destination: { host: 'preview-checkout', port: { number: 80 } } }],
     });

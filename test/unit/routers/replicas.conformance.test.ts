@@ -17,39 +17,39 @@ import { objectAt, type World, worldOf } from '../../conformance/world.ts';
 import { weightFaults } from './faults.ts';
 import { targetOf } from './routes.ts';
 
-const stable = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
-const canary = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
-const service = createObjectRef(SERVICE, 'shop', 'checkout');
-const slice = createObjectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
+const stableRef = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
+const canaryRef = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
+const serviceRef = createObjectRef(SERVICE, 'shop', 'checkout');
+const sliceRef = createObjectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
 
-const countOf = (object: KubeObject): number => Number(asRecord(object['spec'])['replicas'] ?? 1);
+const getReplicas = (object: KubeObject): number => Number(asRecord(object['spec'])['replicas'] ?? 1);
 
-const deployment = (name: string, count: unknown, extra: object = {}): KubeObject => ({
+const buildDeployment = (name: string, count: unknown, extra: object = {}): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name, namespace: 'shop', uid: `uid-${name}`, generation: 1, resourceVersion: '5', labels: { app: name } },
   spec: { replicas: count, template: { spec: { containers: [] } }, ...extra },
 });
-const endpoint = (pod: string, conditions: object) => ({
+const buildEndpoint = (pod: string, conditions: object) => ({
   addresses: ['10.0.0.1'],
   conditions,
   targetRef: { kind: 'Pod', name: pod },
 });
-const serviceObject = (spec: object = {}): KubeObject => ({
+const buildService = (spec: object = {}): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'checkout', namespace: 'shop' },
   spec,
 });
 
-const worldWith = (count: unknown, extra: object = {}): World =>
-  settled(
+const buildSnapshot = (count: unknown, extra: object = {}): World =>
+  withReadyPods(
     worldOf([
-      { ref: stable, object: deployment('checkout', count, extra) },
-      { ref: canary, object: deployment('checkout-canary', 0, extra) },
-      { ref: service, object: serviceObject() },
+      { ref: stableRef, object: buildDeployment('checkout', count, extra) },
+      { ref: canaryRef, object: buildDeployment('checkout-canary', 0, extra) },
+      { ref: serviceRef, object: buildService() },
       {
-        ref: slice,
+        ref: sliceRef,
         object: {
           apiVersion: 'discovery.k8s.io/v1',
           kind: 'EndpointSlice',
@@ -60,54 +60,60 @@ const worldWith = (count: unknown, extra: object = {}): World =>
     ]),
   );
 
-/** Pods are ready and in the slice, beside one that terminates and one that is not ready. */
-const settled = (world: World): World => {
+/**
+ * Marks all pods as ready and lists them in the EndpointSlice, along with one terminating and one unready canary pod.
+ */
+const withReadyPods = (world: World): World => {
   const next = new Map(world);
-  for (const ref of [stable, canary]) {
+  for (const ref of [stableRef, canaryRef]) {
     const object = objectAt(world, ref);
-    const count = countOf(object);
+    const count = getReplicas(object);
     next.set(toCacheKey(ref), {
       ...object,
       status: { observedGeneration: object.metadata.generation, replicas: count, readyReplicas: count },
     });
   }
-  const pods = Array.from({ length: countOf(objectAt(world, canary)) }, (_, index) =>
-    endpoint(`checkout-canary-7d9f6-aaaa${index}`, { ready: true }),
+  const canaryEndpoints = Array.from({ length: getReplicas(objectAt(world, canaryRef)) }, (_, index) =>
+    buildEndpoint(`checkout-canary-7d9f6-aaaa${index}`, { ready: true }),
   );
-  const others = Array.from({ length: countOf(objectAt(world, stable)) }, (_, index) =>
-    endpoint(`checkout-5c8d4-aaaa${index}`, { ready: true }),
+  const stableEndpoints = Array.from({ length: getReplicas(objectAt(world, stableRef)) }, (_, index) =>
+    buildEndpoint(`checkout-5c8d4-aaaa${index}`, { ready: true }),
   );
-  const leaving = endpoint('checkout-canary-7d9f6-zzzzz', { ready: true, terminating: true });
-  const unready = endpoint('checkout-canary-7d9f6-yyyyy', { ready: false });
-  next.set(toCacheKey(slice), { ...objectAt(world, slice), endpoints: [...others, ...pods, leaving, unready] });
+  const terminating = buildEndpoint('checkout-canary-7d9f6-zzzzz', { ready: true, terminating: true });
+  const unready = buildEndpoint('checkout-canary-7d9f6-yyyyy', { ready: false });
+  next.set(toCacheKey(sliceRef), {
+    ...objectAt(world, sliceRef),
+    endpoints: [...stableEndpoints, ...canaryEndpoints, terminating, unready],
+  });
   return next;
 };
 
-/** Both versions are behind the one Service: whatever leads there has one backend before, meanwhile and after. */
-const ofService: Fares = {
+/** Both versions are behind the same Service, so a route to it has one backend before, during and after the rollout. */
+const serviceLevelSetting: Fares = {
   how: 'not touched',
   source:
     'https://kubernetes.io/docs/reference/networking/virtual-ips/: a Service leads to pods, and knows no versions',
 };
-const behind = (spec: object): World => new Map([...worldWith(9)]).set(toCacheKey(service), serviceObject(spec));
+const buildSnapshotWithService = (spec: object): World =>
+  new Map([...buildSnapshot(9)]).set(toCacheKey(serviceRef), buildService(spec));
 const oneBackend: OneBackend = {
-  authentication: ofService,
-  rewrites: ofService,
+  authentication: serviceLevelSetting,
+  rewrites: serviceLevelSetting,
   stickiness: {
     how: 'warned of',
     source: 'https://kubernetes.io/docs/reference/networking/virtual-ips/#session-affinity',
-    world: behind({ sessionAffinity: 'ClientIP' }),
+    world: buildSnapshotWithService({ sessionAffinity: 'ClientIP' }),
     rule: 'route-version-affinity',
   },
-  'health checks': ofService,
-  'TLS to the pods': ofService,
-  'timeouts and buffers': ofService,
-  retries: ofService,
-  'rate limits': ofService,
+  'health checks': serviceLevelSetting,
+  'TLS to the pods': serviceLevelSetting,
+  'timeouts and buffers': serviceLevelSetting,
+  retries: serviceLevelSetting,
+  'rate limits': serviceLevelSetting,
   'choice of a pod': {
     how: 'warned of',
     source: 'https://kubernetes.io/docs/reference/networking/virtual-ips/#internal-traffic-policy',
-    world: behind({ internalTrafficPolicy: 'Local' }),
+    world: buildSnapshotWithService({ internalTrafficPolicy: 'Local' }),
     rule: 'replicas-topology',
   },
 };
@@ -116,17 +122,22 @@ const fixture: RouterFixture = {
   title: 'replicas, with a Service',
   router: replicasRouter,
   target: targetOf([], { router: 'replicas', canaryService: null }),
-  written: [canary],
-  world: worldWith(9),
+  written: [canaryRef],
+  world: buildSnapshot(9),
   worlds: fc
     .tuple(fc.integer({ min: 0, max: 600 }), fc.boolean())
-    .map(([minReadySeconds, paused]) => worldWith(9, { minReadySeconds, paused, strategy: { type: 'RollingUpdate' } })),
+    .map(([minReadySeconds, paused]) =>
+      buildSnapshot(9, { minReadySeconds, paused, strategy: { type: 'RollingUpdate' } }),
+    ),
   weights: [1000, 2500, 5000, 7500],
-  // k8s.io/kubernetes 1.36.3, pkg/apis/apps/validation/validation.go (ValidateDeploymentSpec).
+  // The replica limits are from k8s.io/kubernetes 1.36.3, pkg/apis/apps/validation/validation.go
+  // (ValidateDeploymentSpec).
   faults: (object) => weightFaults([{ weight: asRecord(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
-  settle: settled,
+  settle: withReadyPods,
   refuse: null,
-  splits: (world) => [{ stable: countOf(objectAt(world, stable)), canary: countOf(objectAt(world, canary)) }],
+  splits: (world) => [
+    { stable: getReplicas(objectAt(world, stableRef)), canary: getReplicas(objectAt(world, canaryRef)) },
+  ],
   foreign: (object) => {
     const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
     const { replicas: _replicas, ...spec } = asRecord(object['spec']);
@@ -136,10 +147,10 @@ const fixture: RouterFixture = {
   revert: (object) => ({ ...object, spec: { ...asRecord(object['spec']), replicas: 0 } }),
   broken: [
     wrong('a Deployment that does not exist', worldOf([]), 'replicas-stable-missing', /Deployment shop\/checkout/),
-    wrong('a Deployment without pods', worldWith(0), 'replicas-stable-empty'),
+    wrong('a Deployment without pods', buildSnapshot(0), 'replicas-stable-empty'),
     wrong(
       'a Deployment whose count is no number',
-      worldOf([{ ref: stable, object: deployment('checkout', 'x') }]),
+      worldOf([{ ref: stableRef, object: buildDeployment('checkout', 'x') }]),
       'route-unreadable',
       /spec\.replicas/,
     ),

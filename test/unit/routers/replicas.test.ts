@@ -22,39 +22,44 @@ import { targetOf } from './routes.ts';
 
 const target = targetOf([], { router: 'replicas', canaryService: null });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const deployment = (name: string, count: number, status: object = {}, generation = 1): KubeObject => ({
+const buildDeployment = (name: string, count: number, status: object = {}, generation = 1): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name, namespace: 'shop', uid: `uid-${name}`, generation },
   spec: { replicas: count },
   status: { observedGeneration: generation, readyReplicas: count, ...status },
 });
-const slice = (pods: readonly string[]): KubeObject => ({
+const buildEndpointSlice = (pods: readonly string[]): KubeObject => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 's', namespace: 'shop', labels: { 'kubernetes.io/service-name': 'checkout' } },
   endpoints: pods.map((name) => ({ targetRef: { kind: 'Pod', name } })),
 });
-const service = (spec: object): KubeObject => ({
+const buildService = (spec: object): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'checkout', namespace: 'shop' },
   spec,
 });
-const seen = (stable: KubeObject, canary: KubeObject | null, slices: readonly KubeObject[] = [], spec: object = {}) =>
+const buildCache = (
+  stable: KubeObject,
+  canary: KubeObject | null,
+  slices: readonly KubeObject[] = [],
+  spec: object = {},
+) =>
   seenOf(
     worldOf([
       { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout'), object: stable },
       ...(canary === null ? [] : [{ ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), object: canary }]),
-      { ref: createObjectRef(SERVICE, 'shop', 'checkout'), object: service(spec) },
+      { ref: createObjectRef(SERVICE, 'shop', 'checkout'), object: buildService(spec) },
       ...slices.map((object, index) => ({ ref: createObjectRef(ENDPOINT_SLICE, 'shop', `s${index}`), object })),
     ]),
     replicasRouter.reads(target),
   );
 const original = { stableReplicas: 4 };
 
-describe('the share of pods', () => {
-  test('is never below what was asked, and one pod fewer would be', () => {
+describe("the canary's share of pods", () => {
+  test('chooses the fewest canary pods whose share reaches the requested weight', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9990 }), fc.integer({ min: 1, max: 2000 }), (weight, stable) => {
         const pods = countCanaryPodsForWeight(weight, stable) ?? 0;
@@ -66,7 +71,7 @@ describe('the share of pods', () => {
     );
   });
 
-  test('asks for the pods that have it', () => {
+  test('converts a pod share back to a pod count that has the same share', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 500 }), fc.integer({ min: 1, max: 500 }), (canary, stable) => {
         const share = computePodShare(canary, stable);
@@ -79,7 +84,7 @@ describe('the share of pods', () => {
     );
   });
 
-  test('all traffic is out of reach', () => {
+  test('a weight of 100% cannot be reached by scaling the canary', () => {
     expect(countCanaryPodsForWeight(10_000, 4)).toBeNull();
     expect(toReplicaSteps([1000, 10_000], 20)).toMatchObject({
       ok: false,
@@ -88,8 +93,8 @@ describe('the share of pods', () => {
   });
 });
 
-describe('the steps that pods can express', () => {
-  test('steps that ask for as many pods are one step', () => {
+describe('rollout steps as replica counts', () => {
+  test('merges steps that need the same number of canary pods', () => {
     expect(toReplicaSteps([500, 1000, 2000, 5000], 10)).toEqual({
       ok: true,
       value: [
@@ -107,7 +112,7 @@ describe('the steps that pods can express', () => {
     });
   });
 
-  test('a first step of more than twice what was asked names the pods that it needs', () => {
+  test('reports the stable pods needed if one canary pod gets over twice the first weight', () => {
     expect(findCoarseFirstWeightProblem(500, 4)).toBe(
       'The first weight is 5%, but one canary pod next to 4 stable pods gets 20%. That weight needs at least 9 stable pods',
     );
@@ -115,21 +120,21 @@ describe('the steps that pods can express', () => {
     expect(findCoarseFirstWeightProblem(500, 9)).toBeNull();
   });
 
-  test('the count that is named is the smallest that is taken', () => {
+  test('suggests the smallest number of stable pods that makes the first weight acceptable', () => {
     for (let first = 10; first <= 5000; first += 10) {
-      const refused = findCoarseFirstWeightProblem(first, 1);
-      if (refused === null) continue;
-      const needed = Number(/at least (\d+) stable/.exec(refused)?.[1]);
+      const problem = findCoarseFirstWeightProblem(first, 1);
+      if (problem === null) continue;
+      const needed = Number(/at least (\d+) stable/.exec(problem)?.[1]);
       expect(findCoarseFirstWeightProblem(first, needed)).toBeNull();
       expect(findCoarseFirstWeightProblem(first, needed - 1)).not.toBeNull();
     }
   });
 });
 
-describe('the router', () => {
-  test('scales the canary alone, guarded by uid and mark', () => {
+describe('the replicas router', () => {
+  test('scales only the canary Deployment, guarded by its uid and the fencing token', () => {
     const plan = replicasRouter.plan(
-      seen(deployment('checkout', 4), deployment('checkout-canary', 0)),
+      buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 0)),
       target,
       toWeightOnlyTraffic(2000),
       guard,
@@ -149,10 +154,10 @@ describe('the router', () => {
     ]);
   });
 
-  test('measures against the start when stable has shrunk, and against stable when it has grown', () => {
-    const asked = (stable: number) => {
+  test("sizes the canary by stable's initial or current replica count, whichever is larger", () => {
+    const planCanaryReplicas = (stable: number) => {
       const plan = replicasRouter.plan(
-        seen(deployment('checkout', stable), deployment('checkout-canary', 0)),
+        buildCache(buildDeployment('checkout', stable), buildDeployment('checkout-canary', 0)),
         target,
         toWeightOnlyTraffic(5000),
         guard,
@@ -161,21 +166,21 @@ describe('the router', () => {
       return plan.ok ? plan.value.flatMap(operationsOf).at(-1)?.value : plan.problem;
     };
 
-    expect([asked(2), asked(4), asked(7)]).toEqual([4, 4, 7]);
+    expect([planCanaryReplicas(2), planCanaryReplicas(4), planCanaryReplicas(7)]).toEqual([4, 4, 7]);
   });
 
-  test('reads the planned share back after stable has grown', () => {
+  test('still reads the planned pod share after stable has scaled up', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60 }),
         fc.integer({ min: 0, max: 60 }),
         fc.integer({ min: 1, max: 60 }),
-        (start, more, pods) => {
+        (start, addedPods, pods) => {
           const share = computePodShare(pods, start);
-          const stable = deployment('checkout', start + more);
-          const canary = deployment('checkout-canary', countCanaryPodsForWeight(share, start + more) ?? 0);
+          const stable = buildDeployment('checkout', start + addedPods);
+          const canary = buildDeployment('checkout-canary', countCanaryPodsForWeight(share, start + addedPods) ?? 0);
 
-          const current = replicasRouter.current(seen(stable, canary), target, { stableReplicas: start });
+          const current = replicasRouter.current(buildCache(stable, canary), target, { stableReplicas: start });
 
           expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(share) });
         },
@@ -184,9 +189,9 @@ describe('the router', () => {
     );
   });
 
-  test('tells the truth when stable has shrunk', () => {
+  test('reports the actual pod share after stable has scaled down', () => {
     const current = replicasRouter.current(
-      seen(deployment('checkout', 1), deployment('checkout-canary', 1)),
+      buildCache(buildDeployment('checkout', 1), buildDeployment('checkout-canary', 1)),
       target,
       original,
     );
@@ -194,45 +199,51 @@ describe('the router', () => {
     expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(5000) });
   });
 
-  test('a canary that does not exist yet has no traffic, and cannot get any', () => {
-    const none = seen(deployment('checkout', 4), null);
+  test('reads a missing canary Deployment as weight 0, and cannot give it traffic', () => {
+    const cacheWithoutCanary = buildCache(buildDeployment('checkout', 4), null);
 
-    expect(replicasRouter.current(none, target, original)).toEqual({ ok: true, value: toWeightOnlyTraffic(0) });
-    expect(replicasRouter.plan(none, target, toWeightOnlyTraffic(0), guard, original)).toEqual({ ok: true, value: [] });
-    expect(replicasRouter.plan(none, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
+    expect(replicasRouter.current(cacheWithoutCanary, target, original)).toEqual({
+      ok: true,
+      value: toWeightOnlyTraffic(0),
+    });
+    expect(replicasRouter.plan(cacheWithoutCanary, target, toWeightOnlyTraffic(0), guard, original)).toEqual({
+      ok: true,
+      value: [],
+    });
+    expect(replicasRouter.plan(cacheWithoutCanary, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('does not exist'),
     });
-    expect(replicasRouter.verify(none, target, toWeightOnlyTraffic(0), original)).toEqual({
+    expect(replicasRouter.verify(cacheWithoutCanary, target, toWeightOnlyTraffic(0), original)).toEqual({
       kind: 'reached',
       rung: 'V2',
     });
-    expect(replicasRouter.planRollback(none, target, guard, original)).toEqual([]);
+    expect(replicasRouter.planRollback(cacheWithoutCanary, target, guard, original)).toEqual([]);
   });
 
   test.each([
     [
       'the controller has not seen the change',
-      deployment('checkout-canary', 1, { observedGeneration: 1 }, 2),
-      [slice(['checkout-canary-6f-aaaaa'])],
+      buildDeployment('checkout-canary', 1, { observedGeneration: 1 }, 2),
+      [buildEndpointSlice(['checkout-canary-6f-aaaaa'])],
       /the Deployment controller to observe/,
     ],
     [
       'a pod is not ready',
-      deployment('checkout-canary', 1, { readyReplicas: 0 }),
+      buildDeployment('checkout-canary', 1, { readyReplicas: 0 }),
       [],
       /1 ready canary pods \(currently 0\)/,
     ],
     [
       'the endpoint is missing',
-      deployment('checkout-canary', 1),
-      [slice(['checkout-5c-aaaaa'])],
+      buildDeployment('checkout-canary', 1),
+      [buildEndpointSlice(['checkout-5c-aaaaa'])],
       /1 canary endpoints in Service checkout \(currently 0\)/,
     ],
-  ])('waits while %s', (_name, canary, slices, text) => {
+  ])('keeps the weight pending while %s', (_name, canary, slices, text) => {
     expect(
       replicasRouter.verify(
-        seen(deployment('checkout', 4), canary, slices),
+        buildCache(buildDeployment('checkout', 4), canary, slices),
         target,
         toWeightOnlyTraffic(2000),
         original,
@@ -243,21 +254,27 @@ describe('the router', () => {
     });
   });
 
-  test('reaches V1 alone where the endpoints were not read', () => {
-    const light = { ...seen(deployment('checkout', 4), deployment('checkout-canary', 1)), lists: new Map() };
+  test('verifies only to the level V1 if the EndpointSlices were not read', () => {
+    const cacheWithoutSlices = {
+      ...buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 1)),
+      lists: new Map(),
+    };
 
-    expect(replicasRouter.verify(light, target, toWeightOnlyTraffic(2000), original)).toEqual({
+    expect(replicasRouter.verify(cacheWithoutSlices, target, toWeightOnlyTraffic(2000), original)).toEqual({
       kind: 'reached',
       rung: 'V1',
     });
   });
 
-  test('counts a pod with two address families once', () => {
-    const both = [slice(['checkout-canary-6f-aaaaa']), slice(['checkout-canary-6f-aaaaa'])];
+  test('counts a dual-stack pod in two EndpointSlices once', () => {
+    const dualStackSlices = [
+      buildEndpointSlice(['checkout-canary-6f-aaaaa']),
+      buildEndpointSlice(['checkout-canary-6f-aaaaa']),
+    ];
 
     expect(
       replicasRouter.verify(
-        seen(deployment('checkout', 4), deployment('checkout-canary', 1), both),
+        buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 1), dualStackSlices),
         target,
         toWeightOnlyTraffic(2000),
         original,
@@ -265,10 +282,13 @@ describe('the router', () => {
     ).toEqual({ kind: 'reached', rung: 'V2' });
   });
 
-  test('warns of a Service that keeps clients where they are or prefers near pods', () => {
+  test('warns about a Service with ClientIP affinity or a Local traffic policy', () => {
     const warnings = replicasRouter
       .check(
-        seen(deployment('checkout', 4), null, [], { sessionAffinity: 'ClientIP', internalTrafficPolicy: 'Local' }),
+        buildCache(buildDeployment('checkout', 4), null, [], {
+          sessionAffinity: 'ClientIP',
+          internalTrafficPolicy: 'Local',
+        }),
         target,
       )
       .map(lineOf);

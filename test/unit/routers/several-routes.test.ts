@@ -6,8 +6,8 @@ import { objectAt, seenOf, send, sendAll, type World } from '../../conformance/w
 import { claimed, guard } from './claimed-route.ts';
 import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, splitsOf, targetOf } from './routes.ts';
 
-const [shop, admin, calls] = [httpRoute('checkout'), httpRoute('admin'), grpcRoute('checkout')];
-const refs = [shop, admin, calls];
+const [shopRef, adminRef, grpcRef] = [httpRoute('checkout'), httpRoute('admin'), grpcRoute('checkout')];
+const refs = [shopRef, adminRef, grpcRef];
 const target = targetOf(refs);
 
 const start = claimed(
@@ -15,87 +15,109 @@ const start = claimed(
     ...refs.map((ref) => ({ ref, object: routeOf(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]) })),
   ),
 );
-const read = (world: World) => seenOf(world, gatewayApiRouter.reads(target));
-const original = gatewayApiRouter.original(read(start), target);
+const readCache = (world: World) => seenOf(world, gatewayApiRouter.reads(target));
+const original = gatewayApiRouter.original(readCache(start), target);
 
-const requests = (world: World, weight: number) => {
-  const planned = gatewayApiRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
+const planRequests = (world: World, weight: number) => {
+  const planned = gatewayApiRouter.plan(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
-const at = (weight: number): World =>
-  sendAll(sendAll(start, requests(start, 0)), requests(sendAll(start, requests(start, 0)), weight));
-const half = at(5_000);
-const without = (world: World, key: string): World => new Map([...world].filter(([name]) => name !== key));
-const canary = (world: World): readonly number[] =>
+const buildSnapshotAtWeight = (weight: number): World =>
+  sendAll(sendAll(start, planRequests(start, 0)), planRequests(sendAll(start, planRequests(start, 0)), weight));
+const atHalfWeight = buildSnapshotAtWeight(5_000);
+const withoutObject = (world: World, key: string): World => new Map([...world].filter(([name]) => name !== key));
+const listCanaryShares = (world: World): readonly number[] =>
   splitsOf(world).map((split) => split.canary / (split.canary + split.stable));
 
-describe('several routes of one rollout, of both kinds', () => {
-  test('get a weight one after the other, in the order in which they are named', () => {
-    expect(requests(half, 8_000).map(({ ref }) => formatObjectRef(ref))).toEqual(refs.map(formatObjectRef));
-    expect(canary(half)).toEqual([0.5, 0.5, 0.5]);
+describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
+  test('patches the routes in the order in which they are listed', () => {
+    expect(planRequests(atHalfWeight, 8_000).map(({ ref }) => formatObjectRef(ref))).toEqual(refs.map(formatObjectRef));
+    expect(listCanaryShares(atHalfWeight)).toEqual([0.5, 0.5, 0.5]);
   });
 
-  test('are at a weight when every one of them is, and its gateways say so', () => {
-    const taken = mapRoutes(half, (route) => accepted(route));
-    expect(gatewayApiRouter.verify(read(taken), target, toWeightOnlyTraffic(5_000), original)).toEqual({
+  test('confirms a weight only when every route has it and is accepted by its gateway', () => {
+    const allAccepted = mapRoutes(atHalfWeight, (route) => accepted(route));
+    expect(gatewayApiRouter.verify(readCache(allAccepted), target, toWeightOnlyTraffic(5_000), original)).toEqual({
       kind: 'reached',
       rung: 'V1',
     });
 
-    const [first] = requests(taken, 8_000);
-    const ahead = first === undefined ? null : send(taken, first);
-    if (ahead === null) throw new Error('the first route cannot be written');
+    const [first] = planRequests(allAccepted, 8_000);
+    const partlyPatched = first === undefined ? null : send(allAccepted, first);
+    if (partlyPatched === null) throw new Error('the first route cannot be written');
 
-    expect(gatewayApiRouter.current(read(ahead), target, original).ok).toBe(false);
-    expect(gatewayApiRouter.verify(read(ahead), target, toWeightOnlyTraffic(8_000), original).kind).toBe('pending');
-    // What is left to write is that of the others.
-    expect(requests(ahead, 8_000).map(({ ref }) => formatObjectRef(ref))).toEqual([admin, calls].map(formatObjectRef));
+    expect(gatewayApiRouter.current(readCache(partlyPatched), target, original).ok).toBe(false);
+    expect(gatewayApiRouter.verify(readCache(partlyPatched), target, toWeightOnlyTraffic(8_000), original).kind).toBe(
+      'pending',
+    );
+    // Only the other two routes still need a patch.
+    expect(planRequests(partlyPatched, 8_000).map(({ ref }) => formatObjectRef(ref))).toEqual(
+      [adminRef, grpcRef].map(formatObjectRef),
+    );
   });
 
-  test('are refused when one of them is, whatever the others say', () => {
-    const refused = mapRoutes(half, (route) =>
+  test('reports the weight as rejected if a gateway rejects any one of the routes', () => {
+    const refused = mapRoutes(atHalfWeight, (route) =>
       accepted(route, route.metadata.name === 'admin' ? { Accepted: 'False' } : {}),
     );
 
-    expect(gatewayApiRouter.verify(read(refused), target, toWeightOnlyTraffic(5_000), original).kind).toBe('refused');
+    expect(gatewayApiRouter.verify(readCache(refused), target, toWeightOnlyTraffic(5_000), original).kind).toBe(
+      'refused',
+    );
   });
 
-  test('are not taken by the gateways while one of them has still to be looked at', () => {
-    const seen = (later: (route: KubeObject) => KubeObject) =>
-      mapRoutes(half, (route) =>
-        toCacheKey({ ...shop, ...route, name: route.metadata.name, namespace: 'shop' }) === toCacheKey(shop)
+  test("does not report the weights as taken while any route's status is stale", () => {
+    const withUnresolvedFirstRoute = (editOtherRoute: (route: KubeObject) => KubeObject) =>
+      mapRoutes(atHalfWeight, (route) =>
+        toCacheKey({ ...shopRef, ...route, name: route.metadata.name, namespace: 'shop' }) === toCacheKey(shopRef)
           ? accepted(route, { ResolvedRefs: 'False' })
-          : later(route),
+          : editOtherRoute(route),
       );
-    const verify = (world: World) => gatewayApiRouter.verify(read(world), target, toWeightOnlyTraffic(5_000), original);
+    const verify = (world: World) =>
+      gatewayApiRouter.verify(readCache(world), target, toWeightOnlyTraffic(5_000), original);
 
-    expect(verify(seen((route) => accepted(route)))).toMatchObject({ kind: 'pending', taken: true });
-    expect(verify(seen((route) => route))).not.toHaveProperty('taken');
+    expect(verify(withUnresolvedFirstRoute((route) => accepted(route)))).toMatchObject({
+      kind: 'pending',
+      taken: true,
+    });
+    expect(verify(withUnresolvedFirstRoute((route) => route))).not.toHaveProperty('taken');
   });
 
-  test('all go back, also those whose weight was never raised or was reverted by somebody', () => {
-    const [first, ...others] = requests(at(2_000), 8_000);
-    const ahead = first === undefined ? null : send(at(2_000), first);
-    if (ahead === null) throw new Error('the first route cannot be written');
+  test('rolls back all routes even if only some have the latest weight', () => {
+    const [first, ...others] = planRequests(buildSnapshotAtWeight(2_000), 8_000);
+    const partlyPatched = first === undefined ? null : send(buildSnapshotAtWeight(2_000), first);
+    if (partlyPatched === null) throw new Error('the first route cannot be written');
 
-    const home = sendAll(ahead, gatewayApiRouter.planRollback(read(ahead), target, guard, original));
+    const rolledBack = sendAll(
+      partlyPatched,
+      gatewayApiRouter.planRollback(readCache(partlyPatched), target, guard, original),
+    );
 
     expect(others).toHaveLength(2);
-    expect(canary(home)).toEqual([0, 0, 0]);
-    expect(gatewayApiRouter.planRollback(read(home), target, guard, original)).toEqual([]);
+    expect(listCanaryShares(rolledBack)).toEqual([0, 0, 0]);
+    expect(gatewayApiRouter.planRollback(readCache(rolledBack), target, guard, original)).toEqual([]);
   });
 
-  test('one that was deleted is a problem that names it; the others go back and are put back', () => {
-    const two = without(half, toCacheKey(admin));
+  test('names a deleted route in the error, and still rolls back and restores the others', () => {
+    const withoutAdminRoute = withoutObject(atHalfWeight, toCacheKey(adminRef));
 
-    const planned = gatewayApiRouter.plan(read(two), target, toWeightOnlyTraffic(8_000), guard, original);
-    const home = sendAll(two, gatewayApiRouter.planRollback(read(two), target, guard, original));
-    const restored = sendAll(home, gatewayApiRouter.restore(read(home), target, original, guard));
+    const planned = gatewayApiRouter.plan(
+      readCache(withoutAdminRoute),
+      target,
+      toWeightOnlyTraffic(8_000),
+      guard,
+      original,
+    );
+    const rolledBack = sendAll(
+      withoutAdminRoute,
+      gatewayApiRouter.planRollback(readCache(withoutAdminRoute), target, guard, original),
+    );
+    const restored = sendAll(rolledBack, gatewayApiRouter.restore(readCache(rolledBack), target, original, guard));
 
     expect(planned.ok ? '' : planned.problem).toContain('HTTPRoute shop/admin');
-    expect(canary(home)).toEqual([0, 0]);
-    expect(gatewayApiRouter.restore(read(restored), target, original, guard)).toEqual([]);
-    for (const ref of [shop, calls]) expect(objectAt(restored, ref)['spec']).toEqual(objectAt(start, ref)['spec']);
+    expect(listCanaryShares(rolledBack)).toEqual([0, 0]);
+    expect(gatewayApiRouter.restore(readCache(restored), target, original, guard)).toEqual([]);
+    for (const ref of [shopRef, grpcRef]) expect(objectAt(restored, ref)['spec']).toEqual(objectAt(start, ref)['spec']);
   });
 });
