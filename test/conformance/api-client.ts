@@ -30,7 +30,7 @@ export interface Reply {
   readonly body: Tree;
 }
 
-/** An unvalidated JSON response body. Read its fields with `getJsonField`. */
+/** An unvalidated JSON response body. Read its fields with `getBodyField`. */
 export type Tree = unknown;
 
 export const at = (tree: Tree, ...path: readonly (string | number)[]): Tree =>

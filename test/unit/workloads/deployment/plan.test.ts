@@ -7,9 +7,11 @@ import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { created, deployment, guard, naming, seeFor, service, targetIn } from './world.ts';
 
 const HOLDER_PATH = `/metadata/labels/${guard.holder.key.replace('/', '~1')}`;
-const CLAIMED = { labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value } };
+const FENCED_METADATA = {
+  labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+};
 const STABLE = deployment({
-  metadata: CLAIMED,
+  metadata: FENCED_METADATA,
   podSpec: {
     initContainers: [{ name: 'migrate', image: 'app:1' }],
     containers: [
@@ -23,21 +25,21 @@ const IMAGES = [
   { container: 'app', image: 'app:2' },
   { container: 'migrate', image: 'app:2' },
 ];
-const WORLD = [STABLE, SERVICE];
-const TARGET = targetIn(WORLD, { images: IMAGES });
-const CANARY = created(seeFor(TARGET, WORLD), TARGET, 'canary', 2);
-const CANARY_SERVICE = created(seeFor(TARGET, WORLD), TARGET, 'canary-service');
+const STABLE_OBJECTS = [STABLE, SERVICE];
+const TARGET = targetIn(STABLE_OBJECTS, { images: IMAGES });
+const CANARY = created(seeFor(TARGET, STABLE_OBJECTS), TARGET, 'canary', 2);
+const CANARY_SERVICE = created(seeFor(TARGET, STABLE_OBJECTS), TARGET, 'canary-service');
 
-const plan = (objects: readonly KubeObject[], stage: WorkloadStage, by = guard) =>
-  deploymentWorkload.plan(seeFor(TARGET, objects), TARGET, stage, by);
+const planStage = (objects: readonly KubeObject[], stage: WorkloadStage, fencingGuard = guard) =>
+  deploymentWorkload.plan(seeFor(TARGET, objects), TARGET, stage, fencingGuard);
 
-const without = (object: KubeObject, changes: Record<string, unknown>): KubeObject => ({
+const withMetadata = (object: KubeObject, changes: Record<string, unknown>): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, ...changes },
 });
 
-/** Applies the one JSON Patch that was planned, as the API server would; throws when a test in it fails. */
-const patched = (object: KubeObject, planned: ReturnType<typeof plan>): KubeObject => {
+/** Applies the single planned JSON Patch, as the API server would. Throws if a `test` operation fails. */
+const applyPlannedPatch = (object: KubeObject, planned: ReturnType<typeof planStage>): KubeObject => {
   if (!planned.ok || planned.value.length !== 1 || planned.value[0]?.verb !== 'patch')
     throw new Error('expected a patch');
   const operations = JSON.parse(JSON.stringify(planned.value[0].body)) as jsonpatch.Operation[];
@@ -45,23 +47,26 @@ const patched = (object: KubeObject, planned: ReturnType<typeof plan>): KubeObje
 };
 
 describe('creating the canary', () => {
-  test('is one create of each object, and nothing once they are there', () => {
-    const after = [...WORLD, CANARY, CANARY_SERVICE];
+  test("creates the canary Service once, and plans nothing if the canary's objects exist", () => {
+    const after = [...STABLE_OBJECTS, CANARY, CANARY_SERVICE];
 
-    expect(plan(WORLD, { kind: 'canary-service' })).toMatchObject({ ok: true, value: [{ verb: 'create' }] });
-    expect(plan(after, { kind: 'canary-service' })).toEqual({ ok: true, value: [] });
-    expect(plan(after, { kind: 'canary', replicas: 2 })).toEqual({ ok: true, value: [] });
+    expect(planStage(STABLE_OBJECTS, { kind: 'canary-service' })).toMatchObject({
+      ok: true,
+      value: [{ verb: 'create' }],
+    });
+    expect(planStage(after, { kind: 'canary-service' })).toEqual({ ok: true, value: [] });
+    expect(planStage(after, { kind: 'canary', replicas: 2 })).toEqual({ ok: true, value: [] });
   });
 
-  test('only ever grows', () => {
-    const grown = patched(CANARY, plan([...WORLD, CANARY], { kind: 'canary', replicas: 5 }));
+  test('scales the canary up, but never down', () => {
+    const grown = applyPlannedPatch(CANARY, planStage([...STABLE_OBJECTS, CANARY], { kind: 'canary', replicas: 5 }));
 
     expect(grown).toEqual({ ...CANARY, spec: { ...(CANARY['spec'] as object), replicas: 5 } });
-    expect(plan([...WORLD, grown], { kind: 'canary', replicas: 2 })).toEqual({ ok: true, value: [] });
+    expect(planStage([...STABLE_OBJECTS, grown], { kind: 'canary', replicas: 2 })).toEqual({ ok: true, value: [] });
   });
 
-  test('tests uid and token before it scales', () => {
-    expect(plan([...WORLD, CANARY], { kind: 'canary', replicas: 3 })).toMatchObject({
+  test("tests the canary's uid, fencing token and replicas before it scales", () => {
+    expect(planStage([...STABLE_OBJECTS, CANARY], { kind: 'canary', replicas: 3 })).toMatchObject({
       value: [
         {
           body: [
@@ -75,49 +80,56 @@ describe('creating the canary', () => {
     });
   });
 
-  test('leaves objects of its names alone that are not ours', () => {
+  test("refuses to use canary objects that lack this run's fencing token", () => {
     const foreign = [
-      ...WORLD,
-      without(CANARY, { labels: { app: 'checkout' } }),
-      without(CANARY_SERVICE, { annotations: {} }),
+      ...STABLE_OBJECTS,
+      withMetadata(CANARY, { labels: { app: 'checkout' } }),
+      withMetadata(CANARY_SERVICE, { annotations: {} }),
     ];
 
     for (const stage of [{ kind: 'canary', replicas: 9 }, { kind: 'canary-service' }] as const) {
-      const planned = plan(foreign, stage);
+      const planned = planStage(foreign, stage);
       expect(planned.ok ? planned.value : planned.problem).toMatch(/checkout-canary is not locked by this run/);
     }
   });
 
-  test('does not build on an object that is going away', () => {
-    const going = { deletionTimestamp: '2026-01-01T00:00:00Z' };
+  test('refuses to use a canary Deployment or Service that is being deleted', () => {
+    const terminating = { deletionTimestamp: '2026-01-01T00:00:00Z' };
 
-    expect(plan([...WORLD, without(CANARY, going)], { kind: 'canary', replicas: 9 }).ok).toBe(false);
-    expect(plan([...WORLD, without(CANARY_SERVICE, going)], { kind: 'canary-service' }).ok).toBe(false);
+    expect(planStage([...STABLE_OBJECTS, withMetadata(CANARY, terminating)], { kind: 'canary', replicas: 9 }).ok).toBe(
+      false,
+    );
+    expect(
+      planStage([...STABLE_OBJECTS, withMetadata(CANARY_SERVICE, terminating)], { kind: 'canary-service' }).ok,
+    ).toBe(false);
   });
 
-  test('says so when stable or its Service is gone', () => {
-    expect(plan([SERVICE], { kind: 'canary', replicas: 1 })).toEqual({
+  test('names stable or its Service if it is missing when the canary is created', () => {
+    expect(planStage([SERVICE], { kind: 'canary', replicas: 1 })).toEqual({
       ok: false,
       problem: naming('Deployment shop/checkout'),
     });
-    expect(plan([STABLE], { kind: 'canary-service' })).toEqual({
+    expect(planStage([STABLE], { kind: 'canary-service' })).toEqual({
       ok: false,
       problem: naming('Service shop/checkout'),
     });
   });
 
-  test('needs no Service where pods are the unit', () => {
+  test('creates and deletes no canary Service for a replica split', () => {
     const shared = { ...TARGET, canaryService: null };
 
     for (const kind of ['canary-service', 'remove-service'] as const) {
-      expect(deploymentWorkload.plan(seeFor(shared, WORLD), shared, { kind }, guard)).toEqual({ ok: true, value: [] });
+      expect(deploymentWorkload.plan(seeFor(shared, STABLE_OBJECTS), shared, { kind }, guard)).toEqual({
+        ok: true,
+        value: [],
+      });
     }
   });
 });
 
 describe('updating stable', () => {
-  test('is one patch of the images alone, guarded by uid, token, names and old images', () => {
-    const planned = plan(WORLD, { kind: 'update-stable' });
+  test("patches only stable's images, guarded by uid, fencing token, container names and old images", () => {
+    const planned = planStage(STABLE_OBJECTS, { kind: 'update-stable' });
 
     expect(planned).toMatchObject({ ok: true, value: [{ verb: 'patch', contentType: 'application/json-patch+json' }] });
     expect(planned.ok ? planned.value[0]?.body : null).toEqual([
@@ -132,30 +144,32 @@ describe('updating stable', () => {
     ]);
   });
 
-  test('leaves nothing to do', () => {
-    const updated = patched(STABLE, plan(WORLD, { kind: 'update-stable' }));
+  test('plans nothing once stable has the new images', () => {
+    const updated = applyPlannedPatch(STABLE, planStage(STABLE_OBJECTS, { kind: 'update-stable' }));
 
-    expect(plan([updated, SERVICE], { kind: 'update-stable' })).toEqual({ ok: true, value: [] });
+    expect(planStage([updated, SERVICE], { kind: 'update-stable' })).toEqual({ ok: true, value: [] });
   });
 
-  test('leaves an image alone that somebody spelt in another way', () => {
-    const updated = patched(STABLE, plan(WORLD, { kind: 'update-stable' }));
-    const spelt = JSON.parse(JSON.stringify(updated).replaceAll('"app:2"', '"index.docker.io/app:2"')) as KubeObject;
+  test('plans nothing if stable has the new image with an `index.docker.io/` prefix', () => {
+    const updated = applyPlannedPatch(STABLE, planStage(STABLE_OBJECTS, { kind: 'update-stable' }));
+    const normalised = JSON.parse(
+      JSON.stringify(updated).replaceAll('"app:2"', '"index.docker.io/app:2"'),
+    ) as KubeObject;
 
-    expect(plan([spelt, SERVICE], { kind: 'update-stable' })).toEqual({ ok: true, value: [] });
+    expect(planStage([normalised, SERVICE], { kind: 'update-stable' })).toEqual({ ok: true, value: [] });
   });
 
-  test('is refused by the object when the token, a container or its image changed since', () => {
-    const planned = plan(WORLD, { kind: 'update-stable' });
-    const moved = deployment({ metadata: CLAIMED });
-    const taken = without(STABLE, { labels: { [guard.holder.key]: 'token-2' } });
+  test('fails to patch stable if its fencing token or containers changed since it was read', () => {
+    const planned = planStage(STABLE_OBJECTS, { kind: 'update-stable' });
+    const changedContainers = deployment({ metadata: FENCED_METADATA });
+    const takenOver = withMetadata(STABLE, { labels: { [guard.holder.key]: 'token-2' } });
 
-    expect(() => patched(moved, planned)).toThrow();
-    expect(() => patched(taken, planned)).toThrow();
+    expect(() => applyPlannedPatch(changedContainers, planned)).toThrow();
+    expect(() => applyPlannedPatch(takenOver, planned)).toThrow();
   });
 
-  test('says which container is gone', () => {
-    expect(plan([deployment({ metadata: CLAIMED })], { kind: 'update-stable' })).toEqual({
+  test('names a released container that stable no longer has', () => {
+    expect(planStage([deployment({ metadata: FENCED_METADATA })], { kind: 'update-stable' })).toEqual({
       ok: false,
       problem: naming('Deployment shop/checkout', 'migrate'),
     });
@@ -163,10 +177,10 @@ describe('updating stable', () => {
 });
 
 describe('removing the canary', () => {
-  const all = [...WORLD, CANARY, CANARY_SERVICE];
+  const allObjects = [...STABLE_OBJECTS, CANARY, CANARY_SERVICE];
 
-  test('deletes what carries the token, by the uid and version that showed it', () => {
-    expect(plan(all, { kind: 'remove-canary' })).toMatchObject({
+  test("deletes the canary's objects with uid and resourceVersion preconditions", () => {
+    expect(planStage(allObjects, { kind: 'remove-canary' })).toMatchObject({
       ok: true,
       value: [
         {
@@ -179,38 +193,38 @@ describe('removing the canary', () => {
         },
       ],
     });
-    expect(plan(all, { kind: 'remove-service' })).toMatchObject({
+    expect(planStage(allObjects, { kind: 'remove-service' })).toMatchObject({
       ok: true,
       value: [{ verb: 'delete', ref: { kind: 'Service' }, body: { preconditions: { resourceVersion: '9' } } }],
     });
   });
 
-  test('deletes nothing of another holder, nor what lost our label', () => {
-    const later = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
-    const unlabelled = without(CANARY, { labels: { [guard.holder.key]: guard.holder.value } });
+  test('refuses to delete a canary that another run holds, or that lacks the managed-by label', () => {
+    const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+    const unlabelled = withMetadata(CANARY, { labels: { [guard.holder.key]: guard.holder.value } });
 
-    expect(plan(all, { kind: 'remove-canary' }, later).ok).toBe(false);
-    expect(plan(all, { kind: 'remove-service' }, later).ok).toBe(false);
-    expect(plan([...WORLD, unlabelled], { kind: 'remove-canary' }).ok).toBe(false);
+    expect(planStage(allObjects, { kind: 'remove-canary' }, otherRunGuard).ok).toBe(false);
+    expect(planStage(allObjects, { kind: 'remove-service' }, otherRunGuard).ok).toBe(false);
+    expect(planStage([...STABLE_OBJECTS, unlabelled], { kind: 'remove-canary' }).ok).toBe(false);
   });
 
-  test('still works when the way-back marks are gone, past the point of no return', () => {
+  test('deletes the canary without the rollback token, after the point of no return', () => {
     const { [guard.wayBack.key]: _, ...labels } = CANARY.metadata.labels ?? {};
 
-    expect(plan([...WORLD, without(CANARY, { labels })], { kind: 'remove-canary' })).toMatchObject({
+    expect(planStage([...STABLE_OBJECTS, withMetadata(CANARY, { labels })], { kind: 'remove-canary' })).toMatchObject({
       ok: true,
       value: [{ verb: 'delete' }],
     });
   });
 
-  test('has nothing to do when it is gone or going', () => {
-    const going = without(CANARY, { deletionTimestamp: '2026-01-01T00:00:00Z' });
+  test('plans no deletion if the canary is gone or already being deleted', () => {
+    const terminating = withMetadata(CANARY, { deletionTimestamp: '2026-01-01T00:00:00Z' });
 
-    expect(plan(WORLD, { kind: 'remove-canary' })).toEqual({ ok: true, value: [] });
-    expect(plan([...WORLD, going], { kind: 'remove-canary' })).toEqual({ ok: true, value: [] });
+    expect(planStage(STABLE_OBJECTS, { kind: 'remove-canary' })).toEqual({ ok: true, value: [] });
+    expect(planStage([...STABLE_OBJECTS, terminating], { kind: 'remove-canary' })).toEqual({ ok: true, value: [] });
   });
 });
 
-test('only stable is marked by the driver: what is created carries its marks from birth', () => {
+test("adds fencing tokens only to stable, because the canary's objects are created with them", () => {
   expect(deploymentWorkload.marked(TARGET)).toMatchObject([{ kind: 'Deployment', name: 'checkout' }]);
 });

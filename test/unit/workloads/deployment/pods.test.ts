@@ -5,153 +5,171 @@ import type { VersionRole } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { created, deployment, object, pod, replicaSet, seeFor, service, targetIn } from './world.ts';
 
-const worldOf = (name: string) => {
+const createStableAndCanary = (name: string) => {
   const stable = deployment({ name });
-  const of = service('svc', { app: name });
-  const target = targetIn([stable, of], { deployment: name });
-  const canary = created(seeFor(target, [stable, of]), target, 'canary', 1);
+  const stableService = service('svc', { app: name });
+  const target = targetIn([stable, stableService], { deployment: name });
+  const canary = created(seeFor(target, [stable, stableService]), target, 'canary', 1);
   return { stable, canary, target };
 };
 
-const expressions = (target: Target, objects: readonly KubeObject[], pods = false) =>
-  deploymentWorkload.podsExpression(seeFor(target, objects, pods), target);
+const getPodNameRegexes = (target: Target, objects: readonly KubeObject[], includePods = false) =>
+  deploymentWorkload.podsExpression(seeFor(target, objects, includePods), target);
 
-/** Prometheus anchors the whole expression. */
-const selects = (expression: string | null, object: KubeObject): boolean =>
+/** Matches a pod's name against the whole regex, as Prometheus does. */
+const matchesPodName = (expression: string | null, object: KubeObject): boolean =>
   expression !== null && new RegExp(`^(?:${expression})$`).test(object.metadata.name);
 
-describe('the expression for an arm’s pods', () => {
-  test('is made of its ReplicaSets, and tells the arms apart', () => {
-    const { stable, canary, target } = worldOf('checkout');
+describe("the regex for a version's pod names", () => {
+  test("builds each version's pod regex from its ReplicaSets, without matching the other version", () => {
+    const { stable, canary, target } = createStableAndCanary('checkout');
     const sets = [replicaSet(stable, '7d9f6'), replicaSet(canary, '5c6d7')] as const;
 
-    const { stable: ofStable, canary: ofCanary } = expressions(target, [stable, canary, ...sets]);
+    const { stable: stableRegex, canary: canaryRegex } = getPodNameRegexes(target, [stable, canary, ...sets]);
 
-    expect(ofStable).toBe('checkout-7d9f6-[a-z0-9]{5}');
-    expect(ofCanary).toBe('checkout-canary-5c6d7-[a-z0-9]{5}');
-    expect(selects(ofStable, pod(sets[0], 'x2b4c'))).toBe(true);
-    expect(selects(ofStable, pod(sets[1], 'x2b4c'))).toBe(false);
-    expect(selects(ofCanary, pod(sets[0], 'x2b4c'))).toBe(false);
+    expect(stableRegex).toBe('checkout-7d9f6-[a-z0-9]{5}');
+    expect(canaryRegex).toBe('checkout-canary-5c6d7-[a-z0-9]{5}');
+    expect(matchesPodName(stableRegex, pod(sets[0], 'x2b4c'))).toBe(true);
+    expect(matchesPodName(stableRegex, pod(sets[1], 'x2b4c'))).toBe(false);
+    expect(matchesPodName(canaryRegex, pod(sets[0], 'x2b4c'))).toBe(false);
   });
 
-  test('has every ReplicaSet with pods, and none that is scaled down', () => {
-    const { stable, target } = worldOf('checkout');
+  test('includes every ReplicaSet with replicas in the pod regex, and none that is scaled to 0', () => {
+    const { stable, target } = createStableAndCanary('checkout');
     const sets = [replicaSet(stable, 'bbb'), replicaSet(stable, 'aaa'), replicaSet(stable, 'old', 1, 0)];
 
-    expect(expressions(target, [stable, ...sets]).stable).toBe('(checkout-aaa-|checkout-bbb-)[a-z0-9]{5}');
+    expect(getPodNameRegexes(target, [stable, ...sets]).stable).toBe('(checkout-aaa-|checkout-bbb-)[a-z0-9]{5}');
   });
 
-  test('has the pods of stable that are ending, but not those of the version that it was updated from', () => {
-    const { stable, target } = worldOf('checkout');
+  test("includes stable's terminating pods in the regex, unless stable was updated to the new version", () => {
+    const { stable, target } = createStableAndCanary('checkout');
     const containers = target.images.map(({ container, image }) => ({ name: container, image }));
-    const withEnding = (of: KubeObject) => {
-      const old = replicaSet(of, 'old', 1, 0);
-      return expressions(target, [of, replicaSet(of, 'new', 2), old, pod(old, 'x2b4c')], true).stable;
+    const getRegexWithTerminatingPod = (owner: KubeObject) => {
+      const old = replicaSet(owner, 'old', 1, 0);
+      return getPodNameRegexes(target, [owner, replicaSet(owner, 'new', 2), old, pod(old, 'x2b4c')], true).stable;
     };
 
-    expect(withEnding(stable)).toBe('(checkout-new-|checkout-old-)[a-z0-9]{5}');
-    expect(withEnding(deployment({ podSpec: { containers } }))).toBe('checkout-new-[a-z0-9]{5}');
+    expect(getRegexWithTerminatingPod(stable)).toBe('(checkout-new-|checkout-old-)[a-z0-9]{5}');
+    expect(getRegexWithTerminatingPod(deployment({ podSpec: { containers } }))).toBe('checkout-new-[a-z0-9]{5}');
   });
 
-  test('is null for an arm that has no pods', () => {
-    const { stable, target } = worldOf('checkout');
+  test('returns no pod regex for a version without pods', () => {
+    const { stable, target } = createStableAndCanary('checkout');
 
-    expect(expressions(target, [stable, replicaSet(stable, 'aaa', 1, 0)])).toEqual({ stable: null, canary: null });
+    expect(getPodNameRegexes(target, [stable, replicaSet(stable, 'aaa', 1, 0)])).toEqual({
+      stable: null,
+      canary: null,
+    });
   });
 
-  test('leaves out ReplicaSets of others that carry the same labels', () => {
-    const { stable, target } = worldOf('checkout');
+  test("excludes another owner's ReplicaSet with the same labels from the pod regex", () => {
+    const { stable, target } = createStableAndCanary('checkout');
     const foreign = object(REPLICA_SET, 'foreign', {
       metadata: { labels: { app: 'checkout' } },
       spec: { replicas: 1 },
     });
 
-    expect(expressions(target, [stable, foreign]).stable).toBeNull();
+    expect(getPodNameRegexes(target, [stable, foreign]).stable).toBeNull();
   });
 
-  test('escapes dots without a backslash, which a PromQL string would eat', () => {
-    const { stable, target } = worldOf('a.b');
+  test('escapes dots as `[.]`, because a PromQL string would consume a backslash', () => {
+    const { stable, target } = createStableAndCanary('a.b');
 
-    expect(expressions(target, [stable, replicaSet(stable, '1')]).stable).toBe('a[.]b-1-[a-z0-9]{5}');
+    expect(getPodNameRegexes(target, [stable, replicaSet(stable, '1')]).stable).toBe('a[.]b-1-[a-z0-9]{5}');
   });
 
-  test('cuts long names as the API server does', () => {
+  test('truncates long pod name prefixes as the API server does', () => {
     const name = 'x'.repeat(60);
-    const { stable, target } = worldOf(name);
+    const { stable, target } = createStableAndCanary(name);
     const set = replicaSet(stable, '7d9f6');
-    const one = pod(set, 'abcde');
+    const firstPod = pod(set, 'abcde');
 
-    const { stable: expression } = expressions(target, [stable, set, one]);
+    const { stable: expression } = getPodNameRegexes(target, [stable, set, firstPod]);
 
     expect(expression).toBe(`${'x'.repeat(58)}[a-z0-9]{5}`);
-    expect(selects(expression, one)).toBe(true);
+    expect(matchesPodName(expression, firstPod)).toBe(true);
   });
 
-  test('is the exact list of pods where a neighbour’s names begin the same', () => {
+  test("lists exact pod names if another Deployment's truncated names have the same prefix", () => {
     const name = 'x'.repeat(60);
-    const { stable, target } = worldOf(name);
+    const { stable, target } = createStableAndCanary(name);
     const neighbour = deployment({ name: `${name}-neighbour`, labels: { app: 'other' } });
-    const [own, others] = [replicaSet(stable, 'aaa'), replicaSet(neighbour, 'bbb')];
-    const [one, two, stranger] = [pod(own, 'ddddd'), pod(own, 'ccccc'), pod(others, 'eeeee')];
+    const [ownSet, neighbourSet] = [replicaSet(stable, 'aaa'), replicaSet(neighbour, 'bbb')];
+    const [firstPod, secondPod, neighbourPod] = [
+      pod(ownSet, 'ddddd'),
+      pod(ownSet, 'ccccc'),
+      pod(neighbourSet, 'eeeee'),
+    ];
 
-    const { stable: expression } = expressions(target, [stable, neighbour, own, others, one, two, stranger]);
+    const { stable: expression } = getPodNameRegexes(target, [
+      stable,
+      neighbour,
+      ownSet,
+      neighbourSet,
+      firstPod,
+      secondPod,
+      neighbourPod,
+    ]);
 
-    expect(expression).toBe(`(${two.metadata.name}|${one.metadata.name})`);
-    expect(selects(expression, stranger)).toBe(false);
+    expect(expression).toBe(`(${secondPod.metadata.name}|${firstPod.metadata.name})`);
+    expect(matchesPodName(expression, neighbourPod)).toBe(false);
   });
 });
 
-describe('what is read', () => {
-  const lists = (target: Target, pods: boolean) =>
+describe('the lists that a rollout reads', () => {
+  const listSelectors = (target: Target, includePods: boolean) =>
     deploymentWorkload
-      .reads(target, pods)
+      .reads(target, includePods)
       .filter(isListRef)
       .map(({ kind, labelSelector }) => `${kind}: ${labelSelector}`);
 
-  test('is narrowed to both arms', () => {
-    expect(lists(worldOf('checkout').target, true)).toEqual([
+  test('narrows the EndpointSlice, ReplicaSet and Pod lists to stable and the canary', () => {
+    expect(listSelectors(createStableAndCanary('checkout').target, true)).toEqual([
       'EndpointSlice: kubernetes.io/service-name in (svc,svc-canary)',
       'ReplicaSet: app in (checkout,checkout-canary)',
       'Pod: app in (checkout,checkout-canary)',
     ]);
   });
 
-  test('includes all pods where names are so long that neighbours must be told apart', () => {
-    expect(lists(worldOf('x'.repeat(60)).target, false)).toEqual([
+  test('lists all pods if names are so long that other Deployments may share the prefix', () => {
+    expect(listSelectors(createStableAndCanary('x'.repeat(60)).target, false)).toEqual([
       'EndpointSlice: kubernetes.io/service-name in (svc,svc-canary)',
       'ReplicaSet: app',
       'Pod: ',
     ]);
   });
 
-  test('needs no EndpointSlices for a queue worker', () => {
-    const { target } = worldOf('checkout');
+  test('lists no EndpointSlices for a queue worker without a Service', () => {
+    const { target } = createStableAndCanary('checkout');
 
-    expect(lists({ ...target, service: null, canaryService: null }, false)).toEqual([
+    expect(listSelectors({ ...target, service: null, canaryService: null }, false)).toEqual([
       'ReplicaSet: app in (checkout,checkout-canary)',
     ]);
   });
 });
 
-describe('where an arm’s pods are listed', () => {
-  const selectorOf = (arm: VersionRole, target: Target, objects: readonly KubeObject[]) =>
-    deploymentWorkload.podsOf(seeFor(target, objects), target, arm);
+describe("the label selector for a version's pods", () => {
+  const getPodListRef = (version: VersionRole, target: Target, objects: readonly KubeObject[]) =>
+    deploymentWorkload.podsOf(seeFor(target, objects), target, version);
 
-  test('is the selector of its own Deployment', () => {
-    const { stable, canary, target } = worldOf('checkout');
+  test("lists each version's pods by its own Deployment's selector", () => {
+    const { stable, canary, target } = createStableAndCanary('checkout');
     const list = { apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: target.namespace };
 
-    expect(selectorOf('stable', target, [stable, canary])).toEqual({ ...list, labelSelector: 'app=checkout' });
-    expect(selectorOf('canary', target, [stable, canary])).toEqual({ ...list, labelSelector: 'app=checkout-canary' });
+    expect(getPodListRef('stable', target, [stable, canary])).toEqual({ ...list, labelSelector: 'app=checkout' });
+    expect(getPodListRef('canary', target, [stable, canary])).toEqual({
+      ...list,
+      labelSelector: 'app=checkout-canary',
+    });
   });
 
-  test('is known for a canary that is yet to be created', () => {
-    const { stable, canary, target } = worldOf('checkout');
+  test("knows the canary's pod selector before the canary is created", () => {
+    const { stable, canary, target } = createStableAndCanary('checkout');
 
-    expect(selectorOf('canary', target, [stable])).toEqual(selectorOf('canary', target, [stable, canary]));
+    expect(getPodListRef('canary', target, [stable])).toEqual(getPodListRef('canary', target, [stable, canary]));
   });
 
-  test('lists pods of one arm only, where stable selects by expressions too', () => {
+  test("includes stable's matchExpressions in both versions' pod selectors", () => {
     const labels = { app: 'checkout', tier: 'web' };
     const matchExpressions = [
       { key: 'tier', operator: 'In', values: ['web', 'api'] },
@@ -162,30 +180,36 @@ describe('where an arm’s pods are listed', () => {
     const stable = deployment({ labels, selector: { matchLabels: { app: 'checkout' }, matchExpressions } });
     const target = targetIn([stable, service('svc', labels)]);
 
-    expect(selectorOf('stable', target, [stable]).labelSelector).toBe(
+    expect(getPodListRef('stable', target, [stable]).labelSelector).toBe(
       'app=checkout,tier in (web,api),!legacy,app,zone notin (x,y)',
     );
-    expect(selectorOf('canary', target, [stable]).labelSelector).toBe(
+    expect(getPodListRef('canary', target, [stable]).labelSelector).toBe(
       'app=checkout-canary,tier in (web,api),!legacy,app,zone notin (x,y)',
     );
   });
 
-  test('is nowhere, and not everywhere, without a Deployment or a selector', () => {
-    const { stable, target } = worldOf('checkout');
+  test('selects no pods, rather than all, without a Deployment or a selector', () => {
+    const { stable, target } = createStableAndCanary('checkout');
     const spec = stable['spec'] as object;
-    const nowhere = 'pod-template-hash,!pod-template-hash';
+    const matchesNothing = 'pod-template-hash,!pod-template-hash';
 
-    expect(selectorOf('stable', target, []).labelSelector).toBe(nowhere);
-    expect(selectorOf('canary', target, []).labelSelector).toBe(nowhere);
-    expect(selectorOf('stable', target, [{ ...stable, spec: { ...spec, selector: {} } }]).labelSelector).toBe(nowhere);
+    expect(getPodListRef('stable', target, []).labelSelector).toBe(matchesNothing);
+    expect(getPodListRef('canary', target, []).labelSelector).toBe(matchesNothing);
+    expect(getPodListRef('stable', target, [{ ...stable, spec: { ...spec, selector: {} } }]).labelSelector).toBe(
+      matchesNothing,
+    );
   });
 });
 
-test('pods of an arm come newest first', () => {
-  const { stable, target } = worldOf('checkout');
+test("lists a version's pods newest first", () => {
+  const { stable, target } = createStableAndCanary('checkout');
   const set = replicaSet(stable, 'aaa');
-  const born = (minute: number) => ({ metadata: { creationTimestamp: `2026-01-01T00:0${minute}:00Z` } });
-  const pods = [pod(set, 'bbbbb', born(1)), pod(set, 'aaaaa', born(1)), pod(set, 'ccccc', born(2))];
+  const createdAtMinute = (minute: number) => ({ metadata: { creationTimestamp: `2026-01-01T00:0${minute}:00Z` } });
+  const pods = [
+    pod(set, 'bbbbb', createdAtMinute(1)),
+    pod(set, 'aaaaa', createdAtMinute(1)),
+    pod(set, 'ccccc', createdAtMinute(2)),
+  ];
 
   const names = deploymentWorkload
     .pods(seeFor(target, [stable, set, ...pods, pod(null, '1', { labels: { app: 'checkout' } })]), target, 'stable')

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { CopiedKind } from '../../../../src/model/spec.ts';
 import { object } from './world.ts';
 
-/** A policy as people have it: owned, tracked and applied by others. */
+/** Builds a policy object with typical Helm, Argo CD and kubectl metadata, an owner and a finalizer. */
 export const policy = (kind: CopiedKind, name: string, spec: Record<string, unknown>): KubeObject =>
   object(COPIED_RESOURCE_KINDS[kind], name, {
     metadata: {

@@ -7,48 +7,60 @@ import { created, deployment, naming, pod, replicaSet, seeFor, service, slice, t
 const STABLE = deployment();
 const SERVICE = service('checkout', { app: 'checkout' });
 const TARGET = targetIn([STABLE, SERVICE]);
-const EXCEEDED = {
+const DEADLINE_EXCEEDED = {
   type: 'Progressing',
   status: 'False',
   reason: 'ProgressDeadlineExceeded',
   message: 'ReplicaSet "x" has timed out progressing.',
 };
-const counts = (count: number) => ({
+const buildReplicaCounts = (count: number) => ({
   replicas: count,
   updatedReplicas: count,
   readyReplicas: count,
   availableReplicas: count,
 });
-const canary = (status: Record<string, unknown>, replicas = 3): KubeObject => {
-  const made = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
-  return { ...made, metadata: { ...made.metadata, generation: 2 }, status: { observedGeneration: 2, ...status } };
+const buildCanaryWithStatus = (status: Record<string, unknown>, replicas = 3): KubeObject => {
+  const canaryDeployment = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
+  return {
+    ...canaryDeployment,
+    metadata: { ...canaryDeployment.metadata, generation: 2 },
+    status: { observedGeneration: 2, ...status },
+  };
 };
-const endpoints = (of: string, count: number) =>
+const buildReadyEndpoints = (serviceName: string, count: number) =>
   slice(
-    of,
+    serviceName,
     [...Array(count).keys()].map((index) => ({ pod: `p${index}` })),
   );
 
 const CANARY_SERVICE = service('checkout-canary', { app: 'checkout-canary' });
 
-/** Where pods are waited for, both Services are there. */
-const progress = (objects: readonly KubeObject[], stage: WorkloadStage) => {
+/** Returns a stage's progress. For the stages that wait for pods, both Services are added to the objects. */
+const getStageProgress = (objects: readonly KubeObject[], stage: WorkloadStage) => {
   const services = stage.kind === 'canary' || stage.kind === 'update-stable' ? [SERVICE, CANARY_SERVICE] : [];
   return deploymentWorkload.progress(seeFor(TARGET, [...objects, ...services]), TARGET, stage);
 };
 
 const DONE = { kind: 'done' };
-const waiting = (...data: readonly (string | number)[]) => ({ kind: 'pending', waitingFor: naming(...data) });
+const buildPendingMatcher = (...words: readonly (string | number)[]) => ({
+  kind: 'pending',
+  waitingFor: naming(...words),
+});
 
-describe('the canary', () => {
+describe('progress of the canary stage', () => {
   const stage = { kind: 'canary', replicas: 3 } as const;
 
-  test('is there when its pods are ready and in the EndpointSlices', () => {
-    expect(progress([canary(counts(3)), endpoints('checkout-canary', 3)], stage)).toEqual(DONE);
+  test('finishes the canary stage when its pods are ready and in the EndpointSlices', () => {
+    expect(
+      getStageProgress(
+        [buildCanaryWithStatus(buildReplicaCounts(3)), buildReadyEndpoints('checkout-canary', 3)],
+        stage,
+      ),
+    ).toEqual(DONE);
   });
 
-  test('is waited for with counts and the worst pod’s reason', () => {
-    const object = canary({ ...counts(3), readyReplicas: 1 });
+  test("reports the ready count and the worst pod's reason while the canary is pending", () => {
+    const object = buildCanaryWithStatus({ ...buildReplicaCounts(3), readyReplicas: 1 });
     const set = replicaSet(object, 'abc');
     const broken = pod(set, 'aaaaa', {
       status: {
@@ -59,98 +71,128 @@ describe('the canary', () => {
       },
     });
 
-    expect(progress([object, set, broken], stage)).toEqual(
-      waiting(1, 3, 'checkout-canary-abc-aaaaa', 'app', 'ImagePullBackOff: no such tag'),
+    expect(getStageProgress([object, set, broken], stage)).toEqual(
+      buildPendingMatcher(1, 3, 'checkout-canary-abc-aaaaa', 'app', 'ImagePullBackOff: no such tag'),
     );
   });
 
   test.each([
     ['its creation', [], ['Deployment shop/checkout-canary', 'created']],
-    ['scaling', [canary(counts(3), 2), endpoints('checkout-canary', 3)], ['Deployment shop/checkout-canary', 3]],
-    ['minReadySeconds', [canary({ ...counts(3), availableReplicas: 2 })], [2, 3, 'minReadySeconds']],
-    ['EndpointSlices', [canary(counts(3)), endpoints('checkout-canary', 2)], [2, 3, 'Service checkout-canary']],
+    [
+      'scaling',
+      [buildCanaryWithStatus(buildReplicaCounts(3), 2), buildReadyEndpoints('checkout-canary', 3)],
+      ['Deployment shop/checkout-canary', 3],
+    ],
+    [
+      'minReadySeconds',
+      [buildCanaryWithStatus({ ...buildReplicaCounts(3), availableReplicas: 2 })],
+      [2, 3, 'minReadySeconds'],
+    ],
+    [
+      'EndpointSlices',
+      [buildCanaryWithStatus(buildReplicaCounts(3)), buildReadyEndpoints('checkout-canary', 2)],
+      [2, 3, 'Service checkout-canary'],
+    ],
     [
       'its controller',
-      [canary({ ...counts(3), observedGeneration: 1 }), endpoints('checkout-canary', 3)],
+      [
+        buildCanaryWithStatus({ ...buildReplicaCounts(3), observedGeneration: 1 }),
+        buildReadyEndpoints('checkout-canary', 3),
+      ],
       ['controller'],
     ],
-  ] as const)('is waited for during %s', (_, objects, data) => {
-    expect(progress(objects, stage)).toEqual(waiting(...data));
+  ] as const)('keeps the canary stage pending while it waits for %s', (_, objects, words) => {
+    expect(getStageProgress(objects, stage)).toEqual(buildPendingMatcher(...words));
   });
 
-  test('has failed when its progress deadline is over', () => {
-    expect(progress([canary({ ...counts(3), readyReplicas: 1, conditions: [EXCEEDED] })], stage)).toEqual({
+  test('fails the canary stage when its progress deadline is exceeded', () => {
+    expect(
+      getStageProgress(
+        [buildCanaryWithStatus({ ...buildReplicaCounts(3), readyReplicas: 1, conditions: [DEADLINE_EXCEEDED] })],
+        stage,
+      ),
+    ).toEqual({
       kind: 'failed',
       code: 'canary-not-ready',
-      reason: naming(1, 3, 'progressDeadlineSeconds', EXCEEDED.message),
+      reason: naming(1, 3, 'progressDeadlineSeconds', DEADLINE_EXCEEDED.message),
     });
   });
 
-  test('has not failed by a condition about an older generation', () => {
-    const object = canary({ ...counts(0), observedGeneration: 1, conditions: [EXCEEDED] });
+  test('ignores a ProgressDeadlineExceeded condition from an older generation', () => {
+    const object = buildCanaryWithStatus({
+      ...buildReplicaCounts(0),
+      observedGeneration: 1,
+      conditions: [DEADLINE_EXCEEDED],
+    });
 
-    expect(progress([object], stage)).toMatchObject({ kind: 'pending' });
+    expect(getStageProgress([object], stage)).toMatchObject({ kind: 'pending' });
   });
 });
 
 describe('updating stable', () => {
   const stage = { kind: 'update-stable' } as const;
-  const updated = (status: Record<string, unknown> = {}, spec: Record<string, unknown> = {}) =>
+  const buildUpdatedStable = (status: Record<string, unknown> = {}, spec: Record<string, unknown> = {}) =>
     deployment({ status, spec, podSpec: { containers: [{ name: 'app', image: 'app:2' }] } });
-  const up = endpoints('checkout', 3);
+  const readyEndpoints = buildReadyEndpoints('checkout', 3);
 
-  test('is done when every pod is of the new template, ready, and in the EndpointSlices', () => {
-    expect(progress([updated(), up], stage)).toEqual(DONE);
+  test('finishes updating stable when all pods are updated, ready and in the EndpointSlices', () => {
+    expect(getStageProgress([buildUpdatedStable(), readyEndpoints], stage)).toEqual(DONE);
   });
 
-  test('is done by a deploy step that spells the image in another way', () => {
+  test("accepts stable's update if a deploy step spelt the image with `docker.io/library/`", () => {
     const image = 'docker.io/library/app:2';
 
-    expect(progress([deployment({ podSpec: { containers: [{ name: 'app', image }] } }), up], stage)).toEqual(DONE);
+    expect(
+      getStageProgress([deployment({ podSpec: { containers: [{ name: 'app', image }] } }), readyEndpoints], stage),
+    ).toEqual(DONE);
   });
 
   test.each([
-    ['the image', [STABLE, up], ['image', 'Deployment shop/checkout']],
-    ['the controller', [updated({ observedGeneration: 3 }), up], ['controller']],
-    ['updated pods', [updated({ updatedReplicas: 1, replicas: 4 }), up], [1, 3, 'updated']],
-    ['old pods', [updated({ replicas: 4, readyReplicas: 4 }), up], [1, 'old']],
-    ['ready pods', [updated({ readyReplicas: 2 }), up], [2, 3, 'ready']],
-    ['endpoints', [updated(), endpoints('checkout', 2)], [2, 3, 'Service checkout']],
-    ['a person', [updated({ updatedReplicas: 1 }, { paused: true }), up], ['paused']],
-  ] as const)('waits for %s', (_, objects, data) => {
-    expect(progress(objects, stage)).toEqual(waiting(...data));
+    ['the image', [STABLE, readyEndpoints], ['image', 'Deployment shop/checkout']],
+    ['the controller', [buildUpdatedStable({ observedGeneration: 3 }), readyEndpoints], ['controller']],
+    ['updated pods', [buildUpdatedStable({ updatedReplicas: 1, replicas: 4 }), readyEndpoints], [1, 3, 'updated']],
+    ['old pods', [buildUpdatedStable({ replicas: 4, readyReplicas: 4 }), readyEndpoints], [1, 'old']],
+    ['ready pods', [buildUpdatedStable({ readyReplicas: 2 }), readyEndpoints], [2, 3, 'ready']],
+    ['endpoints', [buildUpdatedStable(), buildReadyEndpoints('checkout', 2)], [2, 3, 'Service checkout']],
+    ['a person', [buildUpdatedStable({ updatedReplicas: 1 }, { paused: true }), readyEndpoints], ['paused']],
+  ] as const)("keeps stable's update pending while it waits for %s", (_, objects, words) => {
+    expect(getStageProgress(objects, stage)).toEqual(buildPendingMatcher(...words));
   });
 
-  test('has failed when the progress deadline is over, or stable is gone', () => {
-    const stuck = updated({ updatedReplicas: 1, replicas: 4, conditions: [EXCEEDED] });
+  test('fails the promotion if stable exceeds its progress deadline or is deleted', () => {
+    const stuck = buildUpdatedStable({ updatedReplicas: 1, replicas: 4, conditions: [DEADLINE_EXCEEDED] });
 
-    expect(progress([stuck, up], stage)).toMatchObject({ kind: 'failed', code: 'promote-failed' });
-    expect(progress([], stage)).toMatchObject({ kind: 'failed', code: 'promote-failed' });
+    expect(getStageProgress([stuck, readyEndpoints], stage)).toMatchObject({ kind: 'failed', code: 'promote-failed' });
+    expect(getStageProgress([], stage)).toMatchObject({ kind: 'failed', code: 'promote-failed' });
   });
 });
 
-describe('creating the Service and removing both', () => {
-  const copy = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary-service');
+describe('progress of creating the canary Service and removing the canary', () => {
+  const canaryService = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary-service');
 
-  test('are done when it is so', () => {
-    expect(progress([copy], { kind: 'canary-service' })).toEqual(DONE);
-    expect(progress([STABLE], { kind: 'remove-canary' })).toEqual(DONE);
-    expect(progress([STABLE], { kind: 'remove-service' })).toEqual(DONE);
+  test('finishes a create stage once the Service exists, and a remove stage once the object is gone', () => {
+    expect(getStageProgress([canaryService], { kind: 'canary-service' })).toEqual(DONE);
+    expect(getStageProgress([STABLE], { kind: 'remove-canary' })).toEqual(DONE);
+    expect(getStageProgress([STABLE], { kind: 'remove-service' })).toEqual(DONE);
   });
 
-  test('are waited for until then', () => {
-    expect(progress([], { kind: 'canary-service' })).toEqual(waiting('Service shop/checkout-canary', 'created'));
-    expect(progress([copy], { kind: 'remove-service' })).toEqual(waiting('Service shop/checkout-canary', 'deleted'));
-    expect(progress([canary(counts(2))], { kind: 'remove-canary' })).toEqual(
-      waiting('Deployment shop/checkout-canary', 'deleted', 2),
+  test("waits until the canary Service is created, or the canary's objects are deleted", () => {
+    expect(getStageProgress([], { kind: 'canary-service' })).toEqual(
+      buildPendingMatcher('Service shop/checkout-canary', 'created'),
+    );
+    expect(getStageProgress([canaryService], { kind: 'remove-service' })).toEqual(
+      buildPendingMatcher('Service shop/checkout-canary', 'deleted'),
+    );
+    expect(getStageProgress([buildCanaryWithStatus(buildReplicaCounts(2))], { kind: 'remove-canary' })).toEqual(
+      buildPendingMatcher('Deployment shop/checkout-canary', 'deleted', 2),
     );
   });
 
-  test('are not taken for done when nobody looked', () => {
-    const nothing = { objects: new Map(), lists: new Map() };
+  test('does not finish a create or remove stage if the objects were not read', () => {
+    const emptyCache = { objects: new Map(), lists: new Map() };
 
     for (const kind of ['canary-service', 'remove-canary', 'remove-service'] as const) {
-      expect(deploymentWorkload.progress(nothing, TARGET, { kind })).toMatchObject({ kind: 'pending' });
+      expect(deploymentWorkload.progress(emptyCache, TARGET, { kind })).toMatchObject({ kind: 'pending' });
     }
   });
 });

@@ -19,15 +19,15 @@ import {
 } from './world.ts';
 
 const SERVICE = service('checkout', { app: 'checkout' });
-const HEALTHY = [deployment(), SERVICE];
+const HEALTHY_OBJECTS = [deployment(), SERVICE];
 
-const found = (objects: readonly KubeObject[], changes: Changes = {}) => resolveIn(objects, changes).findings;
-const codes = (objects: readonly KubeObject[], changes: Changes = {}) =>
-  found(objects, changes).map(({ code }) => code);
+const listFindings = (objects: readonly KubeObject[], changes: Changes = {}) => resolveIn(objects, changes).findings;
+const listReasonCodes = (objects: readonly KubeObject[], changes: Changes = {}) =>
+  listFindings(objects, changes).map(({ code }) => code);
 
 describe('a healthy Deployment with one Service', () => {
-  test('gives a target without findings', () => {
-    const { target, findings } = resolveIn(HEALTHY);
+  test('resolves a healthy Deployment to a target without findings', () => {
+    const { target, findings } = resolveIn(HEALTHY_OBJECTS);
 
     expect(findings).toEqual([]);
     expect(target).toEqual({
@@ -47,16 +47,16 @@ describe('a healthy Deployment with one Service', () => {
     });
   });
 
-  test('shares the Service where pods are the unit', () => {
-    const both = { app: 'checkout', component: 'server' };
+  test("shares stable's Service with the canary for a replica split", () => {
+    const labels = { app: 'checkout', component: 'server' };
 
-    const target = targetIn([deployment({ labels: both }), SERVICE], { unit: 'pods' });
+    const target = targetIn([deployment({ labels }), SERVICE], { unit: 'pods' });
 
     expect(target).toMatchObject({ service: 'checkout', canaryService: null, relabel: { component: 'server-canary' } });
   });
 
-  test('gives the canary one label more where the Service selects by all that the Deployment does', () => {
-    const target = targetIn(HEALTHY, { unit: 'pods' });
+  test("adds a track label to the canary if a shared Service selects by all of stable's labels", () => {
+    const target = targetIn(HEALTHY_OBJECTS, { unit: 'pods' });
 
     expect(target).toMatchObject({
       relabel: { 'canary-rollout.github.io/track': 'canary' },
@@ -73,36 +73,36 @@ describe('the state of stable', () => {
     ['not seen by its controller yet', { status: { observedGeneration: 3 } }, ofRule('stable-rolling-out')],
     ['short of ready pods', { status: { readyReplicas: 1, availableReplicas: 1 } }, ofRule('stable-not-ready', 1, 3)],
     ['being deleted', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } }, ofRule('stable-terminating')],
-  ])('refuses a Deployment that is %s', (_, options, expected) => {
-    expect(found([deployment(options), SERVICE])).toMatchObject([
+  ])('rejects a Deployment that is %s', (_, options, expected) => {
+    expect(listFindings([deployment(options), SERVICE])).toMatchObject([
       { severity: 'error', code: 'stable-not-healthy', ...expected },
     ]);
   });
 
-  test('names who scaled it to zero for the night', () => {
+  test('names kube-downscaler if it scaled stable to zero', () => {
     const stable = deployment({ replicas: 0, metadata: { annotations: { 'downscaler/original-replicas': '2' } } });
 
-    expect(found([stable, SERVICE])[0]?.advice).toEqual(naming('kube-downscaler', 'downscaler/exclude'));
+    expect(listFindings([stable, SERVICE])[0]?.advice).toEqual(naming('kube-downscaler', 'downscaler/exclude'));
   });
 
-  test('names the Rollout that runs its pods in its place', () => {
+  test('names the Argo Rollout that runs the pods instead of stable', () => {
     const stable = deployment({ replicas: 0 });
     const set = replicaSet(stable, 'abc');
     const owner = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'checkout', uid: 'r', controller: true };
     const template = { metadata: { labels: { ...set.metadata.labels, 'rollouts-pod-template-hash': 'abc' } } };
-    const ofRollout = {
+    const rolloutReplicaSet = {
       ...set,
       metadata: { ...set.metadata, ownerReferences: [owner] },
       spec: { replicas: 3, template },
     };
 
-    const advice = found([stable, SERVICE, ofRollout])[0]?.advice;
+    const advice = listFindings([stable, SERVICE, rolloutReplicaSet])[0]?.advice;
 
     expect(advice).toEqual(naming('Rollout checkout'));
     expect(advice).not.toContain('kubectl');
   });
 
-  test('is explained by its worst pod', () => {
+  test('explains an unready stable by its worst pod', () => {
     const stable = deployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
     const set = replicaSet(stable, 'abc');
     const waiting = { reason: 'CrashLoopBackOff', message: 'back-off' };
@@ -110,41 +110,43 @@ describe('the state of stable', () => {
       status: { conditions: [], containerStatuses: [{ name: 'app', restartCount: 2, state: { waiting } }] },
     });
 
-    expect(found([stable, SERVICE, set, broken])[0]).toMatchObject(
+    expect(listFindings([stable, SERVICE, set, broken])[0]).toMatchObject(
       ofRule('stable-not-ready', 'checkout-abc-aaaaa', 'app', 'CrashLoopBackOff', 2),
     );
   });
 
-  test('without pods may be released at once, as nobody is served', () => {
-    const [finding] = found([deployment({ replicas: 0 }), SERVICE]);
+  test('suggests `kubectl set image` if stable has no replicas', () => {
+    const [finding] = listFindings([deployment({ replicas: 0 }), SERVICE]);
 
     expect(finding?.rule).toBe('stable-zero-replicas');
     expect(finding?.advice).toContain('`kubectl -n shop set image deployment/checkout app=app:2`');
   });
 
-  test('without pods is where the Service of its name leads to another, whose owner is told', () => {
+  test("names the Deployment behind stable's Service, or its owner, if stable has no replicas", () => {
     const owner = { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: 'u', controller: true };
     const labels = { app: 'checkout-primary' };
-    const leading = service('checkout', labels);
+    const primaryService = service('checkout', labels);
     const idle = deployment({ replicas: 0 });
-    const other = (metadata = {}) => deployment({ name: 'checkout-primary', labels, metadata });
+    const buildPrimary = (metadata = {}) => deployment({ name: 'checkout-primary', labels, metadata });
 
-    expect(found([idle, other(), leading])[0]?.advice).toEqual(naming('checkout-primary'));
-    expect(found([idle, other({ ownerReferences: [owner] }), leading])[0]?.advice).toEqual(naming('Canary checkout'));
+    expect(listFindings([idle, buildPrimary(), primaryService])[0]?.advice).toEqual(naming('checkout-primary'));
+    expect(listFindings([idle, buildPrimary({ ownerReferences: [owner] }), primaryService])[0]?.advice).toEqual(
+      naming('Canary checkout'),
+    );
   });
 
-  test('is a missing Deployment, with the nearest name', () => {
-    const { target, findings } = resolveIn(HEALTHY, { deployment: 'chekout' });
+  test('reports a missing Deployment, and suggests a similar name', () => {
+    const { target, findings } = resolveIn(HEALTHY_OBJECTS, { deployment: 'chekout' });
 
     expect(target).toBeNull();
     expect(findings).toMatchObject([{ code: 'deployment-not-found', where: 'Deployment shop/chekout' }]);
     expect(findings[0]?.advice).toEqual(naming('"checkout"'));
   });
 
-  test('all mistakes are found at once', () => {
+  test('reports problems with stable, the image and the Service together', () => {
     const stable = deployment({ spec: { paused: true } });
 
-    expect(codes([stable], { images: [{ container: 'nope', image: 'x' }] })).toEqual([
+    expect(listReasonCodes([stable], { images: [{ container: 'nope', image: 'x' }] })).toEqual([
       'stable-not-healthy',
       'invalid-config',
       'service-not-found',
@@ -152,22 +154,30 @@ describe('the state of stable', () => {
   });
 });
 
-describe('something else of the same name', () => {
-  const kind = (apiVersion: string, name: string) => ({ apiVersion, kind: name, plural: `${name.toLowerCase()}s` });
-  const named = (found: readonly KubeObject[]) => {
-    const asked = request();
-    const cache = see(deploymentWorkload.discoveryReads(asked), []);
+describe("another kind of workload with the Deployment's name", () => {
+  const buildKind = (apiVersion: string, name: string) => ({
+    apiVersion,
+    kind: name,
+    plural: `${name.toLowerCase()}s`,
+  });
+  const resolveWithSameNameWorkloads = (workloads: readonly KubeObject[]) => {
+    const workloadRequest = request();
+    const cache = see(deploymentWorkload.discoveryReads(workloadRequest), []);
     const objects = deploymentWorkload
-      .sameNameWorkloads(asked)
+      .sameNameWorkloads(workloadRequest)
       .map(
         (ref) =>
           [
             toCacheKey(ref),
-            found.find(({ apiVersion, kind: is }) => apiVersion === ref.apiVersion && is === ref.kind) ?? null,
+            workloads.find(
+              ({ apiVersion, kind: workloadKind }) => apiVersion === ref.apiVersion && workloadKind === ref.kind,
+            ) ?? null,
           ] as const,
       );
-    return deploymentWorkload.resolve(mergeCaches(cache, { objects: new Map(objects), lists: new Map() }), asked)
-      .findings;
+    return deploymentWorkload.resolve(
+      mergeCaches(cache, { objects: new Map(objects), lists: new Map() }),
+      workloadRequest,
+    ).findings;
   };
 
   test.each([
@@ -175,19 +185,19 @@ describe('something else of the same name', () => {
     ['apps/v1', 'DaemonSet', 'DaemonSet'],
     ['argoproj.io/v1alpha1', 'Rollout', 'Rollout'],
     ['serving.knative.dev/v1', 'Service', 'Knative Service'],
-  ])('%s %s is said to be what it is', (apiVersion, name, title) => {
-    const [finding, ...others] = named([object(kind(apiVersion, name), 'checkout')]);
+  ])('reports a same-named %s %s as an unsupported workload kind', (apiVersion, name, title) => {
+    const [finding, ...others] = resolveWithSameNameWorkloads([object(buildKind(apiVersion, name), 'checkout')]);
 
     expect(others).toEqual([]);
     expect(finding?.code).toBe('deployment-not-found');
     expect(finding).toMatchObject(ofRule('workload-kind-unsupported', 'checkout', title));
   });
 
-  test('is not found where there is none', () => {
-    expect(named([])[0]).toMatchObject(ofRule('deployment-missing', 'Deployment shop/checkout'));
+  test('reports `deployment-missing` if no workload has the name', () => {
+    expect(resolveWithSameNameWorkloads([])[0]).toMatchObject(ofRule('deployment-missing', 'Deployment shop/checkout'));
   });
 
-  // Knative names them so, and few accounts may read its Services.
+  // Knative names a revision's Deployment like this. Few ServiceAccounts may read Knative Services.
   const revision = {
     name: 'checkout-00007-deployment',
     metadata: {
@@ -198,8 +208,8 @@ describe('something else of the same name', () => {
     },
   };
 
-  test('is a Knative Service, by the Deployments of its revisions alone', () => {
-    expect(found([deployment(revision)])).toMatchObject([
+  test("recognises a Knative Service by its revisions' Deployments alone", () => {
+    expect(listFindings([deployment(revision)])).toMatchObject([
       {
         code: 'deployment-not-found',
         where: 'Knative Service shop/checkout',
@@ -208,30 +218,32 @@ describe('something else of the same name', () => {
     ]);
   });
 
-  test("is told of a revision's Deployment that is named itself", () => {
-    const [finding] = found([deployment(revision), SERVICE], { deployment: 'checkout-00007-deployment' });
+  test("names the Knative Service if `deployment` is one of its revisions' Deployments", () => {
+    const [finding] = listFindings([deployment(revision), SERVICE], { deployment: 'checkout-00007-deployment' });
 
     expect(finding?.code).toBe('owned-by-controller');
     expect(finding?.advice).toEqual(naming('Knative Service checkout'));
   });
 });
 
-describe('others that change stable', () => {
+describe('controllers that own stable', () => {
   test.each([
     ['Rollout', 'argoproj.io/v1alpha1', undefined],
     ['Canary', 'flagger.app/v1beta1', undefined],
     ['Revision', 'serving.knative.dev/v1', true],
     ['ClusterServiceVersion', 'operators.coreos.com/v1alpha1', true],
-  ])('are an owner of kind %s', (kind, apiVersion, controller) => {
+  ])('reports a stable Deployment that is owned by a %s', (kind, apiVersion, controller) => {
     const owner = { apiVersion, kind, name: 'owner', uid: 'o', ...(controller === undefined ? {} : { controller }) };
     const stable = deployment({ metadata: { ownerReferences: [owner] } });
 
-    expect(found([stable, SERVICE])).toMatchObject([ofRule('controller-owns-stable', `${kind} owner`, apiVersion)]);
+    expect(listFindings([stable, SERVICE])).toMatchObject([
+      ofRule('controller-owns-stable', `${kind} owner`, apiVersion),
+    ]);
   });
 });
 
-describe('images', () => {
-  const two = deployment({
+describe('assigning images to containers', () => {
+  const multiContainer = deployment({
     podSpec: {
       containers: [
         { name: 'app', image: 'app:1' },
@@ -241,38 +253,45 @@ describe('images', () => {
     },
   });
 
-  test('are given to named containers, init containers too', () => {
+  test('assigns images to named containers, including init containers', () => {
     const images = [
       { container: 'migrate', image: 'app:2' },
       { container: 'app', image: 'app:2' },
     ];
 
-    expect(targetIn([two, SERVICE], { images }).images).toEqual(images);
+    expect(targetIn([multiContainer, SERVICE], { images }).images).toEqual(images);
   });
 
-  test('go to the only container of their repository', () => {
+  test('assigns an unnamed image to the only container that runs its repository', () => {
     expect(
-      targetIn([two, SERVICE], { images: [{ container: null, image: 'docker.io/library/app:2' }] }).images,
+      targetIn([multiContainer, SERVICE], { images: [{ container: null, image: 'docker.io/library/app:2' }] }).images,
     ).toEqual([{ container: 'app', image: 'docker.io/library/app:2' }]);
   });
 
-  test('without names go where their repositories run, and those of another registry nowhere', () => {
-    const bare = (image: string) => ({ container: null, image });
+  test('matches several unnamed images by repository, and drops a copy in another registry', () => {
+    const buildUnnamedImage = (image: string) => ({ container: null, image });
 
-    expect(targetIn([two, SERVICE], { images: [bare('proxy:2'), bare('app:2')] }).images).toEqual([
+    expect(
+      targetIn([multiContainer, SERVICE], { images: [buildUnnamedImage('proxy:2'), buildUnnamedImage('app:2')] })
+        .images,
+    ).toEqual([
       { container: 'proxy', image: 'proxy:2' },
       { container: 'app', image: 'app:2' },
     ]);
-    expect(targetIn([two, SERVICE], { images: [bare('ghcr.io/acme/app:2'), bare('app:2')] }).images).toEqual([
-      { container: 'app', image: 'app:2' },
-    ]);
-    expect(found([two, SERVICE], { images: [bare('worker:2'), bare('app:2')] })[0]).toMatchObject(
-      ofRule('image-repository-unknown', 'worker:2'),
-    );
+    expect(
+      targetIn([multiContainer, SERVICE], {
+        images: [buildUnnamedImage('ghcr.io/acme/app:2'), buildUnnamedImage('app:2')],
+      }).images,
+    ).toEqual([{ container: 'app', image: 'app:2' }]);
+    expect(
+      listFindings([multiContainer, SERVICE], {
+        images: [buildUnnamedImage('worker:2'), buildUnnamedImage('app:2')],
+      })[0],
+    ).toMatchObject(ofRule('image-repository-unknown', 'worker:2'));
   });
 
-  test('of a new repository have to name their container when there are several', () => {
-    const [finding] = found([two, SERVICE], { images: [{ container: null, image: 'new:2' }] });
+  test('requires a container name for a new repository if there are several containers', () => {
+    const [finding] = listFindings([multiContainer, SERVICE], { images: [{ container: null, image: 'new:2' }] });
 
     expect(finding).toMatchObject({
       code: 'invalid-config',
@@ -282,26 +301,28 @@ describe('images', () => {
     expect(finding).toMatchObject(ofRule('image-container-ambiguous', 2, 'app, proxy, migrate (init)'));
   });
 
-  test('for an unknown container list the known ones and the nearest', () => {
-    const [finding] = found([two, SERVICE], { images: [{ container: 'prox', image: 'p:2' }] });
+  test('lists the containers and suggests the closest if an image names an unknown one', () => {
+    const [finding] = listFindings([multiContainer, SERVICE], { images: [{ container: 'prox', image: 'p:2' }] });
 
     expect(finding).toMatchObject(ofRule('image-container-missing', 'prox', 'app, proxy, migrate (init)'));
     expect(finding?.advice).toEqual(naming('proxy=p:2'));
   });
 
-  test('are not given twice to one container', () => {
+  test('rejects two images for the same container', () => {
     const images = [
       { container: 'app', image: 'app:2' },
       { container: 'app', image: 'app:3' },
     ];
 
-    expect(found([two, SERVICE], { images })[0]).toMatchObject(ofRule('image-container-repeated', 'app'));
+    expect(listFindings([multiContainer, SERVICE], { images })[0]).toMatchObject(
+      ofRule('image-container-repeated', 'app'),
+    );
   });
 });
 
-describe('what exists already', () => {
-  const leftOver = (rolloutId: string): KubeObject => {
-    const target = targetIn(HEALTHY, { rolloutId });
+describe('existing objects that conflict with the canary', () => {
+  const buildLeftoverCanary = (rolloutId: string): KubeObject => {
+    const target = targetIn(HEALTHY_OBJECTS, { rolloutId });
     const labels = {
       'app.kubernetes.io/managed-by': 'canary-rollout',
       [guard.wayBack.key]: rolloutId,
@@ -309,68 +330,73 @@ describe('what exists already', () => {
     return deployment({ name: target.canaryDeployment, metadata: { labels } });
   };
 
-  test('is refused when it has a name that the canary needs', () => {
+  test("rejects a release if a Deployment or Service already has the canary's name", () => {
     const objects = [
-      ...HEALTHY,
+      ...HEALTHY_OBJECTS,
       deployment({ name: 'checkout-canary', labels: { app: 'mine' } }),
       service('checkout-canary', { app: 'mine' }),
     ];
 
-    expect(found(objects)).toMatchObject([
+    expect(listFindings(objects)).toMatchObject([
       { code: 'object-exists', where: 'Deployment shop/checkout-canary' },
       { code: 'object-exists', where: 'Service shop/checkout-canary' },
     ]);
   });
 
-  test('is named as a leftover when another rollout of ours made it', () => {
-    const [finding, ...others] = found([...HEALTHY, leftOver('r0')]);
+  test("reports an earlier rollout's canary as a leftover, with the command that deletes it", () => {
+    const [finding, ...others] = listFindings([...HEALTHY_OBJECTS, buildLeftoverCanary('r0')]);
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject(ofRule('canary-leftover', 'Deployment shop/checkout-canary'));
     expect(finding?.advice).toContain('kubectl -n shop delete deployment checkout-canary');
   });
 
-  test('is used when this rollout made it, with its pods', () => {
-    const canary = leftOver('r1');
+  test('accepts a canary and its pods that this rollout created', () => {
+    const canary = buildLeftoverCanary('r1');
     const set = replicaSet(canary, 'abc');
 
-    expect(found([...HEALTHY, canary, set, pod(set, 'aaaaa')])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, canary, set, pod(set, 'aaaaa')])).toEqual([]);
   });
 
-  test('is refused when the canary’s selector would take it', () => {
+  test("rejects a release if the canary's selector would match an unrelated pod", () => {
     const stray = pod(null, '1', { labels: { app: 'checkout-canary' } });
 
-    expect(found([...HEALTHY, stray])[0]).toMatchObject(ofRule('canary-selector-overlap', 'pod stray-1'));
+    expect(listFindings([...HEALTHY_OBJECTS, stray])[0]).toMatchObject(
+      ofRule('canary-selector-overlap', 'pod stray-1'),
+    );
   });
 
-  test('has left pods that are ending, or that the garbage collector will end: they are nobody’s', () => {
-    const gone = leftOver('r0');
-    const set = replicaSet(gone, 'abc');
+  test("ignores an earlier canary's pods that are terminating or await garbage collection", () => {
+    const deletedCanary = buildLeftoverCanary('r0');
+    const set = replicaSet(deletedCanary, 'abc');
     const labels = { app: 'checkout-canary' };
-    const ending = pod(null, '1', { labels, metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
+    const terminating = pod(null, '1', { labels, metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
 
-    expect(found([...HEALTHY, ending])).toEqual([]);
-    expect(found([...HEALTHY, set, pod(set, 'aaaaa', { labels })])).toEqual([]);
-    expect(found([...HEALTHY, pod(set, 'aaaaa', { labels })])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, terminating])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, set, pod(set, 'aaaaa', { labels })])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, pod(set, 'aaaaa', { labels })])).toEqual([]);
   });
 });
 
 describe('an unchanged image', () => {
   const isUnchanged = (stable: KubeObject, image: string): boolean => {
-    const asked = request({ images: [{ container: null, image }] });
-    return deploymentWorkload.isUnchanged(see(deploymentWorkload.discoveryReads(asked), [stable, SERVICE]), asked);
+    const workloadRequest = request({ images: [{ container: null, image }] });
+    return deploymentWorkload.isUnchanged(
+      see(deploymentWorkload.discoveryReads(workloadRequest), [stable, SERVICE]),
+      workloadRequest,
+    );
   };
 
-  test('is one that all of stable runs and is ready with', () => {
+  test('treats an image as unchanged if all of stable runs it and is ready', () => {
     expect(isUnchanged(deployment(), 'app:1')).toBe(true);
   });
 
-  test('may be spelt in another way', () => {
+  test('treats the `docker.io/library/` spelling of an image as unchanged, but not another registry', () => {
     expect(isUnchanged(deployment(), 'docker.io/library/app:1')).toBe(true);
     expect(isUnchanged(deployment(), 'ghcr.io/library/app:1')).toBe(false);
   });
 
-  test('is neither another one nor one that is not ready everywhere', () => {
+  test('does not treat a release as unchanged if the image differs, or stable is not ready or missing', () => {
     expect(isUnchanged(deployment(), 'app:2')).toBe(false);
     expect(isUnchanged(deployment({ status: { readyReplicas: 2 } }), 'app:1')).toBe(false);
     expect(isUnchanged(deployment({ replicas: 0 }), 'app:1')).toBe(false);

@@ -49,8 +49,8 @@ const IMAGES = [
   { container: 'app', image: 'app:2' },
 ];
 
-/** By which somebody would take the copy for one of their own: to delete it, to write its image, or to publish it. */
-const OWNED = {
+/** Labels and annotations by which a tool would claim the copy, and then delete it, set its image or expose it. */
+const OWNERSHIP_KEYS = {
   'objectset.rio.cattle.io/hash': 'a1b2',
   'kapp.k14s.io/app': '1700000000',
   'configmanagement.gke.io/managed': 'enabled',
@@ -66,10 +66,10 @@ const OWNED = {
   'service.beta.openshift.io/serving-cert-secret-name': 'tls',
 };
 
-const spec = (object: KubeObject) => object['spec'] as Record<string, unknown>;
-const copyOf = (stable: KubeObject, of: KubeObject = SERVICE) => {
-  const target = targetIn([stable, of], { images: IMAGES });
-  const cache = seeFor(target, [stable, of]);
+const getSpec = (object: KubeObject) => object['spec'] as Record<string, unknown>;
+const createCanaryObjects = (stable: KubeObject, stableService: KubeObject = SERVICE) => {
+  const target = targetIn([stable, stableService], { images: IMAGES });
+  const cache = seeFor(target, [stable, stableService]);
   return {
     target,
     cache,
@@ -78,45 +78,50 @@ const copyOf = (stable: KubeObject, of: KubeObject = SERVICE) => {
   };
 };
 
-describe('a copy', () => {
-  test('has nothing by which somebody would take it for the original', () => {
-    const metadata = { labels: { ...OWNED, team: 'a' }, annotations: { ...OWNED, 'example.com/keep': '1' } };
+describe('metadata of the canary Deployment and Service', () => {
+  test("drops the labels and annotations by which other tools would claim the canary's objects", () => {
+    const metadata = {
+      labels: { ...OWNERSHIP_KEYS, team: 'a' },
+      annotations: { ...OWNERSHIP_KEYS, 'example.com/keep': '1' },
+    };
     const stable = deployment({
       labels: { app: 'checkout' },
       selector: { matchLabels: { app: 'checkout' } },
       metadata,
     });
-    const copies = copyOf(stable, service('checkout', { app: 'checkout' }, { metadata }));
+    const copies = createCanaryObjects(stable, service('checkout', { app: 'checkout' }, { metadata }));
 
-    for (const { metadata: made } of [copies.canary, copies.service])
-      expect(Object.keys({ ...made.labels, ...made.annotations }).filter((key) => key in OWNED)).toEqual([]);
+    for (const { metadata: copyMetadata } of [copies.canary, copies.service])
+      expect(
+        Object.keys({ ...copyMetadata.labels, ...copyMetadata.annotations }).filter((key) => key in OWNERSHIP_KEYS),
+      ).toEqual([]);
   });
 
-  test('has no status that a controller has noted on the original', () => {
+  test("drops status annotations that a controller wrote on stable's Service", () => {
     const annotations = { 'lb.example/status': '{}', 'lb.example/pool-status': '{}', 'lb.example/status-page': 'up' };
-    const copies = copyOf(STABLE, service('checkout', { app: 'checkout' }, { metadata: { annotations } }));
+    const copies = createCanaryObjects(STABLE, service('checkout', { app: 'checkout' }, { metadata: { annotations } }));
 
     expect(Object.keys(copies.service.metadata.annotations ?? {}).filter((key) => key in annotations)).toEqual([
       'lb.example/status-page',
     ]);
   });
 
-  test('is selected without the label that Carvel adds to selectors', () => {
+  test('drops the label that Carvel kapp adds to selectors', () => {
     const labels = { app: 'checkout', 'kapp.k14s.io/app': '1700000000' };
-    const { canary, service: front } = copyOf(
+    const { canary, service: canaryService } = createCanaryObjects(
       deployment({ labels, selector: { matchLabels: labels } }),
       service('checkout', labels),
     );
 
-    expect(spec(canary)).toMatchObject({ selector: { matchLabels: { app: 'checkout' } } });
-    expect(JSON.stringify([spec(canary), spec(front)])).not.toContain('kapp');
+    expect(getSpec(canary)).toMatchObject({ selector: { matchLabels: { app: 'checkout' } } });
+    expect(JSON.stringify([getSpec(canary), getSpec(canaryService)])).not.toContain('kapp');
   });
 });
 
 describe('the canary Deployment', () => {
-  test('has the whole template with the new images, and only the labels changed', () => {
-    const { canary } = copyOf(STABLE);
-    const { template } = spec(canary) as { template: { metadata: unknown; spec: unknown } };
+  test("copies stable's pod template with the new images, and changes only its metadata", () => {
+    const { canary } = createCanaryObjects(STABLE);
+    const { template } = getSpec(canary) as { template: { metadata: unknown; spec: unknown } };
     const [app, proxy] = POD_SPEC.containers;
     const [migrate] = POD_SPEC.initContainers;
 
@@ -131,10 +136,10 @@ describe('the canary Deployment', () => {
     });
   });
 
-  test('keeps everything else of stable’s spec', () => {
-    const { canary } = copyOf(STABLE);
+  test("copies the rest of stable's Deployment spec, except `paused`", () => {
+    const { canary } = createCanaryObjects(STABLE);
 
-    expect(spec(canary)).toMatchObject({
+    expect(getSpec(canary)).toMatchObject({
       replicas: 2,
       revisionHistoryLimit: 5,
       progressDeadlineSeconds: 90,
@@ -142,11 +147,11 @@ describe('the canary Deployment', () => {
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } },
       selector: { matchLabels: { app: 'checkout-canary' } },
     });
-    expect(spec(canary)).not.toHaveProperty('paused');
+    expect(getSpec(canary)).not.toHaveProperty('paused');
   });
 
-  test('is labelled as ours, carries both marks as labels, and says where it comes from', () => {
-    const { metadata } = copyOf(STABLE).canary;
+  test("gives the canary Deployment the managed-by label, both fencing tokens and the run's annotation", () => {
+    const { metadata } = createCanaryObjects(STABLE).canary;
 
     expect(metadata.labels).toEqual({
       app: 'checkout',
@@ -163,15 +168,15 @@ describe('the canary Deployment', () => {
   test.each([
     ['a Helm release', { 'meta.helm.sh/release-name': 'checkout' }],
     ['Argo CD’s annotation', { 'argocd.argoproj.io/tracking-id': 'x' }],
-  ])('keeps app.kubernetes.io/instance where %s shows that it is not tracking', (_, annotations) => {
+  ])('keeps app.kubernetes.io/instance if %s shows that it is not a tracking label', (_, annotations) => {
     const labels = { 'app.kubernetes.io/instance': 'checkout' };
 
-    const { canary } = copyOf(deployment({ podSpec: POD_SPEC, metadata: { labels, annotations } }));
+    const { canary } = createCanaryObjects(deployment({ podSpec: POD_SPEC, metadata: { labels, annotations } }));
 
     expect(canary.metadata.labels).toMatchObject(labels);
   });
 
-  test('selects by its changed labels where stable selects by expressions', () => {
+  test("replaces stable's matchExpressions on changed labels with the canary's matchLabels", () => {
     const matchExpressions = [
       { key: 'app', operator: 'In', values: ['checkout'] },
       { key: 'team', operator: 'Exists' },
@@ -182,9 +187,9 @@ describe('the canary Deployment', () => {
       selector: { matchExpressions },
     });
 
-    const { canary } = copyOf(stable);
+    const { canary } = createCanaryObjects(stable);
 
-    expect(spec(canary)['selector']).toEqual({
+    expect(getSpec(canary)['selector']).toEqual({
       matchLabels: { app: 'checkout-canary' },
       matchExpressions: [{ key: 'team', operator: 'Exists' }],
     });
@@ -222,10 +227,10 @@ describe('the canary Service', () => {
     },
   );
 
-  test('has every port and behaviour, and nothing that reaches outside', () => {
-    const copy = copyOf(STABLE, exposed).service;
+  test("copies the Service's ports and traffic settings, but nothing that exposes it externally", () => {
+    const copy = createCanaryObjects(STABLE, exposed).service;
 
-    expect(spec(copy)).toEqual({
+    expect(getSpec(copy)).toEqual({
       type: 'ClusterIP',
       ipFamilyPolicy: 'SingleStack',
       ipFamilies: ['IPv4'],
@@ -240,8 +245,8 @@ describe('the canary Service', () => {
     });
   });
 
-  test('carries both marks as annotations, and stable’s labels so that monitors find it', () => {
-    const { metadata } = copyOf(STABLE, exposed).service;
+  test("gives the canary Service both fencing tokens, and stable's labels so that monitors find it", () => {
+    const { metadata } = createCanaryObjects(STABLE, exposed).service;
 
     expect(metadata.labels).toEqual({
       app: 'checkout',
@@ -256,30 +261,33 @@ describe('the canary Service', () => {
     });
   });
 
-  test('stays headless', () => {
+  test("makes the canary Service headless if stable's is", () => {
     const headless = service('checkout', { app: 'checkout' }, { spec: { clusterIP: 'None', clusterIPs: ['None'] } });
 
-    expect(spec(copyOf(STABLE, headless).service)).toMatchObject({ type: 'ClusterIP', clusterIP: 'None' });
+    expect(getSpec(createCanaryObjects(STABLE, headless).service)).toMatchObject({
+      type: 'ClusterIP',
+      clusterIP: 'None',
+    });
   });
 
-  test('selects by a changed label also where it shares none with the Deployment', () => {
+  test("separates the canary Service even if stable's Service and Deployment select by different labels", () => {
     const stable = deployment({
       podSpec: POD_SPEC,
       labels: { app: 'checkout', tier: 'web' },
       selector: { matchLabels: { app: 'checkout' } },
     });
 
-    const copy = copyOf(stable, service('checkout', { tier: 'web' }));
+    const copy = createCanaryObjects(stable, service('checkout', { tier: 'web' }));
 
-    expect(spec(copy.service)['selector']).toEqual({ app: 'checkout-canary', tier: 'web-canary' });
+    expect(getSpec(copy.service)['selector']).toEqual({ app: 'checkout-canary', tier: 'web-canary' });
     expect(labelsOf(copy.canary)).toEqual({ app: 'checkout-canary', tier: 'web-canary' });
   });
 });
 
 describe('the sample pod', () => {
-  test('is a Pod of the canary’s template with a name of its own', () => {
-    const { target, cache, canary } = copyOf(STABLE);
-    const { template } = spec(canary) as {
+  test("builds the sample Pod from the canary's template, under its own name", () => {
+    const { target, cache, canary } = createCanaryObjects(STABLE);
+    const { template } = getSpec(canary) as {
       template: { metadata: { labels: Strings; annotations: Strings }; spec: unknown };
     };
 

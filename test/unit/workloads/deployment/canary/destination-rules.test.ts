@@ -6,13 +6,13 @@ import { deployment, service, targetIn } from '../world.ts';
 type Labels = Readonly<Record<string, string>>;
 
 const LABELS = { app: 'checkout', version: 'v1', track: 'stable' };
-const WORLD = [
+const STABLE_OBJECTS = [
   deployment({ labels: LABELS, selector: { matchLabels: { app: 'checkout' } } }),
   service('checkout', { app: 'checkout' }),
 ];
 
-const copiesOf = (...rules: readonly Record<string, unknown>[]) =>
-  targetIn([...WORLD, ...rules.map((spec, index) => policy('DestinationRule', `rule-${index}`, spec))], {
+const planDestinationRuleCopies = (...rules: readonly Record<string, unknown>[]) =>
+  targetIn([...STABLE_OBJECTS, ...rules.map((spec, index) => policy('DestinationRule', `rule-${index}`, spec))], {
     copy: ['DestinationRule'],
   }).companions.map(({ ref, body }) => ({ name: ref.name, spec: (body as { spec: unknown }).spec }));
 
@@ -22,20 +22,20 @@ const trafficPolicy = {
   portLevelSettings: [{ port: { number: 80 }, outlierDetection: { consecutive5xxErrors: 7 } }],
 };
 
-describe('the copy of a DestinationRule', () => {
+describe('copying a DestinationRule', () => {
   test.each([
     ['checkout', 'checkout-canary'],
     ['checkout.shop', 'checkout-canary.shop'],
     ['checkout.shop.svc', 'checkout-canary.shop.svc'],
     ['checkout.shop.svc.k8s.example', 'checkout-canary.shop.svc.k8s.example'],
-  ])('of the host %s is for the host %s, with the same policy', (host, copied) => {
-    expect(copiesOf({ host, trafficPolicy, exportTo: ['.'] })).toEqual([
-      { name: 'rule-0-canary', spec: { host: copied, trafficPolicy, exportTo: ['.'] } },
+  ])('copies a DestinationRule for host %s to host %s, with the same traffic policy', (host, canaryHost) => {
+    expect(planDestinationRuleCopies({ host, trafficPolicy, exportTo: ['.'] })).toEqual([
+      { name: 'rule-0-canary', spec: { host: canaryHost, trafficPolicy, exportTo: ['.'] } },
     ]);
   });
 
-  test('has the subsets that the canary’s pods are in, by the labels that stable’s have too', () => {
-    const [copy] = copiesOf({
+  test("keeps the subsets that contain stable's pods, without the labels that differ on the canary", () => {
+    const [copy] = planDestinationRuleCopies({
       host: 'checkout',
       subsets: [
         { name: 'v1', labels: { version: 'v1' }, trafficPolicy },
@@ -56,10 +56,10 @@ describe('the copy of a DestinationRule', () => {
     });
   });
 
-  test('has no list of subsets where none is left', () => {
-    expect(copiesOf({ host: 'checkout', subsets: [{ name: 'v2', labels: { version: 'v2' } }] })).toEqual([
-      { name: 'rule-0-canary', spec: { host: 'checkout-canary' } },
-    ]);
+  test('omits `subsets` from the copy if no subset is left', () => {
+    expect(
+      planDestinationRuleCopies({ host: 'checkout', subsets: [{ name: 'v2', labels: { version: 'v2' } }] }),
+    ).toEqual([{ name: 'rule-0-canary', spec: { host: 'checkout-canary' } }]);
   });
 
   test.each([
@@ -68,31 +68,33 @@ describe('the copy of a DestinationRule', () => {
     ['a host that only begins alike', [{ host: 'checkout.shop.example.com' }, { host: 'checkout-api' }]],
     ['stable where there is one for the canary', [{ host: 'checkout' }, { host: 'checkout-canary.shop' }]],
     ['nothing', [{}, { host: '' }, { host: 7 }, { host: '.' }]],
-  ])('is not made of rules for %s', (_, rules) => {
-    expect(copiesOf(...rules)).toEqual([]);
+  ])('copies no DestinationRule for %s', (_, rules) => {
+    expect(planDestinationRuleCopies(...rules)).toEqual([]);
   });
 
-  test('is made of each rule for the host: Istio merges their subsets', () => {
-    expect(copiesOf({ host: 'checkout' }, { host: 'checkout.shop.svc.cluster.local' })).toHaveLength(2);
+  test('copies every DestinationRule for the host, because Istio merges their subsets', () => {
+    expect(planDestinationRuleCopies({ host: 'checkout' }, { host: 'checkout.shop.svc.cluster.local' })).toHaveLength(
+      2,
+    );
   });
 });
 
-describe('a new version with other labels', () => {
+describe('listSubsetsLosingPods', () => {
   const rule = policy('DestinationRule', 'checkout', {
     host: 'checkout',
     subsets: [{ name: 'v1', labels: { version: 'v1' } }, { name: 'app', labels: { app: 'checkout' } }, { name: 'all' }],
   });
 
-  test('leaves the subsets that select by them', () => {
-    const left = (now: Labels, next: Labels, one = rule) =>
-      listSubsetsLosingPods(one, { service: 'checkout', namespace: 'shop', currentLabels: now, newLabels: next });
-    const next = { ...LABELS, version: 'v2' };
-    const of = (host: string) => ({ ...rule, spec: { ...(rule['spec'] as object), host } });
+  test('lists the subsets that would lose their pods when the new version changes a label', () => {
+    const listLostSubsets = (currentLabels: Labels, newLabels: Labels, destinationRule = rule) =>
+      listSubsetsLosingPods(destinationRule, { service: 'checkout', namespace: 'shop', currentLabels, newLabels });
+    const newLabels = { ...LABELS, version: 'v2' };
+    const withHost = (host: string) => ({ ...rule, spec: { ...(rule['spec'] as object), host } });
 
-    expect(left(LABELS, next)).toEqual(['v1']);
-    expect(left(LABELS, LABELS)).toEqual([]);
-    expect(left({ app: 'checkout' }, { app: 'checkout', version: 'v1' })).toEqual([]);
-    expect(left(LABELS, next, of('*.shop.svc.cluster.local'))).toEqual(['v1']);
-    expect(left(LABELS, next, of('cart'))).toEqual([]);
+    expect(listLostSubsets(LABELS, newLabels)).toEqual(['v1']);
+    expect(listLostSubsets(LABELS, LABELS)).toEqual([]);
+    expect(listLostSubsets({ app: 'checkout' }, { app: 'checkout', version: 'v1' })).toEqual([]);
+    expect(listLostSubsets(LABELS, newLabels, withHost('*.shop.svc.cluster.local'))).toEqual(['v1']);
+    expect(listLostSubsets(LABELS, newLabels, withHost('cart'))).toEqual([]);
   });
 });

@@ -9,160 +9,235 @@ import { deployment, guard, NAMESPACE, request, resolveIn, see, seeFor, service,
 type Strings = Record<string, string>;
 type Changes = Parameters<typeof request>[0];
 
-const APP = { app: 'checkout' };
-const OF_METRICS = { ...APP, component: 'metrics' };
-const ASKS = { 'prometheus.io/scrape': 'true' };
+const APP_LABELS = { app: 'checkout' };
+const METRICS_LABELS = { ...APP_LABELS, component: 'metrics' };
+const SCRAPE_ANNOTATION = { 'prometheus.io/scrape': 'true' };
 const PORTS = [{ name: 'metrics', port: 9090, targetPort: 9090 }];
 
-const routed = (metadata: object = {}, selector: Strings = APP): KubeObject =>
-  service('checkout', selector, { metadata: { labels: APP, ...metadata } });
+const buildRoutedService = (metadata: object = {}, selector: Strings = APP_LABELS): KubeObject =>
+  service('checkout', selector, { metadata: { labels: APP_LABELS, ...metadata } });
 
-const second = (metadata: object = {}, spec: object = {}): KubeObject =>
-  service('checkout-metrics', APP, { metadata: { labels: OF_METRICS, ...metadata }, spec: { ports: PORTS, ...spec } });
+const buildMetricsService = (metadata: object = {}, spec: object = {}): KubeObject =>
+  service('checkout-metrics', APP_LABELS, {
+    metadata: { labels: METRICS_LABELS, ...metadata },
+    spec: { ports: PORTS, ...spec },
+  });
 
-const monitor = (labels: Strings = OF_METRICS, endpoint: object = { port: 'metrics' }): KubeObject =>
+const buildServiceMonitor = (labels: Strings = METRICS_LABELS, endpoint: object = { port: 'metrics' }): KubeObject =>
   policy('ServiceMonitor', 'checkout', { selector: selecting(labels), endpoints: [endpoint] });
 
-const APP_AND_ROUTED = [deployment(), routed()];
+const STABLE_OBJECTS = [deployment(), buildRoutedService()];
 
-const copiesIn = (objects: readonly KubeObject[], changes: Changes = {}): readonly CopiedResource[] => {
-  const given = { service: 'checkout', ...changes };
-  const asked = request(given);
+const planScrapedCopies = (objects: readonly KubeObject[], changes: Changes = {}): readonly CopiedResource[] => {
+  const overrides = { service: 'checkout', ...changes };
+  const workloadRequest = request(overrides);
   const refs = [
-    ...deploymentWorkload.discoveryReads(asked),
+    ...deploymentWorkload.discoveryReads(workloadRequest),
     ...MONITOR_KINDS.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], NAMESPACE)),
   ];
-  return deploymentWorkload.scrapedCopies?.(see(refs, objects), asked, targetIn(objects, given)) ?? [];
+  return deploymentWorkload.scrapedCopies?.(see(refs, objects), workloadRequest, targetIn(objects, overrides)) ?? [];
 };
 
-const namesIn = (objects: readonly KubeObject[], changes: Changes = {}): readonly string[] =>
-  copiesIn(objects, changes).map(({ ref }) => `${ref.kind}/${ref.name}`);
+const listScrapedCopyNames = (objects: readonly KubeObject[], changes: Changes = {}): readonly string[] =>
+  planScrapedCopies(objects, changes).map(({ ref }) => `${ref.kind}/${ref.name}`);
 
-const COPY = 'Service/checkout-metrics-canary';
+const METRICS_SERVICE_COPY = 'Service/checkout-metrics-canary';
 
-describe('a second Service gets a copy', () => {
+describe('a metrics Service that the canary needs', () => {
   test.each<readonly [string, readonly KubeObject[]]>([
-    ['a ServiceMonitor selects it alone', [second(), monitor()]],
-    ['a ServiceMonitor selects both Services, and names a port that it alone has', [second(), monitor(APP)]],
+    ['a ServiceMonitor selects it alone', [buildMetricsService(), buildServiceMonitor()]],
+    [
+      'a ServiceMonitor selects both Services, and names a port that it alone has',
+      [buildMetricsService(), buildServiceMonitor(APP_LABELS)],
+    ],
     [
       'a VMServiceScrape selects it',
       [
-        second(),
-        policy('VMServiceScrape', 'all', { selector: selecting(OF_METRICS), endpoints: [{ port: 'metrics' }] }),
+        buildMetricsService(),
+        policy('VMServiceScrape', 'all', { selector: selecting(METRICS_LABELS), endpoints: [{ port: 'metrics' }] }),
       ],
     ],
-    ['its annotation asks to be scraped', [second({ annotations: ASKS })]],
-  ])('where %s', (_what, objects) => {
-    expect(namesIn([...APP_AND_ROUTED, ...objects])).toEqual([COPY]);
+    ['its annotation asks to be scraped', [buildMetricsService({ annotations: SCRAPE_ANNOTATION })]],
+  ])('copies a metrics Service if %s', (_description, objects) => {
+    expect(listScrapedCopyNames([...STABLE_OBJECTS, ...objects])).toEqual([METRICS_SERVICE_COPY]);
   });
 
-  test('where a monitor selects it, whatever the annotations of the pods ask for', () => {
-    expect(namesIn([deployment({ templateAnnotations: ASKS }), routed(), second(), monitor()])).toEqual([COPY]);
+  test('copies a metrics Service that a monitor selects, even if the pods have scrape annotations', () => {
+    expect(
+      listScrapedCopyNames([
+        deployment({ templateAnnotations: SCRAPE_ANNOTATION }),
+        buildRoutedService(),
+        buildMetricsService(),
+        buildServiceMonitor(),
+      ]),
+    ).toEqual([METRICS_SERVICE_COPY]);
   });
 
-  test('as does a third through which stable is scraped, so that both versions are counted alike', () => {
-    const objects = [...APP_AND_ROUTED, second(), second({ name: 'checkout-headless' }), monitor()];
+  test('copies every Service through which stable is scraped, so both versions are counted alike', () => {
+    const objects = [
+      ...STABLE_OBJECTS,
+      buildMetricsService(),
+      buildMetricsService({ name: 'checkout-headless' }),
+      buildServiceMonitor(),
+    ];
 
-    expect(namesIn(objects)).toEqual([COPY, 'Service/checkout-headless-canary']);
+    expect(listScrapedCopyNames(objects)).toEqual([METRICS_SERVICE_COPY, 'Service/checkout-headless-canary']);
   });
 
-  test('with a name of 63 characters where its own is too long, and another for each', () => {
-    const long = ['a', 'b'].map((end) => second({ name: `${'m'.repeat(62)}${end}` }));
-    const names = copiesIn([...APP_AND_ROUTED, ...long, monitor()]).map(({ ref }) => ref.name);
+  test('truncates long Service names to 63 characters, and keeps them unique', () => {
+    const long = ['a', 'b'].map((end) => buildMetricsService({ name: `${'m'.repeat(62)}${end}` }));
+    const names = planScrapedCopies([...STABLE_OBJECTS, ...long, buildServiceMonitor()]).map(({ ref }) => ref.name);
 
     expect([...new Set(names)].map(({ length }) => length)).toEqual([63, 63]);
   });
 });
 
-describe('a second Service gets no copy', () => {
+describe('a metrics Service that is not copied', () => {
   test.each<readonly [string, readonly KubeObject[]]>([
-    ['nothing scrapes it', [routed(), second()]],
-    ['its annotation says no', [routed(), second({ annotations: { 'prometheus.io/scrape': 'false' } })]],
-    ['it has the pods of another app', [routed(), second({}, { selector: { app: 'cart' } }), monitor()]],
-    ['it lacks the port of the monitor', [routed(), second(), monitor(OF_METRICS, { port: 'admin' })]],
+    ['nothing scrapes it', [buildRoutedService(), buildMetricsService()]],
+    [
+      'its annotation says no',
+      [buildRoutedService(), buildMetricsService({ annotations: { 'prometheus.io/scrape': 'false' } })],
+    ],
+    [
+      'it has the pods of another app',
+      [buildRoutedService(), buildMetricsService({}, { selector: { app: 'cart' } }), buildServiceMonitor()],
+    ],
+    [
+      'it lacks the port of the monitor',
+      [buildRoutedService(), buildMetricsService(), buildServiceMonitor(METRICS_LABELS, { port: 'admin' })],
+    ],
     [
       'the monitor finds the port through the route’s Service too',
-      [routed(), second(), monitor(APP, { targetPort: 9090 })],
+      [buildRoutedService(), buildMetricsService(), buildServiceMonitor(APP_LABELS, { targetPort: 9090 })],
     ],
-    ['the route’s Service asks to be scraped too', [routed({ annotations: ASKS }), second({ annotations: ASKS })]],
+    [
+      'the route’s Service asks to be scraped too',
+      [buildRoutedService({ annotations: SCRAPE_ANNOTATION }), buildMetricsService({ annotations: SCRAPE_ANNOTATION })],
+    ],
     [
       'a PodMonitor finds the pods',
-      [routed(), second(), monitor(), policy('PodMonitor', 'pods', { selector: CHECKOUT })],
+      [
+        buildRoutedService(),
+        buildMetricsService(),
+        buildServiceMonitor(),
+        policy('PodMonitor', 'pods', { selector: CHECKOUT }),
+      ],
     ],
     [
       'somebody else has its name',
-      [routed(), second(), monitor(), service('checkout-metrics-canary', { app: 'cart' })],
+      [
+        buildRoutedService(),
+        buildMetricsService(),
+        buildServiceMonitor(),
+        service('checkout-metrics-canary', { app: 'cart' }),
+      ],
     ],
     [
       'the state has no room for it',
-      [routed(), second({ annotations: { ...ASKS, 'prometheus.io/path': 'x'.repeat(200_000) } })],
+      [
+        buildRoutedService(),
+        buildMetricsService({ annotations: { ...SCRAPE_ANNOTATION, 'prometheus.io/path': 'x'.repeat(200_000) } }),
+      ],
     ],
-  ])('where %s', (_what, objects) => {
-    expect(namesIn([deployment(), ...objects])).toEqual([]);
+  ])('does not copy a metrics Service if %s', (_description, objects) => {
+    expect(listScrapedCopyNames([deployment(), ...objects])).toEqual([]);
   });
 
-  test('where it and the pods both ask to be scraped', () => {
-    expect(namesIn([deployment({ templateAnnotations: ASKS }), routed(), second({ annotations: ASKS })])).toEqual([]);
+  test('does not copy an annotated metrics Service if the pods have scrape annotations too', () => {
+    expect(
+      listScrapedCopyNames([
+        deployment({ templateAnnotations: SCRAPE_ANNOTATION }),
+        buildRoutedService(),
+        buildMetricsService({ annotations: SCRAPE_ANNOTATION }),
+      ]),
+    ).toEqual([]);
   });
 });
 
-describe('where pods are the weight, or the canary Deployment is the user’s own', () => {
+describe("metrics Services with `route: replicas` or the user's own canary Deployment", () => {
   const [PRIMARY, OTHER] = [
-    { ...APP, track: 'primary' },
-    { ...APP, track: 'b' },
+    { ...APP_LABELS, track: 'primary' },
+    { ...APP_LABELS, track: 'b' },
   ];
-  const PAIR = [deployment({ labels: PRIMARY }), deployment({ name: 'checkout-b', labels: OTHER }), monitor()];
-  const OWN = { canaryDeployment: 'checkout-b' };
+  const PAIR = [
+    deployment({ labels: PRIMARY }),
+    deployment({ name: 'checkout-b', labels: OTHER }),
+    buildServiceMonitor(),
+  ];
+  const USE_PAIR = { canaryDeployment: 'checkout-b' };
 
-  test('a second Service that has the pods of both versions gets no copy', () => {
-    expect(namesIn([...APP_AND_ROUTED, second(), monitor()], { unit: 'pods' })).toEqual([]);
-    expect(namesIn([...PAIR, routed(), second()], { ...OWN, unit: 'pods' })).toEqual([]);
+  test("does not copy a metrics Service that already selects both versions' pods", () => {
+    expect(
+      listScrapedCopyNames([...STABLE_OBJECTS, buildMetricsService(), buildServiceMonitor()], { unit: 'pods' }),
+    ).toEqual([]);
+    expect(
+      listScrapedCopyNames([...PAIR, buildRoutedService(), buildMetricsService()], { ...USE_PAIR, unit: 'pods' }),
+    ).toEqual([]);
   });
 
-  test('none is made where the user has a Service that is scraped for each Deployment', () => {
-    const own = [second({}, { selector: PRIMARY }), second({ name: 'checkout-b-metrics' }, { selector: OTHER })];
+  test('copies no metrics Service if the user has one for each Deployment', () => {
+    const metricsServices = [
+      buildMetricsService({}, { selector: PRIMARY }),
+      buildMetricsService({ name: 'checkout-b-metrics' }, { selector: OTHER }),
+    ];
 
-    expect(namesIn([...PAIR, routed({}, PRIMARY), ...own], OWN)).toEqual([]);
+    expect(listScrapedCopyNames([...PAIR, buildRoutedService({}, PRIMARY), ...metricsServices], USE_PAIR)).toEqual([]);
   });
 
-  test('one that has stable’s pods alone gets a copy that has the canary’s alone', () => {
-    const ofStable = second({}, { selector: PRIMARY });
-    const byPods = copiesIn([deployment({ labels: PRIMARY }), routed(), ofStable, monitor()], { unit: 'pods' });
-    const ofPair = copiesIn([...PAIR, routed({}, PRIMARY), ofStable], OWN);
+  test('copies a metrics Service that selects only stable, so that the copy selects only the canary', () => {
+    const stableMetricsService = buildMetricsService({}, { selector: PRIMARY });
+    const replicaSplitCopies = planScrapedCopies(
+      [deployment({ labels: PRIMARY }), buildRoutedService(), stableMetricsService, buildServiceMonitor()],
+      { unit: 'pods' },
+    );
+    const pairCopies = planScrapedCopies([...PAIR, buildRoutedService({}, PRIMARY), stableMetricsService], USE_PAIR);
 
-    expect(byPods).toMatchObject([{ body: { spec: { selector: { ...APP, track: 'primary-canary' } } } }]);
-    expect(ofPair).toMatchObject([{ body: { spec: { selector: OTHER } } }]);
-  });
-});
-
-describe('a monitor that selects by a label that no copy carries', () => {
-  const HELM = { ...OF_METRICS, 'app.kubernetes.io/managed-by': 'Helm' };
-  const OBJECTS = [...APP_AND_ROUTED, second({ labels: HELM }), monitor(HELM)];
-  const MAY = { copy: ['ServiceMonitor'] } as const;
-
-  test('is copied too, for the copy of the Service', () => {
-    const selector = { matchLabels: { ...OF_METRICS, 'app.kubernetes.io/managed-by': 'canary-rollout' } };
-
-    expect(namesIn(OBJECTS, MAY)).toEqual([COPY, 'ServiceMonitor/checkout-checkout-metrics-canary']);
-    expect(copiesIn(OBJECTS, MAY)[1]?.body).toMatchObject({ spec: { selector, endpoints: [{ port: 'metrics' }] } });
-  });
-
-  test('is not copied again where its copy for the route’s Service finds both', () => {
-    const labels = { ...APP, 'app.kubernetes.io/managed-by': 'Helm' };
-    const objects = [deployment(), routed({ labels }), second({ labels: HELM }), monitor(labels)];
-
-    expect(targetIn(objects, { ...MAY, service: 'checkout' }).companions).toHaveLength(1);
-    expect(namesIn(objects, MAY)).toEqual([COPY]);
-  });
-
-  test('leaves the Service without a copy where it may not be copied', () => {
-    expect(namesIn(OBJECTS)).toEqual([]);
-    expect(namesIn(OBJECTS, { ...MAY, left: ['ServiceMonitor/checkout'] })).toEqual([]);
+    expect(replicaSplitCopies).toMatchObject([
+      { body: { spec: { selector: { ...APP_LABELS, track: 'primary-canary' } } } },
+    ]);
+    expect(pairCopies).toMatchObject([{ body: { spec: { selector: OTHER } } }]);
   });
 });
 
-describe('the copy', () => {
-  const OUTSIDE = {
+describe('a ServiceMonitor that selects by a label which copies do not inherit', () => {
+  const HELM_LABELS = { ...METRICS_LABELS, 'app.kubernetes.io/managed-by': 'Helm' };
+  const OBJECTS = [...STABLE_OBJECTS, buildMetricsService({ labels: HELM_LABELS }), buildServiceMonitor(HELM_LABELS)];
+  const COPY_MONITORS = { copy: ['ServiceMonitor'] } as const;
+
+  test('copies the ServiceMonitor too, and points it at the copied metrics Service', () => {
+    const selector = { matchLabels: { ...METRICS_LABELS, 'app.kubernetes.io/managed-by': 'canary-rollout' } };
+
+    expect(listScrapedCopyNames(OBJECTS, COPY_MONITORS)).toEqual([
+      METRICS_SERVICE_COPY,
+      'ServiceMonitor/checkout-checkout-metrics-canary',
+    ]);
+    expect(planScrapedCopies(OBJECTS, COPY_MONITORS)[1]?.body).toMatchObject({
+      spec: { selector, endpoints: [{ port: 'metrics' }] },
+    });
+  });
+
+  test('does not copy a ServiceMonitor twice if one copy selects both canary Services', () => {
+    const labels = { ...APP_LABELS, 'app.kubernetes.io/managed-by': 'Helm' };
+    const objects = [
+      deployment(),
+      buildRoutedService({ labels }),
+      buildMetricsService({ labels: HELM_LABELS }),
+      buildServiceMonitor(labels),
+    ];
+
+    expect(targetIn(objects, { ...COPY_MONITORS, service: 'checkout' }).companions).toHaveLength(1);
+    expect(listScrapedCopyNames(objects, COPY_MONITORS)).toEqual([METRICS_SERVICE_COPY]);
+  });
+
+  test('does not copy a metrics Service whose ServiceMonitor may not be copied', () => {
+    expect(listScrapedCopyNames(OBJECTS)).toEqual([]);
+    expect(listScrapedCopyNames(OBJECTS, { ...COPY_MONITORS, left: ['ServiceMonitor/checkout'] })).toEqual([]);
+  });
+});
+
+describe('the copy of a metrics Service', () => {
+  const EXPOSED_SPEC = {
     type: 'LoadBalancer',
     externalIPs: ['192.0.2.1'],
     loadBalancerIP: '192.0.2.2',
@@ -172,51 +247,64 @@ describe('the copy', () => {
     ports: PORTS.map((port) => ({ ...port, nodePort: 30000 })),
   };
   const ANNOTATIONS = {
-    ...ASKS,
+    ...SCRAPE_ANNOTATION,
     'prometheus.io/probe': 'true',
     'external-dns.alpha.kubernetes.io/hostname': 'metrics.example',
     'dns.gardener.cloud/dnsnames': 'metrics.example',
     'argocd.argoproj.io/tracking-id': 'shop:/Service:shop/checkout-metrics',
     'meta.helm.sh/release-name': 'shop',
   };
-  const INSIDE = { type: 'ClusterIP', selector: { app: 'checkout-canary' }, ports: PORTS };
+  const INTERNAL_SPEC = { type: 'ClusterIP', selector: { app: 'checkout-canary' }, ports: PORTS };
 
-  test('has the canary’s pods, and no address, name in DNS, owner or tracking mark of the original', () => {
-    const labels = { ...OF_METRICS, 'helm.sh/chart': 'shop-1', 'kustomize.toolkit.fluxcd.io/name': 'shop' };
-    const original = second({ labels, annotations: ANNOTATIONS, finalizers: ['example.com/keep'] }, OUTSIDE);
+  test("selects the canary's pods, without the original's external address, DNS name or ownership metadata", () => {
+    const labels = { ...METRICS_LABELS, 'helm.sh/chart': 'shop-1', 'kustomize.toolkit.fluxcd.io/name': 'shop' };
+    const original = buildMetricsService(
+      { labels, annotations: ANNOTATIONS, finalizers: ['example.com/keep'] },
+      EXPOSED_SPEC,
+    );
 
-    expect(copiesIn([...APP_AND_ROUTED, original]).map(({ body }) => body)).toEqual([
+    expect(planScrapedCopies([...STABLE_OBJECTS, original]).map(({ body }) => body)).toEqual([
       {
         apiVersion: 'v1',
         kind: 'Service',
-        metadata: { labels: { ...OF_METRICS, 'app.kubernetes.io/managed-by': 'canary-rollout' }, annotations: ASKS },
-        spec: INSIDE,
+        metadata: {
+          labels: { ...METRICS_LABELS, 'app.kubernetes.io/managed-by': 'canary-rollout' },
+          annotations: SCRAPE_ANNOTATION,
+        },
+        spec: INTERNAL_SPEC,
       },
     ]);
   });
 
-  test('that another rollout left is named, with the command that removes it', () => {
+  test('reports a leftover metrics Service copy, with the kubectl command that deletes it', () => {
     const labels = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
-    const left = second({ name: 'checkout-metrics-canary', labels }, INSIDE);
+    const leftover = buildMetricsService({ name: 'checkout-metrics-canary', labels }, INTERNAL_SPEC);
 
-    expect(resolveIn([...APP_AND_ROUTED, left]).findings).toMatchObject([
+    expect(resolveIn([...STABLE_OBJECTS, leftover]).findings).toMatchObject([
       { advice: expect.stringContaining('`kubectl -n shop delete service checkout-metrics-canary`') },
     ]);
   });
 
-  test('of a headless Service is headless', () => {
-    const [copy] = copiesIn([...APP_AND_ROUTED, second({}, { clusterIP: 'None', clusterIPs: ['None'] }), monitor()]);
+  test('keeps the copy of a headless metrics Service headless', () => {
+    const [copy] = planScrapedCopies([
+      ...STABLE_OBJECTS,
+      buildMetricsService({}, { clusterIP: 'None', clusterIPs: ['None'] }),
+      buildServiceMonitor(),
+    ]);
 
-    expect(copy?.body).toHaveProperty('spec', { ...INSIDE, clusterIP: 'None' });
+    expect(copy?.body).toHaveProperty('spec', { ...INTERNAL_SPEC, clusterIP: 'None' });
   });
 
-  test('cannot be reached from outside even if the saved state says so', () => {
+  test('never exposes a copied Service externally, even if the saved state says so', () => {
     const ref = createObjectRef(SERVICE, NAMESPACE, 'checkout-metrics-canary');
-    const body = { metadata: { annotations: ANNOTATIONS }, spec: { ...OUTSIDE, selector: INSIDE.selector } };
-    const target = { ...targetIn(APP_AND_ROUTED), companions: [{ ref, body }] };
-    const planned = deploymentWorkload.plan(seeFor(target, APP_AND_ROUTED), target, { kind: 'companions' }, guard);
+    const body = {
+      metadata: { annotations: ANNOTATIONS },
+      spec: { ...EXPOSED_SPEC, selector: INTERNAL_SPEC.selector },
+    };
+    const target = { ...targetIn(STABLE_OBJECTS), companions: [{ ref, body }] };
+    const planned = deploymentWorkload.plan(seeFor(target, STABLE_OBJECTS), target, { kind: 'companions' }, guard);
 
-    expect(planned).toHaveProperty('value.0.body.spec', INSIDE);
+    expect(planned).toHaveProperty('value.0.body.spec', INTERNAL_SPEC);
     expect(JSON.stringify(planned)).not.toContain('metrics.example');
   });
 });

@@ -19,40 +19,45 @@ import {
   targetIn,
 } from '../world.ts';
 
-const labels = (track: string) => ({ app: 'checkout', track });
-const CLAIMED = { labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value } };
-const STABLE = deployment({ labels: labels('primary'), metadata: CLAIMED });
-const pairWith = (image: string, options: DeploymentOptions = {}): KubeObject =>
+const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
+const FENCED_METADATA = {
+  labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+};
+const STABLE = deployment({ labels: buildTrackLabels('primary'), metadata: FENCED_METADATA });
+const buildPairDeployment = (image: string, options: DeploymentOptions = {}): KubeObject =>
   deployment({
     name: 'checkout-b',
-    labels: labels('canary'),
+    labels: buildTrackLabels('canary'),
     replicas: 2,
-    metadata: CLAIMED,
+    metadata: FENCED_METADATA,
     podSpec: { containers: [{ name: 'app', image, ports: [{ containerPort: 8080 }] }] },
     ...options,
   });
-const OLD = pairWith('app:1');
-const NEW = pairWith('app:2');
-const SERVICE_OF_BOTH = service('checkout', { app: 'checkout' });
-const PRIMARY = service('checkout', labels('primary'));
-const CANARY_SERVICE = service('checkout-canary', labels('canary'));
+const OLD_PAIR = buildPairDeployment('app:1');
+const NEW_PAIR = buildPairDeployment('app:2');
+const SHARED_SERVICE = service('checkout', { app: 'checkout' });
+const STABLE_SERVICE = service('checkout', buildTrackLabels('primary'));
+const CANARY_SERVICE = service('checkout-canary', buildTrackLabels('canary'));
 const ENDPOINTS = slice('checkout-canary', [{ pod: 'a' }, { pod: 'b' }]);
-const BY_PODS = targetIn([STABLE, OLD, SERVICE_OF_BOTH], { canaryDeployment: 'checkout-b', unit: 'pods' });
-const BY_ROUTE = targetIn([STABLE, OLD, PRIMARY], { canaryDeployment: 'checkout-b' });
+const REPLICA_SPLIT_TARGET = targetIn([STABLE, OLD_PAIR, SHARED_SERVICE], {
+  canaryDeployment: 'checkout-b',
+  unit: 'pods',
+});
+const ROUTE_SPLIT_TARGET = targetIn([STABLE, OLD_PAIR, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
 
-const plan = (pair: KubeObject, stage: WorkloadStage, target = BY_PODS, by = guard) =>
-  deploymentWorkload.plan(seeFor(target, [STABLE, pair, PRIMARY]), target, stage, by);
-const progress = (pair: KubeObject, stage: WorkloadStage, target = BY_PODS) =>
-  deploymentWorkload.progress(seeFor(target, [STABLE, pair, PRIMARY, CANARY_SERVICE, ENDPOINTS]), target, stage);
+const planPairStage = (pair: KubeObject, stage: WorkloadStage, target = REPLICA_SPLIT_TARGET, fencingGuard = guard) =>
+  deploymentWorkload.plan(seeFor(target, [STABLE, pair, STABLE_SERVICE]), target, stage, fencingGuard);
+const getPairProgress = (pair: KubeObject, stage: WorkloadStage, target = REPLICA_SPLIT_TARGET) =>
+  deploymentWorkload.progress(seeFor(target, [STABLE, pair, STABLE_SERVICE, CANARY_SERVICE, ENDPOINTS]), target, stage);
 
-/** The pair after the one patch that was planned; throws when a test in it fails. */
-const patched = (pair: KubeObject, planned: ReturnType<typeof plan>): KubeObject => {
+/** Applies the single planned patch to the user's canary Deployment. Throws if a `test` operation fails. */
+const applyPlannedPatch = (pair: KubeObject, planned: ReturnType<typeof planPairStage>): KubeObject => {
   if (!planned.ok || planned.value.length !== 1) throw new Error(`expected one patch: ${JSON.stringify(planned)}`);
   const operations = JSON.parse(JSON.stringify(planned.value[0]?.body)) as jsonpatch.Operation[];
   return jsonpatch.applyPatch(structuredClone(pair), operations, true).newDocument;
 };
 
-const specOf = (pair: KubeObject) => {
+const getReplicasAndImage = (pair: KubeObject) => {
   const { replicas, template } = pair['spec'] as {
     replicas: number;
     template: { spec: { containers: { image: string }[] } };
@@ -60,167 +65,225 @@ const specOf = (pair: KubeObject) => {
   return { replicas, image: template.spec.containers[0]?.image };
 };
 
-describe('adopting the pair', () => {
-  test('where pods are the weight takes its pods away and sets the image, in one patch', () => {
-    const adopted = patched(OLD, plan(OLD, { kind: 'canary', replicas: 0 }));
+describe("adopting the user's own canary Deployment", () => {
+  test("with a replica split, scales the user's canary Deployment to 0 and sets its image in one patch", () => {
+    const adopted = applyPlannedPatch(OLD_PAIR, planPairStage(OLD_PAIR, { kind: 'canary', replicas: 0 }));
 
-    expect(specOf(adopted)).toEqual({ replicas: 0, image: 'app:2' });
-    expect(plan(adopted, { kind: 'canary', replicas: 0 })).toEqual({ ok: true, value: [] });
+    expect(getReplicasAndImage(adopted)).toEqual({ replicas: 0, image: 'app:2' });
+    expect(planPairStage(adopted, { kind: 'canary', replicas: 0 })).toEqual({ ok: true, value: [] });
   });
 
-  test('where requests are split only ever grows it', () => {
-    expect(specOf(patched(OLD, plan(OLD, { kind: 'canary', replicas: 1 }, BY_ROUTE)))).toEqual({
+  test("with a request split, never scales the user's canary Deployment down", () => {
+    expect(
+      getReplicasAndImage(
+        applyPlannedPatch(OLD_PAIR, planPairStage(OLD_PAIR, { kind: 'canary', replicas: 1 }, ROUTE_SPLIT_TARGET)),
+      ),
+    ).toEqual({
       replicas: 2,
       image: 'app:2',
     });
-    expect(specOf(patched(NEW, plan(NEW, { kind: 'canary', replicas: 5 }, BY_ROUTE)))).toEqual({
+    expect(
+      getReplicasAndImage(
+        applyPlannedPatch(NEW_PAIR, planPairStage(NEW_PAIR, { kind: 'canary', replicas: 5 }, ROUTE_SPLIT_TARGET)),
+      ),
+    ).toEqual({
       replicas: 5,
       image: 'app:2',
     });
-    expect(plan(NEW, { kind: 'canary', replicas: 1 }, BY_ROUTE)).toEqual({ ok: true, value: [] });
+    expect(planPairStage(NEW_PAIR, { kind: 'canary', replicas: 1 }, ROUTE_SPLIT_TARGET)).toEqual({
+      ok: true,
+      value: [],
+    });
   });
 
-  test('changes nothing else: what is not the image or the count is as it was', () => {
-    const before = OLD['spec'] as Record<string, unknown>;
-    const after = patched(OLD, plan(OLD, { kind: 'canary', replicas: 3 }, BY_ROUTE));
+  test("changes only the image and replicas of the user's canary Deployment", () => {
+    const before = OLD_PAIR['spec'] as Record<string, unknown>;
+    const after = applyPlannedPatch(
+      OLD_PAIR,
+      planPairStage(OLD_PAIR, { kind: 'canary', replicas: 3 }, ROUTE_SPLIT_TARGET),
+    );
 
-    expect(patched(after, plan(after, { kind: 'give-back', images: 'found' }, BY_ROUTE))['spec']).toEqual(before);
+    expect(
+      applyPlannedPatch(after, planPairStage(after, { kind: 'give-back', images: 'found' }, ROUTE_SPLIT_TARGET))[
+        'spec'
+      ],
+    ).toEqual(before);
   });
 
-  test('is refused by the API server without the mark of this run', () => {
-    const other = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+  test("fails to patch the user's canary Deployment without this run's fencing token", () => {
+    const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
-    expect(() => patched(OLD, plan(OLD, { kind: 'canary', replicas: 1 }, BY_ROUTE, other))).toThrow();
+    expect(() =>
+      applyPlannedPatch(
+        OLD_PAIR,
+        planPairStage(OLD_PAIR, { kind: 'canary', replicas: 1 }, ROUTE_SPLIT_TARGET, otherRunGuard),
+      ),
+    ).toThrow();
   });
 
-  test('is no reason to overwrite an image that somebody else has set', () => {
-    expect(plan(pairWith('app:9'), { kind: 'canary', replicas: 1 }, BY_ROUTE)).toEqual({
+  test("refuses to overwrite an image that someone else set on the user's canary Deployment", () => {
+    expect(planPairStage(buildPairDeployment('app:9'), { kind: 'canary', replicas: 1 }, ROUTE_SPLIT_TARGET)).toEqual({
       ok: false,
       problem: naming('image', 'app', 'Deployment shop/checkout-b'),
     });
   });
 
-  test('takes an image as set that a webhook spells in another way', () => {
-    const spelt = pairWith('docker.io/app:2');
+  test("accepts a `docker.io/` prefix that a webhook added to the canary's image", () => {
+    const normalised = buildPairDeployment('docker.io/app:2');
 
-    expect(plan(spelt, { kind: 'canary', replicas: 1 })).toEqual({ ok: true, value: [] });
-    expect(specOf(patched(spelt, plan(spelt, { kind: 'give-back', images: 'found' }))).image).toBe('app:1');
+    expect(planPairStage(normalised, { kind: 'canary', replicas: 1 })).toEqual({ ok: true, value: [] });
+    expect(
+      getReplicasAndImage(
+        applyPlannedPatch(normalised, planPairStage(normalised, { kind: 'give-back', images: 'found' })),
+      ).image,
+    ).toBe('app:1');
   });
 
-  test('gets a Service of ours that selects its pods alone', () => {
-    const planned = plan(OLD, { kind: 'canary-service' }, BY_ROUTE);
+  test("creates a canary Service that selects only the pods of the user's canary Deployment", () => {
+    const planned = planPairStage(OLD_PAIR, { kind: 'canary-service' }, ROUTE_SPLIT_TARGET);
 
-    expect(planned.ok && planned.value[0]?.body).toMatchObject({ spec: { selector: labels('canary') } });
+    expect(planned.ok && planned.value[0]?.body).toMatchObject({ spec: { selector: buildTrackLabels('canary') } });
   });
 
-  test('marks it at the claim, as an object that exists', () => {
-    expect(deploymentWorkload.marked(BY_ROUTE).map(({ name }) => name)).toEqual(['checkout', 'checkout-b']);
+  test("lists the user's canary Deployment among the objects that get fencing tokens", () => {
+    expect(deploymentWorkload.marked(ROUTE_SPLIT_TARGET).map(({ name }) => name)).toEqual(['checkout', 'checkout-b']);
   });
 
-  test("is tried with a pod of the pair's own template", () => {
-    const special = pairWith('app:1', { podSpec: { nodeName: 'b', containers: [{ name: 'app', image: 'app:1' }] } });
-    const target = targetIn([STABLE, special, PRIMARY], { canaryDeployment: 'checkout-b' });
-    const request = deploymentWorkload.samplePod(seeFor(target, [STABLE, special, PRIMARY]), target);
+  test("builds the sample pod from the template of the user's canary Deployment", () => {
+    const special = buildPairDeployment('app:1', {
+      podSpec: { nodeName: 'b', containers: [{ name: 'app', image: 'app:1' }] },
+    });
+    const target = targetIn([STABLE, special, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
+    const request = deploymentWorkload.samplePod(seeFor(target, [STABLE, special, STABLE_SERVICE]), target);
 
     expect(request.body).toMatchObject({
-      metadata: { labels: labels('canary') },
+      metadata: { labels: buildTrackLabels('canary') },
       spec: { nodeName: 'b', containers: [{ name: 'app', image: 'app:2' }] },
     });
   });
 });
 
-describe('the pair is ready', () => {
+describe("readiness of the user's canary Deployment", () => {
   const canary = { kind: 'canary', replicas: 2 } as const;
 
-  test('when all of its pods are of the new image', () => {
-    expect(progress(NEW, canary, BY_ROUTE)).toEqual({ kind: 'done' });
+  test("treats the user's canary Deployment as ready once all its pods run the new image", () => {
+    expect(getPairProgress(NEW_PAIR, canary, ROUTE_SPLIT_TARGET)).toEqual({ kind: 'done' });
   });
 
   test.each([
-    ['it has the image', OLD, 'the new image in Deployment shop/checkout-b'],
+    ['it has the image', OLD_PAIR, 'the new image in Deployment shop/checkout-b'],
     [
       'the controller has seen it',
-      pairWith('app:2', { status: { observedGeneration: 3 } }),
+      buildPairDeployment('app:2', { status: { observedGeneration: 3 } }),
       'the Deployment controller to observe',
     ],
-    ['all pods are updated', pairWith('app:2', { status: { updatedReplicas: 1 } }), '1 of 2 pods on the new image'],
-    ['the old pods are gone', pairWith('app:2', { status: { replicas: 3 } }), '1 pods of the old version to terminate'],
-    ['the new pods are ready', pairWith('app:2', { status: { readyReplicas: 1 } }), '1 of 2 pods ready'],
-  ])('not before %s', (_what, pair, waitingFor) => {
-    expect(progress(pair, canary, BY_ROUTE)).toMatchObject({
+    [
+      'all pods are updated',
+      buildPairDeployment('app:2', { status: { updatedReplicas: 1 } }),
+      '1 of 2 pods on the new image',
+    ],
+    [
+      'the old pods are gone',
+      buildPairDeployment('app:2', { status: { replicas: 3 } }),
+      '1 pods of the old version to terminate',
+    ],
+    ['the new pods are ready', buildPairDeployment('app:2', { status: { readyReplicas: 1 } }), '1 of 2 pods ready'],
+  ])("waits for the user's canary Deployment until %s", (_description, pair, waitingFor) => {
+    expect(getPairProgress(pair, canary, ROUTE_SPLIT_TARGET)).toMatchObject({
       kind: 'pending',
       waitingFor: expect.stringContaining(waitingFor),
     });
   });
 
-  test('where pods are the weight, not before the pods that it had are gone', () => {
+  test("with a replica split, waits until the previous version's canary pods are gone", () => {
     const stage = { kind: 'canary', replicas: 0 } as const;
-    const leaving = pairWith('app:2', { replicas: 0, status: { replicas: 2, updatedReplicas: 0 } });
+    const scalingDown = buildPairDeployment('app:2', { replicas: 0, status: { replicas: 2, updatedReplicas: 0 } });
 
-    expect(progress(leaving, stage)).toMatchObject({
+    expect(getPairProgress(scalingDown, stage)).toMatchObject({
       kind: 'pending',
       waitingFor: '2 pods of the previous version to terminate',
     });
-    expect(progress(pairWith('app:2', { replicas: 0 }), stage)).toEqual({ kind: 'done' });
+    expect(getPairProgress(buildPairDeployment('app:2', { replicas: 0 }), stage)).toEqual({ kind: 'done' });
   });
 });
 
-describe('giving the pair back', () => {
-  const found = { kind: 'give-back', images: 'found' } as const;
-  const released = { kind: 'give-back', images: 'released' } as const;
-  const grown = pairWith('app:2', { replicas: 7 });
+describe("restoring the user's canary Deployment", () => {
+  const giveBackOriginal = { kind: 'give-back', images: 'found' } as const;
+  const giveBackReleased = { kind: 'give-back', images: 'released' } as const;
+  const grown = buildPairDeployment('app:2', { replicas: 7 });
 
-  test('after a rollback is one patch of replicas and image', () => {
-    const back = patched(grown, plan(grown, found));
+  test("restores the canary Deployment's replicas and image in one patch after a rollback", () => {
+    const restored = applyPlannedPatch(grown, planPairStage(grown, giveBackOriginal));
 
-    expect(specOf(back)).toEqual({ replicas: 2, image: 'app:1' });
-    expect(plan(back, found)).toEqual({ ok: true, value: [] });
+    expect(getReplicasAndImage(restored)).toEqual({ replicas: 2, image: 'app:1' });
+    expect(planPairStage(restored, giveBackOriginal)).toEqual({ ok: true, value: [] });
   });
 
-  test('after a promotion leaves it the new image', () => {
-    expect(specOf(patched(grown, plan(grown, released)))).toEqual({ replicas: 2, image: 'app:2' });
+  test("restores the canary Deployment's replicas but keeps the new image after a promotion", () => {
+    expect(getReplicasAndImage(applyPlannedPatch(grown, planPairStage(grown, giveBackReleased)))).toEqual({
+      replicas: 2,
+      image: 'app:2',
+    });
   });
 
-  test('leaves an image alone that somebody else has set meanwhile', () => {
+  test("restores the canary Deployment's replicas but keeps an image that someone else set", () => {
     expect(
-      specOf(patched(pairWith('app:9', { replicas: 7 }), plan(pairWith('app:9', { replicas: 7 }), found))),
+      getReplicasAndImage(
+        applyPlannedPatch(
+          buildPairDeployment('app:9', { replicas: 7 }),
+          planPairStage(buildPairDeployment('app:9', { replicas: 7 }), giveBackOriginal),
+        ),
+      ),
     ).toEqual({
       replicas: 2,
       image: 'app:9',
     });
   });
 
-  test('needs nothing where nothing was changed, nor of a pair that was deleted, and never deletes', () => {
-    const unmarked = pairWith('app:1', { metadata: {} });
+  test("writes nothing if the user's canary Deployment is unchanged or deleted", () => {
+    const unmarked = buildPairDeployment('app:1', { metadata: {} });
 
-    expect(plan(unmarked, found)).toEqual({ ok: true, value: [] });
-    expect(deploymentWorkload.plan(seeFor(BY_PODS, [STABLE]), BY_PODS, found, guard)).toEqual({ ok: true, value: [] });
-    expect(deploymentWorkload.progress(seeFor(BY_PODS, [STABLE]), BY_PODS, found)).toEqual({ kind: 'done' });
+    expect(planPairStage(unmarked, giveBackOriginal)).toEqual({ ok: true, value: [] });
+    expect(
+      deploymentWorkload.plan(seeFor(REPLICA_SPLIT_TARGET, [STABLE]), REPLICA_SPLIT_TARGET, giveBackOriginal, guard),
+    ).toEqual({ ok: true, value: [] });
+    expect(
+      deploymentWorkload.progress(seeFor(REPLICA_SPLIT_TARGET, [STABLE]), REPLICA_SPLIT_TARGET, giveBackOriginal),
+    ).toEqual({ kind: 'done' });
   });
 
-  test('writes nothing on a pair that carries the mark of another run', () => {
-    expect(plan(grown, found, BY_PODS, createFencingGuard('shop', 'checkout', 'token-2', 'r1'))).toMatchObject({
+  test("refuses to restore a canary Deployment that has another run's fencing token", () => {
+    expect(
+      planPairStage(
+        grown,
+        giveBackOriginal,
+        REPLICA_SPLIT_TARGET,
+        createFencingGuard('shop', 'checkout', 'token-2', 'r1'),
+      ),
+    ).toMatchObject({
       ok: false,
     });
   });
 
-  test('is over when its pods are as they were', () => {
-    expect(progress(grown, found)).toMatchObject({
+  test('finishes restoring the canary Deployment once its replicas, image and pods are back', () => {
+    expect(getPairProgress(grown, giveBackOriginal)).toMatchObject({
       kind: 'pending',
       waitingFor: expect.stringContaining('scaled back to 2 replicas'),
     });
-    expect(progress(NEW, found)).toMatchObject({
+    expect(getPairProgress(NEW_PAIR, giveBackOriginal)).toMatchObject({
       kind: 'pending',
       waitingFor: expect.stringContaining('its original image'),
     });
-    expect(progress(pairWith('app:1', { status: { readyReplicas: 1 } }), found)).toMatchObject({ kind: 'pending' });
-    expect(progress(OLD, found)).toEqual({ kind: 'done' });
-    expect(progress(NEW, released)).toEqual({ kind: 'done' });
+    expect(
+      getPairProgress(buildPairDeployment('app:1', { status: { readyReplicas: 1 } }), giveBackOriginal),
+    ).toMatchObject({ kind: 'pending' });
+    expect(getPairProgress(OLD_PAIR, giveBackOriginal)).toEqual({ kind: 'done' });
+    expect(getPairProgress(NEW_PAIR, giveBackReleased)).toEqual({ kind: 'done' });
   });
 });
 
-describe('pods of the pair', () => {
-  const setOf = (pair: KubeObject, hash: string, revision: number): KubeObject => {
+describe("pods of the user's canary Deployment", () => {
+  const buildHashedReplicaSet = (pair: KubeObject, hash: string, revision: number): KubeObject => {
     const set = replicaSet(pair, hash, revision);
     const { template } = pair['spec'] as { template: { metadata: { labels: Record<string, string> } } };
     const hashed = { ...template.metadata.labels, 'pod-template-hash': hash };
@@ -230,68 +293,78 @@ describe('pods of the pair', () => {
       spec: { replicas: 1, template: { ...template, metadata: { ...template.metadata, labels: hashed } } },
     };
   };
-  const before = setOf(OLD, 'old1', 1);
-  const now = setOf(NEW, 'new2', 2);
-  const world = [
+  const oldReplicaSet = buildHashedReplicaSet(OLD_PAIR, 'old1', 1);
+  const newReplicaSet = buildHashedReplicaSet(NEW_PAIR, 'new2', 2);
+  const objects = [
     STABLE,
     replicaSet(STABLE, 'aaa', 1),
-    NEW,
-    before,
-    now,
-    pod(before, 'aaaaa', { labels: labels('canary') }),
-    pod(now, 'bbbbb', { labels: labels('canary') }),
-    SERVICE_OF_BOTH,
+    NEW_PAIR,
+    oldReplicaSet,
+    newReplicaSet,
+    pod(oldReplicaSet, 'aaaaa', { labels: buildTrackLabels('canary') }),
+    pod(newReplicaSet, 'bbbbb', { labels: buildTrackLabels('canary') }),
+    SHARED_SERVICE,
   ];
-  const cache = seeFor(BY_PODS, world);
+  const cache = seeFor(REPLICA_SPLIT_TARGET, objects);
 
-  test('are those of the new version alone: what it ran before is neither arm', () => {
-    expect(deploymentWorkload.podsExpression(cache, BY_PODS).canary).toBe('checkout-b-new2-[a-z0-9]{5}');
-    expect(deploymentWorkload.pods(cache, BY_PODS, 'canary').map(({ metadata }) => metadata.name)).toEqual([
-      'checkout-b-new2-bbbbb',
-    ]);
-    expect(deploymentWorkload.podsOf(cache, BY_PODS, 'canary')).toMatchObject({
+  test("counts only the new version's pods as the canary, not those it ran before", () => {
+    expect(deploymentWorkload.podsExpression(cache, REPLICA_SPLIT_TARGET).canary).toBe('checkout-b-new2-[a-z0-9]{5}');
+    expect(deploymentWorkload.pods(cache, REPLICA_SPLIT_TARGET, 'canary').map(({ metadata }) => metadata.name)).toEqual(
+      ['checkout-b-new2-bbbbb'],
+    );
+    expect(deploymentWorkload.podsOf(cache, REPLICA_SPLIT_TARGET, 'canary')).toMatchObject({
       labelSelector: 'app=checkout,pod-template-hash=new2,track=canary',
     });
   });
 
-  test('are none while it runs the version before, however many are ready', () => {
-    const early = seeFor(BY_PODS, [STABLE, OLD, before, SERVICE_OF_BOTH]);
+  test('counts no ready canary pods while the Deployment still runs the previous version', () => {
+    const oldVersionCache = seeFor(REPLICA_SPLIT_TARGET, [STABLE, OLD_PAIR, oldReplicaSet, SHARED_SERVICE]);
 
-    expect(deploymentWorkload.observe(early, BY_PODS).canary).toMatchObject({ replicas: 2, ready: 0 });
-    expect(deploymentWorkload.podsExpression(early, BY_PODS).canary).toBeNull();
-    expect(deploymentWorkload.podsOf(early, BY_PODS, 'canary').kind).toBe(POD.kind);
+    expect(deploymentWorkload.observe(oldVersionCache, REPLICA_SPLIT_TARGET).canary).toMatchObject({
+      replicas: 2,
+      ready: 0,
+    });
+    expect(deploymentWorkload.podsExpression(oldVersionCache, REPLICA_SPLIT_TARGET).canary).toBeNull();
+    expect(deploymentWorkload.podsOf(oldVersionCache, REPLICA_SPLIT_TARGET, 'canary').kind).toBe(POD.kind);
   });
 });
 
-describe('where pods are the weight, a pair with the version before', () => {
+describe("a replica split with the user's own canary Deployment", () => {
   const original = { stableReplicas: 3 };
-  const before = seeFor(BY_PODS, [STABLE, OLD, SERVICE_OF_BOTH]);
-  const released = seeFor(BY_PODS, [STABLE, NEW, SERVICE_OF_BOTH]);
+  const oldVersionCache = seeFor(REPLICA_SPLIT_TARGET, [STABLE, OLD_PAIR, SHARED_SERVICE]);
+  const newVersionCache = seeFor(REPLICA_SPLIT_TARGET, [STABLE, NEW_PAIR, SHARED_SERVICE]);
 
-  test('counts as weight 0, and there is nothing to bring back from it', () => {
-    expect(replicasRouter.current(before, BY_PODS, original)).toEqual({ ok: true, value: toWeightOnlyTraffic(0) });
-    expect(replicasRouter.planRollback(before, BY_PODS, guard, original)).toEqual([]);
-    expect(replicasRouter.verify(before, BY_PODS, toWeightOnlyTraffic(0), original)).toMatchObject({ kind: 'reached' });
-    expect(replicasRouter.verify(before, BY_PODS, toWeightOnlyTraffic(4_000), original)).toMatchObject({
+  test('reads weight 0 and plans no rollback while the canary Deployment runs the previous version', () => {
+    expect(replicasRouter.current(oldVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
+      ok: true,
+      value: toWeightOnlyTraffic(0),
+    });
+    expect(replicasRouter.planRollback(oldVersionCache, REPLICA_SPLIT_TARGET, guard, original)).toEqual([]);
+    expect(
+      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toWeightOnlyTraffic(0), original),
+    ).toMatchObject({ kind: 'reached' });
+    expect(
+      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toWeightOnlyTraffic(4_000), original),
+    ).toMatchObject({
       kind: 'pending',
     });
   });
 
-  test('counts by its pods from the new image on', () => {
-    expect(replicasRouter.current(released, BY_PODS, original)).toEqual({
+  test("derives the weight from the canary Deployment's pods once it has the new image", () => {
+    expect(replicasRouter.current(newVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(4_000),
     });
-    expect(replicasRouter.planRollback(released, BY_PODS, guard, original)).toHaveLength(1);
+    expect(replicasRouter.planRollback(newVersionCache, REPLICA_SPLIT_TARGET, guard, original)).toHaveLength(1);
   });
 
-  test('was found with the new image and no pods: then every pod counts', () => {
-    const idle = targetIn([STABLE, pairWith('app:2', { replicas: 0 }), SERVICE_OF_BOTH], {
+  test('counts all canary pods if the Deployment had the new image and no pods at the start', () => {
+    const idle = targetIn([STABLE, buildPairDeployment('app:2', { replicas: 0 }), SHARED_SERVICE], {
       canaryDeployment: 'checkout-b',
       unit: 'pods',
     });
 
-    expect(replicasRouter.current(seeFor(idle, [STABLE, NEW, SERVICE_OF_BOTH]), idle, original)).toEqual({
+    expect(replicasRouter.current(seeFor(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(4_000),
     });

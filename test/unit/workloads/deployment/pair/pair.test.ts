@@ -14,28 +14,30 @@ import {
   targetIn,
 } from '../world.ts';
 
-const labels = (track: string) => ({ app: 'checkout', track });
-const STABLE = deployment({ labels: labels('primary') });
-const PAIR = deployment({ name: 'checkout-b', labels: labels('canary'), replicas: 1 });
-const BOTH = service('checkout', { app: 'checkout' });
-const PRIMARY = service('checkout', labels('primary'));
+const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
+const STABLE = deployment({ labels: buildTrackLabels('primary') });
+const PAIR = deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 1 });
+const SHARED_SERVICE = service('checkout', { app: 'checkout' });
+const STABLE_SERVICE = service('checkout', buildTrackLabels('primary'));
 
-const found = (objects: readonly KubeObject[], changes: Changes = {}) =>
+const listPairFindings = (objects: readonly KubeObject[], changes: Changes = {}) =>
   resolveIn(objects, { canaryDeployment: 'checkout-b', ...changes }).findings;
-const pods = { unit: 'pods' } as const;
+const replicaSplit = { unit: 'pods' } as const;
 
-/** The pair with something changed, beside a stable whose Service selects it alone. */
-const findingsOf = (options: Parameters<typeof deployment>[0], others: readonly KubeObject[] = []) =>
-  found([
+/**
+ * Returns the findings for a canary Deployment with these options, next to a stable whose Service selects only stable.
+ */
+const checkPairWithOptions = (options: Parameters<typeof deployment>[0], others: readonly KubeObject[] = []) =>
+  listPairFindings([
     STABLE,
-    deployment({ name: 'checkout-b', labels: labels('canary'), replicas: 1, ...options }),
-    PRIMARY,
+    deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 1, ...options }),
+    STABLE_SERVICE,
     ...others,
   ]);
 
-describe('a pair', () => {
-  test('is adopted as it was found, and told from stable by its own labels', () => {
-    const { target, findings } = resolveIn([STABLE, PAIR, PRIMARY], { canaryDeployment: 'checkout-b' });
+describe("the user's own canary Deployment", () => {
+  test("records the canary Deployment's replicas and image, and separates it by its own labels", () => {
+    const { target, findings } = resolveIn([STABLE, PAIR, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
 
     expect(findings).toEqual([]);
     expect(target).toMatchObject({
@@ -50,30 +52,37 @@ describe('a pair', () => {
     });
   });
 
-  test('needs no Service of ours where one Service selects both and pods are the weight', () => {
-    const { target, findings } = resolveIn([STABLE, PAIR, BOTH], { canaryDeployment: 'checkout-b', ...pods });
+  test('needs no canary Service for a replica split whose Service selects both Deployments', () => {
+    const { target, findings } = resolveIn([STABLE, PAIR, SHARED_SERVICE], {
+      canaryDeployment: 'checkout-b',
+      ...replicaSplit,
+    });
 
     expect(findings).toEqual([]);
     expect(target).toMatchObject({ service: 'checkout', canaryService: null, pair: { replicas: 1 } });
   });
 
-  test('of which the user has a Service of the usual name leaves that alone and says that it leads to the new version', () => {
-    const own = service('checkout-canary', labels('canary'));
-    const { target, findings } = resolveIn([STABLE, PAIR, PRIMARY, own], { canaryDeployment: 'checkout-b' });
+  test("picks another name and warns if the user already has a Service with the canary Service's name", () => {
+    const userCanaryService = service('checkout-canary', buildTrackLabels('canary'));
+    const { target, findings } = resolveIn([STABLE, PAIR, STABLE_SERVICE, userCanaryService], {
+      canaryDeployment: 'checkout-b',
+    });
 
     expect(target?.canaryService).toBe('checkout-canary-rollout');
     expect(findings).toMatchObject([{ severity: 'warning', where: 'Service shop/checkout-canary' }]);
   });
 
-  test('that looks like the whole namespace is listed by no label at all', () => {
+  test('lists pods without a selector if the two Deployments share no label', () => {
     const other = deployment({ name: 'checkout-b', labels: { role: 'canary' } });
 
-    expect(targetIn([STABLE, other, PRIMARY], { canaryDeployment: 'checkout-b' }).pair?.arms).toBe('');
+    expect(targetIn([STABLE, other, STABLE_SERVICE], { canaryDeployment: 'checkout-b' }).pair?.arms).toBe('');
   });
 
-  test('with other configuration than stable is a warning that names the places and no value', () => {
+  test('warns about fields in which the canary Deployment differs from stable, without their values', () => {
     const env = [{ name: 'TOKEN', value: 'secret' }];
-    const [warning, ...others] = findingsOf({ podSpec: { containers: [{ name: 'app', image: 'app:0', env }] } });
+    const [warning, ...others] = checkPairWithOptions({
+      podSpec: { containers: [{ name: 'app', image: 'app:0', env }] },
+    });
 
     expect(others).toEqual([]);
     expect(warning).toMatchObject({ severity: 'warning' });
@@ -82,7 +91,7 @@ describe('a pair', () => {
     expect(warning?.message).not.toContain('.image');
   });
 
-  test('is released to by the images of the version before, when nothing else is different', () => {
+  test('rolls back through the canary Deployment by image if the previous version differs only in that', () => {
     const replicaSet = object({ apiVersion: 'apps/v1', kind: 'ReplicaSet', plural: 'replicasets' }, 'checkout-1', {
       metadata: {
         ownerReferences: ownedBy(STABLE),
@@ -90,12 +99,12 @@ describe('a pair', () => {
       },
       spec: {
         template: {
-          metadata: { labels: labels('primary') },
+          metadata: { labels: buildTrackLabels('primary') },
           spec: { containers: [{ name: 'app', image: 'app:0', ports: [{ containerPort: 8080 }] }] },
         },
       },
     });
-    const { target } = resolveIn([STABLE, PAIR, PRIMARY, replicaSet], {
+    const { target } = resolveIn([STABLE, PAIR, STABLE_SERVICE, replicaSet], {
       canaryDeployment: 'checkout-b',
       version: { kind: 'previous' },
     });
@@ -104,11 +113,13 @@ describe('a pair', () => {
   });
 });
 
-describe('a pair is refused', () => {
-  test('when it does not exist, with the nearest name', () => {
-    const front = service('checkout-b', labels('canary'));
+describe('an unusable canary Deployment', () => {
+  test('rejects a missing canary Deployment, and suggests a similar name', () => {
+    const sameNameService = service('checkout-b', buildTrackLabels('canary'));
 
-    expect(found([STABLE, PAIR, PRIMARY, front], { canaryDeployment: 'checkout-c' })).toMatchObject([
+    expect(
+      listPairFindings([STABLE, PAIR, STABLE_SERVICE, sameNameService], { canaryDeployment: 'checkout-c' }),
+    ).toMatchObject([
       {
         severity: 'error',
         code: 'deployment-not-found',
@@ -118,8 +129,8 @@ describe('a pair is refused', () => {
     ]);
   });
 
-  test('when it is stable itself', () => {
-    expect(found([STABLE, PRIMARY], { canaryDeployment: 'checkout' })).toMatchObject([
+  test('rejects a canary Deployment that is stable itself', () => {
+    expect(listPairFindings([STABLE, STABLE_SERVICE], { canaryDeployment: 'checkout' })).toMatchObject([
       { severity: 'error', code: 'invalid-config' },
     ]);
   });
@@ -148,40 +159,40 @@ describe('a pair is refused', () => {
       { podSpec: { containers: [{ name: 'apps', image: 'app:1', ports: [{ containerPort: 8080 }] }] } },
       { rule: 'pair-container-missing', advice: naming('apps', 'app') },
     ],
-  ])('when it is %s', (_what, options, expected) => {
-    expect(findingsOf(options).filter(({ severity }) => severity === 'error')).toMatchObject([expected]);
+  ])('rejects a canary Deployment that is %s', (_description, options, expected) => {
+    expect(checkPairWithOptions(options).filter(({ severity }) => severity === 'error')).toMatchObject([expected]);
   });
 
-  test('but for marks that its own rollout left on it', () => {
-    expect(findingsOf({ metadata: { labels: { [guard.holder.key]: 'old' } } })).toEqual([]);
+  test("accepts a canary Deployment that still has this Deployment's own fencing token", () => {
+    expect(checkPairWithOptions({ metadata: { labels: { [guard.holder.key]: 'old' } } })).toEqual([]);
   });
 
-  test('when its pods are not ready it is a warning: it is given back as it was', () => {
-    expect(findingsOf({ status: { readyReplicas: 0, availableReplicas: 0 } })).toMatchObject([
+  test("only warns if the canary Deployment's pods are not ready", () => {
+    expect(checkPairWithOptions({ status: { readyReplicas: 0, availableReplicas: 0 } })).toMatchObject([
       { severity: 'warning', rule: 'pair-pods-not-ready', message: naming(0, 1) },
     ]);
   });
 
-  test('when an autoscaler scales it', () => {
+  test('rejects a canary Deployment that an HPA scales', () => {
     const hpa = object(HORIZONTAL_POD_AUTOSCALER, 'b', {
       spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-b' }, maxReplicas: 3 },
     });
 
-    expect(findingsOf({}, [hpa])).toMatchObject([{ severity: 'error', code: 'autoscaler' }]);
+    expect(checkPairWithOptions({}, [hpa])).toMatchObject([{ severity: 'error', code: 'autoscaler' }]);
   });
 
-  test('when its pods have no label of their own', () => {
-    const like = deployment({ name: 'checkout-b', labels: labels('primary') });
+  test("rejects a canary Deployment whose pods have the same labels as stable's", () => {
+    const sameLabelsPair = deployment({ name: 'checkout-b', labels: buildTrackLabels('primary') });
 
-    expect(found([STABLE, like, PRIMARY], pods)).toMatchObject([
+    expect(listPairFindings([STABLE, sameLabelsPair, STABLE_SERVICE], replicaSplit)).toMatchObject([
       { code: 'unsafe-labels', advice: expect.stringContaining('patch deployment checkout-b') },
     ]);
   });
 
-  test('when requests are split and a Service sends some to both, even while the pair has no pods', () => {
-    const idle = deployment({ name: 'checkout-b', labels: labels('canary'), replicas: 0 });
+  test('rejects a request split whose Service selects both Deployments, even at 0 canary replicas', () => {
+    const idle = deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 0 });
 
-    expect(found([STABLE, idle, BOTH])).toMatchObject([
+    expect(listPairFindings([STABLE, idle, SHARED_SERVICE])).toMatchObject([
       {
         severity: 'error',
         code: 'ambiguous-service',
@@ -191,37 +202,37 @@ describe('a pair is refused', () => {
     ]);
   });
 
-  test('when a Service beside that of the route selects both, unless it is allowed', () => {
-    const beside = service('everything', { app: 'checkout' });
+  test('rejects an additional Service that selects both Deployments, and offers an `allow`', () => {
+    const extraService = service('everything', { app: 'checkout' });
 
-    expect(found([STABLE, PAIR, PRIMARY, beside], { service: 'checkout' })).toMatchObject([
+    expect(listPairFindings([STABLE, PAIR, STABLE_SERVICE, extraService], { service: 'checkout' })).toMatchObject([
       { code: 'ambiguous-service', where: 'Service shop/everything', allow: 'Service/everything' },
     ]);
-    expect(found([STABLE, PAIR, BOTH])[0]).not.toHaveProperty('allow');
+    expect(listPairFindings([STABLE, PAIR, SHARED_SERVICE])[0]).not.toHaveProperty('allow');
   });
 
-  test('when pods are the weight and the Service does not select its pods', () => {
-    expect(found([STABLE, PAIR, PRIMARY], pods)).toMatchObject([
+  test("rejects a replica split whose Service does not select the canary Deployment's pods", () => {
+    expect(listPairFindings([STABLE, PAIR, STABLE_SERVICE], replicaSplit)).toMatchObject([
       { severity: 'error', code: 'ambiguous-service', where: 'Service shop/checkout' },
     ]);
   });
 
-  test('when pods are the weight and it serves the new version already', () => {
-    const early = deployment({
+  test('rejects a replica split whose canary Deployment already serves the new version', () => {
+    const alreadyUpdated = deployment({
       name: 'checkout-b',
-      labels: labels('canary'),
+      labels: buildTrackLabels('canary'),
       podSpec: { containers: [{ name: 'app', image: 'app:2', ports: [{ containerPort: 8080 }] }] },
     });
 
-    expect(found([STABLE, early, BOTH], pods)).toMatchObject([
+    expect(listPairFindings([STABLE, alreadyUpdated, SHARED_SERVICE], replicaSplit)).toMatchObject([
       { severity: 'error', code: 'canary-not-ready', advice: expect.stringContaining('--replicas=0') },
     ]);
   });
 
-  test("when the canary Service would lead to a pod that is not the pair's", () => {
-    const stranger = pod(null, 'x', { name: 'debug', labels: labels('canary') });
+  test('rejects a canary Service that would select an unrelated pod', () => {
+    const unrelatedPod = pod(null, 'x', { name: 'debug', labels: buildTrackLabels('canary') });
 
-    expect(findingsOf({}, [stranger])).toMatchObject([
+    expect(checkPairWithOptions({}, [unrelatedPod])).toMatchObject([
       { severity: 'error', rule: 'canary-selector-overlap', message: naming('pod debug') },
     ]);
   });

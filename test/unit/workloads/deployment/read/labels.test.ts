@@ -8,11 +8,11 @@ import {
 import type { LabelSelector } from '../../../../../src/workloads/deployment/read/shape.ts';
 import type { Strings } from '../world.ts';
 
-const labels = (matchLabels: Strings): LabelSelector => ({ matchLabels, matchExpressions: [] });
-const avoid = (...selectors: readonly LabelSelector[]) =>
+const buildSelector = (matchLabels: Strings): LabelSelector => ({ matchLabels, matchExpressions: [] });
+const nameSelectors = (...selectors: readonly LabelSelector[]) =>
   selectors.map((selector, index) => ({ what: `selector ${index}`, selector }));
 
-describe('the smallest relabelling', () => {
+describe('findMinimalLabelChanges', () => {
   const cases: readonly {
     readonly name: string;
     readonly labels: Strings;
@@ -24,47 +24,47 @@ describe('the smallest relabelling', () => {
     {
       name: 'changes the one label that all select by',
       labels: { app: 'a', tier: 'web' },
-      avoid: [labels({ app: 'a' }), labels({ app: 'a', tier: 'web' })],
+      avoid: [buildSelector({ app: 'a' }), buildSelector({ app: 'a', tier: 'web' })],
       relabel: { app: 'a-canary' },
     },
     {
       name: 'changes two labels where Service and Deployment share none',
       labels: { app: 'a', tier: 'web' },
-      avoid: [labels({ app: 'a' }), labels({ tier: 'web' })],
+      avoid: [buildSelector({ app: 'a' }), buildSelector({ tier: 'web' })],
       relabel: { app: 'a-canary', tier: 'web-canary' },
     },
     {
       name: 'takes one shared label rather than two of its own',
       labels: { a: '1', b: '2', c: '3' },
-      avoid: [labels({ a: '1', c: '3' }), labels({ b: '2', c: '3' })],
+      avoid: [buildSelector({ a: '1', c: '3' }), buildSelector({ b: '2', c: '3' })],
       relabel: { c: '3-canary' },
     },
     {
       name: 'prefers a label of the Deployment selector among equals',
       labels: { a: '1', z: '2' },
       prefer: ['z'],
-      avoid: [labels({ a: '1', z: '2' })],
+      avoid: [buildSelector({ a: '1', z: '2' })],
       relabel: { z: '2-canary' },
     },
     {
       name: 'leaves app.kubernetes.io/instance alone where another label does',
       labels: { 'app.kubernetes.io/instance': 'i', 'app.kubernetes.io/name': 'n' },
       prefer: ['app.kubernetes.io/instance', 'app.kubernetes.io/name'],
-      avoid: [labels({ 'app.kubernetes.io/instance': 'i', 'app.kubernetes.io/name': 'n' })],
+      avoid: [buildSelector({ 'app.kubernetes.io/instance': 'i', 'app.kubernetes.io/name': 'n' })],
       relabel: { 'app.kubernetes.io/name': 'n-canary' },
     },
     {
       name: 'leaves the labels of a Service that must match',
       labels: { app: 'a', version: '1' },
-      keep: [labels({ app: 'a' })],
-      avoid: [labels({ app: 'a', version: '1' })],
+      keep: [buildSelector({ app: 'a' })],
+      avoid: [buildSelector({ app: 'a', version: '1' })],
       relabel: { version: '1-canary' },
     },
     {
       name: 'finds nothing where the Service that must match selects by everything',
       labels: { app: 'a', version: '1' },
-      keep: [labels({ app: 'a' })],
-      avoid: [labels({ app: 'a' })],
+      keep: [buildSelector({ app: 'a' })],
+      avoid: [buildSelector({ app: 'a' })],
       relabel: null,
     },
     {
@@ -93,43 +93,46 @@ describe('the smallest relabelling', () => {
     {
       name: 'does not walk into another selector',
       labels: { app: 'a', tier: 'web' },
-      avoid: [labels({ app: 'a', tier: 'web' }), labels({ app: 'a-canary' })],
+      avoid: [buildSelector({ app: 'a', tier: 'web' }), buildSelector({ app: 'a-canary' })],
       relabel: { tier: 'web-canary' },
     },
     {
       name: 'finds six labels where six disjoint Services ask for it',
       labels: { a: '1', b: '1', c: '1', d: '1', e: '1', f: '1' },
-      avoid: ['a', 'b', 'c', 'd', 'e', 'f'].map((key) => labels({ [key]: '1' })),
+      avoid: ['a', 'b', 'c', 'd', 'e', 'f'].map((key) => buildSelector({ [key]: '1' })),
       relabel: { a: '1-canary', b: '1-canary', c: '1-canary', d: '1-canary', e: '1-canary', f: '1-canary' },
     },
   ];
-  test.each(cases)('$name', ({ labels: pods, prefer = [], keep = [], avoid: selectors, relabel }) => {
-    const found = findMinimalLabelChanges({ labels: pods, prefer, keep, avoid: avoid(...selectors) });
+  test.each(cases)(
+    'relabelling the canary $name',
+    ({ labels: pods, prefer = [], keep = [], avoid: selectors, relabel }) => {
+      const result = findMinimalLabelChanges({ labels: pods, prefer, keep, avoid: nameSelectors(...selectors) });
 
-    expect(found.kind === 'found' ? found.relabel : null).toEqual(relabel);
-  });
+      expect(result.kind === 'found' ? result.relabel : null).toEqual(relabel);
+    },
+  );
 
-  test('names the selector that nothing gets around', () => {
-    const found = findMinimalLabelChanges({
+  test('names the selector that no label change can escape', () => {
+    const result = findMinimalLabelChanges({
       labels: { app: 'a', b: '1' },
       prefer: [],
-      keep: [labels({ b: '1' })],
-      avoid: avoid(labels({ app: 'a' }), labels({ b: '1' })),
+      keep: [buildSelector({ b: '1' })],
+      avoid: nameSelectors(buildSelector({ app: 'a' }), buildSelector({ b: '1' })),
     });
 
-    expect(found).toEqual({ kind: 'impossible', what: 'selector 1' });
+    expect(result).toEqual({ kind: 'impossible', what: 'selector 1' });
   });
 });
 
-describe('names', () => {
-  test('end in -canary while they fit', () => {
+describe('canary names', () => {
+  test('appends `-canary` to names and label values that are short enough', () => {
     expect(buildCanaryDeploymentName('checkout')).toBe('checkout-canary');
     expect(buildCanaryServiceName('checkout')).toBe('checkout-canary');
     expect(buildCanaryLabelValue('checkout')).toBe('checkout-canary');
     expect(buildCanaryLabelValue('')).toBe('canary');
   });
 
-  test('are cut and told apart by a hash when they do not', () => {
+  test('truncates long canary names, and keeps them unique with a hash', () => {
     const long = 'a'.repeat(60);
 
     expect(buildCanaryDeploymentName(long)).toMatch(/^a{35}-[0-9a-f]{10}$/);
@@ -137,7 +140,7 @@ describe('names', () => {
     expect(buildCanaryLabelValue(`${long}b`)).not.toBe(buildCanaryLabelValue(`${long}c`));
   });
 
-  test('of a canary Deployment leave room for the whole pod name', () => {
+  test("keeps the canary Deployment's name short enough that pod names are not truncated", () => {
     const replicaSet = `${buildCanaryDeploymentName('x'.repeat(200))}-${'1'.repeat(10)}-`;
 
     expect(replicaSet.length).toBeLessThanOrEqual(58);

@@ -15,15 +15,18 @@ test.each([
   ['1Gi', 2 ** 30],
   ['1M', 1e6],
   ['250u', 0.00025],
-])('the quantity %s is %s', (text, amount) => {
+])('parses the quantity %s as %s', (text, amount) => {
   expect(parseResourceQuantity(text)).toBeCloseTo(amount, 9);
 });
 
-test.each(['', 'many', '1 Gi', '1gi', '--1', Number.NaN, null, {}, 'Infinity'])('%s is no quantity', (text) => {
-  expect(parseResourceQuantity(text)).toBeNull();
-});
+test.each(['', 'many', '1 Gi', '1gi', '--1', Number.NaN, null, {}, 'Infinity'])(
+  'rejects %s as a resource quantity',
+  (text) => {
+    expect(parseResourceQuantity(text)).toBeNull();
+  },
+);
 
-test('amounts are told as people write them', () => {
+test('formats resource amounts with readable units', () => {
   const amounts = [
     ['cpu', 0.1 + 0.2],
     ['memory', 2 ** 31],
@@ -45,45 +48,61 @@ test('amounts are told as people write them', () => {
   ]);
 });
 
-describe('what a pod asks for', () => {
-  const cpu = (request: number, rest: Record<string, unknown> = {}) => ({
+describe('computePodResources', () => {
+  const buildCpuContainer = (request: number, rest: Record<string, unknown> = {}) => ({
     resources: { requests: { cpu: request } },
     ...rest,
   });
-  const sidecar = (request: number) => cpu(request, { restartPolicy: 'Always' });
-  const resourcesOf = (podSpec: object) => computePodResources(podSpec);
-  const asked = (podSpec: Record<string, unknown>) => resourcesOf(podSpec).requests.get('cpu');
+  const buildSidecar = (request: number) => buildCpuContainer(request, { restartPolicy: 'Always' });
+  const computeResources = (podSpec: object) => computePodResources(podSpec);
+  const getCpuRequest = (podSpec: Record<string, unknown>) => computeResources(podSpec).requests.get('cpu');
 
-  test('is the sum of its containers, or its largest init container', () => {
-    expect(asked({ containers: [cpu(1), cpu(2)], initContainers: [cpu(2), cpu(1)] })).toBe(3);
-    expect(asked({ containers: [cpu(1)], initContainers: [cpu(5), cpu(4)] })).toBe(5);
+  test("takes the sum of the containers' requests, or the largest init container's if that is more", () => {
+    expect(
+      getCpuRequest({
+        containers: [buildCpuContainer(1), buildCpuContainer(2)],
+        initContainers: [buildCpuContainer(2), buildCpuContainer(1)],
+      }),
+    ).toBe(3);
+    expect(
+      getCpuRequest({
+        containers: [buildCpuContainer(1)],
+        initContainers: [buildCpuContainer(5), buildCpuContainer(4)],
+      }),
+    ).toBe(5);
   });
 
-  test('has sidecars beside the containers, and beside the init containers after them', () => {
-    expect(asked({ containers: [cpu(1)], initContainers: [sidecar(2), cpu(0.5)] })).toBe(3);
-    expect(asked({ containers: [cpu(1)], initContainers: [sidecar(2), cpu(4)] })).toBe(6);
-    expect(asked({ containers: [cpu(1)], initContainers: [cpu(4), sidecar(2)] })).toBe(4);
+  test("adds a sidecar's request to the containers, and to the init containers that start after it", () => {
+    expect(
+      getCpuRequest({ containers: [buildCpuContainer(1)], initContainers: [buildSidecar(2), buildCpuContainer(0.5)] }),
+    ).toBe(3);
+    expect(
+      getCpuRequest({ containers: [buildCpuContainer(1)], initContainers: [buildSidecar(2), buildCpuContainer(4)] }),
+    ).toBe(6);
+    expect(
+      getCpuRequest({ containers: [buildCpuContainer(1)], initContainers: [buildCpuContainer(4), buildSidecar(2)] }),
+    ).toBe(4);
   });
 
-  test('has the overhead of its runtime on top', () => {
-    expect(asked({ containers: [cpu(1)], overhead: { cpu: '250m' } })).toBe(1.25);
-    expect(resourcesOf({ containers: [cpu(1)], overhead: { cpu: '250m' } }).limits.size).toBe(0);
+  test('adds the pod overhead to requests, but sets no limit for it', () => {
+    expect(getCpuRequest({ containers: [buildCpuContainer(1)], overhead: { cpu: '250m' } })).toBe(1.25);
+    expect(computeResources({ containers: [buildCpuContainer(1)], overhead: { cpu: '250m' } }).limits.size).toBe(0);
   });
 
-  test('is the limit where there is no request, and what the pod as a whole asks for where it does', () => {
+  test('falls back to the limit for a missing request, and prefers pod-level requests', () => {
     const limited = { resources: { limits: { cpu: '2', memory: '1Gi' }, requests: { cpu: '1' } } };
 
-    expect(resourcesOf({ containers: [limited] }).requests).toEqual(
+    expect(computeResources({ containers: [limited] }).requests).toEqual(
       new Map([
         ['cpu', 1],
         ['memory', 2 ** 30],
       ]),
     );
-    expect(asked({ containers: [cpu(1)], resources: { requests: { cpu: '4' } } })).toBe(4);
+    expect(getCpuRequest({ containers: [buildCpuContainer(1)], resources: { requests: { cpu: '4' } } })).toBe(4);
   });
 
-  test('is nothing where nothing is said, whatever the shape', () => {
-    expect(resourcesOf({ containers: 'no', initContainers: [null], overhead: 7 })).toEqual({
+  test('returns no requests or limits for a malformed pod spec', () => {
+    expect(computeResources({ containers: 'no', initContainers: [null], overhead: 7 })).toEqual({
       requests: new Map(),
       limits: new Map(),
     });

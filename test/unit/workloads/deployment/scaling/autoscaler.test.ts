@@ -12,10 +12,10 @@ import { created, deployment, guard, naming, object, seeFor, service, targetIn }
 
 const STABLE = deployment();
 const SERVICE = service('checkout', { app: 'checkout' });
-const MARKS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-const PAUSED = 'autoscaling.keda.sh/paused';
+const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
 
-const hpa = (spec: Record<string, unknown> = {}, annotations: Record<string, string> = MARKS) =>
+const buildHpa = (spec: Record<string, unknown> = {}, annotations: Record<string, string> = FENCING_TOKENS) =>
   object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
     metadata: { annotations },
     spec: {
@@ -26,36 +26,36 @@ const hpa = (spec: Record<string, unknown> = {}, annotations: Record<string, str
     },
   });
 
-const scaled = (annotations?: Record<string, string>) =>
+const buildScaledObject = (annotations?: Record<string, string>) =>
   object(SCALED_OBJECT, 'k', {
     metadata: annotations === undefined ? {} : { annotations },
     spec: { scaleTargetRef: { name: 'checkout' } },
   });
 
-const TARGET = targetIn([STABLE, SERVICE, hpa()]);
-const KEDA = targetIn([STABLE, SERVICE, scaled()]);
+const TARGET = targetIn([STABLE, SERVICE, buildHpa()]);
+const KEDA_TARGET = targetIn([STABLE, SERVICE, buildScaledObject()]);
 
 type Stage = 'hold-autoscaler' | 'release-autoscaler';
 
-const planned = (target: Target, stage: Stage, objects: readonly KubeObject[]) =>
+const planAutoscalerStage = (target: Target, stage: Stage, objects: readonly KubeObject[]) =>
   deploymentWorkload.plan(seeFor(target, [STABLE, SERVICE, ...objects]), target, { kind: stage }, guard);
 
-const requests = (target: Target, stage: Stage, objects: readonly KubeObject[]): readonly WriteRequest[] => {
-  const result = planned(target, stage, objects);
+const planRequestsOrThrow = (target: Target, stage: Stage, objects: readonly KubeObject[]): readonly WriteRequest[] => {
+  const result = planAutoscalerStage(target, stage, objects);
   if (!result.ok) throw new Error(result.problem);
   return result.value;
 };
 
-/** The object as the API server would have it after the patches; a `test` that fails throws. */
-const applied = <Value>(value: Value, patches: readonly WriteRequest[]): Value =>
+/** Applies the patches as the API server would. Throws if a `test` operation fails. */
+const applyPatches = <Value>(value: Value, patches: readonly WriteRequest[]): Value =>
   patches.reduce((document, { body }) => {
     const operations = body as unknown as jsonpatch.Operation[];
     return jsonpatch.applyPatch(structuredClone(document), operations, true).newDocument;
   }, value);
 
-describe('holding', () => {
-  test('raises the minimum, testing uid, mark and what it was', () => {
-    const [request, ...others] = requests(TARGET, 'hold-autoscaler', [hpa()]);
+describe("pinning stable's autoscaler", () => {
+  test("raises the HPA's minReplicas, guarded by its uid, fencing token and old value", () => {
+    const [request, ...others] = planRequestsOrThrow(TARGET, 'hold-autoscaler', [buildHpa()]);
 
     expect(others).toEqual([]);
     expect(request?.body).toEqual([
@@ -73,33 +73,33 @@ describe('holding', () => {
   test.each([
     ['held already', 3],
     ['raised by somebody', 7],
-  ])('sends nothing when it is %s', (_, minReplicas) => {
-    expect(requests(TARGET, 'hold-autoscaler', [hpa({ minReplicas })])).toEqual([]);
+  ])('does not patch an HPA whose minReplicas is %s', (_, minReplicas) => {
+    expect(planRequestsOrThrow(TARGET, 'hold-autoscaler', [buildHpa({ minReplicas })])).toEqual([]);
   });
 
-  test('goes no further when somebody changed it to less than is needed', () => {
-    expect(planned(TARGET, 'hold-autoscaler', [hpa({ minReplicas: 1 })])).toMatchObject({
+  test("fails if someone lowered the HPA's minReplicas since the plan", () => {
+    expect(planAutoscalerStage(TARGET, 'hold-autoscaler', [buildHpa({ minReplicas: 1 })])).toMatchObject({
       ok: false,
       problem: naming('minReplicas', 'HorizontalPodAutoscaler shop/scaler', 2, 1),
     });
   });
 
-  test('needs nothing of an autoscaler that is gone', () => {
-    expect(requests(TARGET, 'hold-autoscaler', [])).toEqual([]);
+  test('plans no patch for an autoscaler that was deleted', () => {
+    expect(planRequestsOrThrow(TARGET, 'hold-autoscaler', [])).toEqual([]);
   });
 
-  test('sets both bounds at once where pods are the weight', () => {
-    const apart = [deployment({ labels: { app: 'checkout', component: 'server' } }), SERVICE];
-    const target = targetIn([...apart, hpa()], { unit: 'pods' });
+  test('pins and restores both HPA bounds for a replica split', () => {
+    const separableObjects = [deployment({ labels: { app: 'checkout', component: 'server' } }), SERVICE];
+    const target = targetIn([...separableObjects, buildHpa()], { unit: 'pods' });
 
-    const after = applied(hpa(), requests(target, 'hold-autoscaler', [hpa()]));
+    const after = applyPatches(buildHpa(), planRequestsOrThrow(target, 'hold-autoscaler', [buildHpa()]));
 
     expect(after['spec']).toMatchObject({ minReplicas: 3, maxReplicas: 3 });
-    expect(applied(after, requests(target, 'release-autoscaler', [after]))).toEqual(hpa());
+    expect(applyPatches(after, planRequestsOrThrow(target, 'release-autoscaler', [after]))).toEqual(buildHpa());
   });
 
-  test('pauses a ScaledObject that has no annotations yet, and only in the version that was read', () => {
-    const [request] = requests(KEDA, 'hold-autoscaler', [scaled()]);
+  test('pauses a ScaledObject without annotations, guarded by its resourceVersion', () => {
+    const [request] = planRequestsOrThrow(KEDA_TARGET, 'hold-autoscaler', [buildScaledObject()]);
 
     expect(request?.body).toContainEqual({ op: 'test', path: '/metadata/resourceVersion', value: '7' });
     expect(request?.body).toContainEqual({ op: 'add', path: '/metadata/annotations', value: {} });
@@ -110,111 +110,121 @@ describe('holding', () => {
     });
   });
 
-  test('keeps the other annotations of a ScaledObject', () => {
-    const before = scaled({ ...MARKS, other: 'kept' });
+  test("keeps a ScaledObject's other annotations when it is paused and resumed", () => {
+    const before = buildScaledObject({ ...FENCING_TOKENS, other: 'kept' });
 
-    const after = applied(before, requests(KEDA, 'hold-autoscaler', [before]));
+    const after = applyPatches(before, planRequestsOrThrow(KEDA_TARGET, 'hold-autoscaler', [before]));
 
-    expect(after.metadata.annotations).toEqual({ ...MARKS, other: 'kept', [PAUSED]: 'true' });
-    expect(applied(after, requests(KEDA, 'release-autoscaler', [after]))).toEqual(before);
+    expect(after.metadata.annotations).toEqual({ ...FENCING_TOKENS, other: 'kept', [KEDA_PAUSED_ANNOTATION]: 'true' });
+    expect(applyPatches(after, planRequestsOrThrow(KEDA_TARGET, 'release-autoscaler', [after]))).toEqual(before);
   });
 });
 
-describe('releasing', () => {
-  const notes = (objects: readonly KubeObject[]) =>
+describe("restoring stable's autoscaler", () => {
+  const getReleaseNotes = (objects: readonly KubeObject[]) =>
     deploymentWorkload.notes?.(seeFor(TARGET, [STABLE, SERVICE, ...objects]), TARGET, { kind: 'release-autoscaler' });
 
-  test('puts the old minimum back, testing that it is still ours', () => {
-    const before = hpa({ minReplicas: 3 });
-    const patches = requests(TARGET, 'release-autoscaler', [before]);
+  test("restores the HPA's minReplicas, guarded by the pinned value", () => {
+    const before = buildHpa({ minReplicas: 3 });
+    const patches = planRequestsOrThrow(TARGET, 'release-autoscaler', [before]);
 
     expect(patches[0]?.body).toContainEqual({ op: 'test', path: '/spec/minReplicas', value: 3 });
-    expect(applied(before, patches)).toEqual(hpa());
-    expect(notes([before])).toEqual([]);
+    expect(applyPatches(before, patches)).toEqual(buildHpa());
+    expect(getReleaseNotes([before])).toEqual([]);
   });
 
-  test('leaves what somebody changed meanwhile, and says so', () => {
-    const changed = hpa({ minReplicas: 6 });
+  test('keeps a minReplicas that someone changed during the rollout, and notes that', () => {
+    const changed = buildHpa({ minReplicas: 6 });
 
-    expect(requests(TARGET, 'release-autoscaler', [changed])).toEqual([]);
-    expect(notes([changed])).toEqual([
+    expect(planRequestsOrThrow(TARGET, 'release-autoscaler', [changed])).toEqual([]);
+    expect(getReleaseNotes([changed])).toEqual([
       'minReplicas of HorizontalPodAutoscaler shop/scaler was changed to 6 while the rollout had it pinned at 3. The new value was kept; the original was 2',
     ]);
   });
 
-  test('sends nothing, and says nothing, when it is released or gone', () => {
-    expect(requests(TARGET, 'release-autoscaler', [hpa()])).toEqual([]);
-    expect(requests(TARGET, 'release-autoscaler', [])).toEqual([]);
-    expect(notes([hpa()])).toEqual([]);
-    expect(notes([])).toEqual([]);
+  test('plans and notes nothing if the HPA is already restored or deleted', () => {
+    expect(planRequestsOrThrow(TARGET, 'release-autoscaler', [buildHpa()])).toEqual([]);
+    expect(planRequestsOrThrow(TARGET, 'release-autoscaler', [])).toEqual([]);
+    expect(getReleaseNotes([buildHpa()])).toEqual([]);
+    expect(getReleaseNotes([])).toEqual([]);
   });
 
-  test("writes nothing where this run's mark is gone", () => {
-    expect(planned(TARGET, 'release-autoscaler', [hpa({ minReplicas: 3 }, { other: 'x' })])).toMatchObject({
+  test("refuses to restore an HPA that lacks this run's fencing token", () => {
+    expect(
+      planAutoscalerStage(TARGET, 'release-autoscaler', [buildHpa({ minReplicas: 3 }, { other: 'x' })]),
+    ).toMatchObject({
       ok: false,
       problem: expect.stringContaining('is not locked by this run'),
     });
   });
 
-  test('removes what was not there', () => {
-    const target = targetIn([STABLE, SERVICE, hpa({ minReplicas: undefined })]);
-    const before = hpa({ minReplicas: 3 });
+  test('removes minReplicas if the HPA originally had none', () => {
+    const target = targetIn([STABLE, SERVICE, buildHpa({ minReplicas: undefined })]);
+    const before = buildHpa({ minReplicas: 3 });
 
-    expect(applied(before, requests(target, 'release-autoscaler', [before]))['spec']).not.toHaveProperty('minReplicas');
+    expect(
+      applyPatches(before, planRequestsOrThrow(target, 'release-autoscaler', [before]))['spec'],
+    ).not.toHaveProperty('minReplicas');
   });
 });
 
-describe('progress', () => {
-  const of = (stage: Stage, minReplicas: number) =>
-    deploymentWorkload.progress(seeFor(TARGET, [STABLE, SERVICE, hpa({ minReplicas })]), TARGET, { kind: stage }).kind;
+describe('progress of the autoscaler stages', () => {
+  const getProgressKind = (stage: Stage, minReplicas: number) =>
+    deploymentWorkload.progress(seeFor(TARGET, [STABLE, SERVICE, buildHpa({ minReplicas })]), TARGET, { kind: stage })
+      .kind;
 
-  test('tells whether it is held, and whether it is released', () => {
-    expect([of('hold-autoscaler', 2), of('hold-autoscaler', 3), of('hold-autoscaler', 4)]).toEqual([
+  test('reports whether the HPA is pinned, and whether it is restored', () => {
+    expect([
+      getProgressKind('hold-autoscaler', 2),
+      getProgressKind('hold-autoscaler', 3),
+      getProgressKind('hold-autoscaler', 4),
+    ]).toEqual(['pending', 'done', 'done']);
+    expect([getProgressKind('release-autoscaler', 3), getProgressKind('release-autoscaler', 2)]).toEqual([
       'pending',
       'done',
-      'done',
     ]);
-    expect([of('release-autoscaler', 3), of('release-autoscaler', 2)]).toEqual(['pending', 'done']);
   });
 });
 
 describe("the canary's own autoscaler", () => {
-  const copy = (spec: Record<string, unknown>, annotations: Record<string, string> = MARKS) =>
+  const buildCanaryHpa = (spec: Record<string, unknown>, annotations: Record<string, string> = FENCING_TOKENS) =>
     object(HORIZONTAL_POD_AUTOSCALER, 'checkout-canary', {
       metadata: { annotations },
       spec: { minReplicas: 1, maxReplicas: 10, ...spec },
     });
-  const canary = (replicas: number) => created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
-  const scaling = (replicas: number, objects: readonly KubeObject[]) => {
-    const cache = seeFor(TARGET, [STABLE, SERVICE, hpa(), ...objects]);
+  const buildCanary = (replicas: number) => created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
+  const listScalingWrites = (replicas: number, objects: readonly KubeObject[]) => {
+    const cache = seeFor(TARGET, [STABLE, SERVICE, buildHpa(), ...objects]);
     const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas }, guard);
     if (!result.ok) throw new Error(result.problem);
     return result.value.map(({ verb, ref }) => `${verb} ${ref.kind}`);
   };
 
-  test('has its minimum raised before the canary is made or grows', () => {
-    expect(scaling(2, [copy({})])).toEqual(['patch HorizontalPodAutoscaler', 'create Deployment']);
-    expect(scaling(3, [copy({ minReplicas: 2 }), canary(2)])).toEqual([
+  test("raises the canary HPA's minReplicas before the canary is created or scaled up", () => {
+    expect(listScalingWrites(2, [buildCanaryHpa({})])).toEqual(['patch HorizontalPodAutoscaler', 'create Deployment']);
+    expect(listScalingWrites(3, [buildCanaryHpa({ minReplicas: 2 }), buildCanary(2)])).toEqual([
       'patch HorizontalPodAutoscaler',
       'patch Deployment',
     ]);
   });
 
-  test('has it raised also where the canary has grown by itself', () => {
-    expect(scaling(3, [copy({ minReplicas: 2 }), canary(5)])).toEqual(['patch HorizontalPodAutoscaler']);
+  test("raises the canary HPA's minReplicas even if the canary already has enough pods", () => {
+    expect(listScalingWrites(3, [buildCanaryHpa({ minReplicas: 2 }), buildCanary(5)])).toEqual([
+      'patch HorizontalPodAutoscaler',
+    ]);
   });
 
-  test('is left where it is high enough, gone, or not held by this run', () => {
-    expect(scaling(2, [copy({ minReplicas: 2 }), canary(2)])).toEqual([]);
-    expect(scaling(2, [canary(2)])).toEqual([]);
-    expect(scaling(2, [copy({}, {}), canary(2)])).toEqual([]);
+  test('leaves the canary HPA alone if it is high enough, missing, or not held by this run', () => {
+    expect(listScalingWrites(2, [buildCanaryHpa({ minReplicas: 2 }), buildCanary(2)])).toEqual([]);
+    expect(listScalingWrites(2, [buildCanary(2)])).toEqual([]);
+    expect(listScalingWrites(2, [buildCanaryHpa({}, {}), buildCanary(2)])).toEqual([]);
   });
 
-  test('gets room for what is needed', () => {
-    const cache = seeFor(TARGET, [STABLE, SERVICE, hpa(), copy({ maxReplicas: 2 }), canary(1)]);
+  test("raises the canary HPA's maxReplicas if the canary needs more pods", () => {
+    const cache = seeFor(TARGET, [STABLE, SERVICE, buildHpa(), buildCanaryHpa({ maxReplicas: 2 }), buildCanary(1)]);
     const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas: 4 }, guard);
 
-    const after = applied(copy({ maxReplicas: 2 }), result.ok ? result.value.slice(0, 1) : []);
+    const after = applyPatches(buildCanaryHpa({ maxReplicas: 2 }), result.ok ? result.value.slice(0, 1) : []);
 
     expect(after['spec']).toMatchObject({ minReplicas: 4, maxReplicas: 4 });
   });

@@ -8,13 +8,13 @@ import {
 import type { UnroutedTarget } from '../../../../../src/model/plan.ts';
 import { type Changes, deployment, guard, naming, object, ofRule, resolveIn, service } from '../world.ts';
 
-const HEALTHY = [deployment(), service('checkout', { app: 'checkout' })];
-const PODS_APART = [
+const HEALTHY_OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
+const SEPARABLE_OBJECTS = [
   deployment({ labels: { app: 'checkout', component: 'server' } }),
   service('checkout', { app: 'checkout' }),
 ];
 
-const hpa = (spec: Record<string, unknown> = {}, metadata: Record<string, unknown> = {}, name = 'scaler') =>
+const buildHpa = (spec: Record<string, unknown> = {}, metadata: Record<string, unknown> = {}, name = 'scaler') =>
   object(HORIZONTAL_POD_AUTOSCALER, name, {
     metadata,
     spec: {
@@ -26,30 +26,32 @@ const hpa = (spec: Record<string, unknown> = {}, metadata: Record<string, unknow
     status: { currentReplicas: 3, desiredReplicas: 3 },
   });
 
-const scaled = (annotations: Record<string, string> = {}, name = 'k') =>
+const buildScaledObject = (annotations: Record<string, string> = {}, name = 'k') =>
   object(SCALED_OBJECT, name, { metadata: { annotations }, spec: { scaleTargetRef: { name: 'checkout' } } });
 
-const targeting = (name: string, rest = {}) => ({
+const buildScaleTargetSpec = (name: string, rest = {}) => ({
   scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name, ...rest },
 });
 
-const resolved = (others: readonly KubeObject[], changes: Changes = {}) =>
-  resolveIn([...(changes.unit === 'pods' ? PODS_APART : HEALTHY), ...others], changes);
+const resolveWithAutoscalers = (others: readonly KubeObject[], changes: Changes = {}) =>
+  resolveIn([...(changes.unit === 'pods' ? SEPARABLE_OBJECTS : HEALTHY_OBJECTS), ...others], changes);
 
-const found = (others: readonly KubeObject[], changes: Changes = {}) => resolved(others, changes).findings;
+const listFindings = (others: readonly KubeObject[], changes: Changes = {}) =>
+  resolveWithAutoscalers(others, changes).findings;
 
-const targetOf = (others: readonly KubeObject[], changes: Changes = {}): UnroutedTarget => {
-  const { target, findings } = resolved(others, changes);
+const expectTargetWithoutFindings = (others: readonly KubeObject[], changes: Changes = {}): UnroutedTarget => {
+  const { target, findings } = resolveWithAutoscalers(others, changes);
   expect(findings).toEqual([]);
   if (target === null) throw new Error('no target');
   return target;
 };
 
-const held = (others: readonly KubeObject[], changes: Changes = {}) => targetOf(others, changes).autoscaler?.fields;
+const getPinnedFields = (others: readonly KubeObject[], changes: Changes = {}) =>
+  expectTargetWithoutFindings(others, changes).autoscaler?.fields;
 
 describe('a HorizontalPodAutoscaler on stable', () => {
-  test('is held at the number of pods that stable has, and its old minimum kept', () => {
-    const { autoscaler } = targetOf([hpa()]);
+  test("pins the HPA's minReplicas at stable's replica count, and records the old value", () => {
+    const { autoscaler } = expectTargetWithoutFindings([buildHpa()]);
 
     expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('HorizontalPodAutoscaler shop/scaler');
     expect(autoscaler?.fields).toEqual([{ path: '/spec/minReplicas', was: 2, held: 3 }]);
@@ -58,55 +60,55 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   test.each([
     ['a minimum of 0', { minReplicas: 0 }, 0],
     ['no minimum', { minReplicas: undefined }, null],
-  ])('with %s is held too', (_, spec, was) => {
-    expect(held([hpa(spec)])).toEqual([{ path: '/spec/minReplicas', was, held: 3 }]);
+  ])('pins an HPA with %s', (_, spec, was) => {
+    expect(getPinnedFields([buildHpa(spec)])).toEqual([{ path: '/spec/minReplicas', was, held: 3 }]);
   });
 
   test.each([
     ['is as high', 3],
     ['is higher', 5],
-  ])('is left alone where its minimum %s', (_, minReplicas) => {
-    expect(targetOf([hpa({ minReplicas })]).autoscaler).toBeNull();
+  ])("does not pin an HPA whose minReplicas, compared with stable's replicas, %s", (_, minReplicas) => {
+    expect(expectTargetWithoutFindings([buildHpa({ minReplicas })]).autoscaler).toBeNull();
   });
 
-  test('counts ready pods where there are more than are wanted', () => {
-    const more = deployment({ status: { readyReplicas: 4 } });
-    const { target } = resolveIn([more, service('checkout', { app: 'checkout' }), hpa()]);
+  test('pins the HPA at the ready pod count if that exceeds the desired replicas', () => {
+    const withExtraPod = deployment({ status: { readyReplicas: 4 } });
+    const { target } = resolveIn([withExtraPod, service('checkout', { app: 'checkout' }), buildHpa()]);
 
     expect(target?.autoscaler?.fields).toMatchObject([{ held: 4 }]);
   });
 
   test.each(['apps/v1', 'apps/v1beta2', 'extensions/v1beta1', undefined])(
-    'is found by kind and name, with apiVersion %s',
+    "finds stable's HPA by kind and name if its scaleTargetRef has apiVersion %s",
     (apiVersion) => {
-      expect(held([hpa(targeting('checkout', { apiVersion }))])).toHaveLength(1);
+      expect(getPinnedFields([buildHpa(buildScaleTargetSpec('checkout', { apiVersion }))])).toHaveLength(1);
     },
   );
 
   test.each([
-    ['another Deployment', targeting('cart')],
-    ['a StatefulSet', targeting('checkout', { kind: 'StatefulSet' })],
-    ["somebody's own kind of Deployment", targeting('checkout', { apiVersion: 'example.com/v1' })],
-  ])('that scales %s is none of ours', (_, spec) => {
-    expect(targetOf([hpa(spec)])).toMatchObject({ autoscaler: null, companions: [] });
+    ['another Deployment', buildScaleTargetSpec('cart')],
+    ['a StatefulSet', buildScaleTargetSpec('checkout', { kind: 'StatefulSet' })],
+    ["somebody's own kind of Deployment", buildScaleTargetSpec('checkout', { apiVersion: 'example.com/v1' })],
+  ])('ignores an HPA that scales %s', (_, spec) => {
+    expect(expectTargetWithoutFindings([buildHpa(spec)])).toMatchObject({ autoscaler: null, companions: [] });
   });
 
-  test('that allows fewer pods than stable has is refused', () => {
-    expect(found([hpa({ maxReplicas: 2 })])).toMatchObject([
+  test("rejects an HPA whose maxReplicas is below stable's replica count", () => {
+    expect(listFindings([buildHpa({ maxReplicas: 2 })])).toMatchObject([
       { where: 'HorizontalPodAutoscaler shop/scaler', ...ofRule('hpa-scaling-down', 3, 2) },
     ]);
   });
 
-  test('that another controller owns is refused, and may be allowed', () => {
+  test('rejects an HPA that another controller owns, and offers an `allow`', () => {
     const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Scaler', name: 's', uid: 's', controller: true }];
 
-    expect(found([hpa({}, { ownerReferences })])).toMatchObject([
+    expect(listFindings([buildHpa({}, { ownerReferences })])).toMatchObject([
       { allow: 'HorizontalPodAutoscaler/scaler', ...ofRule('hpa-owned', 'Scaler s') },
     ]);
   });
 
-  test('is refused beside another one, with the names of both', () => {
-    const findings = found([hpa(), hpa({}, {}, 'second'), scaled()]);
+  test('rejects several autoscalers on stable, and names them all', () => {
+    const findings = listFindings([buildHpa(), buildHpa({}, {}, 'second'), buildScaledObject()]);
 
     expect(findings).toMatchObject([{ severity: 'error', code: 'autoscaler' }]);
     expect(findings[0]?.message).toContain(
@@ -115,9 +117,9 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   });
 });
 
-describe('with pods as the weight', () => {
-  test('both bounds are held, and the canary gets no copy', () => {
-    const { autoscaler, companions } = targetOf([hpa()], { unit: 'pods' });
+describe('an HPA with a replica split', () => {
+  test('pins both HPA bounds for a replica split, and gives the canary no HPA', () => {
+    const { autoscaler, companions } = expectTargetWithoutFindings([buildHpa()], { unit: 'pods' });
 
     expect(autoscaler?.fields).toEqual([
       { path: '/spec/minReplicas', was: 2, held: 3 },
@@ -126,31 +128,31 @@ describe('with pods as the weight', () => {
     expect(companions).toEqual([]);
   });
 
-  test('one that counts the canary’s pods too has to be held: nothing allows its owner to put the bounds back', () => {
+  test("offers no `allow` for a controller-owned HPA that would count the canary's pods too", () => {
     const owner = { apiVersion: 'example.com/v1', kind: 'Scaler', name: 's', uid: 's', controller: true };
-    const owned = hpa({}, { ownerReferences: [owner] });
+    const owned = buildHpa({}, { ownerReferences: [owner] });
 
-    expect(found([owned], { unit: 'pods' })).toMatchObject([{ allow: 'HorizontalPodAutoscaler/scaler' }]);
-    const [finding] = resolveIn([...HEALTHY, owned], { unit: 'pods' }).findings;
+    expect(listFindings([owned], { unit: 'pods' })).toMatchObject([{ allow: 'HorizontalPodAutoscaler/scaler' }]);
+    const [finding] = resolveIn([...HEALTHY_OBJECTS, owned], { unit: 'pods' }).findings;
     expect(finding).toMatchObject({ severity: 'error', code: 'autoscaler' });
     expect(finding).not.toHaveProperty('allow');
   });
 
-  test('one that is about to scale stable up is refused', () => {
-    expect(found([hpa({ minReplicas: 5 })], { unit: 'pods' })).toMatchObject([
+  test('rejects a replica split if the HPA is about to scale stable up', () => {
+    expect(listFindings([buildHpa({ minReplicas: 5 })], { unit: 'pods' })).toMatchObject([
       { rule: 'hpa-scaling-up', message: naming(3, 5) },
     ]);
   });
 });
 
-test('a canary of the user’s own gets no copy: the rollout sizes it', () => {
-  const own = deployment({ name: 'checkout-b', labels: { app: 'checkout-b' } });
-  const { target } = resolveIn([...HEALTHY, own, hpa()], { canaryDeployment: 'checkout-b' });
+test("copies no HPA for the user's own canary Deployment, which the rollout scales", () => {
+  const userCanary = deployment({ name: 'checkout-b', labels: { app: 'checkout-b' } });
+  const { target } = resolveIn([...HEALTHY_OBJECTS, userCanary, buildHpa()], { canaryDeployment: 'checkout-b' });
 
   expect(target).toMatchObject({ autoscaler: { fields: [{ was: 2, held: 3 }] }, companions: [] });
 });
 
-describe("the canary's copy", () => {
+describe("the canary's copy of the HPA", () => {
   const behavior = { scaleDown: { stabilizationWindowSeconds: 60 } };
   const metrics = [
     { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 60 } } },
@@ -165,8 +167,8 @@ describe("the canary's copy", () => {
     ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'o', uid: 'o' }],
   };
 
-  test('scales the canary by the same metrics, with bounds of its own', () => {
-    const { companions } = targetOf([hpa({ metrics, behavior })]);
+  test("gives the canary an HPA with stable's metrics and behaviour, and a minimum of 1", () => {
+    const { companions } = expectTargetWithoutFindings([buildHpa({ metrics, behavior })]);
 
     expect(companions.map(({ ref }) => formatObjectRef(ref))).toEqual(['HorizontalPodAutoscaler shop/checkout-canary']);
     expect(companions[0]?.body).toMatchObject({
@@ -180,8 +182,8 @@ describe("the canary's copy", () => {
     });
   });
 
-  test('carries nothing that says that somebody else owns it', () => {
-    expect(targetOf([hpa({}, metadata)]).companions[0]?.body).toEqual({
+  test("drops ownership metadata from the canary's HPA", () => {
+    expect(expectTargetWithoutFindings([buildHpa({}, metadata)]).companions[0]?.body).toEqual({
       apiVersion: 'autoscaling/v2',
       kind: 'HorizontalPodAutoscaler',
       metadata: {
@@ -198,23 +200,23 @@ describe("the canary's copy", () => {
     });
   });
 
-  test('is refused where something of its name is there', () => {
-    const other = hpa(targeting('cart'), {}, 'checkout-canary');
+  test("rejects a release if an HPA already has the canary HPA's name", () => {
+    const other = buildHpa(buildScaleTargetSpec('cart'), {}, 'checkout-canary');
 
-    expect(found([hpa(), other])).toMatchObject([
+    expect(listFindings([buildHpa(), other])).toMatchObject([
       { code: 'object-exists', where: 'HorizontalPodAutoscaler shop/checkout-canary' },
     ]);
   });
 
-  test('is the only one that may scale the canary', () => {
-    expect(found([hpa(targeting('checkout-canary'), {}, 'theirs')])).toMatchObject([
+  test('rejects a release if another HPA targets the canary Deployment', () => {
+    expect(listFindings([buildHpa(buildScaleTargetSpec('checkout-canary'), {}, 'theirs')])).toMatchObject([
       { code: 'autoscaler', where: 'HorizontalPodAutoscaler shop/theirs' },
     ]);
   });
 
-  test('of this very rollout is no hindrance', () => {
-    const own = hpa(
-      targeting('checkout-canary'),
+  test('accepts a canary HPA that this rollout created', () => {
+    const ownCopy = buildHpa(
+      buildScaleTargetSpec('checkout-canary'),
       {
         labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
         annotations: { [guard.wayBack.key]: guard.wayBack.value },
@@ -222,47 +224,51 @@ describe("the canary's copy", () => {
       'checkout-canary',
     );
 
-    expect(found([hpa(), own])).toEqual([]);
+    expect(listFindings([buildHpa(), ownCopy])).toEqual([]);
   });
 });
 
 describe('a ScaledObject on stable', () => {
   const PATH = '/metadata/annotations/autoscaling.keda.sh~1paused';
 
-  test('is paused by its annotation, and nothing is copied', () => {
-    const { autoscaler, companions } = targetOf([scaled()]);
+  test("pauses a ScaledObject with KEDA's annotation, and copies nothing", () => {
+    const { autoscaler, companions } = expectTargetWithoutFindings([buildScaledObject()]);
 
     expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('ScaledObject shop/k');
     expect(autoscaler?.fields).toEqual([{ path: PATH, was: null, held: 'true' }]);
     expect(companions).toEqual([]);
   });
 
-  test('stands for the HPA that KEDA makes of it', () => {
+  test('pauses the ScaledObject instead of pinning the HPA that KEDA creates for it', () => {
     const ownerReferences = [
       { apiVersion: 'keda.sh/v1alpha1', kind: 'ScaledObject', name: 'k', uid: 'k', controller: true },
     ];
 
-    expect(held([scaled(), hpa({}, { ownerReferences }, 'keda-hpa-k')])).toEqual([
+    expect(getPinnedFields([buildScaledObject(), buildHpa({}, { ownerReferences }, 'keda-hpa-k')])).toEqual([
       { path: PATH, was: null, held: 'true' },
     ]);
   });
 
-  test.each(['true', 'True', '1'])('that is paused already (%s) is left alone', (paused) => {
-    expect(targetOf([scaled({ 'autoscaling.keda.sh/paused': paused })]).autoscaler).toBeNull();
+  test.each(['true', 'True', '1'])('leaves a ScaledObject alone that is already paused (%s)', (paused) => {
+    expect(
+      expectTargetWithoutFindings([buildScaledObject({ 'autoscaling.keda.sh/paused': paused })]).autoscaler,
+    ).toBeNull();
   });
 
-  test('that says that it is not paused gets that back', () => {
-    expect(held([scaled({ 'autoscaling.keda.sh/paused': 'false' })])).toEqual([
+  test('records `paused: "false"` on a ScaledObject, so that it can be restored', () => {
+    expect(getPinnedFields([buildScaledObject({ 'autoscaling.keda.sh/paused': 'false' })])).toEqual([
       { path: PATH, was: 'false', held: 'true' },
     ]);
   });
 
-  test('that is paused at the number of pods that stable has is left alone', () => {
-    expect(targetOf([scaled({ 'autoscaling.keda.sh/paused-replicas': '3' })]).autoscaler).toBeNull();
+  test("leaves a ScaledObject alone that is paused at stable's replica count", () => {
+    expect(
+      expectTargetWithoutFindings([buildScaledObject({ 'autoscaling.keda.sh/paused-replicas': '3' })]).autoscaler,
+    ).toBeNull();
   });
 
-  test.each(['5', '1', 'many'])('that is paused at another number (%s) is refused', (replicas) => {
-    expect(found([scaled({ 'autoscaling.keda.sh/paused-replicas': replicas })])).toMatchObject([
+  test.each(['5', '1', 'many'])('rejects a ScaledObject that is paused at another replica count (%s)', (replicas) => {
+    expect(listFindings([buildScaledObject({ 'autoscaling.keda.sh/paused-replicas': replicas })])).toMatchObject([
       { rule: 'keda-paused-replicas', message: naming(`"${replicas}"`) },
     ]);
   });

@@ -3,33 +3,33 @@ import { parseDeployment } from '../../../../../src/workloads/deployment/read/sh
 import { checkContainersLeftBehind } from '../../../../../src/workloads/deployment/version/images.ts';
 import { deployment, naming, ofRule, resolveIn, service } from '../world.ts';
 
-const HTTP = service('checkout', { app: 'checkout' });
+const STABLE_SERVICE = service('checkout', { app: 'checkout' });
 
-const warnings = (image: string, initImage: string) => {
+const listImageFindings = (image: string, initImage: string) => {
   const spec = { initContainers: [{ name: 'migrate', image: initImage }] };
-  const { findings, target } = resolveIn([deployment({ podSpec: spec }), HTTP], {
+  const { findings, target } = resolveIn([deployment({ podSpec: spec }), STABLE_SERVICE], {
     images: [{ container: null, image }],
   });
   expect(target).not.toBeNull();
   return findings;
 };
 
-test('a container that would stay with the old image of what is released is told with the lines to write', () => {
-  expect(warnings('app:2', 'docker.io/library/app:1')).toMatchObject([
+test("warns about a container left on the released repository's old image, and shows the `image` input", () => {
+  expect(listImageFindings('app:2', 'docker.io/library/app:1')).toMatchObject([
     {
       ...ofRule('image-container-left-behind', 'migrate', 'docker.io/library/app:1'),
       advice: expect.stringMatching(/\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/),
     },
   ]);
-  expect(warnings('app:2', 'app:2')).toEqual([]);
-  expect(warnings('app:2', 'app-tools:1')).toEqual([]);
+  expect(listImageFindings('app:2', 'app:2')).toEqual([]);
+  expect(listImageFindings('app:2', 'app-tools:1')).toEqual([]);
 });
 
-test('a worker of the same build is told with what releases it, and what serves users is not', () => {
+test('suggests `kubectl set image` for a worker on the same image, but not for one behind a Service', () => {
   const worker = deployment({ name: 'worker', podSpec: { containers: [{ name: 'jobs', image: 'app:1' }] } });
   const tenant = { name: 'other-tenant', labels: { app: 'other-tenant' } };
-  const served = [deployment(tenant), service('other-tenant', tenant.labels)];
-  const { findings } = resolveIn([deployment(), HTTP, worker, ...served]);
+  const tenantObjects = [deployment(tenant), service('other-tenant', tenant.labels)];
+  const { findings } = resolveIn([deployment(), STABLE_SERVICE, worker, ...tenantObjects]);
 
   expect(findings).toMatchObject([
     {
@@ -41,33 +41,37 @@ test('a worker of the same build is told with what releases it, and what serves 
   ]);
 });
 
-test('many workers share one warning, which says how many have no command in it', () => {
-  const many = Array.from({ length: 12 }, (_, index) =>
+test('reports many workers in one warning, with ten commands and a count of the rest', () => {
+  const workers = Array.from({ length: 12 }, (_, index) =>
     deployment({ name: `worker-${index}`, labels: { app: `worker-${index}` } }),
   );
-  const [found, ...others] = resolveIn([deployment(), HTTP, ...many]).findings;
+  const [finding, ...others] = resolveIn([deployment(), STABLE_SERVICE, ...workers]).findings;
 
   expect(others).toEqual([]);
-  expect(found).toMatchObject(ofRule('image-worker-left-behind', 12));
-  expect(found?.advice?.match(/^kubectl /gm)).toHaveLength(10);
-  expect(found?.advice).toMatch(/^# \D*2\D*$/m);
+  expect(finding).toMatchObject(ofRule('image-worker-left-behind', 12));
+  expect(finding?.advice?.match(/^kubectl /gm)).toHaveLength(10);
+  expect(finding?.advice).toMatch(/^# \D*2\D*$/m);
 });
 
-test('a worker that only tells its metrics is told too: no Service leads to it', () => {
-  const { findings } = resolveIn([deployment(), HTTP, deployment({ name: 'worker', labels: { app: 'worker' } })]);
+test('warns about a worker that has a port but no Service', () => {
+  const { findings } = resolveIn([
+    deployment(),
+    STABLE_SERVICE,
+    deployment({ name: 'worker', labels: { app: 'worker' } }),
+  ]);
 
   expect(findings).toMatchObject([{ rule: 'image-worker-left-behind', message: naming('shop/worker') }]);
 });
 
-test.each(['app', 'app:latest', 'ghcr.io:443/acme/app:main'])('%s says of no build which it is', (image) => {
-  expect(warnings(image, 'tools:1')).toMatchObject([ofRule('image-mutable-tag', image)]);
+test.each(['app', 'app:latest', 'ghcr.io:443/acme/app:main'])('warns that the tag of %s is mutable', (image) => {
+  expect(listImageFindings(image, 'tools:1')).toMatchObject([ofRule('image-mutable-tag', image)]);
 });
 
-test('a digest does, whatever tag stands before it', () => {
-  expect(warnings(`app:latest@sha256:${'0'.repeat(64)}`, 'tools:1')).toEqual([]);
+test('does not warn about a mutable tag if the image has a digest', () => {
+  expect(listImageFindings(`app:latest@sha256:${'0'.repeat(64)}`, 'tools:1')).toEqual([]);
 });
 
-const running = (app: string, migrate: string) =>
+const buildDeploymentWithImages = (app: string, migrate: string) =>
   parseDeployment(
     deployment({
       podSpec: { containers: [{ name: 'app', image: app }], initContainers: [{ name: 'migrate', image: migrate }] },
@@ -79,12 +83,23 @@ test.each([
   ['app:1', 'app:latest', '"migrate"', 'app:latest'],
   ['app:2', 'app:0', '"migrate"', 'app:0'],
   ['app:1', 'app:2', '"app"', 'app:1'],
-])('a manifest with %s and the init container %s warns of the one that differs', (app, migrate, name, image) => {
-  expect(checkContainersLeftBehind(running('app:1', 'app:1'), running(app, migrate).containers)).toMatchObject([
-    ofRule('image-container-left-behind', name, image),
-  ]);
-});
+])(
+  'warns about the container left behind in a manifest with %s and the init container %s',
+  (app, migrate, name, image) => {
+    expect(
+      checkContainersLeftBehind(
+        buildDeploymentWithImages('app:1', 'app:1'),
+        buildDeploymentWithImages(app, migrate).containers,
+      ),
+    ).toMatchObject([ofRule('image-container-left-behind', name, image)]);
+  },
+);
 
-test('a manifest that gives both containers the same image has no warning', () => {
-  expect(checkContainersLeftBehind(running('app:1', 'app:1'), running('app:2', 'app:2').containers)).toEqual([]);
+test('does not warn if a manifest gives both containers the same image', () => {
+  expect(
+    checkContainersLeftBehind(
+      buildDeploymentWithImages('app:1', 'app:1'),
+      buildDeploymentWithImages('app:2', 'app:2').containers,
+    ),
+  ).toEqual([]);
 });

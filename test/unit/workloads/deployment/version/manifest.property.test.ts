@@ -7,110 +7,122 @@ import { parseDeployment } from '../../../../../src/workloads/deployment/read/sh
 import { aManifest } from '../../../../fakes/manifest.ts';
 import { created, deployment, labelsOf, resolveIn, type Strings, seeFor, service, targetIn } from '../world.ts';
 
-const KEYS = ['app', 'tier', 'version', 'app.kubernetes.io/name', 'example.com/track'];
-const VALUES = ['', 'checkout', 'checkout-canary', 'web', '1.2.3'];
+const LABEL_KEYS = ['app', 'tier', 'version', 'app.kubernetes.io/name', 'example.com/track'];
+const LABEL_VALUES = ['', 'checkout', 'checkout-canary', 'web', '1.2.3'];
 
-const labels = (minLength: number) =>
+const generateLabels = (minLength: number) =>
   fc
-    .uniqueArray(fc.constantFrom(...KEYS), { minLength })
-    .chain((keys) => fc.tuple(...keys.map((key) => fc.constantFrom(...VALUES).map((value) => [key, value] as const))))
+    .uniqueArray(fc.constantFrom(...LABEL_KEYS), { minLength })
+    .chain((keys) =>
+      fc.tuple(...keys.map((key) => fc.constantFrom(...LABEL_VALUES).map((value) => [key, value] as const))),
+    )
     .map((entries): Strings => Object.fromEntries(entries));
 
-const someOf = (of: Strings): fc.Arbitrary<Strings> =>
-  fc.subarray(Object.entries(of), { minLength: 1 }).map((entries) => Object.fromEntries(entries));
+const pickLabelSubset = (labels: Strings): fc.Arbitrary<Strings> =>
+  fc.subarray(Object.entries(labels), { minLength: 1 }).map((entries) => Object.fromEntries(entries));
 
-/** Tracking labels, which people's charts put into pod templates too. */
-const TRACKED = { 'argocd.argoproj.io/instance': 'shop', 'helm.sh/chart': 'shop-1.2.3' };
+/** Tracking labels, which some Helm charts also put in pod templates. */
+const TRACKING_LABELS = { 'argocd.argoproj.io/instance': 'shop', 'helm.sh/chart': 'shop-1.2.3' };
 
-interface World {
+interface GeneratedNamespace {
   readonly stable: KubeObject;
   readonly next: Strings;
   readonly services: readonly KubeObject[];
   readonly others: readonly KubeObject[];
 }
 
-/** A template with labels of its own, which stable's selector still selects: another one cannot be applied at all. */
-const world: fc.Arbitrary<World> = labels(1).chain((own) =>
+/**
+ * Generates a new pod template with other labels. Stable's selector still matches it, because otherwise it could not be
+ * applied.
+ */
+const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = generateLabels(1).chain((stableLabels) =>
   fc
     .record({
-      selected: someOf(own),
-      served: someOf(own),
-      changed: fc.oneof(fc.constant<Strings>({}), labels(1)),
-      selectors: fc.array(fc.oneof(someOf(own), labels(1)), { maxLength: 3 }),
-      foreign: fc.array(labels(1), { maxLength: 3 }),
+      selected: pickLabelSubset(stableLabels),
+      served: pickLabelSubset(stableLabels),
+      changed: fc.oneof(fc.constant<Strings>({}), generateLabels(1)),
+      selectors: fc.array(fc.oneof(pickLabelSubset(stableLabels), generateLabels(1)), { maxLength: 3 }),
+      foreign: fc.array(generateLabels(1), { maxLength: 3 }),
     })
-    .map(({ selected, served, changed, selectors, foreign }) => ({
-      stable: deployment({ labels: own, selector: { matchLabels: selected } }),
-      // A Service that would lose its pods by the promotion is refused.
-      next: { ...own, ...changed, ...served, ...selected },
-      services: [served, ...selectors].map((one, index) => service(`s${index}`, one)),
-      others: foreign.map((one, index) => deployment({ name: `other${index}`, labels: one })),
+    .map(({ selected: matchLabels, served: serviceSelector, changed, selectors, foreign }) => ({
+      stable: deployment({ labels: stableLabels, selector: { matchLabels } }),
+      // The Service's labels are kept, because a promotion that would take its pods away is rejected.
+      next: { ...stableLabels, ...changed, ...serviceSelector, ...matchLabels },
+      services: [serviceSelector, ...selectors].map((selector, index) => service(`s${index}`, selector)),
+      others: foreign.map((podLabels, index) => deployment({ name: `other${index}`, labels: podLabels })),
     })),
 );
 
-const templateOf = (next: Strings): Json => ({
-  metadata: { labels: { ...next, ...TRACKED } },
+const buildPodTemplate = (next: Strings): Json => ({
+  metadata: { labels: { ...next, ...TRACKING_LABELS } },
   spec: { containers: [{ name: 'app', image: 'app:2', env: [{ name: 'NEW', value: '1' }] }] },
 });
 
-/** Worlds in which the manifest may be released. */
-const inWorld = ({ stable, next, services, others }: World) => {
+/** Plans the canary Deployment and Service. Skips a generated namespace in which the manifest would be rejected. */
+const createCanaryObjects = ({ stable, next, services, others }: GeneratedNamespace) => {
   const objects = [stable, ...services, ...others];
-  const version = { kind: 'manifest', manifest: aManifest(), template: templateOf(next) } as const;
+  const version = { kind: 'manifest', manifest: aManifest(), template: buildPodTemplate(next) } as const;
   const { target, findings } = resolveIn(objects, { version, service: 's0' });
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
-  const whole = targetIn(objects, { version, service: 's0' });
-  const cache = seeFor(whole, objects);
-  return { canary: created(cache, whole, 'canary'), canaryService: created(cache, whole, 'canary-service') };
+  const fullTarget = targetIn(objects, { version, service: 's0' });
+  const cache = seeFor(fullTarget, objects);
+  return { canary: created(cache, fullTarget, 'canary'), canaryService: created(cache, fullTarget, 'canary-service') };
 };
 
-const runs = (seed: number) => ({ seed, numRuns: 100 });
+const buildPropertyTestOptions = (seed: number) => ({ seed, numRuns: 100 });
 
-describe('a canary of a template with other labels', () => {
-  test('is selected by nothing that selects pods of stable’s, before or after the promotion', () => {
+describe('the canary of a manifest that changes pod labels', () => {
+  test("nothing that selects stable's pods, before or after the promotion, selects the canary's", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { canary } = inWorld(generated);
+      fc.property(namespaceArbitrary, (generated) => {
+        const { canary } = createCanaryObjects(generated);
         const { stable, next, services, others } = generated;
-        const pods = labelsOf(canary);
+        const canaryLabels = labelsOf(canary);
 
         expect(
-          services.filter((one) => serviceSelectsLabels(one, labelsOf(stable)) && serviceSelectsLabels(one, pods)),
+          services.filter(
+            (candidate) =>
+              serviceSelectsLabels(candidate, labelsOf(stable)) && serviceSelectsLabels(candidate, canaryLabels),
+          ),
         ).toEqual([]);
-        expect(services.filter((one) => serviceSelectsLabels(one, next) && serviceSelectsLabels(one, pods))).toEqual(
-          [],
-        );
-        for (const one of [stable, ...others])
-          expect(matchesLabelSelector(parseDeployment(one).selector, pods)).toBe(false);
+        expect(
+          services.filter(
+            (candidate) => serviceSelectsLabels(candidate, next) && serviceSelectsLabels(candidate, canaryLabels),
+          ),
+        ).toEqual([]);
+        for (const workload of [stable, ...others])
+          expect(matchesLabelSelector(parseDeployment(workload).selector, canaryLabels)).toBe(false);
       }),
-      runs(20261202),
+      buildPropertyTestOptions(20261202),
     );
   });
 
-  test('has a Service and a selector that take no pod of stable’s, before or after the promotion', () => {
+  test("the canary's Service and selector match none of stable's pods, before or after the promotion", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { canary, canaryService } = inWorld(generated);
-        const strangers = [labelsOf(generated.stable), generated.next, ...generated.others.map(labelsOf)];
+      fc.property(namespaceArbitrary, (generated) => {
+        const { canary, canaryService } = createCanaryObjects(generated);
+        const otherPodLabels = [labelsOf(generated.stable), generated.next, ...generated.others.map(labelsOf)];
 
         expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
-        expect(strangers.filter((one) => serviceSelectsLabels(canaryService, one))).toEqual([]);
-        expect(strangers.filter((one) => matchesLabelSelector(parseDeployment(canary).selector, one))).toEqual([]);
+        expect(otherPodLabels.filter((podLabels) => serviceSelectsLabels(canaryService, podLabels))).toEqual([]);
+        expect(
+          otherPodLabels.filter((podLabels) => matchesLabelSelector(parseDeployment(canary).selector, podLabels)),
+        ).toEqual([]);
       }),
-      runs(20261203),
+      buildPropertyTestOptions(20261203),
     );
   });
 
-  test('runs the new template, without labels by which a tool finds its own objects', () => {
+  test("the canary runs the manifest's template without its tracking labels", () => {
     fc.assert(
-      fc.property(world, (generated) => {
-        const { canary } = inWorld(generated);
+      fc.property(namespaceArbitrary, (generated) => {
+        const { canary } = createCanaryObjects(generated);
         const spec = canary['spec'] as { template: { spec: unknown } };
 
         expect(spec.template.spec).toMatchObject({ containers: [{ image: 'app:2', env: [{ name: 'NEW' }] }] });
         expect(Object.keys(labelsOf(canary)).sort()).toEqual(Object.keys(generated.next).sort());
       }),
-      runs(20261204),
+      buildPropertyTestOptions(20261204),
     );
   });
 });

@@ -8,25 +8,25 @@ import { aManifest, POD_TEMPLATE } from '../../../../fakes/manifest.ts';
 import { created, deployment, guard, ofRule, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
 
 const SERVICE = service('checkout', { app: 'checkout' });
-const RESTARTED = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10:00:00Z' };
+const RESTART_ANNOTATION = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10:00:00Z' };
 
-const offerIn = (objects: readonly KubeObject[], manifest: Manifest) => {
-  const asked = request({ version: { kind: 'manifest', manifest, template: null } });
-  return deploymentWorkload.offer(see(deploymentWorkload.discoveryReads(asked), objects), asked);
+const planManifestWrite = (objects: readonly KubeObject[], manifest: Manifest) => {
+  const workloadRequest = request({ version: { kind: 'manifest', manifest, template: null } });
+  return deploymentWorkload.offer(see(deploymentWorkload.discoveryReads(workloadRequest), objects), workloadRequest);
 };
 
-const version = (template: Json) => ({ kind: 'manifest', manifest: aManifest(), template }) as const;
-const templateOf = (object: KubeObject) => (object['spec'] as { template: Record<string, unknown> }).template;
+const buildManifestVersion = (template: Json) => ({ kind: 'manifest', manifest: aManifest(), template }) as const;
+const getPodTemplate = (object: KubeObject) => (object['spec'] as { template: Record<string, unknown> }).template;
 
-describe('what a manifest offers', () => {
-  test('is a patch of stable’s pod template, tested against the one that was read', () => {
+describe('the write that a manifest proposes', () => {
+  test("patches only stable's pod template from a manifest, guarded by the template that was read", () => {
     const stable = deployment();
-    const { write, findings } = offerIn([stable, SERVICE], aManifest());
+    const { write, findings } = planManifestWrite([stable, SERVICE], aManifest());
 
     expect(findings).toEqual([]);
     expect(write?.verb).toBe('patch');
     const patched = jsonpatch.applyPatch(structuredClone(stable), write?.body as never, true).newDocument;
-    expect(templateOf(patched)).toEqual(POD_TEMPLATE);
+    expect(getPodTemplate(patched)).toEqual(POD_TEMPLATE);
     expect({ ...patched, spec: null }).toEqual({ ...stable, spec: null });
     expect(() =>
       jsonpatch.applyPatch(
@@ -37,38 +37,43 @@ describe('what a manifest offers', () => {
     ).toThrow();
   });
 
-  test('keeps a restart that somebody asked for, which no file knows of', () => {
-    const { write } = offerIn([deployment({ templateAnnotations: RESTARTED }), SERVICE], aManifest());
+  test("keeps stable's `restartedAt` annotation, which the manifest lacks", () => {
+    const { write } = planManifestWrite(
+      [deployment({ templateAnnotations: RESTART_ANNOTATION }), SERVICE],
+      aManifest(),
+    );
 
     expect(JSON.stringify(write?.body)).toContain('"metadata":{"labels":{"app":"checkout"},"annotations":{"kubectl');
   });
 
-  test('is the Deployment itself where there is none, without status and in the namespace of the release', () => {
+  test("creates a missing Deployment from the manifest, in the release's namespace and without status", () => {
     const manifest = aManifest();
     const withStatus = { ...manifest, deployment: { ...manifest.deployment, status: { replicas: 9 } } };
-    const { write, findings } = offerIn([SERVICE], withStatus);
+    const { write, findings } = planManifestWrite([SERVICE], withStatus);
 
     expect(findings).toEqual([]);
     expect(write).toMatchObject({ verb: 'create', ref: { kind: 'Deployment', namespace: 'shop', name: 'checkout' } });
     expect(write?.body).toEqual({ ...manifest.deployment, metadata: { name: 'checkout', namespace: 'shop' } });
   });
 
-  test('is refused where the cluster can never take it, with the line', () => {
+  test("rejects a manifest's wrong namespace, changed selector or zero replicas, with the line", () => {
     const selector = { matchLabels: { app: 'checkout', tier: 'web' } };
 
-    expect(offerIn([deployment(), SERVICE], aManifest({ selector }, { namespace: 'prod' })).findings).toMatchObject([
+    expect(
+      planManifestWrite([deployment(), SERVICE], aManifest({ selector }, { namespace: 'prod' })).findings,
+    ).toMatchObject([
       { where: 'k8s/checkout.yaml:4:3', ...ofRule('manifest-namespace-mismatch', 'prod', 'shop') },
       {
         where: 'k8s/checkout.yaml:6:3',
         ...ofRule('manifest-selector-changed', 'app=checkout', 'app=checkout, tier=web'),
       },
     ]);
-    expect(offerIn([], aManifest({ replicas: 0 })).findings).toMatchObject([
+    expect(planManifestWrite([], aManifest({ replicas: 0 })).findings).toMatchObject([
       { where: 'k8s/checkout.yaml:1:1', ...ofRule('manifest-zero-replicas') },
     ]);
   });
 
-  test('names what else differs, and nothing that the API server has filled in', () => {
+  test("names the manifest's other changed fields, but not the API server's defaults", () => {
     const spec = {
       replicas: 5,
       strategy: { rollingUpdate: { maxSurge: '25%' } },
@@ -79,7 +84,7 @@ describe('what a manifest offers', () => {
     const metadata = { name: 'checkout', labels: { team: 'shop' } };
     const labelled = { ...manifest, deployment: { ...manifest.deployment, metadata } };
 
-    expect(offerIn([deployment(), SERVICE], labelled).findings).toMatchObject([
+    expect(planManifestWrite([deployment(), SERVICE], labelled).findings).toMatchObject([
       {
         where: 'k8s/checkout.yaml:1',
         rule: 'manifest-unreleased-fields',
@@ -89,8 +94,8 @@ describe('what a manifest offers', () => {
   });
 });
 
-describe('the version of a manifest', () => {
-  const COMPLETE = {
+describe("releasing a manifest's pod template", () => {
+  const DEFAULTED_TEMPLATE = {
     ...POD_TEMPLATE,
     spec: {
       containers: [
@@ -101,11 +106,13 @@ describe('the version of a manifest', () => {
     },
   };
 
-  test('is its template as the API server completed it, judged by the images that are new', () => {
-    const { target, findings } = resolveIn([deployment(), SERVICE], { version: version(COMPLETE) });
+  test("releases the manifest's template with the API server's defaults, and lists its new images", () => {
+    const { target, findings } = resolveIn([deployment(), SERVICE], {
+      version: buildManifestVersion(DEFAULTED_TEMPLATE),
+    });
 
     expect(findings).toEqual([]);
-    expect(target?.template).toEqual(COMPLETE);
+    expect(target?.template).toEqual(DEFAULTED_TEMPLATE);
     expect(target?.images).toEqual([
       { container: 'app', image: 'app:2' },
       { container: 'proxy', image: 'proxy:1' },
@@ -113,37 +120,46 @@ describe('the version of a manifest', () => {
     expect(target?.manifest).toMatch(/^[0-9a-f]{10}$/);
   });
 
-  test('is what the canary gets, and what stable is given', () => {
-    const claimed = { labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value } };
-    const stable = deployment({ metadata: claimed });
-    const target = targetIn([stable, SERVICE], { version: version(COMPLETE) });
+  test("gives the manifest's template to both the canary and stable", () => {
+    const fencedMetadata = {
+      labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+    };
+    const stable = deployment({ metadata: fencedMetadata });
+    const target = targetIn([stable, SERVICE], { version: buildManifestVersion(DEFAULTED_TEMPLATE) });
     const cache = seeFor(target, [stable, SERVICE]);
-    const canary = templateOf(created(cache, target, 'canary'));
+    const canary = getPodTemplate(created(cache, target, 'canary'));
     const update = deploymentWorkload.plan(cache, target, { kind: 'update-stable' }, guard);
 
-    expect(canary['spec']).toEqual(COMPLETE.spec);
+    expect(canary['spec']).toEqual(DEFAULTED_TEMPLATE.spec);
     const [patch] = update.ok ? update.value : [];
     const patched = jsonpatch.applyPatch(structuredClone(stable), patch?.body as never, true).newDocument;
-    expect(templateOf(patched)).toEqual(COMPLETE);
+    expect(getPodTemplate(patched)).toEqual(DEFAULTED_TEMPLATE);
   });
 
-  test('is unchanged only when all of it runs and is ready', () => {
+  test('treats a manifest as unchanged only if stable runs its whole template and is ready', () => {
     const isUnchanged = (objects: readonly KubeObject[]): boolean => {
-      const asked = request({ version: version(COMPLETE) });
-      return deploymentWorkload.isUnchanged(see(deploymentWorkload.discoveryReads(asked), objects), asked);
+      const workloadRequest = request({ version: buildManifestVersion(DEFAULTED_TEMPLATE) });
+      return deploymentWorkload.isUnchanged(
+        see(deploymentWorkload.discoveryReads(workloadRequest), objects),
+        workloadRequest,
+      );
     };
-    const running = deployment({ spec: { template: COMPLETE } });
+    const running = deployment({ spec: { template: DEFAULTED_TEMPLATE } });
 
     expect(isUnchanged([running])).toBe(true);
-    expect(isUnchanged([deployment({ spec: { template: COMPLETE }, status: { readyReplicas: 2 } })])).toBe(false);
+    expect(isUnchanged([deployment({ spec: { template: DEFAULTED_TEMPLATE }, status: { readyReplicas: 2 } })])).toBe(
+      false,
+    );
     expect(isUnchanged([deployment()])).toBe(false);
   });
 
-  test('is refused when a Service would lose its pods by it, in words about the manifest', () => {
+  test("rejects a manifest whose labels would take a Service's pods away", () => {
     const labels = { app: 'checkout', tier: 'web' };
     const stable = deployment({ labels, selector: { matchLabels: { app: 'checkout' } } });
-    const found = resolveIn([stable, service('checkout', labels)], { version: version(COMPLETE) }).findings;
+    const findings = resolveIn([stable, service('checkout', labels)], {
+      version: buildManifestVersion(DEFAULTED_TEMPLATE),
+    }).findings;
 
-    expect(found).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'checkout', 'tier=web')));
+    expect(findings).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'checkout', 'tier=web')));
   });
 });
