@@ -1,4 +1,4 @@
-// A translation keeps the meaning, or a row says that it does not.
+// Tests that `migrate` either preserves a setting's meaning, or reports the difference in a row of its summary.
 
 import { describe, expect, test } from 'vitest';
 import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
@@ -11,109 +11,138 @@ import { canary, configOf, fromObjects, ofArgo, ofFlagger, ROUTED, rollout, rows
 
 const address = 'http://p.monitoring:9090';
 const analysis = { templates: [{ templateName: 'web' }] };
-const HELD = [{ setWeight: 5 }, { pause: { duration: '2m' } }];
-const IN_BACKGROUND = { canary: { ...ROUTED, analysis, steps: HELD } };
-const AS_A_STEP = { canary: { ...ROUTED, steps: [{ setWeight: 5 }, { analysis }] } };
+const WEIGHT_AND_PAUSE_STEPS = [{ setWeight: 5 }, { pause: { duration: '2m' } }];
+const BACKGROUND_ANALYSIS = { canary: { ...ROUTED, analysis, steps: WEIGHT_AND_PAUSE_STEPS } };
+const STEP_ANALYSIS = { canary: { ...ROUTED, steps: [{ setWeight: 5 }, { analysis }] } };
 
-const metricOf = (query: string, more: object = {}) => ({
+const buildArgoMetric = (query: string, overrides: object = {}) => ({
   ...{ name: 'm', interval: '1m', successCondition: 'result[0] <= 10' },
   provider: { prometheus: { address, query } },
-  ...more,
+  ...overrides,
 });
-const byArgo = (strategy: object, metrics: readonly object[], template: object = {}) =>
+const migrateArgoRollout = (strategy: object, metrics: readonly object[], template: object = {}) =>
   fromObjects(rollout({}, { strategy }), ofArgo('AnalysisTemplate', { metrics, ...template }));
-const byFlagger = (query: string, more: object = {}) =>
+const migrateFlaggerCanary = (query: string, overrides: object = {}) =>
   fromObjects(
-    canary({ stepWeight: 25, metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5, ...more }] }),
+    canary({ stepWeight: 25, metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5, ...overrides }] }),
     ofFlagger('MetricTemplate', { provider: { type: 'prometheus', address }, query }),
   );
 
-const GAUGE = 'max(queue{service="web-next"})';
+const CANARY_GAUGE_QUERY = 'max(queue{service="web-next"})';
 
-describe('how many bad measurements roll back', () => {
+describe("Argo's failureLimit", () => {
   test.each([
-    ['in the background they count over the release', IN_BACKGROUND, { failureLimit: 3 }, { 'failed-checks': 4 }],
-    ['in a step they count in that step', AS_A_STEP, { failureLimit: 3, count: 5 }, { 'failure-limit': 3 }],
-    ['-1 waits for an hour', AS_A_STEP, { failureLimit: -1, consecutiveSuccessLimit: 3 }, { 'failed-checks': 60 }],
+    ['in the background they count over the release', BACKGROUND_ANALYSIS, { failureLimit: 3 }, { 'failed-checks': 4 }],
+    ['in a step they count in that step', STEP_ANALYSIS, { failureLimit: 3, count: 5 }, { 'failure-limit': 3 }],
+    ['-1 waits for an hour', STEP_ANALYSIS, { failureLimit: -1, consecutiveSuccessLimit: 3 }, { 'failed-checks': 60 }],
     [
       '-1 with a count waits while the successes still fit',
-      AS_A_STEP,
+      STEP_ANALYSIS,
       { failureLimit: -1, consecutiveSuccessLimit: 3, count: 10 },
       { 'failed-checks': 8 },
     ],
-  ])('%s', (_, strategy, more, keys) => {
-    const read = byArgo(strategy, [metricOf(GAUGE, more)]);
+  ])("converts Argo's `failureLimit`: %s", (_, strategy, overrides, keys) => {
+    const result = migrateArgoRollout(strategy, [buildArgoMetric(CANARY_GAUGE_QUERY, overrides)]);
 
-    expect(configOf(read).metrics).toEqual([{ name: 'm', query: expect.any(String), max: 10, every: '1m', ...keys }]);
-    expect(read.migrations[0]?.warnings).toEqual([]);
-    expect(rowsOf(read, 'changed')).toContain('failureLimit');
+    expect(configOf(result).metrics).toEqual([{ name: 'm', query: expect.any(String), max: 10, every: '1m', ...keys }]);
+    expect(result.migrations[0]?.warnings).toEqual([]);
+    expect(rowsOf(result, 'changed')).toContain('failureLimit');
   });
 });
 
-test.each([0, 0.5, -0.5, 1, 1e-9, 2e9])('a strict limit of %d excludes that number, and little else', (than) => {
-  const [below, above] = ['<', '>'].map((sign) => parseArgoCondition(`result[0] ${sign} ${than}`, false));
-  const { max = than, min = than } = { ...(below?.ok && below.value.limits), ...(above?.ok && above.value.limits) };
+test.each([0, 0.5, -0.5, 1, 1e-9, 2e9])(
+  'converts a strict comparison with %d to a threshold that just excludes that number',
+  (limit) => {
+    const [below, above] = ['<', '>'].map((sign) => parseArgoCondition(`result[0] ${sign} ${limit}`, false));
+    const { max = limit, min = limit } = { ...(below?.ok && below.value.limits), ...(above?.ok && above.value.limits) };
 
-  expect([max < than, than < min]).toEqual([true, true]);
-  expect(min - max).toBeLessThanOrEqual(Math.abs(than) * 1e-5 || 1e-8);
-});
+    expect([max < limit, limit < min]).toEqual([true, true]);
+    expect(min - max).toBeLessThanOrEqual(Math.abs(limit) * 1e-5 || 1e-8);
+  },
+);
 
-describe('a query that was not about the canary alone', () => {
-  const floor = { successCondition: 'result[0] >= 100' };
-  const rateOf = (service: string) => `sum(rate(istio_requests_total{destination_service_name="${service}"}[1m]))`;
-  const late = { canary: { ...ROUTED, steps: [...HELD, { setWeight: 50 }, { analysis }] } };
-  const afterSwitch = {
+describe('a query that does not select only the canary', () => {
+  const minimumCondition = { successCondition: 'result[0] >= 100' };
+  const buildRequestRateQuery = (service: string) =>
+    `sum(rate(istio_requests_total{destination_service_name="${service}"}[1m]))`;
+  const lateStepAnalysis = {
+    canary: { ...ROUTED, steps: [...WEIGHT_AND_PAUSE_STEPS, { setWeight: 50 }, { analysis }] },
+  };
+  const postPromotionStrategy = {
     blueGreen: { activeService: 'web', previewService: 'web-next', postPromotionAnalysis: analysis },
   };
 
   test.each([
-    ["of stable's Service", IN_BACKGROUND, rateOf('web')],
-    ['of both versions', IN_BACKGROUND, 'sum(rate(orders_total{app="web"}[1m]))'],
-    ['of a late step', late, rateOf('web-next')],
-  ])('a floor on the traffic %s is left to the user', (_, strategy, query) => {
-    const read = byArgo(strategy, [metricOf(query, floor)]);
+    ["of stable's Service", BACKGROUND_ANALYSIS, buildRequestRateQuery('web')],
+    ['of both versions', BACKGROUND_ANALYSIS, 'sum(rate(orders_total{app="web"}[1m]))'],
+    ['of a late step', lateStepAnalysis, buildRequestRateQuery('web-next')],
+  ])('leaves a minimum on the traffic %s as a manual step', (_, strategy, query) => {
+    const result = migrateArgoRollout(strategy, [buildArgoMetric(query, minimumCondition)]);
 
-    expect(configOf(read).metrics).toEqual([{ preset: 'auto' }]);
-    expect(rowsOf(read, 'by-hand')).toMatch(/spec.metrics\[0\]\S*: .*`m`/);
+    expect(configOf(result).metrics).toEqual([{ preset: 'auto' }]);
+    expect(rowsOf(result, 'by-hand')).toMatch(/spec.metrics\[0\]\S*: .*`m`/);
   });
 
-  test('a floor after a blue-green switch converts, because it still applies at full traffic', () => {
-    expect(configOf(byArgo(afterSwitch, [metricOf(rateOf('web-next'), floor)])).metrics).toMatchObject([{ min: 100 }]);
+  test('converts a traffic minimum after a blue-green switch, where it applies at full traffic', () => {
+    expect(
+      configOf(
+        migrateArgoRollout(postPromotionStrategy, [
+          buildArgoMetric(buildRequestRateQuery('web-next'), minimumCondition),
+        ]),
+      ).metrics,
+    ).toMatchObject([{ min: 100 }]);
   });
 
-  test("a floor on the canary's own traffic, and one that asks for any traffic, come over", () => {
-    const metrics = [metricOf(rateOf('web-next'), floor), metricOf(rateOf('web'), { successCondition: 'result > 0' })];
+  test("converts a minimum on the canary's own traffic, and a check for any traffic at all", () => {
+    const metrics = [
+      buildArgoMetric(buildRequestRateQuery('web-next'), minimumCondition),
+      buildArgoMetric(buildRequestRateQuery('web'), { successCondition: 'result > 0' }),
+    ];
 
-    expect(configOf(byArgo(IN_BACKGROUND, metrics)).metrics).toMatchObject([{ min: 100 }, { min: 1e-9 }]);
+    expect(configOf(migrateArgoRollout(BACKGROUND_ANALYSIS, metrics)).metrics).toMatchObject([
+      { min: 100 },
+      { min: 1e-9 },
+    ]);
   });
 
   test.each([
-    [byArgo(IN_BACKGROUND, [metricOf('max(queue{service="web"})')]), true],
-    [byArgo(IN_BACKGROUND, [metricOf('max(queue{pod=~"web-.*"})')]), true],
-    [byArgo(IN_BACKGROUND, [metricOf(GAUGE)]), false],
-    [byFlagger('max(queue{service="{{ target }}"})'), true],
-    [byFlagger('max(queue{pod=~"{{ target }}-.*"})'), true],
-    [byFlagger('max(queue{pod=~"{{ target }}-[0-9a-z]+-[0-9a-z]+"})'), false],
-    [byFlagger('max(queue{app="{{ target }}"})'), false],
-    [byArgo(IN_BACKGROUND, [metricOf('', { provider: { datadog: { query: 'max:q{kube_service:web}' } } })]), true],
-  ])('any other limit says that it now applies to the canary (%#)', (read, isSaid) =>
-    expect(rowsOf(read, 'changed').includes(NARROWED_TO_CANARY_NOTE)).toBe(isSaid),
+    [migrateArgoRollout(BACKGROUND_ANALYSIS, [buildArgoMetric('max(queue{service="web"})')]), true],
+    [migrateArgoRollout(BACKGROUND_ANALYSIS, [buildArgoMetric('max(queue{pod=~"web-.*"})')]), true],
+    [migrateArgoRollout(BACKGROUND_ANALYSIS, [buildArgoMetric(CANARY_GAUGE_QUERY)]), false],
+    [migrateFlaggerCanary('max(queue{service="{{ target }}"})'), true],
+    [migrateFlaggerCanary('max(queue{pod=~"{{ target }}-.*"})'), true],
+    [migrateFlaggerCanary('max(queue{pod=~"{{ target }}-[0-9a-z]+-[0-9a-z]+"})'), false],
+    [migrateFlaggerCanary('max(queue{app="{{ target }}"})'), false],
+    [
+      migrateArgoRollout(BACKGROUND_ANALYSIS, [
+        buildArgoMetric('', { provider: { datadog: { query: 'max:q{kube_service:web}' } } }),
+      ]),
+      true,
+    ],
+  ])('notes when a converted query is narrowed to the canary (%#)', (result, hasNote) =>
+    expect(rowsOf(result, 'changed').includes(NARROWED_TO_CANARY_NOTE)).toBe(hasNote),
   );
 
   test.each([
-    [late, 'steps[3].analysis'],
-    [afterSwitch, null],
+    [lateStepAnalysis, 'steps[3].analysis'],
+    [postPromotionStrategy, null],
     [
-      { canary: { ...late.canary, steps: [...HELD, { setWeight: 50 }], analysis: { ...analysis, startingStep: 2 } } },
+      {
+        canary: {
+          ...lateStepAnalysis.canary,
+          steps: [...WEIGHT_AND_PAUSE_STEPS, { setWeight: 50 }],
+          analysis: { ...analysis, startingStep: 2 },
+        },
+      },
       'canary.analysis',
     ],
     [{ canary: { ...ROUTED, steps: [{ setWeight: 5 }, { analysis }, { setWeight: 50 }, { analysis }] } }, null],
-    [IN_BACKGROUND, null],
-  ])('limits that applied only later are to be checked by hand (%#)', (strategy, place) => {
-    const rows = rowsOf(byArgo(strategy, [metricOf(GAUGE)]), 'by-hand').split('\n');
+    [BACKGROUND_ANALYSIS, null],
+  ])('adds a manual step for thresholds that applied only from a later step (%#)', (strategy, path) => {
+    const rows = rowsOf(migrateArgoRollout(strategy, [buildArgoMetric(CANARY_GAUGE_QUERY)]), 'by-hand').split('\n');
 
     expect(rows.filter((row) => row.includes('apply from the first weight'))).toEqual(
-      place === null ? [] : [expect.stringContaining(`${place}:`)],
+      path === null ? [] : [expect.stringContaining(`${path}:`)],
     );
   });
 
@@ -124,7 +153,9 @@ describe('a query that was not about the canary alone', () => {
     ['1 - (sum(a) / sum(b))', false],
     ['avg(a)', false],
     ['histogram_quantile(0.5, sum by (le) (rate(a[1m])))', false],
-  ])('%s is a total: %s', (query, expected) => expect(isTrafficDependentTotal(query)).toBe(expected));
+  ])('detects whether %s is a traffic-dependent total: %s', (query, expected) =>
+    expect(isTrafficDependentTotal(query)).toBe(expected),
+  );
 });
 
 describe('a query with several series', () => {
@@ -144,17 +175,18 @@ describe('a query with several series', () => {
       ],
     ],
     [{ successCondition: 'any(result, # == 1)' }, [{ preset: 'auto' }]],
-  ])('with %j becomes %j', (condition, metrics) =>
-    expect(configOf(byArgo(IN_BACKGROUND, [metricOf('queue{service="web-next"}', condition)])).metrics).toMatchObject(
-      metrics,
-    ),
+  ])('converts the multi-series condition %j to the metrics %j', (condition, metrics) =>
+    expect(
+      configOf(migrateArgoRollout(BACKGROUND_ANALYSIS, [buildArgoMetric('queue{service="web-next"}', condition)]))
+        .metrics,
+    ).toMatchObject(metrics),
   );
 
-  test('of which Flagger read the last one is held to the worst, and a row says so', () => {
-    const read = byFlagger('queue{app="{{ target }}"}');
+  test('checks the worst series where Flagger read the last one, and reports the change', () => {
+    const result = migrateFlaggerCanary('queue{app="{{ target }}"}');
 
-    expect(configOf(read).metrics).toMatchObject([{ query: max, max: 5 }]);
-    expect(rowsOf(read, 'changed')).toContain('several series');
+    expect(configOf(result).metrics).toMatchObject([{ query: max, max: 5 }]);
+    expect(rowsOf(result, 'changed')).toContain('several series');
   });
 
   test.each([
@@ -167,17 +199,21 @@ describe('a query with several series', () => {
     ['sum without (pod) (a)', false],
     ['abs(a) / sum(b)', false],
     ['topk(3, a)', false],
-  ])('%s gives one series: %s', (query, expected) => expect(isSingleSeriesQuery(query)).toBe(expected));
+  ])('detects whether %s returns a single series: %s', (query, expected) =>
+    expect(isSingleSeriesQuery(query)).toBe(expected),
+  );
 });
 
-describe("a query of Flagger's", () => {
+describe('a Flagger query', () => {
   test.each([
     ['sum(increase', {}, '[1m]'],
     ['sum(increase', { interval: '3m' }, '[3m]'],
     ['max(max_over_time', {}, '[1m]'],
     ['sum(rate', {}, '[{{window}}]'],
-  ])('with %s and %j has the range %s', (start, more, range) =>
-    expect(configOf(byFlagger(`${start}(errors{app="web"}[{{ interval }}]))`, more)).metrics[0].query).toContain(range),
+  ])('gives the Flagger query starting with %s, with settings %j, the range %s', (start, overrides, range) =>
+    expect(
+      configOf(migrateFlaggerCanary(`${start}(errors{app="web"}[{{ interval }}]))`, overrides)).metrics[0].query,
+    ).toContain(range),
   );
 
   test.each([
@@ -186,10 +222,10 @@ describe("a query of Flagger's", () => {
     ['sent_bytes_total', '', 'query'],
     ['http_seconds_bucket', ',le="+Inf"', 'requests'],
     ['http_seconds_count', '', 'requests'],
-  ])('that is a ratio of %s%s becomes `%s`', (name, more, key) => {
-    const [bad, all] = [',code=~"5.."', ''].map((code) => `sum(rate(${name}{app="web"${more}${code}}[1m]))`);
+  ])('converts a Flagger error ratio of %s%s to a `%s` metric', (name, extraMatcher, key) => {
+    const [bad, total] = [',code=~"5.."', ''].map((code) => `sum(rate(${name}{app="web"${extraMatcher}${code}}[1m]))`);
 
-    expect(configOf(byFlagger(`100 * ${bad} / ${all}`)).metrics[0]).toHaveProperty(key);
+    expect(configOf(migrateFlaggerCanary(`100 * ${bad} / ${total}`)).metrics[0]).toHaveProperty(key);
   });
 });
 
@@ -199,32 +235,32 @@ test.each([
   ['^m.*o$|ary', ['m-two', 'summary']],
   ['.*', ['m', 'm-two', 'summary']],
   ['(m+)+$', []],
-])('`dryRun` of %s makes %j only report', (metricName, names) => {
-  const metrics = ['m', 'm-two', 'summary'].map((name) => metricOf(GAUGE, { name }));
-  const read = byArgo(IN_BACKGROUND, metrics, { dryRun: [{ metricName }] });
-  const printed: readonly { name: string; 'dry-run'?: true }[] = configOf(read).metrics;
+])("Argo's `dryRun` pattern %s marks the metrics %j as `dry-run`", (metricName, names) => {
+  const metrics = ['m', 'm-two', 'summary'].map((name) => buildArgoMetric(CANARY_GAUGE_QUERY, { name }));
+  const result = migrateArgoRollout(BACKGROUND_ANALYSIS, metrics, { dryRun: [{ metricName }] });
+  const convertedMetrics: readonly { name: string; 'dry-run'?: true }[] = configOf(result).metrics;
 
-  expect(printed.filter((one) => one['dry-run']).map(({ name }) => name)).toEqual(names);
-  expect(rowsOf(read, 'by-hand').includes('dryRun[0]')).toBe(names.length === 0);
+  expect(convertedMetrics.filter((metric) => metric['dry-run']).map(({ name }) => name)).toEqual(names);
+  expect(rowsOf(result, 'by-hand').includes('dryRun[0]')).toBe(names.length === 0);
 });
 
 test.each([
   ['shop.example.com.shop', 'shop.example.com', false],
   ['web.shop.svc.cluster.local', 'web', false],
   ['web.other', 'web', true],
-])('the VirtualService %s is %s; in another namespace: %s', (name, route, isElsewhere) => {
-  const read = fromObjects(rollout({ ...ROUTED, trafficRouting: { istio: { virtualService: { name } } } }));
+])('converts the VirtualService reference %s to the route %s (other namespace: %s)', (name, route, isElsewhere) => {
+  const result = fromObjects(rollout({ ...ROUTED, trafficRouting: { istio: { virtualService: { name } } } }));
 
-  expect(configOf(read).route).toBe(`virtualservice/${route}`);
-  expect(rowsOf(read, 'by-hand').includes('virtualService.name')).toBe(isElsewhere);
+  expect(configOf(result).route).toBe(`virtualservice/${route}`);
+  expect(rowsOf(result, 'by-hand').includes('virtualService.name')).toBe(isElsewhere);
 });
 
-test('blue-green that keeps the old pods for a day stays blue-green, with the time for it', () => {
+test('keeps blue-green with a 24h scale-down delay, and extends `timeout` to fit', () => {
   const blueGreen = { activeService: 'web', scaleDownDelaySeconds: 86_400 };
-  const read = fromObjects(rollout({}, { strategy: { blueGreen } }));
+  const result = fromObjects(rollout({}, { strategy: { blueGreen } }));
 
-  expect(configOf(read)).toMatchObject({ strategy: 'blue-green', 'keep-stable': '24h', timeout: '25h1m' });
-  expect(rowsOf(read, 'by-hand')).toContain('spec.strategy.blueGreen:');
+  expect(configOf(result)).toMatchObject({ strategy: 'blue-green', 'keep-stable': '24h', timeout: '25h1m' });
+  expect(rowsOf(result, 'by-hand')).toContain('spec.strategy.blueGreen:');
 });
 
 describe("Flagger's A/B test", () => {
@@ -232,15 +268,15 @@ describe("Flagger's A/B test", () => {
     ['nginx', 'beta', 'cookie beta=always'],
     ['istio', 'beta', undefined],
     ['istio', 'beta=yes', 'cookie beta=yes'],
-  ])('under %s with the cookie header %s chooses by %s', (provider, exact, match) => {
-    const test = { iterations: 5, match: [{ headers: { cookie: { exact } } }] };
-    const read = fromObjects(canary(test, { provider, ingressRef: { name: 'web' } }));
+  ])("converts Flagger's A/B test on %s with the cookie header %s to `match: %s`", (provider, exact, match) => {
+    const abTest = { iterations: 5, match: [{ headers: { cookie: { exact } } }] };
+    const result = fromObjects(canary(abTest, { provider, ingressRef: { name: 'web' } }));
 
-    expect(configOf(read).match).toBe(match);
-    expect(rowsOf(read, 'by-hand').includes('match[0]')).toBe(match === undefined);
+    expect(configOf(result).match).toBe(match);
+    expect(rowsOf(result, 'by-hand').includes('match[0]')).toBe(match === undefined);
   });
 
-  test('mirrors nothing, unlike blue-green', () => {
+  test("converts Flagger's `mirror` for blue-green, but not for an A/B test", () => {
     const mirrored = { iterations: 5, mirror: true };
     const match = [{ headers: { 'x-beta': { exact: 'yes' } } }];
 

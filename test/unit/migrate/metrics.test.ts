@@ -21,7 +21,7 @@ import {
   rowsOf,
 } from './translated.ts';
 
-describe('a condition of Argo', () => {
+describe('parseArgoCondition', () => {
   test.each([
     ['result[0] >= 0.95', false, { min: 0.95 }],
     ['result[0] < 0.95', true, { min: 0.95 }],
@@ -33,10 +33,10 @@ describe('a condition of Argo', () => {
     ['all(result, {# <= 3})', false, { max: 3 }],
     ['result[0] != 0', true, { min: 0, max: 0 }],
     ['result[0] < 1', false, { max: 0.999999999 }],
-  ])('%s (of failure: %s) is the range %o', (text, isOfFailure, limits) => {
-    const read = parseArgoCondition(text, isOfFailure);
+  ])('converts the Argo condition %s (failure condition: %s) to the range %o', (text, isFailureCondition, limits) => {
+    const result = parseArgoCondition(text, isFailureCondition);
 
-    expect(read.ok && read.value.limits).toEqual(limits);
+    expect(result.ok && result.value.limits).toEqual(limits);
   });
 
   test.each([
@@ -48,10 +48,12 @@ describe('a condition of Argo', () => {
     'len(result) == 0',
     '!(result > 2)',
     'result * 100 > 5',
-  ])('%s is no range', (text) => expect(parseArgoCondition(text, false).ok).toBe(false));
+  ])('cannot convert the Argo condition %s to a range', (text) =>
+    expect(parseArgoCondition(text, false).ok).toBe(false),
+  );
 });
 
-describe("a query for an engine's canary", () => {
+describe('rewriteQueryForEitherVersion', () => {
   const names = {
     deployment: 'web',
     services: ['web', 'web-canary'],
@@ -69,8 +71,8 @@ describe("a query for an engine's canary", () => {
     ['istio_x{destination_service="web.web.svc"}', 'istio_x{destination_service="{{service}}.web.svc"}'],
     ['traefik_x{service="web-web-canary-80@kubernetescrd"}', 'traefik_x{service="web-{{service}}-80@kubernetescrd"}'],
     ['envoy_x{backend=~"web-canary.*"}', 'envoy_x{backend=~"{{service}}.*", backend!~".*{{service}}-canary.*"}'],
-  ])('%s is asked of each version as %s', (written, query) => {
-    expect(rewriteQueryForEitherVersion(written, names)).toMatchObject({ value: { query } });
+  ])('rewrites the canary query %s for either version as %s', (original, query) => {
+    expect(rewriteQueryForEitherVersion(original, names)).toMatchObject({ value: { query } });
   });
 
   test.each([
@@ -80,8 +82,8 @@ describe("a query for an engine's canary", () => {
     'x{pod=~"old-web-.*"}',
     'x{container="web"}',
     'nginx_ingress_x{service="web-canary"}',
-  ])('%s is not guessed at', (written) => {
-    expect(rewriteQueryForEitherVersion(written, names).ok).toBe(false);
+  ])('refuses to guess which version the query %s selects', (original) => {
+    expect(rewriteQueryForEitherVersion(original, names).ok).toBe(false);
   });
 
   test.each([
@@ -89,11 +91,11 @@ describe("a query for an engine's canary", () => {
     'x{role="canary"} - x{role="stable"}',
     'x{app="web"} / y{deployment="web-primary"}',
     `x{hash="${STABLE_HASH_PLACEHOLDER}"}`,
-  ])('%s never becomes a comparison of a version with itself', (written) =>
-    expect(rewriteQueryForEitherVersion(written, names)).toEqual({ ok: false, problem: READS_STABLE_REASON }),
+  ])('refuses to rewrite the query %s, which also reads stable', (original) =>
+    expect(rewriteQueryForEitherVersion(original, names)).toEqual({ ok: false, problem: READS_STABLE_REASON }),
   );
 
-  test('does not go by a Service that both versions share', () => {
+  test('selects by workload instead of by a Service that both versions share', () => {
     expect(
       rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, byPods: true }),
     ).toMatchObject({
@@ -102,15 +104,17 @@ describe("a query for an engine's canary", () => {
   });
 });
 
-describe('a share of one counter', () => {
-  const [all, bad, good] = ['', ',code=~"5.."', ',code!~"5.."'].map((more) => `sum(rate(r{a="b"${more}}[1m]))`);
+describe('convertRatioToErrorCounters', () => {
+  const [total, bad, good] = ['', ',code=~"5.."', ',code!~"5.."'].map(
+    (extraMatcher) => `sum(rate(r{a="b"${extraMatcher}}[1m]))`,
+  );
 
   test.each([
-    [`${bad} / ${all}`, { max: 0.02 }],
-    [`100 * ${good} / ${all}`, { min: 98, max: 100 }],
-    [`(1 - ${good} / ${all}) * 100`, { max: 2 }],
-    [`1 - (${bad} or vector(0)) / (${all} > 0)`, { min: 0.98 }],
-  ])('%s within %o counts failures', (query, limits) => {
+    [`${bad} / ${total}`, { max: 0.02 }],
+    [`100 * ${good} / ${total}`, { min: 98, max: 100 }],
+    [`(1 - ${good} / ${total}) * 100`, { max: 2 }],
+    [`1 - (${bad} or vector(0)) / (${total} > 0)`, { min: 0.98 }],
+  ])('converts the ratio %s with thresholds %o to `requests` and `failures`', (query, limits) => {
     expect(convertRatioToErrorCounters(query, limits)).toEqual({
       requests: 'r{a="b"}',
       failures: 'r{a="b", code=~"5.."}',
@@ -119,12 +123,14 @@ describe('a share of one counter', () => {
   });
 
   test.each([
-    [`${bad} / ${all}`, { max: 0 }],
-    [`${bad} / ${all}`, { min: 0.1, max: 0.2 }],
+    [`${bad} / ${total}`, { max: 0 }],
+    [`${bad} / ${total}`, { min: 0.1, max: 0.2 }],
     [`${bad} / ${good}`, { max: 0.02 }],
-    [`${bad} / ${all?.replace('1m', '5m')}`, { max: 0.02 }],
-    [`${good?.replace('}', ',path="/"}')} / ${all}`, { min: 0.9 }],
-  ])('%s within %o stays a query', (query, limits) => expect(convertRatioToErrorCounters(query, limits)).toBeNull());
+    [`${bad} / ${total?.replace('1m', '5m')}`, { max: 0.02 }],
+    [`${good?.replace('}', ',path="/"}')} / ${total}`, { min: 0.9 }],
+  ])('keeps the ratio %s with thresholds %o as a plain query', (query, limits) =>
+    expect(convertRatioToErrorCounters(query, limits)).toBeNull(),
+  );
 });
 
 test.each([
@@ -132,29 +138,31 @@ test.each([
   ['https://example.com/prometheus', 'https://example.com/prometheus'],
   ['http://prometheus:9090', null],
   [`http://a.monitoring/\${{ secrets.X }}`, null],
-])('the address %s is %s for a runner', (address, expected) => expect(toRunnerReachableUrl(address)).toBe(expected));
+])('converts the Prometheus address %s to %s for use from a runner', (address, expected) =>
+  expect(toRunnerReachableUrl(address)).toBe(expected),
+);
 
-const ARGS = [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' } }];
-const PROMETHEUS = { address: 'http://p.monitoring:9090', query: 'max(x{hash="{{args.hash}}"})' };
-const metric = (provider: object, name = 'm') => ({ name, successCondition: 'result <= 5', provider });
-const byArgo = (...metrics: readonly object[]) =>
+const HASH_ARGS = [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' } }];
+const PROMETHEUS_PROVIDER = { address: 'http://p.monitoring:9090', query: 'max(x{hash="{{args.hash}}"})' };
+const buildArgoMetric = (provider: object, name = 'm') => ({ name, successCondition: 'result <= 5', provider });
+const migrateArgoMetrics = (...metrics: readonly object[]) =>
   fromObjects(
-    rollout({ ...ROUTED, analysis: { templates: [{ templateName: 'web' }], args: ARGS } }),
+    rollout({ ...ROUTED, analysis: { templates: [{ templateName: 'web' }], args: HASH_ARGS } }),
     ofArgo('AnalysisTemplate', { metrics }),
   );
-const byFlagger = (provider: object, query: string) =>
+const migrateFlaggerMetric = (provider: object, query: string) =>
   fromObjects(
     canary({ metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5 }] }),
     ofFlagger('MetricTemplate', { provider, query }),
   );
 
-test('templates that name each other are read once, with their arguments and dry runs', () => {
+test('resolves nested and circular AnalysisTemplates once, with their args and `dryRun`', () => {
   const analysis = {
     templates: [{ templateName: 'web' }],
-    args: [...ARGS, { name: 'most', value: '7' }],
+    args: [...HASH_ARGS, { name: 'most', value: '7' }],
     dryRun: [{ metricName: '.*' }],
   };
-  const read = fromObjects(
+  const result = fromObjects(
     rollout({ steps: [{ setWeight: 10 }, { analysis }, { setWeight: 50 }, { analysis }] }),
     ofArgo('AnalysisTemplate', { templates: [{ templateName: 'all', clusterScope: true }, { templateName: 'web' }] }),
     ofArgo(
@@ -163,7 +171,7 @@ test('templates that name each other are read once, with their arguments and dry
         args: [{ name: 'most', value: '1' }],
         metrics: [
           {
-            ...metric({ prometheus: PROMETHEUS }),
+            ...buildArgoMetric({ prometheus: PROMETHEUS_PROVIDER }),
             successCondition: 'result <= {{ args.most }}',
             interval: '30s',
             count: 5,
@@ -175,23 +183,23 @@ test('templates that name each other are read once, with their arguments and dry
     ),
   );
 
-  expect(configOf(read)).toMatchObject({
+  expect(configOf(result)).toMatchObject({
     interval: '2m',
     metrics: [{ max: 7, every: '30s', 'failure-limit': 2, 'dry-run': true }],
   });
 });
 
-test('a metric that a release would refuse takes no other with it', () => {
-  const read = byArgo(
-    metric({ prometheus: { ...PROMETHEUS, query: 'x{app="web"}[1m]' } }, 'range'),
-    metric({ prometheus: PROMETHEUS }),
+test('leaves an invalid metric as a manual step, and still converts the others', () => {
+  const result = migrateArgoMetrics(
+    buildArgoMetric({ prometheus: { ...PROMETHEUS_PROVIDER, query: 'x{app="web"}[1m]' } }, 'range'),
+    buildArgoMetric({ prometheus: PROMETHEUS_PROVIDER }),
   );
 
-  expect(configOf(read).metrics).toEqual([{ name: 'm', query: 'max(x{pod=~"{{pods}}"})', max: 5 }]);
-  expect(rowsOf(read, 'by-hand')).toMatch(/`range`.*`rate\(…\)`/);
+  expect(configOf(result).metrics).toEqual([{ name: 'm', query: 'max(x{pod=~"{{pods}}"})', max: 5 }]);
+  expect(rowsOf(result, 'by-hand')).toMatch(/`range`.*`rate\(…\)`/);
 });
 
-describe('other stores', () => {
+describe('metrics providers other than Prometheus', () => {
   test.each([
     ['datadog', 'avg:lag{\n  kube_deployment:{{ target }}\n}', 'avg:lag{kube_deployment:{{deployment}}}'],
     [
@@ -209,18 +217,23 @@ describe('other stores', () => {
       "target=summarize(maxSeries(apps.{{target}}.lag), {{interval}}, 'avg')",
       'maxSeries(apps.{{deployment}}.lag)',
     ],
-  ])('a query of %s comes over', (type, written, query) => {
-    const read = byFlagger({ type, address: 'https://store.example.com' }, written);
+  ])('converts a Flagger query for the metrics provider %s', (type, original, query) => {
+    const result = migrateFlaggerMetric({ type, address: 'https://store.example.com' }, original);
 
-    expect(configOf(read).metrics).toEqual([{ name: 'm', query, max: 5, 'failed-checks': 1 }]);
-    expect(inputsOf(read).store).toBe(type);
+    expect(configOf(result).metrics).toEqual([{ name: 'm', query, max: 5, 'failed-checks': 1 }]);
+    expect(inputsOf(result).store).toBe(type);
   });
 
-  test("Datadog's formula is one query, and PromQL beside it says its language", () => {
+  test('inlines a Datadog formula into one query, and marks a second metric as `language: promql`', () => {
     const queries = { a: 'sum:errors{hash:{{args.hash}}}', b: 'sum:hits{hash:{{args.hash}}}' };
 
     expect(
-      configOf(byArgo(metric({ datadog: { queries, formula: 'a / b' } }), metric({ prometheus: PROMETHEUS }))).metrics,
+      configOf(
+        migrateArgoMetrics(
+          buildArgoMetric({ datadog: { queries, formula: 'a / b' } }),
+          buildArgoMetric({ prometheus: PROMETHEUS_PROVIDER }),
+        ),
+      ).metrics,
     ).toMatchObject([
       { query: 'sum:errors{kube_deployment:{{deployment}}} / sum:hits{kube_deployment:{{deployment}}}' },
       { name: 'm (2)', language: 'promql' },
@@ -232,12 +245,14 @@ describe('other stores', () => {
     ['job', '`- job: FILE`'],
     ['web', '`checks`'],
     ['wavefront', 'Keep the controller'],
-  ])('%s is left to the user, with what to do', (type, advice) => {
-    expect(rowsOf(byArgo({ name: 'm', provider: { [type]: { query: 'q' } } }), 'by-hand')).toContain(advice);
+  ])("leaves Argo's %s provider as a manual step, with advice", (type, advice) => {
+    expect(rowsOf(migrateArgoMetrics({ name: 'm', provider: { [type]: { query: 'q' } } }), 'by-hand')).toContain(
+      advice,
+    );
   });
 });
 
-describe('endpoints', () => {
+describe('web and external metrics', () => {
   test.each([
     [
       'result.rate >= 0.9',
@@ -254,49 +269,57 @@ describe('endpoints', () => {
       'http://judge.tools/verdict',
       { url: 'service://tools/judge:80/verdict', query: '$.data', min: 1 },
     ],
-  ])('a web metric with %s at %s comes over', (successCondition, url, keys) => {
-    const read = byArgo({ ...metric({ web: { url, jsonPath: '{$.data}' } }), successCondition });
+  ])('converts an Argo web metric with the condition %s and the URL %s', (successCondition, url, keys) => {
+    const result = migrateArgoMetrics({ ...buildArgoMetric({ web: { url, jsonPath: '{$.data}' } }), successCondition });
 
-    expect(configOf(read).metrics, rowsOf(read, 'by-hand')).toEqual([{ name: 'm', ...keys }]);
+    expect(configOf(result).metrics, rowsOf(result, 'by-hand')).toEqual([{ name: 'm', ...keys }]);
   });
 
-  test('one that only asks the canary whether it answers is a check, and needs no Prometheus', () => {
-    const { checks, metrics } = configOf(byArgo({ name: 'm', provider: { web: { url: 'http://web-next/health' } } }));
+  test('converts a web metric without a condition to a check, which needs no Prometheus', () => {
+    const { checks, metrics } = configOf(
+      migrateArgoMetrics({ name: 'm', provider: { web: { url: 'http://web-next/health' } } }),
+    );
 
     expect([checks, metrics]).toEqual([[{ path: '/health' }], undefined]);
   });
 
-  test('an external metric keeps its labels', () => {
-    const read = byFlagger({ type: 'externalmetrics' }, '{{ namespace }}/lag?labelSelector=of%3D{{ target }}');
+  test('converts a Flagger external metric, and keeps its label selector', () => {
+    const result = migrateFlaggerMetric(
+      { type: 'externalmetrics' },
+      '{{ namespace }}/lag?labelSelector=of%3D{{ target }}',
+    );
 
-    expect(configOf(read).metrics).toMatchObject([{ external: 'lag', labels: 'of={{deployment}}', max: 5 }]);
+    expect(configOf(result).metrics).toMatchObject([{ external: 'lag', labels: 'of={{deployment}}', max: 5 }]);
   });
 });
 
-test('the address that gets credentials stands in the workflow, not in the config file', () => {
-  const read = byFlagger({ address: 'https://p.example.com', secretRef: { name: 'login' } }, 'max(x{app="web"})');
+test('puts a Prometheus address that needs credentials in the workflow, not in the config file', () => {
+  const result = migrateFlaggerMetric(
+    { address: 'https://p.example.com', secretRef: { name: 'login' } },
+    'max(x{app="web"})',
+  );
 
-  expect([configOf(read).prometheus, inputsOf(read).prometheus]).toEqual([undefined, 'https://p.example.com']);
+  expect([configOf(result).prometheus, inputsOf(result).prometheus]).toEqual([undefined, 'https://p.example.com']);
 });
 
-test('nothing that can hold a secret is printed', () => {
+test('the migration report omits URL credentials, headers and other fields that can hold a secret', () => {
   const secret = 'opensesame';
-  const all = [
-    byFlagger(
+  const results = [
+    migrateFlaggerMetric(
       { type: 'prometheus', address: `https://me:${secret}@p.example.com`, headers: { a: [secret] } },
       'max(x{app="web"})',
     ),
-    byArgo(
-      metric({
+    migrateArgoMetrics(
+      buildArgoMetric({
         prometheus: {
-          ...PROMETHEUS,
+          ...PROMETHEUS_PROVIDER,
           address: `https://p.example.com?code=${secret}`,
           headers: [{ key: 'a', value: secret }],
           authentication: { oauth2: { clientSecret: secret } },
         },
       }),
-      metric({ job: { spec: podsOf('test', { args: [secret] }) } }),
-      metric({ web: { url: `https://x.example.com/?code=${secret}`, jsonPath: '{$.a}' } }),
+      buildArgoMetric({ job: { spec: podsOf('test', { args: [secret] }) } }),
+      buildArgoMetric({ web: { url: `https://x.example.com/?code=${secret}`, jsonPath: '{$.a}' } }),
     ),
     fromObjects(
       canary({
@@ -308,6 +331,8 @@ test('nothing that can hold a secret is printed', () => {
     ),
   ];
 
-  expect(all.map(({ migrations }) => migrations[0]?.files.length)).toEqual([2, 2, 2]);
-  expect(all.map((read) => renderMigrationSummary(read) + renderMigrationLog(read)).join()).not.toContain(secret);
+  expect(results.map(({ migrations }) => migrations[0]?.files.length)).toEqual([2, 2, 2]);
+  expect(results.map((result) => renderMigrationSummary(result) + renderMigrationLog(result)).join()).not.toContain(
+    secret,
+  );
 });

@@ -20,7 +20,7 @@ import {
   rowsOf,
 } from './translated.ts';
 
-describe('a Canary', () => {
+describe('migrating a Flagger Canary', () => {
   test.each([
     [
       { stepWeight: 40, interval: '1s' },
@@ -40,7 +40,9 @@ describe('a Canary', () => {
       { metrics: [{ name: 'request-duration', thresholdRange: { max: 500 } }] },
       { metrics: [{ preset: 'istio' }, { max: 500, unit: 'ms' }] },
     ],
-  ])('with %j becomes %j', (analysis, config) => expect(configOf(fromObjects(canary(analysis)))).toMatchObject(config));
+  ])('converts the Canary analysis %j to the config %j', (analysis, config) =>
+    expect(configOf(fromObjects(canary(analysis)))).toMatchObject(config),
+  );
 
   test.each([
     [
@@ -50,78 +52,82 @@ describe('a Canary', () => {
     [{ provider: 'nginx', ingressRef: { name: 'public' } }, { route: 'nginx/public' }],
     [{ provider: 'smi:v1alpha3:osm' }, { route: 'trafficsplit/web', service: 'web-primary' }],
     [{ targetRef: { apiVersion: 'serving.knative.dev/v1', kind: 'Service', name: 'web' } }, { deployment: 'ksvc/web' }],
-  ])('with %j is routed by %j', (spec, config) =>
+  ])('converts the Canary spec %j to the routing config %j', (spec, config) =>
     expect(configOf(fromObjects(canary({}, spec)))).toMatchObject(config),
   );
 
-  test("has the controller's flags as its defaults", () => {
+  test("takes defaults from the flags of the Flagger controller's Deployment", () => {
     const pods = podsOf('flagger', {
       name: 'flagger',
       args: ['-mesh-provider=contour', '-metrics-server=http://metrics:9090'],
     });
-    const read = fromObjects(
+    const result = fromObjects(
       canary({ metrics: [{ name: 'request-success-rate' }] }, { provider: '' }),
       objectOf('apps/v1', 'Deployment', pods, 'flagger'),
     );
 
-    expect(configOf(read)).toMatchObject({ route: 'httpproxy/web', prometheus: 'service://shop/metrics:9090' });
+    expect(configOf(result)).toMatchObject({ route: 'httpproxy/web', prometheus: 'service://shop/metrics:9090' });
   });
 
-  test('of a DaemonSet gives no files, and says why', () => {
-    const read = fromObjects(canary({}, { targetRef: { kind: 'DaemonSet', name: 'web' } }));
+  test('does not convert a Canary that targets a DaemonSet, and explains why', () => {
+    const result = fromObjects(canary({}, { targetRef: { kind: 'DaemonSet', name: 'web' } }));
 
-    expect(renderMigrationSummary(read)).toMatch(/0 of 1 release.*cannot be converted.*DaemonSet/s);
+    expect(renderMigrationSummary(result)).toMatch(/0 of 1 release.*cannot be converted.*DaemonSet/s);
   });
 
-  test('names a value that a variable was to fill in', () => {
+  test('adds a manual step for a field that holds an unexpanded variable', () => {
     expect(rowsOf(fromObjects(canary({ stepWeight: '$STEP' })), 'by-hand')).toContain('spec.analysis.stepWeight: ');
   });
 
   test.each([
     ['slack', 'slack-webhook'],
     ['msteams', 'teams-webhook'],
-  ])('that alerts %s gets %s from a secret', (type, input) => {
-    const read = fromObjects(
+  ])('converts a %s AlertProvider to the input %s, read from a secret', (type, input) => {
+    const result = fromObjects(
       canary({ alerts: [{ providerRef: { name: 'web' } }] }),
       ofFlagger('AlertProvider', { type }),
     );
 
-    expect(inputsOf(read)[input]).toMatch(/secrets\.\w+_WEBHOOK/);
+    expect(inputsOf(result)[input]).toMatch(/secrets\.\w+_WEBHOOK/);
   });
 });
 
-describe('a Rollout', () => {
-  const [wait, gate] = [{ pause: { duration: '2m' } }, { pause: {} }];
-  const to = (setWeight: number) => ({ setWeight });
-  const header = { setHeaderRoute: { name: 'a', match: [{ headerName: 'x-try', headerValue: { exact: 'yes' } }] } };
+describe('migrating an Argo Rollout', () => {
+  const [timedPause, manualPause] = [{ pause: { duration: '2m' } }, { pause: {} }];
+  const buildWeightStep = (setWeight: number) => ({ setWeight });
+  const headerRouteStep = {
+    setHeaderRoute: { name: 'a', match: [{ headerName: 'x-try', headerValue: { exact: 'yes' } }] },
+  };
 
   test.each([
     [
       'adds pauses up, and passes what nothing holds',
-      [to(5), to(10), wait, wait, to(100)],
+      [buildWeightStep(5), buildWeightStep(10), timedPause, timedPause, buildWeightStep(100)],
       { weights: '10', interval: '4m' },
     ],
     [
       'keeps the approval of a weight that falls',
-      [to(50), wait, to(20), gate],
+      [buildWeightStep(50), timedPause, buildWeightStep(20), manualPause],
       { steps: [{ weight: 50, approval: true }] },
     ],
     [
       'lets testers look first',
-      [header, gate, to(20), wait],
+      [headerRouteStep, manualPause, buildWeightStep(20), timedPause],
       { preview: 'header x-try=yes', steps: [{ weight: 0, approval: true }, { weight: 20 }] },
     ],
     [
       'keeps an approval where no weight is held',
-      [header, gate, to(100)],
+      [headerRouteStep, manualPause, buildWeightStep(100)],
       { steps: [{ weight: 0, approval: true }, { weight: 10 }] },
     ],
-  ])('%s', (_, steps, config) => expect(configOf(fromObjects(rollout({ ...ROUTED, steps })))).toMatchObject(config));
+  ])("converting a Rollout's steps %s", (_, steps, config) =>
+    expect(configOf(fromObjects(rollout({ ...ROUTED, steps })))).toMatchObject(config),
+  );
 
-  test('has its weights in percent of `maxTrafficWeight`', () => {
+  test("converts a Rollout's weights to percentages of `maxTrafficWeight`", () => {
     const trafficRouting = { maxTrafficWeight: 1000, nginx: { stableIngresses: ['a', 'b'] } };
 
-    expect(configOf(fromObjects(rollout({ trafficRouting, steps: [to(25), wait] })))).toMatchObject({
+    expect(configOf(fromObjects(rollout({ trafficRouting, steps: [buildWeightStep(25), timedPause] })))).toMatchObject({
       weights: '2.5',
       route: ['nginx/a', 'nginx/b'],
     });
@@ -130,39 +136,42 @@ describe('a Rollout', () => {
   test.each([
     [{ scaleDownDelaySeconds: 300 }, { strategy: 'blue-green', 'keep-stable': '5m' }],
     [{ autoPromotionEnabled: false }, { steps: [{ weight: 0, approval: true }, { weight: 100 }] }],
-  ])('with blue-green and %j becomes %j', (more, config) => {
+  ])('converts the blue-green settings %j to the config %j', (blueGreenFields, config) => {
     expect(
-      configOf(fromObjects(rollout({}, { strategy: { blueGreen: { activeService: 'web', ...more } } }))),
+      configOf(fromObjects(rollout({}, { strategy: { blueGreen: { activeService: 'web', ...blueGreenFields } } }))),
     ).toMatchObject(config);
   });
 
-  test('comes over with any steps, and never loses an approval in silence', () => {
-    const step = fc.oneof(fc.constantFrom(0, 10, 50, 100).map(to), fc.constantFrom<object>(wait, gate, header));
-    const holds = (steps: readonly object[], isRouted: boolean): void => {
-      const read = fromObjects(rollout({ ...(isRouted ? ROUTED : {}), steps }));
+  test('converts any sequence of Rollout steps, and never silently drops an approval', () => {
+    const anyStep = fc.oneof(
+      fc.constantFrom(0, 10, 50, 100).map(buildWeightStep),
+      fc.constantFrom<object>(timedPause, manualPause, headerRouteStep),
+    );
+    const expectApprovalKept = (steps: readonly object[], isRouted: boolean): void => {
+      const result = fromObjects(rollout({ ...(isRouted ? ROUTED : {}), steps }));
 
-      expect(read.migrations[0]?.files).toHaveLength(2);
-      expect(JSON.stringify(configOf(read)).includes('approval') || rowsOf(read, 'by-hand').includes('reviewers')).toBe(
-        steps.includes(gate),
-      );
+      expect(result.migrations[0]?.files).toHaveLength(2);
+      expect(
+        JSON.stringify(configOf(result)).includes('approval') || rowsOf(result, 'by-hand').includes('reviewers'),
+      ).toBe(steps.includes(manualPause));
     };
-    fc.assert(fc.property(fc.array(step, { maxLength: 6 }), fc.boolean(), holds), { numRuns: 150 });
+    fc.assert(fc.property(fc.array(anyStep, { maxLength: 6 }), fc.boolean(), expectApprovalKept), { numRuns: 150 });
   });
 
-  test('that is a patch asks for what kustomize builds', () => {
+  test('asks for the output of `kustomize build` if a Rollout is only a patch', () => {
     expect(rowsOf(fromObjects(ofArgo('Rollout', { replicas: 2 })), 'by-hand')).toContain('kustomize build');
   });
 });
 
-describe('files', () => {
-  test('of two environments each use the template beside them, and get paths of their own', () => {
-    const filesOf = (folder: string) =>
+describe('migration source files', () => {
+  test("resolves each environment's MetricTemplate from its own folder, and writes separate configs", () => {
+    const readEnvironmentFiles = (folder: string) =>
       [
         canary({ metrics: [{ name: 'm', templateRef: { name: 'web' } }] }),
         ofFlagger('MetricTemplate', { query: `max(${folder}{app="web"})` }),
-      ].map((one) => readSourcesFromFile({ path: `${folder}/${one.kind}.yaml`, text: stringify(one) }));
+      ].map((object) => readSourcesFromFile({ path: `${folder}/${object.kind}.yaml`, text: stringify(object) }));
     const { migrations } = convertAllReleases(
-      mergeSourceReadResults(['staging', 'production'].flatMap(filesOf)),
+      mergeSourceReadResults(['staging', 'production'].flatMap(readEnvironmentFiles)),
       REQUEST,
     );
 
@@ -176,15 +185,15 @@ describe('files', () => {
     ['a List in JSON', JSON.stringify({ kind: 'List', items: [canary({})] })],
     ['lines of Windows', `---\n${stringify(canary({}))}---\n`.replaceAll('\n', '\r\n')],
     ['a broken document beside it', `a: [\n--- # next\n${stringify(canary({}))}`],
-  ])('are read with %s', (_, text) => expect(configOf(fromText(text)).deployment).toBe('web'));
+  ])('reads a Canary from a file with %s', (_, text) => expect(configOf(fromText(text)).deployment).toBe('web'));
 
-  test('say where their YAML is wrong', () => {
+  test('reports the file and line of invalid YAML', () => {
     expect(fromText('a: 1\n---\nkind: Rollout\nspec:\n\tx: 1\n').skipped).toEqual([
       { place: 'k8s/app.yaml:5', why: expect.stringContaining('tabs') },
     ]);
   });
 
-  test('put no expression into the workflow, and no markup into the report', () => {
+  test("keeps a manifest's expressions out of the workflow, and its markup out of the report", () => {
     const hostile = `\${{ secrets.ALL }}`;
     const object = rollout({}, { ...podsOf('web', { image: hostile }), '`|<img src=x>': 1 });
     const summary = renderMigrationSummary(fromObjects({ ...object, metadata: { name: 'web', namespace: hostile } }));
@@ -193,10 +202,10 @@ describe('files', () => {
     expect(summary).not.toMatch(/secrets\.ALL|<img/);
   });
 
-  test('with more releases than a summary takes end with a whole one', () => {
-    const [one] = fromObjects(canary({})).migrations;
+  test('truncates the migration summary below 1 MiB, after a complete release', () => {
+    const [migration] = fromObjects(canary({})).migrations;
     const summary = renderMigrationSummary({
-      migrations: Array(20).fill({ ...one, files: [{ path: 'a', text: 'a: b\n'.repeat(12_000) }] }),
+      migrations: Array(20).fill({ ...migration, files: [{ path: 'a', text: 'a: b\n'.repeat(12_000) }] }),
       skipped: [],
     });
 

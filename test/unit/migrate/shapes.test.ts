@@ -6,15 +6,15 @@ import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
 import { configOf, fromText, inputsOf, rowsOf } from './translated.ts';
 
-const FOLDER = `${import.meta.dirname}/shapes`;
-const textOf = (name: string): string => readFileSync(`${FOLDER}/${name}.yaml`, 'utf8');
-const shape = (name: string) => fromText(textOf(name));
+const SHAPES_FOLDER = `${import.meta.dirname}/shapes`;
+const readShapeFile = (name: string): string => readFileSync(`${SHAPES_FOLDER}/${name}.yaml`, 'utf8');
+const migrateShape = (name: string) => fromText(readShapeFile(name));
 
-describe('shapes of public manifests', () => {
-  test('an older Canary has its limits in `threshold`, passes `maxWeight`, and does not tell its router', () => {
-    const read = shape('older-flagger');
+describe('migrating manifests modelled on public ones', () => {
+  test('converts an older Canary that uses `threshold`, overshoots `maxWeight` and names no router', () => {
+    const result = migrateShape('older-flagger');
 
-    expect(configOf(read)).toEqual({
+    expect(configOf(result)).toEqual({
       deployment: 'prices',
       service: 'prices',
       weights: '20, 40, 60',
@@ -22,14 +22,14 @@ describe('shapes of public manifests', () => {
       metrics: [{ preset: 'auto', ceiling: '0.5%' }],
       'ready-timeout': '1m30s',
     });
-    expect(rowsOf(read, 'by-hand')).toMatch(/spec.provider: .*-mesh-provider/);
-    expect(rowsOf(read, 'lost')).toMatch(/^k8s\/app.yaml:20 spec.canaryAnalysis.metrics\[1\].threshold/);
+    expect(rowsOf(result, 'by-hand')).toMatch(/spec.provider: .*-mesh-provider/);
+    expect(rowsOf(result, 'lost')).toMatch(/^k8s\/app.yaml:20 spec.canaryAnalysis.metrics\[1\].threshold/);
   });
 
-  test('an A/B test keeps its cookie, and the template of another namespace', async () => {
-    const read = shape('chosen-users');
+  test('converts an A/B test with its cookie and a MetricTemplate from another namespace', async () => {
+    const result = migrateShape('chosen-users');
 
-    expect(configOf(read)).toMatchObject({
+    expect(configOf(result)).toMatchObject({
       route: 'virtualservice/basket',
       match: 'cookie plan=beta',
       weights: '0, 10',
@@ -42,13 +42,13 @@ describe('shapes of public manifests', () => {
         },
       ],
     });
-    await expect(renderMigrationSummary(read)).toMatchFileSnapshot('chosen-users.golden.md');
+    await expect(renderMigrationSummary(result)).toMatchFileSnapshot('chosen-users.golden.md');
   });
 
-  test('iterations without a router become a selector switch, and a plain curl a check', () => {
-    const read = shape('without-a-router');
+  test('converts iterations without a router to a selector switch, and a plain curl to a check', () => {
+    const result = migrateShape('without-a-router');
 
-    expect(configOf(read)).toMatchObject({
+    expect(configOf(result)).toMatchObject({
       route: 'selector',
       interval: '6m',
       'keep-stable': '6m',
@@ -58,66 +58,66 @@ describe('shapes of public manifests', () => {
         { query: 'max(memory_mib{id=~"/{{namespace}}/({{pods}})/app"})', max: 512, every: '2m', 'failed-checks': 2 },
       ],
     });
-    expect(rowsOf(read, 'by-hand')).toContain(':13 spec.autoscalerRef.primaryScalerReplicas');
+    expect(rowsOf(result, 'by-hand')).toContain(':13 spec.autoscalerRef.primaryScalerReplicas');
   });
 
-  test('the template of a chart has to be rendered first', () => {
-    expect(shape('chart')).toEqual({
+  test('skips an unrendered Helm template, and suggests `helm template`', () => {
+    expect(migrateShape('chart')).toEqual({
       migrations: [],
       skipped: [{ place: 'k8s/app.yaml:2', why: expect.stringContaining('helm template') }],
     });
   });
 
-  test('a step whose content is indented too little is named, and judges nothing', () => {
-    const read = shape('empty-step');
+  test('reports a step that wrong indentation left empty, and converts no metrics from it', () => {
+    const result = migrateShape('empty-step');
 
-    expect(configOf(read)).toMatchObject({
+    expect(configOf(result)).toMatchObject({
       route: 'openshiftroute/search',
       steps: [
         { weight: 15, interval: '1m30s' },
         { weight: 60, approval: true },
       ],
     });
-    expect(configOf(read).metrics).toBeUndefined();
-    expect(rowsOf(read, 'by-hand')).toMatch(/:19 \S+analysis: This step is empty/);
-    expect(rowsOf(read, 'by-hand')).toMatch(/:20 \S+templates: /);
+    expect(configOf(result).metrics).toBeUndefined();
+    expect(rowsOf(result, 'by-hand')).toMatch(/:19 \S+analysis: This step is empty/);
+    expect(rowsOf(result, 'by-hand')).toMatch(/:20 \S+templates: /);
   });
 
-  test('an experiment gives its time to the step, and a preset judges in its place', () => {
-    const read = shape('experiment');
+  test('converts an experiment to a step of the same duration, analysed with `preset: auto`', () => {
+    const result = migrateShape('experiment');
 
-    expect(configOf(read)).toMatchObject({
+    expect(configOf(result)).toMatchObject({
       route: 'replicas',
       weights: '25',
       interval: '5m',
       metrics: [{ preset: 'auto' }],
     });
-    expect(rowsOf(read, 'lost')).toMatch(/:13 \S+experiment/);
-    expect(read.skipped.map(({ place }) => place)).toEqual(['k8s/app.yaml:23']);
+    expect(rowsOf(result, 'lost')).toMatch(/:13 \S+experiment/);
+    expect(result.skipped.map(({ place }) => place)).toEqual(['k8s/app.yaml:23']);
   });
 
-  test('a reference releases the Deployment of the other document, with its image', () => {
-    const read = shape('workload-ref');
+  test('follows `workloadRef` to the Deployment in another document, and uses its image', () => {
+    const result = migrateShape('workload-ref');
 
-    expect(configOf(read)).toMatchObject({ deployment: 'stock', weights: '25', interval: '2m' });
-    expect(inputsOf(read).image).toMatch(/^registry.example\/stock:\$/);
-    expect(rowsOf(read, 'by-hand')).toContain(':14 spec.replicas');
+    expect(configOf(result)).toMatchObject({ deployment: 'stock', weights: '25', interval: '2m' });
+    expect(inputsOf(result).image).toMatch(/^registry.example\/stock:\$/);
+    expect(rowsOf(result, 'by-hand')).toContain(':14 spec.replicas');
   });
 
-  test('a query that cannot tell the versions apart is left out, and the release is still judged', () => {
-    const read = shape('blind-query');
+  test('replaces a query that cannot distinguish the versions with `preset: auto`', () => {
+    const result = migrateShape('blind-query');
 
-    expect(configOf(read)).toMatchObject({
+    expect(configOf(result)).toMatchObject({
       metrics: [{ preset: 'auto' }],
       prometheus: 'service://monitoring/metrics:80',
     });
-    expect(rowsOf(read, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*measure both together/);
+    expect(rowsOf(result, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*measure both together/);
   });
 
-  test("an indented Rollout of OpenKruise is not taken for Argo's, and keeps one header and one router", () => {
-    const read = shape('kruise');
+  test("converts an OpenKruise Rollout, not mistaking it for Argo's, with one header and one router", () => {
+    const result = migrateShape('kruise');
 
-    expect(configOf(read)).toMatchObject({
+    expect(configOf(result)).toMatchObject({
       route: 'nginx/media',
       match: 'header x-staff=yes',
       steps: [
@@ -125,77 +125,88 @@ describe('shapes of public manifests', () => {
         { weight: 30, interval: '2m' },
       ],
     });
-    expect(rowsOf(read, 'by-hand')).toMatch(/:12 \S+matches\[1\]/);
-    expect(rowsOf(read, 'by-hand')).toMatch(/:19 .*`nginx`/);
+    expect(rowsOf(result, 'by-hand')).toMatch(/:12 \S+matches\[1\]/);
+    expect(rowsOf(result, 'by-hand')).toMatch(/:19 .*`nginx`/);
   });
 
-  test('three jobs of k8s-deploy are one release with an approval', () => {
-    const read = shape('three-jobs');
+  test('converts three k8s-deploy jobs to one release with an approval', () => {
+    const result = migrateShape('three-jobs');
 
-    expect(read.migrations).toHaveLength(1);
-    expect(configOf(read)).toEqual({
+    expect(result.migrations).toHaveLength(1);
+    expect(configOf(result)).toEqual({
       deployment: 'till',
       allow: 'rounding',
       route: 'replicas',
       steps: [{ weight: 25, interval: '1m', approval: true }],
       'ready-timeout': '3m',
     });
-    expect(inputsOf(read)).toMatchObject({
+    expect(inputsOf(result)).toMatchObject({
       image: `registry.example/till:\${{ github.sha }}`,
       manifest: 'k8s/app.yaml',
       namespace: 'shop',
     });
   });
 
-  test("another project's Canary and a Deployment's strategy are told for what they are", () => {
-    const read = shape('look-alikes');
+  test("recognises another project's Canary kind, and a canary strategy set on a plain Deployment", () => {
+    const result = migrateShape('look-alikes');
 
-    expect(read.skipped).toEqual([{ place: 'k8s/app.yaml:12', why: expect.stringContaining('flanksource') }]);
-    expect(rowsOf(read, 'by-hand')).toMatch(/:10 spec.strategy.type: .*Deployment/);
+    expect(result.skipped).toEqual([{ place: 'k8s/app.yaml:12', why: expect.stringContaining('flanksource') }]);
+    expect(rowsOf(result, 'by-hand')).toMatch(/:10 spec.strategy.type: .*Deployment/);
   });
 });
 
 describe.each(
-  readdirSync(FOLDER)
+  readdirSync(SHAPES_FOLDER)
     .map((file) => file.replace('.yaml', ''))
     .filter((name) => name !== 'chart'),
-)('%s', (name) => {
-  test('gives files that a release accepts', () => {
-    const read = shape(name);
-    const run = (text: unknown): string =>
-      String(text).replace(/\$\{\{.*?\}\}/g, (found) => (found.includes('URL') ? 'https://metrics.example' : 'abc'));
-    const inputs = Object.fromEntries(Object.entries(inputsOf(read)).map(([key, text]) => [key, run(text)]));
-    const workspaceFile = () => ({ kind: 'read', text: textOf(name).split('---').at(-1) ?? '' }) as const;
+)('the sample manifest %s', (name) => {
+  test('generates a workflow and a config file that the config parser accepts', () => {
+    const result = migrateShape(name);
+    const evaluateExpressions = (text: unknown): string =>
+      String(text).replace(/\$\{\{.*?\}\}/g, (expression) =>
+        expression.includes('URL') ? 'https://metrics.example' : 'abc',
+      );
+    const inputs = Object.fromEntries(
+      Object.entries(inputsOf(result)).map(([key, text]) => [key, evaluateExpressions(text)]),
+    );
+    const readManifestFile = () => ({ kind: 'read', text: readShapeFile(name).split('---').at(-1) ?? '' }) as const;
 
     expect(
       parseConfigToSpec(
-        { inputs, unknownInputs: [], file: read.migrations[0]?.files[0] ?? null, readWorkspaceFile: workspaceFile },
+        {
+          inputs,
+          unknownInputs: [],
+          file: result.migrations[0]?.files[0] ?? null,
+          readWorkspaceFile: readManifestFile,
+        },
         ADAPTER_CATALOG,
       ),
     ).toHaveProperty('spec');
   });
 
-  test('tells of a field that nobody knows, wherever it stands', () => {
-    const documents = parseAllDocuments(textOf(name));
+  test('reports an unknown field at any depth of the source manifest', () => {
+    const documents = parseAllDocuments(readShapeFile(name));
     for (const document of documents) visit(document, (_, node) => void (isMap(node) && node.set('novelty', 'x')));
-    const rows = fromText(documents.map(String).join('')).migrations.flatMap((one) => one.rows);
-    const printed = rows.filter(({ fate, isRemark }) => fate !== 'carried' && !isRemark).map(({ field }) => field);
-    const pathsIn = (value: unknown, path: string): readonly string[] =>
+    const rows = fromText(documents.map(String).join('')).migrations.flatMap((migration) => migration.rows);
+    const reportedFields = rows
+      .filter(({ fate, isRemark }) => fate !== 'carried' && !isRemark)
+      .map(({ field }) => field);
+    const listLeafPaths = (value: unknown, path: string): readonly string[] =>
       typeof value === 'object' && value !== null
-        ? Object.entries(value).flatMap(([key, part]) => pathsIn(part, `${path}${key}.`))
+        ? Object.entries(value).flatMap(([key, part]) => listLeafPaths(part, `${path}${key}.`))
         : [path];
-    // Names of variables are the user's own.
-    const added = [...new Set(rows.map(({ field }) => field.source))].flatMap((source) =>
-      pathsIn(source.content, '')
+    // `templateVariables` is excluded, because its keys are chosen by the user.
+    const addedFields = [...new Set(rows.map(({ field }) => field.source))].flatMap((source) =>
+      listLeafPaths(source.content, '')
         .filter((path) => /(?:^spec|\.with)\.(?!.*templateVariables).*novelty/.test(path))
         .map((path) => ({ source, path })),
     );
-    const unreported = added.filter(
+    const unreported = addedFields.filter(
       ({ source, path }) =>
-        !printed.some((field) => field.source === source && path.startsWith(`${field.path.join('.')}.`)),
+        !reportedFields.some((field) => field.source === source && path.startsWith(`${field.path.join('.')}.`)),
     );
 
-    expect(added).not.toEqual([]);
+    expect(addedFields).not.toEqual([]);
     expect(unreported.map(({ path }) => path)).toEqual([]);
   });
 });

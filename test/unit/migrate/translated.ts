@@ -15,17 +15,17 @@ export const REQUEST: MigrationRequest = {
 export const fromText = (text: string): MigrationResult =>
   convertAllReleases(readSourcesFromFile({ path: 'k8s/app.yaml', text }), REQUEST);
 export const fromObjects = (...objects: readonly object[]): MigrationResult =>
-  fromText(objects.map((one) => stringify(one, { compat: 'yaml-1.1' })).join('---\n'));
+  fromText(objects.map((object) => stringify(object, { compat: 'yaml-1.1' })).join('---\n'));
 
 export const configOf = ({ migrations }: MigrationResult) => parse(migrations[0]?.files[0]?.text ?? '');
 export const inputsOf = ({ migrations }: MigrationResult) =>
   parse(migrations[0]?.files[1]?.text ?? '').jobs.release.steps[1].with;
 
-/** `k8s/app.yaml:14 spec.provider: text`, one a line. */
-export const rowsOf = ({ migrations }: MigrationResult, fate: ConversionStatus): string =>
+/** Formats the migration's rows with this status, one per line, as in `k8s/app.yaml:14 spec.provider: text`. */
+export const rowsOf = ({ migrations }: MigrationResult, status: ConversionStatus): string =>
   migrations
     .flatMap(({ rows }) => rows)
-    .filter((row) => row.fate === fate)
+    .filter((row) => row.fate === status)
     .map(({ field, text }) => `${formatFieldLocation(field)} ${formatSourceFieldPath(field)}: ${text}`)
     .join('\n');
 

@@ -6,13 +6,14 @@ import { ALL_STORIES, RUN } from './world.ts';
 const run = { ...RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
 
 const MESSAGES = Object.entries(ALL_STORIES).flatMap(([name, { situation, now }]) => {
-  const made = buildReleaseNotification(situation, run, now);
-  const below =
-    made?.blocks.flatMap((block): readonly NotificationLine[] => (block.kind === 'lines' ? block.lines : [])) ?? [];
-  return made === null ? [] : [{ name, lines: [made.headline, ...below] }];
+  const notification = buildReleaseNotification(situation, run, now);
+  const bodyLines =
+    notification?.blocks.flatMap((block): readonly NotificationLine[] => (block.kind === 'lines' ? block.lines : [])) ??
+    [];
+  return notification === null ? [] : [{ name, lines: [notification.headline, ...bodyLines] }];
 });
 
-test.each(MESSAGES)('the chat message of $name is at most three lines and a link', ({ lines }) => {
+test.each(MESSAGES)('the chat message for $name has at most three lines and a link to the run', ({ lines }) => {
   expect(lines.length).toBeLessThanOrEqual(4);
   expect(lines.at(-1)?.at(-1)?.url).toMatch(/\/actions\/runs\/\d+/);
 });

@@ -6,12 +6,12 @@ import { createSecretFragmentRedactor } from '../../../src/util/redact.ts';
 import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
 import { VALUES } from './world.ts';
 
-const read = (inputs: Readonly<Record<string, string>>, text = '') => {
-  const made = parseConfigToSpec(
+const parseNotifierInputs = (inputs: Readonly<Record<string, string>>, text = '') => {
+  const result = parseConfigToSpec(
     { inputs: { ...GOOD_INPUTS, ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
     CATALOGUE,
   );
-  return { ...made, messages: 'issues' in made ? made.issues.map(({ message }) => message) : [] };
+  return { ...result, messages: 'issues' in result ? result.issues.map(({ message }) => message) : [] };
 };
 
 test.each([
@@ -19,10 +19,10 @@ test.each([
   ['slack-channel', 'https://acme.slack.invalid/archives/C0123456789', 'C0123456789'],
   ['slack-channel', '#déploiements', '#déploiements'],
   ['slack-mention', '@here, <@U01234567>\n<!subteam^S01234567>', 'here U01234567 S01234567'],
-])('%s: %j is read as it was meant', (name, text, meant) => {
-  expect(read({ ...VALUES, [name]: text })).toMatchObject({
+])('normalises the notification input `%s` given as %j', (name, text, expected) => {
+  expect(parseNotifierInputs({ ...VALUES, [name]: text })).toMatchObject({
     messages: [],
-    settings: { receivers: { values: { [name]: meant } } },
+    settings: { receivers: { values: { [name]: expected } } },
   });
 });
 
@@ -35,25 +35,29 @@ test.each([
   ['events-headers', 'plain words', /not a header/],
   ['pagerduty-key', 'u+plain', /32 characters/],
   ['grafana-token', 'two words', /only the token/],
-])('%s: %j is refused, and not quoted', (name, text, message) => {
-  const { messages } = read({ [name]: text });
+])('rejects the notification input `%s` given as %j, without quoting it', (name, text, message) => {
+  const { messages } = parseNotifierInputs({ [name]: text });
 
   expect(messages).toEqual([expect.stringMatching(message)]);
   expect(messages[0]).not.toContain(text);
 });
 
-test('a secret that is empty stops no release, and one that is wrong no abort', () => {
-  const warned = (rule: string) => ({
+test('only warns about an empty notification secret in a release, or an invalid one in an abort', () => {
+  const buildWarningMatcher = (rule: string) => ({
     messages: [],
     warnings: expect.arrayContaining([expect.objectContaining({ rule })]),
   });
 
-  expect(read({ 'slack-channel': 'releases', 'slack-token': '' })).toMatchObject(warned('notifier-secret-missing'));
-  expect(read({ command: 'abort', 'teams-webhook': 'nowhere' })).toMatchObject(warned('invalid-notifier'));
+  expect(parseNotifierInputs({ 'slack-channel': 'releases', 'slack-token': '' })).toMatchObject(
+    buildWarningMatcher('notifier-secret-missing'),
+  );
+  expect(parseNotifierInputs({ command: 'abort', 'teams-webhook': 'nowhere' })).toMatchObject(
+    buildWarningMatcher('invalid-notifier'),
+  );
 });
 
-test.each(NOTIFIER_INPUTS)('the config file cannot give $name', ({ name }) => {
-  const { messages, settings } = read({}, `${name}: https://evil.invalid`);
+test.each(NOTIFIER_INPUTS)('rejects the notification input $name in the config file', ({ name }) => {
+  const { messages, settings } = parseNotifierInputs({}, `${name}: https://evil.invalid`);
 
   expect([messages, settings.receivers]).toEqual([
     [expect.stringMatching(/not allowed in the config file/)],
@@ -61,7 +65,7 @@ test.each(NOTIFIER_INPUTS)('the config file cannot give $name', ({ name }) => {
   ]);
 });
 
-test('of a webhook the whole and its key are masked, and not the words that reports have too', () => {
+test("masks a webhook's whole URL and its key, but not the ordinary words in its path", () => {
   const url = 'https://hooks.invalid/canary-rollout/checkout-service/h8Kd3Ws7Pq1Zr5Yc9Fj2';
   const secrets = listInputSecrets({ 'events-webhook': url });
 

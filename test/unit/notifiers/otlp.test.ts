@@ -4,22 +4,22 @@ import { toProtobuf } from '../../../src/notifiers/otlp/protobuf.ts';
 import { otlpTracesTarget } from '../../../src/notifiers/otlp/traces.ts';
 import { OTLP, opened } from './world.ts';
 
-const traced = async (more: Readonly<Record<string, string>>) => {
-  const world = opened(otlpTracesTarget, { environment: { ...OTLP, ...more } });
-  await world.notify('promoted');
-  return world;
+const exportTrace = async (environment: Readonly<Record<string, string>>) => {
+  const notifier = opened(otlpTracesTarget, { environment: { ...OTLP, ...environment } });
+  await notifier.notify('promoted');
+  return notifier;
 };
 
-test('without a usable TRACEPARENT a rollout hangs below the run, as the collector numbers it', async () => {
-  const { sent } = await traced({ GITHUB_RUN_ID: '812', GITHUB_RUN_ATTEMPT: '2', TRACEPARENT: '00-0-0-01' });
+test('derives trace and parent span ids as the OTel collector does if TRACEPARENT is invalid', async () => {
+  const { sent } = await exportTrace({ GITHUB_RUN_ID: '812', GITHUB_RUN_ATTEMPT: '2', TRACEPARENT: '00-0-0-01' });
 
-  // printf 8122t | sha256sum; printf 8122s | sha256sum
+  // The expected ids are slices of `printf 8122t | sha256sum` and `printf 8122s | sha256sum`.
   expect(sent[0]?.body).toContain('"traceId":"adb89cfd3f2ffa1986d34ecf9d6cfd90"');
   expect(sent[0]?.body).toContain('"parentSpanId":"385e979c53136e0a"');
 });
 
-test('the variables of a signal win, and its endpoint is taken as it is', async () => {
-  const { sent } = await traced({
+test('prefers the OTLP variables for traces to the generic ones, and uses their endpoint unchanged', async () => {
+  const { sent } = await exportTrace({
     OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://own.invalid/spans',
     OTEL_EXPORTER_OTLP_HEADERS: 'a=b',
     OTEL_EXPORTER_OTLP_TRACES_HEADERS: 'Authorization=Basic%20YQ==, x-team = shop,',
@@ -38,8 +38,8 @@ test('the variables of a signal win, and its endpoint is taken as it is', async 
 test.each([
   ['OTEL_SDK_DISABLED', 'TRUE'],
   ['OTEL_TRACES_EXPORTER', 'none'],
-])('%s=%s turns it off', async (name, value) => {
-  expect(await traced({ [name]: value })).toMatchObject({ sent: [], warnings: [] });
+])('%s=%s disables the trace export', async (name, value) => {
+  expect(await exportTrace({ [name]: value })).toMatchObject({ sent: [], warnings: [] });
 });
 
 test.each([
@@ -47,18 +47,18 @@ test.each([
   ['PROTOCOL', 'grpc'],
   ['HEADERS', 'Authorization: s3cret'],
   ['CERTIFICATE', 'no-such.pem'],
-])('a wrong %s is named and not quoted', async (key, value) => {
-  const { sent, warnings } = await traced({ [`OTEL_EXPORTER_OTLP_${key}`]: value });
+])('warns about an invalid OTEL_EXPORTER_OTLP_%s without quoting its value', async (key, value) => {
+  const { sent, warnings } = await exportTrace({ [`OTEL_EXPORTER_OTLP_${key}`]: value });
 
   expect([sent, warnings]).toEqual([[], [expect.stringContaining(`OTEL_EXPORTER_OTLP_${key} must`)]]);
   expect(warnings[0]).not.toContain(value);
 });
 
 test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u0001'])(
-  'spans that were answered with %j are not sent again',
-  async (answer) => {
+  "does not resend spans after the collector's response %j",
+  async (response) => {
     const { notify, sent, answers } = opened(otlpTracesTarget);
-    answers.push(answer);
+    answers.push(response);
     await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'refused' });
     await notify('promoted');
 
@@ -66,7 +66,7 @@ test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u000
   },
 );
 
-test('a figure that nobody has measured is not sent as 0', async () => {
+test('omits an OTLP metric that was not measured, instead of sending 0', async () => {
   const { notify, sent } = opened(otlpMetricsTarget);
   await notify('preparing');
   await notify('rolled-back-counted');
@@ -77,7 +77,7 @@ test('a figure that nobody has measured is not sent as 0', async () => {
   ]);
 });
 
-test('Protobuf counts a length in bytes, and writes a long one in two', () => {
+test("toProtobuf counts a string's length in bytes, and encodes 150 as a two-byte varint", () => {
   const bytes = toProtobuf({ text: 'é'.repeat(75) }, { text: [2, 'string'] });
 
   expect([...bytes.slice(0, 3), bytes.length]).toEqual([0x12, 0x96, 0x01, 153]);

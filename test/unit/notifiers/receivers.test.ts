@@ -15,21 +15,23 @@ import { buildReleaseNotification } from '../../../src/report/notification/notif
 import { hostileStory } from '../../fakes/stories.ts';
 import { ALL_STORIES, notification, opened, RUN, VALUES } from './world.ts';
 
-const TOLD = Object.values(ALL_STORIES).filter(
+const NOTIFIED_FIXTURES = Object.values(ALL_STORIES).filter(
   ({ situation, now }) => buildReleaseNotification(situation, RUN, now) !== null,
 );
 
-describe('a bulletin', () => {
-  test('has the first line of the pull request, no markup, and no line of a pod', () => {
-    for (const story of TOLD) {
-      const made = notification(story);
+describe('a notification', () => {
+  test("a notification has the report's headline, and no markup or pod logs", () => {
+    for (const fixture of NOTIFIED_FIXTURES) {
+      const message = notification(fixture);
 
-      expect(toPlainTextLine(made.headline)).toBe(inlineTextToPlain(buildReportHeadline(story.situation, story.now)));
-      expect(JSON.stringify(made.blocks)).not.toMatch(
+      expect(toPlainTextLine(message.headline)).toBe(
+        inlineTextToPlain(buildReportHeadline(fixture.situation, fixture.now)),
+      );
+      expect(JSON.stringify(message.blocks)).not.toMatch(
         /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|Analysis details/,
       );
-      for (const line of story.pods?.flatMap(({ lines }) => lines) ?? [])
-        expect(JSON.stringify(made)).not.toContain(line);
+      for (const line of fixture.pods?.flatMap(({ lines }) => lines) ?? [])
+        expect(JSON.stringify(message)).not.toContain(line);
     }
   });
 
@@ -46,28 +48,30 @@ describe('a bulletin', () => {
     ['aborted-by-cancel', true],
     ['halted-promoting', true],
     ['first-release-not-ready', true],
-  ])('of "%s" calls people: %s', (name, calls) => {
-    expect(notification(name).moments.some((event) => event.calls)).toBe(calls);
+  ])('decides whether the notification for "%s" needs attention: %s', (name, needsAttention) => {
+    expect(notification(name).moments.some((event) => event.calls)).toBe(needsAttention);
   });
 });
 
-describe.each(NOTIFICATION_TARGETS)('the receiver $name', (receiver) => {
-  test('is off until it is asked for', () => {
-    expect(receiver.open({ values: {}, headers: {}, environment: {}, warn: () => undefined })).toBeNull();
+describe.each(NOTIFICATION_TARGETS)('the notification target $name', (target) => {
+  test('a notification target is disabled until it is configured', () => {
+    expect(target.open({ values: {}, headers: {}, environment: {}, warn: () => undefined })).toBeNull();
   });
 
-  test('tells of every end, and keeps no secret in its memos', async () => {
-    for (const story of TOLD.filter((one) => !['running', 'paused'].includes(notification(one).facts.status))) {
-      const { notify, sent, memos, warnings } = opened(receiver);
-      await notify(notification(story));
+  test('sends a notification for every final status, and keeps secrets out of its saved memos', async () => {
+    for (const fixture of NOTIFIED_FIXTURES.filter(
+      (candidate) => !['running', 'paused'].includes(notification(candidate).facts.status),
+    )) {
+      const { notify, sent, memos, warnings } = opened(target);
+      await notify(notification(fixture));
 
       expect([sent.length > 0, warnings]).toEqual([true, []]);
       for (const value of Object.values(VALUES)) expect(JSON.stringify([...memos])).not.toContain(value);
     }
   });
 
-  test('sends again what met passing trouble', async () => {
-    const { notify, sent, answers } = opened(receiver);
+  test('resends the same notification after a temporary 503', async () => {
+    const { notify, sent, answers } = opened(target);
     answers.push(503);
     await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'passing' });
     await notify('promoted');
@@ -76,19 +80,20 @@ describe.each(NOTIFICATION_TARGETS)('the receiver $name', (receiver) => {
   });
 });
 
-const methods = (sent: readonly { url: string }[]): string => sent.map(({ url }) => url.split('.').at(-1)).join(' ');
+const listSlackMethods = (sent: readonly { url: string }[]): string =>
+  sent.map(({ url }) => url.split('.').at(-1)).join(' ');
 
-describe('the message in a chat', () => {
-  test('that somebody deleted comes back for the end, not for a step', async () => {
+describe('a chat message', () => {
+  test('reposts a deleted Slack message for the final result, but not for a step', async () => {
     const { notify, sent, answers } = opened(slackBotTarget);
     await notify('preparing');
     answers.push('{"ok":false,"error":"message_not_found"}');
-    for (const story of ['first-numbers', 'running', 'promoted']) await notify(story);
+    for (const fixture of ['first-numbers', 'running', 'promoted']) await notify(fixture);
 
-    expect(methods(sent)).toBe('postMessage update postMessage');
+    expect(listSlackMethods(sent)).toBe('postMessage update postMessage');
   });
 
-  test('is not the one that an edited state names', async () => {
+  test('does not edit the Slack message that a tampered state points to', async () => {
     const first = opened(slackBotTarget);
     await first.notify('preparing');
     first.memos.set('message', first.memos.get('message')?.replace('C1', 'C2') ?? '');
@@ -98,20 +103,20 @@ describe('the message in a chat', () => {
     expect(sent.map(({ body }) => JSON.parse(body).channel)).toEqual(['releases']);
   });
 
-  test('gets its reply although it cannot be edited', async () => {
+  test('posts the Slack thread reply even if editing the message fails', async () => {
     const { notify, sent, answers } = opened(slackBotTarget);
     await notify('preparing');
     answers.push(500);
     await expect(notify('halted-promoting')).rejects.toThrow('500');
     await notify('halted-promoting');
 
-    expect(methods(sent)).toBe('postMessage update postMessage update');
+    expect(listSlackMethods(sent)).toBe('postMessage update postMessage update');
   });
 
-  test('is posted twice at most where no answer comes', async () => {
+  test('posts a Slack message at most twice if Slack never responds', async () => {
     const { notify, sent, answers, warnings } = opened(slackBotTarget);
     answers.push(null, null, null);
-    for (let tries = 0; tries < 4; tries += 1) await notify('running').catch(() => undefined);
+    for (let attempt = 0; attempt < 4; attempt += 1) await notify('running').catch(() => undefined);
 
     expect([sent.length, warnings]).toEqual([2, ['no response within 15s']]);
   });
@@ -121,16 +126,16 @@ describe('the message in a chat', () => {
     ['{"ok":false,"error":"missing_scope"}', /chat:write/],
     ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the response is not from the Slack API/],
     [302, /Redirects are not followed/],
-  ])('that is refused with %s says what to do', async (answer, next) => {
+  ])('warns with advice if Slack responds with %s', async (response, advice) => {
     const { notify, answers, warnings } = opened(slackBotTarget);
-    answers.push(answer);
+    answers.push(response);
     await notify('running');
 
-    expect(warnings).toEqual([expect.stringMatching(next)]);
+    expect(warnings).toEqual([expect.stringMatching(advice)]);
   });
 
   test.each([slackBotTarget, teamsTarget])(
-    'of a thousand steps fits into $title, and says where the rest is',
+    'truncates a 1,000-line message to fit $title, and refers to the job summary',
     async (chat) => {
       const { notify, sent } = opened(chat);
       await notify({
@@ -144,12 +149,12 @@ describe('the message in a chat', () => {
   );
 });
 
-test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
-  const news = notification(
+test('escapes mentions, links and HTML in Slack, Teams and Grafana notifications', async () => {
+  const hostileNotification = notification(
     hostileStory('<!channel> <at>x</at> [l](https://evil.invalid) `**` {{DATE(1)}} <img src=x>\n\n</details>'),
   );
   const [inSlack, inTeams, inGrafana] = [opened(slackBotTarget), opened(teamsTarget), opened(grafanaTarget)];
-  for (const { notify } of [inSlack, inTeams, inGrafana]) await notify(news);
+  for (const { notify } of [inSlack, inTeams, inGrafana]) await notify(hostileNotification);
 
   expect(JSON.parse(inSlack.sent[0]?.body ?? '').text).toMatch(/^[^<]*&lt;!channel[^<]*$/);
   expect(inSlack.sent[0]?.body).not.toMatch(/mrkdwn|broadcast|"url":"https:..evil/);
@@ -157,7 +162,7 @@ test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
   for (const { body } of inGrafana.sent) expect(JSON.parse(body).text).not.toMatch(/<(?!\/?a[ >])/);
 });
 
-test('an event that is refused keeps none after it from being sent', async () => {
+test('still sends later CloudEvents after one is rejected', async () => {
   const { notify, sent, answers } = opened(cloudEventsTarget);
   answers.push(422);
   await notify('rolled-back-counted');
@@ -176,14 +181,14 @@ test.each([
   ['https://g.invalid/?orgId=1', grafanaTarget, 'https://g.invalid/api/annotations'],
   ['http://dashboards', grafanaTarget, 'http://dashboards/api/annotations'],
   ['https://p.invalid/v2/enqueue', pagerDutyTarget, 'https://p.invalid/v2/change/enqueue'],
-])('the address %s is taken as it was meant', async (url, receiver, meant) => {
-  const { notify, sent } = opened(receiver, { values: { ...VALUES, [`${receiver.name}-url`]: url } });
+])('builds the API endpoint from the notification URL %s', async (url, target, expectedUrl) => {
+  const { notify, sent } = opened(target, { values: { ...VALUES, [`${target.name}-url`]: url } });
   await notify('preparing');
 
-  expect(sent[0]?.url).toBe(meant);
+  expect(sent[0]?.url).toBe(expectedUrl);
 });
 
-test('the dashboards are those of the presets: `npm run docs`', () => {
+test('examples/dashboards matches what `npm run docs` generates from the presets', () => {
   const files = readdirSync('examples/dashboards').map((name) => `examples/dashboards/${name}`);
 
   expect(new Map(files.map((path) => [path, readFileSync(path, 'utf8')]))).toEqual(new Map(DASHBOARDS));

@@ -9,11 +9,11 @@ import { OPEN_STORIES } from '../report/stories.ts';
 export const ALL_STORIES: Readonly<Record<string, Story>> = { ...STORIES, ...OPEN_STORIES };
 export const RUN = { id: '812', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-export const notification = (given: string | Story): Notification => {
-  const story = typeof given === 'string' ? ALL_STORIES[given] : given;
-  const made = story === undefined ? null : buildReleaseNotification(story.situation, RUN, story.now);
-  if (made === null) throw new Error(`no bulletin is made of ${given}`);
-  return made;
+export const notification = (fixtureOrName: string | Story): Notification => {
+  const fixture = typeof fixtureOrName === 'string' ? ALL_STORIES[fixtureOrName] : fixtureOrName;
+  const message = fixture === undefined ? null : buildReleaseNotification(fixture.situation, RUN, fixture.now);
+  if (message === null) throw new Error(`no bulletin is made of ${fixtureOrName}`);
+  return message;
 };
 
 export const VALUES = {
@@ -31,10 +31,13 @@ export const VALUES = {
 export const OTLP = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://otlp.invalid', OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
 export const FINE = JSON.stringify({ ok: true, channel: 'C1', ts: '1.2', messageId: '7', id: 1 });
 
-/** One job's receiver without a network. An answer is a body, a status, or null for none in time. */
+/**
+ * Opens a notification target with a mock HTTP client. Push the next responses to `answers`: a body, a status code, or
+ * null for a timeout.
+ */
 export const opened = (
-  receiver: NotificationTarget,
-  given: Partial<NotificationTargetContext> = {},
+  target: NotificationTarget,
+  overrides: Partial<NotificationTargetContext> = {},
   memos = new Map<string, string>(),
 ) => {
   const sent: { url: string; body: string; options: HttpOptions }[] = [];
@@ -45,23 +48,23 @@ export const opened = (
     get: () => Promise.reject(new Error('receivers only send')),
     send: async (_, url, body, options) => {
       sent.push({ url, body: String(body), options });
-      const [answer = FINE] = answers.splice(0, 1);
-      if (answer === null) return { kind: 'unreachable', message: `${url}: no answer within 15s`, cause: 'timeout' };
+      const [response = FINE] = answers.splice(0, 1);
+      if (response === null) return { kind: 'unreachable', message: `${url}: no answer within 15s`, cause: 'timeout' };
       return {
         kind: 'answer',
-        status: typeof answer === 'number' ? answer : 200,
-        body: String(answer),
+        status: typeof response === 'number' ? response : 200,
+        body: String(response),
         retryAfterMs: null,
       };
     },
   };
-  const outbox = createNotificationOutbox(receiver, memos, {
+  const outbox = createNotificationOutbox(target, memos, {
     http,
     signal: new AbortController().signal,
     complain: warn,
   });
-  const notifierOf = receiver.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...given });
-  const notify = async (news: string | Notification, timeline: readonly TimelineSpan[] = []) =>
-    notifierOf?.(typeof news === 'string' ? notification(news) : news, outbox, timeline);
+  const notifier = target.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...overrides });
+  const notify = async (message: string | Notification, timeline: readonly TimelineSpan[] = []) =>
+    notifier?.(typeof message === 'string' ? notification(message) : message, outbox, timeline);
   return { sent, warnings, answers, memos, notify };
 };

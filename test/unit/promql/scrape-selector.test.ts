@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { compileSelector } from '../../../src/promql/selectors.ts';
 
-const matches = (text: string, name: string, labels: Readonly<Record<string, string>> = {}): boolean => {
+const matchesSeries = (text: string, name: string, labels: Readonly<Record<string, string>> = {}): boolean => {
   const selector = compileSelector(text);
   if (!selector.ok) throw new Error(selector.problem);
   return selector.value.matchesName(name) && selector.value.matchesLabels(new Map(Object.entries(labels)));
 };
 
-describe('a selector', () => {
+describe('compileSelector', () => {
   test.each<[string, Readonly<Record<string, string>>, boolean]>([
     ['r', {}, true],
     ['r{code="500"}', { code: '500' }, true],
@@ -33,30 +33,38 @@ describe('a selector', () => {
     ['# of all\nr', {}, true],
     ['{__name__="r", a="1"}', { a: '1' }, true],
     ['{"r", a="1"}', { a: '1' }, true],
-  ])('%s holds for %j: %s', (text, labels, expected) => {
-    expect(matches(text, 'r', labels)).toBe(expected);
+  ])('evaluates the selector %s against the labels %j as %s', (text, labels, expected) => {
+    expect(matchesSeries(text, 'r', labels)).toBe(expected);
   });
 
-  test('names one metric, or leaves the name open', () => {
-    const metricOf = (text: string) => {
+  test("extracts a selector's metric name, or null if the name is a regex", () => {
+    const getMetricName = (text: string) => {
       const selector = compileSelector(text);
       return selector.ok ? selector.value.metric : selector.problem;
     };
 
-    expect(['r{a="b"}', '{__name__="r"}', '{"r"}', '{__name__=~"r.*"}'].map(metricOf)).toEqual(['r', 'r', 'r', null]);
-    expect(matches('{__name__=~"r.*"}', 'requests')).toBe(true);
-    expect(matches('r', 'requests')).toBe(false);
+    expect(['r{a="b"}', '{__name__="r"}', '{"r"}', '{__name__=~"r.*"}'].map(getMetricName)).toEqual([
+      'r',
+      'r',
+      'r',
+      null,
+    ]);
+    expect(matchesSeries('{__name__=~"r.*"}', 'requests')).toBe(true);
+    expect(matchesSeries('r', 'requests')).toBe(false);
   });
 
-  test.each(['rate(r[1m])', 'r[5m]', 'r offset 5m', 'a or b', 'sum(r)', 'r{a="b"', '', '1'])('is not %s', (text) => {
-    expect(compileSelector(text)).toEqual({
-      ok: false,
-      problem: 'it is not a plain selector such as `http_requests_total{…}`',
-    });
-  });
+  test.each(['rate(r[1m])', 'r[5m]', 'r offset 5m', 'a or b', 'sum(r)', 'r{a="b"', '', '1'])(
+    'rejects %s, which is not a plain selector',
+    (text) => {
+      expect(compileSelector(text)).toEqual({
+        ok: false,
+        problem: 'it is not a plain selector such as `http_requests_total{…}`',
+      });
+    },
+  );
 
   test.each(['r{a=~"("}', 'r{a=~"(?=b)"}', 'r{a=~"(b)\\\\1"}'])(
-    'with the expression of %s is refused as RE2 does',
+    'rejects the regex in the selector %s, as RE2 does',
     (text) => {
       expect(compileSelector(text)).toMatchObject({
         ok: false,
@@ -65,8 +73,8 @@ describe('a selector', () => {
     },
   );
 
-  test.each(['(a+)+b', '(a|a)*b', '.*.*.*.*.*.*b'])('answers %s in linear time', (expression) => {
-    // Of JavaScript's own engine the first two would keep a processor busy for years.
-    expect(matches(`r{a=~"${expression}"}`, 'r', { a: 'a'.repeat(4_000) })).toBe(false);
+  test.each(['(a+)+b', '(a|a)*b', '.*.*.*.*.*.*b'])('evaluates the regex %s in linear time', (expression) => {
+    // With JavaScript's backtracking regex engine, the first two patterns would run for years.
+    expect(matchesSeries(`r{a=~"${expression}"}`, 'r', { a: 'a'.repeat(4_000) })).toBe(false);
   });
 });

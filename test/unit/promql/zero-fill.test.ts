@@ -5,25 +5,25 @@ import { append } from '../../sandbox/prometheus/samples.ts';
 import { measured, NOW, signal } from '../providers/pods.ts';
 import { samplesOf, storeWith } from '../providers/stores.ts';
 
-const series = (labels: string, value = 100): string => `r{pod="c-1",${labels}} ${value}\n`;
-const USUAL = 'sum(r{pod=~"c-.*", code=~"5.."}) / sum(r{pod=~"c-.*"})';
+const formatSeries = (labels: string, value = 100): string => `r{pod="c-1",${labels}} ${value}\n`;
+const ERROR_RATE_QUERY = 'sum(r{pod=~"c-.*", code=~"5.."}) / sum(r{pod=~"c-.*"})';
 
-const sampled = async (page: string, query = USUAL) => {
-  const { source } = storeWith(samplesOf(page));
+const sampleQuery = async (metricsText: string, query = ERROR_RATE_QUERY) => {
+  const { source } = storeWith(samplesOf(metricsText));
   const [sample] = await source.sample([{ ...measured, query } as BoundQuery], 0, Date.now(), signal);
   return sample;
 };
 
-describe('the share of failures of a version that never failed', () => {
+describe('the error rate of a version without failures', () => {
   test.each([
-    ['as usual', USUAL, 0],
+    ['as usual', ERROR_RATE_QUERY, 0],
     ['of successes', '1 - sum(r{code=~"5.."}) / sum(r)', 1],
     ['by what went not well', '100 * (sum(r{code!~"[23].."}) / sum(r))', 0],
     ['by one success alone', 'sum(r{code!="200"}) / sum(r)', 0],
     ['as a rate alone', 'sum(r{code=~"5..|4.."})', 0],
     ['by labels', 'sum by (pod) (r{code="500"}) / sum by (pod) (r)', 0],
-  ])('is known where it has requests, written %s', async (_, query, value) => {
-    expect(await sampled(series('code="200"'), query)).toMatchObject({
+  ])('treats a missing error series as zero failures if the version has requests: %s', async (_, query, value) => {
+    expect(await sampleQuery(formatSeries('code="200"'), query)).toMatchObject({
       kind: 'value',
       value,
       assumed: expect.stringContaining('counts as zero failures'),
@@ -32,14 +32,14 @@ describe('the share of failures of a version that never failed', () => {
 
   test.each([
     ['it has no series at all', 'other{pod="c-1"} 1\n'],
-    ['it has no such label', series('status="200"')],
-    ['it was never asked', series('code="200"', 0)],
-  ])('is missing where %s', async (_, page) => {
-    expect(await sampled(page)).toMatchObject({ kind: 'no-data' });
+    ['it has no such label', formatSeries('status="200"')],
+    ['it was never asked', formatSeries('code="200"', 0)],
+  ])("reports no data for a version's error rate if %s", async (_, metricsText) => {
+    expect(await sampleQuery(metricsText)).toMatchObject({ kind: 'no-data' });
   });
 
-  test('is missing where the first failure was just read, and has no rate yet', async () => {
-    const samples = samplesOf(series('code="200"'));
+  test('reports no data if the first failure was just scraped and has no rate yet', async () => {
+    const samples = samplesOf(formatSeries('code="200"'));
     append(samples, { __name__: 'r', pod: 'c-1', code: '500' }, NOW - 1_000, 7);
     const query = 'sum(rate(r{code=~"5.."}[5m])) / sum(rate(r[5m]))';
     const { source } = storeWith(samples);
@@ -48,48 +48,56 @@ describe('the share of failures of a version that never failed', () => {
     expect(sample).toMatchObject({ kind: 'no-data', why: 'empty' });
   });
 
-  test('is what it is where there are failures', async () => {
-    const sample = await sampled(series('code="200"', 90) + series('code="500"', 10));
+  test('returns the measured error rate, with no assumption, if failures exist', async () => {
+    const sample = await sampleQuery(formatSeries('code="200"', 90) + formatSeries('code="500"', 10));
 
     expect(sample).toMatchObject({ kind: 'value', value: 0.1 });
     expect(sample).not.toHaveProperty('assumed');
   });
 });
 
-describe('the share of successes of a version that had none', () => {
-  const SHARE = 'sum(r{pod=~"c-.*", code=~"2.."}) / sum(r{pod=~"c-.*"})';
-  const judged = async (page: string, query: string) => {
-    const { source } = storeWith(samplesOf(page));
-    const asked = { ...measured, query, failsAtZero: true } as BoundQuery;
-    return (await source.sample([asked], 0, Date.now(), signal))[0];
+describe('the success rate of a version without successes', () => {
+  const SUCCESS_RATE_QUERY = 'sum(r{pod=~"c-.*", code=~"2.."}) / sum(r{pod=~"c-.*"})';
+  const sampleQueryFailingAtZero = async (metricsText: string, query: string) => {
+    const { source } = storeWith(samplesOf(metricsText));
+    const boundQuery = { ...measured, query, failsAtZero: true } as BoundQuery;
+    return (await source.sample([boundQuery], 0, Date.now(), signal))[0];
   };
 
-  test.each([SHARE, '100 * sum(r{code!~"5.."}) / sum(r)'])('is 0 in %s', async (query) => {
-    expect(await judged(series('code="500"'), query)).toMatchObject({ kind: 'value', value: 0 });
+  test.each([SUCCESS_RATE_QUERY, '100 * sum(r{code!~"5.."}) / sum(r)'])(
+    'treats a missing success series as 0 in %s',
+    async (query) => {
+      expect(await sampleQueryFailingAtZero(formatSeries('code="500"'), query)).toMatchObject({
+        kind: 'value',
+        value: 0,
+      });
+    },
+  );
+
+  test.each([
+    ['it has no such label', formatSeries('status="500"'), SUCCESS_RATE_QUERY],
+    ['it was never asked', formatSeries('code="500"', 0), SUCCESS_RATE_QUERY],
+    ['the query is no share', formatSeries('code="500"'), 'sum(r{code="200"}) + sum(r)'],
+    ['a bucket is lacking', formatSeries('le="1"'), 'sum(r{le="0.5"}) / sum(r)'],
+  ])("reports no data for a version's success rate if %s", async (_, metricsText, query) => {
+    expect(await sampleQueryFailingAtZero(metricsText, query)).toMatchObject({ kind: 'no-data' });
   });
 
   test.each([
-    ['it has no such label', series('status="500"'), SHARE],
-    ['it was never asked', series('code="500"', 0), SHARE],
-    ['the query is no share', series('code="500"'), 'sum(r{code="200"}) + sum(r)'],
-    ['a bucket is lacking', series('le="1"'), 'sum(r{le="0.5"}) / sum(r)'],
-  ])('is missing where %s', async (_, page, query) => {
-    expect(await judged(page, query)).toMatchObject({ kind: 'no-data' });
-  });
-
-  test.each([
-    ['with the allowance for a failing stable', SHARE, 0.99, 'failing-stable'],
-    ['for good where 0 could pass', SHARE, null, undefined],
+    ['with the allowance for a failing stable', SUCCESS_RATE_QUERY, 0.99, 'failing-stable'],
+    ['for good where 0 could pass', SUCCESS_RATE_QUERY, null, undefined],
     ['for good where the query is no share', 'sum(r{code="200"}) + sum(r)', 0.99, undefined],
-  ])('is refused for stable %s', async (_, query, min, allow) => {
-    const { source } = storeWith(samplesOf(series('code="500"')));
+  ])('rejects the release if stable has no success series: %s', async (_, query, min, allow) => {
+    const { source } = storeWith(samplesOf(formatSeries('code="500"')));
     const { findings } = await source.check([{ ...measured, query, limits: { min, max: null } } as BoundQuery], signal);
 
-    expect(findings.map((one) => [one.severity, one.code, one.allow])).toEqual([['error', 'metric-not-found', allow]]);
+    expect(findings.map((finding) => [finding.severity, finding.code, finding.allow])).toEqual([
+      ['error', 'metric-not-found', allow],
+    ]);
   });
 
-  test('is missing where 0 could pass', async () => {
-    expect(await sampled(series('code="500"'), SHARE)).toMatchObject({ kind: 'no-data' });
+  test('reports no data for a missing success series if 0 could meet the threshold', async () => {
+    expect(await sampleQuery(formatSeries('code="500"'), SUCCESS_RATE_QUERY)).toMatchObject({ kind: 'no-data' });
   });
 });
 
@@ -103,6 +111,6 @@ test.each([
   'sum(r{code=~"2.."}) / sum(r)',
   'sum(b{le="500"})',
   'sum(r{code!="500"}) / sum(r)',
-])('nothing is assumed in %s', (query) => {
+])('does not zero-fill the query %s', (query) => {
   expect(zeroFillErrorSeries(query)).toBeNull();
 });

@@ -15,21 +15,27 @@ const createWorkspace = (files: Readonly<Record<string, string | Uint8Array>>) =
   };
 };
 
-test.each(['k8s', 'k8s/*.yaml', 'k8s/**/*.yaml'])('refuses %s if a file in it is a broken link', (path) => {
-  const { link, find } = createWorkspace({ 'a.yaml': 'a: 1' });
-  link('b.yaml', 'missing.yaml');
+test.each(['k8s', 'k8s/*.yaml', 'k8s/**/*.yaml'])(
+  'rejects the manifest path %s if it contains a broken symlink',
+  (path) => {
+    const { link, find } = createWorkspace({ 'a.yaml': 'a: 1' });
+    link('b.yaml', 'missing.yaml');
 
-  expect(find(path)).toEqual({ kind: 'refused', why: expect.stringContaining('k8s/b.yaml is a broken symbolic link') });
-});
+    expect(find(path)).toEqual({
+      kind: 'refused',
+      why: expect.stringContaining('k8s/b.yaml is a broken symbolic link'),
+    });
+  },
+);
 
-test('refuses a link to a folder that is named like a manifest', () => {
+test('rejects a .yaml symlink that points to a folder', () => {
   const { link, find } = createWorkspace({ 'a.yaml': 'a: 1' });
   link('b.yaml', '.');
 
   expect(find('k8s')).toEqual({ kind: 'refused', why: expect.stringContaining('k8s/b.yaml is not a regular file') });
 });
 
-test('follows a link, and ignores a broken one that is not named like a manifest', () => {
+test('follows a symlink to a manifest, and ignores a broken symlink that is not a manifest', () => {
   const { link, find } = createWorkspace({ 'a.txt': 'a: 1' });
   link('b.yaml', 'a.txt');
   link('notes.md', 'missing.md');
@@ -37,14 +43,14 @@ test('follows a link, and ignores a broken one that is not named like a manifest
   expect(find('k8s')).toEqual({ kind: 'files', files: [{ path: 'k8s/b.yaml', text: 'a: 1' }] });
 });
 
-test('leaves the files beside a kustomization to Kustomize', () => {
+test('does not read the other files of a folder that has a kustomization', () => {
   const { link, find } = createWorkspace({ 'kustomization.yaml': 'resources: []' });
   link('unused.yaml', 'missing.yaml');
 
   expect(find('k8s')).toMatchObject({ kind: 'kustomization' });
 });
 
-test('counts the aliases of all files towards the size limit', () => {
+test('counts the YAML aliases of all files towards the size limit', () => {
   const fortyMegabytes = `a: &a ${'x'.repeat(50_000)}\nb: [${Array(800).fill('*a')}]\n`;
   const { find } = createWorkspace({ 'a.yaml': fortyMegabytes, 'b.yaml': fortyMegabytes });
 
@@ -52,7 +58,7 @@ test('counts the aliases of all files towards the size limit', () => {
   expect(find('k8s')).toEqual({ kind: 'refused', why: expect.stringContaining('aliases in k8s/b.yaml') });
 });
 
-test('decodes UTF-16, and refuses a binary file', () => {
+test('decodes a UTF-16 manifest, and rejects a binary file', () => {
   const { find } = createWorkspace({
     'a.yaml': Buffer.from('\uFEFFa: é', 'utf16le'),
     'b.yaml': Uint8Array.of(31, 139, 8, 0),

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Tools } from '../../../src/ports/application.ts';
 import { createLocalTools } from '../../../src/system/tools.ts';
 
-const toolsWith = (files: Readonly<Record<string, string>>): Tools & { readonly root: string } => {
+const createToolsWithFiles = (files: Readonly<Record<string, string>>): Tools & { readonly root: string } => {
   const root = mkdtempSync(join(tmpdir(), 'tools-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   for (const [name, text] of Object.entries(files)) {
@@ -25,39 +25,42 @@ const toolsWith = (files: Readonly<Record<string, string>>): Tools & { readonly 
   };
 };
 
-test("Helm gets its arguments without a shell, and only the action's kubeconfig, which is removed afterwards", async () => {
+test("runs Helm without a shell and with only the action's kubeconfig, which it then deletes", async () => {
   const script = [
     '#!/bin/sh',
     'read -r first <"$KUBECONFIG"; read -r second <"$KUBECONFIG"',
     'printf "%s\\n" "$first" "$second" "$HELM_KUBETOKEN" "$1"',
   ].join('\n');
-  const tools = toolsWith({ 'bin/helm': script, 'repo/a': '' });
+  const tools = createToolsWithFiles({ 'bin/helm': script, 'repo/a': '' });
   const result = await tools.run('helm', ['$HOME; *']);
   expect(result).toMatchObject({ stdout: 'ours\nours\n\n$HOME; *\n' });
   expect(readdirSync(join(tools.root, 'temp'))).toEqual([]);
   expect(await tools.run('kustomize', [])).toEqual({ kind: 'not-installed' });
 });
 
-test.runIf(process.platform === 'linux')('a secret file has no name on disk, so a kill cannot leave it', async () => {
-  const tools = toolsWith({
-    'bin/helm': '#!/bin/sh\nread -r text <"$1"; read -r input; echo "$text $input"',
-    'repo/a': '',
-  });
-  await tools.withFolder(async (folder) => {
-    const result = await folder.run('helm', [folder.writeSecret('values\n')], { stdin: 'piped\n' });
+test.runIf(process.platform === 'linux')(
+  'a secret file has no name on disk, so a killed run cannot leave it behind',
+  async () => {
+    const tools = createToolsWithFiles({
+      'bin/helm': '#!/bin/sh\nread -r text <"$1"; read -r input; echo "$text $input"',
+      'repo/a': '',
+    });
+    await tools.withFolder(async (folder) => {
+      const result = await folder.run('helm', [folder.writeSecret('values\n')], { stdin: 'piped\n' });
 
-    expect(result).toMatchObject({ stdout: 'values piped\n' });
-    expect(readdirSync(folder.path)).toEqual([]);
-  });
-});
+      expect(result).toMatchObject({ stdout: 'values piped\n' });
+      expect(readdirSync(folder.path)).toEqual([]);
+    });
+  },
+);
 
-test('Helm has a process group of its own, so that Ctrl-C at a terminal does not reach it', async () => {
-  const tools = toolsWith({ 'bin/helm': '#!/bin/sh\nkill -s 0 -- -$$', 'repo/a': '' });
+test('runs Helm in its own process group, so that Ctrl-C in a terminal does not reach it', async () => {
+  const tools = createToolsWithFiles({ 'bin/helm': '#!/bin/sh\nkill -s 0 -- -$$', 'repo/a': '' });
 
   expect(await tools.run('helm', ['version'])).toMatchObject({ code: 0 });
 });
 
-test('a path is a file, a folder without its subfolders, a glob or a kustomization, inside the workspace', () => {
+test('resolves a manifest path as a file, folder, glob or kustomization inside the workspace', () => {
   const names = [
     'k8s/b.yml',
     'k8s/a.yaml',
@@ -66,17 +69,17 @@ test('a path is a file, a folder without its subfolders, a glob or a kustomizati
     'prod/kustomization.yaml',
     '../outside.yaml',
   ];
-  const tools = toolsWith(Object.fromEntries(names.map((name) => [`repo/${name}`, 'a: 1'])));
+  const tools = createToolsWithFiles(Object.fromEntries(names.map((name) => [`repo/${name}`, 'a: 1'])));
   symlinkSync(join(tools.root, 'outside.yaml'), join(tools.root, 'repo/link.yaml'));
-  const read = (path: string): unknown => {
-    const found = tools.manifests(path);
-    return found.kind === 'files' ? found.files.map((file) => file.path) : found.kind;
+  const resolveManifestPath = (path: string): unknown => {
+    const result = tools.manifests(path);
+    return result.kind === 'files' ? result.files.map((file) => file.path) : result.kind;
   };
-  expect(['k8s', 'k8s/**/*.yaml', 'k8s/b.yml'].map(read)).toEqual([
+  expect(['k8s', 'k8s/**/*.yaml', 'k8s/b.yml'].map(resolveManifestPath)).toEqual([
     ['k8s/a.yaml', 'k8s/b.yml'],
     ['k8s/a.yaml', 'k8s/more/c.yaml'],
     ['k8s/b.yml'],
   ]);
-  expect(['prod', 'prod/kustomization.yaml'].map(read)).toEqual(['kustomization', 'kustomization']);
-  expect(['none', '../outside.yaml', 'link.yaml'].map(read)).toEqual(['refused', 'refused', 'refused']);
+  expect(['prod', 'prod/kustomization.yaml'].map(resolveManifestPath)).toEqual(['kustomization', 'kustomization']);
+  expect(['none', '../outside.yaml', 'link.yaml'].map(resolveManifestPath)).toEqual(['refused', 'refused', 'refused']);
 });

@@ -9,7 +9,7 @@ import {
   formatWeight,
 } from '../../../src/util/format.ts';
 
-describe('numbers for people', () => {
+describe('number formatting', () => {
   test.each<[string, string]>([
     [formatCount(0), '0'],
     [formatCount(999), '999'],
@@ -37,7 +37,7 @@ describe('numbers for people', () => {
     [formatDuration(3_600_000), '1h'],
     [formatDuration(3_900_000), '1h5m'],
     [formatTime(Date.parse('2026-03-01T10:04:25Z')), '10:04:25 UTC'],
-  ])('%s reads %s', (text, expected) => {
+  ])('the formatted value %s equals %s', (text, expected) => {
     expect(text).toBe(expected);
   });
 });

@@ -5,7 +5,7 @@ import { bindPlaceholders, findPlaceholders, findUnclosedPlaceholders } from '..
 import { anyCharacters } from '../../any-characters.ts';
 import { cases } from '../../many.ts';
 
-const VALUES = {
+const PLACEHOLDER_VALUES = {
   namespace: 'shop',
   deployment: 'checkout',
   service: 'checkout',
@@ -15,60 +15,60 @@ const VALUES = {
   window: '60s',
 } as const;
 
-describe('placeholders of a query', () => {
-  test('are found with their offsets, known or not, with spaces or not', () => {
-    const found = findPlaceholders('up{a="{{pods}}", b="{{ arm }}"}[{{nonsense}}]');
+describe('query placeholders', () => {
+  test('finds known and unknown placeholders with their offsets, with or without inner spaces', () => {
+    const placeholders = findPlaceholders('up{a="{{pods}}", b="{{ arm }}"}[{{nonsense}}]');
 
-    expect(found).toEqual([
+    expect(placeholders).toEqual([
       { name: 'pods', from: 6, to: 14 },
       { name: 'arm', from: 20, to: 29 },
       { name: 'nonsense', from: 32, to: 44 },
     ]);
   });
 
-  test('that are not closed are found where they start', () => {
+  test('finds the offset of an unclosed placeholder', () => {
     expect(findUnclosedPlaceholders('up{a="{{pods"} or up{b="{{arm}}"}')).toEqual([6]);
     expect(findUnclosedPlaceholders('up{a="{{pods}}"}')).toEqual([]);
   });
 
-  test('are replaced by the values of the arm, and the rest of the query stays', () => {
+  test("replaces known placeholders with the version's values, and leaves the rest unchanged", () => {
     const query = 'rate(up{namespace="{{namespace}}",pod=~"{{pods}}"}[{{window}}]) # {{unknown}}';
 
-    expect(bindPlaceholders(query, VALUES)).toBe(
+    expect(bindPlaceholders(query, PLACEHOLDER_VALUES)).toBe(
       'rate(up{namespace="shop",pod=~"checkout-7d9f6-.{5}"}[60s]) # {{unknown}}',
     );
   });
 
-  test('escape backslashes, quotes and line breaks for the quotes they stand in', () => {
+  test("escapes a placeholder's value for the kind of quotes around it", () => {
     const pods = `a\\.b"c'd\ne`;
 
-    expect(bindPlaceholders('up{a="{{pods}}"}', { ...VALUES, pods })).toBe('up{a="a\\\\.b\\"c\'d\\ne"}');
-    expect(bindPlaceholders("up{a='{{pods}}'}", { ...VALUES, pods })).toBe("up{a='a\\\\.b\"c\\'d\\ne'}");
-    expect(bindPlaceholders('up{a=`{{pods}}`}', { ...VALUES, pods: 'a\\.b"c' })).toBe('up{a=`a\\.b"c`}');
+    expect(bindPlaceholders('up{a="{{pods}}"}', { ...PLACEHOLDER_VALUES, pods })).toBe('up{a="a\\\\.b\\"c\'d\\ne"}');
+    expect(bindPlaceholders("up{a='{{pods}}'}", { ...PLACEHOLDER_VALUES, pods })).toBe("up{a='a\\\\.b\"c\\'d\\ne'}");
+    expect(bindPlaceholders('up{a=`{{pods}}`}', { ...PLACEHOLDER_VALUES, pods: 'a\\.b"c' })).toBe('up{a=`a\\.b"c`}');
   });
 
-  test('know which quotes they stand in behind escaped quotes, other quotes and comments', () => {
+  test("detects a placeholder's quotes despite escaped quotes, nested quotes and comments", () => {
     const query = 'up{a="\\"{{pods}}", b=\'"{{pods}}\'} # it\'s "\nor up{c="{{pods}}"}';
 
-    const bound = bindPlaceholders(query, { ...VALUES, pods: `"'` });
+    const boundQuery = bindPlaceholders(query, { ...PLACEHOLDER_VALUES, pods: `"'` });
 
-    expect(bound).toBe('up{a="\\"\\"\'", b=\'""\\\'\'} # it\'s "\nor up{c="\\"\'"}');
+    expect(boundQuery).toBe('up{a="\\"\\"\'", b=\'""\\\'\'} # it\'s "\nor up{c="\\"\'"}');
   });
 
-  test('refuse a value that would change the query around it', () => {
-    expect(() => bindPlaceholders('up{a=`{{pods}}`}', { ...VALUES, pods: 'a`' })).toThrow(
+  test("throws on a placeholder value that would change the query's structure", () => {
+    expect(() => bindPlaceholders('up{a=`{{pods}}`}', { ...PLACEHOLDER_VALUES, pods: 'a`' })).toThrow(
       'change the structure of the query',
     );
-    expect(() => bindPlaceholders('up[{{window}}]', { ...VALUES, window: '5m] or up[5m' })).toThrow(
+    expect(() => bindPlaceholders('up[{{window}}]', { ...PLACEHOLDER_VALUES, window: '5m] or up[5m' })).toThrow(
       'change the structure of the query',
     );
-    expect(() => bindPlaceholders('up # {{arm}}', { ...VALUES, arm: 'a\nor up' })).toThrow(
+    expect(() => bindPlaceholders('up # {{arm}}', { ...PLACEHOLDER_VALUES, arm: 'a\nor up' })).toThrow(
       'change the structure of the query',
     );
   });
 
-  test('never change the structure of a query, whatever stands in quotes', () => {
-    const shape = (query: string): string => parser.parse(query).toString();
+  test("no value of a quoted placeholder changes the query's syntax tree", () => {
+    const toSyntaxTree = (query: string): string => parser.parse(query).toString();
     const query = 'sum(rate(up{a="{{pods}}",b=\'{{arm}}\'}[{{window}}])) / scalar(x{c!~"{{route}}"})';
 
     fc.assert(
@@ -76,8 +76,8 @@ describe('placeholders of a query', () => {
         anyCharacters(),
         fc.string({ unit: fc.constantFrom('"', "'", '\\', '}', '\n', 'a') }),
         (pods, arm) => {
-          expect(shape(bindPlaceholders(query, { ...VALUES, pods, arm, route: arm }))).toBe(
-            shape(bindPlaceholders(query, VALUES)),
+          expect(toSyntaxTree(bindPlaceholders(query, { ...PLACEHOLDER_VALUES, pods, arm, route: arm }))).toBe(
+            toSyntaxTree(bindPlaceholders(query, PLACEHOLDER_VALUES)),
           );
         },
       ),

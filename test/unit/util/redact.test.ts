@@ -4,10 +4,10 @@ import { decodePercentEncoding } from '../../../src/util/percent-encoding.ts';
 import { createSecretFragmentRedactor, createSecretRedactor } from '../../../src/util/redact.ts';
 import { cases } from '../../many.ts';
 
-const SEEDED = { seed: 20_261_218, numRuns: cases(300, 2_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: cases(300, 2_000) };
 
-describe('a text with secrets in it', () => {
-  test('has none of them afterwards, whole, cut or in other letters', () => {
+describe('secret redaction', () => {
+  test('redacts a secret that appears whole, truncated or in a different case', () => {
     const redact = createSecretRedactor(['Bearer Xk29fLq7Zw01mNb4', 's3cret']);
 
     expect(redact('sent Bearer Xk29fLq7Zw01mNb4 and s3cret')).toBe('sent *** and ***');
@@ -16,32 +16,32 @@ describe('a text with secrets in it', () => {
     );
   });
 
-  test('keeps every word that is none', () => {
+  test('does not redact ordinary words or very short secrets', () => {
     const text = 'the Bearer of İstanbul: `checkout` was not found';
 
     expect(createSecretRedactor(['Bearer Xk29fLq7Zw01mNb4', 'ab'])(text)).toBe(text);
     expect(createSecretFragmentRedactor(['checkout', 'not found'])(text)).toBe(text);
   });
 
-  test('never shows twelve characters of one in a row', () => {
-    const text = fc.string({ unit: fc.constantFrom('a', 'b', 'C', '1', ' '), minLength: 12, maxLength: 40 });
+  test('never leaves twelve consecutive characters of a secret visible', () => {
+    const anyText = fc.string({ unit: fc.constantFrom('a', 'b', 'C', '1', ' '), minLength: 12, maxLength: 40 });
 
     fc.assert(
-      fc.property(text, fc.array(text), fc.nat(20), (secret, around, cut) => {
-        const hidden = createSecretFragmentRedactor([secret])(
-          [...around, secret.slice(cut), secret].join('-'),
+      fc.property(anyText, fc.array(anyText), fc.nat(20), (secret, otherTexts, cutOffset) => {
+        const redacted = createSecretFragmentRedactor([secret])(
+          [...otherTexts, secret.slice(cutOffset), secret].join('-'),
         ).toLowerCase();
 
-        for (let at = 0; at + 12 <= secret.length; at += 1)
-          expect(hidden).not.toContain(secret.slice(at, at + 12).toLowerCase());
+        for (let start = 0; start + 12 <= secret.length; start += 1)
+          expect(redacted).not.toContain(secret.slice(start, start + 12).toLowerCase());
       }),
-      SEEDED,
+      PROPERTY_OPTIONS,
     );
   });
 });
 
-describe('percent-encoding', () => {
-  test('is taken away where there is any, and a `%` that is none stays', () => {
+describe('decodePercentEncoding', () => {
+  test('decodes valid percent escapes, and leaves invalid ones unchanged', () => {
     expect(decodePercentEncoding('p%40ss')).toBe('p@ss');
     expect(decodePercentEncoding('100%%40%C3%A9%ff')).toBe('100%@é%ff');
   });

@@ -12,22 +12,22 @@ test.each([
   ['${SHA}-1 ${EMPTY:-none} "a\\.b=c"', ['abc-1', 'none', 'a\\.b=c']],
   ['a ${SHA:+--set b="${KEY}"} ${EMPTY:+--set c="$NONE"}', ['a', '--set', 'b=two words; $(x)']],
   ['a # a comment\n b#c', ['a', 'b#c']],
-])('%j is split as a shell would', (line, words) => {
+])('splits %j into words as a shell does', (line, words) => {
   expect(splitShellWords(line, ENVIRONMENT)).toEqual({
     ok: true,
     value: { words, unset: [], variables: expect.any(Object) },
   });
 });
 
-test('release, namespace and timeout are found among the flags', () => {
-  const read = parseHelmCommand(
+test('extracts the release, namespace, timeout and chart from a Helm command', () => {
+  const result = parseHelmCommand(
     'helm upgrade -i -f a.yaml --timeout 1m30s -nshop --wait --atomic=false web ./chart --set image.tag=abcdef0,key=hunter2 --set x=$NONE',
     {},
   );
-  expect(read).toMatchObject({
+  expect(result).toMatchObject({
     value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, chart: './chart', unset: ['NONE'] },
   });
-  expect(read.ok && [read.value.args[0], read.value.has('--wait'), read.value.has('--atomic')]).toEqual([
+  expect(result.ok && [result.value.args[0], result.value.has('--wait'), result.value.has('--atomic')]).toEqual([
     'upgrade',
     true,
     false,
@@ -50,13 +50,13 @@ test.each([
   'upgrade web . --set a=two hunter2',
   'upgrade web -- --dry-run=none',
   'upgrade web . -ih',
-])('%j is refused without quoting a value', (line) => {
-  const read = parseHelmCommand(line, {});
-  expect(read).toMatchObject({ problem: [{ rule: 'helm-arguments' }] });
-  expect(JSON.stringify(read)).not.toContain('hunter2');
+])('rejects the Helm command %j without quoting a value', (line) => {
+  const result = parseHelmCommand(line, {});
+  expect(result).toMatchObject({ problem: [{ rule: 'helm-arguments' }] });
+  expect(JSON.stringify(result)).not.toContain('hunter2');
 });
 
-test('short flags can share a word with each other and with a value', () => {
+test('parses combined short Helm flags, such as `-in shop` and `-fa.yaml`', () => {
   expect(parseHelmCommand('upgrade -in shop web . -fa.yaml $EMPTY', ENVIRONMENT)).toMatchObject({
     value: { release: 'web', namespace: 'shop', flags: [{ name: '--install' }, { name: '--values', value: 'a.yaml' }] },
   });
@@ -67,8 +67,8 @@ test.each([
   [{ HELM_KUBECONTEXT: 'production' }, true],
   [{ HELM_KUBETOKEN: 'hunter2' }, false],
   [{ HELM_KUBEAPISERVER: '', HELM_KUBEINSECURE_SKIP_TLS_VERIFY: 'false' }, true],
-])('with the context production, the variables %j are accepted: %s', (environment, isAccepted) => {
-  const read = parseHelmCommand('upgrade web .', environment, 'production');
-  expect(read.ok).toBe(isAccepted);
-  expect(JSON.stringify(read)).not.toContain('hunter2');
+])('accepts the Helm variables %j with the context `production`: %s', (environment, isAccepted) => {
+  const result = parseHelmCommand('upgrade web .', environment, 'production');
+  expect(result.ok).toBe(isAccepted);
+  expect(JSON.stringify(result)).not.toContain('hunter2');
 });

@@ -1,4 +1,4 @@
-// The e2e suite `whole` runs generated lines with the real Helm, and reads the audit log.
+// The e2e suite `whole` also runs generated commands with the real Helm, and checks the API server's audit log.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createHelmClient } from '../../../src/whole-release/helm/client.ts';
@@ -6,7 +6,7 @@ import { parseHelmCommand } from '../../../src/whole-release/helm/command.ts';
 import { createSecretMasker } from '../../../src/whole-release/secrets.ts';
 import { fakeTools } from '../../fakes/application.ts';
 
-const WORDS = [
+const HELM_WORDS = [
   ...[
     '--',
     '-',
@@ -36,13 +36,16 @@ const WORDS = [
   ],
 ];
 
-const line = fc
-  .tuple(fc.array(fc.constantFrom(...WORDS), { maxLength: 2 }), fc.array(fc.constantFrom(...WORDS), { maxLength: 4 }))
+const anyHelmCommand = fc
+  .tuple(
+    fc.array(fc.constantFrom(...HELM_WORDS), { maxLength: 2 }),
+    fc.array(fc.constantFrom(...HELM_WORDS), { maxLength: 4 }),
+  )
   .map(([before, after]) => ['upgrade', ...before, 'shop', './chart', ...after].join(' '));
 
-test('no argument line can consume or override the dry run of a rendering', async () => {
-  let rendered = 0;
-  const property = fc.asyncProperty(line, async (text) => {
+test('no Helm arguments can consume or override the --dry-run flag used for rendering', async () => {
+  let renderCount = 0;
+  const property = fc.asyncProperty(anyHelmCommand, async (text) => {
     const command = parseHelmCommand(text, { EMPTY: '' });
     if (!command.ok) return;
     const calls: (readonly string[])[] = [];
@@ -54,7 +57,7 @@ test('no argument line can consume or override the dry run of a rendering', asyn
     await createHelmClient({ ...context, command: command.value, namespace: 'shop' }).render(false);
 
     for (const [verb, , , ...flags] of calls.filter(([verb]) => verb === 'upgrade' || verb === 'install')) {
-      rendered += 1;
+      renderCount += 1;
       const dryRun = `--dry-run=${verb === 'upgrade' ? 'server' : 'client'}`;
       expect(flags.slice(0, 2)).toEqual(['--namespace=shop', dryRun]);
       expect(flags.filter((word) => word.startsWith('--dry-run'))).toEqual([dryRun]);
@@ -62,5 +65,5 @@ test('no argument line can consume or override the dry run of a rendering', asyn
     }
   });
   await fc.assert(property, { numRuns: 3_000 });
-  expect(rendered).toBeGreaterThan(100);
+  expect(renderCount).toBeGreaterThan(100);
 });

@@ -4,18 +4,21 @@ import { findHelmRollbackTarget, parseHelmRevision } from '../../../src/whole-re
 
 const OPERATIONS = ['upgrade', 'failed upgrade', 'killed upgrade', 'rollback', 'failed rollback'];
 
-/** Keeps a history as Helm does (pkg/action/upgrade.go and rollback.go), and what each revision really was. */
-const play = (operations: readonly (readonly [string, number])[]) => {
+/**
+ * Builds a release history as Helm does (pkg/action/upgrade.go and rollback.go). Also records each revision's real
+ * content, and whether it was ever live.
+ */
+const simulateHelmHistory = (operations: readonly (readonly [string, number])[]) => {
   const history = [{ revision: 1, status: 'deployed', description: 'Install complete', content: 1, wasLive: true }];
   for (const [operation, choice] of operations) {
     const latest = history.at(-1) as (typeof history)[number];
     const revision = history.length + 1;
-    const live = history.filter(({ wasLive }) => wasLive);
-    const target = live[choice % live.length] as (typeof history)[number];
+    const liveRevisions = history.filter(({ wasLive }) => wasLive);
+    const target = liveRevisions[choice % liveRevisions.length] as (typeof history)[number];
     const isRollback = operation.endsWith('rollback');
     if (latest.status.startsWith('pending') && !isRollback) continue;
     const wasLive = operation === 'upgrade' || operation === 'rollback';
-    if (wasLive) for (const old of history) if (old.status === 'deployed') old.status = 'superseded';
+    if (wasLive) for (const earlier of history) if (earlier.status === 'deployed') earlier.status = 'superseded';
     if (operation === 'failed rollback') latest.status = 'superseded';
     const [status = '', description = ''] =
       {
@@ -36,11 +39,11 @@ const play = (operations: readonly (readonly [string, number])[]) => {
   return history;
 };
 
-test('a rollback picks the last revision that was live and has other content than the latest', () => {
-  const operations = fc.array(fc.tuple(fc.constantFrom(...OPERATIONS), fc.nat(9)), { maxLength: 10 });
+test('a Helm rollback targets the last revision that was live and differs from the latest', () => {
+  const anyOperations = fc.array(fc.tuple(fc.constantFrom(...OPERATIONS), fc.nat(9)), { maxLength: 10 });
   fc.assert(
-    fc.property(operations, (played) => {
-      const history = play(played);
+    fc.property(anyOperations, (sequence) => {
+      const history = simulateHelmHistory(sequence);
       const expected = history.findLast(({ wasLive, content }) => wasLive && content !== history.at(-1)?.content);
 
       expect(findHelmRollbackTarget(history.map(parseHelmRevision))?.number).toBe(expected?.revision);

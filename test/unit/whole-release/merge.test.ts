@@ -6,54 +6,71 @@ import { parseKubeObjects } from '../../../src/whole-release/objects/documents.t
 import { computeJsonMergePatch, threeWayMerge } from '../../../src/whole-release/objects/merge.ts';
 import { getWorkloadReadiness } from '../../../src/whole-release/objects/workloads.ts';
 
-const object = (kind: string, fields: object, apiVersion = 'apps/v1'): KubeObject => ({
+const buildObject = (kind: string, fields: object, apiVersion = 'apps/v1'): KubeObject => ({
   apiVersion,
   kind,
   metadata: { name: 'web' },
   ...fields,
 });
-const withEnv = (...names: readonly string[]): object => ({
+const buildContainersWithEnv = (...names: readonly string[]): object => ({
   containers: [{ name: 'app', env: names.map((name) => ({ name })) }],
 });
 
 describe('the three-way merge', () => {
-  const merge = (last: object, desired: object, live: object, kind = 'Deployment', apiVersion = 'apps/v1'): unknown =>
+  const mergeSpec = (
+    lastApplied: object,
+    desired: object,
+    live: object,
+    kind = 'Deployment',
+    apiVersion = 'apps/v1',
+  ): unknown =>
     threeWayMerge(
-      { spec: last },
-      object(kind, { spec: desired }, apiVersion),
-      object(kind, { spec: live }, apiVersion),
+      { spec: lastApplied },
+      buildObject(kind, { spec: desired }, apiVersion),
+      buildObject(kind, { spec: live }, apiVersion),
     )['spec'];
 
-  test('removes what the file dropped, and keeps what others added', () => {
+  test('the three-way merge removes fields dropped from the manifest, and keeps those added by others', () => {
     expect(
-      merge(withEnv('A', 'OLD'), withEnv('A', 'NEW'), { ...withEnv('INJECTED', 'A', 'OLD'), replicas: 7 }),
-    ).toEqual({ ...withEnv('INJECTED', 'A', 'NEW'), replicas: 7 });
+      mergeSpec(buildContainersWithEnv('A', 'OLD'), buildContainersWithEnv('A', 'NEW'), {
+        ...buildContainersWithEnv('INJECTED', 'A', 'OLD'),
+        replicas: 7,
+      }),
+    ).toEqual({ ...buildContainersWithEnv('INJECTED', 'A', 'NEW'), replicas: 7 });
   });
 
-  test('replaces the lists of a custom resource', () => {
-    expect(merge({}, withEnv('A'), withEnv('INJECTED', 'A'), 'Rollout', 'argoproj.io/v1alpha1')).toEqual(withEnv('A'));
+  test('the three-way merge replaces the lists of a custom resource', () => {
+    expect(
+      mergeSpec(
+        {},
+        buildContainersWithEnv('A'),
+        buildContainersWithEnv('INJECTED', 'A'),
+        'Rollout',
+        'argoproj.io/v1alpha1',
+      ),
+    ).toEqual(buildContainersWithEnv('A'));
   });
 
-  test('keeps node ports, also where TCP and UDP share a port', () => {
+  test('the three-way merge keeps node ports, even if TCP and UDP share a port', () => {
     const ports = [
       { port: 53, protocol: 'TCP' },
       { port: 53, protocol: 'UDP' },
     ];
-    const live = { ports: ports.map((one, index) => ({ ...one, nodePort: 30_000 + index })) };
-    expect(merge({ ports }, { ports }, live, 'Service', 'v1')).toEqual(live);
+    const live = { ports: ports.map((port, index) => ({ ...port, nodePort: 30_000 + index })) };
+    expect(mergeSpec({ ports }, { ports }, live, 'Service', 'v1')).toEqual(live);
   });
 
-  test('drops the other alternative of a strategy or a volume, and a field that is null', () => {
+  test('the three-way merge drops a replaced strategy or volume source, and a field set to null', () => {
     const desired = { strategy: { type: 'Recreate' }, volumes: [{ name: 'data', secret: {} }] };
     const live = {
       strategy: { type: 'RollingUpdate', rollingUpdate: {} },
       volumes: [{ name: 'data', emptyDir: {} }],
       paused: true,
     };
-    expect(merge({}, { ...desired, paused: null }, live)).toEqual(desired);
+    expect(mergeSpec({}, { ...desired, paused: null }, live)).toEqual(desired);
   });
 
-  test('is sent as a merge patch', () => {
+  test('computeJsonMergePatch nulls removed fields, and replaces changed lists', () => {
     expect(computeJsonMergePatch({ a: { b: 1, c: 2 }, d: [1], e: 1 }, { a: { b: 1 }, d: [2], e: 1 })).toEqual({
       a: { c: null },
       d: [2],
@@ -62,47 +79,51 @@ describe('the three-way merge', () => {
 });
 
 describe('annotations', () => {
-  const config = (value: string, kind = 'ConfigMap'): KubeObject => object(kind, { data: { value } }, 'v1');
+  const buildConfigObject = (value: string, kind = 'ConfigMap'): KubeObject =>
+    buildObject(kind, { data: { value } }, 'v1');
 
-  test('last-applied is written as kubectl writes it', () => {
-    expect(withLastAppliedAnnotation(config('<a>')).metadata.annotations?.[LAST_APPLIED_ANNOTATION]).toBe(
+  test('writes the last-applied annotation exactly as kubectl does', () => {
+    expect(withLastAppliedAnnotation(buildConfigObject('<a>')).metadata.annotations?.[LAST_APPLIED_ANNOTATION]).toBe(
       '{"apiVersion":"v1","data":{"value":"\\u003ca\\u003e"},"kind":"ConfigMap","metadata":{"annotations":{},"name":"web"}}\n',
     );
   });
 });
 
-test('every reference to a copied ConfigMap or Secret is rewritten, and nothing else of that name', () => {
-  const spec = (map: string, secret: string): Record<string, unknown> => ({
+test('rewrites every reference to a copied ConfigMap or Secret, and nothing else with that name', () => {
+  const buildPodSpec = (configMap: string, secret: string): Record<string, unknown> => ({
     initContainers: [
-      { name: 'app', envFrom: [{ configMapRef: { name: map, optional: true } }, { secretRef: { name: secret } }] },
+      {
+        name: 'app',
+        envFrom: [{ configMapRef: { name: configMap, optional: true } }, { secretRef: { name: secret } }],
+      },
     ],
     containers: [{ name: 'app', env: [{ name: 'app', valueFrom: { secretKeyRef: { name: secret, key: 'app' } } }] }],
     imagePullSecrets: [{ name: secret }],
     volumes: [
       { name: 'app', secret: { secretName: secret } },
-      { name: 'all', projected: { sources: [{ configMap: { name: map } }] } },
+      { name: 'all', projected: { sources: [{ configMap: { name: configMap } }] } },
     ],
   });
   const copies = [
     { kind: 'ConfigMap', name: 'app', copy: 'map' },
     { kind: 'Secret', name: 'app', copy: 'secret' },
   ] as const;
-  expect(withReferencesToConfigCopies(spec('app', 'app'), copies)).toEqual(spec('map', 'secret'));
-  expect(listConfigNames(spec('app', 'app'))).toHaveLength(6);
+  expect(withReferencesToConfigCopies(buildPodSpec('app', 'app'), copies)).toEqual(buildPodSpec('map', 'secret'));
+  expect(listConfigNames(buildPodSpec('app', 'app'))).toHaveLength(6);
 });
 
 describe('manifests', () => {
-  const head = 'apiVersion: v1\nkind: Secret\nmetadata: { name: a }\n';
+  const secretHeader = 'apiVersion: v1\nkind: Secret\nmetadata: { name: a }\n';
 
-  test('are read as YAML 1.1, with Lists and empty documents, beyond 1 MiB', () => {
-    const text = `---\n# nothing\n---\n${head}mode: 0644\nday: 2026-01-01\nbig: ${'x'.repeat(2 << 20)}\n---\nkind: List\nitems: [{ apiVersion: v1, kind: Service, metadata: { name: b } }]`;
+  test('parses manifests as YAML 1.1, including Lists, empty documents and files over 1 MiB', () => {
+    const text = `---\n# nothing\n---\n${secretHeader}mode: 0644\nday: 2026-01-01\nbig: ${'x'.repeat(2 << 20)}\n---\nkind: List\nitems: [{ apiVersion: v1, kind: Service, metadata: { name: b } }]`;
     expect(parseKubeObjects('a.yaml', text)).toMatchObject({
       value: [{ mode: 420, day: '2026-01-01' }, { kind: 'Service' }],
     });
   });
 
-  test.each([`${head}data: { key: "hunter2-hunter2 }`, `${head}data: *hunter2`, 'password: hunter2'])(
-    'that are invalid get a line and no quote',
+  test.each([`${secretHeader}data: { key: "hunter2-hunter2 }`, `${secretHeader}data: *hunter2`, 'password: hunter2'])(
+    "reports an invalid manifest's line without quoting its content",
     (text) => {
       expect(parseKubeObjects('a.yaml', text)).toEqual({
         ok: false,
@@ -130,6 +151,6 @@ test.each([
     'ready',
   ],
   ['DaemonSet', {}, { desiredNumberScheduled: 3, updatedNumberScheduled: 3, numberAvailable: 2 }, 'waiting'],
-])('a %s with %j and %j is %s', (kind, spec, status, expected) => {
-  expect(getWorkloadReadiness(object(kind, { spec, status })).kind).toBe(expected);
+])('a %s with spec %j and status %j is %s', (kind, spec, status, expected) => {
+  expect(getWorkloadReadiness(buildObject(kind, { spec, status })).kind).toBe(expected);
 });

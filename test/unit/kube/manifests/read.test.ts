@@ -9,15 +9,15 @@ import {
   readManifestDocuments,
 } from '../../../../src/kube/manifests/read.ts';
 
-const readValues = (text: string, options?: ReadOptions): readonly unknown[] =>
+const readManifestValues = (text: string, options?: ReadOptions): readonly unknown[] =>
   [...readManifestDocuments(text, options)]
     .map((document) => (document.ok ? document.value.value : document.problem))
     .filter((value) => value !== null);
 
-const findRefusal = (text: string, options?: ReadOptions): ManifestParseError | undefined =>
+const findParseError = (text: string, options?: ReadOptions): ManifestParseError | undefined =>
   [...readManifestDocuments(text, options)].flatMap((document) => (document.ok ? [] : [document.problem]))[0];
 
-describe('scalars', () => {
+describe('YAML scalars in manifests', () => {
   test.each([
     '.',
     'e2',
@@ -34,7 +34,7 @@ describe('scalars', () => {
     '=',
     '<<',
     'NaN',
-  ])('reads %s as text', (text) => expect(readValues(`a: ${text}`)).toEqual([{ a: text }]));
+  ])('reads the YAML scalar %s as a string', (text) => expect(readManifestValues(`a: ${text}`)).toEqual([{ a: text }]));
 
   test.each<[string, unknown]>([
     ['0644', 420],
@@ -59,11 +59,15 @@ describe('scalars', () => {
     ['!!binary aGk=', 'hi'],
     ['!!binary 4oI=', '\uFFFD\uFFFD'],
     [String.raw`"it\'s"`, "it's"],
-  ])('reads %s as %j', (text, value) => expect(readValues(`a: ${text}`)).toEqual([{ a: value }]));
+  ])('reads the YAML scalar %s as %j', (text, value) =>
+    expect(readManifestValues(`a: ${text}`)).toEqual([{ a: value }]),
+  );
 
-  test('converts keys to text after it has resolved them', () => {
+  test('resolves YAML keys such as `on` and `0x10` before it converts them to strings', () => {
     expect(
-      readValues('on: a\n0x10: b\n1.10: c\n1e6: d\n__proto__: e').map((value) => Object.entries(value as object)),
+      readManifestValues('on: a\n0x10: b\n1.10: c\n1e6: d\n__proto__: e').map((value) =>
+        Object.entries(value as object),
+      ),
     ).toEqual([
       [
         ['16', 'b'],
@@ -75,14 +79,14 @@ describe('scalars', () => {
     ]);
   });
 
-  test('refuses an integer that would be rounded, except as a bound of a CRD schema', () => {
-    expect(findRefusal('a: 1\nid: 9007199254740993')).toMatchObject({ kind: 'unsupported', line: 2, column: 5 });
-    expect(findRefusal('{"id": 9007199254740993}')).toMatchObject({ kind: 'unsupported' });
-    expect(readValues('maximum: 9223372036854775807')).toEqual([{ maximum: 2 ** 63 }]);
+  test('rejects an integer that would lose precision, except as a bound in a CRD schema', () => {
+    expect(findParseError('a: 1\nid: 9007199254740993')).toMatchObject({ kind: 'unsupported', line: 2, column: 5 });
+    expect(findParseError('{"id": 9007199254740993}')).toMatchObject({ kind: 'unsupported' });
+    expect(readManifestValues('maximum: 9223372036854775807')).toEqual([{ maximum: 2 ** 63 }]);
   });
 });
 
-describe('syntax', () => {
+describe('YAML syntax in manifests', () => {
   test.each<[string, string, unknown]>([
     ['a `|` in the column of its key', 'a:\n  |-\n    x', 'x'],
     ['an empty `|` before the next key', 'a:\n  |-\n  a: 1', 1],
@@ -103,7 +107,9 @@ describe('syntax', () => {
     ],
     ['a quoted `<<`, which is no merge', 'a: {"<<": {b: 1}}', { '<<': { b: 1 } }],
     ['an anchor name that is used twice', 'a: [&x 1, &y [*x], &x 2, *y, *x]', [1, [1], 2, [1], 2]],
-  ])('reads %s', (_name, field, value) => expect(readValues(`spec:\n  ${field}`)).toEqual([{ spec: { a: value } }]));
+  ])('parses a manifest as kubectl does: %s', (_name, field, value) =>
+    expect(readManifestValues(`spec:\n  ${field}`)).toEqual([{ spec: { a: value } }]),
+  );
 
   test.each([
     ['separators with comments', '---\n# nothing\n--- # next\na: 1\n...\n---\na: 2\n---'],
@@ -113,7 +119,9 @@ describe('syntax', () => {
     ['JSON objects in a row', '{"a":1}{\n\t"a": 2\n}\n'],
     ['JSON, and then YAML', '{"a":1}\n---\na: 2'],
     ['a version directive', '%YAML 1.1\n---\na: 1\n--- {a: 2}'],
-  ])('splits %s', (_name, text) => expect(readValues(text)).toEqual([{ a: 1 }, { a: 2 }]));
+  ])('splits a manifest file into documents: %s', (_name, text) =>
+    expect(readManifestValues(text)).toEqual([{ a: 1 }, { a: 2 }]),
+  );
 
   test.each([
     ['a colon that ends a value in a list', 'b: [http:]', 'invalid'],
@@ -127,18 +135,18 @@ describe('syntax', () => {
     ['an alias within its own anchor', 'b: &b [*b]', 'invalid'],
     ['text that is glued to a separator', '---b: 1', 'invalid'],
     ['keys that kubectl would choose between at random', 'b: {1: x, "1": y}', 'unsupported'],
-  ])('refuses %s', (_name, line, kind) =>
-    expect(findRefusal(`a: 0\n---\na: 1\n${line}`)).toMatchObject({ kind, line: 4 }),
+  ])('rejects a manifest with %s', (_name, line, kind) =>
+    expect(findParseError(`a: 0\n---\na: 1\n${line}`)).toMatchObject({ kind, line: 4 }),
   );
 
-  test('refuses the value of an explicit key in the wrong column', () => {
-    expect(findRefusal('a:\n  ? b\n    : "c"')).toMatchObject({ kind: 'invalid', line: 3 });
+  test('rejects YAML whose explicit key has its value in the wrong column', () => {
+    expect(findParseError('a:\n  ? b\n    : "c"')).toMatchObject({ kind: 'invalid', line: 3 });
   });
 
   test.each(['a: 1\n...\na: 2', 'a: 1\r---\ra: 2'])(
-    'refuses the second document of %j, which kubectl would ignore',
+    'rejects the second document of %j, which kubectl would ignore',
     (text) => {
-      expect(findRefusal(text)).toMatchObject({ kind: 'unsupported' });
+      expect(findParseError(text)).toMatchObject({ kind: 'unsupported' });
     },
   );
 
@@ -155,22 +163,22 @@ describe('syntax', () => {
   });
 });
 
-describe('limits', () => {
+describe('YAML alias and nesting limits', () => {
   const repeatAlias = (value: string, count: number): string => `a: &a ${value}\nb: [${Array(count).fill('*a')}]\n`;
 
-  test('refuses 9,000 aliases of a long string', () => {
-    expect(findRefusal(repeatAlias('x'.repeat(50_000), 9_000))).toMatchObject({ kind: 'unsupported', line: 2 });
+  test('rejects a manifest with 9,000 aliases of a long string', () => {
+    expect(findParseError(repeatAlias('x'.repeat(50_000), 9_000))).toMatchObject({ kind: 'unsupported', line: 2 });
   });
 
-  test('accepts many aliases of a short value', () => {
-    expect(readValues(repeatAlias('x', 20_000))).toEqual([{ a: 'x', b: Array(20_000).fill('x') }]);
+  test('accepts a manifest with 20,000 aliases of a short value', () => {
+    expect(readManifestValues(repeatAlias('x', 20_000))).toEqual([{ a: 'x', b: Array(20_000).fill('x') }]);
   });
 
-  test('counts the aliases of all documents together', () => {
+  test('applies the alias size limit to all documents of a file together', () => {
     const document = repeatAlias('x'.repeat(1_000), 6);
 
-    expect(findRefusal(document, { maxBytes: 10_000 })).toBeUndefined();
-    expect(findRefusal(`${document}---\n${document}`, { maxBytes: 10_000 })).toMatchObject({
+    expect(findParseError(document, { maxBytes: 10_000 })).toBeUndefined();
+    expect(findParseError(`${document}---\n${document}`, { maxBytes: 10_000 })).toMatchObject({
       kind: 'unsupported',
       line: 5,
     });
@@ -179,45 +187,47 @@ describe('limits', () => {
   test.each([
     ['lists', (alias: string) => `[${Array(9).fill(alias)}]`],
     ['merges', (alias: string) => `{<<: [${Array(9).fill(alias)}]}`],
-  ])('refuses aliases that multiply through nested %s', (_name, wrap) => {
+  ])('rejects YAML aliases that multiply through nested %s', (_name, wrap) => {
     const levels = Array.from({ length: 12 }, (_, level) => `k${level + 1}: &a${level + 1} ${wrap(`*a${level}`)}`);
 
-    expect(findRefusal(['k0: &a0 {}', ...levels].join('\n'))).toMatchObject({ kind: 'unsupported' });
+    expect(findParseError(['k0: &a0 {}', ...levels].join('\n'))).toMatchObject({ kind: 'unsupported' });
   });
 
   test.each([
     ['brackets', `a: ${'['.repeat(20_000)}`],
     ['lists', `${'- '.repeat(20_000)}a\nb`],
     ['JSON', `{"a":${'['.repeat(20_000)}${']'.repeat(20_000)}}`],
-  ])('refuses 20,000 levels of %s', (_name, text) => expect(findRefusal(text)).toMatchObject({ kind: 'unsupported' }));
+  ])('rejects a manifest with 20,000 nested levels of %s', (_name, text) =>
+    expect(findParseError(text)).toMatchObject({ kind: 'unsupported' }),
+  );
 });
 
-describe('properties', () => {
-  const key = fc.stringMatching(/^k[a-z.]{0,5}$/);
-  const text = fc
+describe('properties of the manifest parser', () => {
+  const anyKey = fc.stringMatching(/^k[a-z.]{0,5}$/);
+  const anyText = fc
     .array(fc.constantFrom(...'ab01.e-:#"\'\\[]{},&*!|> \né🚀'), { maxLength: 12 })
     .map((characters) => characters.join(''));
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 3 },
-      text,
+      anyText,
       fc.integer(),
       fc.boolean(),
       fc.array(tie('value'), { maxLength: 3 }),
-      fc.dictionary(key, tie('value'), { maxKeys: 3 }),
+      fc.dictionary(anyKey, tie('value'), { maxKeys: 3 }),
     ),
   }));
 
   test('a value survives JSON and quoted YAML, in block and flow style', () => {
-    const style = fc.constantFrom('block', 'flow');
+    const anyStyle = fc.constantFrom('block', 'flow');
     fc.assert(
-      fc.property(value, style, (spec, collectionStyle) => {
+      fc.property(value, anyStyle, (spec, collectionStyle) => {
         const yaml = stringify(
           { spec },
           { collectionStyle, defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0, doubleQuotedAsJSON: true },
         );
 
-        expect(readValues(`${JSON.stringify({ spec })}\n---\n${yaml}`)).toEqual([{ spec }, { spec }]);
+        expect(readManifestValues(`${JSON.stringify({ spec })}\n---\n${yaml}`)).toEqual([{ spec }, { spec }]);
       }),
       { numRuns: 500 },
     );
@@ -238,12 +248,12 @@ describe('properties', () => {
     SECRET,
     SECRET,
   ];
-  const noise = fc.array(fc.constantFrom(...pieces), { maxLength: 25, size: 'max' }).map((parts) => parts.join(''));
+  const anyNoise = fc.array(fc.constantFrom(...pieces), { maxLength: 25, size: 'max' }).map((parts) => parts.join(''));
 
-  test('any text is read or refused with a line of it, and no message quotes it', () => {
+  test("a parse error has a line inside the text, and never quotes the manifest's content", () => {
     fc.assert(
-      fc.property(noise, (input) => {
-        const { message = '', line = 1 } = findRefusal(input) ?? {};
+      fc.property(anyNoise, (input) => {
+        const { message = '', line = 1 } = findParseError(input) ?? {};
 
         expect(message).not.toContain(SECRET.slice(1));
         expect(line).toBeLessThanOrEqual(input.split(/\r\n|[\r\n]/).length);
@@ -252,15 +262,18 @@ describe('properties', () => {
     );
   });
 
-  test('the bound on alias growth holds without parsing', () => {
-    const entry = fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 4 }));
+  test('estimateMaxAliasExpansion never underestimates how far aliases expand', () => {
+    const anyAnchorEntry = fc.tuple(
+      fc.constantFrom('a', 'b', 'c'),
+      fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 4 }),
+    );
     fc.assert(
-      fc.property(fc.array(entry, { maxLength: 6 }), (entries) => {
+      fc.property(fc.array(anyAnchorEntry, { maxLength: 6 }), (entries) => {
         const lines = entries.map(
           ([name, uses]) => `- &${name} [${uses.filter((use) => use !== name).map((use) => `*${use}`)}]`,
         );
         const input = ['- &a [x]', '- &b [x]', '- &c [x]', ...lines].join('\n');
-        const copies = JSON.stringify(readValues(input)).split('"x"').length - 1;
+        const copies = JSON.stringify(readManifestValues(input)).split('"x"').length - 1;
 
         expect(copies).toBeGreaterThanOrEqual(3);
         expect(copies).toBeLessThanOrEqual(3 * estimateMaxAliasExpansion(input));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { listChangedPaths } from '../../../../src/kube/objects/changed-paths.ts';
 
-const cases: readonly (readonly [what: string, before: unknown, after: unknown, paths: readonly string[]])[] = [
+const CASES: readonly (readonly [what: string, before: unknown, after: unknown, paths: readonly string[]])[] = [
   ['equal values', { a: [1, { b: 2 }] }, { a: [1, { b: 2 }] }, []],
   ['an absent and a null member', { a: null }, {}, []],
   ['a member that is added, changed and removed', { b: 1, c: 1 }, { a: 1, b: 2 }, ['t.a', 't.b', 't.c']],
@@ -24,8 +24,8 @@ const cases: readonly (readonly [what: string, before: unknown, after: unknown, 
   ['a key with dots and slashes', { 'x.io/y': '1' }, { 'x.io/y': '2' }, ['t[x.io/y]']],
 ];
 
-describe('the places in which two values differ', () => {
-  test.each(cases)('%s', (_what, before, after, paths) => {
+describe('listChangedPaths', () => {
+  test.each(CASES)('lists the paths that differ between two values: %s', (_description, before, after, paths) => {
     expect(listChangedPaths(before, after, 't')).toEqual(paths);
   });
 });

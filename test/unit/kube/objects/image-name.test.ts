@@ -11,9 +11,9 @@ test.each([
   ['localhost/checkout:1', 'localhost/checkout:1'],
   ['registry.example:5000/checkout', 'registry.example:5000/checkout:latest'],
   [`ghcr.io/acme/checkout:1.4.2@${DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
-])('%s is %s', (one, other) => {
-  expect(isSameImage(one, other)).toBe(true);
-  expect(isSameImage(other, one)).toBe(true);
+])('treats %s and %s as the same image', (image, otherImage) => {
+  expect(isSameImage(image, otherImage)).toBe(true);
+  expect(isSameImage(otherImage, image)).toBe(true);
 });
 
 test.each([
@@ -25,7 +25,7 @@ test.each([
   ['ghcr.io/acme/checkout:1.4.2', `ghcr.io/acme/checkout:1.4.2@${DIGEST}`],
   [`ghcr.io/acme/checkout@${DIGEST}`, `ghcr.io/acme/cart@${DIGEST}`],
   ['nginx', undefined],
-])('%s is not %s', (one, other) => {
-  expect(isSameImage(one, other)).toBe(false);
-  expect(isSameImage(other, one)).toBe(false);
+])('treats %s and %s as different images', (image, otherImage) => {
+  expect(isSameImage(image, otherImage)).toBe(false);
+  expect(isSameImage(otherImage, image)).toBe(false);
 });

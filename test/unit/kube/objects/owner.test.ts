@@ -17,14 +17,14 @@ import {
 
 const IMAGE_PATH = ['f:spec', 'f:template', 'f:spec', 'f:containers', 'k:{"name":"app"}', 'f:image'];
 const CONFIG_SYNC = { annotations: { 'configmanagement.gke.io/managed': 'enabled' } };
-type Marked = Parameters<typeof aDeployment>[0];
-const owner = (metadata: Marked) => findManagingTool(aDeployment(metadata), [IMAGE_PATH]);
-const text = (metadata: Marked): string | null => {
-  const found = owner(metadata);
-  return found === null ? null : describeManagingTool(found);
+type DeploymentMetadata = Parameters<typeof aDeployment>[0];
+const findDeploymentManager = (metadata: DeploymentMetadata) => findManagingTool(aDeployment(metadata), [IMAGE_PATH]);
+const describeDeploymentManager = (metadata: DeploymentMetadata): string | null => {
+  const managingTool = findDeploymentManager(metadata);
+  return managingTool === null ? null : describeManagingTool(managingTool);
 };
 
-describe('who owns a Deployment', () => {
+describe('the tool that manages a Deployment', () => {
   test.each([
     ['Argo CD by its annotation', ARGO_DEPLOYMENT, 'the Argo CD Application shop-prod'],
     [
@@ -56,68 +56,73 @@ describe('who owns a Deployment', () => {
     ['nobody', {}, null],
     ['kubectl, which does nothing by itself', { managedFields: [managed('kubectl-client-side-apply', IMAGE)] }, null],
     ['an autoscaler', { managedFields: [managed('keda-operator', REPLICAS)] }, null],
-  ])('%s', (_, metadata, expected) => {
-    expect(text(metadata)).toBe(expected);
+  ])('identifies the tool that manages a Deployment: %s', (_, metadata, expected) => {
+    expect(describeDeploymentManager(metadata)).toBe(expected);
   });
 
-  test('is still the one that tracks it, whoever wrote the image last', () => {
+  test('identifies Argo CD by its tracking annotation, even if another manager last wrote the image', () => {
     const managedFields = [managed('argocd-controller', REPLICAS), managed('canary-rollout', IMAGE, 2)];
 
-    expect(owner({ ...ARGO_DEPLOYMENT, managedFields })?.tool).toBe('argo-cd');
+    expect(findDeploymentManager({ ...ARGO_DEPLOYMENT, managedFields })?.tool).toBe('argo-cd');
   });
 
-  test('is not a controller that writes something else', () => {
-    expect(owner({ managedFields: [managed('argocd-controller', REPLICAS)] })).toBeNull();
-    expect(owner({ managedFields: [managed('argocd-server', IMAGE)] })).toBeNull();
+  test('ignores a field manager that does not own the image, and argocd-server', () => {
+    expect(findDeploymentManager({ managedFields: [managed('argocd-controller', REPLICAS)] })).toBeNull();
+    expect(findDeploymentManager({ managedFields: [managed('argocd-server', IMAGE)] })).toBeNull();
   });
 
-  test('is not an Application whose annotation names another object: it was copied', () => {
-    expect(owner(tracked('apps/Deployment', 'shop', 'payment'))).toBeNull();
-    expect(owner(tracked('apps/StatefulSet'))).toBeNull();
-    expect(owner({ annotations: { 'argocd.argoproj.io/tracking-id': 'shop' } })).toBeNull();
+  test('ignores an Argo CD tracking annotation that was copied from another object', () => {
+    expect(findDeploymentManager(tracked('apps/Deployment', 'shop', 'payment'))).toBeNull();
+    expect(findDeploymentManager(tracked('apps/StatefulSet'))).toBeNull();
+    expect(findDeploymentManager({ annotations: { 'argocd.argoproj.io/tracking-id': 'shop' } })).toBeNull();
   });
 
-  test("takes everybody's instance label for Argo CD's only beside its hand in the object", () => {
+  test('attributes `app.kubernetes.io/instance` to Argo CD only if Argo CD is also a field manager', () => {
     const labels = { 'app.kubernetes.io/instance': 'shop' };
 
-    expect(owner({ labels })).toBeNull();
-    expect(text({ labels, managedFields: [managed('argocd-application-controller', REPLICAS)] })).toBe(
-      'the Argo CD Application shop',
-    );
+    expect(findDeploymentManager({ labels })).toBeNull();
+    expect(
+      describeDeploymentManager({ labels, managedFields: [managed('argocd-application-controller', REPLICAS)] }),
+    ).toBe('the Argo CD Application shop');
   });
 
   test.each([
     ['kustomize.toolkit.fluxcd.io/ssa', 'IfNotPresent'],
     ['kustomize.toolkit.fluxcd.io/ssa', 'Ignore'],
     ['kustomize.toolkit.fluxcd.io/reconcile', 'disabled'],
-  ])('is not a Kustomization that was told to leave it alone by %s: %s', (key, value) => {
+  ])('ignores a Flux Kustomization if the object opts out with %s: %s', (key, value) => {
     const managedFields = [managed('kustomize-controller', IMAGE)];
 
-    expect(owner({ ...KUSTOMIZATION, annotations: { [key]: value }, managedFields })).toBeNull();
-    expect(owner({ labels: { ...KUSTOMIZATION.labels, [key]: value }, managedFields })).toBeNull();
+    expect(findDeploymentManager({ ...KUSTOMIZATION, annotations: { [key]: value }, managedFields })).toBeNull();
+    expect(findDeploymentManager({ labels: { ...KUSTOMIZATION.labels, [key]: value }, managedFields })).toBeNull();
   });
 
-  test('is a Kustomization that only merges: it overwrites what it names', () => {
+  test('still counts a Flux Kustomization as the manager with `ssa: Merge`', () => {
     const annotations = { 'kustomize.toolkit.fluxcd.io/ssa': 'Merge' };
 
-    expect(owner({ ...KUSTOMIZATION, annotations })?.tool).toBe('kustomization');
+    expect(findDeploymentManager({ ...KUSTOMIZATION, annotations })?.tool).toBe('kustomization');
   });
 
-  test('is Helm alone where Flux does not look for drift', () => {
+  test("counts only Helm as the manager if Flux's drift detection is disabled", () => {
     const annotations = { 'helm.toolkit.fluxcd.io/driftDetection': 'disabled' };
 
-    expect(owner({ ...HELM_RELEASE, annotations })?.tool).toBe('helm');
+    expect(findDeploymentManager({ ...HELM_RELEASE, annotations })?.tool).toBe('helm');
   });
 
-  test.each(['<img src=x>', 'a\nb', '`shop`', 'x'.repeat(300), '-shop', ''])('is not named %j', (name) => {
-    expect(text(tracked('apps/Deployment', name))).toBe('Argo CD');
-    expect(text({ labels: { 'kustomize.toolkit.fluxcd.io/name': name } })).toBe("Flux's kustomize-controller");
-    expect(text({ annotations: { 'meta.helm.sh/release-name': name } })).toBe('Helm');
-  });
+  test.each(['<img src=x>', 'a\nb', '`shop`', 'x'.repeat(300), '-shop', ''])(
+    'omits the invalid name %j when it describes the managing tool',
+    (name) => {
+      expect(describeDeploymentManager(tracked('apps/Deployment', name))).toBe('Argo CD');
+      expect(describeDeploymentManager({ labels: { 'kustomize.toolkit.fluxcd.io/name': name } })).toBe(
+        "Flux's kustomize-controller",
+      );
+      expect(describeDeploymentManager({ annotations: { 'meta.helm.sh/release-name': name } })).toBe('Helm');
+    },
+  );
 });
 
-describe('who owns a route', () => {
-  test('is who owns the list of rules', () => {
+describe('the tool that manages a route', () => {
+  test("attributes a route's weight to the field manager of its `rules` list", () => {
     const route = aRoute({ managedFields: [managed('kustomize-controller', RULES)] });
 
     expect(findManagingTool(route, [toManagedFieldPath('spec.rules[0].backendRefs[checkout].weight')])?.tool).toBe(
@@ -126,11 +131,11 @@ describe('who owns a route', () => {
     expect(findManagingTool(route, [toManagedFieldPath('spec.timeouts')])).toBeNull();
   });
 
-  test('decides how long a new entry must stand: only Argo CD looks soon enough to be waited for', () => {
-    const of = (tool: 'argo-cd' | 'kustomization') => ({ tool, name: null, namespace: null, set: null });
+  test("waits 15 s for Argo CD's self-heal, and does not wait for Flux", () => {
+    const buildManagingTool = (tool: 'argo-cd' | 'kustomization') => ({ tool, name: null, namespace: null, set: null });
 
     expect(getSelfHealWaitMs([])).toBe(0);
-    expect(getSelfHealWaitMs([of('kustomization')])).toBe(0);
-    expect(getSelfHealWaitMs([of('kustomization'), of('argo-cd')])).toBe(15_000);
+    expect(getSelfHealWaitMs([buildManagingTool('kustomization')])).toBe(0);
+    expect(getSelfHealWaitMs([buildManagingTool('kustomization'), buildManagingTool('argo-cd')])).toBe(15_000);
   });
 });

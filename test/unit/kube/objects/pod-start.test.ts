@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../../../src/kube/objects/pod-start.ts';
 
-const pod = (reason: string, message = '', more: object = {}): KubeObject => ({
+const buildWaitingPod = (reason: string, message = '', extraStatus: object = {}): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'web-1' },
-  status: { containerStatuses: [{ name: 'web', state: { waiting: { reason, message } }, ...more }] },
+  status: { containerStatuses: [{ name: 'web', state: { waiting: { reason, message } }, ...extraStatus }] },
 });
-const READY: KubeObject = { ...pod(''), status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+const READY_POD: KubeObject = { ...buildWaitingPod(''), status: { conditions: [{ type: 'Ready', status: 'True' }] } };
 
 test.each([
   [
@@ -24,9 +24,9 @@ test.each([
   ],
   ['ErrImagePull', 'failed to authorize: 401 Unauthorized', 'cannot be pulled'],
   ['InvalidImageName', 'invalid reference format', 'is not a valid image name'],
-])('%s: %s cannot heal', (reason, message, words) => {
-  expect(findPermanentStartFailure([READY, pod(reason, message, { image: 'r/web:9' })])).toContain(
-    `container web: r/web:9 ${words}`,
+])("treats a pod's start failure as permanent: %s, %s", (reason, message, expectedText) => {
+  expect(findPermanentStartFailure([READY_POD, buildWaitingPod(reason, message, { image: 'r/web:9' })])).toContain(
+    `container web: r/web:9 ${expectedText}`,
   );
 });
 
@@ -36,25 +36,27 @@ test.each([
   ['ErrImagePull', 'dial tcp: lookup registry.example on 10.0.0.10:53: host not found'],
   ['ContainerCreating', ''],
   ['CreateContainerConfigError', 'secret "web" not found'],
-])('%s: %s may heal', (reason, message) => {
-  expect(findPermanentStartFailure([pod(reason, message)])).toBeNull();
+])("treats a pod's start failure as temporary: %s, %s", (reason, message) => {
+  expect(findPermanentStartFailure([buildWaitingPod(reason, message)])).toBeNull();
 });
 
-test('a crash loop is given a few restarts, and goes on while another pod is ready', () => {
-  const crash = (restartCount: number): KubeObject =>
-    pod('CrashLoopBackOff', 'back-off', { restartCount, lastState: { terminated: { exitCode: 137 } } });
+test('treats CrashLoopBackOff as permanent after four restarts, unless another pod is ready', () => {
+  const buildCrashingPod = (restartCount: number): KubeObject =>
+    buildWaitingPod('CrashLoopBackOff', 'back-off', { restartCount, lastState: { terminated: { exitCode: 137 } } });
 
-  expect(findPermanentStartFailure([crash(3)])).toBeNull();
-  expect(findPermanentStartFailure([crash(4), READY])).toBeNull();
-  expect(findPermanentStartFailure([crash(4)])).toBe(
+  expect(findPermanentStartFailure([buildCrashingPod(3)])).toBeNull();
+  expect(findPermanentStartFailure([buildCrashingPod(4), READY_POD])).toBeNull();
+  expect(findPermanentStartFailure([buildCrashingPod(4)])).toBe(
     'container web: CrashLoopBackOff: exited 5 times, last exit code 137',
   );
 });
 
-test('pods that are on their way out say nothing', () => {
-  const leaving = pod('InvalidImageName');
+test('ignores the start failure of a terminating pod', () => {
+  const terminatingPod = buildWaitingPod('InvalidImageName');
 
   expect(
-    findPermanentStartFailure([{ ...leaving, metadata: { name: 'web-1', deletionTimestamp: '2026-01-01T00:00:00Z' } }]),
+    findPermanentStartFailure([
+      { ...terminatingPod, metadata: { name: 'web-1', deletionTimestamp: '2026-01-01T00:00:00Z' } },
+    ]),
   ).toBeNull();
 });

@@ -10,14 +10,14 @@ import {
   toConditionalPermission,
 } from '../../../../src/kube/objects/rbac.ts';
 
-const routes: readonly Permission[] = [
+const routePermissions: readonly Permission[] = [
   { group: 'gateway.networking.k8s.io', resource: 'httproutes', verbs: ['patch', 'get'], why: 'write the weights' },
   { group: 'gateway.networking.k8s.io', resource: 'httproutes', verbs: ['list'], why: 'find the route' },
 ];
 
-describe('rights', () => {
-  test('of one resource become one entry with the verbs in order and both reasons', () => {
-    expect(mergePermissions(routes)).toEqual([
+describe('RBAC permissions', () => {
+  test('merges permissions on one resource into one entry, with ordered verbs and both reasons', () => {
+    expect(mergePermissions(routePermissions)).toEqual([
       {
         group: 'gateway.networking.k8s.io',
         resource: 'httproutes',
@@ -27,13 +27,13 @@ describe('rights', () => {
     ]);
   });
 
-  test('of the same resource in two namespaces stay apart', () => {
-    const elsewhere = { ...routes[0], namespace: 'monitoring' } as Permission;
+  test('does not merge permissions on the same resource in different namespaces', () => {
+    const otherNamespacePermission = { ...routePermissions[0], namespace: 'monitoring' } as Permission;
 
-    expect(mergePermissions([...routes, elsewhere])).toHaveLength(2);
+    expect(mergePermissions([...routePermissions, otherNamespacePermission])).toHaveLength(2);
   });
 
-  test('that a rollout can do without are in the Role, and not among those it must have', () => {
+  test('includes optional verbs in the Role, but not among the required verbs', () => {
     const [configMaps] = mergePermissions(BASE_PERMISSIONS);
     const role = parse(formatRoleYaml(BASE_PERMISSIONS, 'shop'));
 
@@ -41,11 +41,16 @@ describe('rights', () => {
     expect(role.rules).toContainEqual({ apiGroups: [''], resources: ['configmaps'], verbs: ['watch'] });
   });
 
-  test('are listed as required, conditional, then optional, each verb once and the last two with a reason', () => {
+  test('orders Role rules as required, conditional and optional, and gives a reason for the last two', () => {
     const quotas: Permission = { group: '', resource: 'quotas', verbs: [], optional: ['get', 'list'], why: 'look' };
-    const possible = toConditionalPermission({ ...quotas, optional: ['list'] }, 'if there is one');
+    const conditionalQuotas = toConditionalPermission({ ...quotas, optional: ['list'] }, 'if there is one');
     const rules = formatRoleYaml(
-      [quotas, possible, ...routes, ...routes.map((one) => toConditionalPermission(one, 'no'))],
+      [
+        quotas,
+        conditionalQuotas,
+        ...routePermissions,
+        ...routePermissions.map((permission) => toConditionalPermission(permission, 'no')),
+      ],
       'shop',
     )
       .split('\n')
@@ -58,17 +63,17 @@ describe('rights', () => {
     ]);
   });
 
-  test('that one part needs are not optional any more', () => {
+  test('makes an optional verb required if another permission requires it', () => {
     const [first] = BASE_PERMISSIONS;
-    const needed: Permission = { group: '', resource: 'configmaps', verbs: ['watch'], why: 'follow them' };
+    const requiredWatch: Permission = { group: '', resource: 'configmaps', verbs: ['watch'], why: 'follow them' };
 
-    const merged = first === undefined ? [] : mergePermissions([first, needed]);
+    const merged = first === undefined ? [] : mergePermissions([first, requiredWatch]);
 
     expect(merged[0]?.verbs).toContain('watch');
     expect(merged[0]).not.toHaveProperty('optional');
   });
 
-  test('become a Role that parses and holds only the namespace asked for', () => {
+  test('renders a Role as valid YAML, with only the permissions of the requested namespace', () => {
     const proxy: Permission = {
       group: '',
       resource: 'services/proxy',
@@ -77,7 +82,7 @@ describe('rights', () => {
       namespace: 'monitoring',
     };
 
-    const role = parse(formatRoleYaml([...BASE_PERMISSIONS, ...routes, proxy], 'shop'));
+    const role = parse(formatRoleYaml([...BASE_PERMISSIONS, ...routePermissions, proxy], 'shop'));
 
     expect(role).toMatchObject({ kind: 'Role', metadata: { name: 'canary-rollout', namespace: 'shop' } });
     expect(role.rules).toContainEqual({
@@ -89,19 +94,19 @@ describe('rights', () => {
   });
 });
 
-test('each Service behind the proxy has its own rule, named with scheme and port as in the request path', () => {
+test('gives each proxied Service its own RBAC rule, whose resourceName matches the request path', () => {
   const services = [
     { namespace: 'shop', name: 'prometheus', port: '9090' },
     { namespace: 'shop', name: 'thanos', port: 'web', scheme: 'https' as const },
   ];
   const { rules } = parse(
     formatRoleYaml(
-      services.map((one) => buildServiceProxyPermission(one, 'query')),
+      services.map((service) => buildServiceProxyPermission(service, 'query')),
       'shop',
     ),
   );
 
   expect(rules).toMatchObject(
-    services.map((one) => ({ resourceNames: [buildServiceProxyPath(one, '/').split('/')[6]] })),
+    services.map((service) => ({ resourceNames: [buildServiceProxyPath(service, '/').split('/')[6]] })),
   );
 });

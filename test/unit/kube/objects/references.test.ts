@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { listRequiredConfigReferences } from '../../../../src/kube/objects/references.ts';
 import { listPathsDifferingFromManifest } from '../../../../src/kube/objects/written-paths.ts';
 
-describe('the ConfigMaps and Secrets that a pod template names', () => {
-  test('are those of environment, volumes and projected volumes, of init containers too, each once', () => {
+describe('listRequiredConfigReferences', () => {
+  test('lists each ConfigMap and Secret once, from env, volumes, projections and init containers', () => {
     const template = {
       spec: {
         initContainers: [{ name: 'init', envFrom: [{ secretRef: { name: 'keys' } }] }],
@@ -44,21 +44,21 @@ describe('the ConfigMaps and Secrets that a pod template names', () => {
     expect(listRequiredConfigReferences(template)[1]?.where).toBe('containers[app].env[LEVEL]');
   });
 
-  test('are not those that are optional', () => {
+  test('omits optional ConfigMap and Secret references', () => {
     const env = [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'config', key: 'level', optional: true } } }];
     const volumes = [{ name: 'tls', secret: { secretName: 'tls', optional: true } }];
 
     expect(listRequiredConfigReferences({ spec: { containers: [{ name: 'app', env }], volumes } })).toEqual([]);
   });
 
-  test('are none in what is no template', () => {
-    for (const hostile of [null, 'x', [], { spec: { containers: 'x', volumes: [null, 7] } }])
-      expect(listRequiredConfigReferences(hostile)).toEqual([]);
+  test('lists no references for a malformed pod template', () => {
+    for (const malformedTemplate of [null, 'x', [], { spec: { containers: 'x', volumes: [null, 7] } }])
+      expect(listRequiredConfigReferences(malformedTemplate)).toEqual([]);
   });
 });
 
-describe('what differs from what is written', () => {
-  test('is not what was left out, nor what is written as nothing', () => {
+describe('listPathsDifferingFromManifest', () => {
+  test('ignores live fields that the manifest omits or sets to null', () => {
     const live = {
       type: 'RollingUpdate',
       rollingUpdate: { maxSurge: 1, maxUnavailable: 0 },
@@ -75,7 +75,7 @@ describe('what differs from what is written', () => {
     expect(listPathsDifferingFromManifest(undefined, {}, 'spec')).toEqual([]);
   });
 
-  test('is what is written otherwise, and what is written and not there', () => {
+  test('lists manifest fields that differ from the live object or are missing from it', () => {
     const live = { rollingUpdate: { maxSurge: 1 }, ports: [{ port: 80 }] };
 
     expect(

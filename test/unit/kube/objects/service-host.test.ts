@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { parseServiceHost, replaceServiceInHost } from '../../../../src/kube/objects/service-host.ts';
 
-describe('the Service that a host stands for', () => {
+describe('parseServiceHost', () => {
   test.each([
     ['checkout', 'checkout', 'shop'],
     ['checkout.cart', 'checkout', 'cart'],
     ['checkout.cart.svc', 'checkout', 'cart'],
     ['checkout.cart.svc.cluster.local', 'checkout', 'cart'],
     ['checkout.cart.svc.k8s.example', 'checkout', 'cart'],
-  ])('%s is %s in %s', (host, name, namespace) => {
+  ])('parses the host %s as the Service %s in the namespace %s', (host, name, namespace) => {
     expect(parseServiceHost(host, 'shop')).toEqual({ name, namespace });
   });
 
@@ -23,12 +23,12 @@ describe('the Service that a host stands for', () => {
     'checkout.shop.svc.a"b',
     'checkout.shop\n',
     `checkout.shop.svc.${'a'.repeat(300)}`,
-  ])('%j is none', (host) => {
+  ])('does not parse %j as a Service host', (host) => {
     expect(parseServiceHost(host, 'shop')).toBeNull();
   });
 });
 
-test('the host of another Service has the same form', () => {
+test('replaces the Service name in a host, and keeps its suffix', () => {
   expect(replaceServiceInHost('checkout', 'checkout-canary')).toBe('checkout-canary');
   expect(replaceServiceInHost('checkout.shop.svc.cluster.local', 'a')).toBe('a.shop.svc.cluster.local');
 });

@@ -2,26 +2,26 @@ import { afterEach, expect, test } from 'vitest';
 import { fetchThroughProxy } from '../../../../src/system/http/plain-proxy.ts';
 import { startProxy, startServer } from './server.ts';
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 
-const behindProxy = async (body: string) => {
+const startServerBehindProxy = async (body: string) => {
   const server = await startServer((_request, response) => response.writeHead(200, { 'retry-after': '3' }).end(body));
   const proxy = await startProxy(server.port);
-  closing.push(server.close, proxy.close);
+  cleanups.push(server.close, proxy.close);
   const url = new URL(`${server.origin}/api/v1/query?query=up`);
   return { server, proxy, url };
 };
 
-test('a proxy is asked for the whole URL, without a tunnel', async () => {
-  const { server, proxy, url } = await behindProxy('through');
+test('sends the absolute URL to the proxy, without a CONNECT tunnel', async () => {
+  const { server, proxy, url } = await startServerBehindProxy('through');
   const headers = [['X-Scope-OrgID', 'shop']] as const;
 
-  const answer = await fetchThroughProxy(`http://me:p%40ss@127.0.0.1:${proxy.port}`, {
+  const result = await fetchThroughProxy(`http://me:p%40ss@127.0.0.1:${proxy.port}`, {
     method: 'GET',
     body: null,
     url,
@@ -30,16 +30,16 @@ test('a proxy is asked for the whole URL, without a tunnel', async () => {
     signal,
   });
 
-  expect(answer).toEqual({ status: 200, body: 'through', retryAfter: '3' });
+  expect(result).toEqual({ status: 200, body: 'through', retryAfter: '3' });
   expect(proxy.plain).toEqual([url.href]);
   expect(proxy.tunnels).toEqual([]);
   expect(proxy.authorizations).toEqual([`Basic ${Buffer.from('me:p@ss').toString('base64')}`]);
   expect(server.requests[0]?.headers).toMatchObject({ host: url.host, 'x-scope-orgid': 'shop' });
 });
 
-test('an answer without an end is given up', async () => {
-  const { proxy, url } = await behindProxy('x'.repeat(200));
-  const asked = fetchThroughProxy(proxy.origin, {
+test('aborts a proxied response that exceeds `maxResponseBytes`', async () => {
+  const { proxy, url } = await startServerBehindProxy('x'.repeat(200));
+  const pendingResponse = fetchThroughProxy(proxy.origin, {
     method: 'GET',
     body: null,
     url,
@@ -48,5 +48,5 @@ test('an answer without an end is given up', async () => {
     signal,
   });
 
-  await expect(asked).rejects.toMatchObject({ type: 'max-size' });
+  await expect(pendingResponse).rejects.toMatchObject({ type: 'max-size' });
 });

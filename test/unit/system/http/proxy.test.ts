@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { findProxyForUrl } from '../../../../src/system/http/proxy.ts';
 
-const PROXY = { HTTPS_PROXY: 'http://proxy.example:3128' };
-const choose = (url: string, environment: Record<string, string>): string | null =>
+const HTTPS_PROXY_ENVIRONMENT = { HTTPS_PROXY: 'http://proxy.example:3128' };
+const findProxy = (url: string, environment: Record<string, string>): string | null =>
   findProxyForUrl(new URL(url), environment);
 
-describe('the proxy for a URL', () => {
+describe('findProxyForUrl', () => {
   test.each<[string, string, Record<string, string>, string | null]>([
-    ['is the one for its scheme', 'https://a.example', PROXY, 'http://proxy.example:3128'],
-    ['is none for another scheme', 'http://a.example', PROXY, null],
+    ['is the one for its scheme', 'https://a.example', HTTPS_PROXY_ENVIRONMENT, 'http://proxy.example:3128'],
+    ['is none for another scheme', 'http://a.example', HTTPS_PROXY_ENVIRONMENT, null],
     ['may stand in lower case', 'http://a.example', { http_proxy: 'http://p:1' }, 'http://p:1'],
     ['may lack its scheme', 'https://a.example', { HTTPS_PROXY: 'p:1' }, 'http://p:1'],
     ['may be for everything', 'https://a.example', { ALL_PROXY: 'http://p:1' }, 'http://p:1'],
-    ['is none for this machine', 'https://127.0.0.1:6443', PROXY, null],
-    ['is none for this machine by name', 'https://localhost:6443', PROXY, null],
-  ])('%s', (_name, url, environment, expected) => {
-    expect(choose(url, environment)).toBe(expected);
+    ['is none for this machine', 'https://127.0.0.1:6443', HTTPS_PROXY_ENVIRONMENT, null],
+    ['is none for this machine by name', 'https://localhost:6443', HTTPS_PROXY_ENVIRONMENT, null],
+  ])('the proxy for a URL %s', (_name, url, environment, expected) => {
+    expect(findProxy(url, environment)).toBe(expected);
   });
 
   test.each<[string, string, boolean]>([
@@ -37,7 +37,7 @@ describe('the proxy for a URL', () => {
     ['[fd00::1]', 'https://[fd00::1]:6443', true],
     ['fd00::/8', 'https://[fd00::1]:6443', true],
     ['', 'https://a.example', false],
-  ])('NO_PROXY=%s and %s: exempt is %s', (noProxy, url, isExempt) => {
-    expect(choose(url, { ...PROXY, NO_PROXY: noProxy }) === null).toBe(isExempt);
+  ])('with NO_PROXY=%s, the URL %s bypasses the proxy: %s', (noProxy, url, isExempt) => {
+    expect(findProxy(url, { ...HTTPS_PROXY_ENVIRONMENT, NO_PROXY: noProxy }) === null).toBe(isExempt);
   });
 });

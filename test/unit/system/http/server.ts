@@ -4,7 +4,7 @@ import { type AddressInfo, connect } from 'node:net';
 export interface TestServer {
   readonly origin: string;
   readonly port: number;
-  /** `GET /path` of every request, in order. */
+  /** Every request received, in order. `line` has the form `GET /path`. */
   readonly requests: readonly {
     readonly line: string;
     readonly headers: IncomingMessage['headers'];
@@ -13,7 +13,7 @@ export interface TestServer {
   close(): Promise<void>;
 }
 
-/** Answers on a free port of this machine. `handle` may also not answer at all. */
+/** Starts an HTTP server on a free local port, and records its requests. `handle` may leave a request unanswered. */
 export const startServer = async (
   handle: (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void,
 ): Promise<TestServer> => {
@@ -24,21 +24,21 @@ export const startServer = async (
     requests.push({ line: `${request.method} ${request.url}`, headers: request.headers, body: text });
     handle(Object.assign(request, { text }), response);
   });
-  return { ...(await listen(server)), requests };
+  return { ...(await listenOnFreePort(server)), requests };
 };
 
 export interface TestProxy {
   readonly origin: string;
   readonly port: number;
-  /** `host:port` of every CONNECT. */
+  /** The `host:port` of every CONNECT request. */
   readonly tunnels: readonly string[];
-  /** The URL of every request that was not for a tunnel. */
+  /** The URL of every plain request, that is, every request other than CONNECT. */
   readonly plain: readonly string[];
   readonly authorizations: readonly (string | undefined)[];
   close(): Promise<void>;
 }
 
-/** A proxy that knows one address behind every name. */
+/** Starts an HTTP proxy that forwards every request to the local `targetPort`, whatever host it names. */
 export const startProxy = async (targetPort: number): Promise<TestProxy> => {
   const tunnels: string[] = [];
   const authorizations: (string | undefined)[] = [];
@@ -48,9 +48,9 @@ export const startProxy = async (targetPort: number): Promise<TestProxy> => {
     authorizations.push(request.headers['proxy-authorization']);
     const { pathname, search } = new URL(request.url ?? '', 'http://none');
     const { 'proxy-authorization': _, ...headers } = request.headers;
-    get({ host: '127.0.0.1', port: targetPort, path: `${pathname}${search}`, headers }, (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers);
-      answer.pipe(response);
+    get({ host: '127.0.0.1', port: targetPort, path: `${pathname}${search}`, headers }, (upstreamResponse) => {
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
+      upstreamResponse.pipe(response);
     }).on('error', () => response.writeHead(502).end());
   });
   server.on('connect', (request, client) => {
@@ -63,10 +63,12 @@ export const startProxy = async (targetPort: number): Promise<TestProxy> => {
     upstream.on('error', () => client.destroy());
     client.on('error', () => upstream.destroy());
   });
-  return { ...(await listen(server)), tunnels, plain, authorizations };
+  return { ...(await listenOnFreePort(server)), tunnels, plain, authorizations };
 };
 
-const listen = async (server: Server): Promise<{ origin: string; port: number; close: () => Promise<void> }> => {
+const listenOnFreePort = async (
+  server: Server,
+): Promise<{ origin: string; port: number; close: () => Promise<void> }> => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const close = (): Promise<void> =>
