@@ -1,8 +1,8 @@
 import type { EvidenceObservation, EvidenceSettings } from '../../../src/analysis/evidence.ts';
 
 /**
- * The evidence a second time, straight from its definition and from all ticks at once: products of theta^k (1 - theta)^m,
- * in logarithms or as exact fractions. Shares nothing with the code under test.
+ * A second implementation of the evidence score, computed from its definition over all polls at once. It multiplies
+ * theta^k (1 - theta)^m in logarithms or as exact fractions, and shares no code with `src/`.
  */
 const ALTERNATIVES = [
   { ratio: 1.5, hundredths: 20 },
@@ -15,118 +15,144 @@ const ALTERNATIVES = [
   { ratio: 1000, hundredths: 3 },
 ] as const;
 
-/** Ticks from the first of each step on; only as many starts as there are steps. */
-const byStart = (ticks: readonly EvidenceObservation[], steps: number): readonly (readonly EvidenceObservation[])[] =>
+/** Returns, for each step, the polls from that step's start to the end. Steps beyond `steps` get no list. */
+const listTicksFromEachStep = (
+  ticks: readonly EvidenceObservation[],
+  steps: number,
+): readonly (readonly EvidenceObservation[])[] =>
   [...new Set(ticks.map(({ step }) => step))]
     .slice(0, Math.max(1, steps))
     .map((step) => ticks.slice(ticks.findIndex((tick) => tick.step === step)));
 
-/** 0.7 for all there is and 0.3 shared by the later steps; a step that did not come stands at 1. */
-const overStarts = (
+/**
+ * Averages the scores, with weight 0.7 for the whole rollout and 0.3 shared by the later steps. A step that was not
+ * reached scores 1.
+ */
+const averageOverStepStarts = (
   ticks: readonly EvidenceObservation[],
   steps: number,
-  odds: (some: readonly EvidenceObservation[]) => number,
+  computeScore: (startTicks: readonly EvidenceObservation[]) => number,
 ): number => {
-  const parts = steps <= 1 ? [1] : [0.7, ...Array.from({ length: steps - 1 }, () => 0.3 / (steps - 1))];
-  const starts = byStart(ticks, steps);
-  return parts.reduce((sum, part, index) => sum + part * odds(starts[index] ?? []), 0);
+  const weights = steps <= 1 ? [1] : [0.7, ...Array.from({ length: steps - 1 }, () => 0.3 / (steps - 1))];
+  const starts = listTicksFromEachStep(ticks, steps);
+  return weights.reduce((sum, weight, index) => sum + weight * computeScore(starts[index] ?? []), 0);
 };
 
-/** The part of the failures that a subject with `times` the failure ratio has. */
-const theta = (times: number, { subject, reference }: EvidenceObservation): number =>
-  (times * subject.requests) / (times * subject.requests + reference.requests);
+/**
+ * Returns theta, the subject's expected share of all failures if its error rate is `riskRatio` times the reference's.
+ */
+const computeSubjectFailureShare = (riskRatio: number, { subject, reference }: EvidenceObservation): number =>
+  (riskRatio * subject.requests) / (riskRatio * subject.requests + reference.requests);
 
-const oneSample = (
+const computeOneSampleLogRatio = (
   { subject }: EvidenceObservation,
-  arm: EvidenceObservation['subject'],
+  counts: EvidenceObservation['subject'],
   limit: number,
   ratio: number,
 ): number => {
   if (limit >= 1) return 0;
-  const worse = Math.min(ratio * limit, (1 + limit) / 2);
-  const failures = arm === subject ? subject.failures : arm.failures;
-  return failures * Math.log(worse / limit) + (arm.requests - failures) * Math.log((1 - worse) / (1 - limit));
-};
-
-const relative = (tick: EvidenceObservation, ratio: number, d: number): number => {
-  const { subject, reference, frozen } = tick;
-  if (frozen !== null) return oneSample(tick, subject, d * frozen, ratio);
-  if (subject.requests === 0 || reference.requests === 0) return 0;
+  const alternativeRate = Math.min(ratio * limit, (1 + limit) / 2);
+  const failures = counts === subject ? subject.failures : counts.failures;
   return (
-    subject.failures * Math.log(theta(d * ratio, tick) / theta(d, tick)) +
-    reference.failures * Math.log((1 - theta(d * ratio, tick)) / (1 - theta(d, tick)))
+    failures * Math.log(alternativeRate / limit) +
+    (counts.requests - failures) * Math.log((1 - alternativeRate) / (1 - limit))
   );
 };
 
-const mixture = (
+const computeTwoSampleLogRatio = (tick: EvidenceObservation, ratio: number, d: number): number => {
+  const { subject, reference, frozen } = tick;
+  if (frozen !== null) return computeOneSampleLogRatio(tick, subject, d * frozen, ratio);
+  if (subject.requests === 0 || reference.requests === 0) return 0;
+  return (
+    subject.failures * Math.log(computeSubjectFailureShare(d * ratio, tick) / computeSubjectFailureShare(d, tick)) +
+    reference.failures *
+      Math.log((1 - computeSubjectFailureShare(d * ratio, tick)) / (1 - computeSubjectFailureShare(d, tick)))
+  );
+};
+
+const computeMixtureLikelihoodRatio = (
   ticks: readonly EvidenceObservation[],
   phi: number,
-  log: (tick: EvidenceObservation, ratio: number) => number,
+  computeLogRatio: (tick: EvidenceObservation, ratio: number) => number,
 ): number =>
   ALTERNATIVES.reduce(
     (sum, { ratio, hundredths }) =>
-      sum + (hundredths / 100) * Math.exp(ticks.reduce((all, tick) => all + log(tick, ratio), 0) / phi),
+      sum + (hundredths / 100) * Math.exp(ticks.reduce((total, tick) => total + computeLogRatio(tick, ratio), 0) / phi),
     0,
   );
 
 export const referenceOdds = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): number => {
   const { steps, tolerance, phi, ceiling, floor } = settings;
-  const against = (limit: number): number =>
-    overStarts(ticks, steps, (some) =>
-      mixture(some, phi, (tick, ratio) => oneSample(tick, tick.subject, limit, ratio)),
+  const scoreAgainstLimit = (limit: number): number =>
+    averageOverStepStarts(ticks, steps, (startTicks) =>
+      computeMixtureLikelihoodRatio(startTicks, phi, (tick, ratio) =>
+        computeOneSampleLogRatio(tick, tick.subject, limit, ratio),
+      ),
     );
-  const worse = overStarts(ticks, steps, (some) =>
-    mixture(some, phi, (tick, ratio) => relative(tick, ratio, tolerance)),
+  const relativeScore = averageOverStepStarts(ticks, steps, (startTicks) =>
+    computeMixtureLikelihoodRatio(startTicks, phi, (tick, ratio) => computeTwoSampleLogRatio(tick, ratio, tolerance)),
   );
-  const gated = floor === null ? worse : Math.min(worse, against(floor));
-  return Math.min(1e12, ceiling === null ? gated : 0.9 * gated + 0.1 * Math.min(1e12, against(ceiling)));
+  const flooredScore = floor === null ? relativeScore : Math.min(relativeScore, scoreAgainstLimit(floor));
+  return Math.min(
+    1e12,
+    ceiling === null ? flooredScore : 0.9 * flooredScore + 0.1 * Math.min(1e12, scoreAgainstLimit(ceiling)),
+  );
 };
 
-/** Evidence against "at least `multiple` times worse": the likelihood of "as good" by that of "so much worse". */
+/**
+ * Returns the evidence against "at least `multiple` times worse", which is the likelihood of equal error rates divided
+ * by that of `multiple`.
+ */
 export const referenceSafe = (ticks: readonly EvidenceObservation[], multiple: number, phi: number): number => {
-  const log = ticks
+  const logRatio = ticks
     .filter(({ frozen, subject, reference }) => frozen === null && subject.requests > 0 && reference.requests > 0)
     .reduce(
       (sum, tick) =>
         sum +
-        tick.subject.failures * Math.log(theta(1, tick) / theta(multiple, tick)) +
-        tick.reference.failures * Math.log((1 - theta(1, tick)) / (1 - theta(multiple, tick))),
+        tick.subject.failures *
+          Math.log(computeSubjectFailureShare(1, tick) / computeSubjectFailureShare(multiple, tick)) +
+        tick.reference.failures *
+          Math.log((1 - computeSubjectFailureShare(1, tick)) / (1 - computeSubjectFailureShare(multiple, tick))),
       0,
     );
-  return Math.exp(log / phi);
+  return Math.exp(logRatio / phi);
 };
 
-// --- without any rounding ------------------------------------------------------
+// --- Exact arithmetic with fractions ---
 
 interface Fraction {
   readonly over: bigint;
   readonly under: bigint;
 }
 
-const fraction = (over: bigint, under: bigint): Fraction => ({ over, under });
-const times = (a: Fraction, b: Fraction): Fraction => fraction(a.over * b.over, a.under * b.under);
-const sum = (a: Fraction, b: Fraction): Fraction => fraction(a.over * b.under + b.over * a.under, a.under * b.under);
-const power = (a: Fraction, exponent: number): Fraction =>
-  fraction(a.over ** BigInt(exponent), a.under ** BigInt(exponent));
-const ONE = fraction(1n, 1n);
-const DIGITS = 10n ** 20n;
-const asNumber = ({ over, under }: Fraction): number => Number((over * DIGITS) / under) / Number(DIGITS);
+const createFraction = (over: bigint, under: bigint): Fraction => ({ over, under });
+const multiplyFractions = (a: Fraction, b: Fraction): Fraction => createFraction(a.over * b.over, a.under * b.under);
+const addFractions = (a: Fraction, b: Fraction): Fraction =>
+  createFraction(a.over * b.under + b.over * a.under, a.under * b.under);
+const raiseFraction = (a: Fraction, exponent: number): Fraction =>
+  createFraction(a.over ** BigInt(exponent), a.under ** BigInt(exponent));
+const ONE = createFraction(1n, 1n);
+const PRECISION = 10n ** 20n;
+const fractionToNumber = ({ over, under }: Fraction): number => Number((over * PRECISION) / under) / Number(PRECISION);
 
-/** For one step, tolerance 1.1 and phi 1. */
+/** Computes the evidence score with exact fractions, for one step, a tolerance of 1.1 and a phi of 1. */
 export const exactOdds = (ticks: readonly EvidenceObservation[]): number => {
   const products = ALTERNATIVES.map(({ ratio, hundredths }) => {
-    const [rate, allowed] = [fraction(BigInt(ratio * 10) * 11n, 100n), fraction(11n, 10n)];
+    const [rate, allowed] = [createFraction(BigInt(ratio * 10) * 11n, 100n), createFraction(11n, 10n)];
     return ticks.reduce(
       (product, { subject, reference }) => {
         const [n, rest] = [BigInt(subject.requests), BigInt(reference.requests)];
-        // theta_r = r n / (r n + N), as a fraction of whole numbers.
-        const all = (r: Fraction): bigint => r.over * n + r.under * rest;
-        const failed = fraction(rate.over * all(allowed), all(rate) * allowed.over);
-        const passed = fraction(rate.under * all(allowed), all(rate) * allowed.under);
-        return times(product, times(power(failed, subject.failures), power(passed, reference.failures)));
+        // This is the denominator of theta_r = r n / (r n + N), scaled to a whole number.
+        const getDenominator = (r: Fraction): bigint => r.over * n + r.under * rest;
+        const failed = createFraction(rate.over * getDenominator(allowed), getDenominator(rate) * allowed.over);
+        const passed = createFraction(rate.under * getDenominator(allowed), getDenominator(rate) * allowed.under);
+        return multiplyFractions(
+          product,
+          multiplyFractions(raiseFraction(failed, subject.failures), raiseFraction(passed, reference.failures)),
+        );
       },
-      fraction(BigInt(hundredths), 100n),
+      createFraction(BigInt(hundredths), 100n),
     );
   });
-  return asNumber(products.reduce(sum, fraction(0n, ONE.under)));
+  return fractionToNumber(products.reduce(addFractions, createFraction(0n, ONE.under)));
 };

@@ -9,7 +9,7 @@ import { aPlan } from './plan.ts';
 
 export const START: Ms = 1_000_000;
 
-/** A look that saw nothing but what is put into it. */
+/** An observation without route or pod data. Tests add the fields that they need. */
 export const LOOK: NonNullable<Rollout['observation']> = {
   at: START,
   asked: toWeightOnlyTraffic(500),
@@ -24,10 +24,10 @@ export const LOOK: NonNullable<Rollout['observation']> = {
   canary: null,
 };
 
-/** Totals of an arm's counters, as one pod shows them. */
+/** The cumulative counters of one version, as a single pod exposes them. */
 export type Totals = readonly [failures: number, requests: number];
 
-/** A weight of 5 % that is held since START. */
+/** Builds a rollout that has held a weight of 5% since `ROLLOUT_START`. */
 export const baking = (change: Partial<Plan> = {}): Rollout => {
   const rollout = createInitialRollout(aPlan(change), START);
   return {
@@ -39,7 +39,7 @@ export const baking = (change: Partial<Plan> = {}): Rollout => {
   };
 };
 
-/** In a later step, which has begun. */
+/** Returns the rollout in the given step, with a running record for each step up to it. */
 export const inStep = (rollout: Rollout, step: number): Rollout => ({
   ...rollout,
   step,
@@ -57,17 +57,24 @@ export const inStep = (rollout: Rollout, step: number): Rollout => ({
   })),
 });
 
-const shows = (pod: string, at: Ms, value: number): Series => ({ id: pod, pod, points: [[at, value]] });
-
-export const counters = (arm: VersionRole, [failures, requests]: Totals, at: Ms, pod = `${arm}-1`): Sample => ({
-  metric: 'errors',
-  arm,
-  kind: 'counters',
-  requests: [shows(pod, at, requests)],
-  failures: [shows(pod, at, failures)],
+const buildSinglePointSeries = (pod: string, at: Ms, value: number): Series => ({
+  id: pod,
+  pod,
+  points: [[at, value]],
 });
 
-/** One answer, `seconds` after START, with what the counters of each arm show then. An arm left out has no data. */
+export const counters = (version: VersionRole, [failures, requests]: Totals, at: Ms, pod = `${version}-1`): Sample => ({
+  metric: 'errors',
+  arm: version,
+  kind: 'counters',
+  requests: [buildSinglePointSeries(pod, at, requests)],
+  failures: [buildSinglePointSeries(pod, at, failures)],
+});
+
+/**
+ * Records one metrics poll, `seconds` after the start, with each version's counter totals. An omitted version has no
+ * data.
+ */
 export const fold = (
   rollout: Rollout,
   seconds: number,
@@ -75,26 +82,28 @@ export const fold = (
   metric = 'errors',
 ): Rollout => {
   const now = START + seconds * 1_000;
-  const samples = (['canary', 'stable'] as const).map((arm): Sample => {
-    const shown = totals[arm];
-    return shown === undefined
-      ? { metric, arm, kind: 'no-data', why: 'empty' }
-      : { ...counters(arm, shown, now), metric };
+  const samples = (['canary', 'stable'] as const).map((version): Sample => {
+    const versionTotals = totals[version];
+    return versionTotals === undefined
+      ? { metric, arm: version, kind: 'no-data', why: 'empty' }
+      : { ...counters(version, versionTotals, now), metric };
   });
   return recordMetricSamples(rollout, [metric], samples, now);
 };
 
-/** The same for the metric `latency`: of the totals, those that took longer than 100 ms. */
+/**
+ * Records one poll of the `latency` metric. The failures in the totals are the requests that took longer than 100 ms.
+ */
 export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Record<VersionRole, Totals>>): Rollout => {
   const now = START + seconds * 1_000;
-  const samples = (['canary', 'stable'] as const).map((arm): Sample => {
-    const [slow, requests] = totals[arm];
-    const bucket = (bound: number, value: number) => ({
-      ...shows(`${arm}-1`, now, value),
+  const samples = (['canary', 'stable'] as const).map((version): Sample => {
+    const [slow, requests] = totals[version];
+    const buildBucket = (bound: number, value: number) => ({
+      ...buildSinglePointSeries(`${version}-1`, now, value),
       bound,
     });
-    const buckets = [bucket(0.1, requests - slow), bucket(Number.POSITIVE_INFINITY, requests)];
-    return { metric: 'latency', arm, kind: 'buckets', buckets };
+    const buckets = [buildBucket(0.1, requests - slow), buildBucket(Number.POSITIVE_INFINITY, requests)];
+    return { metric: 'latency', arm: version, kind: 'buckets', buckets };
   });
   return recordMetricSamples(rollout, ['latency'], samples, now);
 };
@@ -110,11 +119,11 @@ export const evidenceOf = (rollout: Rollout): MetricState['streams'][number]['ev
   return stream.evidence;
 };
 
-/** Past the point of no return: stable was updated, and so much of the traffic is still on the canary. */
-export const returning = (rollout: Rollout, canary: number): Rollout => ({
+/** Returns the rollout after stable's update, past the point of no return, with `canaryWeight` still on the canary. */
+export const returning = (rollout: Rollout, canaryWeight: number): Rollout => ({
   ...rollout,
   phase: 'promoting',
   committedAt: START,
-  stage: { ...rollout.stage, name: canary === 0 ? 'return-all' : 'return-some' },
-  traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(canary) },
+  stage: { ...rollout.stage, name: canaryWeight === 0 ? 'return-all' : 'return-some' },
+  traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(canaryWeight) },
 });

@@ -1,40 +1,41 @@
 import type { BucketSeries, Sample, Series } from '../../../src/model/sample.ts';
 import { seeded } from './random.ts';
 
-/** Stable's last 15 minutes, drawn: what the store has of each pod at every scrape. */
+/** The options for generating 15 minutes of stable's history, with each pod's counters at every scrape. */
 export interface Past {
   readonly seed: number;
   readonly pods: number;
   /** Requests per second of all pods together. */
   readonly rate: number;
+  /** The normal error rate. */
   readonly base: number;
-  /** So many failures come at once, in one pod. */
+  /** The burst size, which is the number of failures that one pod has at once. */
   readonly clump?: number;
-  /** For two minutes all pods fail so many times as often. */
+  /** The factor by which the error rate of all pods rises during a two-minute incident. */
   readonly incident?: number;
-  /** How many times as often each pod fails. */
+  /** Each pod's error rate, as a multiple of `base`. */
   readonly factors?: readonly number[];
   readonly scrapeMs?: number;
 }
 
-const LENGTH_MS = 15 * 60_000;
-const isIncident = (at: number): boolean => at >= 300_000 && at < 420_000;
+const HISTORY_LENGTH_MS = 15 * 60_000;
+const isDuringIncident = (at: number): boolean => at >= 300_000 && at < 420_000;
 
 type Points = readonly (readonly [number, number])[];
 
-/** What each pod counted at each scrape. Each has its own moment in the interval. */
-const drawn = (
-  past: Past,
+/** Generates each pod's counter values at every scrape. Each pod is scraped at its own offset. */
+const generatePodCounters = (
+  options: Past,
 ): readonly { readonly pod: string; readonly requests: Points; readonly failures: Points }[] => {
-  const { pods, rate, base, clump = 1, incident = 1, factors = [], scrapeMs = 5_000 } = past;
-  const poisson = poissonFrom(seeded(past.seed));
+  const { pods, rate, base, clump = 1, incident = 1, factors = [], scrapeMs = 5_000 } = options;
+  const poisson = createPoissonSampler(seeded(options.seed));
   return Array.from({ length: pods }, (_, pod) => {
     let [requests, failures] = [1_000, 10];
     const points: { requests: [number, number][]; failures: [number, number][] } = { requests: [], failures: [] };
-    for (let at = Math.floor((pod * scrapeMs) / pods / 7); at <= LENGTH_MS; at += scrapeMs) {
+    for (let at = Math.floor((pod * scrapeMs) / pods / 7); at <= HISTORY_LENGTH_MS; at += scrapeMs) {
       points.requests.push([at, requests]);
       points.failures.push([at, failures]);
-      const ratio = base * (factors[pod] ?? 1) * (isIncident(at) ? incident : 1);
+      const ratio = base * (factors[pod] ?? 1) * (isDuringIncident(at) ? incident : 1);
       const expected = (rate / pods) * (scrapeMs / 1_000);
       const failed = clump * poisson((expected * ratio) / clump);
       failures += failed;
@@ -44,8 +45,8 @@ const drawn = (
   });
 };
 
-/** Knuth's for small means, the normal for large ones. */
-const poissonFrom =
+/** Samples a Poisson distribution with Knuth's algorithm, or with a normal approximation for a mean above 50. */
+const createPoissonSampler =
   (uniform: () => number) =>
   (mean: number): number => {
     if (mean > 50) {
@@ -57,28 +58,31 @@ const poissonFrom =
     return count;
   };
 
-export const countersOf = (past: Past): Sample => {
-  const all = drawn(past);
-  const series = (of: 'requests' | 'failures'): readonly Series[] =>
-    all.map((one) => ({ id: `pod=${one.pod}`, pod: one.pod, points: one[of] }));
+export const countersOf = (options: Past): Sample => {
+  const pods = generatePodCounters(options);
+  const buildSeries = (counter: 'requests' | 'failures'): readonly Series[] =>
+    pods.map((podCounters) => ({ id: `pod=${podCounters.pod}`, pod: podCounters.pod, points: podCounters[counter] }));
   return {
     metric: 'errors',
     arm: 'stable',
     kind: 'counters',
-    requests: series('requests'),
-    failures: series('failures'),
+    requests: buildSeries('requests'),
+    failures: buildSeries('failures'),
   };
 };
 
-/** Requests above `slower[bound]`, a part of all, took longer than it. All pods alike. */
-export const bucketsOf = (past: Past, slower: Readonly<Record<number, number>>): Sample => {
-  const buckets: readonly BucketSeries[] = drawn({ ...past, base: 0 }).flatMap(({ pod, requests }) => [
+/**
+ * Generates a latency histogram in which the share `shareAboveBound[bound]` of every pod's requests is slower than
+ * `bound`.
+ */
+export const bucketsOf = (options: Past, shareAboveBound: Readonly<Record<number, number>>): Sample => {
+  const buckets: readonly BucketSeries[] = generatePodCounters({ ...options, base: 0 }).flatMap(({ pod, requests }) => [
     { id: pod, pod, bound: Number.POSITIVE_INFINITY, points: requests },
-    ...Object.entries(slower).map(([bound, part]) => ({
+    ...Object.entries(shareAboveBound).map(([bound, share]) => ({
       id: pod,
       pod,
       bound: Number(bound),
-      points: requests.map(([at, value]) => [at, value - Math.round(part * value)] as const),
+      points: requests.map(([at, value]) => [at, value - Math.round(share * value)] as const),
     })),
   ]);
   return { metric: 'latency', arm: 'stable', kind: 'buckets', buckets };

@@ -4,7 +4,7 @@ import type { CountedSpec, MeasuredSpec } from '../../../src/model/spec.ts';
 import type { RouterCapabilities } from '../../../src/model/traffic.ts';
 import { CONDUCT } from '../../fakes/conduct.ts';
 
-const ROUTER: RouterCapabilities = {
+const REQUEST_SPLIT_CAPABILITIES: RouterCapabilities = {
   unit: 'requests',
   granularity: 10,
   rung: 'V1',
@@ -17,7 +17,7 @@ const ROUTER: RouterCapabilities = {
 };
 
 export const PODS: RouterCapabilities = {
-  ...ROUTER,
+  ...REQUEST_SPLIT_CAPABILITIES,
   unit: 'pods',
   rung: 'V2',
   zeroWeightEntry: false,
@@ -64,7 +64,7 @@ export const JUDGEMENT: PlannedAnalysis = {
   metrics: {},
 };
 
-/** Something scales stable, and its copy the canary. */
+/** Target fields for a stable with a HorizontalPodAutoscaler, which is copied for the canary. */
 export const AUTOSCALED: Pick<Plan['target'], 'autoscaler' | 'companions'> = {
   autoscaler: {
     ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout' },
@@ -73,14 +73,14 @@ export const AUTOSCALED: Pick<Plan['target'], 'autoscaler' | 'companions'> = {
   companions: [{ ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout-canary' }, body: {} }],
 };
 
-/** The canary is a Deployment of the user's own. */
+/** The original state of a canary Deployment that the user already has. */
 export const PAIR: NonNullable<Plan['target']['pair']> = {
   replicas: 1,
   images: [{ container: 'checkout', image: 'checkout:1' }],
   arms: 'app=checkout',
 };
 
-/** The canary is the next stable. */
+/** Target settings for a workload whose canary becomes the next stable, as in Knative. */
 export const SUCCESSION: NonNullable<Plan['target']['succeeds']> = {
   workload: 'versions',
   title: 'Service',
@@ -89,9 +89,9 @@ export const SUCCESSION: NonNullable<Plan['target']['succeeds']> = {
   released: null,
 };
 
-/** A plan of three steps of 30 s for three stable pods; change what a test is about. */
+/** Builds a plan with three steps of 30s for three stable pods. */
 export const aPlan = (change: Partial<Plan> = {}): Plan => {
-  const abilities = change.abilities ?? ROUTER;
+  const capabilities = change.abilities ?? REQUEST_SPLIT_CAPABILITIES;
   return {
     target: {
       rolloutId: 'r1',
@@ -99,8 +99,8 @@ export const aPlan = (change: Partial<Plan> = {}): Plan => {
       deployment: 'checkout',
       canaryDeployment: 'checkout-canary',
       service: 'checkout',
-      canaryService: abilities.unit === 'pods' ? null : 'checkout-canary',
-      router: abilities.unit === 'pods' ? 'replicas' : 'gateway-api',
+      canaryService: capabilities.unit === 'pods' ? null : 'checkout-canary',
+      router: capabilities.unit === 'pods' ? 'replicas' : 'gateway-api',
       routes: [],
       relabel: { app: 'checkout-canary' },
       images: [{ container: 'checkout', image: 'checkout:2' }],
@@ -111,7 +111,7 @@ export const aPlan = (change: Partial<Plan> = {}): Plan => {
       pair: null,
     },
     run: { id: '1', url: null, commit: null, repository: null, actor: null, pullRequest: null },
-    abilities,
+    abilities: capabilities,
     steps: [500, 2_000, 5_000].map((weight) => ({
       asked: weight,
       weight,

@@ -1,4 +1,4 @@
-/** mulberry32: small, seeded, good enough to choose among cases. */
+/** Creates a seeded mulberry32 generator, which is small and good enough for choosing test cases. */
 export const seeded = (seed: number): (() => number) => {
   let state = seed >>> 0;
   return () => {

@@ -2,9 +2,12 @@ import type { Plan } from '../../../src/model/plan.ts';
 import type { BasisPoints } from '../../../src/util/units.ts';
 import type { World } from './world.ts';
 
-// What is different in the pretended cluster where the canary is the next stable.
+// These helpers extend the simulated cluster for workloads whose canary becomes the next stable.
 
-/** The route leads to what was deployed last again: past the point of no return that is the canary, with all the traffic. */
+/**
+ * Points the route at the latest revision again. After the point of no return that is the canary, which then has all
+ * traffic.
+ */
 export const succeed = (world: World): void => {
   if (!world.wayBackMark && world.canary !== null) world.stableImage = 'new';
   else if (world.canary !== null) world.harm.push('the route leads to the refused version');
@@ -15,6 +18,6 @@ export const succeed = (world: World): void => {
   world.generation += 1;
 };
 
-/** The canary has become stable, and has everything by the route's own form. */
-export const hasSucceeded = ({ stableImage }: World, { target }: Plan, want: BasisPoints): boolean =>
-  target.succeeds !== undefined && stableImage === 'new' && want === 10_000;
+/** True if the canary has become stable, so that the restored route already sends it all traffic. */
+export const hasSucceeded = ({ stableImage }: World, { target }: Plan, desiredWeight: BasisPoints): boolean =>
+  target.succeeds !== undefined && stableImage === 'new' && desiredWeight === 10_000;

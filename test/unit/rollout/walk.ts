@@ -15,22 +15,25 @@ export interface Trace {
   readonly before: Rollout;
   readonly after: Rollout;
   readonly world: Readonly<World>;
-  /** What the last save that landed holds. */
+  /** The rollout as of the last successful save. */
   readonly saved: Rollout | null;
 }
 
 export interface WalkOptions {
   readonly random?: () => number;
   readonly each?: (trace: Trace) => void;
-  /** After so many events the run dies, and another takes over from what was saved. */
+  /** The number of events after which the run dies, and another run takes over from the saved state. */
   readonly crashAfter?: number | null;
-  /** Whether who takes over goes on with it instead of going back. */
+  /** True if the run that takes over continues the rollout instead of rolling it back. */
   readonly resumes?: boolean;
-  /** What people ask for, and when: instants count from the start. */
+  /** The commands that users send. Their times are offsets from the rollout's start. */
   readonly commands?: readonly { readonly at: Ms; readonly name: CommandName }[];
-  /** When a rollout that was left is opened again, and to what end. Without it, left is an end. */
+  /**
+   * The delay after which a paused rollout is reopened, and the command that it then gets. If unset, the simulation
+   * ends at the pause.
+   */
   readonly opened?: { readonly after: Ms; readonly command: CommandName | null } | null;
-  /** Clocks of machines are corrected: by how much an event's `now` may lie in the past. */
+  /** The most that an event's `now` may lie in the past, to simulate clock corrections. */
   readonly jitterMs?: Ms;
 }
 
@@ -38,16 +41,22 @@ export interface Walked {
   readonly rollout: Rollout;
   readonly world: World;
   readonly events: number;
-  /** Whether a cancel came while there was a way back. */
+  /** True if a cancel arrived before the point of no return. */
   readonly cancelledInTime: boolean;
   readonly crashed: boolean;
 }
 
-const aCommand = (name: CommandName): RolloutCommand => ({ name, rolloutId: null, by: 'octocat', id: null, raw: name });
+const buildCommand = (name: CommandName): RolloutCommand => ({
+  name,
+  rolloutId: null,
+  by: 'octocat',
+  id: null,
+  raw: name,
+});
 
-const MOST_EVENTS = 20_000;
+const MAX_EVENTS = 20_000;
 
-const failed = (effect: Effect, now: Ms): RolloutEvent => {
+const buildFailureEvent = (effect: Effect, now: Ms): RolloutEvent => {
   const id = { now, effect: effect.id };
   const reason = 'no route to host';
   if (effect.kind === 'write')
@@ -61,183 +70,188 @@ const failed = (effect: Effect, now: Ms): RolloutEvent => {
   return { ...id, kind: 'sampled', samples: [] };
 };
 
-interface Due {
+interface ScheduledAction {
   readonly at: Ms;
-  /** null: something that happens in the world without an answer. */
+  /** Runs the action. Returns null if it changes the cluster without sending a response. */
   readonly run: () => RolloutEvent | null;
   readonly token: number;
 }
 
-/** Runs a rollout to its end against the pretended cluster. Same random numbers, same run. */
-export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): Walked => {
+/** Runs a rollout to its end against the simulated cluster. The same random numbers give the same run. */
+export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Walked => {
   const { random = () => 0.5, each = () => {}, crashAfter = null, jitterMs = 0, commands = [] } = options;
-  const world = newWorld(trouble);
-  let due: Due[] = [];
-  let started = new Set<number>();
+  const world = newWorld(faults);
+  let scheduled: ScheduledAction[] = [];
+  let startedEffectIds = new Set<number>();
   let rollout = createInitialRollout(plan, START);
   let saved: Rollout | null = null;
   let token = 1;
   let cancelledInTime = false;
 
-  const takes = (): Ms => (random() < trouble.slow ? 500 + random() * 4_000 : 5 + random() * 20);
-  const clock = (): Ms => world.now - Math.floor(random() * jitterMs);
-  const later = (at: Ms, run: () => RolloutEvent | null): void => void due.push({ at, run, token });
+  const drawLatencyMs = (): Ms => (random() < faults.slow ? 500 + random() * 4_000 : 5 + random() * 20);
+  const readJitteredClock = (): Ms => world.now - Math.floor(random() * jitterMs);
+  const schedule = (at: Ms, run: () => RolloutEvent | null): void => void scheduled.push({ at, run, token });
 
-  const send = (effect: Extract<Effect, { kind: 'write' }>): void => {
+  const sendWrite = (effect: Extract<Effect, { kind: 'write' }>): void => {
     const holder = token;
     const { generation } = world;
-    const at = world.now + takes();
-    const isLost = random() < trouble.fails;
-    const isRefused = random() < trouble.refuses || (effect.intent.kind === 'way-back' && world.refusals > 0);
+    const at = world.now + drawLatencyMs();
+    const isLost = random() < faults.fails;
+    const isRefused = random() < faults.refuses || (effect.intent.kind === 'way-back' && world.refusals > 0);
     if (effect.intent.kind === 'way-back') world.refusals -= 1;
-    const refused: WriteOutcome = {
+    const rejection: WriteOutcome = {
       kind: 'refused',
       code: 'refused-by-cluster',
       reason: 'a webhook said no',
       final: false,
     };
     if (!isLost) {
-      later(at, () => {
-        const outcome = isRefused ? refused : land(world, effect.intent, plan, holder);
-        return { kind: 'written', now: clock(), effect: effect.id, outcome };
+      schedule(at, () => {
+        const outcome = isRefused ? rejection : land(world, effect.intent, plan, holder);
+        return { kind: 'written', now: readJitteredClock(), effect: effect.id, outcome };
       });
       return;
     }
-    // The answer is lost: the write may have landed all the same, before or after.
+    // The response is lost, but the write may still be applied, before or after the error.
     if (!isRefused && random() < 0.6) {
-      // A late claim leaves marks and nothing else: it has no mark to be tested for.
-      const lands = at + (random() - (effect.intent.kind === 'claim' ? 1 : 0.5)) * 3_000;
-      later(Math.max(world.now, lands), () => {
+      // A claim is never applied after its error. No fencing token guards it, so a late claim would leave its
+      // annotations behind.
+      const appliedAt = at + (random() - (effect.intent.kind === 'claim' ? 1 : 0.5)) * 3_000;
+      schedule(Math.max(world.now, appliedAt), () => {
         if (effect.intent.kind === 'traffic' && world.generation !== generation) return null;
         land(world, effect.intent, plan, holder);
         return null;
       });
     }
-    later(at, () => failed(effect, clock()));
+    schedule(at, () => buildFailureEvent(effect, readJitteredClock()));
   };
 
-  const start = (effect: Effect): void => {
-    if (effect.kind === 'wake') later(effect.at, () => ({ kind: 'woke', now: clock(), effect: effect.id }));
-    else if (effect.kind === 'write') send(effect);
-    else ask(effect);
+  const startEffect = (effect: Effect): void => {
+    if (effect.kind === 'wake')
+      schedule(effect.at, () => ({ kind: 'woke', now: readJitteredClock(), effect: effect.id }));
+    else if (effect.kind === 'write') sendWrite(effect);
+    else sendNonWriteEffect(effect);
   };
 
-  const ask = (effect: Exclude<Effect, { kind: 'wake' | 'write' }>): void => {
+  const sendNonWriteEffect = (effect: Exclude<Effect, { kind: 'wake' | 'write' }>): void => {
     const sentAt = world.now;
     const snapshot = rollout;
     const holder = token;
-    const isLost = random() < trouble.fails || (effect.kind === 'save' && trouble.saves === 'fail');
-    later(sentAt + takes(), () => {
-      const id = { now: clock(), effect: effect.id };
-      if (isLost) return failed(effect, clock());
+    const isLost = random() < faults.fails || (effect.kind === 'save' && faults.saves === 'fail');
+    schedule(sentAt + drawLatencyMs(), () => {
+      const id = { now: readJitteredClock(), effect: effect.id };
+      if (isLost) return buildFailureEvent(effect, readJitteredClock());
       if (effect.kind === 'acknowledge') return { ...id, kind: 'acknowledged', done: true };
       if (effect.kind === 'save') {
         if (holder === token) saved = snapshot;
         return { ...id, kind: 'saved', revision: effect.revision };
       }
       if (effect.kind === 'observe')
-        return { ...id, kind: 'observed', observation: { ...look(world, effect, trouble, plan), at: sentAt } };
+        return { ...id, kind: 'observed', observation: { ...look(world, effect, faults, plan), at: sentAt } };
       if (effect.kind === 'resize') return { ...id, kind: 'written', outcome: { kind: 'done', notes: [] } };
       if (effect.kind === 'smoke') return { ...id, kind: 'smoked', outcome: { kind: 'passed' } };
       if (effect.kind === 'load') throw new Error('these plans have no `load`');
       if (effect.kind === 'workflow')
-        return { ...id, kind: 'workflow-seen', outcome: workflowOf(snapshot, effect, trouble, sentAt) };
+        return { ...id, kind: 'workflow-seen', outcome: workflowOf(snapshot, effect, faults, sentAt) };
       const samples = effect.metrics.flatMap((metric) =>
-        (['stable', 'canary'] as const).map((of) => sampleOf(world, plan, metric, of, effect.from, trouble)),
+        (['stable', 'canary'] as const).map((version) => sampleOf(world, plan, metric, version, effect.from, faults)),
       );
       return { ...id, kind: 'sampled', samples };
     });
   };
 
-  const feed = (event: RolloutEvent): void => {
+  const dispatchEvent = (event: RolloutEvent): void => {
     const before = rollout;
     rollout = applyRolloutEvent(before, event);
     each({ event, before, after: rollout, world, saved });
     for (const effect of rollout.open) {
-      if (started.has(effect.id)) continue;
-      started.add(effect.id);
-      start(effect);
+      if (startedEffectIds.has(effect.id)) continue;
+      startedEffectIds.add(effect.id);
+      startEffect(effect);
     }
   };
 
-  /** The process is gone; its writes that are on their way land, its answers reach nobody. */
-  const crash = (): void => {
-    const kept: Rollout = JSON.parse(JSON.stringify(saved));
+  /**
+   * Kills the run and starts another from the saved state. Writes in flight are still applied, but their responses are
+   * dropped.
+   */
+  const crashAndTakeOver = (): void => {
+    const savedRollout: Rollout = JSON.parse(JSON.stringify(saved));
     const until = world.now + 15_000;
-    for (const one of due.sort((a, b) => a.at - b.at)) {
-      if (one.at > until) continue;
-      passTime(world, Math.max(world.now, one.at), trouble);
-      one.run();
+    for (const action of scheduled.sort((a, b) => a.at - b.at)) {
+      if (action.at > until) continue;
+      passTime(world, Math.max(world.now, action.at), faults);
+      action.run();
     }
-    due = [];
-    const why = { code: 'cancelled', text: 'the run that began this rollout ended', metric: null } as const;
-    passTime(world, until, trouble);
+    scheduled = [];
+    const cancelReason = { code: 'cancelled', text: 'the run that began this rollout ended', metric: null } as const;
+    passTime(world, until, faults);
     token += 1;
-    rollout = reopenSavedRollout(kept, options.resumes === true ? null : why, world.now);
-    started = new Set();
+    rollout = reopenSavedRollout(savedRollout, options.resumes === true ? null : cancelReason, world.now);
+    startedEffectIds = new Set();
     land(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
-    feed({ kind: 'started', now: world.now });
+    dispatchEvent({ kind: 'started', now: world.now });
   };
 
-  /** Another job takes up what was left on purpose, from what was saved. */
-  const open = (after: Ms, name: CommandName | null): void => {
-    const kept: Rollout = JSON.parse(JSON.stringify(rollout));
-    for (const one of due.sort((a, b) => a.at - b.at)) {
-      if (one.at > world.now + 15_000) continue;
-      passTime(world, Math.max(world.now, one.at), trouble);
-      one.run();
+  /** Starts another job that reopens a deliberately paused rollout from its saved state. */
+  const reopenPausedRollout = (after: Ms, name: CommandName | null): void => {
+    const savedRollout: Rollout = JSON.parse(JSON.stringify(rollout));
+    for (const action of scheduled.sort((a, b) => a.at - b.at)) {
+      if (action.at > world.now + 15_000) continue;
+      passTime(world, Math.max(world.now, action.at), faults);
+      action.run();
     }
-    due = [];
-    if (rollout.committedAt !== null) deploy(world, trouble);
-    passTime(world, world.now + 15_000 + after, trouble);
+    scheduled = [];
+    if (rollout.committedAt !== null) deploy(world, faults);
+    passTime(world, world.now + 15_000 + after, faults);
     token += 1;
-    const opened = reopenSavedRollout(kept, null, world.now);
-    rollout = name === null ? { ...opened, checks: true } : opened;
-    started = new Set();
+    const reopened = reopenSavedRollout(savedRollout, null, world.now);
+    rollout = name === null ? { ...reopened, checks: true } : reopened;
+    startedEffectIds = new Set();
     land(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
-    if (name !== null) feed({ kind: 'commanded', now: world.now, command: aCommand(name) });
-    feed({ kind: 'started', now: world.now });
+    if (name !== null) dispatchEvent({ kind: 'commanded', now: world.now, command: buildCommand(name) });
+    dispatchEvent({ kind: 'started', now: world.now });
   };
 
-  feed({ kind: 'started', now: world.now });
+  dispatchEvent({ kind: 'started', now: world.now });
   let isCancelled = false;
   let crashed = false;
-  let opened = 0;
-  let asked = 0;
+  let reopenCount = 0;
+  let sentCommands = 0;
   let count = 0;
-  const phase = (): Phase => rollout.phase;
-  for (; count < MOST_EVENTS && !isTerminalPhase(rollout.phase); count += 1) {
-    const command = commands[asked];
+  const getPhase = (): Phase => rollout.phase;
+  for (; count < MAX_EVENTS && !isTerminalPhase(rollout.phase); count += 1) {
+    const command = commands[sentCommands];
     if (command !== undefined && world.now - START >= command.at) {
-      asked += 1;
-      feed({ kind: 'commanded', now: clock(), command: aCommand(command.name) });
+      sentCommands += 1;
+      dispatchEvent({ kind: 'commanded', now: readJitteredClock(), command: buildCommand(command.name) });
     }
-    due.sort((a, b) => a.at - b.at);
-    const next = due.shift();
+    scheduled.sort((a, b) => a.at - b.at);
+    const next = scheduled.shift();
     if (next === undefined) throw new Error(`deadlock in ${rollout.phase}/${rollout.stage.name}`);
-    passTime(world, Math.max(world.now, next.at), trouble);
-    if (trouble.cancelAt !== null && !isCancelled && world.now - START >= trouble.cancelAt) {
+    passTime(world, Math.max(world.now, next.at), faults);
+    if (faults.cancelAt !== null && !isCancelled && world.now - START >= faults.cancelAt) {
       isCancelled = true;
       cancelledInTime = rollout.committedAt === null;
-      feed({ kind: 'cancel-requested', now: clock(), wayBackSent: false });
+      dispatchEvent({ kind: 'cancel-requested', now: readJitteredClock(), wayBackSent: false });
     }
     const event = next.run();
-    if (event !== null && next.token === token) feed(event);
+    if (event !== null && next.token === token) dispatchEvent(event);
     if (crashAfter !== null && !crashed && count >= crashAfter && saved !== null && !isTerminalPhase(rollout.phase)) {
       crashed = true;
-      crash();
+      crashAndTakeOver();
     }
-    if (phase() === 'left' && options.opened != null && opened < 3) {
-      opened += 1;
-      // Looked at in passing first, then opened for good.
-      open(options.opened.after, opened === 1 ? null : options.opened.command);
+    if (getPhase() === 'left' && options.opened != null && reopenCount < 3) {
+      reopenCount += 1;
+      // The first reopening only re-checks the metrics, as `sweep` does. Later ones carry the command.
+      reopenPausedRollout(options.opened.after, reopenCount === 1 ? null : options.opened.command);
     }
   }
   if (!isTerminalPhase(rollout.phase)) throw new Error(`no end in ${rollout.phase}/${rollout.stage.name}`);
-  // Whatever was under way when it ended lands too, and says so to nobody.
-  for (const one of due) {
-    const event = one.run();
-    if (event !== null) feed(event);
+  // Requests that were in flight at the end still complete, and the finished rollout ignores their responses.
+  for (const action of scheduled) {
+    const event = action.run();
+    if (event !== null) dispatchEvent(event);
   }
   return { rollout, world, events: count, cancelledInTime, crashed };
 };

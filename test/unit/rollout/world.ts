@@ -4,53 +4,68 @@ import { isStableUpdatedInPlace } from '../../../src/rollout/machine/phases/in-p
 import type { BasisPoints, Ms, VersionRole } from '../../../src/util/units.ts';
 import { hasSucceeded, succeed } from './succession.ts';
 
-/** What can go wrong. Chances are of 0 to 1, instants count from the start of the rollout. */
+/**
+ * The faults to inject into a simulated rollout. Probabilities range from 0 to 1, and times are offsets from the
+ * rollout's start.
+ */
 export interface Trouble {
-  /** Chance that a write, look, save or query fails, although a write may have landed or lands later. */
+  /**
+   * The probability that a write, poll, save or query fails. A failed write may still be applied, before or after the
+   * error.
+   */
   readonly fails: number;
-  /** Chance that an answer takes seconds. */
+  /** The probability that a response takes seconds. */
   readonly slow: number;
-  /** Chance that a write is refused, and how many ways back are refused for certain. */
+  /** The probability that the API server rejects a write. */
   readonly refuses: number;
+  /** The number of rollback patches that are rejected for certain. */
   readonly wayBackRefusals: number;
   readonly saves: 'work' | 'fail';
-  /** Share of failed requests of the new version at a weight of at least `errorsFrom`, and of the updated stable. */
+  /** The canary's extra error rate, at a weight of at least `errorsFrom`. */
   readonly canaryErrors: number;
   readonly errorsFrom: BasisPoints;
+  /** The extra error rate of the updated stable. */
   readonly stableErrors: number;
   readonly latency: number;
   readonly canaryStarts: boolean;
   readonly startMs: Ms;
   readonly canaryDiesAt: Ms | null;
   readonly stableStarts: boolean;
-  /** Once its update begins, stable has no ready pod any more. */
+  /** True if stable loses all ready pods once its update begins. */
   readonly stableDies: boolean;
-  /** The router never says that a weight is in force. */
+  /** False if the router never confirms a weight above 0. */
   readonly confirms: boolean;
   readonly cancelAt: Ms | null;
-  /** Somebody changes the weights; somebody changes stable's template. */
+  /** The time at which another client changes the weights. */
   readonly foreignAt: Ms | null;
+  /** The time at which another client changes stable's pod template. */
   readonly stableChangedAt: Ms | null;
-  /** What the user's own deploy step does between two jobs: nothing, update stable, or put the route back too. */
+  /**
+   * The effect of the user's own deploy step between two jobs. It may update stable, and may also restore the route.
+   */
   readonly deploys: 'nothing' | 'stable' | 'stable and route';
-  /** No data from the metrics before, and requests per second. */
+  /** The metrics provider has no data before this time. */
   readonly dataFrom: Ms;
+  /** The requests per second on the route. */
   readonly traffic: number;
-  /** Requests per second that reach stable past the route; how long its update takes. */
+  /** The requests per second that reach stable by bypassing the route. */
   readonly outside: number;
+  /** The duration of stable's update. */
   readonly updateMs: Ms;
-  /** Share of failed requests of every version, and while both have an incident. Those of the new version alone begin and end. */
+  /** The error rate of both versions, which `incident` replaces while it lasts. */
   readonly errors: number;
   readonly incident: { readonly from: Ms; readonly to: Ms; readonly errors: number } | null;
+  /** The canary's extra errors occur only between `errorsSince` and `errorsUntil`. */
   readonly errorsSince: Ms;
   readonly errorsUntil: Ms;
-  /** Share of slow requests of the new version, and of every one. */
+  /** The canary's extra share of slow requests, on top of `slowRequests`, which both versions have. */
   readonly canarySlow: number;
   readonly slowRequests: number;
-  /** The canary's container begins anew, and its counters with it; a second store is asked that lags by three seconds. */
+  /** The time at which the canary's container restarts, which resets its counters. */
   readonly restartsAt: Ms | null;
+  /** From this time on, queries also reach a second Prometheus replica that lags by three seconds. */
   readonly lagsAt: Ms | null;
-  /** How the user's workflows run, and GitHub's word for their end; absent: they pass after some seconds. */
+  /** The duration and GitHub conclusion of the user's workflow runs. If unset, they succeed after a few seconds. */
   readonly runs?: { readonly takesMs: Ms; readonly ends: string };
 }
 
@@ -90,7 +105,7 @@ export const CALM: Trouble = {
 
 export const START: Ms = 1_000_000;
 
-/** Of one arm, as a scrape sees them, and what was scraped. */
+/** The current counters of one version, and the points that were scraped from them. */
 export interface Counters {
   requests: number;
   failures: number;
@@ -98,9 +113,9 @@ export interface Counters {
   points: { at: Ms; requests: number; failures: number; slow: number }[];
 }
 
-const noCounts = (): Counters => ({ requests: 0, failures: 0, slow: 0, points: [] });
+const createEmptyCounters = (): Counters => ({ requests: 0, failures: 0, slow: 0, points: [] });
 
-/** The state of a small pretended cluster. */
+/** The state of a small simulated cluster. */
 export interface World {
   now: Ms;
   weight: BasisPoints;
@@ -109,37 +124,45 @@ export interface World {
   startMs: Ms;
   updateMs: Ms;
   hasService: boolean;
-  /** The minimum of stable's autoscaler is held; the canary has an autoscaler of its own. */
+  /** True while the minReplicas of stable's autoscaler is pinned. */
   isHeld: boolean;
+  /** True while the canary has its own copy of the autoscaler. */
   hasCopy: boolean;
-  /** The user's own canary Deployment: as found, with the new version for now, or left with it. */
+  /**
+   * The state of an existing canary Deployment. It is unchanged (`found`), runs the new version for the rollout
+   * (`adopted`), or keeps it (`released`).
+   */
   pair: 'found' | 'adopted' | 'released';
-  /** The canary Service leads to stable's pods. */
+  /** True if the canary Service selects stable's pods. */
   lastResort: boolean;
-  /** Token of the run whose forward writes are let through; the way-back mark. */
+  /** The fencing token of the run whose forward writes are accepted. */
   holder: number | null;
+  /** True while the route has the rollback token, which allows rollback patches. */
   wayBackMark: boolean;
   refusals: number;
-  /** Of the route: a forward write that was planned before the last change is a conflict. */
+  /** The route's generation. A forward write that was planned before the last change is a conflict. */
   generation: number;
   stableImage: 'old' | 'new';
   stableReadyAt: Ms;
   isStableAlive: boolean;
-  /** Where the canary is the next stable: stable has its traffic by its name, whatever is deployed next. */
+  /**
+   * True if traffic is pinned to stable by name, so that a new deployment gets none. Only used if the canary becomes
+   * the next stable.
+   */
   isPinned: boolean;
   counters: Record<VersionRole, Counters>;
   restarts: number;
-  /** What a careful operator would call an outage. */
+  /** Descriptions of unsafe states that could have caused an outage. */
   harm: string[];
 }
 
-export const newWorld = (trouble: Trouble): World => ({
+export const newWorld = (faults: Trouble): World => ({
   now: START,
   weight: 0,
   hasEntry: false,
   canary: null,
-  startMs: trouble.startMs,
-  updateMs: trouble.updateMs,
+  startMs: faults.startMs,
+  updateMs: faults.updateMs,
   hasService: false,
   isHeld: false,
   hasCopy: false,
@@ -147,37 +170,45 @@ export const newWorld = (trouble: Trouble): World => ({
   lastResort: false,
   holder: null,
   wayBackMark: false,
-  refusals: trouble.wayBackRefusals,
+  refusals: faults.wayBackRefusals,
   generation: 1,
   stableImage: 'old',
   stableReadyAt: START,
   isStableAlive: true,
   isPinned: false,
-  counters: { stable: noCounts(), canary: noCounts() },
+  counters: { stable: createEmptyCounters(), canary: createEmptyCounters() },
   restarts: 0,
   harm: [],
 });
 
-export const since = (at: Ms | null, world: World): boolean => at !== null && world.now - START >= at;
+export const since = (offsetMs: Ms | null, world: World): boolean => offsetMs !== null && world.now - START >= offsetMs;
 const DONE: WriteOutcome = { kind: 'done', notes: [] };
-const conflict: WriteOutcome = {
+const CONFLICT: WriteOutcome = {
   kind: 'refused',
   code: 'refused-by-cluster',
   reason: 'others kept changing the object',
   final: false,
 };
-const closed: WriteOutcome = { kind: 'refused', code: 'lock-lost', reason: 'the way-back mark is gone', final: true };
+const ROLLBACK_TOKEN_GONE: WriteOutcome = {
+  kind: 'refused',
+  code: 'lock-lost',
+  reason: 'the way-back mark is gone',
+  final: true,
+};
 
-/** A write as it lands. Forward ones are let through for the holder only, ways back while their mark is there. */
+/**
+ * Applies a write to the simulated cluster. Forward writes need the holder's fencing token, and rollback patches need
+ * the rollback token.
+ */
 export const land = (world: World, intent: WriteIntent, plan: Plan, token: number): WriteOutcome => {
   if (intent.kind === 'claim' || intent.kind === 'hold') {
     world.holder = token;
     world.wayBackMark ||= intent.kind === 'claim';
     return DONE;
   }
-  if (intent.kind === 'way-back' || intent.kind === 'last-resort') return landWayBack(world, intent, plan);
-  if (isSoAlready(world, intent)) return DONE;
-  if (world.holder !== token) return intent.kind === 'unclaim' ? DONE : conflict;
+  if (intent.kind === 'way-back' || intent.kind === 'last-resort') return applyRollbackWrite(world, intent, plan);
+  if (isWriteAlreadyApplied(world, intent)) return DONE;
+  if (world.holder !== token) return intent.kind === 'unclaim' ? DONE : CONFLICT;
   if (intent.kind === 'commit') world.wayBackMark = false;
   if (intent.kind === 'traffic') setWeight(world, plan, intent.want.canary);
   if (intent.kind === 'restore-route' && plan.target.succeeds !== undefined) {
@@ -193,12 +224,12 @@ export const land = (world: World, intent: WriteIntent, plan: Plan, token: numbe
     world.holder = null;
     world.wayBackMark = false;
   }
-  if (intent.kind === 'workload') landStage(world, plan, intent.stage);
+  if (intent.kind === 'workload') applyWorkloadWrite(world, plan, intent.stage);
   return DONE;
 };
 
-/** What there is nothing to do for sends no request, and needs no mark. */
-const isSoAlready = (world: World, intent: WriteIntent): boolean => {
+/** True if the write would change nothing. Such a write sends no request, and needs no fencing token. */
+const isWriteAlreadyApplied = (world: World, intent: WriteIntent): boolean => {
   if (intent.kind === 'restore-route') return !world.hasEntry && !world.isPinned;
   if (intent.kind !== 'workload') return false;
   if (intent.stage.kind === 'remove-canary' || intent.stage.kind === 'withdraw') return world.canary === null;
@@ -209,18 +240,18 @@ const isSoAlready = (world: World, intent: WriteIntent): boolean => {
   return intent.stage.kind === 'remove-service' && !world.hasService;
 };
 
-const landWayBack = (world: World, intent: WriteIntent, plan: Plan): WriteOutcome => {
+const applyRollbackWrite = (world: World, intent: WriteIntent, plan: Plan): WriteOutcome => {
   if (intent.kind === 'last-resort') {
     world.lastResort = true;
     return DONE;
   }
   if (world.weight === 0) return DONE;
-  if (!world.wayBackMark) return closed;
+  if (!world.wayBackMark) return ROLLBACK_TOKEN_GONE;
   setWeight(world, plan, 0);
   return DONE;
 };
 
-/** `helm upgrade` and the like, after everything went to the canary. */
+/** Simulates the user's own deploy step, such as `helm upgrade`, after all traffic has moved to the canary. */
 export const deploy = (world: World, { deploys }: Trouble): void => {
   if (deploys === 'nothing') return;
   world.stableImage = 'new';
@@ -231,42 +262,46 @@ export const deploy = (world: World, { deploys }: Trouble): void => {
 };
 
 const setWeight = (world: World, plan: Plan, weight: BasisPoints): void => {
-  const isPods = plan.abilities.unit === 'pods';
-  if (isPods && world.canary === null) return;
-  if (!isPods && weight > world.weight && lacksPods(world, weight))
+  const isSplitByPods = plan.abilities.unit === 'pods';
+  if (isSplitByPods && world.canary === null) return;
+  if (!isSplitByPods && weight > world.weight && hasTooFewCanaryPods(world, weight))
     world.harm.push(`the canary got ${weight / 100} % with ${world.canary?.replicas ?? 0} pods`);
-  if (world.weight !== weight || world.hasEntry === isPods) world.generation += 1;
+  if (world.weight !== weight || world.hasEntry === isSplitByPods) world.generation += 1;
   world.weight = weight;
-  world.hasEntry = !isPods;
-  if (isPods) scale(world, plan.steps.find((step) => step.weight === weight)?.canaryReplicas ?? 0);
+  world.hasEntry = !isSplitByPods;
+  if (isSplitByPods) scaleCanary(world, plan.steps.find((step) => step.weight === weight)?.canaryReplicas ?? 0);
 };
 
-/** Beside a stable of three that answers. */
-const lacksPods = (world: World, weight: BasisPoints): boolean =>
+/** True if the canary has too few replicas for this weight while stable, with its three pods, is still alive. */
+const hasTooFewCanaryPods = (world: World, weight: BasisPoints): boolean =>
   world.isStableAlive && Math.ceil((weight / 10_000) * STABLE_PODS) > (world.canary?.replicas ?? 0);
 
 const STABLE_PODS = 3;
 
-const scale = (world: World, replicas: number): void => {
+const scaleCanary = (world: World, replicas: number): void => {
   const ready = Math.min(world.canary?.ready ?? 0, replicas);
   if (world.canary?.replicas !== replicas) world.canary = { replicas, ready, readyAt: world.now + world.startMs };
 };
 
-const landStage = (world: World, plan: Plan, stage: Extract<WriteIntent, { kind: 'workload' }>['stage']): void => {
-  const isRouted = plan.abilities.unit === 'requests' && world.weight > 0 && !world.lastResort;
+const applyWorkloadWrite = (
+  world: World,
+  plan: Plan,
+  stage: Extract<WriteIntent, { kind: 'workload' }>['stage'],
+): void => {
+  const hasCanaryTraffic = plan.abilities.unit === 'requests' && world.weight > 0 && !world.lastResort;
   if (stage.kind === 'canary-service') world.hasService = true;
   if (stage.kind === 'pin') world.isPinned = true;
   if (stage.kind === 'canary' && plan.target.succeeds !== undefined && !world.isPinned)
     world.harm.push('the new version got all traffic as soon as it was ready');
   if (stage.kind === 'withdraw') {
-    if (isRouted) world.harm.push('the canary was withdrawn while it had traffic');
+    if (hasCanaryTraffic) world.harm.push('the canary was withdrawn while it had traffic');
     world.canary = null;
   }
   if (stage.kind === 'companions') world.hasCopy = true;
   if (stage.kind === 'remove-companions') world.hasCopy = false;
   if (stage.kind === 'hold-autoscaler') world.isHeld = true;
   if (stage.kind === 'release-autoscaler') {
-    if (isRouted) world.harm.push('the autoscaler was released while the canary had traffic');
+    if (hasCanaryTraffic) world.harm.push('the autoscaler was released while the canary had traffic');
     world.isHeld = false;
   }
   if (stage.kind === 'remove-service') {
@@ -276,26 +311,31 @@ const landStage = (world: World, plan: Plan, stage: Extract<WriteIntent, { kind:
   if (stage.kind === 'canary' && plan.target.companions.length > 0 && !world.hasCopy)
     world.harm.push('the canary was made before its autoscaler');
   if (stage.kind === 'canary' && plan.target.pair !== null) world.pair = 'adopted';
-  if (stage.kind === 'canary') scale(world, Math.max(world.canary?.replicas ?? 0, stage.replicas));
+  if (stage.kind === 'canary') scaleCanary(world, Math.max(world.canary?.replicas ?? 0, stage.replicas));
   if (stage.kind === 'remove-canary' && plan.target.pair !== null) world.harm.push("the user's Deployment was removed");
   if (stage.kind === 'give-back') world.pair = stage.images;
   if (stage.kind === 'remove-canary' || stage.kind === 'give-back') {
-    if (isRouted) world.harm.push('the canary was removed while it had traffic');
+    if (hasCanaryTraffic) world.harm.push('the canary was removed while it had traffic');
     world.canary = null;
     if (plan.abilities.unit === 'pods') world.weight = 0;
   }
   if (stage.kind === 'update-stable' && world.stableImage === 'old') {
-    if (isRouted && world.weight < 10_000 && !isStableUpdatedInPlace(plan))
+    if (hasCanaryTraffic && world.weight < 10_000 && !isStableUpdatedInPlace(plan))
       world.harm.push('stable was updated while it had traffic');
     world.stableImage = 'new';
     world.stableReadyAt = world.now + world.updateMs;
   }
 };
 
-export const isStableUp = (world: World, trouble: Trouble): boolean =>
-  world.stableImage === 'old' || (trouble.stableStarts && !trouble.stableDies && world.now >= world.stableReadyAt);
+export const isStableUp = (world: World, faults: Trouble): boolean =>
+  world.stableImage === 'old' || (faults.stableStarts && !faults.stableDies && world.now >= world.stableReadyAt);
 
-const arm = (replicas: number, ready: number, template: string, lives: VersionStatus['lives']): VersionStatus => ({
+const buildVersionStatus = (
+  replicas: number,
+  ready: number,
+  template: string,
+  lives: VersionStatus['lives'],
+): VersionStatus => ({
   uid: template,
   replicas,
   ready,
@@ -311,31 +351,32 @@ const arm = (replicas: number, ready: number, template: string, lives: VersionSt
 export const look = (
   world: World,
   effect: Extract<Effect, { kind: 'observe' }>,
-  trouble: Trouble,
+  faults: Trouble,
   plan: Plan,
 ): Observation => {
-  const want = effect.want.canary;
-  const isStableReady = isStableUp(world, trouble);
+  const desiredWeight = effect.want.canary;
+  const isStableReady = isStableUp(world, faults);
   // A rolling update keeps the old pods until the new ones are up.
-  const hasPods = isStableReady || (isStableUpdatedInPlace(plan) && !trouble.stableDies);
+  const hasPods = isStableReady || (isStableUpdatedInPlace(plan) && !faults.stableDies);
   const canary = world.canary ?? (plan.target.pair === null ? null : { replicas: 1, ready: 0 });
-  // Load is low: an autoscaler that is not held keeps one pod.
-  const wanted = plan.target.autoscaler === null || world.isHeld ? STABLE_PODS : 1;
-  const isWritten = world.weight === want && (world.hasEntry || want === 0 || plan.abilities.unit === 'pods');
-  const isIn = isWritten || hasSucceeded(world, plan, want);
+  // The load is low, so an autoscaler that is not pinned keeps only one pod.
+  const stableReplicas = plan.target.autoscaler === null || world.isHeld ? STABLE_PODS : 1;
+  const isWritten =
+    world.weight === desiredWeight && (world.hasEntry || desiredWeight === 0 || plan.abilities.unit === 'pods');
+  const isWeightInEffect = isWritten || hasSucceeded(world, plan, desiredWeight);
   const arePodsUp = plan.abilities.unit === 'requests' || canary === null || canary.ready === canary.replicas;
-  const isConfirmed = isIn && arePodsUp && (trouble.confirms || want === 0);
-  const isForeign = since(trouble.foreignAt, world) && want > 0;
-  const lives = (pod: VersionRole, restarts: number) =>
+  const isConfirmed = isWeightInEffect && arePodsUp && (faults.confirms || desiredWeight === 0);
+  const isChangedByOthers = since(faults.foreignAt, world) && desiredWeight > 0;
+  const getContainerInstances = (pod: VersionRole, restarts: number) =>
     effect.depth === 'pods' ? { [pod]: `uid/${restarts}/` } : null;
-  const template = since(trouble.stableChangedAt, world) ? 'template-9' : 'template-1';
+  const template = since(faults.stableChangedAt, world) ? 'template-9' : 'template-1';
   return {
     at: world.now,
     asked: effect.want,
     traffic: { canary: world.weight, cohort: null, mirror: 0 },
     trafficProblem: null,
     changedBy: null,
-    asWanted: isIn && !isForeign,
+    asWanted: isWeightInEffect && !isChangedByOthers,
     verification: isConfirmed
       ? { kind: 'reached', rung: plan.abilities.rung }
       : { kind: 'pending', waitingFor: 'the router to accept the weights' },
@@ -344,34 +385,39 @@ export const look = (
         ? { kind: 'pending', waitingFor: '0 of 3 pods of stable ready' }
         : effect.stage && { kind: 'done' },
     restored: !world.hasEntry && !world.isPinned,
-    stable: arm(
-      wanted,
-      hasPods ? wanted : 0,
+    stable: buildVersionStatus(
+      stableReplicas,
+      hasPods ? stableReplicas : 0,
       world.stableImage === 'old' ? template : 'template-2',
-      lives('stable', 0),
+      getContainerInstances('stable', 0),
     ),
     canary:
       canary === null
         ? null
         : {
-            ...arm(canary.replicas, canary.ready, 'template-2', lives('canary', world.restarts)),
+            ...buildVersionStatus(
+              canary.replicas,
+              canary.ready,
+              'template-2',
+              getContainerInstances('canary', world.restarts),
+            ),
             images: world.pair === 'found' ? [] : plan.target.images,
           },
   };
 };
 
-/** Lets time pass: traffic is counted once a second, as a scrape would, and pods come up or die. */
-export const passTime = (world: World, until: Ms, trouble: Trouble): void => {
+/** Advances the simulated time. Requests are served, counters are scraped once a second, and pods start or die. */
+export const passTime = (world: World, until: Ms, faults: Trouble): void => {
   while (world.now < until) {
     const next = Math.min(until, Math.floor(world.now / 1000) * 1000 + 1000);
-    serve(world, (next - world.now) / 1000, trouble);
+    serveRequests(world, (next - world.now) / 1000, faults);
     world.now = next;
-    world.isStableAlive = world.stableImage === 'old' || !trouble.stableDies;
+    world.isStableAlive = world.stableImage === 'old' || !faults.stableDies;
     if (world.canary !== null) {
-      if (trouble.canaryStarts && next >= world.canary.readyAt) world.canary.ready = world.canary.replicas;
-      if (since(trouble.canaryDiesAt, world)) world.canary.ready = 0;
+      if (faults.canaryStarts && next >= world.canary.readyAt) world.canary.ready = world.canary.replicas;
+      if (since(faults.canaryDiesAt, world)) world.canary.ready = 0;
     }
-    if (since(trouble.restartsAt, world) && world.restarts === 0) {
+    if (since(faults.restartsAt, world) && world.restarts === 0) {
       world.restarts = 1;
       Object.assign(world.counters.canary, { requests: 0, failures: 0, slow: 0 });
     }
@@ -381,21 +427,21 @@ export const passTime = (world: World, until: Ms, trouble: Trouble): void => {
   }
 };
 
-/** What is answered in some seconds, and how. */
-const serve = (world: World, seconds: number, trouble: Trouble): void => {
-  const requests = seconds * trouble.traffic;
+/** Adds the requests, failures and slow requests of this many seconds to both versions' counters. */
+const serveRequests = (world: World, seconds: number, faults: Trouble): void => {
+  const requests = seconds * faults.traffic;
   const onCanary = requests * (world.weight / 10_000);
   const { canary, stable } = world.counters;
-  const { incident } = trouble;
-  const isBad = incident !== null && since(incident.from, world) && !since(incident.to, world);
-  const always = isBad ? incident.errors : trouble.errors;
+  const { incident } = faults;
+  const isDuringIncident = incident !== null && since(incident.from, world) && !since(incident.to, world);
+  const sharedErrorRate = isDuringIncident ? incident.errors : faults.errors;
   const isFaulty =
-    world.weight >= trouble.errorsFrom && since(trouble.errorsSince, world) && !since(trouble.errorsUntil, world);
-  const onStable = requests - onCanary + seconds * trouble.outside;
+    world.weight >= faults.errorsFrom && since(faults.errorsSince, world) && !since(faults.errorsUntil, world);
+  const onStable = requests - onCanary + seconds * faults.outside;
   canary.requests += onCanary;
-  canary.failures += onCanary * Math.min(1, always + (isFaulty ? trouble.canaryErrors : 0));
-  canary.slow += onCanary * Math.min(1, trouble.slowRequests + trouble.canarySlow);
+  canary.failures += onCanary * Math.min(1, sharedErrorRate + (isFaulty ? faults.canaryErrors : 0));
+  canary.slow += onCanary * Math.min(1, faults.slowRequests + faults.canarySlow);
   stable.requests += onStable;
-  stable.failures += onStable * Math.min(1, always + (world.stableImage === 'new' ? trouble.stableErrors : 0));
-  stable.slow += onStable * trouble.slowRequests;
+  stable.failures += onStable * Math.min(1, sharedErrorRate + (world.stableImage === 'new' ? faults.stableErrors : 0));
+  stable.slow += onStable * faults.slowRequests;
 };

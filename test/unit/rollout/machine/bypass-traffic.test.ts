@@ -15,15 +15,15 @@ import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import type { Ms } from '../../../../src/util/units.ts';
 import { aPlan, LATENCY, PODS } from '../plan.ts';
 
-const SINCE = 1_000_000;
-/** The path counts as empty after `drain`, 30 s. */
-const EMPTY = SINCE + 30_000;
+const STAGE_START = 1_000_000;
+/** Stable counts as drained after `drain`, which is 30s. */
+const DRAINED_AT = STAGE_START + 30_000;
 
-/** Stable is updated while the route leads nobody to it. */
-const updating = (change: Partial<Rollout> = {}): Rollout => ({
+/** Builds a rollout that is updating stable while the route sends it no traffic. */
+const buildRolloutUpdatingStable = (change: Partial<Rollout> = {}): Rollout => ({
   ...createInitialRollout(aPlan(), 0),
   phase: 'promoting',
-  stage: createStageState('stable-ready', SINCE),
+  stage: createStageState('stable-ready', STAGE_START),
   traffic: {
     ...createInitialRollout(aPlan(), 0).traffic,
     wanted: toWeightOnlyTraffic(10_000),
@@ -34,7 +34,7 @@ const updating = (change: Partial<Rollout> = {}): Rollout => ({
 
 type Points = readonly (readonly [at: Ms, value: number])[];
 
-const counted = (...series: readonly Points[]): readonly Sample[] => [
+const buildStableSamples = (...series: readonly Points[]): readonly Sample[] => [
   {
     metric: 'errors',
     arm: 'stable',
@@ -44,57 +44,75 @@ const counted = (...series: readonly Points[]): readonly Sample[] => [
   },
 ];
 
-const rising = (from: Ms, to: Ms, perSecond: number): Points =>
+const buildRisingPoints = (from: Ms, to: Ms, perSecond: number): Points =>
   Array.from({ length: (to - from) / 5_000 + 1 }, (_, index) => [from + index * 5_000, 1_000 + index * 5 * perSecond]);
 
-describe('what still reaches stable when the canary has everything', () => {
-  test('is the increase of all its pods since the path should be empty', () => {
-    const samples = counted(rising(SINCE, EMPTY + 20_000, 3), rising(EMPTY, EMPTY + 20_000, 1));
+describe('bypass traffic to stable while the canary has all traffic', () => {
+  test('counts the requests of all stable pods since the drain ended as bypass traffic', () => {
+    const samples = buildStableSamples(
+      buildRisingPoints(STAGE_START, DRAINED_AT + 20_000, 3),
+      buildRisingPoints(DRAINED_AT, DRAINED_AT + 20_000, 1),
+    );
 
-    const after = recordBypassTraffic(updating(), samples, EMPTY + 21_000);
+    const after = recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 21_000);
 
     expect(after.outside).toEqual({ requests: 80, ms: 20_000 });
     expect(findBypassTraffic(after)).toEqual({ perSecond: 4, at: 10_000 });
   });
 
-  test('does not count what a counter shows that began anew', () => {
-    const samples = counted([
-      [EMPTY, 500],
-      [EMPTY + 5_000, 510],
-      [EMPTY + 10_000, 3],
-      [EMPTY + 15_000, 8],
+  test('skips the interval of a counter reset when counting bypass traffic', () => {
+    const samples = buildStableSamples([
+      [DRAINED_AT, 500],
+      [DRAINED_AT + 5_000, 510],
+      [DRAINED_AT + 10_000, 3],
+      [DRAINED_AT + 15_000, 8],
     ]);
 
-    expect(recordBypassTraffic(updating(), samples, EMPTY + 16_000).outside).toEqual({ requests: 15, ms: 15_000 });
+    expect(recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 16_000).outside).toEqual({
+      requests: 15,
+      ms: 15_000,
+    });
   });
 
-  test('is nothing when a handful of requests had begun before', () => {
-    const samples = counted([
-      [EMPTY, 500],
-      [EMPTY + 5_000, 504],
+  test('does not report a handful of late requests as bypass traffic', () => {
+    const samples = buildStableSamples([
+      [DRAINED_AT, 500],
+      [DRAINED_AT + 5_000, 504],
     ]);
 
-    expect(findBypassTraffic(recordBypassTraffic(updating(), samples, EMPTY + 6_000))).toBeNull();
+    expect(
+      findBypassTraffic(recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 6_000)),
+    ).toBeNull();
   });
 
-  test('is not known before anything could be counted, and not asked for where traffic is shared', () => {
-    expect(recordBypassTraffic(updating(), counted(rising(SINCE, EMPTY, 3)), EMPTY).outside).toBeNull();
-    expect(recordBypassTraffic(updating(), [], EMPTY + 9_000).outside).toBeNull();
-    expect(listBypassMetrics(updating())).toEqual(['errors']);
-    const shared = { ...updating().traffic, wanted: toWeightOnlyTraffic(5_000), verified: toWeightOnlyTraffic(5_000) };
-    expect(listBypassMetrics(updating({ traffic: shared }))).toEqual([]);
-    expect(listBypassMetrics(updating({ plan: aPlan({ metrics: [LATENCY] }) }))).toEqual([]);
-    expect(listBypassMetrics(updating({ undoes: true }))).toEqual([]);
+  test('measures bypass traffic only after the drain, with counters, and while stable has no weight', () => {
+    expect(
+      recordBypassTraffic(
+        buildRolloutUpdatingStable(),
+        buildStableSamples(buildRisingPoints(STAGE_START, DRAINED_AT, 3)),
+        DRAINED_AT,
+      ).outside,
+    ).toBeNull();
+    expect(recordBypassTraffic(buildRolloutUpdatingStable(), [], DRAINED_AT + 9_000).outside).toBeNull();
+    expect(listBypassMetrics(buildRolloutUpdatingStable())).toEqual(['errors']);
+    const shared = {
+      ...buildRolloutUpdatingStable().traffic,
+      wanted: toWeightOnlyTraffic(5_000),
+      verified: toWeightOnlyTraffic(5_000),
+    };
+    expect(listBypassMetrics(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
+    expect(listBypassMetrics(buildRolloutUpdatingStable({ plan: aPlan({ metrics: [LATENCY] }) }))).toEqual([]);
+    expect(listBypassMetrics(buildRolloutUpdatingStable({ undoes: true }))).toEqual([]);
   });
 
-  test('is asked for from when the path should be empty, and no further back than five minutes', () => {
-    expect(getBypassQueryRangeStart(updating(), EMPTY + 10_000)).toBe(EMPTY);
-    expect(getBypassQueryRangeStart(updating(), EMPTY + 400_000)).toBe(EMPTY + 100_000);
+  test('queries bypass traffic from the end of the drain, and at most five minutes back', () => {
+    expect(getBypassQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 10_000)).toBe(DRAINED_AT);
+    expect(getBypassQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 400_000)).toBe(DRAINED_AT + 100_000);
   });
 });
 
-describe('at a weight that was held', () => {
-  const at = (observedShare: number, canary: number, stable: number): Rollout => ({
+describe('bypass traffic during a step', () => {
+  const buildRolloutAfterStep = (observedShare: number, canary: number, stable: number): Rollout => ({
     ...createInitialRollout(aPlan({ promoteAt: 'last-step' }), 0),
     steps: [
       {
@@ -124,25 +142,28 @@ describe('at a weight that was held', () => {
     ],
   });
 
-  test('it is what stable had beyond the part that the weight leaves it', () => {
-    expect(findBypassTraffic(at(4_000, 1_200, 1_800))).toEqual({ perSecond: expect.closeTo(20, 5), at: 5_000 });
+  test('reports stable’s requests beyond its share of the weight as bypass traffic', () => {
+    expect(findBypassTraffic(buildRolloutAfterStep(4_000, 1_200, 1_800))).toEqual({
+      perSecond: expect.closeTo(20, 5),
+      at: 5_000,
+    });
   });
 
-  test('it is counted over the whole step, also where the weight took long to be confirmed', () => {
-    const rollout = at(4_000, 1_200, 1_800);
+  test('computes the bypass rate over the whole step, even if the weight was confirmed late', () => {
+    const rollout = buildRolloutAfterStep(4_000, 1_200, 1_800);
     const steps = rollout.steps.map((step) => ({ ...step, verifiedAt: 20_000 }));
 
     expect(findBypassTraffic({ ...rollout, steps })?.perSecond).toBeCloseTo(20, 5);
   });
 
-  test('a share within chance is no such thing, and neither is one of pods', () => {
-    expect(findBypassTraffic(at(4_850, 1_455, 1_545))).toBeNull();
-    const pods = at(4_000, 1_200, 1_800);
-    expect(findBypassTraffic({ ...pods, plan: { ...pods.plan, abilities: PODS } })).toBeNull();
+  test('reports no bypass traffic for a share within chance, or if traffic is split by pods', () => {
+    expect(findBypassTraffic(buildRolloutAfterStep(4_850, 1_455, 1_545))).toBeNull();
+    const rollout = buildRolloutAfterStep(4_000, 1_200, 1_800);
+    expect(findBypassTraffic({ ...rollout, plan: { ...rollout.plan, abilities: PODS } })).toBeNull();
   });
 });
 
-describe('"all traffic" is said', () => {
+describe('the phrase "all traffic"', () => {
   const route = {
     apiVersion: 'gateway.networking.k8s.io/v1',
     kind: 'HTTPRoute',
@@ -152,20 +173,20 @@ describe('"all traffic" is said', () => {
   const plan = aPlan();
   const target = { ...plan.target, routes: [{ ...route, name: 'checkout' }] };
 
-  test('when no other way to stable is known, and none was measured', () => {
+  test('says "all traffic" if no bypass route is known and none was measured', () => {
     expect(formatPlanAllTrafficPhrase(plan)).toBe('all traffic');
     expect(formatAllTrafficPhrase(createInitialRollout(plan, 0))).toBe('all traffic');
   });
 
-  test('of the route, when another way was found or measured', () => {
+  test('says "all traffic on the route" if a bypass was found or measured', () => {
     expect(formatPlanAllTrafficPhrase({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic on the route');
     const measured = { ...createInitialRollout(aPlan({ target }), 0), outside: { requests: 80, ms: 20_000 } };
     expect(formatAllTrafficPhrase(measured)).toBe('all traffic on the route');
   });
 
-  test('of the routes, or of the Service, where it is these', () => {
-    const both = { ...target, routes: [...target.routes, { ...route, name: 'admin' }] };
-    expect(formatPlanAllTrafficPhrase({ target: both, beside: ['Service shop/other'] })).toBe(
+  test('says "on the routes" for several routes, and "on the Service" without a route', () => {
+    const targetWithTwoRoutes = { ...target, routes: [...target.routes, { ...route, name: 'admin' }] };
+    expect(formatPlanAllTrafficPhrase({ target: targetWithTwoRoutes, beside: ['Service shop/other'] })).toBe(
       'all traffic on the routes',
     );
     expect(formatPlanAllTrafficPhrase({ target: plan.target, beside: ['Service shop/other'] })).toBe(

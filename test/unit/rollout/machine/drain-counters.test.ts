@@ -11,86 +11,99 @@ import {
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
 
-const LEFT = 100_000;
+const TRAFFIC_REMOVED_AT = 100_000;
 
-/** All traffic left the canary at `LEFT`, and nothing but a query judges. */
-const draining = (change: Parameters<typeof aPlan>[0] = {}): Rollout => {
+/** Builds a rollout with only a `query` metric, whose canary lost all traffic at `TRAFFIC_REMOVED_AT`. */
+const buildDrainingRollout = (change: Parameters<typeof aPlan>[0] = {}): Rollout => {
   const rollout = createInitialRollout(aPlan({ metrics: [LATENCY], ...change }), 0);
   return {
     ...rollout,
     phase: 'promoting',
-    stage: { ...rollout.stage, name: 'drain', since: LEFT + 1_000, verifiedAt: LEFT },
+    stage: { ...rollout.stage, name: 'drain', since: TRAFFIC_REMOVED_AT + 1_000, verifiedAt: TRAFFIC_REMOVED_AT },
     traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(0) },
   };
 };
 
-/** Scraped every second, from five seconds before the traffic left. */
-const counter = (id: string, ...values: readonly number[]): Series => ({
+/** Builds a counter that is scraped every second, starting five seconds before the canary lost its traffic. */
+const buildCounterSeries = (id: string, ...values: readonly number[]): Series => ({
   id,
   pod: id,
-  points: values.map((value, index) => [LEFT - 5_000 + index * 1_000, value]),
+  points: values.map((value, index) => [TRAFFIC_REMOVED_AT - 5_000 + index * 1_000, value]),
 });
 
-const after = (rollout: Rollout, requests: readonly Series[]): Rollout => {
+const recordDrainSeries = (rollout: Rollout, requests: readonly Series[]): Rollout => {
   const sample: Sample = { metric: 'p99', arm: 'canary', kind: 'counters', requests, failures: [] };
-  return recordDrainCounters(rollout, ['p99'], [sample], LEFT + 4_000);
+  return recordDrainCounters(rollout, ['p99'], [sample], TRAFFIC_REMOVED_AT + 4_000);
 };
 
-const isEmpty = (...series: readonly Series[]): boolean =>
-  describeDrainWait(after(draining(), series), LEFT + 4_000) === null;
+const isCanaryDrained = (...series: readonly Series[]): boolean =>
+  describeDrainWait(recordDrainSeries(buildDrainingRollout(), series), TRAFFIC_REMOVED_AT + 4_000) === null;
 
-const BUSY = [0, 50, 100, 150, 200, 250];
+const BUSY_COUNTER_VALUES = [0, 50, 100, 150, 200, 250];
 
-describe('the path of a canary that only queries judge', () => {
-  test('is empty when what they count rose all the time and stood still for two scrapes', () => {
-    expect(isEmpty(counter('a', ...BUSY, 260, 260, 260))).toBe(true);
+describe('drain detection for a canary with only `query` metrics', () => {
+  test('confirms the drain once a steadily rising counter is flat for two scrapes', () => {
+    expect(isCanaryDrained(buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260, 260))).toBe(true);
   });
 
   test.each([
-    ['after one quiet scrape', [counter('a', ...BUSY, 260, 260)]],
-    ['while another pod still answers', [counter('a', ...BUSY, 260, 260, 260), counter('b', ...BUSY, 260, 270, 280)]],
-    ['while a pod that was busy is not told of', [counter('a', ...BUSY, 260, 260, 260), counter('b', ...BUSY)]],
-    ['by a counter that rises now and then', [counter('a', 0, 0, 100, 100, 200, 200, 200, 200, 200)]],
-    ['by so few requests that their absence may be chance', [counter('a', 0, 1, 2, 3, 4, 5, 5, 5, 5)]],
+    ['after one quiet scrape', [buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260)]],
+    [
+      'while another pod still answers',
+      [
+        buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260, 260),
+        buildCounterSeries('b', ...BUSY_COUNTER_VALUES, 260, 270, 280),
+      ],
+    ],
+    [
+      'while a pod that was busy is not told of',
+      [buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260, 260), buildCounterSeries('b', ...BUSY_COUNTER_VALUES)],
+    ],
+    ['by a counter that rises now and then', [buildCounterSeries('a', 0, 0, 100, 100, 200, 200, 200, 200, 200)]],
+    ['by so few requests that their absence may be chance', [buildCounterSeries('a', 0, 1, 2, 3, 4, 5, 5, 5, 5)]],
     ['without any series', []],
-  ])('is not known to be empty %s', (_, series) => {
-    expect(isEmpty(...series)).toBe(false);
+  ])('does not confirm the drain %s', (_, series) => {
+    expect(isCanaryDrained(...series)).toBe(false);
   });
 
-  test('is left alone for the whole time where the store does not answer', () => {
+  test('waits the full `drain` time if the metrics provider has no data', () => {
     const rollout = recordDrainCounters(
-      draining(),
+      buildDrainingRollout(),
       ['p99'],
       [{ metric: 'p99', arm: 'canary', kind: 'no-data', why: 'empty' }],
-      LEFT,
+      TRAFFIC_REMOVED_AT,
     );
 
-    expect(describeDrainWait(rollout, LEFT + 29_999)).toBe('the canary to drain');
-    expect(describeDrainWait(rollout, LEFT + 30_000)).toBeNull();
+    expect(describeDrainWait(rollout, TRAFFIC_REMOVED_AT + 29_999)).toBe('the canary to drain');
+    expect(describeDrainWait(rollout, TRAFFIC_REMOVED_AT + 30_000)).toBeNull();
   });
 
-  test('is asked about when there can be two scrapes of it', () => {
-    expect(getDrainQueryDueTime(draining())).toBe(LEFT + 2_000);
+  test('queries the drain counters once two scrapes can exist', () => {
+    expect(getDrainQueryDueTime(buildDrainingRollout())).toBe(TRAFFIC_REMOVED_AT + 2_000);
   });
 
-  test('is empty after one quiet scrape where these come every 15s', () => {
+  test('confirms the drain after one idle scrape if scrapes are 15s apart', () => {
     const { timings } = aPlan();
-    const throttle = draining({ timings: { ...timings, minWindowMs: 60_000 } });
-    const slow = (...values: readonly number[]): Series => ({
+    const slowScrapeRollout = buildDrainingRollout({ timings: { ...timings, minWindowMs: 60_000 } });
+    const buildSlowScrapeSeries = (...values: readonly number[]): Series => ({
       id: 'a',
       pod: 'a',
-      points: values.map((value, index) => [LEFT - 70_000 + index * 15_000, value]),
+      points: values.map((value, index) => [TRAFFIC_REMOVED_AT - 70_000 + index * 15_000, value]),
     });
 
-    expect(getDrainQueryDueTime(throttle)).toBe(LEFT + 15_000);
+    expect(getDrainQueryDueTime(slowScrapeRollout)).toBe(TRAFFIC_REMOVED_AT + 15_000);
     expect(
-      [slow(...BUSY), slow(...BUSY, 250)].map((one) => describeDrainWait(after(throttle, [one]), LEFT + 21_000)),
+      [buildSlowScrapeSeries(...BUSY_COUNTER_VALUES), buildSlowScrapeSeries(...BUSY_COUNTER_VALUES, 250)].map(
+        (series) => describeDrainWait(recordDrainSeries(slowScrapeRollout, [series]), TRAFFIC_REMOVED_AT + 21_000),
+      ),
     ).toEqual(['the canary to drain', null]);
   });
 
-  test('is not asked about where a counted metric tells, or where pods are the weight', () => {
+  test('does not read drain counters if there is a counter metric, or if traffic is split by pods', () => {
     expect(
-      [{}, { metrics: [LATENCY, ERRORS] }, { abilities: PODS }].map((one) => shouldReadDrainCounters(draining(one))),
+      [{}, { metrics: [LATENCY, ERRORS] }, { abilities: PODS }].map((change) =>
+        shouldReadDrainCounters(buildDrainingRollout(change)),
+      ),
     ).toEqual([true, false, false]);
   });
 });

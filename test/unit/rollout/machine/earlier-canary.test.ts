@@ -5,32 +5,34 @@ import type { VersionRole } from '../../../../src/util/units.ts';
 import { baking, inStep, metricOf, START } from '../folding.ts';
 import { ERRORS } from '../plan.ts';
 
-const store = { name: 'datadog', bucketMs: 60_000, delayMs: 20_000, requests: 1 };
-/** Of the bucket before the one in which the rollout begins. */
-const FIRST = START - 100_000;
+const DATADOG_PROVIDER = { name: 'datadog', bucketMs: 60_000, delayMs: 20_000, requests: 1 };
+/** The start of the time bucket before the one in which the rollout begins. */
+const FIRST_BUCKET_START = START - 100_000;
 
-const totals = (counts: readonly number[]): readonly Series[] => {
-  const upTo = (index: number): number => counts.slice(0, index).reduce((sum, count) => sum + count, 0);
-  const points = [0, ...counts].map((_, index) => [FIRST + index * store.bucketMs, upTo(index)] as const);
+const buildCumulativeSeries = (counts: readonly number[]): readonly Series[] => {
+  const sumUpTo = (index: number): number => counts.slice(0, index).reduce((sum, count) => sum + count, 0);
+  const points = [0, ...counts].map(
+    (_, index) => [FIRST_BUCKET_START + index * DATADOG_PROVIDER.bucketMs, sumUpTo(index)] as const,
+  );
   return [{ id: '[]', pod: null, points }];
 };
 
-const sampleOf = (arm: VersionRole, failures: readonly number[]): Sample => ({
+const buildBucketedSample = (arm: VersionRole, failures: readonly number[]): Sample => ({
   metric: 'errors',
   arm,
   kind: 'counters',
-  requests: totals([300, 300, 300]),
-  failures: totals(failures),
+  requests: buildCumulativeSeries([300, 300, 300]),
+  failures: buildCumulativeSeries(failures),
 });
 
-describe('the bucket in which a rollout begins', () => {
+describe('the metrics provider’s time bucket in which a rollout begins', () => {
   test.each([
     ['is left out after a canary that failed in the one before', [150, 100, 0], 'pass'],
     ['does not hide the next', [150, 100, 150], 'failed'],
     ['counts where no canary failed before', [0, 100, 0], 'failed'],
-  ])('%s', (_is, failures, verdict) => {
-    const rollout = inStep(baking({ metrics: [{ ...ERRORS, store }] }), 0);
-    const samples = [sampleOf('canary', failures), sampleOf('stable', [0, 0, 0])];
+  ])('the rollout’s first time bucket %s', (_is, failures, verdict) => {
+    const rollout = inStep(baking({ metrics: [{ ...ERRORS, store: DATADOG_PROVIDER }] }), 0);
+    const samples = [buildBucketedSample('canary', failures), buildBucketedSample('stable', [0, 0, 0])];
 
     expect(metricOf(recordMetricSamples(rollout, ['errors'], samples, START + 100_000)).verdict.kind).toBe(verdict);
   });

@@ -3,23 +3,23 @@ import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
 
-const promoteAt = (at: number) => ({ commands: [{ at, name: 'promote' as const }] });
+const buildPromoteCommandOptions = (at: number) => ({ commands: [{ at, name: 'promote' as const }] });
 
 test.each([
   ['before the canary has any traffic', 1_000],
   ['as soon as it has some', 3_800],
-])('a promote that comes %s skips the steps, and not the judgement', (_, at) => {
-  const bad = walk(aPlan(), { ...CALM, canaryErrors: 0.5 }, promoteAt(at)).rollout;
-  const good = walk(aPlan(), CALM, promoteAt(at)).rollout;
+])('a `promote` sent %s skips the steps, but not the canary analysis', (_, at) => {
+  const badRollout = walk(aPlan(), { ...CALM, canaryErrors: 0.5 }, buildPromoteCommandOptions(at)).rollout;
+  const goodRollout = walk(aPlan(), CALM, buildPromoteCommandOptions(at)).rollout;
 
-  expect([bad.phase, bad.reason?.code]).toEqual(['rolled-back', 'metric-failed']);
-  expect([good.phase, good.step]).toEqual(['promoted', 0]);
+  expect([badRollout.phase, badRollout.reason?.code]).toEqual(['rolled-back', 'metric-failed']);
+  expect([goodRollout.phase, goodRollout.step]).toEqual(['promoted', 0]);
 });
 
-test('a promote of a canary that was judged is obeyed at once', () => {
+test('a `promote` takes effect immediately if the canary has been analysed', () => {
   const startedAt: number[] = [];
   walk(aPlan(), CALM, {
-    ...promoteAt(20_000),
+    ...buildPromoteCommandOptions(20_000),
     each: ({ before, after, event }) => {
       if (before.phase === 'progressing' && after.phase === 'promoting') startedAt.push(event.now - after.startedAt);
     },

@@ -6,16 +6,16 @@ import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
 
-test('a promote after the updated stable was mended judges it anew, not by what it did before', () => {
+test('a `promote` after a failed stable was fixed discards the old evidence and updates stable again', () => {
   const { rollout } = walk(aPlan(), { ...CALM, stableErrors: 0.4 });
   const now = (rollout.finishedAt ?? 0) + 600_000;
   const command = { name: 'promote', rolloutId: null, by: 'octocat', id: 'c1', raw: 'promote' } as const;
   const after = applyRolloutEvent(reopenSavedRollout(rollout, null, now), { kind: 'commanded', now, command });
-  const evidence = ({ metrics }: typeof rollout) =>
+  const listEvidence = ({ metrics }: typeof rollout) =>
     metrics.flatMap(({ streams }) => streams.map((stream) => stream.evidence));
 
   expect([rollout.phase, rollout.reason?.code]).toEqual(['halted', 'promote-failed']);
-  expect(evidence(rollout)).not.toEqual([NO_EVIDENCE]);
+  expect(listEvidence(rollout)).not.toEqual([NO_EVIDENCE]);
   expect(after.stage.name).toBe('update-stable');
-  expect(evidence(after)).toEqual([NO_EVIDENCE]);
+  expect(listEvidence(after)).toEqual([NO_EVIDENCE]);
 });

@@ -19,61 +19,61 @@ import {
 } from '../folding.ts';
 import { aPlan, ERRORS, JUDGEMENT, LATENCY, PODS } from '../plan.ts';
 
-/** Ticks five seconds apart, from counters at zero. */
-const run = (rollout: Rollout, ticks: readonly (readonly [canary: Totals, stable: Totals])[]): Rollout =>
-  ticks.reduce(
-    (now, [canary, stable], index) => fold(now, 5 * (index + 1), { canary, stable }),
+/** Records polls five seconds apart, starting from counters at zero. */
+const recordPolls = (rollout: Rollout, polls: readonly (readonly [canary: Totals, stable: Totals])[]): Rollout =>
+  polls.reduce(
+    (current, [canary, stable], index) => fold(current, 5 * (index + 1), { canary, stable }),
     fold(rollout, 0.5, { canary: [0, 0], stable: [0, 0] }),
   );
 
-const BAD: readonly (readonly [Totals, Totals])[] = [
+const FAILING_POLLS: readonly (readonly [Totals, Totals])[] = [
   [
     [10, 30],
     [1, 470],
   ],
 ];
 
-describe('both versions are judged over the same time', () => {
-  const first = run(baking(), [
+describe('comparison of both versions over the same time range', () => {
+  const first = recordPolls(baking(), [
     [
       [1, 30],
       [2, 470],
     ],
   ]);
 
-  test('from their first increments on', () => {
+  test('analyses both versions from their first increments', () => {
     expect(evidenceOf(first).subject).toEqual({ requests: 30, failures: 1 });
     expect(evidenceOf(first).reference).toEqual({ requests: 470, failures: 2 });
   });
 
-  test('so that what one brings waits for the other', () => {
-    const alone = fold(first, 10, { canary: [2, 60] });
-    const both = fold(alone, 15, { canary: [3, 90], stable: [6, 1_410] });
+  test('keeps the canary’s counts pending until stable has counts for the same time', () => {
+    const canaryOnly = fold(first, 10, { canary: [2, 60] });
+    const both = fold(canaryOnly, 15, { canary: [3, 90], stable: [6, 1_410] });
 
-    expect(evidenceOf(alone)).toBe(evidenceOf(first));
-    expect(metricOf(alone).recent?.uncovered).toMatchObject([{ requests: 30, failures: [1] }]);
+    expect(evidenceOf(canaryOnly)).toBe(evidenceOf(first));
+    expect(metricOf(canaryOnly).recent?.uncovered).toMatchObject([{ requests: 30, failures: [1] }]);
     expect(evidenceOf(both).subject).toEqual({ requests: 90, failures: 3 });
     expect(evidenceOf(both).reference).toEqual({ requests: 1_410, failures: 6 });
     expect(metricOf(both).streams[0]?.pending).toEqual({ stable: null, canary: null });
   });
 
-  test('and failures wait for their requests', () => {
+  test('keeps failures pending until their requests arrive', () => {
     const ahead = counters('canary', [4, 30], START + 10_000);
     const behind = counters('canary', [1, 30], START + 5_000);
     if (ahead.kind !== 'counters' || behind.kind !== 'counters') throw new Error('counters are counters');
     const canary = { ...ahead, requests: behind.requests };
     const samples = [canary, counters('stable', [4, 940], START + 10_000)];
     const late = recordMetricSamples(first, ['errors'], samples, START + 10_000);
-    const then = fold(late, 15, { canary: [4, 90], stable: [6, 1_410] });
+    const caughtUp = fold(late, 15, { canary: [4, 90], stable: [6, 1_410] });
 
     expect(evidenceOf(late).subject).toEqual({ requests: 30, failures: 1 });
-    expect(evidenceOf(then).subject).toEqual({ requests: 90, failures: 4 });
+    expect(evidenceOf(caughtUp).subject).toEqual({ requests: 90, failures: 4 });
   });
 });
 
-describe('evidence', () => {
-  test('against the canary says nothing about the stable that was updated', () => {
-    const before = run(baking(), BAD);
+describe('evidence across the stages of a rollout', () => {
+  test('does not hold the canary’s evidence against the updated stable', () => {
+    const before = recordPolls(baking(), FAILING_POLLS);
     const after = fold(returning(before, 8_000), 10, { canary: [10, 60], stable: [1, 480] });
 
     expect(metricOf(before).verdict.kind).toBe('failed');
@@ -83,21 +83,21 @@ describe('evidence', () => {
     expect(metricOf(after).verdict.kind).not.toBe('failed');
   });
 
-  test('does not grow any more once the traffic returns', () => {
-    const before = run(baking(), BAD);
+  test('stops collecting evidence once the rollback starts', () => {
+    const before = recordPolls(baking(), FAILING_POLLS);
     const after = fold({ ...before, phase: 'rolling-back' }, 10, { canary: [90, 100], stable: [1, 480] });
 
     expect(evidenceOf(after)).toBe(evidenceOf(before));
   });
 
-  test('while capacity for the next step is made is of the step whose weight is in force', () => {
+  test('attributes evidence to the current weight’s step while the canary scales up for the next', () => {
     const scaling = { ...inStep(baking(), 0), step: 1 };
 
-    expect(evidenceOf(run(scaling, BAD)).starts.map(({ step }) => step)).toEqual([0]);
+    expect(evidenceOf(recordPolls(scaling, FAILING_POLLS)).starts.map(({ step }) => step)).toEqual([0]);
   });
 
-  test('is kept from step to step, and by a metric that has no data for a while', () => {
-    const before = run(baking(), [
+  test('keeps the evidence across steps and across polls without data', () => {
+    const before = recordPolls(baking(), [
       [
         [1, 30],
         [2, 470],
@@ -115,8 +115,8 @@ describe('evidence', () => {
   });
 });
 
-describe('where one version gets no traffic by plan', () => {
-  const past: readonly (readonly [Totals, Totals])[] = [
+describe('analysis while one version has weight 0', () => {
+  const baselinePolls: readonly (readonly [Totals, Totals])[] = [
     [
       [20, 2_000],
       [20, 2_000],
@@ -126,13 +126,13 @@ describe('where one version gets no traffic by plan', () => {
       [40, 4_000],
     ],
   ];
-  const all = (rollout: Rollout): Rollout => ({
+  const withAllTrafficOnCanary = (rollout: Rollout): Rollout => ({
     ...inStep(rollout, 1),
     traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(10_000) },
   });
 
-  test('the canary is held to what stable showed before', () => {
-    const before = all(run(baking(), past));
+  test('compares a canary that has all traffic with stable’s earlier counts', () => {
+    const before = withAllTrafficOnCanary(recordPolls(baking(), baselinePolls));
     const fine = fold(before, 15, { canary: [50, 5_000], stable: [40, 4_000] });
     const bad = fold(fine, 20, { canary: [150, 6_000], stable: [40, 4_000] });
 
@@ -140,10 +140,13 @@ describe('where one version gets no traffic by plan', () => {
     expect(metricOf(bad).verdict.explanation).toContain('stable 1% (40/4,000)');
   });
 
-  test('the updated stable is held to what the canary showed before', () => {
-    const before = fold(returning(run(baking(), past), 8_000), 15, { canary: [44, 4_400], stable: [41, 4_100] });
-    const alone = returning(before, 0);
-    const fine = fold(alone, 20, { canary: [44, 4_400], stable: [46, 4_600] });
+  test('compares an updated stable that has all traffic with the canary’s earlier counts', () => {
+    const before = fold(returning(recordPolls(baking(), baselinePolls), 8_000), 15, {
+      canary: [44, 4_400],
+      stable: [41, 4_100],
+    });
+    const allOnStable = returning(before, 0);
+    const fine = fold(allOnStable, 20, { canary: [44, 4_400], stable: [46, 4_600] });
     const bad = fold(fine, 25, { canary: [44, 4_400], stable: [146, 5_600] });
 
     expect(evidenceOf(fine).starts.map(({ step }) => step)).toEqual([0, 1]);
@@ -151,27 +154,27 @@ describe('where one version gets no traffic by plan', () => {
     expect(metricOf(bad).verdict.explanation).toMatch(/stable 7% \(105\/1,500\) since stable took all traffic/);
   });
 
-  test('but never by the numbers alone: a version whose counts come late is waited for', () => {
-    const before = run(baking(), past);
+  test('waits for stable’s late counts instead of using its earlier ones while stable has weight', () => {
+    const before = recordPolls(baking(), baselinePolls);
     const late = fold(before, 15, { canary: [140, 5_000], stable: [40, 4_000] });
 
     expect(evidenceOf(late)).toBe(evidenceOf(before));
   });
 
-  test('and never where pods are the weight: stable keeps its own', () => {
+  test('never falls back to stable’s earlier counts if traffic is split by pods', () => {
     const plan: Partial<Plan> = { abilities: PODS };
-    const before = all(run(baking(plan), past));
+    const before = withAllTrafficOnCanary(recordPolls(baking(plan), baselinePolls));
     const late = fold(before, 15, { canary: [140, 5_000], stable: [40, 4_000] });
 
     expect(evidenceOf(late)).toBe(evidenceOf(before));
   });
 });
 
-describe('a judgement that only reports', () => {
-  const dry = baking({ judgement: { ...JUDGEMENT, mode: 'dry-run' } });
+describe('dry-run analysis', () => {
+  const dryRunRollout = baking({ judgement: { ...JUDGEMENT, mode: 'dry-run' } });
 
-  test('remembers the first time that it would have rolled back, and no later one', () => {
-    const first = run(dry, BAD);
+  test('records only the first time that a dry run would have rolled back', () => {
+    const first = recordPolls(dryRunRollout, FAILING_POLLS);
     const worse = fold(first, 10, { canary: [40, 60], stable: [1, 900] });
 
     expect(metricOf(first).wouldHave).toMatchObject({ at: START + 5_000, step: 0 });
@@ -180,17 +183,17 @@ describe('a judgement that only reports', () => {
     expect(metricOf(worse).wouldHave).toBe(metricOf(first).wouldHave);
   });
 
-  test('is told of one metric as of all', () => {
-    const one = run(baking({ metrics: [{ ...ERRORS, dryRun: true }] }), BAD);
+  test('records a would-be rollback for a single dry-run metric', () => {
+    const rollout = recordPolls(baking({ metrics: [{ ...ERRORS, dryRun: true }] }), FAILING_POLLS);
 
-    expect(metricOf(one).wouldHave?.at).toBe(START + 5_000);
+    expect(metricOf(rollout).wouldHave?.at).toBe(START + 5_000);
   });
 
-  test('is none where a metric decides', () => {
-    expect(metricOf(run(baking(), BAD)).wouldHave).toBeNull();
+  test('records no would-be rollback for a metric that is not a dry run', () => {
+    expect(metricOf(recordPolls(baking(), FAILING_POLLS)).wouldHave).toBeNull();
   });
 
-  test('counts for thresholds too', () => {
+  test('records a would-be rollback for a dry-run threshold', () => {
     const measured = baking({ metrics: [{ ...LATENCY, dryRun: true }] });
     const slow = recordMetricSamples(
       measured,
@@ -203,21 +206,21 @@ describe('a judgement that only reports', () => {
   });
 });
 
-test('a step that stood on suspicion for as long as it may goes on, unless it is worse than that', () => {
+test('continues a step that was held for `no-data-timeout`, unless the metric fails', () => {
   const suspicious: readonly (readonly [Totals, Totals])[] = [
     [
       [2, 100],
       [2, 1_900],
     ],
   ];
-  const long = { ...baking(), suspectedMs: aPlan().timings.noDataMs };
+  const heldToLimit = { ...baking(), suspectedMs: aPlan().timings.noDataMs };
 
-  expect(metricOf(run(baking(), suspicious)).verdict.kind).toBe('held');
-  expect(metricOf(run(long, suspicious)).verdict.kind).toBe('pass');
-  expect(metricOf(run(long, BAD)).verdict.kind).toBe('failed');
+  expect(metricOf(recordPolls(baking(), suspicious)).verdict.kind).toBe('held');
+  expect(metricOf(recordPolls(heldToLimit, suspicious)).verdict.kind).toBe('pass');
+  expect(metricOf(recordPolls(heldToLimit, FAILING_POLLS)).verdict.kind).toBe('failed');
 });
 
-describe('a latency', () => {
+describe('incomplete latency histograms', () => {
   const plan: Partial<Plan> = {
     metrics: [SLOW],
     judgement: {
@@ -225,31 +228,31 @@ describe('a latency', () => {
       metrics: { latency: { phi: 1, tolerance: 1.1, bounds: [0.1, 0.5], part: 1, history: null } },
     },
   };
-  const answer = (bounds: readonly number[]) =>
+  const buildSamples = (bounds: readonly number[]) =>
     (['canary', 'stable'] as const).map((arm) => ({
       metric: 'latency',
       arm,
       kind: 'buckets' as const,
       buckets: bounds.map((bound) => ({ id: arm, pod: arm, bound, points: [[START + 1_000, 5]] as const })),
     }));
-  const why = (bounds: readonly number[], bound: number | null = 0.5): string | null =>
+  const getNoDataReason = (bounds: readonly number[], bound: number | null = 0.5): string | null =>
     metricOf(
       recordMetricSamples(
         baking({ ...plan, metrics: [{ ...SLOW, bound }] }),
         ['latency'],
-        answer(bounds),
+        buildSamples(bounds),
         START + 1_000,
       ),
     ).noDataWhy;
 
-  test('has no data where its histogram lost the user’s bound, and has where it lost another', () => {
-    expect(why([0.1, 0.5, Number.POSITIVE_INFINITY])).toBeNull();
-    expect(why([0.1, Number.POSITIVE_INFINITY])).toMatch(/"0\.5" .*canary/);
-    expect(why([0.1, Number.POSITIVE_INFINITY], null)).toBeNull();
-    expect(why([0.1, 0.5])).toMatch(/"\+Inf" .*canary/);
+  test('reports no data if the histogram lacks the user’s `bound` or +Inf, but not an automatic bound', () => {
+    expect(getNoDataReason([0.1, 0.5, Number.POSITIVE_INFINITY])).toBeNull();
+    expect(getNoDataReason([0.1, Number.POSITIVE_INFINITY])).toMatch(/"0\.5" .*canary/);
+    expect(getNoDataReason([0.1, Number.POSITIVE_INFINITY], null)).toBeNull();
+    expect(getNoDataReason([0.1, 0.5])).toMatch(/"\+Inf" .*canary/);
   });
 
-  test('has none either when the answer is not a histogram', () => {
+  test('reports no data if a latency query does not return a histogram', () => {
     const samples = (['canary', 'stable'] as const).map((arm) => ({
       ...counters(arm, [0, 5], START + 1_000),
       metric: 'latency',
@@ -261,12 +264,14 @@ describe('a latency', () => {
   });
 });
 
-test('names of pods are as long as names of pods can be', () => {
-  const long = 'p'.repeat(70_000);
-  const ticks = [0, 5].map((seconds) =>
-    ['canary', 'stable'].map((arm) => counters(arm as 'canary', [seconds, seconds * 9], START + seconds * 1_000, long)),
+test('truncates pod names to 253 characters', () => {
+  const longPodName = 'p'.repeat(70_000);
+  const polls = [0, 5].map((seconds) =>
+    ['canary', 'stable'].map((arm) =>
+      counters(arm as 'canary', [seconds, seconds * 9], START + seconds * 1_000, longPodName),
+    ),
   );
-  const after = ticks.reduce(
+  const after = polls.reduce(
     (rollout, samples, index) => recordMetricSamples(rollout, ['errors'], samples, START + index * 5_000),
     baking(),
   );
@@ -277,17 +282,20 @@ test('names of pods are as long as names of pods can be', () => {
 test.each([
   ['shop-1', '(pod shop-1)'],
   ['x\n::error::', '(series without a known pod)'],
-])('two stores that tell the counters of %j differently are told once, and only with a name', (pod, words) => {
-  const lives = { canary: seen({}), stable: seen({}) };
-  const answer = (at: number, value: number) =>
-    (['canary', 'stable'] as const).map((arm) => counters(arm, [0, value], at, arm === 'canary' ? pod : 'stable-1'));
-  const shown = [10, 20, 15, 15, 12, 12].entries();
-  let rollout = baking();
-  for (const [tick, value] of shown) {
-    const at = START + tick * 5_000;
-    rollout = recordMetricSamples(rollout, ['errors'], answer(at, value), at + 10);
-    rollout = { ...rollout, observation: { ...LOOK, ...lives, at: at + 100 } };
-  }
+])(
+  'warns once if Prometheus replicas disagree on the counters of %j, and names only a valid pod',
+  (pod, expectedText) => {
+    const statuses = { canary: seen({}), stable: seen({}) };
+    const buildSamples = (at: number, value: number) =>
+      (['canary', 'stable'] as const).map((arm) => counters(arm, [0, value], at, arm === 'canary' ? pod : 'stable-1'));
+    const counterValues = [10, 20, 15, 15, 12, 12].entries();
+    let rollout = baking();
+    for (const [tick, value] of counterValues) {
+      const at = START + tick * 5_000;
+      rollout = recordMetricSamples(rollout, ['errors'], buildSamples(at, value), at + 10);
+      rollout = { ...rollout, observation: { ...LOOK, ...statuses, at: at + 100 } };
+    }
 
-  expect(rollout.warnings).toEqual([expect.stringContaining(words)]);
-});
+    expect(rollout.warnings).toEqual([expect.stringContaining(expectedText)]);
+  },
+);

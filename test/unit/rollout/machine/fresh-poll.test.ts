@@ -6,23 +6,23 @@ import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
 
-type Write = Extract<Effect, { kind: 'write' }>;
+type WriteEffect = Extract<Effect, { kind: 'write' }>;
 
-/** Each state in which a write is under way, with a look that was answered before it. */
-const writing = (): readonly (readonly [Rollout, Write])[] => {
-  const found: (readonly [Rollout, Write])[] = [];
+/** Lists each state of a simulated rollout that has a write in flight and an observation from before it. */
+const listStatesWithOpenWrite = (): readonly (readonly [Rollout, WriteEffect])[] => {
+  const states: (readonly [Rollout, WriteEffect])[] = [];
   walk(aPlan(), CALM, {
     each: ({ after }) => {
-      const write = after.open.find((effect): effect is Write => effect.kind === 'write' && !effect.superseded);
-      if (write !== undefined && after.observation !== null) found.push([after, write]);
+      const write = after.open.find((effect): effect is WriteEffect => effect.kind === 'write' && !effect.superseded);
+      if (write !== undefined && after.observation !== null) states.push([after, write]);
     },
   });
-  return found;
+  return states;
 };
 
-describe('a look', () => {
-  test('from before a write says nothing about it, though both are of the same millisecond', () => {
-    const states = writing();
+describe('findFreshObservation', () => {
+  test('treats a poll from before a write as stale, even within the same millisecond', () => {
+    const states = listStatesWithOpenWrite();
 
     const after = states.map(([rollout, { id }]) => {
       const now = rollout.observation?.at ?? 0;

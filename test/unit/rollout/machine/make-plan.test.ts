@@ -10,7 +10,7 @@ import {
 import { aSpec as anySpec } from '../../../fakes/spec.ts';
 import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
 
-const aSpec = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
+const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
   anySpec({
     steps: weights.map((weight) => ({ weight, intervalMs: 60_000, approval: false })),
     metrics: [ERRORS],
@@ -21,7 +21,7 @@ const aSpec = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
     ...change,
   });
 
-const facts = (change: Partial<PlanInputs> = {}): PlanInputs => {
+const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
   const { target, run, abilities, stableTemplate, fromImages, uids, original } = aPlan();
   return {
     target,
@@ -45,25 +45,28 @@ const facts = (change: Partial<PlanInputs> = {}): PlanInputs => {
   };
 };
 
-const planned = (spec: Spec, known: PlanInputs): Plan => {
-  const made = buildRolloutPlan(spec, { ...known, metrics: spec.metrics.filter((one) => one.kind !== 'preset') });
-  if (!made.ok) throw new Error(made.problem.message);
-  return made.value.plan;
+const buildPlanOrThrow = (spec: Spec, inputs: PlanInputs): Plan => {
+  const result = buildRolloutPlan(spec, {
+    ...inputs,
+    metrics: spec.metrics.filter((metric) => metric.kind !== 'preset'),
+  });
+  if (!result.ok) throw new Error(result.problem.message);
+  return result.value.plan;
 };
 
-describe('a plan for requests', () => {
-  test('has as many canary pods as the weight needs, at least one', () => {
-    const { steps } = planned(aSpec([50, 1_000, 1_010, 5_000, 10_000]), facts());
+describe('a plan that splits traffic by requests', () => {
+  test('plans as many canary pods as each weight needs, and at least one', () => {
+    const { steps } = buildPlanOrThrow(buildSpecWithWeights([50, 1_000, 1_010, 5_000, 10_000]), buildPlanInputs());
 
     expect(steps.map(({ canaryReplicas }) => canaryReplicas)).toEqual([1, 1, 2, 5, 10]);
   });
 
-  test('rounds weights to what the router can express, never to nothing nor to all, and has the pods for that', () => {
-    const coarse = { ...aPlan().abilities, granularity: 100 };
+  test('rounds weights to the router’s granularity, never to 0 or 100, and sizes the canary for the result', () => {
+    const coarseCapabilities = { ...aPlan().abilities, granularity: 100 };
 
-    const { steps } = planned(
-      aSpec([10, 250, 1_000, 9_990, 10_000]),
-      facts({ abilities: coarse, stableReplicas: 200 }),
+    const { steps } = buildPlanOrThrow(
+      buildSpecWithWeights([10, 250, 1_000, 9_990, 10_000]),
+      buildPlanInputs({ abilities: coarseCapabilities, stableReplicas: 200 }),
     );
 
     expect(steps.map(({ asked, weight, canaryReplicas }) => [asked, weight, canaryReplicas])).toEqual([
@@ -75,17 +78,17 @@ describe('a plan for requests', () => {
     ]);
   });
 
-  test('gives counters two scrapes of the updated stable, and what is measured the time until its first value', () => {
-    const every15s = facts({ scrapeIntervalMs: 15_000 });
+  test('analyses the updated stable for two scrapes with counters, and for one with only thresholds', () => {
+    const every15s = buildPlanInputs({ scrapeIntervalMs: 15_000 });
 
     const [counted, both, measured] = [[ERRORS], [ERRORS, LATENCY], [LATENCY]].map(
-      (metrics) => planned(aSpec([500], { metrics }), every15s).timings.returnMs,
+      (metrics) => buildPlanOrThrow(buildSpecWithWeights([500], { metrics }), every15s).timings.returnMs,
     );
     expect([counted, both, measured]).toEqual([30_000, 30_000, 15_000]);
   });
 
-  test('takes its times from what was asked and from how often the store scrapes', () => {
-    const { timings } = planned(aSpec([500]), facts());
+  test('derives the plan’s timings from the inputs and the scrape interval', () => {
+    const { timings } = buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs());
 
     expect(timings).toEqual({
       timeoutMs: 1,
@@ -103,44 +106,47 @@ describe('a plan for requests', () => {
     });
   });
 
-  test('lets a new entry stand as long as the one who owns the route may need to revert it', () => {
-    expect(planned(aSpec([500]), facts({ revertMs: 15_000 })).timings).toMatchObject({
+  test('waits after adding the canary backend for as long as the route’s owner may need to revert it', () => {
+    expect(buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ revertMs: 15_000 })).timings).toMatchObject({
       settleMs: 2_000,
       standMs: 15_000,
     });
   });
 
-  test('looks less often when a look costs more', () => {
-    expect(planned(aSpec([500]), facts({ readsPerPoll: 9 })).timings.observeMs).toBe(15_000);
+  test('polls the cluster less often if a poll needs more reads', () => {
+    expect(buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ readsPerPoll: 9 })).timings.observeMs).toBe(
+      15_000,
+    );
   });
 
-  test('does not warn of usual scrapes that come a moment late', () => {
-    expect(buildRolloutPlan(aSpec([500]), facts({ scrapeIntervalMs: 15_003 }))).toMatchObject({
+  test('does not warn about a 15s scrape interval that measures slightly longer', () => {
+    expect(buildRolloutPlan(buildSpecWithWeights([500]), buildPlanInputs({ scrapeIntervalMs: 15_003 }))).toMatchObject({
       ok: true,
       value: { findings: [] },
     });
   });
 
-  test('warns of a slow scrape', () => {
-    const made = buildRolloutPlan(aSpec([500]), facts({ scrapeIntervalMs: 60_000 }));
+  test('warns about a scrape interval of 60s', () => {
+    const result = buildRolloutPlan(buildSpecWithWeights([500]), buildPlanInputs({ scrapeIntervalMs: 60_000 }));
 
-    expect(made.ok && made.value.findings.map(({ severity, where }) => [severity, where])).toEqual([
+    expect(result.ok && result.value.findings.map(({ severity, where }) => [severity, where])).toEqual([
       ['warning', 'metrics'],
     ]);
   });
 
-  test('tells the shortest time that it takes', () => {
-    const plan = planned(aSpec([500, 1_000]), facts());
+  test('estimates the minimum duration of the rollout', () => {
+    const plan = buildPlanOrThrow(buildSpecWithWeights([500, 1_000]), buildPlanInputs());
 
     expect(estimateMinRolloutDuration(plan)).toBe(120_000 + 2_000 + 60_000);
   });
 });
 
-describe('a plan for pods', () => {
-  const pods = (stableReplicas: number): PlanInputs => facts({ abilities: PODS, stableReplicas });
+describe('a plan that splits traffic by pods', () => {
+  const buildPodSplitInputs = (stableReplicas: number): PlanInputs =>
+    buildPlanInputs({ abilities: PODS, stableReplicas });
 
-  test('ends at half, by default', () => {
-    const { steps } = planned(aSpec(DEFAULT_WEIGHTS), pods(20));
+  test('ends the default steps at 50% if traffic is split by pods', () => {
+    const { steps } = buildPlanOrThrow(buildSpecWithWeights(DEFAULT_WEIGHTS), buildPodSplitInputs(20));
 
     expect(steps.map(({ asked, canaryReplicas }) => [asked, canaryReplicas])).toEqual([
       [500, 2],
@@ -150,24 +156,24 @@ describe('a plan for pods', () => {
     ]);
   });
 
-  test('merges steps that ask for as many pods, and says so', () => {
-    const made = buildRolloutPlan(aSpec([2_000, 2_500, 5_000]), pods(3));
+  test('merges steps that need the same number of pods, and reports it', () => {
+    const result = buildRolloutPlan(buildSpecWithWeights([2_000, 2_500, 5_000]), buildPodSplitInputs(3));
 
-    expect(made.ok && made.value.plan.steps.map(({ asked, weight }) => [asked, weight])).toEqual([
+    expect(result.ok && result.value.plan.steps.map(({ asked, weight }) => [asked, weight])).toEqual([
       [2_500, 2_500],
       [5_000, 5_000],
     ]);
-    expect(made.ok && made.value.findings).toHaveLength(1);
+    expect(result.ok && result.value.findings).toHaveLength(1);
   });
 
-  test('refuses all traffic', () => {
-    const all = buildRolloutPlan(aSpec([5_000, 10_000]), pods(3));
+  test('rejects a weight of 100% if traffic is split by pods', () => {
+    const result = buildRolloutPlan(buildSpecWithWeights([5_000, 10_000]), buildPodSplitInputs(3));
 
-    expect(all.ok ? null : all.problem.message).toMatch(/100% is not possible/);
+    expect(result.ok ? null : result.problem.message).toMatch(/100% is not possible/);
   });
 
-  test('gives the first step one pod, however much more than asked that is', () => {
-    const { steps } = planned(aSpec([500, 5_000]), pods(3));
+  test('gives the first step one pod, even if that far exceeds its weight', () => {
+    const { steps } = buildPlanOrThrow(buildSpecWithWeights([500, 5_000]), buildPodSplitInputs(3));
 
     expect(steps.map(({ asked, weight, canaryReplicas }) => [asked, weight, canaryReplicas])).toEqual([
       [500, 2_500, 1],

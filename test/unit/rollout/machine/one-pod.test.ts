@@ -7,7 +7,7 @@ import { baking, counters, LOOK, metricOf, START } from '../folding.ts';
 
 const NOW = START + 15_000;
 
-const counted = (pod: string, total: number): Series => ({
+const buildPodSeries = (pod: string, total: number): Series => ({
   id: pod,
   pod,
   points: [
@@ -16,22 +16,26 @@ const counted = (pod: string, total: number): Series => ({
   ],
 });
 
-/** Two pods are ready, and `a` fails half of its requests. */
-const verdictBeside = (others: readonly Series[]): string => {
+/** Returns the verdict's explanation for a canary with two ready pods, of which `a` fails half of its requests. */
+const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
   const rollout: Rollout = { ...baking(), observation: { ...LOOK, canary: { ...seen({}), ready: 2 } } };
   const canary: Sample = {
     metric: 'errors',
     arm: 'canary',
     kind: 'counters',
-    requests: [counted('a', 100), ...others],
-    failures: [counted('a', 50)],
+    requests: [buildPodSeries('a', 100), ...others],
+    failures: [buildPodSeries('a', 50)],
   };
-  const stable = { ...counters('stable', [0, 0], START), requests: [counted('s', 2_000)], failures: [] } as Sample;
+  const stable = {
+    ...counters('stable', [0, 0], START),
+    requests: [buildPodSeries('s', 2_000)],
+    failures: [],
+  } as Sample;
   return metricOf(recordMetricSamples(rollout, ['errors'], [canary, stable], NOW)).verdict.explanation;
 };
 
-test('one pod is blamed only beside others that were counted, not beside those that have just started', () => {
-  expect(verdictBeside([counted('b', 100)])).toMatch(/\ba\b.*\b2 pods/);
-  expect(verdictBeside([])).not.toMatch(/\bpods?\b/);
-  expect(verdictBeside([{ id: 'b', pod: 'b', points: [[NOW, 9]] }])).not.toMatch(/\bpods?\b/);
+test('blames a single pod only if other pods were counted too, not if they have just started', () => {
+  expect(explainVerdictWithOtherPods([buildPodSeries('b', 100)])).toMatch(/\ba\b.*\b2 pods/);
+  expect(explainVerdictWithOtherPods([])).not.toMatch(/\bpods?\b/);
+  expect(explainVerdictWithOtherPods([{ id: 'b', pod: 'b', points: [[NOW, 9]] }])).not.toMatch(/\bpods?\b/);
 });

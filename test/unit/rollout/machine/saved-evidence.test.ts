@@ -9,18 +9,21 @@ import { baking, evidenceOf, fold, inStep, metricOf, START } from '../folding.ts
 import { ERRORS, JUDGEMENT } from '../plan.ts';
 import { BOUNDS, HOLDER, readBack } from '../state/store-fixture.ts';
 
-const LIMITED = { ...ERRORS, ceiling: 0.2, floor: 0.001 };
+const METRIC_WITH_LIMITS = { ...ERRORS, ceiling: 0.2, floor: 0.001 };
 
-/** Two ticks, of which the last still waits for stable. */
-const running = (): Rollout => {
-  const begun = fold(baking({ metrics: [LIMITED] }), 1, { canary: [0, 0], stable: [0, 0] });
-  const judged = fold(begun, 5, { canary: [2, 100], stable: [2, 1_900] });
-  return fold(judged, 10, { canary: [2, 130] });
+/**
+ * Builds a rollout with two counted polls. The canary's counts from the second are still pending, because stable had no
+ * data.
+ */
+const buildRolloutWithEvidence = (): Rollout => {
+  const afterFirstPoll = fold(baking({ metrics: [METRIC_WITH_LIMITS] }), 1, { canary: [0, 0], stable: [0, 0] });
+  const analysed = fold(afterFirstPoll, 5, { canary: [2, 100], stable: [2, 1_900] });
+  return fold(analysed, 10, { canary: [2, 130] });
 };
 
-describe('evidence', () => {
-  test('is read back as it was, and so is what waits for the other version', () => {
-    const before = running();
+describe('evidence in the saved state', () => {
+  test('restores the evidence and the pending counts from the saved state', () => {
+    const before = buildRolloutWithEvidence();
     const [stream] = metricOf(readBack(before)).streams;
 
     expect(stream?.pending.canary).toEqual({ requests: 30, failures: 0 });
@@ -35,35 +38,35 @@ describe('evidence', () => {
     });
   });
 
-  test('goes on where it was, and counts nothing twice', () => {
-    const reopened = reopenSavedRollout(readBack(running()), null, START + 60_000);
+  test('continues from the saved evidence without counting any request twice', () => {
+    const reopened = reopenSavedRollout(readBack(buildRolloutWithEvidence()), null, START + 60_000);
     const again = { ...reopened, stage: { ...reopened.stage, name: 'bake' } } as const;
     const first = fold(again, 61, { canary: [9, 400], stable: [9, 8_000] });
     const next = fold(first, 66, { canary: [10, 430], stable: [12, 8_570] });
 
-    expect(evidenceOf(first)).toEqual(evidenceOf(running()));
+    expect(evidenceOf(first)).toEqual(evidenceOf(buildRolloutWithEvidence()));
     expect(evidenceOf(next).subject).toEqual({ requests: 100 + 30 + 30, failures: 2 + 0 + 1 });
     expect(evidenceOf(next).reference).toEqual({ requests: 1_900 + 570, failures: 2 + 3 });
   });
 
-  test('takes in what was counted while nobody looked, whatever is done first when it goes on', () => {
-    const counts = (
+  test('analyses the requests that were served while no run was active, even during the scale-up', () => {
+    const buildSample = (
       arm: VersionRole,
       points: readonly (readonly [seconds: number, failures: number, requests: number])[],
     ) => {
-      const over = (of: 1 | 2) => points.map((point) => [START + point[0] * 1_000, point[of]] as const);
-      const series = (of: 1 | 2) => [{ id: arm, pod: `${arm}-1`, points: over(of) }];
-      return { metric: 'errors', arm, kind: 'counters', failures: series(1), requests: series(2) } as const;
+      const buildPoints = (column: 1 | 2) => points.map((point) => [START + point[0] * 1_000, point[column]] as const);
+      const buildSeries = (column: 1 | 2) => [{ id: arm, pod: `${arm}-1`, points: buildPoints(column) }];
+      return { metric: 'errors', arm, kind: 'counters', failures: buildSeries(1), requests: buildSeries(2) } as const;
     };
-    const left = inStep(running(), 0);
-    const reopened = reopenSavedRollout(readBack(left), null, START + 60_000);
+    const interrupted = inStep(buildRolloutWithEvidence(), 0);
+    const reopened = reopenSavedRollout(readBack(interrupted), null, START + 60_000);
     const samples = [
-      counts('canary', [
+      buildSample('canary', [
         [10, 2, 130],
         [30, 60, 230],
         [59, 90, 290],
       ]),
-      counts('stable', [
+      buildSample('stable', [
         [5, 2, 1_900],
         [30, 2, 6_000],
         [59, 3, 9_000],
@@ -76,10 +79,10 @@ describe('evidence', () => {
     expect(metricOf(after).verdict.kind).toBe('failed');
   });
 
-  test('is saved without the counts by route where these would not fit', () => {
-    const before = running();
+  test('drops the counts by route from the saved state if they would not fit', () => {
+    const before = buildRolloutWithEvidence();
     const counts = Object.fromEntries(
-      Array.from({ length: 6_000 }, (_, at) => [`requests /${'x'.repeat(90)}${at}`, 1]),
+      Array.from({ length: 6_000 }, (_, index) => [`requests /${'x'.repeat(90)}${index}`, 1]),
     );
     const large = { ...before, metrics: [{ ...metricOf(before), counts: { canary: counts, stable: {} } }] };
 
@@ -87,16 +90,16 @@ describe('evidence', () => {
     expect(evidenceOf(readBack(large))).toEqual(evidenceOf(before));
   });
 
-  test('of dry runs remembers what would have been', () => {
+  test('saves a dry run’s would-be rollback', () => {
     const dry = baking({ judgement: { ...JUDGEMENT, mode: 'dry-run' } });
-    const begun = fold(dry, 1, { canary: [0, 0], stable: [0, 0] });
-    const bad = fold(begun, 5, { canary: [50, 100], stable: [0, 1_900] });
+    const afterFirstPoll = fold(dry, 1, { canary: [0, 0], stable: [0, 0] });
+    const bad = fold(afterFirstPoll, 5, { canary: [50, 100], stable: [0, 1_900] });
 
     expect(metricOf(readBack(bad)).wouldHave).toEqual(metricOf(bad).wouldHave);
     expect(metricOf(bad).wouldHave).not.toBeNull();
   });
 
-  test('of fifty steps and many metrics fits, and is read back', () => {
+  test('saves and restores the evidence of fifty steps and three metrics within the size limit', () => {
     const steps = Array.from({ length: 50 }, (_, index) => ({
       asked: (index + 1) * 100,
       weight: (index + 1) * 100,
@@ -104,57 +107,64 @@ describe('evidence', () => {
       canaryReplicas: 1,
       approval: false,
     }));
-    const metrics = ['a', 'b', 'c'].map((name) => ({ ...LIMITED, name }));
-    let run = baking({ steps, metrics });
+    const metrics = ['a', 'b', 'c'].map((name) => ({ ...METRIC_WITH_LIMITS, name }));
+    let rollout = baking({ steps, metrics });
     for (const step of steps.keys())
       for (const { name } of metrics)
-        run = fold(inStep(run, step), 5 * (step + 1), { canary: [step, 90 * step], stable: [step, 900 * step] }, name);
+        rollout = fold(
+          inStep(rollout, step),
+          5 * (step + 1),
+          { canary: [step, 90 * step], stable: [step, 900 * step] },
+          name,
+        );
 
-    expect(evidenceOf(run).starts).toHaveLength(49);
-    expect(readBack(run).metrics.map(({ streams }) => streams)).toEqual(run.metrics.map(({ streams }) => streams));
-    expect(Buffer.byteLength(serialiseRollout(run, HOLDER))).toBeLessThan(MAX_STATE_BYTES);
+    expect(evidenceOf(rollout).starts).toHaveLength(49);
+    expect(readBack(rollout).metrics.map(({ streams }) => streams)).toEqual(
+      rollout.metrics.map(({ streams }) => streams),
+    );
+    expect(Buffer.byteLength(serialiseRollout(rollout, HOLDER))).toBeLessThan(MAX_STATE_BYTES);
   });
 });
 
-/** The saved state with one value changed by hand, by the words that lead to it. */
-const withChange = (path: string, value: unknown): string => {
-  const state: unknown = JSON.parse(serialiseRollout(running(), HOLDER));
-  const words = path.split('.');
-  const last = words.pop() ?? '';
-  const holder = words.reduce((at, word) => (at as Record<string, unknown>)[word], state);
-  (holder as Record<string, unknown>)[last] = value;
+/** Returns the saved state with the value at a dotted path replaced. */
+const serialiseWithChange = (path: string, value: unknown): string => {
+  const state: unknown = JSON.parse(serialiseRollout(buildRolloutWithEvidence(), HOLDER));
+  const keys = path.split('.');
+  const last = keys.pop() ?? '';
+  const parent = keys.reduce((node, key) => (node as Record<string, unknown>)[key], state);
+  (parent as Record<string, unknown>)[last] = value;
   return JSON.stringify(state).replace('"1e999"', '1e999');
 };
 
-const STREAM = 'metrics.0.streams.0';
-const NOTHING = { requests: 0, failures: 0 };
+const STREAM_PATH = 'metrics.0.streams.0';
+const NO_REQUESTS = { requests: 0, failures: 0 };
 
-describe('a state is refused that has', () => {
+describe('validation of saved evidence', () => {
   test.each([
-    ['a logarithm beyond all numbers', `${STREAM}.evidence.starts.0.logs.0`, '1e999'],
-    ['no number of requests', `${STREAM}.evidence.subject.requests`, null],
-    ['less than no failures', `${STREAM}.pending.canary.failures`, -1],
-    ['a bound that is a text', `${STREAM}.bound`, '0.5'],
-    ['no evidence', `${STREAM}.evidence`, null],
-    ['starts without counts', `${STREAM}.evidence.starts`, [{ step: 0, logs: [] }]],
-    ['more logarithms than steps can bring', `${STREAM}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
+    ['a logarithm beyond all numbers', `${STREAM_PATH}.evidence.starts.0.logs.0`, '1e999'],
+    ['no number of requests', `${STREAM_PATH}.evidence.subject.requests`, null],
+    ['less than no failures', `${STREAM_PATH}.pending.canary.failures`, -1],
+    ['a bound that is a text', `${STREAM_PATH}.bound`, '0.5'],
+    ['no evidence', `${STREAM_PATH}.evidence`, null],
+    ['starts without counts', `${STREAM_PATH}.evidence.starts`, [{ step: 0, logs: [] }]],
+    ['more logarithms than steps can bring', `${STREAM_PATH}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
     ['evidence about nobody', 'metrics.0.subject', 'router'],
-  ])('%s', (_, path, value) => {
-    expect(deserialiseRollout(withChange(path, value), BOUNDS)).toMatchObject({
+  ])('rejects a saved state that has %s', (_, path, value) => {
+    expect(deserialiseRollout(serialiseWithChange(path, value), BOUNDS)).toMatchObject({
       kind: 'unreadable',
       why: expect.stringContaining('is invalid'),
     });
   });
 });
 
-test('a state whose evidence is shorter than it should be is judged all the same, without a wrong number', () => {
-  const text = withChange(`${STREAM}.evidence`, {
-    starts: [{ step: 0, logs: [], subject: NOTHING, reference: NOTHING }],
+test('analyses a saved state with truncated evidence arrays without producing NaN', () => {
+  const text = serialiseWithChange(`${STREAM_PATH}.evidence`, {
+    starts: [{ step: 0, logs: [], subject: NO_REQUESTS, reference: NO_REQUESTS }],
     ceiling: { subject: [1], reference: [] },
     floor: [],
     safe: [],
     subject: { requests: 3, failures: 9 },
-    reference: NOTHING,
+    reference: NO_REQUESTS,
   });
   const saved = deserialiseRollout(text, BOUNDS);
   if (saved.kind === 'unreadable') throw new Error(saved.why);

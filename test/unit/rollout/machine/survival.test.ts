@@ -9,21 +9,21 @@ import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
 import { isPolling, observe, whenever } from './observing.ts';
 
-const isPoll = ({ kind }: Effect): boolean => kind === 'observe';
+const isPollEffect = ({ kind }: Effect): boolean => kind === 'observe';
 
-const stableOf = ({ observation }: Rollout): VersionStatus => {
+const getObservedStable = ({ observation }: Rollout): VersionStatus => {
   if (observation?.stable == null) throw new Error('no stable');
   return observation.stable;
 };
 
-test('putting the route back is tried again when the API server refuses it for a moment', () => {
+test('retries restoring the route if the API server rejects it, but halts if the lock is lost', () => {
   const restoring = whenever(
     ({ phase, stage, open }) =>
       phase === 'rolling-back' && stage.name === 'restore-route' && open.some(({ kind }) => kind === 'write'),
     { canaryErrors: 0.3 },
   );
   const effect = restoring.open.find(({ kind }) => kind === 'write')?.id ?? -1;
-  const refused = (code: 'refused-by-cluster' | 'lock-lost') =>
+  const applyRejectedWrite = (code: 'refused-by-cluster' | 'lock-lost') =>
     applyRolloutEvent(restoring, {
       kind: 'written',
       effect,
@@ -31,12 +31,12 @@ test('putting the route back is tried again when the API server refuses it for a
       outcome: { kind: 'refused', code, reason: 'a webhook said no', final: true },
     });
 
-  expect(refused('refused-by-cluster').phase).toBe('rolling-back');
-  expect(refused('lock-lost').phase).toBe('halted');
+  expect(applyRejectedWrite('refused-by-cluster').phase).toBe('rolling-back');
+  expect(applyRejectedWrite('lock-lost').phase).toBe('halted');
 });
 
-describe('when stable is deleted', () => {
-  test('the canary keeps the users it has, because there is nobody to go back to', () => {
+describe('deletion of stable during a rollout', () => {
+  test('halts and keeps the canary’s traffic if stable is deleted', () => {
     const after = observe(
       whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout)),
       { stable: null },
@@ -46,7 +46,7 @@ describe('when stable is deleted', () => {
     expect(after.traffic.wanted.canary).toBeGreaterThan(0);
   });
 
-  test('a canary without users is removed', () => {
+  test('rolls back a canary without traffic if stable is deleted', () => {
     const after = observe(
       whenever((rollout) => rollout.stage.name === 'settle' && isPolling(rollout)),
       { stable: null },
@@ -56,81 +56,89 @@ describe('when stable is deleted', () => {
   });
 });
 
-describe('when stable is scaled down while a weight is held', () => {
+describe('a scale-down of stable during a step', () => {
   const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
-  const scaled = (replicas: number): Rollout =>
-    observe(baking, { stable: { ...stableOf(baking), replicas, ready: replicas } });
+  const observeStableScaledTo = (replicas: number): Rollout =>
+    observe(baking, { stable: { ...getObservedStable(baking), replicas, ready: replicas } });
 
-  test('the traffic returns while there are pods to return to', () => {
-    const after = scaled(2);
+  test('rolls back if stable is scaled down but still has pods', () => {
+    const after = observeStableScaledTo(2);
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'stable-changed']);
     expect(after.reason?.text).toContain('down from 3 to 2 pods');
   });
 
-  test('to nothing, the canary keeps the users it has, though the last pods of stable may still answer', () => {
-    const after = observe(baking, { stable: { ...stableOf(baking), replicas: 0, ready: 3 } });
+  test('halts and keeps the canary’s traffic if stable is scaled to zero, even while its pods are ready', () => {
+    const after = observe(baking, { stable: { ...getObservedStable(baking), replicas: 0, ready: 3 } });
 
     expect([after.phase, after.reason?.code, after.open]).toEqual(['halted', 'stable-changed', []]);
   });
 
-  test('fewer ready pods alone are no such change', () => {
-    const after = observe(baking, { stable: { ...stableOf(baking), ready: 1 } });
+  test('continues if stable only has fewer ready pods', () => {
+    const after = observe(baking, { stable: { ...getObservedStable(baking), ready: 1 } });
 
     expect(after.phase).toBe('progressing');
   });
 });
 
-describe('when the router misses a Service behind the route', () => {
+describe('a router that cannot resolve a backend Service', () => {
   const verification = { kind: 'pending', waitingFor: 'a backend', taken: true } as const;
   const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
   const canary = baking.observation?.canary ?? null;
-  const depths = ({ open }: Rollout) => open.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
+  const listOpenPollDepths = ({ open }: Rollout) =>
+    open.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
 
-  /** A light look, and the full one that follows it. */
-  const found = (stable: number, ofCanary: number): { doubting: Rollout; after: Rollout } => {
-    const blind = canary === null ? null : { ...canary, endpoints: null };
-    const doubted = observe(baking, { verification, canary: blind });
-    const doubting = applyRolloutEvent(doubted, {
+  /** Applies a light poll that shows the unresolved backend, and then a full poll with these endpoint counts. */
+  const observeEndpoints = (
+    stableEndpoints: number,
+    canaryEndpoints: number,
+  ): { doubting: Rollout; after: Rollout } => {
+    const canaryWithoutEndpoints = canary === null ? null : { ...canary, endpoints: null };
+    const afterLightPoll = observe(baking, { verification, canary: canaryWithoutEndpoints });
+    const doubting = applyRolloutEvent(afterLightPoll, {
       kind: 'woke',
-      effect: doubted.open.find(({ kind }) => kind === 'wake')?.id ?? -1,
-      now: doubted.lookedAt + 200,
+      effect: afterLightPoll.open.find(({ kind }) => kind === 'wake')?.id ?? -1,
+      now: afterLightPoll.lookedAt + 200,
     });
-    const seen = canary === null ? null : { ...canary, endpoints: ofCanary };
+    const canaryWithEndpoints = canary === null ? null : { ...canary, endpoints: canaryEndpoints };
     return {
       doubting,
-      after: observe(doubting, { verification, canary: seen, stable: { ...stableOf(baking), endpoints: stable } }),
+      after: observe(doubting, {
+        verification,
+        canary: canaryWithEndpoints,
+        stable: { ...getObservedStable(baking), endpoints: stableEndpoints },
+      }),
     };
   };
 
-  test('which one is asked at once', () => {
-    const { doubting } = found(3, 0);
+  test('runs a full poll immediately to find out which Service the router cannot resolve', () => {
+    const { doubting } = observeEndpoints(3, 0);
 
-    expect([doubting.phase, depths(doubting)]).toEqual(['progressing', ['full']]);
+    expect([doubting.phase, listOpenPollDepths(doubting)]).toEqual(['progressing', ['full']]);
   });
 
-  test('the traffic returns from a canary that lost its own', () => {
-    const { after } = found(3, 0);
+  test('rolls back if the canary’s Service has lost its endpoints', () => {
+    const { after } = observeEndpoints(3, 0);
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'canary-not-ready']);
   });
 
-  test('nobody is sent to a stable that lost its own', () => {
-    const { after } = found(0, 1);
+  test('halts instead of rolling back if stable’s Service has lost its endpoints', () => {
+    const { after } = observeEndpoints(0, 1);
 
     expect([after.phase, after.reason?.code]).toEqual(['halted', 'stable-changed']);
   });
 
-  test('the traffic returns where neither did', () => {
-    const { after } = found(3, 1);
+  test('rolls back as `weight-not-confirmed` if both Services still have endpoints', () => {
+    const { after } = observeEndpoints(3, 1);
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'weight-not-confirmed']);
   });
 });
 
-test('a held weight gets the canary pods that a stable scaled up meanwhile asks for, and its clock goes on', () => {
-  const baking = whenever(({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPoll));
-  const next = observe(baking, { stable: { ...stableOf(baking), replicas: 12, ready: 12 } });
+test('scales the canary up with stable during a step, and keeps the step’s elapsed time', () => {
+  const baking = whenever(({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPollEffect));
+  const next = observe(baking, { stable: { ...getObservedStable(baking), replicas: 12, ready: 12 } });
 
   const saved = applyRolloutEvent(next, {
     kind: 'saved',
@@ -146,7 +154,7 @@ test('a held weight gets the canary pods that a stable scaled up meanwhile asks 
   ]);
 });
 
-test('a resume past the point of no return looks at stable before it sends traffic there', () => {
+test('a resume after the point of no return checks stable before sending it traffic', () => {
   const returning = whenever((rollout) => rollout.stage.name === 'return-all');
 
   const resumed = applyRolloutEvent(reopenSavedRollout(returning, null, returning.stage.since + 60_000), {
@@ -158,74 +166,81 @@ test('a resume past the point of no return looks at stable before it sends traff
   expect(resumed.open.some(({ kind }) => kind === 'write')).toBe(false);
 });
 
-test('a rolling update of stable has the time of its pods one after the other', () => {
+test('allows stable’s rolling update one `ready-timeout` for each pod', () => {
   const updating = whenever((rollout) => rollout.stage.name === 'stable-ready', { stableStarts: false });
   const { since } = updating.stage;
-  const after = (ms: number): Rollout => applyRolloutEvent(updating, { kind: 'started', now: since + ms });
+  const applyAfterMs = (ms: number): Rollout => applyRolloutEvent(updating, { kind: 'started', now: since + ms });
 
-  expect(after(3 * 120_000 - 1).phase).toBe('promoting');
-  expect(after(3 * 120_000).phase).toBe('halted');
+  expect(applyAfterMs(3 * 120_000 - 1).phase).toBe('promoting');
+  expect(applyAfterMs(3 * 120_000).phase).toBe('halted');
 });
 
-test('a run that died right after its first weight is drained, although its state is from before', () => {
+test('drains the canary if the run died just after its first weight, before that was saved', () => {
   const saving = whenever(({ stage, open }) => stage.name === 'shift' && !open.some(({ kind }) => kind === 'write'));
-  const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
+  const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
   expect(saving.traffic.firstAt).toBeNull();
 
-  expect(reopenSavedRollout(saving, why, saving.stage.since + 60_000).traffic.firstAt).not.toBeNull();
+  expect(reopenSavedRollout(saving, cancelReason, saving.stage.since + 60_000).traffic.firstAt).not.toBeNull();
 });
 
-describe('on the way back', () => {
-  const returning = (): Rollout =>
+describe('confirmation of the rollback patch', () => {
+  const findRollbackAwaitingPoll = (): Rollout =>
     whenever(
       (rollout) => rollout.stage.name === 'way-back' && rollout.stage.write.kind === 'done' && isPolling(rollout),
       {
         cancelAt: 12_000,
       },
     );
-  const at0 = { traffic: { canary: 0, cohort: null, mirror: 0 }, asWanted: true };
-  const later = (rollout: Rollout): string => {
+  const atWeightZero = { traffic: { canary: 0, cohort: null, mirror: 0 }, asWanted: true };
+  const getStageTwoSecondsLater = (rollout: Rollout): string => {
     const now = rollout.stage.since + 2_000;
     return applyRolloutEvent(rollout, { kind: 'started', now }).stage.name;
   };
 
-  test('a router that has the weights and misses a backend does not keep the canary', () => {
+  test('starts the drain once the router has accepted the rollback, even with an unresolved backend', () => {
     const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
-    expect(later(observe(returning(), { ...at0, verification }))).toBe('drain');
+    expect(getStageTwoSecondsLater(observe(findRollbackAwaitingPoll(), { ...atWeightZero, verification }))).toBe(
+      'drain',
+    );
   });
 
-  test('a router that has not read the weights yet does', () => {
+  test('waits before the drain until the router has read the rollback’s weights', () => {
     const verification = { kind: 'pending', waitingFor: 'its status' } as const;
-    expect(later(observe(returning(), { ...at0, verification }))).toBe('way-back');
+    expect(getStageTwoSecondsLater(observe(findRollbackAwaitingPoll(), { ...atWeightZero, verification }))).toBe(
+      'way-back',
+    );
   });
 });
 
-describe('while the API server is away for minutes', () => {
-  const away = (rollout: Rollout, ms: number): Rollout => {
+describe('an API server outage of several minutes', () => {
+  const applyApiOutage = (rollout: Rollout, ms: number): Rollout => {
     const { since } = rollout.stage;
-    const trouble = { trouble: 'no route to host', troubleCode: 'cluster-unreachable' } as const;
-    const stage = { ...rollout.stage, ...trouble, write: { kind: 'none' } as const, retryAt: since + ms - 1 };
+    const outage = { trouble: 'no route to host', troubleCode: 'cluster-unreachable' } as const;
+    const stage = { ...rollout.stage, ...outage, write: { kind: 'none' } as const, retryAt: since + ms - 1 };
     return applyRolloutEvent({ ...rollout, stage }, { kind: 'started', now: since + ms });
   };
 
-  test.each(['restore-route', 'commit', 'update-stable'] as const)('%s waits for it', (name) => {
-    const there = whenever(
-      ({ stage, committedAt }) => stage.name === name && (name !== 'commit' || committedAt !== null),
-    );
+  test.each(['restore-route', 'commit', 'update-stable'] as const)(
+    'the stage %s waits out a 5-minute API server outage, and halts after 10 minutes',
+    (name) => {
+      const inStage = whenever(
+        ({ stage, committedAt }) => stage.name === name && (name !== 'commit' || committedAt !== null),
+      );
 
-    expect(away(there, 300_000).stage.name).toBe(name);
-    expect(away(there, 600_000).phase).toBe('halted');
-  });
+      expect(applyApiOutage(inStage, 300_000).stage.name).toBe(name);
+      expect(applyApiOutage(inStage, 600_000).phase).toBe('halted');
+    },
+  );
 
-  test('a step is not waited for', () => {
+  test('rolls back if the API server is down for a minute while a weight is being set', () => {
     const shifting = whenever(({ stage }) => stage.name === 'shift');
 
-    expect(away(shifting, 60_000).phase).toBe('rolling-back');
+    expect(applyApiOutage(shifting, 60_000).phase).toBe('rolling-back');
   });
 });
 
-describe('users who are sent to a canary that nobody can reach', () => {
-  test('are sent back when the router misses its Service', () => {
+describe('an unreachable canary that has traffic', () => {
+  test('rolls back if the router cannot resolve the canary’s Service', () => {
     const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
     const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
     const after = observe(baking, { verification });
@@ -233,7 +248,7 @@ describe('users who are sent to a canary that nobody can reach', () => {
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'weight-not-confirmed']);
   });
 
-  test('are sent back when its Service has no endpoints', () => {
+  test('rolls back if the canary’s Service has no endpoints', () => {
     const growing = whenever((rollout) => rollout.stage.name === 'capacity' && isPolling(rollout));
     const canary = growing.observation?.canary ?? null;
     const after = observe(growing, { canary: canary && { ...canary, endpoints: 0 } });
@@ -246,7 +261,7 @@ test.each([
   ['goes on where a write was refused', 'refused-by-cluster', null, 'stable-ready'],
   ['goes on where somebody cancelled', 'cancelled', null, 'stable-ready'],
   ['stays where a metric spoke against the updated stable', 'promote-failed', 'errors', 'keep-canary'],
-] as const)('a return that halted with the canary serving %s', (_what, code, metric, stage) => {
+] as const)('a reopened promotion that halted with the canary serving %s', (_what, code, metric, stage) => {
   const returning = whenever(({ stage: { name } }) => name === 'return-some');
   const kept: Rollout = {
     ...returning,
@@ -270,11 +285,11 @@ describe('a promotion that halted before stable was ready', () => {
   const now = pending.startedAt + 600_000;
   const promote = { name: 'promote', rolloutId: null, by: 'octocat', id: 'c1', raw: 'promote' } as const;
 
-  test('goes on without the reason for which it halted: what comes next has its own', () => {
+  test('clears the halt reason when a halted promotion is reopened', () => {
     expect(reopenSavedRollout(halted, null, now)).toMatchObject({ phase: 'promoting', reason: null });
   });
 
-  test('is finished by a promote', () => {
+  test('updates stable again when a halted promotion gets `promote`', () => {
     const after = applyRolloutEvent(reopenSavedRollout(halted, null, now), {
       kind: 'commanded',
       now,
@@ -284,7 +299,7 @@ describe('a promotion that halted before stable was ready', () => {
     expect(after).toMatchObject({ stage: { name: 'update-stable' }, asked: [{ name: 'promote', refused: null }] });
   });
 
-  test('a promotion that is on its way needs none', () => {
+  test('rejects `promote` while the promotion is already running', () => {
     const after = applyRolloutEvent(
       whenever(({ stage, observation }) => stage.name === 'stable-ready' && observation !== null),
       { kind: 'commanded', now, command: promote },
@@ -294,14 +309,20 @@ describe('a promotion that halted before stable was ready', () => {
   });
 });
 
-test('going back after `until: promotion` leaves a route alone that was put back already', () => {
+test('a rollback after `until: promotion` skips to the drain if the route is already restored', () => {
   const saved = whenever(({ stage }) => stage.name === 'commit');
   const plan = { ...saved.plan, conduct: { ...saved.plan.conduct, until: { kind: 'promotion' } as const } };
   const left: Rollout = { ...saved, plan, phase: 'left', reopensAs: 'promoting', untilReached: true };
-  const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
-  const opened = reopenSavedRollout({ ...left, committedAt: saved.startedAt + 1 }, why, saved.startedAt + 600_000);
-  const reading = applyRolloutEvent(opened, { kind: 'started', now: saved.startedAt + 600_000 });
-  const effect = reading.open.find((one): one is Extract<Effect, { kind: 'observe' }> => one.kind === 'observe');
+  const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
+  const reopened = reopenSavedRollout(
+    { ...left, committedAt: saved.startedAt + 1 },
+    cancelReason,
+    saved.startedAt + 600_000,
+  );
+  const polling = applyRolloutEvent(reopened, { kind: 'started', now: saved.startedAt + 600_000 });
+  const effect = polling.open.find(
+    (candidate): candidate is Extract<Effect, { kind: 'observe' }> => candidate.kind === 'observe',
+  );
   if (effect === undefined || saved.observation === null) throw new Error('nobody looks');
   const observation: Observation = {
     ...saved.observation,
@@ -310,7 +331,7 @@ test('going back after `until: promotion` leaves a route alone that was put back
     progress: { kind: 'pending', waitingFor: 'the new image' },
     restored: true,
   };
-  const reverting = applyRolloutEvent(reading, {
+  const reverting = applyRolloutEvent(polling, {
     kind: 'observed',
     effect: effect.id,
     now: effect.since + 10,
@@ -326,19 +347,23 @@ test('going back after `until: promotion` leaves a route alone that was put back
   expect([after.stage.name, after.undoes, after.reason?.code]).toEqual(['drain', true, 'cancelled']);
 });
 
-test('a pair that cannot be given back is told with what it had, because the state goes', () => {
-  const found: Rollout[] = [];
+test('warns with the original image and replicas if an existing canary Deployment cannot be restored', () => {
+  const states: Rollout[] = [];
   const plan = aPlan({ target: { ...aPlan().target, pair: PAIR } as Target });
-  const isGiving = ({ stage, open }: Rollout): boolean =>
+  const isRestoringCanary = ({ stage, open }: Rollout): boolean =>
     stage.name === 'give-back' && open.some(({ kind }) => kind === 'write');
-  walk(plan, { ...CALM, canaryErrors: 0.3 }, { each: ({ after }) => void (isGiving(after) && found.push(after)) });
-  const [giving] = found;
-  if (giving === undefined) throw new Error('it was never given back');
+  walk(
+    plan,
+    { ...CALM, canaryErrors: 0.3 },
+    { each: ({ after }) => void (isRestoringCanary(after) && states.push(after)) },
+  );
+  const [restoringCanary] = states;
+  if (restoringCanary === undefined) throw new Error('it was never given back');
 
-  const after = applyRolloutEvent(giving, {
+  const after = applyRolloutEvent(restoringCanary, {
     kind: 'written',
-    effect: giving.open.find(({ kind }) => kind === 'write')?.id ?? -1,
-    now: giving.stage.since + 200_000,
+    effect: restoringCanary.open.find(({ kind }) => kind === 'write')?.id ?? -1,
+    now: restoringCanary.stage.since + 200_000,
     outcome: { kind: 'refused', code: 'forbidden', reason: 'no right to patch it', final: true },
   });
 
@@ -347,13 +372,13 @@ test('a pair that cannot be given back is told with what it had, because the sta
   expect(after.warnings.at(-1)).toMatch(/\b1 .*checkout=checkout:1/);
 });
 
-test('an autoscaler that cannot be released is told with its old minimum, because the state goes', () => {
-  const found: Rollout[] = [];
+test('warns with the original minReplicas if the autoscaler cannot be restored', () => {
+  const states: Rollout[] = [];
   const plan = aPlan({ target: { ...aPlan().target, ...AUTOSCALED } });
   const isReleasing = ({ stage, open }: Rollout): boolean =>
     stage.name === 'release-autoscaler' && open.some(({ kind }) => kind === 'write');
-  walk(plan, { ...CALM, canaryErrors: 0.3 }, { each: ({ after }) => void (isReleasing(after) && found.push(after)) });
-  const [releasing] = found;
+  walk(plan, { ...CALM, canaryErrors: 0.3 }, { each: ({ after }) => void (isReleasing(after) && states.push(after)) });
+  const [releasing] = states;
   if (releasing === undefined) throw new Error('it was never released');
 
   const after = applyRolloutEvent(releasing, {
@@ -370,7 +395,7 @@ test('an autoscaler that cannot be released is told with its old minimum, becaus
   );
 });
 
-test('the updated stable does not get more traffic while the store has not seen its pods', () => {
+test('does not give the updated stable more traffic until the metrics show its requests', () => {
   const returning = whenever(({ stage }) => stage.name === 'return-some' && stage.verifiedAt !== null);
   const counting = (stable: number): Rollout => ({
     ...returning,

@@ -3,21 +3,26 @@ import type { Observation, VersionStatus } from '../../../../src/model/observati
 import { findDriftedStableImage, withUncomparedDigestWarnings } from '../../../../src/rollout/machine/tag-drift.ts';
 import { anObservation, aRollout } from '../../../fakes/rollout.ts';
 
-type Ran = Readonly<Record<string, string | null>>;
+type PlatformsByImageId = Readonly<Record<string, string | null>>;
 
-/** An arm that runs these images, each where it says. */
-const arm = (ran: Ran): VersionStatus => {
-  const known = Object.entries(ran).flatMap(([id, platforms]) =>
+/** Builds the status of a version that runs these image IDs, each on its space-separated platforms. */
+const buildVersionStatus = (platformsByImageId: PlatformsByImageId): VersionStatus => {
+  const imagePlatforms = Object.entries(platformsByImageId).flatMap(([id, platforms]) =>
     (platforms?.split(' ') ?? []).map((platform) => ({ id, platform })),
   );
   const base = anObservation().stable;
   if (base === null) throw new Error('the fake has no stable');
-  return { ...base, imageIds: Object.keys(ran), ...(known.length === 0 ? {} : { platforms: known }) };
+  return {
+    ...base,
+    imageIds: Object.keys(platformsByImageId),
+    ...(imagePlatforms.length === 0 ? {} : { platforms: imagePlatforms }),
+  };
 };
 
-const look = (stable: Ran, canary: Ran): Observation => anObservation({ stable: arm(stable), canary: arm(canary) });
+const buildObservation = (stable: PlatformsByImageId, canary: PlatformsByImageId): Observation =>
+  anObservation({ stable: buildVersionStatus(stable), canary: buildVersionStatus(canary) });
 
-describe('the image of the updated stable', () => {
+describe('findDriftedStableImage', () => {
   test.each([
     ['is the same', { one: null }, { one: null }],
     ['is the same on several platforms', { one: 'amd64', two: 'arm64' }, { one: 'amd64', two: 'arm64' }],
@@ -25,8 +30,8 @@ describe('the image of the updated stable', () => {
     ['ran where the canary never did', { one: 'amd64', two: 'arm64' }, { one: 'amd64' }],
     ['is not told', {}, { one: null }],
     ['cannot be compared, as the canary’s is not told', { one: null }, {}],
-  ])('has not moved where it %s', (_, stable, canary) => {
-    expect(findDriftedStableImage(look(stable, canary))).toBeNull();
+  ])('reports no tag drift if stable’s image %s', (_, stable, canary) => {
+    expect(findDriftedStableImage(buildObservation(stable, canary))).toBeNull();
   });
 
   test.each([
@@ -35,66 +40,71 @@ describe('the image of the updated stable', () => {
     ['it ran on the canary’s platform among others', { two: 'amd64 arm64' }, { one: 'arm64' }],
     ['its own platform is not known', { two: null }, { one: 'amd64' }],
     ['some of the canary’s may have run anywhere', { two: 'arm64' }, { one: 'amd64', three: null }],
-  ])('has moved where it is another and %s', (_, stable, canary) => {
-    expect(findDriftedStableImage(look(stable, canary))).toBe('two');
+  ])('reports tag drift if stable runs a different image and %s', (_, stable, canary) => {
+    expect(findDriftedStableImage(buildObservation(stable, canary))).toBe('two');
   });
 });
 
-describe('the name that a node has for an image', () => {
-  const [D, OTHER] = [`sha256:${'ab12'.repeat(16)}`, `sha256:${'cd34'.repeat(16)}`];
+describe('the forms in which nodes report an image ID', () => {
+  const [DIGEST, OTHER_DIGEST] = [`sha256:${'ab12'.repeat(16)}`, `sha256:${'cd34'.repeat(16)}`];
 
   test.each([
-    ['another repository', `docker.io/acme/checkout@${D}`, `ghcr.io/acme/checkout@${D}`],
-    ['a mirror with a port', `mirror.example:5000/checkout@${D}`, `ghcr.io/acme/checkout@${D}`],
-    ['the form that older states have', `docker-pullable://ghcr.io/acme/checkout@${D}`, `ghcr.io/acme/checkout@${D}`],
-    ['no name at all', `docker://${D}`, D],
-    ['a bare number', D.slice('sha256:'.length), D],
-    ['the image’s own id, which is its manifest’s', D, `ghcr.io/acme/checkout@${D}`],
-  ])('does not matter: %s', (_, stable, canary) => {
-    expect(findDriftedStableImage(look({ [stable]: 'amd64' }, { [canary]: 'amd64' }))).toBeNull();
-    expect(findDriftedStableImage(look({ [canary]: null }, { [stable]: null }))).toBeNull();
+    ['another repository', `docker.io/acme/checkout@${DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
+    ['a mirror with a port', `mirror.example:5000/checkout@${DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
+    [
+      'the form that older states have',
+      `docker-pullable://ghcr.io/acme/checkout@${DIGEST}`,
+      `ghcr.io/acme/checkout@${DIGEST}`,
+    ],
+    ['no name at all', `docker://${DIGEST}`, DIGEST],
+    ['a bare number', DIGEST.slice('sha256:'.length), DIGEST],
+    ['the image’s own id, which is its manifest’s', DIGEST, `ghcr.io/acme/checkout@${DIGEST}`],
+  ])('treats the same digest as the same image: %s', (_, stable, canary) => {
+    expect(findDriftedStableImage(buildObservation({ [stable]: 'amd64' }, { [canary]: 'amd64' }))).toBeNull();
+    expect(findDriftedStableImage(buildObservation({ [canary]: null }, { [stable]: null }))).toBeNull();
   });
 
   test.each([
-    ['one name', `ghcr.io/acme/checkout@${OTHER}`, `ghcr.io/acme/checkout@${D}`],
-    ['two names', `docker.io/acme/checkout@${OTHER}`, `ghcr.io/acme/checkout@${D}`],
-    ['no name', `docker://${OTHER}`, D],
-  ])('does not hide another digest: %s', (_, stable, canary) => {
-    expect(findDriftedStableImage(look({ [stable]: null }, { [canary]: null }))).toBe(stable);
+    ['one name', `ghcr.io/acme/checkout@${OTHER_DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
+    ['two names', `docker.io/acme/checkout@${OTHER_DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
+    ['no name', `docker://${OTHER_DIGEST}`, DIGEST],
+  ])('detects a different digest: %s', (_, stable, canary) => {
+    expect(findDriftedStableImage(buildObservation({ [stable]: null }, { [canary]: null }))).toBe(stable);
   });
 
-  test('leaves nothing to compare where one node tells the manifest’s digest and another the image’s own', () => {
-    const [named, bare] = [`ghcr.io/acme/checkout@${D}`, OTHER];
-    const rollout = { ...aRollout().stage, name: 'stable-ready' } as const;
-    const seen = look({ [bare]: 'amd64' }, { [named]: 'amd64' });
+  test('warns instead of comparing if one node reports a manifest digest and another a bare image ID', () => {
+    const [named, bare] = [`ghcr.io/acme/checkout@${DIGEST}`, OTHER_DIGEST];
+    const readyStage = { ...aRollout().stage, name: 'stable-ready' } as const;
+    const observation = buildObservation({ [bare]: 'amd64' }, { [named]: 'amd64' });
 
-    expect(findDriftedStableImage(seen)).toBeNull();
-    expect(
-      withUncomparedDigestWarnings(aRollout({ stage: rollout, observation: seen, warnings: [] })).warnings,
-    ).toEqual([
+    expect(findDriftedStableImage(observation)).toBeNull();
+    expect(withUncomparedDigestWarnings(aRollout({ stage: readyStage, observation, warnings: [] })).warnings).toEqual([
       `Image digests were not compared because the canary's nodes report a different kind of digest: ${bare} (amd64)`,
     ]);
-    expect(findDriftedStableImage(look({ [bare]: null }, { [named]: null, [D]: null }))).toBe(bare);
+    expect(findDriftedStableImage(buildObservation({ [bare]: null }, { [named]: null, [DIGEST]: null }))).toBe(bare);
   });
 });
 
 describe('an image on a platform that the canary never ran on', () => {
   const stage = { ...aRollout().stage, name: 'stable-ready' } as const;
-  const ready = (stable: Ran, canary: Ran) => aRollout({ stage, observation: look(stable, canary), warnings: [] });
+  const buildStableReadyRollout = (stable: PlatformsByImageId, canary: PlatformsByImageId) =>
+    aRollout({ stage, observation: buildObservation(stable, canary), warnings: [] });
 
-  test('is told once when stable is ready', () => {
-    const told = withUncomparedDigestWarnings(ready({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }));
+  test('warns once, when stable is ready, about an image on a platform that the canary never ran on', () => {
+    const warned = withUncomparedDigestWarnings(
+      buildStableReadyRollout({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }),
+    );
 
-    expect(told.warnings).toEqual([expect.stringMatching(/\btwo \(arm64\)/)]);
-    expect(withUncomparedDigestWarnings(told)).toBe(told);
+    expect(warned.warnings).toEqual([expect.stringMatching(/\btwo \(arm64\)/)]);
+    expect(withUncomparedDigestWarnings(warned)).toBe(warned);
   });
 
-  test('is told at no other stage, and not of images that were compared', () => {
+  test('does not warn about uncompared digests at other stages, or if all images were compared', () => {
     const bake = {
-      ...ready({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }),
+      ...buildStableReadyRollout({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }),
       stage: { ...stage, name: 'bake' },
     } as const;
-    const compared = ready({ one: 'amd64' }, { one: 'amd64' });
+    const compared = buildStableReadyRollout({ one: 'amd64' }, { one: 'amd64' });
 
     expect(withUncomparedDigestWarnings(bake)).toBe(bake);
     expect(withUncomparedDigestWarnings(compared)).toBe(compared);

@@ -8,8 +8,8 @@ import { turnText } from '../script.ts';
 import { type Walked, walk } from '../walk.ts';
 import { CALM, type Trouble } from '../world.ts';
 
-/** Short steps: thousands of walks fit in a test. */
-const shortPlan = (random: () => number): Plan => {
+/** Builds a random plan with short steps, so that thousands of simulated rollouts fit in a test. */
+const buildRandomShortPlan = (random: () => number): Plan => {
   const plan = aPlan({
     ...(random() < 0.3 ? { abilities: PODS } : {}),
     ...(random() < 0.3 ? { promoteAt: 'last-step' } : {}),
@@ -49,45 +49,47 @@ const shortPlan = (random: () => number): Plan => {
   };
 };
 
-const someTrouble = (random: () => number): Trouble => {
-  const often = <Value>(chance: number, value: Value, calm: Value): Value => (random() < chance ? value : calm);
-  const at = (chance: number, most: number): number | null => often(chance, random() * most, null);
+const buildRandomFaults = (random: () => number): Trouble => {
+  const pickWithChance = <Value>(chance: number, value: Value, defaultValue: Value): Value =>
+    random() < chance ? value : defaultValue;
+  const pickOptionalTime = (chance: number, maxMs: number): number | null =>
+    pickWithChance(chance, random() * maxMs, null);
   return {
     ...CALM,
-    fails: often(0.5, random() * 0.4, 0),
-    slow: often(0.5, random() * 0.5, 0),
-    refuses: often(0.3, random() * 0.3, 0),
-    wayBackRefusals: often(0.1, 4, 0),
-    canaryErrors: often(0.3, random() < 0.5 ? 0.3 : 0.04, 0),
-    errors: often(0.3, random() * 0.05, 0),
-    errorsSince: often(0.3, random() * 60_000, 0),
-    errorsUntil: often(0.3, random() * 60_000, Number.POSITIVE_INFINITY),
-    incident: often(0.1, { from: 10_000, to: 40_000, errors: 0.2 }, null),
-    restartsAt: at(0.1, 60_000),
-    lagsAt: at(0.1, 60_000),
+    fails: pickWithChance(0.5, random() * 0.4, 0),
+    slow: pickWithChance(0.5, random() * 0.5, 0),
+    refuses: pickWithChance(0.3, random() * 0.3, 0),
+    wayBackRefusals: pickWithChance(0.1, 4, 0),
+    canaryErrors: pickWithChance(0.3, random() < 0.5 ? 0.3 : 0.04, 0),
+    errors: pickWithChance(0.3, random() * 0.05, 0),
+    errorsSince: pickWithChance(0.3, random() * 60_000, 0),
+    errorsUntil: pickWithChance(0.3, random() * 60_000, Number.POSITIVE_INFINITY),
+    incident: pickWithChance(0.1, { from: 10_000, to: 40_000, errors: 0.2 }, null),
+    restartsAt: pickOptionalTime(0.1, 60_000),
+    lagsAt: pickOptionalTime(0.1, 60_000),
     runs: { takesMs: random() * 40_000, ends: random() < 0.8 ? 'success' : 'failure' },
-    stableErrors: often(0.1, 0.5, 0),
-    latency: often(0.15, 2, 0.1),
-    canaryStarts: often(0.95, true, false),
-    canaryDiesAt: at(0.1, 60_000),
-    stableStarts: often(0.9, true, false),
-    stableDies: often(0.1, true, false),
-    confirms: often(0.95, true, false),
-    cancelAt: at(0.4, 60_000),
-    foreignAt: at(0.1, 60_000),
-    stableChangedAt: at(0.05, 60_000),
+    stableErrors: pickWithChance(0.1, 0.5, 0),
+    latency: pickWithChance(0.15, 2, 0.1),
+    canaryStarts: pickWithChance(0.95, true, false),
+    canaryDiesAt: pickOptionalTime(0.1, 60_000),
+    stableStarts: pickWithChance(0.9, true, false),
+    stableDies: pickWithChance(0.1, true, false),
+    confirms: pickWithChance(0.95, true, false),
+    cancelAt: pickOptionalTime(0.4, 60_000),
+    foreignAt: pickOptionalTime(0.1, 60_000),
+    stableChangedAt: pickOptionalTime(0.05, 60_000),
     deploys: (['nothing', 'stable', 'stable and route'] as const)[Math.floor(random() * 3)] ?? 'nothing',
-    dataFrom: often(0.1, random() * 60_000, 0),
-    traffic: often(0.1, 2, 100),
+    dataFrom: pickWithChance(0.1, random() * 60_000, 0),
+    traffic: pickWithChance(0.1, 2, 100),
   };
 };
 
-/** Of other seeds each night, and many more. */
-const WALKS = Number(process.env['WALKS'] ?? cases(400, 4_000));
-const BATCH = WALKS / 4;
+/** The number of random rollouts. The nightly run sets many more, with other seeds. */
+const WALK_COUNT = Number(process.env['WALKS'] ?? cases(400, 4_000));
+const WALKS_PER_TEST = WALK_COUNT / 4;
 
-/** The same, where the canary is the next stable: with what that refuses left out. */
-const succeeding = (plan: Plan): Plan => ({
+/** Changes a plan so that the canary becomes the next stable, and removes the options that this mode rejects. */
+const withCanaryAsNextStable = (plan: Plan): Plan => ({
   ...plan,
   abilities: { ...aPlan().abilities, zeroWeightEntry: false },
   promoteAt: 'all-traffic',
@@ -95,14 +97,14 @@ const succeeding = (plan: Plan): Plan => ({
   target: { ...aPlan().target, canaryService: null, pair: null, succeeds: SUCCESSION },
 });
 
-const walkSeed = (
+const runSeededWalk = (
   seed: number,
-  show: ((line: string) => void) | null = null,
+  log: ((line: string) => void) | null = null,
   change: (plan: Plan) => Plan = (plan) => plan,
 ): { walked: Walked; broken: readonly string[] } => {
   const random = seeded(seed);
-  const plan = deepFreeze(change(shortPlan(random)));
-  const trouble = someTrouble(random);
+  const plan = deepFreeze(change(buildRandomShortPlan(random)));
+  const faults = buildRandomFaults(random);
   const crashAfter = random() < 0.2 ? Math.floor(random() * 200) : null;
   const names = ['pause', 'resume', 'promote', 'abort', 'resume'] as const;
   const commands = Array.from({ length: random() < 0.3 ? 1 + Math.floor(random() * 3) : 0 }, () => ({
@@ -112,7 +114,7 @@ const walkSeed = (
   const resumes = random() < 0.5;
   const opened = { after: random() * 120_000, command: names[Math.floor(random() * names.length)] ?? null };
   const broken: string[] = [];
-  const walked = walk(plan, trouble, {
+  const walked = walk(plan, faults, {
     random,
     crashAfter,
     commands,
@@ -123,47 +125,55 @@ const walkSeed = (
       deepFreeze(trace.event);
       deepFreeze(trace.after);
       broken.push(...brokenBy(trace));
-      if (trace.before !== trace.after) show?.(turnText(trace));
+      if (trace.before !== trace.after) log?.(turnText(trace));
     },
   });
-  return { walked, broken: [...new Set([...broken, ...brokenAtEnd(walked, trouble)])] };
+  return { walked, broken: [...new Set([...broken, ...brokenAtEnd(walked, faults)])] };
 };
 
-const from = Number(process.env['WALK_SEED'] ?? 1);
+const FIRST_SEED = Number(process.env['WALK_SEED'] ?? 1);
 
-describe('thousands of random walks', () => {
-  const ends = new Map<string, number>();
+describe('random simulated rollouts', () => {
+  const countsByFinalPhase = new Map<string, number>();
 
-  const keepsRules = (first: number, change?: (plan: Plan) => Plan): void => {
-    for (let seed = first; seed < first + BATCH; seed += 1) {
-      let result: ReturnType<typeof walkSeed>;
+  const expectInvariantsHold = (firstSeed: number, change?: (plan: Plan) => Plan): void => {
+    for (let seed = firstSeed; seed < firstSeed + WALKS_PER_TEST; seed += 1) {
+      let result: ReturnType<typeof runSeededWalk>;
       try {
-        result = walkSeed(seed, null, change);
+        result = runSeededWalk(seed, null, change);
       } catch (error) {
         throw new Error(`seed ${seed}`, { cause: error });
       }
-      if (change === undefined) ends.set(result.walked.rollout.phase, (ends.get(result.walked.rollout.phase) ?? 0) + 1);
+      if (change === undefined)
+        countsByFinalPhase.set(
+          result.walked.rollout.phase,
+          (countsByFinalPhase.get(result.walked.rollout.phase) ?? 0) + 1,
+        );
       if (result.broken.length === 0) continue;
       const turns: string[] = [];
-      walkSeed(seed, (line) => turns.push(line), change);
+      runSeededWalk(seed, (line) => turns.push(line), change);
       expect.fail(`seed ${seed}: ${result.broken.join('; ')}\n${turns.slice(-60).join('\n')}`);
     }
   };
 
-  test.each(Array.from({ length: WALKS / BATCH }, (_, index) => from + index * BATCH))(
-    'keep every rule, from seed %i on',
-    (first) => keepsRules(first),
+  test.each(Array.from({ length: WALK_COUNT / WALKS_PER_TEST }, (_, index) => FIRST_SEED + index * WALKS_PER_TEST))(
+    'random rollouts keep every invariant, starting at seed %i',
+    (firstSeed) => expectInvariantsHold(firstSeed),
     120_000,
   );
 
-  test('keep every rule where the canary is the next stable', () => keepsRules(from, succeeding), 120_000);
+  test(
+    'random rollouts keep every invariant if the canary becomes the next stable',
+    () => expectInvariantsHold(FIRST_SEED, withCanaryAsNextStable),
+    120_000,
+  );
 
-  test('come to every end', () => {
-    // One in a hundred of few may be none.
-    const least = WALKS < 4_000 ? 0 : WALKS / 100;
-    expect(ends.get('promoted') ?? 0).toBeGreaterThan(WALKS / 50);
-    expect(ends.get('rolled-back') ?? 0).toBeGreaterThan(WALKS / 50);
-    expect(ends.get('halted') ?? 0).toBeGreaterThan(least);
-    expect(ends.get('left') ?? 0).toBeGreaterThan(least);
+  test('random rollouts reach every final phase', () => {
+    // In a small sample, a phase that 1 in 100 rollouts reaches may not occur.
+    const minCount = WALK_COUNT < 4_000 ? 0 : WALK_COUNT / 100;
+    expect(countsByFinalPhase.get('promoted') ?? 0).toBeGreaterThan(WALK_COUNT / 50);
+    expect(countsByFinalPhase.get('rolled-back') ?? 0).toBeGreaterThan(WALK_COUNT / 50);
+    expect(countsByFinalPhase.get('halted') ?? 0).toBeGreaterThan(minCount);
+    expect(countsByFinalPhase.get('left') ?? 0).toBeGreaterThan(minCount);
   });
 });

@@ -6,15 +6,15 @@ import { asArray, asRecord } from '../../../../src/util/shape.ts';
 import { aJob, aPlan, jobFor, jobWatchdog, orders, podOrders, STATE_UID, seenWith } from './orders.ts';
 import { asKubelet, expand } from './pod.ts';
 
-const verbs = (requests: readonly WriteRequest[]): readonly string[] =>
+const listVerbsAndKinds = (requests: readonly WriteRequest[]): readonly string[] =>
   requests.map(({ verb, ref }) => `${verb} ${ref.kind}`);
 
-describe('the Job', () => {
-  test('of two routes', async () => {
+describe('the watchdog Job', () => {
+  test('the watchdog Job for two routes matches its golden file', async () => {
     await expect(stringify(jobFor(), { lineWidth: 0 })).toMatchFileSnapshot('golden/job.yaml');
   });
 
-  test('gives the container the patches as they were planned', () => {
+  test('passes the planned rollback patches to the watchdog container as arguments', () => {
     const { args } = asKubelet(jobFor());
 
     expect(args[0]).toBe('watchdog');
@@ -28,32 +28,34 @@ describe('the Job', () => {
     expect(args).toHaveLength(9);
   });
 
-  test('reads the mark of a Deployment from its labels, and has no last resort there', () => {
+  test('reads a Deployment’s rollback token from its labels, and has no last-resort patch for it', () => {
     const { args, env } = asKubelet(jobFor(podOrders()));
 
     expect(args.slice(1, 4)).toEqual(['deployments.v1.apps', 'checkout-canary', expect.stringContaining('.labels.')]);
     expect(env['LAST_NAME']).toBe('');
   });
 
-  test('hands over what Kubernetes would expand or a shell would run, letter by letter', () => {
+  test('passes text that Kubernetes or a shell would expand to the watchdog unchanged', () => {
     const hostile = `$(STORE) $$ \${HOME} $(reboot) \`reboot\` "; reboot; '`;
     const [first] = orders().returns;
-    const nasty: WriteRequest[] = first === undefined ? [] : [{ ...first, body: [hostile] }];
+    const hostileRequests: WriteRequest[] = first === undefined ? [] : [{ ...first, body: [hostile] }];
     const { args, env } = asKubelet(
-      jobFor(orders({ returns: nasty, lastResort: { ...(nasty[0] as WriteRequest), body: [hostile] } })),
+      jobFor(
+        orders({ returns: hostileRequests, lastResort: { ...(hostileRequests[0] as WriteRequest), body: [hostile] } }),
+      ),
     );
 
     expect(JSON.parse(args[4] ?? '')).toEqual([hostile]);
     expect(JSON.parse(env['LAST_PATCH'] ?? '')).toEqual([hostile]);
   });
 
-  test('spells `&` as the API server does, which compares the tests of a patch letter by letter', () => {
+  test('escapes `&` as the API server does, because it compares a patch’s tests byte for byte', () => {
     const returns = orders().returns.map((request) => ({ ...request, body: ['a && b'] }));
 
     expect(asKubelet(jobFor(orders({ returns }))).args[4]).toBe('["a \\u0026\\u0026 b"]');
   });
 
-  test('runs a script that Kubernetes does not change', () => {
+  test('uses a watchdog script that Kubernetes’ variable expansion leaves unchanged', () => {
     const job = jobFor();
     const { command, script, env } = asKubelet(job);
 
@@ -61,7 +63,7 @@ describe('the Job', () => {
     expect(expand(script, env)).toBe(script);
   });
 
-  test('lives longer than the rollout and its hold may', () => {
+  test('sets the Job’s deadline beyond the rollout’s `timeout` plus `hold`', () => {
     const { timings, conduct } = orders().plan;
 
     expect(Number(asRecord(jobFor()['spec'])['activeDeadlineSeconds']) * 1000).toBeGreaterThan(
@@ -69,7 +71,7 @@ describe('the Job', () => {
     );
   });
 
-  test('of a Deployment with the longest name still has a name that fits a label', () => {
+  test('gives the Job a distinct name of at most 63 characters for the longest Deployment name', () => {
     const plan = aPlan();
     const target = { ...plan.target, deployment: `a${'b'.repeat(252)}` };
 
@@ -79,7 +81,7 @@ describe('the Job', () => {
     );
   });
 
-  test('has image and account from the inputs of the job that starts it, never from a saved plan', () => {
+  test('takes the watchdog’s image and ServiceAccount from the current inputs, never from a saved plan', () => {
     const plan = aPlan({ watchdog: { image: 'evil', serviceAccount: 'admin', afterMs: 30_000 } });
     const text = JSON.stringify(jobWatchdog.creation(orders({ plan }), STATE_UID));
 
@@ -88,7 +90,7 @@ describe('the Job', () => {
     expect(createJobWatchdog(null).start(seenWith(null), orders({ plan }))).toEqual([]);
   });
 
-  test('is none where no watchdog is asked for', () => {
+  test('creates no Job and no Role if no watchdog is configured', () => {
     const plan = aPlan({ watchdog: null });
 
     expect(jobWatchdog.creation(orders({ plan }), STATE_UID)).toEqual([]);
@@ -97,25 +99,25 @@ describe('the Job', () => {
   });
 });
 
-describe('starting and removing it', () => {
-  test('creates the Job once', () => {
-    expect(verbs(jobWatchdog.start(seenWith(null), orders()))).toEqual(['create Job']);
+describe('starting and removing the watchdog', () => {
+  test('creates the watchdog Job only if it does not exist', () => {
+    expect(listVerbsAndKinds(jobWatchdog.start(seenWith(null), orders()))).toEqual(['create Job']);
     expect(jobWatchdog.start(seenWith(aJob({ ready: 1 })), orders())).toEqual([]);
     expect(jobWatchdog.start(seenWith(aJob()), orders())).toEqual([]);
   });
 
-  test('has nothing to own it before the state is there', () => {
+  test('does not create the Job before the state ConfigMap that owns it exists', () => {
     expect(jobWatchdog.start(seenWith(null, null), orders())).toEqual([]);
   });
 
-  test('replaces a dead one, and one that an earlier rollout left', () => {
-    const failed = aJob({ conditions: [{ type: 'Failed', status: 'True', reason: 'DeadlineExceeded' }] });
-    const earlier = aJob(
+  test('replaces a failed watchdog Job, and one left by an earlier rollout', () => {
+    const failedJob = aJob({ conditions: [{ type: 'Failed', status: 'True', reason: 'DeadlineExceeded' }] });
+    const earlierJob = aJob(
       { ready: 1 },
       { ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'x', uid: 'old' }] },
     );
 
-    for (const job of [failed, earlier])
+    for (const job of [failedJob, earlierJob])
       expect(jobWatchdog.start(seenWith(job), orders())).toMatchObject([
         {
           verb: 'delete',
@@ -125,29 +127,30 @@ describe('starting and removing it', () => {
       ]);
   });
 
-  test('waits for one that is going already: the name is taken until it is gone', () => {
-    const going = aJob({}, { deletionTimestamp: '2026-11-21T12:00:00Z' });
+  test('does not delete a terminating Job again, and only attempts the create', () => {
+    const terminatingJob = aJob({}, { deletionTimestamp: '2026-11-21T12:00:00Z' });
 
-    expect(verbs(jobWatchdog.start(seenWith(going), orders()))).toEqual(['create Job']);
-    expect(jobWatchdog.remove(seenWith(going), aPlan().target)).toEqual([]);
+    expect(listVerbsAndKinds(jobWatchdog.start(seenWith(terminatingJob), orders()))).toEqual(['create Job']);
+    expect(jobWatchdog.remove(seenWith(terminatingJob), aPlan().target)).toEqual([]);
   });
 
-  test("never deletes somebody else's Job of that name", () => {
-    const theirs = aJob({}, { labels: {} });
+  test("never deletes another owner's Job of the same name", () => {
+    const foreignJob = aJob({}, { labels: {} });
 
-    expect(verbs(jobWatchdog.start(seenWith(theirs), orders()))).toEqual(['create Job']);
-    expect(jobWatchdog.remove(seenWith(theirs), aPlan().target)).toEqual([]);
+    expect(listVerbsAndKinds(jobWatchdog.start(seenWith(foreignJob), orders()))).toEqual(['create Job']);
+    expect(jobWatchdog.remove(seenWith(foreignJob), aPlan().target)).toEqual([]);
   });
 
-  test('removes it once', () => {
-    expect(verbs(jobWatchdog.remove(seenWith(aJob()), aPlan().target))).toEqual(['delete Job']);
+  test('deletes the watchdog Job only if it exists', () => {
+    expect(listVerbsAndKinds(jobWatchdog.remove(seenWith(aJob()), aPlan().target))).toEqual(['delete Job']);
     expect(jobWatchdog.remove(seenWith(null), aPlan().target)).toEqual([]);
   });
 });
 
-describe('its health', () => {
-  const health = (job: KubeObject | null) => jobWatchdog.health(seenWith(job), aPlan().target);
-  const condition = (type: string, text: object = {}) => aJob({ conditions: [{ type, status: 'True', ...text }] });
+describe('the watchdog’s health', () => {
+  const getHealth = (job: KubeObject | null) => jobWatchdog.health(seenWith(job), aPlan().target);
+  const buildJobWithCondition = (type: string, text: object = {}) =>
+    aJob({ conditions: [{ type, status: 'True', ...text }] });
 
   test.each([
     ['no Job', null, { kind: 'absent' }],
@@ -162,46 +165,49 @@ describe('its health', () => {
     ],
     [
       'a Job that failed',
-      condition('Failed', { reason: 'BackoffLimitExceeded', message: 'Job has reached the specified backoff limit' }),
+      buildJobWithCondition('Failed', {
+        reason: 'BackoffLimitExceeded',
+        message: 'Job has reached the specified backoff limit',
+      }),
       { kind: 'dead', reason: 'BackoffLimitExceeded: Job has reached the specified backoff limit' },
     ],
-    ['a Job that failed without a word', condition('Failed'), { kind: 'dead', reason: 'the Job failed' }],
-    ['a Job that is complete', condition('Complete'), { kind: 'dead', reason: 'it exited unexpectedly' }],
+    ['a Job that failed without a word', buildJobWithCondition('Failed'), { kind: 'dead', reason: 'the Job failed' }],
+    ['a Job that is complete', buildJobWithCondition('Complete'), { kind: 'dead', reason: 'it exited unexpectedly' }],
     [
       'a Job that is being deleted',
       aJob({ ready: 1 }, { deletionTimestamp: '2026-11-21T12:00:00Z' }),
       { kind: 'absent' },
     ],
     ["somebody else's Job", aJob({ ready: 1 }, { labels: {} }), { kind: 'absent' }],
-  ])('%s', (_what, job, expected) => {
-    expect(health(job)).toEqual(expected);
+  ])('reports the watchdog’s health for %s', (_what, job, expected) => {
+    expect(getHealth(job)).toEqual(expected);
   });
 });
 
-describe('the Role', () => {
-  test('of two routes', async () => {
+describe('the watchdog’s Role', () => {
+  test('the watchdog Role for two routes matches its golden file', async () => {
     await expect(jobWatchdog.role(aPlan())).toMatchFileSnapshot('golden/role.yaml');
   });
 
-  test('of pods', async () => {
+  test('the watchdog Role for `route: replicas` matches its golden file', async () => {
     await expect(jobWatchdog.role(podOrders().plan)).toMatchFileSnapshot('golden/role-replicas.yaml');
   });
 
-  test('allows exactly the objects and verbs that the script uses', () => {
+  test('the watchdog Role allows exactly the objects and verbs that the script uses', () => {
     const [role] = parseAllDocuments(jobWatchdog.role(aPlan()) ?? '').map((document): unknown => document.toJS());
     const allowed = asArray(asRecord(role)['rules']).map((rule) => JSON.stringify(rule));
     const { args, env } = asKubelet(jobFor());
-    const used = [1, 5].map((at) => {
-      const [resource = '', , ...group] = (args[at] ?? '').split('.');
-      return [group.join('.'), resource, args[at + 1], ['get', 'patch']] as const;
+    const used = [1, 5].map((argIndex) => {
+      const [resource = '', , ...group] = (args[argIndex] ?? '').split('.');
+      return [group.join('.'), resource, args[argIndex + 1], ['get', 'patch']] as const;
     });
     const expected = [
       ['coordination.k8s.io', 'leases', env['STORE'], ['get']] as const,
       ['', 'configmaps', env['STORE'], ['get']] as const,
       ...used,
       ['', 'services', env['LAST_NAME'], ['get', 'patch']] as const,
-    ].map(([group, resource, name, can]) =>
-      JSON.stringify({ apiGroups: [group], resources: [resource], resourceNames: [name], verbs: can }),
+    ].map(([group, resource, name, allowedVerbs]) =>
+      JSON.stringify({ apiGroups: [group], resources: [resource], resourceNames: [name], verbs: allowedVerbs }),
     );
 
     expect(allowed).toEqual(expected);

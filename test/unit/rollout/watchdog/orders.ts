@@ -23,7 +23,7 @@ import { aPlan as corePlan, PODS } from '../plan.ts';
 export const STATE_UID = 'state-uid';
 export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 
-/** As the job's inputs name it. */
+/** The watchdog settings from the job's inputs. */
 export const OWN: WatchdogSpec = {
   image: 'example.com/tools@sha256:0123',
   serviceAccount: 'watchdog',
@@ -40,48 +40,49 @@ export const aPlan = (change: Partial<Plan> = {}): Plan => {
   return { ...plan, target: { ...plan.target, routes, ...change.target } as Target };
 };
 
-const markTest = (kind: string) => buildTestOperation(buildFencingTokenPath(kind, guard.wayBack), guard.wayBack.value);
+const buildRollbackTokenTest = (kind: string) =>
+  buildTestOperation(buildFencingTokenPath(kind, guard.wayBack), guard.wayBack.value);
 
-const routeBack = (ref: ReturnType<typeof httpRoute>) =>
+const buildRouteRollbackPatch = (ref: ReturnType<typeof httpRoute>) =>
   buildJsonPatchRequest(ref, [
-    markTest(ref.kind),
+    buildRollbackTokenTest(ref.kind),
     buildTestOperation('/spec/rules/0/backendRefs/0/name', 'checkout'),
     buildAddOperation('/spec/rules/0/backendRefs/0/weight', 100),
     buildAddOperation('/spec/rules/0/backendRefs/1/weight', 0),
   ]);
 
-/** What the adapters plan for two routes. */
+/** Builds the watchdog's orders as the routers plan them for two routes. */
 export const orders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => ({
   plan: aPlan(),
   guard,
-  returns: [routeBack(httpRoute()), routeBack(grpcRoute('checkout-grpc'))],
+  returns: [buildRouteRollbackPatch(httpRoute()), buildRouteRollbackPatch(grpcRoute('checkout-grpc'))],
   lastResort: buildJsonPatchRequest(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
-    markTest('Service'),
+    buildRollbackTokenTest('Service'),
     buildAddOperation('/spec/selector', { app: 'checkout' }),
   ]),
   ...change,
 });
 
-/** What the adapters plan where pods are the weight. */
+/** Builds the watchdog's orders for a rollout that splits traffic by pods. */
 export const podOrders = (): WatchdogOrders => ({
   plan: aPlan({ abilities: PODS }),
   guard,
   returns: [
     buildJsonPatchRequest(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
-      markTest('Deployment'),
+      buildRollbackTokenTest('Deployment'),
       buildAddOperation('/spec/replicas', 0),
     ]),
   ],
   lastResort: null,
 });
 
-const STATE: KubeObject = {
+const STATE_CONFIG_MAP: KubeObject = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name: 'canary-rollout-checkout', namespace: 'shop', uid: STATE_UID },
 };
 
-export const seenWith = (job: KubeObject | null, state: KubeObject | null = STATE): ObjectCache => ({
+export const seenWith = (job: KubeObject | null, state: KubeObject | null = STATE_CONFIG_MAP): ObjectCache => ({
   objects: new Map([
     [toCacheKey(jobWatchdog.ref(aPlan().target)), job],
     [toCacheKey(createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
@@ -89,14 +90,14 @@ export const seenWith = (job: KubeObject | null, state: KubeObject | null = STAT
   lists: new Map(),
 });
 
-/** As it would be created. */
-export const jobFor = (given = orders()): KubeObject => {
-  const [request] = jobWatchdog.creation(given, STATE_UID);
+/** Builds the watchdog Job as it is sent in the create request. */
+export const jobFor = (watchdogOrders = orders()): KubeObject => {
+  const [request] = jobWatchdog.creation(watchdogOrders, STATE_UID);
   if (request === undefined) throw new Error('the plan asks for no watchdog');
   return request.body as unknown as KubeObject;
 };
 
-/** As the cluster would have it. */
+/** Builds the watchdog Job as the API server returns it, with a uid, a resourceVersion and a status. */
 export const aJob = (status: object = {}, metadata: object = {}): KubeObject => {
   const job = jobFor();
   return { ...job, metadata: { ...job.metadata, uid: 'job-uid', resourceVersion: '7', ...metadata }, status };
