@@ -7,19 +7,19 @@ import type { Suite } from '../harness/suite.ts';
 import { type Answered, fits, percent, shareOf } from '../harness/traffic.ts';
 
 const NAMESPACE = 'replicas';
-/** Longer than Traefik needs to follow. */
+/** This is longer than Traefik needs to apply an endpoint change. */
 const SETTLE_MS = 1000;
 
-interface Endpoints {
+interface EndpointCounts {
   readonly at: number;
   readonly canary: number;
   readonly stable: number;
-  /** Their pods' names in order: counts alone do not show that one took another's place. */
+  /** The sorted pod names. Counts alone would not show that one pod replaced another. */
   readonly pods: string;
 }
 
-/** Ready endpoints of the Service by arm, as kube-proxy would see them. */
-const countEndpoints = async ({ kube }: Context): Promise<Endpoints> => {
+/** Counts the Service's ready endpoints by version, as kube-proxy would see them. */
+const countReadyEndpoints = async ({ kube }: Context): Promise<EndpointCounts> => {
   const slices = await kube.list(paths.endpointSlices(NAMESPACE));
   const names = slices
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web')
@@ -30,29 +30,32 @@ const countEndpoints = async ({ kube }: Context): Promise<Endpoints> => {
   return { at: Date.now(), canary, stable: names.length - canary, pods: names.toSorted().join(' ') };
 };
 
-const follow = (context: Context): { seen: readonly Endpoints[]; stop(): void } => {
-  const seen: Endpoints[] = [];
+const startEndpointPolling = (context: Context): { seen: readonly EndpointCounts[]; stop(): void } => {
+  const samples: EndpointCounts[] = [];
   const timer = setInterval(() => {
-    countEndpoints(context).then(
-      (counted) => seen.push(counted),
-      () => {}, // The next turn counts again.
+    countReadyEndpoints(context).then(
+      (sample) => samples.push(sample),
+      () => {}, // The next poll counts again.
     );
   }, 250);
-  return { seen, stop: () => clearInterval(timer) };
+  return { seen: samples, stop: () => clearInterval(timer) };
 };
 
-/** The requests while the first pods that stood so did: later ones of stable run the new version too. */
-const claimShare = (
+/**
+ * Measures only while the first set of pods with these counts was serving, because later stable pods run the new
+ * version too.
+ */
+const expectShareMatchesPodCounts = (
   context: Context,
-  seen: readonly Endpoints[],
+  samples: readonly EndpointCounts[],
   answers: readonly Answered[],
   canary: number,
   stable: number,
 ): void => {
-  const first = seen.find((counted) => counted.canary === canary && counted.stable === stable);
-  const same = seen.filter(({ pods }) => pods === first?.pods);
-  const from = (same.at(0)?.at ?? 0) + SETTLE_MS;
-  const to = same.at(-1)?.at ?? 0;
+  const firstSample = samples.find((sample) => sample.canary === canary && sample.stable === stable);
+  const samePodSamples = samples.filter(({ pods }) => pods === firstSample?.pods);
+  const from = (samePodSamples.at(0)?.at ?? 0) + SETTLE_MS;
+  const to = samePodSamples.at(-1)?.at ?? 0;
   const share = shareOf(answers, '2.0', from, to);
   const expected = canary / (canary + stable);
   const measured = `${percent(share.share)} of ${share.requests} requests with ${canary} + ${stable} pods`;
@@ -60,7 +63,7 @@ const claimShare = (
   context.claims.claim(`${percent(expected)} by pods is what users get`, fits(share, expected), measured);
 };
 
-const release = async (context: Context): Promise<void> => {
+const runReplicasRelease = async (context: Context): Promise<void> => {
   const labels = { app: 'web', track: 'stable' };
   const route = httpRoute(NAMESPACE, 'web', [{ backendRefs: [{ name: 'web', port: 80 }] }]);
   const objects = [
@@ -71,18 +74,22 @@ const release = async (context: Context): Promise<void> => {
   const image = imageOf('web', '2.0');
 
   const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 100 });
-  const followed = follow(context);
+  const polling = startEndpointPolling(context);
   const inputs = { ...releaseInputs(opened.shop, image, 'web'), route: 'replicas', weights: '25, 50' };
   const run = await runAction(context, inputs);
-  followed.stop();
+  polling.stop();
   const report = await opened.traffic.end();
 
   claimStatus(context, run, 'promoted', 'completed', 0);
   claimNoneLost(context, report);
-  claimShare(context, followed.seen, opened.traffic.answers, 1, 3);
-  claimShare(context, followed.seen, opened.traffic.answers, 3, 3);
-  const least = Math.min(...followed.seen.map(({ stable, canary }) => stable + canary));
-  context.claims.claim('there are never fewer ready pods than before', least >= 3, `at least ${least}`);
+  expectShareMatchesPodCounts(context, polling.seen, opened.traffic.answers, 1, 3);
+  expectShareMatchesPodCounts(context, polling.seen, opened.traffic.answers, 3, 3);
+  const fewestReadyPods = Math.min(...polling.seen.map(({ stable, canary }) => stable + canary));
+  context.claims.claim(
+    'there are never fewer ready pods than before',
+    fewestReadyPods >= 3,
+    `at least ${fewestReadyPods}`,
+  );
   const steps = listAt(run.result, 'steps').map((step) => numberAt(step, 'weight'));
   context.claims.claim('the steps are those that pods can express', steps.join() === '25,50', steps);
   await claimPromoted(context, opened, 'web', image);
@@ -93,5 +100,5 @@ export const replicas: Suite = {
   name: 'replicas',
   title: 'without a router the number of pods is the weight',
   alone: false,
-  run: release,
+  run: runReplicasRelease,
 };

@@ -16,41 +16,56 @@ import { someOf } from '../harness/some-of.ts';
 import type { Suite } from '../harness/suite.ts';
 
 const NAMESPACE = 'rights';
-/** Rights that the short form tries to do without: others with another seed. */
-const SHORT = 8;
-const userOf = (account: string): string => `system:serviceaccount:${NAMESPACE}:${account}`;
+/** The number of permissions that the short form removes, one at a time. The seed decides which ones. */
+const SHORT_FORM_PERMISSION_COUNT = 8;
+const formatServiceAccountUser = (account: string): string => `system:serviceaccount:${NAMESPACE}:${account}`;
 
-const without = async (context: Context, inputs: Inputs, rights: readonly Right[], missing: Right): Promise<void> => {
+const expectRejectedWithoutPermission = async (
+  context: Context,
+  inputs: Inputs,
+  permissions: readonly Right[],
+  missing: Right,
+): Promise<void> => {
   const { verb, resource } = missing;
   const account = `without-${verb}-${resource.replaceAll('/', '-')}`;
   const kubeconfig = await grant(
     context,
     NAMESPACE,
     account,
-    rights.filter((right) => right !== missing),
+    permissions.filter((permission) => permission !== missing),
   );
   const run: ActionRun = await runAction(context, { ...inputs, kubeconfig });
-  const told = run.outputs['reason'] ?? '';
-  // Route discovery words a denied `list` in its own way.
-  const named =
-    [`${resource}: ${verb}`, `${verb} ${resource}`].some((text) => told.includes(text)) && told.includes(NAMESPACE);
-  const writes = writesOf(auditOf(context.stack.auditLog, userOf(account))).map(
+  const reason = run.outputs['reason'] ?? '';
+  // Route discovery reports a denied `list` in different words.
+  const isPermissionNamed =
+    [`${resource}: ${verb}`, `${verb} ${resource}`].some((text) => reason.includes(text)) && reason.includes(NAMESPACE);
+  const writes = writesOf(auditOf(context.stack.auditLog, formatServiceAccountUser(account))).map(
     (write) => `${write.verb} ${write.uri}`,
   );
   const ended = `${run.outputs['status']}, ${run.outputs['reason-code']}`;
-  const holds = ended === 'rejected, forbidden' && run.exitCode === 1 && named && writes.length === 0;
+  const holds = ended === 'rejected, forbidden' && run.exitCode === 1 && isPermissionNamed && writes.length === 0;
   const measured = holds
     ? `${ended}: ${run.outputs['reason']}`
-    : { ended, named, writes, reason: run.outputs['reason'], log: tailOf(run) };
+    : { ended, named: isPermissionNamed, writes, reason: run.outputs['reason'], log: tailOf(run) };
   context.claims.claim(`without ${verb} ${resource} nothing is touched and the right is named`, holds, measured);
 };
 
-const promoted = async (context: Context, opened: Case, inputs: Inputs, rights: readonly Right[]): Promise<void> => {
+const expectPromotedWithPlannedRole = async (
+  context: Context,
+  opened: Case,
+  inputs: Inputs,
+  permissions: readonly Right[],
+): Promise<void> => {
   const account = 'least';
-  const run = await runAction(context, { ...inputs, kubeconfig: await grant(context, NAMESPACE, account, rights) });
+  const run = await runAction(context, {
+    ...inputs,
+    kubeconfig: await grant(context, NAMESPACE, account, permissions),
+  });
   claimStatus(context, run, 'promoted', 'completed', 0);
-  const refused = auditOf(context.stack.auditLog, userOf(account)).filter(({ status }) => status === 403);
-  const texts = refused.map(({ verb, uri }) => `${verb} ${uri}`);
+  const forbiddenRequests = auditOf(context.stack.auditLog, formatServiceAccountUser(account)).filter(
+    ({ status }) => status === 403,
+  );
+  const texts = forbiddenRequests.map(({ verb, uri }) => `${verb} ${uri}`);
   context.claims.claim(
     'nothing that it asks for is refused',
     texts.length === 0,
@@ -59,8 +74,8 @@ const promoted = async (context: Context, opened: Case, inputs: Inputs, rights: 
   await claimPromoted(context, opened, 'checkout', inputs['image'] ?? '');
 };
 
-/** What somebody has who did no more than the README says. */
-const byQuickStart = async (context: Context, opened: Case, inputs: Inputs): Promise<void> => {
+/** Releases with the permissions of a user who only followed the README's quick start. */
+const expectPromotedWithQuickStartRole = async (context: Context, opened: Case, inputs: Inputs): Promise<void> => {
   const kubeconfig = await quickStartAccount(context, NAMESPACE);
   const image = imageOf('checkout', '3.0');
   const run = await runAction(context, { ...inputs, image, kubeconfig });
@@ -68,7 +83,7 @@ const byQuickStart = async (context: Context, opened: Case, inputs: Inputs): Pro
   await claimPromoted(context, opened, 'checkout', image);
 };
 
-const SURROUNDINGS = [
+const HPA_AND_NETWORK_POLICY = [
   {
     apiVersion: 'autoscaling/v2',
     kind: 'HorizontalPodAutoscaler',
@@ -87,28 +102,34 @@ const SURROUNDINGS = [
   },
 ];
 
-/** A ServiceAccount without permissions, a route to discover, an HPA, a NetworkPolicy and Prometheus in another namespace. */
-const inOneRound = async (context: Context, opened: Case, given: Inputs): Promise<void> => {
+/**
+ * Starts with a ServiceAccount without permissions, a route to discover, an HPA, a NetworkPolicy and Prometheus in
+ * another namespace. Applying the RBAC from the first rejection must be enough.
+ */
+const expectPrintedRbacSufficesAtOnce = async (context: Context, opened: Case, baseInputs: Inputs): Promise<void> => {
   const { stack, claims } = context;
-  await stack.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: SURROUNDINGS }));
+  await stack.kubectl(
+    ['apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: HPA_AND_NETWORK_POLICY }),
+  );
   const image = imageOf('checkout', '4.0');
   const kubeconfig = await identityOf(context, NAMESPACE, 'newcomer');
-  const inputs = { ...given, image, kubeconfig, prometheus: 'service://monitoring/prometheus:9090' };
-  const refused = await runAction(context, inputs);
-  claimStatus(context, refused, 'rejected', 'forbidden', 1);
-  const blocks = [...refused.summary.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
+  const inputs = { ...baseInputs, image, kubeconfig, prometheus: 'service://monitoring/prometheus:9090' };
+  const rejectedRun = await runAction(context, inputs);
+  claimStatus(context, rejectedRun, 'rejected', 'forbidden', 1);
+  const blocks = [...rejectedRun.summary.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
   claims.claim(
     'the rejection prints one YAML block',
     blocks.length === 1,
-    `${rightsIn(refused.summary).length} permissions`,
+    `${rightsIn(rejectedRun.summary).length} permissions`,
   );
   await stack.kubectl(['apply', '-f', '-'], blocks.join(''));
   claimStatus(context, await runAction(context, inputs), 'promoted', 'completed', 0);
   await claimPromoted(context, opened, 'checkout', image);
-  const created = writesOf(auditOf(stack.auditLog, userOf('newcomer'))).flatMap(({ verb, resource }) =>
-    verb === 'create' ? [resource] : [],
+  const created = writesOf(auditOf(stack.auditLog, formatServiceAccountUser('newcomer'))).flatMap(
+    ({ verb, resource }) => (verb === 'create' ? [resource] : []),
   );
-  const isCopied = ['networkpolicies', 'horizontalpodautoscalers'].every((one) => created.includes(one));
+  const isCopied = ['networkpolicies', 'horizontalpodautoscalers'].every((resource) => created.includes(resource));
   claims.claim(
     'after one round, the canary gets its NetworkPolicy and HPA',
     isCopied,
@@ -116,14 +137,16 @@ const inOneRound = async (context: Context, opened: Case, given: Inputs): Promis
   );
 };
 
-/** Rights that no release of this shape used: the Role asks for more than it needs. */
-const noteUnused = (context: Context, rights: readonly Right[]): void => {
+/** Prints the permissions that the Role grants but that this release did not use. */
+const reportUnusedPermissions = (context: Context, permissions: readonly Right[]): void => {
   const used = new Set(
-    auditOf(context.stack.auditLog, userOf('least')).map(
+    auditOf(context.stack.auditLog, formatServiceAccountUser('least')).map(
       ({ verb, resource, subresource }) => `${verb} ${subresource ? `${resource}/${subresource}` : resource}`,
     ),
   );
-  const unused = rights.map(({ verb, resource }) => `${verb} ${resource}`).filter((right) => !used.has(right));
+  const unused = permissions
+    .map(({ verb, resource }) => `${verb} ${resource}`)
+    .filter((permission) => !used.has(permission));
   context.claims.note('rights that this release did not use', unused.join(', ') || 'none');
 };
 
@@ -142,24 +165,29 @@ export const rights: Suite = {
     const inputs = { ...releaseInputs(opened.shop, imageOf('checkout', '2.0'), 'checkout'), weights: '50' };
     const plan = await runAction(context, { ...inputs, command: 'plan' });
     claimStatus(context, plan, 'planned', 'planned', 0);
-    const wrote = writesOf(auditOf(context.stack.auditLog, opened.shop.user));
+    const planWrites = writesOf(auditOf(context.stack.auditLog, opened.shop.user));
     context.claims.claim(
       'plan writes nothing',
-      wrote.length === 0,
-      wrote.map(({ verb, uri }) => `${verb} ${uri}`),
+      planWrites.length === 0,
+      planWrites.map(({ verb, uri }) => `${verb} ${uri}`),
     );
-    const needed = rightsIn(`${plan.summary}\n${plan.log}`);
-    context.claims.claim('plan prints the Role', needed.length > 0, `${needed.length} rights`);
+    const printedPermissions = rightsIn(`${plan.summary}\n${plan.log}`);
+    context.claims.claim('plan prints the Role', printedPermissions.length > 0, `${printedPermissions.length} rights`);
 
     const optional = optionalIn(`${plan.summary}\n${plan.log}`);
-    const all = needed.filter(({ verb, resource, group }) => !optional.includes(`${verb} ${resource}.${group}`));
-    const missed = context.full ? all : someOf(all, SHORT, 'rights', context.seed);
-    for (const missing of missed) await without(context, inputs, needed, missing);
+    const requiredPermissions = printedPermissions.filter(
+      ({ verb, resource, group }) => !optional.includes(`${verb} ${resource}.${group}`),
+    );
+    const permissionsToDrop = context.full
+      ? requiredPermissions
+      : someOf(requiredPermissions, SHORT_FORM_PERMISSION_COUNT, 'rights', context.seed);
+    for (const missing of permissionsToDrop)
+      await expectRejectedWithoutPermission(context, inputs, printedPermissions, missing);
     await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
-    await promoted(context, opened, inputs, needed);
-    noteUnused(context, needed);
-    await byQuickStart(context, opened, inputs);
-    await inOneRound(context, opened, inputs);
+    await expectPromotedWithPlannedRole(context, opened, inputs, printedPermissions);
+    reportUnusedPermissions(context, printedPermissions);
+    await expectPromotedWithQuickStartRole(context, opened, inputs);
+    await expectPrintedRbacSufficesAtOnce(context, opened, inputs);
     claimNoneLost(context, await opened.traffic.end());
     await claimRestored(context, opened, ['HTTPRoute/checkout']);
   },

@@ -15,8 +15,8 @@ import { fits, httpSender, percent, shareOf, startTraffic, untilServed } from '.
 
 const NAMESPACE = 'routes';
 
-/** A rule shared with a foreign backend, one of our own, and one that is none of our business. */
-const rules = [
+/** One rule is shared with another app's backend, one routes only to stable, and one does not involve stable. */
+const ROUTE_RULES = [
   {
     matches: [{ path: { type: 'PathPrefix', value: '/api' }, method: 'POST' }],
     filters: [{ type: 'RequestHeaderModifier', requestHeaderModifier: { add: [{ name: 'x-team', value: 'shop' }] } }],
@@ -38,7 +38,7 @@ const rules = [
   { matches: [{ path: { type: 'PathPrefix', value: '/catalog' } }], backendRefs: [{ name: 'catalog', port: 80 }] },
 ];
 
-const objectsOf = (route: KubeObject): readonly KubeObject[] => [
+const buildShopWithCatalog = (route: KubeObject): readonly KubeObject[] => [
   deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' }),
   deployment({ namespace: NAMESPACE, name: 'catalog', version: '9.0', replicas: 1 }),
   service(NAMESPACE, 'checkout'),
@@ -46,9 +46,9 @@ const objectsOf = (route: KubeObject): readonly KubeObject[] => [
   route,
 ];
 
-const release = async (context: Context): Promise<void> => {
-  const route = httpRoute(NAMESPACE, 'shop', rules);
-  const objects = objectsOf(route);
+const runMultiRuleRouteRelease = async (context: Context): Promise<void> => {
+  const route = httpRoute(NAMESPACE, 'shop', ROUTE_RULES);
+  const objects = buildShopWithCatalog(route);
   const image = imageOf('checkout', '2.0');
   const host = `${NAMESPACE}.example`;
 
@@ -60,7 +60,7 @@ const release = async (context: Context): Promise<void> => {
   });
   const paySender = httpSender(host, '/pay');
   await untilServed(paySender);
-  const pay = startTraffic({ sender: paySender, rps: context.full ? 100 : 50, seed: context.seed });
+  const payTraffic = startTraffic({ sender: paySender, rps: context.full ? 100 : 50, seed: context.seed });
   const startedAt = Date.now();
   const { run, held } = await runWatched(
     context,
@@ -70,17 +70,17 @@ const release = async (context: Context): Promise<void> => {
     'checkout-canary',
     1,
   );
-  const api = await opened.traffic.end();
-  const paid = await pay.end();
+  const apiReport = await opened.traffic.end();
+  const payReport = await payTraffic.end();
 
   claimStatus(context, run, 'promoted', 'completed', 0);
-  claimNoneLost(context, api, 'no request of the shared rule is lost');
-  claimNoneLost(context, paid, 'no request of the own rule is lost');
-  claimShares(context, held, pay.answers, '2.0', [0.1, 0.5]);
-  const foreign = shareOf(opened.traffic.answers, '9.0', startedAt, run.endedAt);
-  const measured = `${percent(foreign.share)} of ${foreign.requests} requests`;
-  context.claims.figure({ kind: 'share-error', value: Math.abs(foreign.share - 0.2) });
-  context.claims.claim('the foreign backend keeps its 20 % throughout', fits(foreign, 0.2), measured);
+  claimNoneLost(context, apiReport, 'no request of the shared rule is lost');
+  claimNoneLost(context, payReport, 'no request of the own rule is lost');
+  claimShares(context, held, payTraffic.answers, '2.0', [0.1, 0.5]);
+  const catalogShare = shareOf(opened.traffic.answers, '9.0', startedAt, run.endedAt);
+  const measured = `${percent(catalogShare.share)} of ${catalogShare.requests} requests`;
+  context.claims.figure({ kind: 'share-error', value: Math.abs(catalogShare.share - 0.2) });
+  context.claims.claim('the foreign backend keeps its 20 % throughout', fits(catalogShare, 0.2), measured);
   await claimPromoted(context, opened, 'checkout', image);
   await claimRestored(context, opened, ['HTTPRoute/shop', 'Deployment/catalog', 'Service/catalog', 'Service/checkout']);
 };
@@ -90,5 +90,5 @@ export const routes: Suite = {
   title: 'an HTTPRoute with several rules, filters, timeouts and a foreign backend comes back as it was',
   alone: false,
   releases: 2,
-  run: release,
+  run: runMultiRuleRouteRelease,
 };

@@ -4,63 +4,78 @@ import { deployment, service } from '../../harness/objects.ts';
 import type { Headers } from '../../harness/traffic.ts';
 import type { Sender } from '../../stack/senders.ts';
 
-/** One place of the user's objects that splits traffic, with the numbers that stand there. */
+/** One traffic split in the user's objects, such as a route rule, with its current weights. */
 export interface Split {
-  /** In words, the same at any weight: `spec.rules[0]`. */
+  /** The split's location, such as `spec.rules[0]`. It is the same at every weight. */
   readonly place: string;
   readonly stable: number;
   readonly canary: number;
-  /** Of everybody else in the same place, together. */
+  /** The total weight of the split's other backends. */
   readonly others: number;
 }
 
-/** Real users through a real data plane. */
+/** A real data plane on the stack, and how to send traffic through it. */
 export interface Plane {
   readonly needs: 'traefik' | 'istio' | 'contour';
-  /** `headers`: of somebody who is not like the other users, where the data plane can tell. */
+  /** `headers` marks a tester or a cohort, if the data plane can route by headers. */
   readonly sender: (host: string, headers?: Headers) => Sender;
-  /** 0 to 1: what the router can express of the weights asked for, where that differs. */
+  /** Returns the weights (0 to 1) that the router can really apply, if they differ from the requested ones. */
   readonly expressed?: (weights: readonly number[]) => readonly number[];
-  /** The counter that shows when Prometheus has seen traffic; `http_requests_total` otherwise. */
+  /** The counter that shows when Prometheus has seen traffic. Defaults to `http_requests_total`. */
   readonly metric?: string;
-  /** The input `metrics`, where it is not that of HTTP. */
+  /** The `metrics` input, if the default HTTP metrics do not apply. */
   readonly metrics?: string;
-  /** Somebody else in the same place, who answers users with a version of its own: what it gets of all requests, 0 to 1. */
+  /** Another backend in the same split: the version that it responds with, and its share of all requests (0 to 1). */
   readonly others?: { readonly version: string; readonly share: number };
 }
 
-/** What the suite must know about a router: objects and how to read them, told without the help of the adapter. */
+/** A router's objects, and how to read their weights independently of the action's route adapter. */
 export interface RouterCase {
-  /** That of its row: for `--only`, and its namespace is `routers-NAME`. */
+  /** The name of the case and of its table row. `--only` selects by it, and the case's namespace is `routers-NAME`. */
   readonly name: string;
-  /** The input `route`. */
+  /** The `route` input. */
   readonly route: string;
-  /** Everything in the namespace, in a realistic shape, with entries of others around. The Deployment is `checkout`. */
+  /**
+   * Builds all objects of the namespace in a realistic shape, including other apps' backends. The Deployment is
+   * `checkout`.
+   */
   readonly objects: (namespace: string) => readonly KubeObject[];
-  /** Names of the kinds (test/e2e/harness/kinds.ts) whose objects say how traffic is split. */
+  /** The names of the kinds (test/e2e/harness/kinds.ts) whose objects define how traffic is split. */
   readonly watched: readonly string[];
-  /** Of all objects of those kinds. An entry of the canary that is not there counts 0. */
+  /** Reads the splits from all objects of the watched kinds. A missing canary backend has weight 0. */
   readonly splits: (objects: readonly KubeObject[]) => readonly Split[];
-  /** Added to those of a short release. */
+  /** Inputs added to those of a short release. */
   readonly inputs?: Inputs;
-  /** What the controller would write of an object as it is, where none runs here; null: nothing. */
+  /**
+   * Returns the status that the router's controller would write for an object, or null for none. Set only if that
+   * controller does not run on the stack.
+   */
   readonly plays?: (object: KubeObject) => Json | null;
-  /** What the short form does with it: a release for each data plane, and a plan for each official schema; absent: nothing. */
+  /**
+   * The short form releases one case for each data plane, and plans one for each official schema. If unset, it skips
+   * the case.
+   */
   readonly short?: 'released' | 'planned';
-  /** Its controllers make more than a status, and none runs here: its writes are only ever sent dry. */
+  /**
+   * Set if the case is only planned, with dry-run writes. Its controllers do more than write a status, and do not run
+   * on the stack.
+   */
   readonly isPlanned?: true;
-  /** Its load balancer is given minutes after each write: the release is aborted at a weight. */
+  /**
+   * True if the action waits minutes for the load balancer after each write. The release is then aborted at its first
+   * weight.
+   */
   readonly isSlow?: boolean;
-  /** The share is a number of pods, which come one by one. */
+  /** Set if the canary's share is a number of pods, which start one by one. */
   readonly unit?: 'pods';
-  /** Absent: no data plane can run here. */
+  /** Unset if no data plane for this router can run on the stack. */
   readonly plane?: Plane;
 }
 
 export const STABLE = 'checkout';
 export const CANARY = 'checkout-canary';
 
-/** An object of any kind; the type of `spec` is only that it is JSON. */
+/** Builds an object of any kind. Its `spec` is typed only as JSON. */
 export const objectOf = (
   apiVersion: string,
   kind: string,
@@ -68,7 +83,7 @@ export const objectOf = (
   fields: object,
 ): KubeObject => ({ apiVersion, kind, metadata, ...fields });
 
-/** Deployment and Service, and the Services of two others that the routes lead to. */
+/** Builds the shop's Deployment and Service, and the Services of two other apps that the routes also use. */
 export const shop = (namespace: string): readonly KubeObject[] => [
   deployment({ namespace, name: STABLE, version: '1.0' }),
   service(namespace, STABLE),
@@ -78,28 +93,28 @@ export const shop = (namespace: string): readonly KubeObject[] => [
 
 export const hostOf = (namespace: string): string => `${namespace}.example`;
 
-interface Entry {
+interface WeightedBackend {
   readonly name: string;
   readonly weight: number;
 }
 
-/** A split of a list of entries by their names. */
+/** Sums a list of weighted backends into stable, canary and others, by name. */
 export const splitOf = (
   place: string,
-  entries: readonly Entry[],
+  entries: readonly WeightedBackend[],
   stable: string = STABLE,
   canary: string = CANARY,
 ): Split => {
-  const sum = (belongs: (name: string) => boolean): number =>
-    entries.filter(({ name }) => belongs(name)).reduce((total, { weight }) => total + weight, 0);
+  const sumWeights = (matches: (name: string) => boolean): number =>
+    entries.filter(({ name }) => matches(name)).reduce((total, { weight }) => total + weight, 0);
   return {
     place,
-    stable: sum((name) => name === stable),
-    canary: sum((name) => name === canary),
-    others: sum((name) => name !== stable && name !== canary),
+    stable: sumWeights((name) => name === stable),
+    canary: sumWeights((name) => name === canary),
+    others: sumWeights((name) => name !== stable && name !== canary),
   };
 };
 
-/** Only those that lead to stable or canary. */
+/** Keeps only the splits that send traffic to stable or to the canary. */
 export const ours = (splits: readonly Split[]): readonly Split[] =>
   splits.filter(({ stable, canary }) => stable > 0 || canary > 0);

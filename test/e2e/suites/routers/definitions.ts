@@ -5,20 +5,20 @@ import { startIstio } from '../../stack/meshes/istio.ts';
 import { manifests } from '../../stack/settings.ts';
 import type { Plane } from './case.ts';
 
-/** Official ones, by the folders of build.sh. */
-const FOLDERS = ['istio', 'contour', 'knative', 'smi', 'apisix', 'openshift', 'emissary', 'f5', 'skipper'];
+/** The folders into which build.sh copies the official CRDs. */
+const OFFICIAL_CRD_FOLDERS = ['istio', 'contour', 'knative', 'smi', 'apisix', 'openshift', 'emissary', 'f5', 'skipper'];
 
-/** Defines every kind of the suite, strictly. Resolves when all of them are served. */
+/** Installs the CRDs of all routers, with strict schemas. Resolves when the API server serves all of them. */
 export const defineRoutes = async (context: Context): Promise<void> => {
   const { kubectl } = context.stack;
-  const files = FOLDERS.flatMap((name) => ['-f', manifests(name)]);
+  const files = OFFICIAL_CRD_FOLDERS.flatMap((name) => ['-f', manifests(name)]);
   await kubectl(['apply', '--server-side', ...files]);
-  const own = { apiVersion: 'v1', kind: 'List', items: OWN_DEFINITIONS };
-  await kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(own));
+  const unofficialCrdList = { apiVersion: 'v1', kind: 'List', items: OWN_DEFINITIONS };
+  await kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(unofficialCrdList));
   await kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
 };
 
-/** Starts what the planes need beside Traefik, which is there. */
+/** Starts Istio and Contour if the cases need them. Traefik is always running. */
 export const startPlanes = async ({ stack }: Context, planes: readonly Plane[]): Promise<void> => {
   const needs = new Set(planes.map((plane) => plane.needs));
   await Promise.all([

@@ -13,98 +13,113 @@ import { ROWS } from './rows.ts';
 import { plannedCase, schemaCase } from './schema.ts';
 import { type Found, routersTable, rungsOf } from './table.ts';
 
-/** Releases under load at a time. */
-const LOADED = 2;
-/** Cases without users beside them: they wait more than they work. */
-const UNLOADED = { full: 8, short: 2 } as const;
+/** The number of releases that run under load at the same time. */
+const MAX_RELEASES_UNDER_LOAD = 2;
+/**
+ * The number of cases without traffic that run in addition to those under load. They spend most of their time waiting.
+ */
+const MAX_CASES_WITHOUT_LOAD = { full: 8, short: 2 } as const;
 
-interface Page {
+interface CaseTally {
   failed: number;
   readonly figures: Figure[];
 }
 
-/** Claims under the name of a case, and what came of them. */
-const pageOf = (claims: Claims, name: string): { readonly own: Claims; readonly page: Page } => {
-  const page: Page = { failed: 0, figures: [] };
-  const own: Claims = {
+/** Prefixes each assertion with the case's name, and collects the case's failures and measurements. */
+const createCaseAssertions = (claims: Claims, name: string): { readonly own: Claims; readonly page: CaseTally } => {
+  const tally: CaseTally = { failed: 0, figures: [] };
+  const caseClaims: Claims = {
     ...claims,
-    claim: (what, holds, measured) => {
-      if (!holds) page.failed += 1;
-      claims.claim(`${name}: ${what}`, holds, measured);
+    claim: (label, holds, measured) => {
+      if (!holds) tally.failed += 1;
+      claims.claim(`${name}: ${label}`, holds, measured);
     },
-    note: (what, measured) => claims.note(`${name}: ${what}`, measured),
+    note: (label, measured) => claims.note(`${name}: ${label}`, measured),
     figure: (figure) => {
-      page.figures.push(figure);
+      tally.figures.push(figure);
       claims.figure(figure);
     },
   };
-  return { own, page };
+  return { own: caseClaims, page: tally };
 };
 
-/** Whatever was asked for by name is released, in the short form too. */
-const isReleased = ({ full, only }: Context, { short }: RouterCase): boolean =>
+/** A case that `--only` names is released, even in the short form. */
+const shouldReleaseCase = ({ full, only }: Context, { short }: RouterCase): boolean =>
   full || only.length > 0 || short === 'released';
 
-const tried = (context: Context, one: RouterCase, namespace: string): Promise<ActionRun> => {
-  if (one.isPlanned === true || !isReleased(context, one)) return plannedCase(context, one, namespace);
-  return one.plane === undefined ? schemaCase(context, one, namespace) : planeCase(context, one, one.plane, namespace);
+const planOrReleaseCase = (context: Context, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
+  if (routerCase.isPlanned === true || !shouldReleaseCase(context, routerCase))
+    return plannedCase(context, routerCase, namespace);
+  return routerCase.plane === undefined
+    ? schemaCase(context, routerCase, namespace)
+    : planeCase(context, routerCase, routerCase.plane, namespace);
 };
 
-const runCase = async (context: Context, one: RouterCase): Promise<Found> => {
-  const { own, page } = pageOf(context.claims, one.name);
-  const namespace = `routers-${one.name}`;
-  const inside = { ...context, claims: own };
-  const started = Date.now();
-  const run = await tried(inside, one, namespace).catch((error: unknown): ActionRun | null => {
-    own.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
+const runRouterCase = async (context: Context, routerCase: RouterCase): Promise<Found> => {
+  const { own: caseClaims, page: tally } = createCaseAssertions(context.claims, routerCase.name);
+  const namespace = `routers-${routerCase.name}`;
+  const caseContext = { ...context, claims: caseClaims };
+  const startedAt = Date.now();
+  const run = await planOrReleaseCase(caseContext, routerCase, namespace).catch((error: unknown): ActionRun | null => {
+    caseClaims.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
     return null;
   });
-  own.note('took', `${((Date.now() - started) / 1000).toFixed(1)} s`);
+  caseClaims.note('took', `${((Date.now() - startedAt) / 1000).toFixed(1)} s`);
   await abandon(
     context,
     namespace,
-    one.watched.filter((kind) => kind !== 'EndpointSlice'),
+    routerCase.watched.filter((kind) => kind !== 'EndpointSlice'),
   );
-  const { failed, figures } = page;
+  const { failed, figures } = tally;
   return {
     rungs: rungsOf(run?.result),
-    isPlayed: one.plays !== undefined,
-    hasUsers: one.plane !== undefined && isReleased(context, one),
+    isPlayed: routerCase.plays !== undefined,
+    hasUsers: routerCase.plane !== undefined && shouldReleaseCase(context, routerCase),
     figures,
     failed,
   };
 };
 
-const runAll = async (context: Context, cases: readonly RouterCase[]): Promise<ReadonlyMap<string, Found>> => {
-  const gates = { loaded: createGate(LOADED), unloaded: createGate(UNLOADED[context.full ? 'full' : 'short']) };
-  const found = new Map<string, Found>();
-  const gated = async (gate: Gate, one: RouterCase): Promise<void> => {
-    const leave = await gate.enter();
+const runAllRouterCases = async (
+  context: Context,
+  cases: readonly RouterCase[],
+): Promise<ReadonlyMap<string, Found>> => {
+  const gates = {
+    loaded: createGate(MAX_RELEASES_UNDER_LOAD),
+    unloaded: createGate(MAX_CASES_WITHOUT_LOAD[context.full ? 'full' : 'short']),
+  };
+  const results = new Map<string, Found>();
+  const runWhenAdmitted = async (gate: Gate, routerCase: RouterCase): Promise<void> => {
+    const freeSlot = await gate.enter();
     try {
-      found.set(one.name, await runCase(context, one));
+      results.set(routerCase.name, await runRouterCase(context, routerCase));
     } finally {
-      leave();
+      freeSlot();
     }
   };
-  const isLoaded = (one: RouterCase): boolean => one.plane !== undefined && isReleased(context, one);
-  await Promise.all(cases.map((one) => gated(isLoaded(one) ? gates.loaded : gates.unloaded, one)));
-  return found;
+  const isLoaded = (routerCase: RouterCase): boolean =>
+    routerCase.plane !== undefined && shouldReleaseCase(context, routerCase);
+  await Promise.all(
+    cases.map((routerCase) => runWhenAdmitted(isLoaded(routerCase) ? gates.loaded : gates.unloaded, routerCase)),
+  );
+  return results;
 };
 
-const claimRows = ({ claims, only }: Context): void => {
+const expectRowsMatchCases = ({ claims, only }: Context): void => {
   const names = CASES.map(({ name }) => name);
   const unknown = only.filter((name) => !names.includes(name));
   claims.claim('every case asked for is known', unknown.length === 0, unknown.length === 0 ? 'yes' : unknown);
   const rows = ROWS.map(({ name }) => name);
-  const odd = [...names, ...rows].filter((name) => !names.includes(name) || !rows.includes(name));
-  const planes = ROWS.filter(
-    ({ name, plane }) => (plane === null) !== (CASES.find((one) => one.name === name)?.plane === undefined),
+  const unmatchedNames = [...names, ...rows].filter((name) => !names.includes(name) || !rows.includes(name));
+  const rowsWithWrongPlane = ROWS.filter(
+    ({ name, plane }) =>
+      (plane === null) !== (CASES.find((routerCase) => routerCase.name === name)?.plane === undefined),
   );
-  const wrong = [...odd, ...planes.map(({ name }) => name)];
+  const mismatches = [...unmatchedNames, ...rowsWithWrongPlane.map(({ name }) => name)];
   claims.claim(
     'every row has its case, and every case its row',
-    wrong.length === 0,
-    wrong.length === 0 ? `${rows.length} rows` : wrong,
+    mismatches.length === 0,
+    mismatches.length === 0 ? `${rows.length} rows` : mismatches,
   );
 };
 
@@ -112,11 +127,11 @@ export const routers: Suite = {
   name: 'routers',
   title: 'every router: by its real schema, and through a real data plane where one runs here',
   alone: 'full',
-  releases: LOADED,
+  releases: MAX_RELEASES_UNDER_LOAD,
   components: ['meshes', 'routers'],
   run: async (context) => {
     const { claims, full, only, stack } = context;
-    claimRows(context);
+    expectRowsMatchCases(context);
     const cases = CASES.filter(({ name, short }) =>
       only.length > 0 ? only.includes(name) : full || short !== undefined,
     );
@@ -125,12 +140,16 @@ export const routers: Suite = {
       context,
       cases.flatMap(({ plane }) => plane ?? []),
     );
-    const found = await runAll(context, cases);
-    const chosen = ROWS.filter(({ name }) => found.has(name)).map(({ router }) => router);
-    const conformance = full ? await conformanceOf(stack.folders.run, chosen) : new Map<string, string>();
-    const missing = full ? chosen.filter((router) => !conformance.get(router)?.startsWith('passed')) : [];
+    const results = await runAllRouterCases(context, cases);
+    const testedRouters = ROWS.filter(({ name }) => results.has(name)).map(({ router }) => router);
+    const conformance = full ? await conformanceOf(stack.folders.run, testedRouters) : new Map<string, string>();
+    const failingRouters = full ? testedRouters.filter((router) => !conformance.get(router)?.startsWith('passed')) : [];
     if (full)
-      claims.claim('every router passes the conformance suite', missing.length === 0, [...conformance].join('; '));
-    claims.print(`\n${routersTable(ROWS, found, conformance)}\n`);
+      claims.claim(
+        'every router passes the conformance suite',
+        failingRouters.length === 0,
+        [...conformance].join('; '),
+      );
+    claims.print(`\n${routersTable(ROWS, results, conformance)}\n`);
   },
 };

@@ -8,14 +8,15 @@ import { type RouterCase, STABLE } from './case.ts';
 import { followSplits, type Journal } from './journal.ts';
 import { type Player, startPlayer } from './player.ts';
 
-/** A shop of the case, with its objects as they were before the release. */
+/** A router case's shop, with its objects as they were before the release. */
 export interface Opened {
+  /** The router case that the shop belongs to. */
   readonly one: RouterCase;
   readonly shop: Shop;
   readonly before: Snapshot;
 }
 
-/** What the case has, and what a release may touch. */
+/** Returns the kinds of the case's objects, and the kinds that a release may change. */
 export const kindsOf = (
   { objects, watched }: RouterCase,
   namespace: string,
@@ -24,35 +25,38 @@ export const kindsOf = (
   return { ...KINDS, ...Object.fromEntries(names.map((name) => [name, (ns: string) => collectionOf(name, ns)])) };
 };
 
-export const before = (context: Context, one: RouterCase, shop: Shop): Promise<Snapshot> =>
-  snapshot(context.kube, shop, kindsOf(one, shop.namespace));
+export const before = (context: Context, routerCase: RouterCase, shop: Shop): Promise<Snapshot> =>
+  snapshot(context.kube, shop, kindsOf(routerCase, shop.namespace));
 
-/** Every object is created with strict validation. */
-export const openIn = (context: Context, one: RouterCase, namespace: string): Promise<Shop> =>
-  openShop(context, namespace, one.objects(namespace), { validation: 'Strict' });
+/** Creates the case's objects with strict field validation. */
+export const openIn = (context: Context, routerCase: RouterCase, namespace: string): Promise<Shop> =>
+  openShop(context, namespace, routerCase.objects(namespace), { validation: 'Strict' });
 
-export const inputsOf = (one: RouterCase, shop: Shop, version: string): Inputs => ({
+export const inputsOf = (routerCase: RouterCase, shop: Shop, version: string): Inputs => ({
   ...releaseInputs(shop, imageOf(STABLE, version), STABLE),
-  route: one.route,
-  ...one.inputs,
+  route: routerCase.route,
+  ...routerCase.inputs,
 });
 
-/** Of one that is not, nothing more needs to be claimed. */
+/** If a release was not promoted, its case skips the remaining assertions. */
 export const isPromoted = ({ outputs }: ActionRun): boolean => outputs['status'] === 'promoted';
 
-/** Runs something while the splits are recorded and, where no controller runs, its part is played. */
+/**
+ * Calls `run` while the splits are recorded. If the router's controller does not run on the stack, a mock writes its
+ * statuses meanwhile.
+ */
 export const beside = async <T>(
   context: Context,
-  one: RouterCase,
+  routerCase: RouterCase,
   namespace: string,
-  run: (journal: Journal, player: Player) => Promise<T>,
+  run: (journal: Journal, mockController: Player) => Promise<T>,
 ): Promise<T> => {
-  const player = await startPlayer(context.kube, one, namespace);
-  const journal = await followSplits(context.kube, one, namespace);
+  const mockController = await startPlayer(context.kube, routerCase, namespace);
+  const journal = await followSplits(context.kube, routerCase, namespace);
   try {
-    return await run(journal, player);
+    return await run(journal, mockController);
   } finally {
     journal.stop();
-    player.stop();
+    mockController.stop();
   }
 };

@@ -4,25 +4,32 @@ import { collectionOf } from '../../harness/kinds.ts';
 import type { Kube } from '../../harness/kube.ts';
 import type { RouterCase } from './case.ts';
 
-/** About as long as a controller takes to see a change and to answer. */
-const REACTION_MS = 150;
+/** A real controller takes about this long to see a change and write its status. */
+const CONTROLLER_DELAY_MS = 150;
 
 export interface Player {
-  /** Statuses written, and what went wrong. */
+  /** Returns the number of statuses written, and the errors of those that failed. */
   played(): { readonly written: number; readonly refused: readonly string[] };
   stop(): void;
 }
 
-const NOBODY: Player = { played: () => ({ written: 0, refused: [] }), stop: () => {} };
+const NOOP_CONTROLLER: Player = { played: () => ({ written: 0, refused: [] }), stop: () => {} };
 
-/** Plays the controller's part of the objects' status, where the case knows it: once for each generation. */
-export const startPlayer = async (kube: Kube, { plays, watched }: RouterCase, namespace: string): Promise<Player> => {
-  if (plays === undefined) return NOBODY;
-  const done = new Set<string>();
+/**
+ * Writes the status that the router's controller would write, once for each generation of an object. Does nothing if
+ * the case defines no status.
+ */
+export const startPlayer = async (
+  kube: Kube,
+  { plays: buildStatus, watched }: RouterCase,
+  namespace: string,
+): Promise<Player> => {
+  if (buildStatus === undefined) return NOOP_CONTROLLER;
+  const handledGenerations = new Set<string>();
   const refused: string[] = [];
   let written = 0;
-  const answer = async (path: string, status: unknown): Promise<void> => {
-    await sleep(REACTION_MS);
+  const writeStatus = async (path: string, status: unknown): Promise<void> => {
+    await sleep(CONTROLLER_DELAY_MS);
     const type = 'application/merge-patch+json';
     const { status: code, body } = await kube.call('PATCH', `${path}/status?fieldValidation=Strict`, { status }, type);
     if (code < 300) written += 1;
@@ -30,12 +37,12 @@ export const startPlayer = async (kube: Kube, { plays, watched }: RouterCase, na
   };
   const onObject = (kind: string) => (object: KubeObject, type: string) => {
     const { name, uid = '' } = object.metadata;
-    const once = `${uid} ${numberAt(object, 'metadata', 'generation')}`;
-    const status = type === 'DELETED' || done.has(once) ? null : plays(object);
+    const generationKey = `${uid} ${numberAt(object, 'metadata', 'generation')}`;
+    const status = type === 'DELETED' || handledGenerations.has(generationKey) ? null : buildStatus(object);
     if (status === null) return;
-    done.add(once);
+    handledGenerations.add(generationKey);
     const path = `${collectionOf(kind, namespace)}/${name}`;
-    answer(path, status).catch((error: unknown) => refused.push(`${path}: ${error}`));
+    writeStatus(path, status).catch((error: unknown) => refused.push(`${path}: ${error}`));
   };
   const stops = await Promise.all(
     watched.map((kind) => kube.watch(collectionOf(kind, namespace), null, onObject(kind))),

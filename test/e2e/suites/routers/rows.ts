@@ -1,35 +1,38 @@
-// What is known of each router before anything runs: the README's table is made from it too, so this file imports nothing.
+// Describes how each router is tested. The README's table is generated from this file too, so it imports nothing.
 
 export interface RouterRow {
-  /** Of its case. */
+  /** The name of the row's test case. */
   readonly name: string;
   readonly router: string;
   readonly kind: string;
-  /** What tells it from another row of the same kind: `by subset`. */
+  /** The text that distinguishes this row from others of the same kind, such as `by subset`. */
   readonly by?: string;
-  /** `official, GO MODULE VERSION`, `own schema` (from the documented fields), or `built in`. */
+  /**
+   * The source of the CRD: `official, GO MODULE VERSION`, `own schema` (written from the documented fields), or `built
+   * in`.
+   */
   readonly schema: string;
-  /** Real, and counted from outside; null: none can run on the stack. */
+  /** The real data plane through which clients count requests. Null if none can run on the stack. */
   readonly plane: string | null;
-  /** Without one: the real proxy behind it, which the suite `proxies` configures as the controller would. */
+  /** For a router without a data plane, the real proxy that the `proxies` suite configures as its controller would. */
   readonly proxy?: string;
 }
 
-const OWN = 'own schema';
-const BUILT_IN = 'built in';
-const GATEWAY_API = 'official, sigs.k8s.io/gateway-api 1.5.1';
-const ISTIO = 'official, istio.io/istio 1.31';
-const TRAEFIK = 'official, github.com/traefik/traefik/v3 3.7.10';
-const F5 = 'official of 2021, github.com/nginxinc/kubernetes-ingress 1.12.5';
-const ARGO = 'official, as in github.com/argoproj/argo-rollouts 1.9.1';
+const OWN_SCHEMA = 'own schema';
+const BUILT_IN_SCHEMA = 'built in';
+const GATEWAY_API_SCHEMA = 'official, sigs.k8s.io/gateway-api 1.5.1';
+const ISTIO_SCHEMA = 'official, istio.io/istio 1.31';
+const TRAEFIK_SCHEMA = 'official, github.com/traefik/traefik/v3 3.7.10';
+const F5_SCHEMA = 'official of 2021, github.com/nginxinc/kubernetes-ingress 1.12.5';
+const ARGO_ROLLOUTS_SCHEMA = 'official, as in github.com/argoproj/argo-rollouts 1.9.1';
 
-const BY_TRAEFIK = 'Traefik 3.7.1';
-const BY_ISTIO = 'istiod 1.31 + Envoy';
+const TRAEFIK_PLANE = 'Traefik 3.7.1';
+const ISTIO_PLANE = 'istiod 1.31 + Envoy';
 
-const NGINX = 'nginx 1.22, configured as its controller does';
-const HAPROXY = 'HAProxy 2.6, configured as its controller does';
+const NGINX_PROXY = 'nginx 1.22, configured as its controller does';
+const HAPROXY_PROXY = 'HAProxy 2.6, configured as its controller does';
 
-const row = (
+const buildRouterRow = (
   name: string,
   router: string,
   kind: string,
@@ -39,53 +42,70 @@ const row = (
 ): RouterRow => ({ name, router, kind, schema, plane, ...(by !== undefined && { by }) });
 
 export const ROWS: readonly RouterRow[] = [
-  row('httproute-traefik', 'gateway-api', 'HTTPRoute', GATEWAY_API, BY_TRAEFIK),
-  row('httproute-istio', 'gateway-api', 'HTTPRoute', GATEWAY_API, BY_ISTIO),
-  row('grpcroute', 'gateway-api', 'GRPCRoute', GATEWAY_API, BY_TRAEFIK),
-  row('tlsroute', 'gateway-api', 'TLSRoute', GATEWAY_API, BY_TRAEFIK),
-  row(
+  buildRouterRow('httproute-traefik', 'gateway-api', 'HTTPRoute', GATEWAY_API_SCHEMA, TRAEFIK_PLANE),
+  buildRouterRow('httproute-istio', 'gateway-api', 'HTTPRoute', GATEWAY_API_SCHEMA, ISTIO_PLANE),
+  buildRouterRow('grpcroute', 'gateway-api', 'GRPCRoute', GATEWAY_API_SCHEMA, TRAEFIK_PLANE),
+  buildRouterRow('tlsroute', 'gateway-api', 'TLSRoute', GATEWAY_API_SCHEMA, TRAEFIK_PLANE),
+  buildRouterRow(
     'tcproute',
     'gateway-api',
     'TCPRoute',
     'official, sigs.k8s.io/gateway-api 1.6.1 (experimental channel)',
-    BY_TRAEFIK,
+    TRAEFIK_PLANE,
   ),
-  row('linkerd', 'gateway-api', 'HTTPRoute', OWN, null, 'of Linkerd'),
-  row('virtualservice-host', 'istio', 'VirtualService', ISTIO, BY_ISTIO, 'by host'),
-  row('virtualservice-subset', 'istio', 'VirtualService', ISTIO, BY_ISTIO, 'by subset'),
-  row('virtualservice-shared', 'istio', 'VirtualService', ISTIO, BY_ISTIO, 'by subset, beside another Deployment'),
-  row('replicas', 'replicas', 'Deployment', BUILT_IN, 'Deployments, behind Traefik 3.7.1'),
-  row('alb', 'alb', 'Ingress', BUILT_IN, null, 'with action annotations'),
-  row('nginx', 'nginx', 'Ingress', BUILT_IN, `${BY_TRAEFIK} (its nginx provider)`, 'with canary annotations'),
-  row('ingressroute', 'traefik', 'IngressRoute', TRAEFIK, BY_TRAEFIK),
-  row('traefikservice', 'traefik', 'TraefikService', TRAEFIK, BY_TRAEFIK),
-  row('ingressroutetcp', 'traefik', 'IngressRouteTCP', TRAEFIK, BY_TRAEFIK),
-  { ...row('openshift', 'openshift', 'Route', 'official, github.com/openshift/api 20260501'), proxy: HAPROXY },
-  { ...row('virtualserver', 'f5', 'VirtualServer', F5), proxy: NGINX },
-  { ...row('virtualserverroute', 'f5', 'VirtualServerRoute', F5), proxy: NGINX },
-  row(
+  buildRouterRow('linkerd', 'gateway-api', 'HTTPRoute', OWN_SCHEMA, null, 'of Linkerd'),
+  buildRouterRow('virtualservice-host', 'istio', 'VirtualService', ISTIO_SCHEMA, ISTIO_PLANE, 'by host'),
+  buildRouterRow('virtualservice-subset', 'istio', 'VirtualService', ISTIO_SCHEMA, ISTIO_PLANE, 'by subset'),
+  buildRouterRow(
+    'virtualservice-shared',
+    'istio',
+    'VirtualService',
+    ISTIO_SCHEMA,
+    ISTIO_PLANE,
+    'by subset, beside another Deployment',
+  ),
+  buildRouterRow('replicas', 'replicas', 'Deployment', BUILT_IN_SCHEMA, 'Deployments, behind Traefik 3.7.1'),
+  buildRouterRow('alb', 'alb', 'Ingress', BUILT_IN_SCHEMA, null, 'with action annotations'),
+  buildRouterRow(
+    'nginx',
+    'nginx',
+    'Ingress',
+    BUILT_IN_SCHEMA,
+    `${TRAEFIK_PLANE} (its nginx provider)`,
+    'with canary annotations',
+  ),
+  buildRouterRow('ingressroute', 'traefik', 'IngressRoute', TRAEFIK_SCHEMA, TRAEFIK_PLANE),
+  buildRouterRow('traefikservice', 'traefik', 'TraefikService', TRAEFIK_SCHEMA, TRAEFIK_PLANE),
+  buildRouterRow('ingressroutetcp', 'traefik', 'IngressRouteTCP', TRAEFIK_SCHEMA, TRAEFIK_PLANE),
+  {
+    ...buildRouterRow('openshift', 'openshift', 'Route', 'official, github.com/openshift/api 20260501'),
+    proxy: HAPROXY_PROXY,
+  },
+  { ...buildRouterRow('virtualserver', 'f5', 'VirtualServer', F5_SCHEMA), proxy: NGINX_PROXY },
+  { ...buildRouterRow('virtualserverroute', 'f5', 'VirtualServerRoute', F5_SCHEMA), proxy: NGINX_PROXY },
+  buildRouterRow(
     'httpproxy',
     'contour',
     'HTTPProxy',
     'official, github.com/projectcontour/contour 1.33.8',
     'Contour 1.33.8 + Envoy',
   ),
-  row('skipper', 'skipper', 'Ingress', BUILT_IN, null, 'with weight annotations'),
-  row('routegroup', 'skipper', 'RouteGroup', 'official, github.com/zalando/skipper 0.16.0'),
-  row('meshhttproute', 'kuma', 'MeshHTTPRoute', OWN),
-  row('meshtcproute', 'kuma', 'MeshTCPRoute', OWN),
-  row('apisixroute', 'apisix', 'ApisixRoute', ARGO),
-  row('mapping', 'emissary', 'Mapping', 'official, github.com/emissary-ingress/emissary/v3 3.9.1'),
-  row('routetable', 'gloo', 'RouteTable', OWN),
-  row('gloo-virtualservice', 'gloo', 'VirtualService', OWN),
-  row('ksvc', 'knative', 'Service', 'official, knative.dev/serving 0.51.0'),
-  row('trafficsplit', 'smi', 'TrafficSplit', ARGO),
-  row('appmesh', 'appmesh', 'VirtualRouter', OWN),
-  row('servicesplitter', 'consul', 'ServiceSplitter', OWN),
+  buildRouterRow('skipper', 'skipper', 'Ingress', BUILT_IN_SCHEMA, null, 'with weight annotations'),
+  buildRouterRow('routegroup', 'skipper', 'RouteGroup', 'official, github.com/zalando/skipper 0.16.0'),
+  buildRouterRow('meshhttproute', 'kuma', 'MeshHTTPRoute', OWN_SCHEMA),
+  buildRouterRow('meshtcproute', 'kuma', 'MeshTCPRoute', OWN_SCHEMA),
+  buildRouterRow('apisixroute', 'apisix', 'ApisixRoute', ARGO_ROLLOUTS_SCHEMA),
+  buildRouterRow('mapping', 'emissary', 'Mapping', 'official, github.com/emissary-ingress/emissary/v3 3.9.1'),
+  buildRouterRow('routetable', 'gloo', 'RouteTable', OWN_SCHEMA),
+  buildRouterRow('gloo-virtualservice', 'gloo', 'VirtualService', OWN_SCHEMA),
+  buildRouterRow('ksvc', 'knative', 'Service', 'official, knative.dev/serving 0.51.0'),
+  buildRouterRow('trafficsplit', 'smi', 'TrafficSplit', ARGO_ROLLOUTS_SCHEMA),
+  buildRouterRow('appmesh', 'appmesh', 'VirtualRouter', OWN_SCHEMA),
+  buildRouterRow('servicesplitter', 'consul', 'ServiceSplitter', OWN_SCHEMA),
 ];
 
-/** With the routers whose cases are in test/e2e/real-node, because they need kube-proxy. */
+/** Also includes the routers that need kube-proxy, whose cases are in test/e2e/real-node. */
 export const ALL_ROWS: readonly RouterRow[] = [
   ...ROWS,
-  row('selector', 'selector', 'Service', BUILT_IN, `kube-proxy 1.34 and ${BY_TRAEFIK}`),
+  buildRouterRow('selector', 'selector', 'Service', BUILT_IN_SCHEMA, `kube-proxy 1.34 and ${TRAEFIK_PLANE}`),
 ];

@@ -12,17 +12,22 @@ import { type Journal, shareIn } from './journal.ts';
 import { before, beside, inputsOf, isPromoted, type Opened, openIn } from './open.ts';
 
 const WEIGHTS = [5, 20, 50, 80];
-/** A cloud's load balancer is given two minutes for an entry, two for it to stand, and two for the first weight. */
-const LONGEST_SETTLE_MS = 600_000;
+/** A cloud load balancer gets two minutes to add the canary backend, two to settle, and two for the first weight. */
+const MAX_SETTLE_MS = 600_000;
 
-const openOne = async (context: Context, one: RouterCase, namespace: string): Promise<Opened> => {
-  const shop = await openIn(context, one, namespace);
-  return { one, shop, before: await before(context, one, shop) };
+const openRouterCase = async (context: Context, routerCase: RouterCase, namespace: string): Promise<Opened> => {
+  const shop = await openIn(context, routerCase, namespace);
+  return { one: routerCase, shop, before: await before(context, routerCase, shop) };
 };
 
-/** Nobody sends requests here: nothing is measured, and no status but a played one is waited for. */
-const quick = (one: RouterCase, opened: Opened, version: string, weights: readonly number[]): Inputs => ({
-  ...inputsOf(one, opened.shop, version),
+/** These cases have no traffic, so the release has no metrics. It waits only for a mocked status. */
+const buildInputsWithoutMetrics = (
+  routerCase: RouterCase,
+  opened: Opened,
+  version: string,
+  weights: readonly number[],
+): Inputs => ({
+  ...inputsOf(routerCase, opened.shop, version),
   metrics: '',
   prometheus: '',
   weights: weights.join(', '),
@@ -30,9 +35,14 @@ const quick = (one: RouterCase, opened: Opened, version: string, weights: readon
   drain: '1s',
 });
 
-const release = (context: Context, one: RouterCase, opened: Opened, weights: readonly number[]): Promise<ActionRun> =>
-  beside(context, one, opened.shop.namespace, async (journal, player) => {
-    const run = await runAction(context, quick(one, opened, '2.0', weights));
+const runReleaseWithoutTraffic = (
+  context: Context,
+  routerCase: RouterCase,
+  opened: Opened,
+  weights: readonly number[],
+): Promise<ActionRun> =>
+  beside(context, routerCase, opened.shop.namespace, async (journal, mockController) => {
+    const run = await runAction(context, buildInputsWithoutMetrics(routerCase, opened, '2.0', weights));
     claimStatus(context, run, 'promoted', 'completed', 0);
     if (!isPromoted(run)) return run;
     claimJournal(
@@ -40,8 +50,8 @@ const release = (context: Context, one: RouterCase, opened: Opened, weights: rea
       journal,
       weights.map((weight) => weight / 100),
     );
-    const { written, refused } = player.played();
-    if (one.plays !== undefined)
+    const { written, refused } = mockController.played();
+    if (routerCase.plays !== undefined)
       context.claims.claim(
         'the statuses played are accepted',
         refused.length === 0 && written > 0,
@@ -50,27 +60,39 @@ const release = (context: Context, one: RouterCase, opened: Opened, weights: rea
     return run;
   });
 
-/** Whether the weight is there, and the saved state says that it is verified and held. */
-const isHeld = async ({ kube }: Context, opened: Opened, journal: Journal, share: number): Promise<boolean> => {
+/** True if the route has this weight, and the saved state shows that the weight is confirmed and being held. */
+const isBakingAtWeight = async (
+  { kube }: Context,
+  opened: Opened,
+  journal: Journal,
+  share: number,
+): Promise<boolean> => {
   if (Math.abs(shareIn(journal.versions().at(-1)?.splits ?? []) - share) >= 0.0006) return false;
   const { body } = await kube.call('GET', storeOf(opened.shop.namespace));
   return textAt(JSON.parse(textAt(body, 'data', 'state') || 'null'), 'stage', 'name') === 'bake';
 };
 
-/** Ended by a person in the middle of a step, with nothing but an annotation. */
-const aborted = (context: Context, one: RouterCase, opened: Opened, weight: number): Promise<ActionRun> =>
-  beside(context, one, opened.shop.namespace, async (journal) => {
-    const inputs = { ...quick(one, opened, '3.0', [weight]), interval: '60s' };
+/** Aborts a release in the middle of a step, using only the command annotation. */
+const runAbortedRelease = (
+  context: Context,
+  routerCase: RouterCase,
+  opened: Opened,
+  weight: number,
+): Promise<ActionRun> =>
+  beside(context, routerCase, opened.shop.namespace, async (journal) => {
+    const inputs = { ...buildInputsWithoutMetrics(routerCase, opened, '3.0', [weight]), interval: '60s' };
     const action = startAction(inputs, context.github.url);
     const share = weight / 100;
-    const held = context.kube.until(
+    const weightHeld = context.kube.until(
       `${weight} % held`,
-      () => isHeld(context, opened, journal, share),
-      LONGEST_SETTLE_MS,
+      () => isBakingAtWeight(context, opened, journal, share),
+      MAX_SETTLE_MS,
     );
-    const early = action.done.then((run) => Promise.reject(new Error(`it ended before the weight: ${tailOf(run)}`)));
-    for (const late of [held, early]) late.catch(() => {}); // One of them comes too late.
-    await Promise.race([held, early]);
+    const endedEarly = action.done.then((run) =>
+      Promise.reject(new Error(`it ended before the weight: ${tailOf(run)}`)),
+    );
+    for (const promise of [weightHeld, endedEarly]) promise.catch(() => {}); // The promise that loses the race may still reject later.
+    await Promise.race([weightHeld, endedEarly]);
     await annotate(context.kube, opened.shop.namespace, 'abort');
     const run = await action.done;
     claimStatus(context, run, 'aborted', 'aborted-by-user', 1);
@@ -78,42 +100,56 @@ const aborted = (context: Context, one: RouterCase, opened: Opened, weight: numb
     return run;
   });
 
-/** Every write of the release is sent to the API server, which checks it and carries nothing out. */
-export const plannedCase = async (context: Context, one: RouterCase, namespace: string): Promise<ActionRun> => {
-  const opened = await openOne(context, one, namespace);
-  const run = await beside(context, one, namespace, () =>
-    runAction(context, { ...quick(one, opened, '2.0', WEIGHTS), command: 'plan' }),
+/** Plans the release, so that the API server validates each of its writes in a dry run. */
+export const plannedCase = async (context: Context, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
+  const opened = await openRouterCase(context, routerCase, namespace);
+  const run = await beside(context, routerCase, namespace, () =>
+    runAction(context, { ...buildInputsWithoutMetrics(routerCase, opened, '2.0', WEIGHTS), command: 'plan' }),
   );
   claimStatus(context, run, 'planned', 'planned', 0);
-  const dry = auditOf(context.stack.auditLog, opened.shop.user).filter(({ uri }) => uri.includes('dryRun=All'));
-  const refused = dry.filter(({ uri, status }) => status >= 300 || !uri.includes('fieldValidation=Strict'));
-  const measured = refused.length === 0 ? `${dry.length} writes` : refused.map(({ uri, status }) => `${status} ${uri}`);
-  context.claims.claim('the API server would accept every write', refused.length === 0 && dry.length > 0, measured);
+  const dryRunWrites = auditOf(context.stack.auditLog, opened.shop.user).filter(({ uri }) =>
+    uri.includes('dryRun=All'),
+  );
+  const invalidWrites = dryRunWrites.filter(
+    ({ uri, status }) => status >= 300 || !uri.includes('fieldValidation=Strict'),
+  );
+  const measured =
+    invalidWrites.length === 0
+      ? `${dryRunWrites.length} writes`
+      : invalidWrites.map(({ uri, status }) => `${status} ${uri}`);
+  context.claims.claim(
+    'the API server would accept every write',
+    invalidWrites.length === 0 && dryRunWrites.length > 0,
+    measured,
+  );
   await claimBack(context, opened, false);
   return run;
 };
 
-const whole = async (context: Context, opened: Opened): Promise<ActionRun> => {
-  const run = await release(context, opened.one, opened, WEIGHTS);
+const runPromotionAndExpectRestored = async (context: Context, opened: Opened): Promise<ActionRun> => {
+  const run = await runReleaseWithoutTraffic(context, opened.one, opened, WEIGHTS);
   if (!isPromoted(run)) return run;
   await claimPromoted(context, opened, STABLE, imageOf(STABLE, '2.0'));
   await claimBack(context, opened, true);
   return run;
 };
 
-const stopped = async (context: Context, opened: Opened): Promise<ActionRun> => {
-  const again = { ...opened, before: await before(context, opened.one, opened.shop) };
-  const run = await aborted(context, again.one, again, 20);
-  await claimBack(context, again, false);
-  claimStrict(context, again);
+const runAbortAndExpectRestored = async (context: Context, opened: Opened): Promise<ActionRun> => {
+  const reopened = { ...opened, before: await before(context, opened.one, opened.shop) };
+  const run = await runAbortedRelease(context, reopened.one, reopened, 20);
+  await claimBack(context, reopened, false);
+  claimStrict(context, reopened);
   return run;
 };
 
-/** On the real API server, with nobody behind the objects: what is written, and that all of it is taken back. */
-export const schemaCase = async (context: Context, one: RouterCase, namespace: string): Promise<ActionRun> => {
-  const opened = await openOne(context, one, namespace);
-  if (one.isSlow === true) return stopped(context, opened);
-  const run = await whole(context, opened);
-  if (isPromoted(run)) await stopped(context, opened);
+/**
+ * Releases against the real API server without a data plane. Checks the weights that are written, and that every change
+ * is undone.
+ */
+export const schemaCase = async (context: Context, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
+  const opened = await openRouterCase(context, routerCase, namespace);
+  if (routerCase.isSlow === true) return runAbortAndExpectRestored(context, opened);
+  const run = await runPromotionAndExpectRestored(context, opened);
+  if (isPromoted(run)) await runAbortAndExpectRestored(context, opened);
   return run;
 };

@@ -4,36 +4,46 @@ import { aligned } from '../../harness/table.ts';
 import { percent } from '../../harness/traffic.ts';
 import type { RouterRow } from './rows.ts';
 
-/** What a case found for its row. */
+/** A router case's results, for its row of the table. */
 export interface Found {
-  /** Of the report's steps: `V1`. */
+  /** The verification levels of the report's steps, such as `V1`. */
   readonly rungs: readonly string[];
+  /** True if a mock wrote the controller's status. */
   readonly isPlayed: boolean;
-  /** Whether real requests went through its data plane. */
+  /** True if real requests went through the router's data plane. */
   readonly hasUsers: boolean;
   readonly figures: readonly Figure[];
-  /** Claims that do not hold. */
+  /** The number of failed assertions. */
   readonly failed: number;
 }
 
-const HEAD = ['router', 'kind', 'schema', 'conformance', 'data plane', 'lost requests', 'share error', 'rung reached'];
+const TABLE_HEADER = [
+  'router',
+  'kind',
+  'schema',
+  'conformance',
+  'data plane',
+  'lost requests',
+  'share error',
+  'rung reached',
+];
 
-/** How surely each weight was confirmed, as the report tells it. */
+/** Lists the levels at which the report says that the weights were confirmed. */
 export const rungsOf = (result: unknown): readonly string[] =>
   [...new Set(listAt(result, 'steps').map((step) => textAt(step, 'verification')))].sort();
 
-const lostText = (figures: readonly Figure[]): string => {
+const formatLostRequestsCell = (figures: readonly Figure[]): string => {
   const requests = figures.filter((figure) => figure.kind === 'requests');
   const sum = (key: 'sent' | 'lost'): number => requests.reduce((total, figure) => total + figure[key], 0);
   return requests.length === 0 ? '' : `${sum('lost')}/${sum('sent')}`;
 };
 
-const errorText = (figures: readonly Figure[]): string => {
+const formatShareErrorCell = (figures: readonly Figure[]): string => {
   const errors = figures.filter((figure) => figure.kind === 'share-error').map(({ value }) => value);
   return errors.length === 0 ? '' : `${percent(Math.max(...errors)).replace(' %', '')} points`;
 };
 
-const rungText = ({ rungs, isPlayed, failed }: Found): string =>
+const formatVerificationCell = ({ rungs, isPlayed, failed }: Found): string =>
   [
     rungs.length === 0 && failed === 0 ? 'planned only' : rungs.join(', '),
     isPlayed ? '(status played)' : '',
@@ -42,29 +52,38 @@ const rungText = ({ rungs, isPlayed, failed }: Found): string =>
     .filter((text) => text !== '')
     .join(' ');
 
-/** Without a data plane, what stands for it. */
-const planeText = ({ plane, proxy, schema }: RouterRow, { hasUsers }: Found): string => {
+/** Names the data plane, or the way in which a router without one is tested. */
+const formatDataPlaneCell = ({ plane, proxy, schema }: RouterRow, { hasUsers }: Found): string => {
   if (plane !== null) return hasUsers ? plane : `${plane}: no users in this form`;
   if (proxy !== undefined) return 'none: see the suite proxies';
   return schema === 'own schema' ? 'none: own schema' : 'none: schema only';
 };
 
-/** One row for each that was run. `conformance`: by router. */
+/** Formats one row for each case that was run. `conformance` is keyed by router name. */
 export const routersTable = (
   rows: readonly RouterRow[],
-  found: ReadonlyMap<string, Found>,
+  results: ReadonlyMap<string, Found>,
   conformance: ReadonlyMap<string, string>,
 ): string =>
   aligned([
-    HEAD,
+    TABLE_HEADER,
     ...rows.flatMap((row) => {
-      const one = found.get(row.name);
-      if (one === undefined) return [];
+      const result = results.get(row.name);
+      if (result === undefined) return [];
       const kind = row.by === undefined ? row.kind : `${row.kind} ${row.by}`;
-      const { figures } = one;
-      const told = conformance.get(row.router) ?? 'not run';
+      const { figures } = result;
+      const conformanceText = conformance.get(row.router) ?? 'not run';
       return [
-        [row.router, kind, row.schema, told, planeText(row, one), lostText(figures), errorText(figures), rungText(one)],
+        [
+          row.router,
+          kind,
+          row.schema,
+          conformanceText,
+          formatDataPlaneCell(row, result),
+          formatLostRequestsCell(figures),
+          formatShareErrorCell(figures),
+          formatVerificationCell(result),
+        ],
       ];
     }),
   ]);

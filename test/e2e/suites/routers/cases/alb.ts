@@ -1,9 +1,9 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const ACTION = 'alb.ingress.kubernetes.io/actions.';
+const ACTION_ANNOTATION_PREFIX = 'alb.ingress.kubernetes.io/actions.';
 
-const decoded = (text: string): unknown => {
+const parseJsonOrNull = (text: string): unknown => {
   try {
     return JSON.parse(text);
   } catch {
@@ -11,34 +11,34 @@ const decoded = (text: string): unknown => {
   }
 };
 
-/** Every forwarding action; text that is no JSON leads nowhere, as with the controller. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** Reads every forward action. An annotation with invalid JSON routes nowhere, as it does in the ALB controller. */
+const readAlbSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap(({ metadata }) =>
       Object.entries(metadata.annotations ?? {})
-        .filter(([key]) => key.startsWith(ACTION))
+        .filter(([key]) => key.startsWith(ACTION_ANNOTATION_PREFIX))
         .map(([key, text]) => {
-          const groups = listAt(decoded(text), 'forwardConfig', 'targetGroups');
+          const groups = listAt(parseJsonOrNull(text), 'forwardConfig', 'targetGroups');
           const entries = groups.map((group) => ({
             name: textAt(group, 'serviceName'),
             weight: groups.length === 1 ? numberAt(group, 'weight') || 1 : numberAt(group, 'weight'),
           }));
-          return splitOf(key.slice(ACTION.length), entries);
+          return splitOf(key.slice(ACTION_ANNOTATION_PREFIX.length), entries);
         }),
     ),
   );
 
-const forward = (targetGroups: readonly object[], more: object = {}): string =>
-  JSON.stringify({ type: 'forward', forwardConfig: { targetGroups, ...more } });
+const buildForwardAction = (targetGroups: readonly object[], extraConfig: object = {}): string =>
+  JSON.stringify({ type: 'forward', forwardConfig: { targetGroups, ...extraConfig } });
 
-const path = (value: string, name: string, port: object) => ({
+const buildIngressPath = (value: string, name: string, port: object) => ({
   path: value,
   pathType: 'Prefix',
   backend: { service: { name, port } },
 });
-const byAnnotation = { name: 'use-annotation' };
+const USE_ANNOTATION_PORT = { name: 'use-annotation' };
 
-const ingress = (namespace: string): KubeObject =>
+const buildAlbIngress = (namespace: string): KubeObject =>
   objectOf(
     'networking.k8s.io/v1',
     'Ingress',
@@ -48,12 +48,14 @@ const ingress = (namespace: string): KubeObject =>
       annotations: {
         'alb.ingress.kubernetes.io/scheme': 'internet-facing',
         'alb.ingress.kubernetes.io/target-type': 'ip',
-        [`${ACTION}old`]: JSON.stringify({
+        [`${ACTION_ANNOTATION_PREFIX}old`]: JSON.stringify({
           type: 'redirect',
           redirectConfig: { host: 'new.example', statusCode: 'HTTP_301' },
         }),
-        [`${ACTION}${STABLE}`]: forward([{ serviceName: STABLE, servicePort: 80, weight: 1 }]),
-        [`${ACTION}shared`]: forward([
+        [`${ACTION_ANNOTATION_PREFIX}${STABLE}`]: buildForwardAction([
+          { serviceName: STABLE, servicePort: 80, weight: 1 },
+        ]),
+        [`${ACTION_ANNOTATION_PREFIX}shared`]: buildForwardAction([
           { serviceName: 'legacy', servicePort: '80', weight: 20 },
           { serviceName: STABLE, servicePort: 80, weight: 80 },
         ]),
@@ -67,10 +69,10 @@ const ingress = (namespace: string): KubeObject =>
             host: hostOf(namespace),
             http: {
               paths: [
-                path('/old', 'old', byAnnotation),
-                path('/search', 'search', { number: 80 }),
-                path('/api', 'shared', byAnnotation),
-                path('/', STABLE, byAnnotation),
+                buildIngressPath('/old', 'old', USE_ANNOTATION_PORT),
+                buildIngressPath('/search', 'search', { number: 80 }),
+                buildIngressPath('/api', 'shared', USE_ANNOTATION_PORT),
+                buildIngressPath('/', STABLE, USE_ANNOTATION_PORT),
               ],
             },
           },
@@ -84,9 +86,9 @@ export const cases: readonly RouterCase[] = [
     name: 'alb',
     short: 'planned',
     route: 'alb/checkout',
-    objects: (namespace) => [...shop(namespace), ingress(namespace)],
+    objects: (namespace) => [...shop(namespace), buildAlbIngress(namespace)],
     watched: ['Ingress'],
-    splits,
+    splits: readAlbSplits,
     isSlow: true,
   },
 ];

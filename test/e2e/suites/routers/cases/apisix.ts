@@ -1,8 +1,8 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-/** Weights of a traffic split; the only backend of a route gets everything. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** A route with a single backend sends it all traffic, whatever its weight. */
+const readApisixSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((object) =>
       listAt(object, 'spec', 'http').map((rule) => {
@@ -16,7 +16,7 @@ const splits = (objects: readonly KubeObject[]): readonly Split[] =>
     ),
   );
 
-const route = (namespace: string): KubeObject =>
+const buildApisixRoute = (namespace: string): KubeObject =>
   objectOf(
     'apisix.apache.org/v2',
     'ApisixRoute',
@@ -59,9 +59,9 @@ export const cases: readonly RouterCase[] = [
     name: 'apisixroute',
     short: 'planned',
     route: 'apisixroute/checkout',
-    objects: (namespace) => [...shop(namespace), route(namespace)],
+    objects: (namespace) => [...shop(namespace), buildApisixRoute(namespace)],
     watched: ['ApisixRoute'],
-    splits,
+    splits: readApisixSplits,
     plays: (object) => ({
       conditions: [
         {

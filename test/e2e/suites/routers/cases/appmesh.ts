@@ -1,9 +1,9 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { CANARY, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const VERSION = 'appmesh.k8s.aws/v1beta2';
+const APP_MESH_API_VERSION = 'appmesh.k8s.aws/v1beta2';
 
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+const readAppMeshSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((object) =>
       listAt(object, 'spec', 'routes').map((route) => {
@@ -17,9 +17,9 @@ const splits = (objects: readonly KubeObject[]): readonly Split[] =>
     ),
   );
 
-const node = (namespace: string, name: string): KubeObject =>
+const buildVirtualNode = (namespace: string, name: string): KubeObject =>
   objectOf(
-    VERSION,
+    APP_MESH_API_VERSION,
     'VirtualNode',
     { name, namespace },
     {
@@ -31,7 +31,7 @@ const node = (namespace: string, name: string): KubeObject =>
     },
   );
 
-const route = (name: string, prefix: string, targets: Readonly<Record<string, number>>) => ({
+const buildWeightedRoute = (name: string, prefix: string, targets: Readonly<Record<string, number>>) => ({
   name,
   httpRoute: {
     match: { prefix },
@@ -45,9 +45,9 @@ const route = (name: string, prefix: string, targets: Readonly<Record<string, nu
   },
 });
 
-const router = (namespace: string): KubeObject =>
+const buildVirtualRouter = (namespace: string): KubeObject =>
   objectOf(
-    VERSION,
+    APP_MESH_API_VERSION,
     'VirtualRouter',
     { name: 'checkout', namespace },
     {
@@ -55,9 +55,9 @@ const router = (namespace: string): KubeObject =>
         awsName: `checkout_${namespace}`,
         listeners: [{ portMapping: { port: 80, protocol: 'http' } }],
         routes: [
-          route('search', '/search', { search: 1 }),
-          route('shared', '/api', { legacy: 1, [STABLE]: 4 }),
-          route('own', '/', { [STABLE]: 100 }),
+          buildWeightedRoute('search', '/search', { search: 1 }),
+          buildWeightedRoute('shared', '/api', { legacy: 1, [STABLE]: 4 }),
+          buildWeightedRoute('own', '/', { [STABLE]: 100 }),
         ],
       },
     },
@@ -67,9 +67,14 @@ export const cases: readonly RouterCase[] = [
   {
     name: 'appmesh',
     route: 'virtualrouter/checkout',
-    objects: (namespace) => [...shop(namespace), node(namespace, STABLE), node(namespace, CANARY), router(namespace)],
+    objects: (namespace) => [
+      ...shop(namespace),
+      buildVirtualNode(namespace, STABLE),
+      buildVirtualNode(namespace, CANARY),
+      buildVirtualRouter(namespace),
+    ],
     watched: ['VirtualRouter'],
-    splits,
+    splits: readAppMeshSplits,
     plays: (object) => ({
       observedGeneration: numberAt(object, 'metadata', 'generation'),
       conditions: [{ type: 'VirtualRouterActive', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],

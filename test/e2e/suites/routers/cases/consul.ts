@@ -1,8 +1,8 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-/** An absent weight is 0. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** In a ServiceSplitter, a missing weight is 0. */
+const readConsulSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.map((object) => {
       const entries = listAt(object, 'spec', 'splits').map((entry) => ({
@@ -13,13 +13,13 @@ const splits = (objects: readonly KubeObject[]): readonly Split[] =>
     }),
   );
 
-/** As the controller writes it, which runs beside Consul's servers only. */
-const SYNCED = {
+/** The status that Consul's controller writes. That controller needs Consul servers, so it cannot run on the stack. */
+const SYNCED_STATUS = {
   conditions: [{ type: 'Synced', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
   lastSyncedTime: '2026-01-01T00:00:00Z',
 };
 
-const splitter = (namespace: string): KubeObject =>
+const buildServiceSplitter = (namespace: string): KubeObject =>
   objectOf(
     'consul.hashicorp.com/v1alpha1',
     'ServiceSplitter',
@@ -38,9 +38,9 @@ export const cases: readonly RouterCase[] = [
   {
     name: 'servicesplitter',
     route: `servicesplitter/${STABLE}`,
-    objects: (namespace) => [...shop(namespace), splitter(namespace)],
+    objects: (namespace) => [...shop(namespace), buildServiceSplitter(namespace)],
     watched: ['ServiceSplitter'],
-    splits,
-    plays: () => SYNCED,
+    splits: readConsulSplits,
+    plays: () => SYNCED_STATUS,
   },
 ];

@@ -3,24 +3,24 @@ import { createHttpSender } from '../../../stack/senders.ts';
 import { PORT } from '../../../stack/settings.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-/** An absent weight is 0; where all are 0, Contour splits evenly. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** A missing weight is 0. If all weights are 0, Contour splits traffic evenly. */
+const readContourSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((object) =>
       listAt(object, 'spec', 'routes').map((route, index) => {
         const services = listAt(route, 'services');
         const weights = services.map((entry) => numberAt(entry, 'weight') || 0);
         const isEven = weights.every((weight) => weight === 0);
-        const entries = services.map((entry, at) => ({
+        const entries = services.map((entry, position) => ({
           name: textAt(entry, 'name'),
-          weight: isEven ? 1 : (weights[at] ?? 0),
+          weight: isEven ? 1 : (weights[position] ?? 0),
         }));
         return splitOf(`spec.routes[${index}]`, entries);
       }),
     ),
   );
 
-const proxy = (namespace: string): KubeObject =>
+const buildHttpProxy = (namespace: string): KubeObject =>
   objectOf(
     'projectcontour.io/v1',
     'HTTPProxy',
@@ -53,9 +53,9 @@ export const cases: readonly RouterCase[] = [
     name: 'httpproxy',
     short: 'released',
     route: 'httpproxy/checkout',
-    objects: (namespace) => [...shop(namespace), proxy(namespace)],
+    objects: (namespace) => [...shop(namespace), buildHttpProxy(namespace)],
     watched: ['HTTPProxy'],
-    splits,
+    splits: readContourSplits,
     plane: {
       needs: 'contour',
       sender: (host, headers = {}) =>

@@ -1,29 +1,38 @@
 import { type KubeObject, numberAt, textAt } from '../../../harness/json.ts';
 import { CANARY, hostOf, objectOf, type RouterCase, type Split, STABLE, shop } from '../case.ts';
 
-const VERSION = 'getambassador.io/v3alpha1';
+const EMISSARY_API_VERSION = 'getambassador.io/v3alpha1';
 
-const serviceOf = (mapping: KubeObject): string => (textAt(mapping, 'spec', 'service').split(/[.:]/)[0] ?? '').trim();
-const placeOf = (mapping: KubeObject): string =>
+const getMappingServiceName = (mapping: KubeObject): string =>
+  (textAt(mapping, 'spec', 'service').split(/[.:]/)[0] ?? '').trim();
+const getMappingHostAndPrefix = (mapping: KubeObject): string =>
   `${textAt(mapping, 'spec', 'hostname')}${textAt(mapping, 'spec', 'prefix')}`;
 
-/** A Mapping of its own takes so many percent of a prefix; those without a weight share the rest. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** A weighted Mapping takes that percentage of its prefix's traffic. The Mappings without a weight share the rest. */
+const readEmissarySplits = (objects: readonly KubeObject[]): readonly Split[] =>
   objects
-    .filter((mapping) => serviceOf(mapping) === STABLE)
+    .filter((mapping) => getMappingServiceName(mapping) === STABLE)
     .map((mapping) => {
-      const place = placeOf(mapping);
-      const beside = objects.find((one) => serviceOf(one) === CANARY && placeOf(one) === place);
-      const canary = beside === undefined ? 0 : numberAt(beside, 'spec', 'weight');
+      const place = getMappingHostAndPrefix(mapping);
+      const canaryMapping = objects.find(
+        (candidate) => getMappingServiceName(candidate) === CANARY && getMappingHostAndPrefix(candidate) === place,
+      );
+      const canary = canaryMapping === undefined ? 0 : numberAt(canaryMapping, 'spec', 'weight');
       return { place, stable: 100 - canary, canary, others: 0 };
     });
 
-const mapping = (namespace: string, name: string, prefix: string, service: string, more: object = {}): KubeObject =>
+const buildMapping = (
+  namespace: string,
+  name: string,
+  prefix: string,
+  service: string,
+  extraSpec: object = {},
+): KubeObject =>
   objectOf(
-    VERSION,
+    EMISSARY_API_VERSION,
     'Mapping',
     { name, namespace },
-    { spec: { hostname: hostOf(namespace), prefix, service, ...more } },
+    { spec: { hostname: hostOf(namespace), prefix, service, ...extraSpec } },
   );
 
 export const cases: readonly RouterCase[] = [
@@ -33,14 +42,14 @@ export const cases: readonly RouterCase[] = [
     route: 'mapping/checkout',
     objects: (namespace) => [
       ...shop(namespace),
-      mapping(namespace, 'checkout', '/', `${STABLE}:80`, {
+      buildMapping(namespace, 'checkout', '/', `${STABLE}:80`, {
         timeout_ms: 10_000,
         add_request_headers: { 'x-team': { value: 'shop', append: false } },
       }),
-      mapping(namespace, 'search', '/search/', 'search:80'),
+      buildMapping(namespace, 'search', '/search/', 'search:80'),
     ],
     watched: ['Mapping'],
-    splits,
+    splits: readEmissarySplits,
     plays: () => ({ state: 'Running' }),
   },
 ];

@@ -1,18 +1,21 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const VERSION = 'k8s.nginx.org/v1';
+const F5_API_VERSION = 'k8s.nginx.org/v1';
 
-/** Splits name upstreams, and those Services; a route with one action has no weight. */
-const splitsIn =
-  (routes: string) =>
+/** F5's splits name upstreams, which name Services. A route with a single action has no weight. */
+const createF5SplitReader =
+  (routesField: string) =>
   (objects: readonly KubeObject[]): readonly Split[] =>
     ours(
       objects.flatMap((object) => {
         const services = new Map(
-          listAt(object, 'spec', 'upstreams').map((one) => [textAt(one, 'name'), textAt(one, 'service')]),
+          listAt(object, 'spec', 'upstreams').map((upstream) => [
+            textAt(upstream, 'name'),
+            textAt(upstream, 'service'),
+          ]),
         );
-        return listAt(object, 'spec', routes).map((route, index) => {
+        return listAt(object, 'spec', routesField).map((route, index) => {
           const parts = listAt(route, 'splits');
           const entries =
             parts.length === 0
@@ -21,19 +24,22 @@ const splitsIn =
                   name: services.get(textAt(part, 'action', 'pass')) ?? '',
                   weight: numberAt(part, 'weight'),
                 }));
-          return splitOf(`spec.${routes}[${index}]`, entries);
+          return splitOf(`spec.${routesField}[${index}]`, entries);
         });
       }),
     );
 
-const upstreams = [
+const UPSTREAMS = [
   { name: 'search', service: 'search', port: 80 },
   { name: 'old', service: 'legacy', port: 80, 'max-fails': 0 },
   { name: 'pay', service: STABLE, port: 80, 'connect-timeout': '2s', keepalive: 16 },
 ];
 
-/** Nobody's business: weights that add up to 100 leave no part for a third, so stable's own rules have one action. */
-const others = (path: string) => ({
+/**
+ * Builds a route that splits between other apps. F5's weights must add up to 100, which leaves no room for a third
+ * backend, so stable's routes have a single action.
+ */
+const buildOtherAppsRoute = (path: string) => ({
   path,
   matches: [{ conditions: [{ header: 'x-shop', value: 'one' }], action: { pass: 'search' } }],
   splits: [
@@ -42,27 +48,27 @@ const others = (path: string) => ({
   ],
 });
 
-const server = (namespace: string): KubeObject =>
+const buildVirtualServer = (namespace: string): KubeObject =>
   objectOf(
-    VERSION,
+    F5_API_VERSION,
     'VirtualServer',
     { name: 'checkout', namespace },
     {
       spec: {
         host: hostOf(namespace),
-        upstreams,
+        upstreams: UPSTREAMS,
         routes: [
           { path: '/search', action: { pass: 'search' } },
-          others('/api'),
+          buildOtherAppsRoute('/api'),
           { path: '/', action: { pass: 'pay' } },
         ],
       },
     },
   );
 
-const serverRoute = (namespace: string): readonly KubeObject[] => [
+const buildVirtualServerWithRoute = (namespace: string): readonly KubeObject[] => [
   objectOf(
-    VERSION,
+    F5_API_VERSION,
     'VirtualServer',
     { name: 'shop', namespace },
     {
@@ -70,20 +76,20 @@ const serverRoute = (namespace: string): readonly KubeObject[] => [
     },
   ),
   objectOf(
-    VERSION,
+    F5_API_VERSION,
     'VirtualServerRoute',
     { name: 'checkout', namespace },
     {
       spec: {
         host: hostOf(namespace),
-        upstreams,
-        subroutes: [others('/shop/api'), { path: '/shop/pay', action: { pass: 'pay' } }],
+        upstreams: UPSTREAMS,
+        subroutes: [buildOtherAppsRoute('/shop/api'), { path: '/shop/pay', action: { pass: 'pay' } }],
       },
     },
   ),
 ];
 
-const plays = ({ kind, metadata }: KubeObject) => ({
+const buildValidStatus = ({ kind, metadata }: KubeObject) => ({
   state: 'Valid',
   reason: 'AddedOrUpdated',
   message: `Configuration for ${metadata.namespace}/${metadata.name} (${kind}) was added or updated`,
@@ -94,18 +100,18 @@ export const cases: readonly RouterCase[] = [
     name: 'virtualserver',
     short: 'planned',
     route: 'virtualserver/checkout',
-    objects: (namespace) => [...shop(namespace), server(namespace)],
+    objects: (namespace) => [...shop(namespace), buildVirtualServer(namespace)],
     watched: ['VirtualServer'],
-    splits: splitsIn('routes'),
-    plays,
+    splits: createF5SplitReader('routes'),
+    plays: buildValidStatus,
   },
   {
     name: 'virtualserverroute',
     short: 'planned',
     route: 'virtualserverroute/checkout',
-    objects: (namespace) => [...shop(namespace), ...serverRoute(namespace)],
+    objects: (namespace) => [...shop(namespace), ...buildVirtualServerWithRoute(namespace)],
     watched: ['VirtualServerRoute'],
-    splits: splitsIn('subroutes'),
-    plays,
+    splits: createF5SplitReader('subroutes'),
+    plays: buildValidStatus,
   },
 ];

@@ -6,10 +6,10 @@ import { createHttpSender } from '../../../stack/senders.ts';
 import { PORT } from '../../../stack/settings.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const GROUP = 'gateway.networking.k8s.io/v1';
+const GATEWAY_API_VERSION = 'gateway.networking.k8s.io/v1';
 
-/** Every rule of every route; an entry without a weight counts 1. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** Reads every rule of every route. A backendRef without a weight has weight 1. */
+const readGatewayRouteSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((route) =>
       listAt(route, 'spec', 'rules').map((rule, index) => {
@@ -22,57 +22,60 @@ const splits = (objects: readonly KubeObject[]): readonly Split[] =>
     ),
   );
 
-const header = {
+const TEAM_HEADER_FILTER = {
   type: 'RequestHeaderModifier',
   requestHeaderModifier: { add: [{ name: 'x-team', value: 'shop' }] },
 };
-const prefix = (value: string) => ({ matches: [{ path: { type: 'PathPrefix', value } }] });
+const buildPrefixMatch = (value: string) => ({ matches: [{ path: { type: 'PathPrefix', value } }] });
 
-/** One rule of our own, one that is shared, and one that is nobody's business. */
-const rules = [
-  { ...prefix('/search'), backendRefs: [{ name: 'search', port: 80 }] },
+/** One rule is for another app, one is shared with another app, and one routes only to stable. */
+const HTTP_RULES = [
+  { ...buildPrefixMatch('/search'), backendRefs: [{ name: 'search', port: 80 }] },
   {
-    ...prefix('/api'),
-    filters: [header],
+    ...buildPrefixMatch('/api'),
+    filters: [TEAM_HEADER_FILTER],
     timeouts: { request: '10s' },
     backendRefs: [
       { name: 'legacy', port: 80, weight: 1 },
       { name: STABLE, port: 80, weight: 4 },
     ],
   },
-  { ...prefix('/'), backendRefs: [{ name: STABLE, port: 80, filters: [header] }] },
+  { ...buildPrefixMatch('/'), backendRefs: [{ name: STABLE, port: 80, filters: [TEAM_HEADER_FILTER] }] },
 ];
 
-const http: Omit<RouterCase, 'name'> = {
+const HTTP_ROUTE_CASE: Omit<RouterCase, 'name'> = {
   route: 'httproute/checkout',
-  objects: (namespace) => [...shop(namespace), httpRoute(namespace, 'checkout', rules)],
+  objects: (namespace) => [...shop(namespace), httpRoute(namespace, 'checkout', HTTP_RULES)],
   watched: ['HTTPRoute'],
-  splits,
+  splits: readGatewayRouteSplits,
 };
 
-const throughIstio = (namespace: string): KubeObject => {
-  const route = httpRoute(namespace, 'checkout', rules);
+const buildIstioGatewayHttpRoute = (namespace: string): KubeObject => {
+  const route = httpRoute(namespace, 'checkout', HTTP_RULES);
   const parentRefs = [{ name: 'canary-gateway', namespace: 'istio-system' }];
   return { ...route, spec: { ...(route.spec as object), parentRefs } };
 };
 
-const LEGACY = '0.9';
-const OTHERS = { version: LEGACY, share: 0.25 };
+const LEGACY_VERSION = '0.9';
+const LEGACY_BACKEND = { version: LEGACY_VERSION, share: 0.25 };
 
-interface Layer4 {
+interface Layer4RouteOptions {
   readonly kind: 'TCPRoute' | 'TLSRoute';
   readonly listener: object;
-  /** Of the Services. */
+  /** The port of the Services. */
   readonly port: number;
   readonly serviceOf: (namespace: string, name: string) => KubeObject;
   readonly fields: object;
 }
 
 /**
- * What splits connections: one rule takes them all, and a quarter is somebody else's. The port of the Gateway leads to an
- * entry point of Traefik's.
+ * Builds a route that splits connections. Its single rule sends a quarter of them to another app. The Gateway's port
+ * maps to a Traefik entry point.
  */
-const layer4 = (namespace: string, { kind, listener, port, serviceOf, fields }: Layer4): readonly KubeObject[] => {
+const buildLayer4Objects = (
+  namespace: string,
+  { kind, listener, port, serviceOf: createService, fields }: Layer4RouteOptions,
+): readonly KubeObject[] => {
   const backendRefs = [
     { name: 'legacy', port, weight: 25 },
     { name: STABLE, port, weight: 75 },
@@ -81,16 +84,16 @@ const layer4 = (namespace: string, { kind, listener, port, serviceOf, fields }: 
   const route = { parentRefs: [{ name: 'edge', sectionName: 'db' }], ...fields, rules: [{ backendRefs }] };
   return [
     deployment({ namespace, name: STABLE, version: '1.0' }),
-    deployment({ namespace, name: 'legacy', version: LEGACY, replicas: 1 }),
-    serviceOf(namespace, STABLE),
-    serviceOf(namespace, 'legacy'),
-    objectOf(GROUP, 'Gateway', { name: 'edge', namespace }, { spec: gateway }),
-    objectOf(GROUP, kind, { name: 'checkout', namespace }, { spec: route }),
+    deployment({ namespace, name: 'legacy', version: LEGACY_VERSION, replicas: 1 }),
+    createService(namespace, STABLE),
+    createService(namespace, 'legacy'),
+    objectOf(GATEWAY_API_VERSION, 'Gateway', { name: 'edge', namespace }, { spec: gateway }),
+    objectOf(GATEWAY_API_VERSION, kind, { name: 'checkout', namespace }, { spec: route }),
   ];
 };
 
-const tcp = (namespace: string): readonly KubeObject[] =>
-  layer4(namespace, {
+const buildTcpRouteObjects = (namespace: string): readonly KubeObject[] =>
+  buildLayer4Objects(namespace, {
     kind: 'TCPRoute',
     listener: { protocol: 'TCP', port: PORT.gatewayTcpRoutes },
     port: 80,
@@ -98,9 +101,9 @@ const tcp = (namespace: string): readonly KubeObject[] =>
     fields: {},
   });
 
-/** The pods end TLS: the gateway sees no more than the name that a client asks for. */
-const tls = (namespace: string): readonly KubeObject[] =>
-  layer4(namespace, {
+/** The pods terminate TLS, so the gateway sees only the server name that the client requests. */
+const buildTlsRouteObjects = (namespace: string): readonly KubeObject[] =>
+  buildLayer4Objects(namespace, {
     kind: 'TLSRoute',
     listener: { protocol: 'TLS', port: PORT.gatewayTls, tls: { mode: 'Passthrough' } },
     port: 443,
@@ -108,17 +111,20 @@ const tls = (namespace: string): readonly KubeObject[] =>
     fields: { hostnames: [hostOf(namespace)] },
   });
 
-/** Its parent is the Service that clients call. */
-const linkerdRoute = (namespace: string): KubeObject =>
+/** A Linkerd route's parent is the Service that clients call. */
+const buildLinkerdRoute = (namespace: string): KubeObject =>
   objectOf(
     'policy.linkerd.io/v1beta3',
     'HTTPRoute',
     { name: 'checkout', namespace },
-    { spec: { parentRefs: [{ group: 'core', kind: 'Service', name: STABLE, port: 80 }], rules } },
+    { spec: { parentRefs: [{ group: 'core', kind: 'Service', name: STABLE, port: 80 }], rules: HTTP_RULES } },
   );
 
-/** It tells no generation: https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs */
-const linkerdAccepts = {
+/**
+ * Linkerd's status has no `observedGeneration`:
+ * https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs
+ */
+const LINKERD_ACCEPTED_STATUS = {
   parents: [
     {
       parentRef: { group: 'core', kind: 'Service', name: STABLE, port: 80 },
@@ -136,15 +142,15 @@ const linkerdAccepts = {
 
 export const cases: readonly RouterCase[] = [
   {
-    ...http,
+    ...HTTP_ROUTE_CASE,
     name: 'httproute-traefik',
     plane: { needs: 'traefik', sender: (host, headers) => httpSender(host, '/', headers) },
   },
   {
-    ...http,
+    ...HTTP_ROUTE_CASE,
     name: 'httproute-istio',
     short: 'planned',
-    objects: (namespace) => [...shop(namespace), throughIstio(namespace)],
+    objects: (namespace) => [...shop(namespace), buildIstioGatewayHttpRoute(namespace)],
     plane: {
       needs: 'istio',
       sender: (host, headers = {}) =>
@@ -159,7 +165,7 @@ export const cases: readonly RouterCase[] = [
       grpcService(namespace, STABLE),
       grpcService(namespace, 'search'),
       objectOf(
-        GROUP,
+        GATEWAY_API_VERSION,
         'GRPCRoute',
         { name: 'checkout', namespace },
         {
@@ -175,33 +181,33 @@ export const cases: readonly RouterCase[] = [
       ),
     ],
     watched: ['GRPCRoute'],
-    splits,
+    splits: readGatewayRouteSplits,
     plane: { needs: 'traefik', sender: grpcSender, metric: 'grpc_server_handled_total', metrics: GRPC_METRICS },
   },
   {
     name: 'tlsroute',
     short: 'planned',
     route: 'tlsroute/checkout',
-    objects: tls,
+    objects: buildTlsRouteObjects,
     watched: ['TLSRoute'],
-    splits,
-    plane: { needs: 'traefik', sender: (host) => tlsSender(host, PORT.gatewayTls), others: OTHERS },
+    splits: readGatewayRouteSplits,
+    plane: { needs: 'traefik', sender: (host) => tlsSender(host, PORT.gatewayTls), others: LEGACY_BACKEND },
   },
   {
     name: 'tcproute',
     short: 'planned',
     route: 'tcproute/checkout',
-    objects: tcp,
+    objects: buildTcpRouteObjects,
     watched: ['TCPRoute'],
-    splits,
-    plane: { needs: 'traefik', sender: () => tcpSender(PORT.gatewayTcpRoutes), others: OTHERS },
+    splits: readGatewayRouteSplits,
+    plane: { needs: 'traefik', sender: () => tcpSender(PORT.gatewayTcpRoutes), others: LEGACY_BACKEND },
   },
   {
     name: 'linkerd',
     route: 'linkerdhttproute/checkout',
-    objects: (namespace) => [...shop(namespace), linkerdRoute(namespace)],
+    objects: (namespace) => [...shop(namespace), buildLinkerdRoute(namespace)],
     watched: ['HTTPRoute.policy.linkerd.io'],
-    splits,
-    plays: () => linkerdAccepts,
+    splits: readGatewayRouteSplits,
+    plays: () => LINKERD_ACCEPTED_STATUS,
   },
 ];

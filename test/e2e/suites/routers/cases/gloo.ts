@@ -1,22 +1,22 @@
 import { at, type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const VERSION = 'gateway.solo.io/v1';
+const GLOO_API_VERSION = 'gateway.solo.io/v1';
 
-/** A single destination gets everything. */
-const splitsIn =
+/** A Gloo route with a `single` destination sends it all traffic. */
+const createGlooSplitReader =
   (...path: readonly string[]) =>
   (objects: readonly KubeObject[]): readonly Split[] =>
     ours(
       objects.flatMap((object) =>
         listAt(object, 'spec', ...path).map((route, index) => {
           const single = at(route, 'routeAction', 'single');
-          const many = listAt(route, 'routeAction', 'multi', 'destinations');
+          const destinations = listAt(route, 'routeAction', 'multi', 'destinations');
           const entries =
             single === undefined
-              ? many.map((one) => ({
-                  name: textAt(one, 'destination', 'kube', 'ref', 'name'),
-                  weight: numberAt(one, 'weight') || 0,
+              ? destinations.map((weightedDestination) => ({
+                  name: textAt(weightedDestination, 'destination', 'kube', 'ref', 'name'),
+                  weight: numberAt(weightedDestination, 'weight') || 0,
                 }))
               : [{ name: textAt(single, 'kube', 'ref', 'name'), weight: 100 }];
           return splitOf(`${path.join('.')}[${index}]`, entries);
@@ -24,19 +24,19 @@ const splitsIn =
       ),
     );
 
-const destination = (namespace: string, name: string) => ({ kube: { ref: { name, namespace }, port: 80 } });
+const buildKubeDestination = (namespace: string, name: string) => ({ kube: { ref: { name, namespace }, port: 80 } });
 
-const routes = (namespace: string) => [
-  { matchers: [{ prefix: '/search' }], routeAction: { single: destination(namespace, 'search') } },
-  { matchers: [{ prefix: '/alone' }], routeAction: { single: destination(namespace, STABLE) } },
+const buildGlooRoutes = (namespace: string) => [
+  { matchers: [{ prefix: '/search' }], routeAction: { single: buildKubeDestination(namespace, 'search') } },
+  { matchers: [{ prefix: '/alone' }], routeAction: { single: buildKubeDestination(namespace, STABLE) } },
   { matchers: [{ exact: '/old' }], redirectAction: { hostRedirect: 'new.example', responseCode: 'FOUND' } },
   {
     matchers: [{ prefix: '/api', headers: [{ name: 'x-shop', value: 'one' }] }],
     routeAction: {
       multi: {
         destinations: [
-          { destination: destination(namespace, 'legacy'), weight: 20 },
-          { destination: destination(namespace, STABLE), weight: 80 },
+          { destination: buildKubeDestination(namespace, 'legacy'), weight: 20 },
+          { destination: buildKubeDestination(namespace, STABLE), weight: 80 },
         ],
       },
     },
@@ -44,11 +44,11 @@ const routes = (namespace: string) => [
   },
   {
     matchers: [{ prefix: '/' }],
-    routeAction: { multi: { destinations: [{ destination: destination(namespace, STABLE), weight: 100 }] } },
+    routeAction: { multi: { destinations: [{ destination: buildKubeDestination(namespace, STABLE), weight: 100 }] } },
   },
 ];
 
-const plays = () => ({ statuses: { 'gloo-system': { state: 'Accepted', reportedBy: 'gateway' } } });
+const buildAcceptedStatus = () => ({ statuses: { 'gloo-system': { state: 'Accepted', reportedBy: 'gateway' } } });
 
 export const cases: readonly RouterCase[] = [
   {
@@ -56,11 +56,16 @@ export const cases: readonly RouterCase[] = [
     route: 'routetable/checkout',
     objects: (namespace) => [
       ...shop(namespace),
-      objectOf(VERSION, 'RouteTable', { name: 'checkout', namespace }, { spec: { routes: routes(namespace) } }),
+      objectOf(
+        GLOO_API_VERSION,
+        'RouteTable',
+        { name: 'checkout', namespace },
+        { spec: { routes: buildGlooRoutes(namespace) } },
+      ),
     ],
     watched: ['RouteTable'],
-    splits: splitsIn('routes'),
-    plays,
+    splits: createGlooSplitReader('routes'),
+    plays: buildAcceptedStatus,
   },
   {
     name: 'gloo-virtualservice',
@@ -68,16 +73,16 @@ export const cases: readonly RouterCase[] = [
     objects: (namespace) => [
       ...shop(namespace),
       objectOf(
-        VERSION,
+        GLOO_API_VERSION,
         'VirtualService',
         { name: 'checkout', namespace },
         {
-          spec: { virtualHost: { domains: [hostOf(namespace)], routes: routes(namespace) } },
+          spec: { virtualHost: { domains: [hostOf(namespace)], routes: buildGlooRoutes(namespace) } },
         },
       ),
     ],
     watched: ['VirtualService.gateway.solo.io'],
-    splits: splitsIn('virtualHost', 'routes'),
-    plays,
+    splits: createGlooSplitReader('virtualHost', 'routes'),
+    plays: buildAcceptedStatus,
   },
 ];

@@ -18,7 +18,7 @@ import { cases as skipper } from './skipper.ts';
 import { cases as smi } from './smi.ts';
 import { cases as traefik } from './traefik.ts';
 
-/** One more router is one file, and one line here. Those that wait longest are first. */
+/** To add a router, add its file and one line here. The slowest cases come first. */
 export const CASES: readonly RouterCase[] = [
   ...alb,
   ...nginx,

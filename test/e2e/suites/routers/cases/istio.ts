@@ -4,8 +4,8 @@ import { createHttpSender } from '../../../stack/senders.ts';
 import { PORT } from '../../../stack/settings.ts';
 import { hostOf, objectOf, ours, type Plane, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-/** Routes of HTTP; the only destination of a route gets everything, with a weight or without. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** Reads the HTTP routes. A route with a single destination sends it all traffic, with or without a weight. */
+const readVirtualServiceSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((object) =>
       listAt(object, 'spec', 'http').map((rule, index) => {
@@ -19,10 +19,10 @@ const splits = (objects: readonly KubeObject[]): readonly Split[] =>
     ),
   );
 
-const port = { number: 80 };
-const noRetries = { attempts: 0 }; // Envoy would hide a loss.
+const SERVICE_PORT = { number: 80 };
+const NO_RETRIES = { attempts: 0 }; // Envoy's retries would hide a lost request.
 
-const virtualService = (namespace: string, subset: object): KubeObject =>
+const buildVirtualService = (namespace: string, subset: object): KubeObject =>
   objectOf(
     'networking.istio.io/v1',
     'VirtualService',
@@ -35,23 +35,26 @@ const virtualService = (namespace: string, subset: object): KubeObject =>
           {
             name: 'search',
             match: [{ uri: { prefix: '/search' } }],
-            route: [{ destination: { host: 'search', port } }],
+            route: [{ destination: { host: 'search', port: SERVICE_PORT } }],
           },
           {
             name: 'shared',
             match: [{ uri: { prefix: '/api' }, headers: { 'x-shop': { exact: 'one' } } }],
             timeout: '10s',
-            retries: noRetries,
+            retries: NO_RETRIES,
             route: [
-              { destination: { host: 'legacy', port }, weight: 20 },
-              { destination: { host: STABLE, port, ...subset }, weight: 80 },
+              { destination: { host: 'legacy', port: SERVICE_PORT }, weight: 20 },
+              { destination: { host: STABLE, port: SERVICE_PORT, ...subset }, weight: 80 },
             ],
           },
           {
             name: 'own',
-            retries: noRetries,
+            retries: NO_RETRIES,
             route: [
-              { destination: { host: STABLE, port, ...subset }, headers: { request: { set: { 'x-team': 'shop' } } } },
+              {
+                destination: { host: STABLE, port: SERVICE_PORT, ...subset },
+                headers: { request: { set: { 'x-team': 'shop' } } },
+              },
             ],
           },
         ],
@@ -59,15 +62,15 @@ const virtualService = (namespace: string, subset: object): KubeObject =>
     },
   );
 
-const plane: Plane = {
+const ISTIO_DATA_PLANE: Plane = {
   needs: 'istio',
   sender: (host, headers = {}) =>
     createHttpSender({ url: `http://127.0.0.1:${PORT.istioGateway}`, host, headers, method: 'POST' }),
 };
 
-const LABELS = { app: STABLE, track: 'stable' };
+const STABLE_LABELS = { app: STABLE, track: 'stable' };
 
-const destinationRule = (namespace: string): KubeObject =>
+const buildSubsetDestinationRule = (namespace: string): KubeObject =>
   objectOf(
     'networking.istio.io/v1',
     'DestinationRule',
@@ -78,7 +81,7 @@ const destinationRule = (namespace: string): KubeObject =>
         trafficPolicy: { loadBalancer: { simple: 'ROUND_ROBIN' } },
         subsets: [
           { name: 'v1', labels: { app: STABLE } },
-          { name: 'own', labels: LABELS },
+          { name: 'own', labels: STABLE_LABELS },
           { name: 'next', labels: { track: 'next' } },
         ],
       },
@@ -89,44 +92,44 @@ export const cases: readonly RouterCase[] = [
   {
     name: 'virtualservice-host',
     route: 'virtualservice/checkout',
-    objects: (namespace) => [...shop(namespace), virtualService(namespace, {})],
+    objects: (namespace) => [...shop(namespace), buildVirtualService(namespace, {})],
     watched: ['VirtualService'],
-    splits,
-    plane,
+    splits: readVirtualServiceSplits,
+    plane: ISTIO_DATA_PLANE,
   },
   {
     name: 'virtualservice-subset',
     short: 'released',
     route: 'virtualservice/checkout',
     objects: (namespace) => [
-      deployment({ namespace, name: STABLE, version: '1.0', labels: LABELS }),
+      deployment({ namespace, name: STABLE, version: '1.0', labels: STABLE_LABELS }),
       service(namespace, STABLE),
       service(namespace, 'search'),
       service(namespace, 'legacy'),
-      destinationRule(namespace),
-      virtualService(namespace, { subset: 'v1' }),
+      buildSubsetDestinationRule(namespace),
+      buildVirtualService(namespace, { subset: 'v1' }),
     ],
     watched: ['VirtualService'],
-    splits,
+    splits: readVirtualServiceSplits,
     inputs: { copy: 'DestinationRule' },
-    plane,
+    plane: ISTIO_DATA_PLANE,
   },
   {
     name: 'virtualservice-shared',
     route: 'virtualservice/checkout',
     objects: (namespace) => [
-      deployment({ namespace, name: STABLE, version: '1.0', labels: LABELS }),
-      // It fails everything: a request that strays there is lost.
-      deployment({ namespace, name: 'next', version: '9.0-bad100', labels: { ...LABELS, track: 'next' } }),
+      deployment({ namespace, name: STABLE, version: '1.0', labels: STABLE_LABELS }),
+      // This Deployment fails every request, so a request that is misrouted to it counts as lost.
+      deployment({ namespace, name: 'next', version: '9.0-bad100', labels: { ...STABLE_LABELS, track: 'next' } }),
       service(namespace, STABLE),
       service(namespace, 'search'),
       service(namespace, 'legacy'),
-      destinationRule(namespace),
-      virtualService(namespace, { subset: 'own' }),
+      buildSubsetDestinationRule(namespace),
+      buildVirtualService(namespace, { subset: 'own' }),
     ],
     watched: ['VirtualService'],
-    splits,
+    splits: readVirtualServiceSplits,
     inputs: { copy: 'DestinationRule' },
-    plane,
+    plane: ISTIO_DATA_PLANE,
   },
 ];

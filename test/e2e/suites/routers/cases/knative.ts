@@ -2,39 +2,41 @@ import { type Json, type KubeObject, listAt, numberAt, textAt } from '../../../h
 import { imageOf } from '../../../harness/objects.ts';
 import { objectOf, ours, type RouterCase, type Split, STABLE, splitOf } from '../case.ts';
 
-const VERSION = 'serving.knative.dev/v1';
-const REVISION = `${STABLE}-00001`;
-const NEXT = `${STABLE}-00002`;
+const KNATIVE_API_VERSION = 'serving.knative.dev/v1';
+const STABLE_REVISION = `${STABLE}-00001`;
+const CANARY_REVISION = `${STABLE}-00002`;
 
-const spec = {
+const REVISION_SPEC = {
   containers: [{ name: 'user-container', image: imageOf(STABLE, '1.0'), ports: [{ containerPort: 8080 }] }],
 };
 
-/** What follows the latest revision is stable's: no other is ever made here. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/**
+ * A traffic target that follows the latest revision counts as stable, because this case never creates another revision.
+ */
+const readKnativeSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects
       .filter(({ kind }) => kind === 'Service')
       .map((object) => {
         const entries = listAt(object, 'spec', 'traffic').map((entry) => ({
-          name: textAt(entry, 'revisionName') || REVISION,
+          name: textAt(entry, 'revisionName') || STABLE_REVISION,
           weight: numberAt(entry, 'percent'),
         }));
-        return splitOf('spec.traffic', entries, REVISION, NEXT);
+        return splitOf('spec.traffic', entries, STABLE_REVISION, CANARY_REVISION);
       }),
   );
 
-const isSo = (...types: readonly string[]) => types.map((type) => ({ type, status: 'True' }));
+const buildTrueConditions = (...types: readonly string[]) => types.map((type) => ({ type, status: 'True' }));
 
-const plays = (object: KubeObject): Json => {
+const buildReadyStatus = (object: KubeObject): Json => {
   const observedGeneration = numberAt(object, 'metadata', 'generation');
-  if (object.kind === 'Revision') return { observedGeneration, conditions: isSo('Ready', 'Active') };
+  if (object.kind === 'Revision') return { observedGeneration, conditions: buildTrueConditions('Ready', 'Active') };
   return {
     observedGeneration,
-    conditions: isSo('ConfigurationsReady', 'RoutesReady', 'Ready'),
-    latestCreatedRevisionName: REVISION,
-    latestReadyRevisionName: REVISION,
-    traffic: [{ latestRevision: true, percent: 100, revisionName: REVISION }],
+    conditions: buildTrueConditions('ConfigurationsReady', 'RoutesReady', 'Ready'),
+    latestCreatedRevisionName: STABLE_REVISION,
+    latestReadyRevisionName: STABLE_REVISION,
+    traffic: [{ latestRevision: true, percent: 100, revisionName: STABLE_REVISION }],
   };
 };
 
@@ -46,16 +48,16 @@ export const cases: readonly RouterCase[] = [
     route: `ksvc/${STABLE}`,
     inputs: { deployment: `ksvc/${STABLE}` },
     objects: (namespace) => [
-      objectOf(VERSION, 'Revision', { name: REVISION, namespace }, { spec }),
+      objectOf(KNATIVE_API_VERSION, 'Revision', { name: STABLE_REVISION, namespace }, { spec: REVISION_SPEC }),
       objectOf(
-        VERSION,
+        KNATIVE_API_VERSION,
         'Service',
         { name: STABLE, namespace },
-        { spec: { template: { spec }, traffic: [{ latestRevision: true, percent: 100 }] } },
+        { spec: { template: { spec: REVISION_SPEC }, traffic: [{ latestRevision: true, percent: 100 }] } },
       ),
     ],
     watched: ['Service.serving.knative.dev', 'Revision'],
-    splits,
-    plays,
+    splits: readKnativeSplits,
+    plays: buildReadyStatus,
   },
 ];

@@ -1,32 +1,32 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-/** An absent weight is 1. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** In a Kuma route, a missing weight is 1. */
+const readKumaSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'to').flatMap((to, outer) =>
-        listAt(to, 'rules').map((rule, inner) => {
+      listAt(object, 'spec', 'to').flatMap((to, toIndex) =>
+        listAt(to, 'rules').map((rule, ruleIndex) => {
           const entries = listAt(rule, 'default', 'backendRefs').map((entry) => ({
             name: textAt(entry, 'name'),
             weight: Number.isNaN(numberAt(entry, 'weight')) ? 1 : numberAt(entry, 'weight'),
           }));
-          return splitOf(`spec.to[${outer}].rules[${inner}]`, entries);
+          return splitOf(`spec.to[${toIndex}].rules[${ruleIndex}]`, entries);
         }),
       ),
     ),
   );
 
-const backend = (namespace: string, name: string, weight: number) => ({
+const buildMeshServiceRef = (namespace: string, name: string, weight: number) => ({
   kind: 'MeshService',
   name,
   namespace,
   port: 80,
   weight,
 });
-const prefix = (value: string) => [{ path: { type: 'PathPrefix', value } }];
+const buildPrefixMatches = (value: string) => [{ path: { type: 'PathPrefix', value } }];
 
-const route = (namespace: string): KubeObject =>
+const buildMeshHttpRoute = (namespace: string): KubeObject =>
   objectOf(
     'kuma.io/v1alpha1',
     'MeshHTTPRoute',
@@ -37,13 +37,18 @@ const route = (namespace: string): KubeObject =>
         to: [
           {
             targetRef: { kind: 'MeshService', name: 'search', namespace },
-            rules: [{ matches: prefix('/'), default: { backendRefs: [backend(namespace, 'search', 1)] } }],
+            rules: [
+              {
+                matches: buildPrefixMatches('/'),
+                default: { backendRefs: [buildMeshServiceRef(namespace, 'search', 1)] },
+              },
+            ],
           },
           {
             targetRef: { kind: 'MeshService', name: STABLE, namespace, sectionName: 'http' },
             rules: [
               {
-                matches: prefix('/api'),
+                matches: buildPrefixMatches('/api'),
                 default: {
                   filters: [
                     {
@@ -51,10 +56,16 @@ const route = (namespace: string): KubeObject =>
                       requestHeaderModifier: { add: [{ name: 'x-team', value: 'shop' }] },
                     },
                   ],
-                  backendRefs: [backend(namespace, 'legacy', 20), backend(namespace, STABLE, 80)],
+                  backendRefs: [
+                    buildMeshServiceRef(namespace, 'legacy', 20),
+                    buildMeshServiceRef(namespace, STABLE, 80),
+                  ],
                 },
               },
-              { matches: prefix('/'), default: { backendRefs: [backend(namespace, STABLE, 1)] } },
+              {
+                matches: buildPrefixMatches('/'),
+                default: { backendRefs: [buildMeshServiceRef(namespace, STABLE, 1)] },
+              },
             ],
           },
         ],
@@ -62,7 +73,7 @@ const route = (namespace: string): KubeObject =>
     },
   );
 
-const tcpRoute = (namespace: string): KubeObject =>
+const buildMeshTcpRoute = (namespace: string): KubeObject =>
   objectOf(
     'kuma.io/v1alpha1',
     'MeshTCPRoute',
@@ -73,7 +84,16 @@ const tcpRoute = (namespace: string): KubeObject =>
         to: [
           {
             targetRef: { kind: 'MeshService', name: STABLE, namespace },
-            rules: [{ default: { backendRefs: [backend(namespace, STABLE, 80), backend(namespace, 'legacy', 20)] } }],
+            rules: [
+              {
+                default: {
+                  backendRefs: [
+                    buildMeshServiceRef(namespace, STABLE, 80),
+                    buildMeshServiceRef(namespace, 'legacy', 20),
+                  ],
+                },
+              },
+            ],
           },
         ],
       },
@@ -84,15 +104,15 @@ export const cases: readonly RouterCase[] = [
   {
     name: 'meshhttproute',
     route: 'meshhttproute/checkout',
-    objects: (namespace) => [...shop(namespace), route(namespace)],
+    objects: (namespace) => [...shop(namespace), buildMeshHttpRoute(namespace)],
     watched: ['MeshHTTPRoute'],
-    splits,
+    splits: readKumaSplits,
   },
   {
     name: 'meshtcproute',
     route: 'meshtcproute/checkout',
-    objects: (namespace) => [...shop(namespace), tcpRoute(namespace)],
+    objects: (namespace) => [...shop(namespace), buildMeshTcpRoute(namespace)],
     watched: ['MeshTCPRoute'],
-    splits,
+    splits: readKumaSplits,
   },
 ];

@@ -2,45 +2,60 @@ import { type KubeObject, listAt, textAt } from '../../../harness/json.ts';
 import { httpSender } from '../../../harness/traffic.ts';
 import { CANARY, hostOf, objectOf, type RouterCase, type Split, STABLE, shop } from '../case.ts';
 
-const PREFIX = 'nginx.ingress.kubernetes.io/';
+const ANNOTATION_PREFIX = 'nginx.ingress.kubernetes.io/';
 
-/** Host and path of everything that leads to a Service. */
-const placesOf = (ingress: KubeObject, service: string): readonly string[] =>
+/** Lists the host and path of each Ingress rule that routes to the Service. */
+const listHostPathsForService = (ingress: KubeObject, service: string): readonly string[] =>
   listAt(ingress, 'spec', 'rules').flatMap((rule) =>
     listAt(rule, 'http', 'paths')
       .filter((path) => textAt(path, 'backend', 'service', 'name') === service)
       .map((path) => `${textAt(rule, 'host')}${textAt(path, 'path')}`),
   );
 
-const annotation = ({ metadata }: KubeObject, name: string): string => metadata.annotations?.[`${PREFIX}${name}`] ?? '';
+const getNginxAnnotation = ({ metadata }: KubeObject, name: string): string =>
+  metadata.annotations?.[`${ANNOTATION_PREFIX}${name}`] ?? '';
 
-/** The canary's share stands on an Ingress of its own, of a total that is 100 unless it says so. */
-const splits = (objects: readonly KubeObject[]): readonly Split[] => {
-  const isCanary = (ingress: KubeObject): boolean => annotation(ingress, 'canary') === 'true';
-  const places = objects.filter((ingress) => !isCanary(ingress)).flatMap((ingress) => placesOf(ingress, STABLE));
+/** The canary's weight is on a separate Ingress. The total is 100, unless `canary-weight-total` sets it. */
+const readNginxSplits = (objects: readonly KubeObject[]): readonly Split[] => {
+  const isCanary = (ingress: KubeObject): boolean => getNginxAnnotation(ingress, 'canary') === 'true';
+  const places = objects
+    .filter((ingress) => !isCanary(ingress))
+    .flatMap((ingress) => listHostPathsForService(ingress, STABLE));
   return places.map((place) => {
-    const beside = objects.find((ingress) => isCanary(ingress) && placesOf(ingress, CANARY).includes(place));
-    const total = beside === undefined ? 100 : Number(annotation(beside, 'canary-weight-total') || 100);
-    const canary = beside === undefined ? 0 : Number(annotation(beside, 'canary-weight') || 0);
+    const canaryIngress = objects.find(
+      (ingress) => isCanary(ingress) && listHostPathsForService(ingress, CANARY).includes(place),
+    );
+    const total =
+      canaryIngress === undefined ? 100 : Number(getNginxAnnotation(canaryIngress, 'canary-weight-total') || 100);
+    const canary = canaryIngress === undefined ? 0 : Number(getNginxAnnotation(canaryIngress, 'canary-weight') || 0);
     return { place, stable: total - canary, canary, others: 0 };
   });
 };
 
-const path = (value: string, name: string) => ({
+const buildIngressPath = (value: string, name: string) => ({
   path: value,
   pathType: 'Prefix',
   backend: { service: { name, port: { number: 80 } } },
 });
 
-const ingress = (namespace: string): KubeObject =>
+const buildNginxIngress = (namespace: string): KubeObject =>
   objectOf(
     'networking.k8s.io/v1',
     'Ingress',
-    { name: 'checkout', namespace, annotations: { [`${PREFIX}proxy-read-timeout`]: '30', 'example.com/team': 'shop' } },
+    {
+      name: 'checkout',
+      namespace,
+      annotations: { [`${ANNOTATION_PREFIX}proxy-read-timeout`]: '30', 'example.com/team': 'shop' },
+    },
     {
       spec: {
         ingressClassName: 'nginx',
-        rules: [{ host: hostOf(namespace), http: { paths: [path('/search', 'search'), path('/', STABLE)] } }],
+        rules: [
+          {
+            host: hostOf(namespace),
+            http: { paths: [buildIngressPath('/search', 'search'), buildIngressPath('/', STABLE)] },
+          },
+        ],
       },
     },
   );
@@ -50,9 +65,9 @@ export const cases: readonly RouterCase[] = [
     name: 'nginx',
     short: 'planned',
     route: 'nginx/checkout',
-    objects: (namespace) => [...shop(namespace), ingress(namespace)],
+    objects: (namespace) => [...shop(namespace), buildNginxIngress(namespace)],
     watched: ['Ingress'],
-    splits,
+    splits: readNginxSplits,
     plane: { needs: 'traefik', sender: (host, headers) => httpSender(host, '/', headers) },
   },
 ];

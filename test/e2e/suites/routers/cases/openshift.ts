@@ -1,17 +1,17 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const at = (entry: unknown) => ({ name: textAt(entry, 'name'), weight: numberAt(entry, 'weight') });
+const toWeightedBackend = (entry: unknown) => ({ name: textAt(entry, 'name'), weight: numberAt(entry, 'weight') });
 
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+const readOpenShiftSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.map((route) => {
       const to = (route.spec as { readonly to?: unknown }).to;
-      return splitOf(route.metadata.name, [to, ...listAt(route, 'spec', 'alternateBackends')].map(at));
+      return splitOf(route.metadata.name, [to, ...listAt(route, 'spec', 'alternateBackends')].map(toWeightedBackend));
     }),
   );
 
-const route = (namespace: string): KubeObject =>
+const buildOpenShiftRoute = (namespace: string): KubeObject =>
   objectOf(
     'route.openshift.io/v1',
     'Route',
@@ -40,10 +40,10 @@ export const cases: readonly RouterCase[] = [
     name: 'openshift',
     short: 'planned',
     route: 'openshiftroute/checkout',
-    objects: (namespace) => [...shop(namespace), route(namespace)],
+    objects: (namespace) => [...shop(namespace), buildOpenShiftRoute(namespace)],
     watched: ['Route'],
-    splits,
-    // Of the router: https://docs.openshift.com, RouteIngress; it says nothing of a generation.
+    splits: readOpenShiftSplits,
+    // The router's status, a RouteIngress, has no `observedGeneration`: https://docs.openshift.com
     plays: (object) => ({
       ingress: [
         {

@@ -3,11 +3,14 @@ import { deployment, httpRoute, service } from '../../../harness/objects.ts';
 import { httpSender } from '../../../harness/traffic.ts';
 import { type RouterCase, type Split, STABLE } from '../case.ts';
 
-/** So many that 5 % is one pod. */
-const PODS = 19;
+/** With 19 stable pods, one canary pod is exactly 5%. */
+const STABLE_REPLICAS = 19;
 
-/** Ready endpoints of the Service by arm, as kube-proxy would see them; with their names, to tell when one took another's place. */
-const splits = (slices: readonly KubeObject[]): readonly Split[] => {
+/**
+ * Counts the Service's ready endpoints by version, as kube-proxy would see them. The pod names show when one pod
+ * replaces another.
+ */
+const readEndpointSplits = (slices: readonly KubeObject[]): readonly Split[] => {
   const names = slices
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === STABLE)
     .flatMap((slice) => listAt(slice, 'endpoints'))
@@ -27,20 +30,20 @@ export const cases: readonly RouterCase[] = [
         namespace,
         name: STABLE,
         version: '1.0',
-        replicas: PODS,
+        replicas: STABLE_REPLICAS,
         labels: { app: STABLE, track: 'stable' },
       }),
       service(namespace, STABLE),
       httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: STABLE, port: 80 }] }]),
     ],
     watched: ['EndpointSlice'],
-    splits,
+    splits: readEndpointSplits,
     unit: 'pods',
     inputs: { weights: '5, 20, 50' },
     plane: {
       needs: 'traefik',
       sender: (host) => httpSender(host),
-      // One, five and nineteen pods beside nineteen.
+      // The canary has 1, 5 and then 19 pods, next to 19 stable pods.
       expressed: () => [1 / 20, 5 / 24, 1 / 2],
     },
   },

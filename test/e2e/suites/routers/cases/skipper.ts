@@ -1,18 +1,18 @@
 import { at, type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const WEIGHTS = 'zalando.org/backend-weights';
+const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 
-interface Entry {
+interface WeightedBackend {
   readonly name: string;
   readonly weight: number;
 }
 
-/** An absent weight is 0; where all are 0, Skipper splits evenly. */
-const evened = (entries: readonly Entry[]): readonly Entry[] =>
+/** A missing weight is 0. If all weights are 0, Skipper splits traffic evenly. */
+const withEvenWeightsIfAllZero = (entries: readonly WeightedBackend[]): readonly WeightedBackend[] =>
   entries.every(({ weight }) => weight === 0) ? entries.map(({ name }) => ({ name, weight: 1 })) : entries;
 
-const decoded = (text: string): unknown => {
+const parseJsonOrEmpty = (text: string): unknown => {
   try {
     return JSON.parse(text);
   } catch {
@@ -20,12 +20,12 @@ const decoded = (text: string): unknown => {
   }
 };
 
-/** Paths with the same host and path are one place; the annotation weighs their Services. */
-const ingressSplits = (objects: readonly KubeObject[]): readonly Split[] =>
+/** Ingress paths with the same host and path form one split. The annotation holds the weights of their Services. */
+const readSkipperIngressSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((ingress) => {
-      const weights = decoded(ingress.metadata.annotations?.[WEIGHTS] ?? '{}');
-      const places = new Map<string, Entry[]>();
+      const weights = parseJsonOrEmpty(ingress.metadata.annotations?.[WEIGHTS_ANNOTATION] ?? '{}');
+      const places = new Map<string, WeightedBackend[]>();
       for (const rule of listAt(ingress, 'spec', 'rules')) {
         for (const path of listAt(rule, 'http', 'paths')) {
           const place = `${textAt(rule, 'host')}${textAt(path, 'path')}`;
@@ -33,20 +33,20 @@ const ingressSplits = (objects: readonly KubeObject[]): readonly Split[] =>
           places.set(place, [...(places.get(place) ?? []), { name, weight: Number(at(weights, name) ?? 0) }]);
         }
       }
-      return [...places].map(([place, entries]) => splitOf(place, evened(entries)));
+      return [...places].map(([place, entries]) => splitOf(place, withEvenWeightsIfAllZero(entries)));
     }),
   );
 
-const groupSplits = (objects: readonly KubeObject[]): readonly Split[] =>
+const readRouteGroupSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((group) => {
       const services = new Map(
-        listAt(group, 'spec', 'backends').map((one) => [textAt(one, 'name'), textAt(one, 'serviceName')]),
+        listAt(group, 'spec', 'backends').map((backend) => [textAt(backend, 'name'), textAt(backend, 'serviceName')]),
       );
-      const splitIn = (place: string, entries: readonly unknown[]): Split =>
+      const toGroupSplit = (place: string, entries: readonly unknown[]): Split =>
         splitOf(
           place,
-          evened(
+          withEvenWeightsIfAllZero(
             entries.map((entry) => ({
               name: services.get(textAt(entry, 'backendName')) ?? '',
               weight: numberAt(entry, 'weight') || 0,
@@ -54,19 +54,19 @@ const groupSplits = (objects: readonly KubeObject[]): readonly Split[] =>
           ),
         );
       const routes = listAt(group, 'spec', 'routes').map((route, index) =>
-        splitIn(`spec.routes[${index}].backends`, listAt(route, 'backends')),
+        toGroupSplit(`spec.routes[${index}].backends`, listAt(route, 'backends')),
       );
-      return [splitIn('spec.defaultBackends', listAt(group, 'spec', 'defaultBackends')), ...routes];
+      return [toGroupSplit('spec.defaultBackends', listAt(group, 'spec', 'defaultBackends')), ...routes];
     }),
   );
 
-const path = (value: string, name: string) => ({
+const buildIngressPath = (value: string, name: string) => ({
   path: value,
   pathType: 'Prefix',
   backend: { service: { name, port: { number: 80 } } },
 });
 
-const ingress = (namespace: string): KubeObject =>
+const buildSkipperIngress = (namespace: string): KubeObject =>
   objectOf(
     'networking.k8s.io/v1',
     'Ingress',
@@ -76,7 +76,7 @@ const ingress = (namespace: string): KubeObject =>
       annotations: {
         'kubernetes.io/ingress.class': 'skipper',
         'zalando.org/skipper-filter': 'setRequestHeader("X-Team", "shop")',
-        [WEIGHTS]: JSON.stringify({ legacy: 20, [STABLE]: 80 }),
+        [WEIGHTS_ANNOTATION]: JSON.stringify({ legacy: 20, [STABLE]: 80 }),
       },
     },
     {
@@ -84,14 +84,20 @@ const ingress = (namespace: string): KubeObject =>
         rules: [
           {
             host: hostOf(namespace),
-            http: { paths: [path('/search', 'search'), path('/', 'legacy'), path('/', STABLE)] },
+            http: {
+              paths: [
+                buildIngressPath('/search', 'search'),
+                buildIngressPath('/', 'legacy'),
+                buildIngressPath('/', STABLE),
+              ],
+            },
           },
         ],
       },
     },
   );
 
-const routeGroup = (namespace: string): KubeObject =>
+const buildRouteGroup = (namespace: string): KubeObject =>
   objectOf(
     'zalando.org/v1',
     'RouteGroup',
@@ -126,16 +132,16 @@ export const cases: readonly RouterCase[] = [
     name: 'skipper',
     short: 'planned',
     route: 'skipper/checkout',
-    objects: (namespace) => [...shop(namespace), ingress(namespace)],
+    objects: (namespace) => [...shop(namespace), buildSkipperIngress(namespace)],
     watched: ['Ingress'],
-    splits: ingressSplits,
+    splits: readSkipperIngressSplits,
   },
   {
     name: 'routegroup',
     short: 'planned',
     route: 'routegroup/checkout',
-    objects: (namespace) => [...shop(namespace), routeGroup(namespace)],
+    objects: (namespace) => [...shop(namespace), buildRouteGroup(namespace)],
     watched: ['RouteGroup'],
-    splits: groupSplits,
+    splits: readRouteGroupSplits,
   },
 ];

@@ -1,7 +1,7 @@
 import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
 import { objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const splits = (objects: readonly KubeObject[]): readonly Split[] =>
+const readTrafficSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.map((object) => {
       const entries = listAt(object, 'spec', 'backends').map((entry) => ({
@@ -35,6 +35,6 @@ export const cases: readonly RouterCase[] = [
       ),
     ],
     watched: ['TrafficSplit'],
-    splits,
+    splits: readTrafficSplits,
   },
 ];

@@ -3,44 +3,44 @@ import { httpSender, tcpSender } from '../../../harness/traffic.ts';
 import { PORT } from '../../../stack/settings.ts';
 import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
 
-const VERSION = 'traefik.io/v1alpha1';
+const TRAEFIK_API_VERSION = 'traefik.io/v1alpha1';
 
-/** An absent weight is 1. */
-const entriesOf = (services: readonly unknown[]) =>
+/** In Traefik, a missing weight is 1. */
+const toWeightedBackends = (services: readonly unknown[]) =>
   services.map((entry) => ({
     name: textAt(entry, 'name'),
     weight: Number.isNaN(numberAt(entry, 'weight')) ? 1 : numberAt(entry, 'weight'),
   }));
 
-const weighted = (objects: readonly KubeObject[]): readonly Split[] =>
+const readTraefikServiceSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.map((object) =>
       splitOf(
         `${object.metadata.name} spec.weighted.services`,
-        entriesOf(listAt(object, 'spec', 'weighted', 'services')),
+        toWeightedBackends(listAt(object, 'spec', 'weighted', 'services')),
       ),
     ),
   );
 
-const routes = (objects: readonly KubeObject[]): readonly Split[] =>
+const readIngressRouteSplits = (objects: readonly KubeObject[]): readonly Split[] =>
   ours(
     objects.flatMap((object) =>
       listAt(object, 'spec', 'routes').map((route, index) =>
-        splitOf(`spec.routes[${index}]`, entriesOf(listAt(route, 'services'))),
+        splitOf(`spec.routes[${index}]`, toWeightedBackends(listAt(route, 'services'))),
       ),
     ),
   );
 
-const rule = (namespace: string, path: string, services: readonly unknown[]) => ({
+const buildHostRule = (namespace: string, path: string, services: readonly unknown[]) => ({
   kind: 'Rule',
   match: `Host(\`${hostOf(namespace)}\`)${path === '/' ? '' : ` && PathPrefix(\`${path}\`)`}`,
   services,
 });
 
-/** A weighted service with a cookie of its own, one of others, and the route that leads to both. */
-const http = (namespace: string): readonly KubeObject[] => [
+/** Builds a weighted TraefikService for stable, another for a different app, and the IngressRoute to both. */
+const buildTraefikServiceObjects = (namespace: string): readonly KubeObject[] => [
   objectOf(
-    VERSION,
+    TRAEFIK_API_VERSION,
     'TraefikService',
     { name: 'checkout', namespace },
     {
@@ -48,7 +48,7 @@ const http = (namespace: string): readonly KubeObject[] => [
     },
   ),
   objectOf(
-    VERSION,
+    TRAEFIK_API_VERSION,
     'TraefikService',
     { name: 'others', namespace },
     {
@@ -56,66 +56,69 @@ const http = (namespace: string): readonly KubeObject[] => [
     },
   ),
   objectOf(
-    VERSION,
+    TRAEFIK_API_VERSION,
     'IngressRoute',
     { name: 'checkout', namespace },
     {
       spec: {
         entryPoints: ['web'],
         routes: [
-          rule(namespace, '/search', [{ kind: 'TraefikService', name: 'others' }]),
-          rule(namespace, '/', [{ kind: 'TraefikService', name: 'checkout' }]),
+          buildHostRule(namespace, '/search', [{ kind: 'TraefikService', name: 'others' }]),
+          buildHostRule(namespace, '/', [{ kind: 'TraefikService', name: 'checkout' }]),
         ],
       },
     },
   ),
 ];
 
-/** Straight to the Services: one of others, one that is shared, one through a TraefikService, and our own for everybody else. */
-const ingressRoute = (namespace: string): readonly KubeObject[] => [
+/**
+ * Builds an IngressRoute with four rules: one for another app, a shared one, one through a TraefikService, and a
+ * catch-all for stable.
+ */
+const buildIngressRouteObjects = (namespace: string): readonly KubeObject[] => [
   objectOf(
-    VERSION,
+    TRAEFIK_API_VERSION,
     'TraefikService',
     { name: 'others', namespace },
     { spec: { weighted: { services: [{ name: 'search', port: 80 }] } } },
   ),
   objectOf(
-    VERSION,
+    TRAEFIK_API_VERSION,
     'IngressRoute',
     { name: 'checkout', namespace },
     {
       spec: {
         entryPoints: ['web'],
         routes: [
-          rule(namespace, '/search', [{ name: 'search', port: 80 }]),
-          rule(namespace, '/shared', [
+          buildHostRule(namespace, '/search', [{ name: 'search', port: 80 }]),
+          buildHostRule(namespace, '/shared', [
             { name: 'legacy', port: 80, weight: 20 },
             { name: STABLE, port: 80, weight: 80 },
           ]),
-          rule(namespace, '/others', [{ kind: 'TraefikService', name: 'others' }]),
-          rule(namespace, '/', [{ name: STABLE, port: 80, passHostHeader: true }]),
+          buildHostRule(namespace, '/others', [{ kind: 'TraefikService', name: 'others' }]),
+          buildHostRule(namespace, '/', [{ name: STABLE, port: 80, passHostHeader: true }]),
         ],
       },
     },
   ),
 ];
 
-/** Without TLS a client tells no name: its routes are told apart by where it comes from. */
-const from = (network: string): string => `HostSNI(\`*\`) && ClientIP(\`${network}\`)`;
+/** Without TLS, a client sends no server name, so the TCP routes match on its source address. */
+const buildClientIpMatch = (network: string): string => `HostSNI(\`*\`) && ClientIP(\`${network}\`)`;
 
-/** One route of others, one that is shared, and one of our own for everybody else. */
-const tcpRoute = (namespace: string): KubeObject =>
+/** Builds an IngressRouteTCP with a route for another app, a shared route, and a catch-all for stable. */
+const buildIngressRouteTcp = (namespace: string): KubeObject =>
   objectOf(
-    VERSION,
+    TRAEFIK_API_VERSION,
     'IngressRouteTCP',
     { name: 'checkout', namespace },
     {
       spec: {
         entryPoints: ['tcp'],
         routes: [
-          { match: from('192.0.2.0/24'), services: [{ name: 'search', port: 80 }] },
+          { match: buildClientIpMatch('192.0.2.0/24'), services: [{ name: 'search', port: 80 }] },
           {
-            match: from('198.51.100.0/24'),
+            match: buildClientIpMatch('198.51.100.0/24'),
             priority: 1000,
             services: [
               { name: 'legacy', port: 80, weight: 20 },
@@ -133,10 +136,11 @@ export const cases: readonly RouterCase[] = [
     name: 'ingressroute',
     short: 'planned',
     route: 'ingressroute/checkout',
-    objects: (namespace) => [...shop(namespace), ...ingressRoute(namespace)],
+    objects: (namespace) => [...shop(namespace), ...buildIngressRouteObjects(namespace)],
     watched: ['IngressRoute'],
-    splits: routes,
-    // By Traefik's own counters: it calls stable by another name as soon as the canary is beside it.
+    splits: readIngressRouteSplits,
+    // The case uses Traefik's own counters, because Traefik renames stable's series as soon as the canary is added to
+    // the rule.
     plane: {
       needs: 'traefik',
       sender: (host, headers) => httpSender(host, '/', headers),
@@ -147,18 +151,18 @@ export const cases: readonly RouterCase[] = [
     name: 'traefikservice',
     short: 'planned',
     route: 'traefikservice/checkout',
-    objects: (namespace) => [...shop(namespace), ...http(namespace)],
+    objects: (namespace) => [...shop(namespace), ...buildTraefikServiceObjects(namespace)],
     watched: ['TraefikService'],
-    splits: weighted,
+    splits: readTraefikServiceSplits,
     plane: { needs: 'traefik', sender: (host, headers) => httpSender(host, '/', headers) },
   },
   {
     name: 'ingressroutetcp',
     short: 'planned',
     route: 'ingressroutetcp/checkout',
-    objects: (namespace) => [...shop(namespace), tcpRoute(namespace)],
+    objects: (namespace) => [...shop(namespace), buildIngressRouteTcp(namespace)],
     watched: ['IngressRouteTCP'],
-    splits: routes,
+    splits: readIngressRouteSplits,
     plane: { needs: 'traefik', sender: () => tcpSender(PORT.gatewayTcp) },
   },
 ];
