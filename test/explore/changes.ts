@@ -6,48 +6,48 @@ import { later } from './later.ts';
 import type { Change, Schedule, Shape } from './schedule.ts';
 import { imageOf, NAMESPACE } from './shop.ts';
 
-const KINDS = { httproute: 'HTTPRoute', grpcroute: 'GRPCRoute' } as const;
+const ROUTE_KINDS = { httproute: 'HTTPRoute', grpcroute: 'GRPCRoute' } as const;
 const CANARY = 'checkout-canary';
 const INCIDENT_MS = 4_000;
-const STANDSTILL_MS = 6_000;
+const GATEWAY_FREEZE_MS = 6_000;
 
-const edit = <Spec>(
+const editObjectSpec = <Spec>(
   { cluster }: Sandbox,
   [apiVersion, kind, name]: readonly [apiVersion: string, kind: string, name: string],
   change: (spec: Spec) => void,
 ): void => {
-  const found = cluster.get(apiVersion, kind, NAMESPACE, name);
-  if (found === null) return;
-  const object = structuredClone(found);
+  const liveObject = cluster.get(apiVersion, kind, NAMESPACE, name);
+  if (liveObject === null) return;
+  const object = structuredClone(liveObject);
   change(viewSpec<Spec>(object));
   cluster.apply([object]);
 };
 
 const editRoute = (sandbox: Sandbox, { route }: Shape, change: (spec: RouteSpec) => void): void => {
   if (route !== 'replicas' && route !== 'selector')
-    edit<RouteSpec>(sandbox, [`${GATEWAYS.group}/v1`, KINDS[route], 'checkout'], change);
+    editObjectSpec<RouteSpec>(sandbox, [`${GATEWAYS.group}/v1`, ROUTE_KINDS[route], 'checkout'], change);
 };
 
-const podsOf = ({ cluster }: Sandbox, isOurs: (pod: KubeObject) => boolean): readonly KubeObject[] =>
-  cluster.list('v1', 'Pod', NAMESPACE).filter(isOurs);
+const listMatchingPods = ({ cluster }: Sandbox, matches: (pod: KubeObject) => boolean): readonly KubeObject[] =>
+  cluster.list('v1', 'Pod', NAMESPACE).filter(matches);
 
-/** A third of all requests fails, whoever answers: a database is down. */
-const incident = (sandbox: Sandbox): Promise<void> => {
-  const mark = (rate: string | null): void => {
-    const pods = podsOf(sandbox, () => true).map((pod) => {
+/** Makes 30% of the requests fail on every pod for a while, as if a database were down. */
+const simulateIncident = (sandbox: Sandbox): Promise<void> => {
+  const setErrorRate = (rate: string | null): void => {
+    const pods = listMatchingPods(sandbox, () => true).map((pod) => {
       const { 'farm/error-rate': _before, ...annotations } = pod.metadata.annotations ?? {};
-      const own = { ...annotations, ...(rate !== null && { 'farm/error-rate': rate }) };
-      return { ...pod, metadata: { ...pod.metadata, annotations: own } };
+      const newAnnotations = { ...annotations, ...(rate !== null && { 'farm/error-rate': rate }) };
+      return { ...pod, metadata: { ...pod.metadata, annotations: newAnnotations } };
     });
     sandbox.cluster.apply(pods);
   };
-  mark('0.3');
-  return later(INCIDENT_MS, () => mark(null));
+  setErrorRate('0.3');
+  return later(INCIDENT_MS, () => setErrorRate(null));
 };
 
-const standStill = ({ cluster: { pace } }: Sandbox): Promise<void> => {
+const freezeGateway = ({ cluster: { pace } }: Sandbox): Promise<void> => {
   pace.gatewayIsFrozen = true;
-  return later(STANDSTILL_MS, () => {
+  return later(GATEWAY_FREEZE_MS, () => {
     pace.gatewayIsFrozen = false;
   });
 };
@@ -56,12 +56,15 @@ const STABLE = ['apps/v1', 'Deployment', 'checkout'] as const;
 const SLOW_START_MS = 12_000;
 const PAUSE_MS = 30_000;
 
-/** A node is drained: every canary pod goes, and the pods that start in the next second have to wait for a new node. */
+/**
+ * Simulates a node drain. Every canary pod is deleted, and pods that start within the next second must wait for a new
+ * node.
+ */
 const evictCanary = (sandbox: Sandbox): Promise<void> => {
   const { cluster } = sandbox;
   const { startDelayMs } = cluster.pace;
   cluster.pace.startDelayMs = SLOW_START_MS;
-  for (const { metadata } of podsOf(sandbox, (pod) => pod.metadata.name.startsWith(`${CANARY}-`)))
+  for (const { metadata } of listMatchingPods(sandbox, (pod) => pod.metadata.name.startsWith(`${CANARY}-`)))
     cluster.delete('v1', 'Pod', NAMESPACE, metadata.name);
   return later(1_000, () => {
     cluster.pace.startDelayMs = startDelayMs;
@@ -70,7 +73,7 @@ const evictCanary = (sandbox: Sandbox): Promise<void> => {
 
 const pauseStable = (sandbox: Sandbox): Promise<void> => {
   const pause = (paused: boolean): void =>
-    edit<WorkloadSpec>(sandbox, STABLE, (spec) => {
+    editObjectSpec<WorkloadSpec>(sandbox, STABLE, (spec) => {
       spec.paused = paused;
     });
   pause(true);
@@ -78,19 +81,22 @@ const pauseStable = (sandbox: Sandbox): Promise<void> => {
 };
 
 const annotateTemplate = (sandbox: Sandbox, key: string, value: string): void =>
-  edit<WorkloadSpec>(sandbox, STABLE, ({ template }: { template: PodTemplate }) => {
+  editObjectSpec<WorkloadSpec>(sandbox, STABLE, ({ template }: { template: PodTemplate }) => {
     template.metadata = { ...template.metadata, annotations: { ...template.metadata?.annotations, [key]: value } };
   });
 
-/** Somebody else's hand in the shop. Resolves when it is withdrawn, where it is. */
-export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, what: Change): Promise<void> => {
+/**
+ * Changes the shop as a person or another controller might. For a temporary change, it resolves once the change is
+ * undone.
+ */
+export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, change: Change): Promise<void> => {
   const { cluster } = sandbox;
-  // Helm or GitOps applies the Service again.
-  if (shape.route === 'selector' && what === 'entry removed')
-    return edit<ServiceSpec>(sandbox, ['v1', 'Service', 'checkout'], (spec) => {
+  // Simulates Helm or a GitOps tool that applies the Service again.
+  if (shape.route === 'selector' && change === 'entry removed')
+    return editObjectSpec<ServiceSpec>(sandbox, ['v1', 'Service', 'checkout'], (spec) => {
       spec.selector = { app: 'checkout' };
     });
-  switch (what) {
+  switch (change) {
     case 'weights edited':
       return editRoute(sandbox, shape, ({ rules = [] }) => {
         for (const entry of rules[0]?.backendRefs ?? []) entry.weight = entry.name === CANARY ? 33 : 67;
@@ -111,22 +117,22 @@ export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, wh
     case 'tag moved':
       return void cluster.movedImages.set(imageOf(app), 'another build');
     case 'stable scaled':
-      return edit<WorkloadSpec>(sandbox, STABLE, (spec) => {
+      return editObjectSpec<WorkloadSpec>(sandbox, STABLE, (spec) => {
         spec.replicas = 5;
       });
     case 'stable shrunk':
-      return edit<WorkloadSpec>(sandbox, STABLE, (spec) => {
+      return editObjectSpec<WorkloadSpec>(sandbox, STABLE, (spec) => {
         spec.replicas = 2;
       });
     case 'canary deleted':
       return cluster.delete('apps/v1', 'Deployment', NAMESPACE, CANARY);
     case 'canary pod dies': {
-      const [pod] = podsOf(sandbox, ({ metadata }) => metadata.name.startsWith(`${CANARY}-`));
+      const [pod] = listMatchingPods(sandbox, ({ metadata }) => metadata.name.startsWith(`${CANARY}-`));
       return pod === undefined ? undefined : cluster.delete('v1', 'Pod', NAMESPACE, pod.metadata.name);
     }
     case 'incident':
-      return incident(sandbox);
+      return simulateIncident(sandbox);
     case 'router stands still':
-      return standStill(sandbox);
+      return freezeGateway(sandbox);
   }
 };

@@ -1,5 +1,4 @@
-// Stand-ins for the services that are told of a release, written after their documentation. All share one server, each below
-// a path of its own.
+// Mocks of the notification targets, based on their documentation. They share one server, each under its own path.
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -7,17 +6,17 @@ import { buffer } from 'node:stream/consumers';
 type Body = Readonly<Record<string, unknown>>;
 
 export interface Received {
-  /** The first part of the path. */
+  /** The first segment of the path, which names the notification target. */
   readonly to: string;
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
-  /** Empty where it is no JSON. */
+  /** The parsed body, which is empty if the request is not JSON. */
   readonly body: Body;
   readonly at: number;
 }
 
 export interface Thread {
-  /** As it was posted, and after each edit. */
+  /** The message as it was first posted, and after each edit. */
   readonly versions: Body[];
   readonly replies: Body[];
 }
@@ -30,15 +29,15 @@ export interface Answer {
 
 export interface Receivers {
   readonly url: string;
-  /** They switch on all that inputs can. */
+  /** The action inputs that enable every notification target that inputs can enable. */
   readonly inputs: Readonly<Record<string, string>>;
   readonly requests: Received[];
-  /** By the id of the message. */
+  /** The Slack threads, by message id. */
   readonly slack: Map<string, Thread>;
   readonly teams: Map<string, Thread>;
-  /** Asked first; null: the usual answer. */
+  /** Injects a fault before a request is handled. If it returns null, the request gets its normal response. */
   fault: (request: Received) => Answer | 'silence' | null;
-  /** The bodies that met no fault, at a path that begins so. */
+  /** Returns the bodies of the requests under this path prefix that no fault affected. */
   taken<Shape = Body>(path: string): Shape[];
   stop(): Promise<void>;
 }
@@ -52,7 +51,7 @@ export const KEYS = {
 } as const;
 const CHANNEL = { name: 'releases', id: 'C0123456789' } as const;
 
-const slackAnswer = (threads: Map<string, Thread>, { path, headers, body }: Received): Body => {
+const handleSlackRequest = (threads: Map<string, Thread>, { path, headers, body }: Received): Body => {
   const isUpdate = path.endsWith('/chat.update');
   const channel = String(body['channel']).replace('#', '');
   if (headers.authorization !== `Bearer ${KEYS.slack}`) return { ok: false, error: 'invalid_auth' };
@@ -66,36 +65,36 @@ const slackAnswer = (threads: Map<string, Thread>, { path, headers, body }: Rece
   return { ok: true, channel: CHANNEL.id, ts };
 };
 
-/** The flow of docs/notifications/chat.md that names its message. */
-const flowAnswer = (threads: Map<string, Thread>, { body }: Received): Answer => {
+/** Mocks the Teams flow of docs/notifications/chat.md, which returns the id of its message. */
+const handleTeamsFlowRequest = (threads: Map<string, Thread>, { body }: Received): Answer => {
   const messageId = String(body['messageId'] ?? Date.now() + threads.size);
   if (body['action'] === 'post') threads.set(messageId, { versions: [], replies: [] });
   threads.get(messageId)?.[body['action'] === 'reply' ? 'replies' : 'versions'].push(body);
   return threads.has(messageId) ? { status: 200, body: { messageId } } : { status: 404 };
 };
 
-const answerOf = ({ slack, teams, requests }: Receivers, request: Received): Answer => {
+const routeNotificationRequest = ({ slack, teams, requests }: Receivers, request: Received): Answer => {
   const { path, headers, body } = request;
-  const by = (isKnown: boolean, answer: Answer): Answer => (isKnown ? answer : { status: 401 });
+  const requireAuth = (isAuthorized: boolean, answer: Answer): Answer => (isAuthorized ? answer : { status: 401 });
   if (/^\/slack\/api\/chat\.(?:update|postMessage)$/.test(path))
-    return { status: 200, body: slackAnswer(slack, request) };
-  if (path === `/teams?sig=${KEYS.hook}`) return flowAnswer(teams, request);
-  const answers: Readonly<Record<string, Answer>> = {
+    return { status: 200, body: handleSlackRequest(slack, request) };
+  if (path === `/teams?sig=${KEYS.hook}`) return handleTeamsFlowRequest(teams, request);
+  const responsesByPath: Readonly<Record<string, Answer>> = {
     [`/hook/services/${KEYS.hook}`]: { status: 200 },
     '/template': { status: 202 },
-    '/events': by(headers.authorization === `Bearer ${KEYS.events}`, { status: 204 }),
+    '/events': requireAuth(headers.authorization === `Bearer ${KEYS.events}`, { status: 204 }),
     '/pagerduty/v2/change/enqueue': { status: body['routing_key'] === KEYS.pagerDuty ? 202 : 400 },
-    '/grafana/api/annotations': by(headers.authorization === `Bearer ${KEYS.grafana}`, {
+    '/grafana/api/annotations': requireAuth(headers.authorization === `Bearer ${KEYS.grafana}`, {
       status: 200,
       body: { id: requests.length },
     }),
     '/otlp/v1/traces': { status: 200 },
     '/otlp/v1/metrics': { status: 200 },
   };
-  return answers[path] ?? { status: 404 };
+  return responsesByPath[path] ?? { status: 404 };
 };
 
-const inputsFor = (url: string): Receivers['inputs'] => ({
+const buildNotificationInputs = (url: string): Receivers['inputs'] => ({
   'slack-url': `${url}/slack/api`,
   'slack-token': KEYS.slack,
   'slack-channel': CHANNEL.name,
@@ -111,55 +110,55 @@ const inputsFor = (url: string): Receivers['inputs'] => ({
 });
 
 export const startReceivers = async (): Promise<Receivers> => {
-  const taken: Received[] = [];
+  const accepted: Received[] = [];
   const server = createServer(async (incoming, response) => {
     const { url: path = '', headers } = incoming;
     const text = String(await buffer(incoming).catch(() => '{}'));
     const body: Body = headers['content-type']?.includes('json') ? JSON.parse(text) : {};
     const request = { to: path.split(/[/?]/)[1] ?? '', path, headers, body, at: Date.now() };
-    receivers.requests.push(request);
-    const fault = receivers.fault(request);
+    targets.requests.push(request);
+    const fault = targets.fault(request);
     if (fault === 'silence') return;
-    if (fault === null) taken.push(request);
-    const { status, retryAfterSeconds: seconds, ...answer } = fault ?? answerOf(receivers, request);
+    if (fault === null) accepted.push(request);
+    const { status, retryAfterSeconds: seconds, ...answer } = fault ?? routeNotificationRequest(targets, request);
     response.writeHead(status, seconds === undefined ? {} : { 'retry-after': String(seconds) });
     response.end(JSON.stringify(answer.body));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const receivers: Receivers = {
+  const targets: Receivers = {
     url,
-    inputs: inputsFor(url),
+    inputs: buildNotificationInputs(url),
     requests: [],
     slack: new Map(),
     teams: new Map(),
     fault: () => null,
-    taken: <Shape>(start: string) =>
-      taken.filter(({ path }) => path.startsWith(start)).map(({ body }) => body as Shape),
+    taken: <Shape>(pathPrefix: string) =>
+      accepted.filter(({ path }) => path.startsWith(pathPrefix)).map(({ body }) => body as Shape),
     stop: async () => {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
     },
   };
-  return receivers;
+  return targets;
 };
 
 export const FAILURES = ['down', 'slow', '401', '429', '500'] as const;
 
-/** All of them fail so from now on. Their answers repeat what they were sent, as careless servers do. */
-export const fail = async (receivers: Receivers, how: (typeof FAILURES)[number]): Promise<void> => {
-  if (how === 'down') return receivers.stop();
-  const wait = how === '429' ? { retryAfterSeconds: 600 } : {};
-  receivers.fault = (body) => (how === 'slow' ? 'silence' : { status: Number(how), body, ...wait });
+/** Makes every notification target fail in this way. An error response echoes the request, as some real servers do. */
+export const fail = async (targets: Receivers, mode: (typeof FAILURES)[number]): Promise<void> => {
+  if (mode === 'down') return targets.stop();
+  const retryAfter = mode === '429' ? { retryAfterSeconds: 600 } : {};
+  targets.fault = (body) => (mode === 'slow' ? 'silence' : { status: Number(mode), body, ...retryAfter });
 };
 
-/** Their types, in order. */
-export const eventsOf = (told: Receivers): string =>
-  told
+/** Returns the types of the received webhook events, in order and separated by spaces. */
+export const eventsOf = (targets: Receivers): string =>
+  targets
     .taken<{ type: string }>('/events')
     .map(({ type }) => type.split('.').at(-1))
     .join(' ');
 
-/** Of each message its first line as it is now, and those of its replies. */
+/** Returns the current `text` of each Slack message, followed by the `text` of its replies. */
 export const slackOf = ({ slack }: Receivers): unknown[][] =>
-  [...slack.values()].map(({ versions, replies }) => [versions.at(-1), ...replies].map((one) => one?.['text']));
+  [...slack.values()].map(({ versions, replies }) => [versions.at(-1), ...replies].map((message) => message?.['text']));

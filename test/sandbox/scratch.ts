@@ -2,9 +2,9 @@ import { accessSync, constants, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const MEMORY = '/dev/shm';
+const SHARED_MEMORY_FOLDER = '/dev/shm';
 
-const isWritable = (folder: string): boolean => {
+const isFolderWritable = (folder: string): boolean => {
   try {
     accessSync(folder, constants.W_OK);
     return true;
@@ -13,6 +13,9 @@ const isWritable = (folder: string): boolean => {
   }
 };
 
-/** In memory where the system has a folder for that: a release rewrites its report dozens of times, and a disk takes its time. */
+/**
+ * Creates a temporary folder, in memory if possible. A release rewrites its report dozens of times, which is slow on a
+ * disk.
+ */
 export const scratchFolder = (prefix: string): string =>
-  mkdtempSync(join(isWritable(MEMORY) ? MEMORY : tmpdir(), prefix));
+  mkdtempSync(join(isFolderWritable(SHARED_MEMORY_FOLDER) ? SHARED_MEMORY_FOLDER : tmpdir(), prefix));

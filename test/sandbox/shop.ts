@@ -3,13 +3,16 @@ export interface ShopOptions {
   readonly name?: string;
   readonly image?: string;
   readonly replicas?: number;
-  /** `null`: no route. */
+  /** The HTTPRoute's name, or null for no route. */
   readonly route?: string | null;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly templateAnnotations?: Readonly<Record<string, string>>;
 }
 
-/** The app of demo and tests: a Deployment, its Service and an HTTPRoute on the sandbox's gateway. */
+/**
+ * Builds the example application of the demo and the tests: a Deployment, its Service and an HTTPRoute on the sandbox's
+ * gateway.
+ */
 export const shopObjects = (options: ShopOptions = {}): object[] => {
   const { namespace = 'shop', name = 'checkout', image = 'registry.example/checkout:1.4.1', replicas = 3 } = options;
   const { route = name, annotations = {}, templateAnnotations = {} } = options;

@@ -1,25 +1,25 @@
-/** One request of a user, and how it went. */
+/** A user's request and its outcome. */
 export interface TrafficRecord {
   readonly at: number;
-  /** `NAMESPACE/NAME` of the Service that was picked; `''` when none was. */
+  /** `NAMESPACE/NAME` of the Service that the router picked, or empty if it picked none. */
   readonly service: string;
   readonly pod: string | null;
   readonly version: string | null;
   readonly code: number;
   readonly latencyMs: number;
-  /** Which of the stream's `clients` sent it. */
+  /** The index of the client that sent the request, among the stream's `clients`. */
   readonly client?: number;
-  /** Why no pod answered: such a request was lost by the way it took, not by the version. */
+  /** The reason why no pod responded, or null if one did. A lost request is the routing's fault, not the version's. */
   readonly lost: 'no-route' | 'no-backend' | 'no-service' | 'no-endpoints' | 'refused' | null;
 }
 
-/** For each client, the versions that answered it, in order and without repeats. */
+/** Lists the versions that served each client, in order and without consecutive repeats. */
 export const versionsByClient = (records: readonly TrafficRecord[]): ReadonlyMap<number, readonly string[]> => {
   const clients = new Map<number, readonly string[]>();
   for (const { client, version } of records) {
     if (client === undefined || version === null) continue;
-    const known = clients.get(client) ?? [];
-    if (known.at(-1) !== version) clients.set(client, [...known, version]);
+    const versions = clients.get(client) ?? [];
+    if (versions.at(-1) !== version) clients.set(client, [...versions, version]);
   }
   return clients;
 };
@@ -34,19 +34,21 @@ export interface VersionTraffic {
 
 export interface TrafficReport {
   readonly sent: number;
-  /** Requests that no pod answered, and why. */
+  /** The number of requests to which no pod responded. `lostBy` counts them by reason. */
   readonly lost: number;
   readonly lostBy: Readonly<Record<string, number>>;
   readonly versions: Readonly<Record<string, VersionTraffic>>;
-  /** Per second since the first request: answers by version, `lost` for those without. */
+  /**
+   * The responses by version for each second since the first request. Requests without a response count under `lost`.
+   */
   readonly timeline: readonly Readonly<Record<string, number>>[];
 }
 
-const bump = (tally: Record<string, number>, key: string): void => {
-  tally[key] = (tally[key] ?? 0) + 1;
+const incrementCount = (counts: Record<string, number>, key: string): void => {
+  counts[key] = (counts[key] ?? 0) + 1;
 };
 
-const versionTraffic = (records: readonly TrafficRecord[]): VersionTraffic => ({
+const summariseVersionTraffic = (records: readonly TrafficRecord[]): VersionTraffic => ({
   requests: records.length,
   failures: records.filter(({ code }) => code >= 500).length,
   firstAt: records[0]?.at ?? 0,
@@ -60,33 +62,37 @@ export const reportOf = (records: readonly TrafficRecord[]): TrafficReport => {
   const byVersion = new Map<string, TrafficRecord[]>();
   const startedAt = records[0]?.at ?? 0;
   for (const record of records) {
-    if (record.lost !== null) bump(lostBy, record.lost);
+    if (record.lost !== null) incrementCount(lostBy, record.lost);
     if (record.version !== null) {
-      const own = byVersion.get(record.version) ?? [];
-      own.push(record);
-      byVersion.set(record.version, own);
+      const versionRecords = byVersion.get(record.version) ?? [];
+      versionRecords.push(record);
+      byVersion.set(record.version, versionRecords);
     }
     const second = Math.floor((record.at - startedAt) / 1000);
     const slot = timeline[second] ?? {};
     timeline[second] = slot;
-    bump(slot, record.version ?? 'lost');
+    incrementCount(slot, record.version ?? 'lost');
   }
   return {
     sent: records.length,
     lost: records.filter(({ lost }) => lost !== null).length,
     lostBy,
-    versions: Object.fromEntries([...byVersion].map(([version, own]) => [version, versionTraffic(own)])),
+    versions: Object.fromEntries(
+      [...byVersion].map(([version, versionRecords]) => [version, summariseVersionTraffic(versionRecords)]),
+    ),
     timeline: Array.from(timeline, (slot) => slot ?? {}),
   };
 };
 
-/** Share of the answers in [from, to) that came from this version; null without answers. */
+/** Returns this version's share of the responses in [from, to), or null if there were none. */
 export const shareOf = (
   records: readonly TrafficRecord[],
   version: string,
   from: number,
   to: number,
 ): number | null => {
-  const within = records.filter(({ at, version: own }) => at >= from && at < to && own !== null);
-  return within.length === 0 ? null : within.filter(({ version: own }) => own === version).length / within.length;
+  const answered = records.filter(({ at, version: servedBy }) => at >= from && at < to && servedBy !== null);
+  return answered.length === 0
+    ? null
+    : answered.filter(({ version: servedBy }) => servedBy === version).length / answered.length;
 };

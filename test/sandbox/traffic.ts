@@ -14,22 +14,28 @@ import type { TrafficRecord, TrafficReport } from './traffic-report.ts';
 import { reportOf } from './traffic-report.ts';
 
 export interface TrafficOptions {
-  /** Up to 1000 requests a second. */
+  /** The request rate, up to 1,000 per second. */
   readonly rps: number;
-  /** `httproute/checkout` in `namespace`, split by its weights; or `service/checkout`, split over its ready pods. */
+  /**
+   * The route or Service in `namespace`. `httproute/checkout` splits requests by its weights, and `service/checkout`
+   * spreads them over its ready pods.
+   */
   readonly target: string;
-  /** The name of a route that outranks `target` for these requests, while the proxy has it. */
+  /** The name of a route that takes precedence over `target` for these requests, while the data plane has it. */
   readonly outrankedBy?: string;
   readonly namespace?: string;
-  /** Which rules of the route get traffic, in turn; all when absent. */
+  /** The indexes of the route's rules that get requests, in rotation. If unset, all rules do. */
   readonly rules?: readonly number[];
   readonly seed?: number;
-  /** So many clients send the requests in turn, and keep their cookies; absent: nobody keeps any. */
+  /**
+   * The number of clients that take turns to send the requests, each keeping its cookies. If unset, no cookies are
+   * kept.
+   */
   readonly clients?: number;
 }
 
 export interface Traffic {
-  /** Returns what ends this stream; several can flow at a time. */
+  /** Starts a stream of requests, and returns a function that stops it. Several streams can run at once. */
   start(options: TrafficOptions): () => void;
   stop(): void;
   report(): TrafficReport;
@@ -37,18 +43,18 @@ export interface Traffic {
   readonly counters: Counters;
 }
 
-type Streams = ReturnType<typeof namedStreams>;
+type RandomStreams = ReturnType<typeof namedStreams>;
 
-interface Stream {
+interface TrafficStream {
   readonly options: Required<Omit<TrafficOptions, 'rules' | 'outrankedBy' | 'clients'>> & TrafficOptions;
-  readonly random: Streams;
-  /** Of each client, `name=value` by name. */
+  readonly random: RandomStreams;
+  /** Each client's cookie jar, which maps a cookie's name to `name=value`. */
   readonly jars: readonly Map<string, string>[];
   sent: number;
 }
 
-interface Picked {
-  /** Null: nobody answers, with the proxy's own code. */
+interface RoutingResult {
+  /** The pod that serves the request. Null if none does, in which case `code` is the proxy's own status. */
   readonly pod: KubeObject | null;
   readonly code: number;
   readonly service: string;
@@ -57,213 +63,234 @@ interface Picked {
 
 const TICK_MS = 5;
 
-const nobody = (code: number, service: string, reason: TrafficRecord['lost']): Picked => ({
+const buildLostResult = (code: number, service: string, reason: TrafficRecord['lost']): RoutingResult => ({
   pod: null,
   code,
   service,
   reason,
 });
 
-interface Pods {
+interface PodIndex {
   readonly revision: number;
   readonly byUid: ReadonlyMap<string, KubeObject>;
 }
 
-const seen = new WeakMap<Store, Pods>();
+const podIndexCache = new WeakMap<Store, PodIndex>();
 
-/** As of now; looked through once for each change of the cluster, not for each request. */
-const podsNow = (store: Store): Pods => {
-  const last = seen.get(store);
+/** Returns the current pods by uid. The index is rebuilt once per cluster change, not for each request. */
+const getPodIndex = (store: Store): PodIndex => {
+  const cached = podIndexCache.get(store);
   const { revision } = store.counter;
-  if (last?.revision === revision) return last;
+  if (cached?.revision === revision) return cached;
   const pods = { revision, byUid: new Map(list(store, PODS, '').map((pod) => [pod.metadata.uid ?? '', pod])) };
-  seen.set(store, pods);
+  podIndexCache.set(store, pods);
   return pods;
 };
 
-const podByUid = ({ context }: Cluster, namespace: string, uid: string): KubeObject | null => {
-  const pod = podsNow(context.store).byUid.get(uid);
+const findPodByUid = ({ context }: Cluster, namespace: string, uid: string): KubeObject | null => {
+  const pod = getPodIndex(context.store).byUid.get(uid);
   return pod?.metadata.namespace === namespace ? pod : null;
 };
 
-const fromEndpoints = (
+const pickPodFromEndpoints = (
   cluster: Cluster,
   service: string,
   uids: readonly string[] | undefined,
-  random: Streams,
-): Picked => {
-  if (uids === undefined) return nobody(500, service, 'no-service');
+  random: RandomStreams,
+): RoutingResult => {
+  if (uids === undefined) return buildLostResult(500, service, 'no-service');
   const uid = uids[Math.floor(random('endpoint')() * uids.length)];
-  if (uid === undefined) return nobody(503, service, 'no-endpoints');
-  const pod = podByUid(cluster, service.split('/')[0] ?? '', uid);
-  return pod === null ? nobody(502, service, 'refused') : { pod, code: 200, service, reason: null };
+  if (uid === undefined) return buildLostResult(503, service, 'no-endpoints');
+  const pod = findPodByUid(cluster, service.split('/')[0] ?? '', uid);
+  return pod === null ? buildLostResult(502, service, 'refused') : { pod, code: 200, service, reason: null };
 };
 
-const pickBackend = (rule: Rule, random: Streams): Rule['backends'][number] | null => {
+const pickWeightedBackend = (rule: Rule, random: RandomStreams): Rule['backends'][number] | null => {
   const total = rule.backends.reduce((sum, { weight }) => sum + weight, 0);
-  let left = random(`split ${rule.route}/${rule.index}`)() * total;
+  let remainingWeight = random(`split ${rule.route}/${rule.index}`)() * total;
   for (const backend of rule.backends) {
-    if (backend.weight > 0 && left < backend.weight) return backend;
-    left -= backend.weight;
+    if (backend.weight > 0 && remainingWeight < backend.weight) return backend;
+    remainingWeight -= backend.weight;
   }
   return null;
 };
 
-const jarOf = ({ jars, sent }: Stream): Map<string, string> | undefined => jars[sent % jars.length];
+const getCurrentCookieJar = ({ jars, sent }: TrafficStream): Map<string, string> | undefined =>
+  jars[sent % jars.length];
 
-/** A rule that also matches on a cookie outranks the same rule without it. */
-const ruleNow = (cluster: Cluster, stream: Stream): Rule | undefined => {
+/** A rule that also matches on a cookie takes precedence over the same rule without it. */
+const selectRuleForRequest = (cluster: Cluster, stream: TrafficStream): Rule | undefined => {
   const { options, sent } = stream;
   const [kind = '', name = ''] = options.target.split('/');
-  const rulesOf = (route: string): readonly Rule[] | undefined =>
+  const getRouteRules = (route: string): readonly Rule[] | undefined =>
     cluster.dataPlane.rules.get(routeKey(kind, options.namespace, route));
-  const outranking = options.outrankedBy === undefined ? undefined : rulesOf(options.outrankedBy);
-  const rules = outranking ?? rulesOf(name) ?? [];
-  const open = outranking ?? rules.filter(({ cookie }) => cookie === undefined);
-  const used = options.rules ?? open.map(({ index }) => index);
-  const rule = rules[used[sent % Math.max(1, used.length)] ?? 0];
-  const cookies = [...(jarOf(stream)?.values() ?? [])].join('; ');
+  const outranking = options.outrankedBy === undefined ? undefined : getRouteRules(options.outrankedBy);
+  const rules = outranking ?? getRouteRules(name) ?? [];
+  const cookielessRules = outranking ?? rules.filter(({ cookie }) => cookie === undefined);
+  const ruleIndexes = options.rules ?? cookielessRules.map(({ index }) => index);
+  const rule = rules[ruleIndexes[sent % Math.max(1, ruleIndexes.length)] ?? 0];
+  const cookies = [...(getCurrentCookieJar(stream)?.values() ?? [])].join('; ');
   return rules.find(({ matches, cookie }) => matches === rule?.matches && cookie?.test(cookies)) ?? rule;
 };
 
-const pickByRoute = (cluster: Cluster, stream: Stream): Picked => {
-  const rule = ruleNow(cluster, stream);
-  if (rule === undefined) return nobody(404, '', 'no-route');
-  const backend = pickBackend(rule, stream.random);
-  if (backend === null) return nobody(500, '', 'no-backend');
+const pickPodViaRoute = (cluster: Cluster, stream: TrafficStream): RoutingResult => {
+  const rule = selectRuleForRequest(cluster, stream);
+  if (rule === undefined) return buildLostResult(404, '', 'no-route');
+  const backend = pickWeightedBackend(rule, stream.random);
+  if (backend === null) return buildLostResult(500, '', 'no-backend');
   const { service, subset, setCookie } = backend;
   const [pair] = setCookie?.split(';') ?? [];
-  if (pair !== undefined) jarOf(stream)?.set(pair.split('=')[0] ?? '', pair);
-  const all = cluster.dataPlane.endpoints.get(service);
-  const isIn = (uid: string): boolean => {
-    const { labels = {} } = podsNow(cluster.context.store).byUid.get(uid)?.metadata ?? {};
+  if (pair !== undefined) getCurrentCookieJar(stream)?.set(pair.split('=')[0] ?? '', pair);
+  const endpointUids = cluster.dataPlane.endpoints.get(service);
+  const isInSubset = (uid: string): boolean => {
+    const { labels = {} } = getPodIndex(cluster.context.store).byUid.get(uid)?.metadata ?? {};
     return subset != null && Object.entries(subset).every(([key, value]) => labels[key] === value);
   };
-  return fromEndpoints(cluster, service, subset === undefined ? all : all?.filter(isIn), stream.random);
+  return pickPodFromEndpoints(
+    cluster,
+    service,
+    subset === undefined ? endpointUids : endpointUids?.filter(isInSubset),
+    stream.random,
+  );
 };
 
-/** As kube-proxy does it: any ready pod, at random. */
-const pickByService = (cluster: Cluster, stream: Stream): Picked => {
+/** Picks a ready pod at random, as kube-proxy does. */
+const pickPodViaService = (cluster: Cluster, stream: TrafficStream): RoutingResult => {
   const { namespace, target } = stream.options;
   const name = target.split('/')[1] ?? '';
   const key = `${namespace}/${name}`;
   const service = find(cluster.context.store, SERVICES, namespace, name);
-  const known =
+  const endpointUids =
     cluster.dataPlane.endpoints.get(key) ??
     (service && podsOfService(cluster.context, service).map(({ metadata }) => metadata.uid ?? ''));
-  return fromEndpoints(cluster, key, known, stream.random);
+  return pickPodFromEndpoints(cluster, key, endpointUids, stream.random);
 };
 
-const imageOf = (pod: KubeObject): string => viewSpec<PodTemplate['spec']>(pod).containers[0]?.image ?? '';
+const getPodImage = (pod: KubeObject): string => viewSpec<PodTemplate['spec']>(pod).containers[0]?.image ?? '';
 
-/** One request to a pod, counted by it. The random numbers are its version's own: as many failures whatever others get. */
+/**
+ * Simulates a pod's response to one request, and counts it in the pod's metrics. Each version has its own random
+ * streams, so its failures do not depend on the other's traffic.
+ */
 export const answer = (
   pod: KubeObject,
-  random: Streams,
+  random: RandomStreams,
   counters: Counters,
 ): { readonly version: string; readonly code: number; readonly latencyMs: number } => {
   const { version, errorRate, latencyMs, latencyP99Ms } = podBehaviour(pod);
   const code = random(`failures ${version}`)() < errorRate ? 500 : 200;
-  const luck = random(`latency ${version}`)();
-  const tookMs = (luck < 0.02 ? latencyP99Ms : latencyMs) * (0.8 + 0.4 * random(`jitter ${version}`)());
-  count(counters, pod, imageOf(pod), code, tookMs / 1000);
+  const uniformDraw = random(`latency ${version}`)();
+  const tookMs = (uniformDraw < 0.02 ? latencyP99Ms : latencyMs) * (0.8 + 0.4 * random(`jitter ${version}`)());
+  count(counters, pod, getPodImage(pod), code, tookMs / 1000);
   return { version, code, latencyMs: tookMs };
 };
 
-/** Whoever gets a copy counts it, and nobody waits for the answer. */
-const copy = (cluster: Cluster, stream: Stream, counters: Counters): void => {
-  for (const { service, weight } of ruleNow(cluster, stream)?.mirrors ?? []) {
+/**
+ * Sends copies of a request to the rule's mirrors. The pod counts a mirrored request, but no user sees its response.
+ */
+const mirrorRequest = (cluster: Cluster, stream: TrafficStream, counters: Counters): void => {
+  for (const { service, weight } of selectRuleForRequest(cluster, stream)?.mirrors ?? []) {
     if (stream.random(`mirror ${service}`)() * 100 >= weight) continue;
-    const { pod } = fromEndpoints(cluster, service, cluster.dataPlane.endpoints.get(service), stream.random);
+    const { pod } = pickPodFromEndpoints(cluster, service, cluster.dataPlane.endpoints.get(service), stream.random);
     if (pod !== null) answer(pod, stream.random, counters);
   }
 };
 
-const send = (cluster: Cluster, stream: Stream, counters: Counters): TrafficRecord => {
+const sendUserRequest = (cluster: Cluster, stream: TrafficStream, counters: Counters): TrafficRecord => {
   const byService = stream.options.target.startsWith('service/');
-  if (!byService) copy(cluster, stream, counters);
-  const picked = byService ? pickByService(cluster, stream) : pickByRoute(cluster, stream);
+  if (!byService) mirrorRequest(cluster, stream, counters);
+  const routing = byService ? pickPodViaService(cluster, stream) : pickPodViaRoute(cluster, stream);
   const { clients } = stream.options;
-  const base = { at: Date.now(), service: picked.service, ...(clients && { client: stream.sent % clients }) };
+  const base = { at: Date.now(), service: routing.service, ...(clients && { client: stream.sent % clients }) };
   stream.sent += 1;
-  if (picked.pod === null)
-    return { ...base, pod: null, version: null, code: picked.code, latencyMs: 0, lost: picked.reason };
-  return { ...base, pod: picked.pod.metadata.name, ...answer(picked.pod, stream.random, counters), lost: null };
+  if (routing.pod === null)
+    return { ...base, pod: null, version: null, code: routing.code, latencyMs: 0, lost: routing.reason };
+  return { ...base, pod: routing.pod.metadata.name, ...answer(routing.pod, stream.random, counters), lost: null };
 };
 
-/** Requests that Knative holds for a revision without pods, by their revision. */
-type Held = { readonly service: string; readonly at: number }[];
+/** The requests that Knative's activator holds for revisions without pods. */
+type HeldRequests = { readonly service: string; readonly at: number }[];
 
-/** Answered as soon as there is a pod; users see the wait, and the pod does not count it. */
-const release = (
+/**
+ * Serves the held requests whose revision now has a pod. The wait adds to the user's latency, but not to the pod's
+ * metrics.
+ */
+const serveHeldRequests = (
   { dataPlane, context }: Cluster,
-  { random }: Stream,
+  { random }: TrafficStream,
   counters: Counters,
-  held: Held,
+  held: HeldRequests,
 ): TrafficRecord[] =>
   held.splice(0).flatMap(({ service, at }) => {
     const uid = dataPlane.endpoints.get(service)?.[0];
-    const pod = uid === undefined ? undefined : podsNow(context.store).byUid.get(uid);
+    const pod = uid === undefined ? undefined : getPodIndex(context.store).byUid.get(uid);
     if (pod === undefined) {
       held.push({ service, at });
       return [];
     }
-    const answered = answer(pod, random, counters);
-    const latencyMs = answered.latencyMs + Date.now() - at;
-    return [{ at, service, pod: pod.metadata.name, ...answered, latencyMs, lost: null }];
+    const response = answer(pod, random, counters);
+    const latencyMs = response.latencyMs + Date.now() - at;
+    return [{ at, service, pod: pod.metadata.name, ...response, latencyMs, lost: null }];
   });
 
-/** Until the first tick at which another request is due: most have none. */
-const waitMs = ({ options, sent }: Stream, elapsedMs: number): number => {
+/** Returns the time until the first tick at which a request is due, because most ticks have none. */
+const computeNextTickDelayMs = ({ options, sent }: TrafficStream, elapsedMs: number): number => {
   let ms = TICK_MS;
   while (Math.floor(((elapsedMs + ms) / 1000) * options.rps) <= sent) ms += TICK_MS;
   return ms;
 };
 
-/** Returns what ends it. */
-const flow = (cluster: Cluster, stream: Stream, counters: Counters, records: TrafficRecord[]): (() => void) => {
+/** Sends a stream's requests on schedule, and returns a function that stops it. */
+const startTrafficStream = (
+  cluster: Cluster,
+  stream: TrafficStream,
+  counters: Counters,
+  records: TrafficRecord[],
+): (() => void) => {
   const startedAt = performance.now();
   const isKnative = stream.options.target.startsWith('ksvc/');
-  const held: Held = [];
+  const held: HeldRequests = [];
   const tick = (): void => {
     const elapsedMs = performance.now() - startedAt;
     const due = Math.floor((elapsedMs / 1000) * stream.options.rps);
-    if (held.length > 0) records.push(...release(cluster, stream, counters, held));
+    if (held.length > 0) records.push(...serveHeldRequests(cluster, stream, counters, held));
     while (stream.sent < due) {
-      const record = send(cluster, stream, counters);
+      const record = sendUserRequest(cluster, stream, counters);
       if (isKnative) cluster.activator.ask(record.service);
       if (isKnative && record.lost === 'no-endpoints') held.push({ service: record.service, at: record.at });
       else records.push(record);
     }
-    timer = setTimeout(tick, held.length > 0 ? TICK_MS : waitMs(stream, elapsedMs));
+    timer = setTimeout(tick, held.length > 0 ? TICK_MS : computeNextTickDelayMs(stream, elapsedMs));
   };
-  let timer = setTimeout(tick, waitMs(stream, 0));
+  let timer = setTimeout(tick, computeNextTickDelayMs(stream, 0));
   return () => clearTimeout(timer);
 };
 
-/** User traffic: requests on schedule, whether or not earlier ones were answered well. */
+/**
+ * Creates the open-loop generator of user traffic. Requests are sent on schedule, whatever happened to earlier ones.
+ */
 export const createTraffic = (cluster: Cluster, defaultSeed: number): Traffic => {
   const counters: Counters = new Map();
   const records: TrafficRecord[] = [];
-  const flows = new Set<() => void>();
+  const stopFunctions = new Set<() => void>();
   return {
     counters,
     records,
     start: (options) => {
       const { rps, namespace = 'shop', seed = defaultSeed } = options;
       if (!(rps > 0 && rps <= 1000)) throw new Error(`rps is ${rps}; the sandbox sends some, and up to 1000`);
-      const stream: Stream = {
+      const stream: TrafficStream = {
         options: { ...options, namespace, seed },
         random: namedStreams(seed),
         jars: Array.from({ length: options.clients ?? 0 }, () => new Map()),
         sent: 0,
       };
-      const end = flow(cluster, stream, counters, records);
-      flows.add(end);
-      return end;
+      const stopStream = startTrafficStream(cluster, stream, counters, records);
+      stopFunctions.add(stopStream);
+      return stopStream;
     },
     stop: () => {
-      for (const end of flows) end();
+      for (const stopStream of stopFunctions) stopStream();
     },
     report: () => reportOf(records),
   };

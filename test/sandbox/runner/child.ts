@@ -17,7 +17,7 @@ export interface ChildResult {
   readonly timedOut: boolean;
 }
 
-// src/Runner.Sdk/ProcessInvoker.cs: _sigintTimeout and _sigtermTimeout.
+// The runner's `_sigintTimeout` and `_sigtermTimeout`, from src/Runner.Sdk/ProcessInvoker.cs.
 export const SIGTERM_AFTER_MS = 7500;
 export const SIGKILL_AFTER_MS = 2500;
 
@@ -27,14 +27,14 @@ export const whenAborted = (signal: AbortSignal | undefined, action: () => void)
   else signal.addEventListener('abort', action, { once: true });
 };
 
-/** SIGINT, then less and less polite. The timers end with the process. */
-const cancelSequence = (child: ChildProcess, timers: Set<NodeJS.Timeout>): void => {
+/** Sends SIGINT, then SIGTERM, then SIGKILL, as the runner does. The timers are cleared when the process exits. */
+const sendCancelSignals = (child: ChildProcess, timers: Set<NodeJS.Timeout>): void => {
   child.kill('SIGINT');
   timers.add(setTimeout(() => child.kill('SIGTERM'), SIGTERM_AFTER_MS));
   timers.add(setTimeout(() => child.kill('SIGKILL'), SIGTERM_AFTER_MS + SIGKILL_AFTER_MS));
 };
 
-/** Runs a script in an environment of its own; both of its streams are one log. */
+/** Runs a script with only the given environment. Its stdout and stderr are merged into one log. */
 export type RunScript = (
   script: string,
   env: Readonly<Record<string, string>>,
@@ -42,13 +42,13 @@ export type RunScript = (
   onLine: (line: string) => void,
 ) => Promise<ChildResult>;
 
-/** With this Node, as a process of its own. */
-const runChild: RunScript = async (script, env, signals, onLine) => {
+/** Runs the script as a child process of the current Node binary. */
+const runInChildProcess: RunScript = async (script, env, signals, onLine) => {
   const startedAt = performance.now();
   const child = spawn(process.execPath, [script], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   const result = { firstLineMs: null as number | null, timedOut: false };
-  const read = (line: string): void => {
+  const readLine = (line: string): void => {
     result.firstLineMs ??= performance.now() - startedAt;
     lines.push(line);
     onLine(line);
@@ -56,7 +56,9 @@ const runChild: RunScript = async (script, env, signals, onLine) => {
   const readers = [child.stdout, child.stderr].map((input) =>
     createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY }),
   );
-  const drained = readers.map((reader) => new Promise<void>((resolve) => reader.on('line', read).on('close', resolve)));
+  const drained = readers.map(
+    (reader) => new Promise<void>((resolve) => reader.on('line', readLine).on('close', resolve)),
+  );
   const timers = new Set<NodeJS.Timeout>();
   timers.add(
     setTimeout(() => {
@@ -64,22 +66,25 @@ const runChild: RunScript = async (script, env, signals, onLine) => {
       child.kill('SIGKILL');
     }, signals.timeoutMs),
   );
-  whenAborted(signals.cancel, () => cancelSequence(child, timers));
+  whenAborted(signals.cancel, () => sendCancelSignals(child, timers));
   whenAborted(signals.die, () => child.kill('SIGKILL'));
-  const ended = await new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve, reject) => {
+  const exit = await new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code, signal) => resolve({ code, signal }));
   });
   for (const timer of timers) clearTimeout(timer);
   await Promise.all(drained);
-  return { ...ended, ...result, stdout: lines.join('\n'), durationMs: performance.now() - startedAt };
+  return { ...exit, ...result, stdout: lines.join('\n'), durationMs: performance.now() - startedAt };
 };
 
-const runner = { run: runChild };
+const runner = { run: runInChildProcess };
 
-/** In virtual time a run is no process of its own (`../virtual/`). For all that is run from here on. */
+/**
+ * Replaces the way in which all later scripts are run. In virtual time, a run is not a separate process
+ * (`../virtual/`).
+ */
 export const useRunner = (run: RunScript): void => {
   runner.run = run;
 };
 
-export const runScript: RunScript = (...given) => runner.run(...given);
+export const runScript: RunScript = (...args) => runner.run(...args);

@@ -1,4 +1,4 @@
-/** What the runner makes of the lines that a step prints. */
+/** An error, warning or notice that the runner creates from a step's workflow command. */
 export interface Annotation {
   readonly level: 'error' | 'warning' | 'notice';
   readonly message: string;
@@ -6,13 +6,13 @@ export interface Annotation {
 }
 
 export interface LineReader {
-  /** Takes one raw line, in order. */
+  /** Processes the next raw line of the step's output. */
   readonly read: (line: string) => void;
   readonly annotations: Annotation[];
-  /** What a person sees: commands carried out, masked values as `***`. */
+  /** The log as a user sees it, with workflow commands processed and masked values shown as `***`. */
   readonly shown: string[];
   readonly masks: string[];
-  /** Raw lines that held a masked value after it was masked. */
+  /** The raw lines that contained a secret after it was registered for masking. */
   readonly leaks: string[];
 }
 
@@ -26,69 +26,79 @@ const unescapeProperty = (text: string): string =>
     .replaceAll('%2C', ',')
     .replaceAll('%25', '%');
 
-const propertiesOf = (text: string): Record<string, string> =>
+const parseCommandProperties = (text: string): Record<string, string> =>
   Object.fromEntries(
     text.split(',').flatMap((part) => {
-      const at = part.indexOf('=');
-      return at < 0 ? [] : [[part.slice(0, at).trim(), unescapeProperty(part.slice(at + 1))]];
+      const equalsIndex = part.indexOf('=');
+      return equalsIndex < 0
+        ? []
+        : [[part.slice(0, equalsIndex).trim(), unescapeProperty(part.slice(equalsIndex + 1))]];
     }),
   );
 
-const masked = (line: string, masks: readonly string[]): string =>
+const maskSecrets = (line: string, masks: readonly string[]): string =>
   masks.reduce((text, mask) => text.replaceAll(mask, '***'), line);
 
-interface Reading {
+interface ReaderState {
   readonly annotations: Annotation[];
   readonly shown: string[];
   readonly masks: string[];
   readonly leaks: string[];
-  /** The token that ends a stretch without commands. */
+  /** The token that resumes command processing after `stop-commands`. Null while commands are processed. */
   readonly stopped: { token: string | null };
 }
 
-const carryOut = (reading: Reading, name: string, properties: Record<string, string>, message: string): void => {
+const runWorkflowCommand = (
+  state: ReaderState,
+  name: string,
+  properties: Record<string, string>,
+  message: string,
+): void => {
   switch (name) {
     case 'add-mask':
-      for (const mask of [message, ...message.split(/\r?\n/)]) if (mask.trim() !== '') reading.masks.push(mask);
+      for (const mask of [message, ...message.split(/\r?\n/)]) if (mask.trim() !== '') state.masks.push(mask);
       return;
     case 'error':
     case 'warning':
     case 'notice':
-      reading.annotations.push({ level: name, message, properties });
-      reading.shown.push(`${name[0]?.toUpperCase()}${name.slice(1)}: ${masked(message, reading.masks)}`);
+      state.annotations.push({ level: name, message, properties });
+      state.shown.push(`${name[0]?.toUpperCase()}${name.slice(1)}: ${maskSecrets(message, state.masks)}`);
       return;
     case 'group':
-      reading.shown.push(`▼ ${masked(message, reading.masks)}`);
+      state.shown.push(`▼ ${maskSecrets(message, state.masks)}`);
       return;
     case 'stop-commands':
-      reading.stopped.token = message;
+      state.stopped.token = message;
       return;
     default:
       return;
   }
 };
 
-const readLine = (reading: Reading, line: string): void => {
-  const { token } = reading.stopped;
+const processLogLine = (state: ReaderState, line: string): void => {
+  const { token } = state.stopped;
   const [, name, properties, message] =
     /^::([a-z-]+|[^\s:]+)(?: ([^:]*(?::(?!:)[^:]*)*))?::(.*)$/s.exec(line.trimStart()) ?? [];
-  if (name !== 'add-mask' && reading.masks.some((mask) => line.includes(mask))) reading.leaks.push(line);
+  if (name !== 'add-mask' && state.masks.some((mask) => line.includes(mask))) state.leaks.push(line);
   if (token !== null) {
-    if (line.trim() === `::${token}::`) reading.stopped.token = null;
-    else reading.shown.push(masked(line, reading.masks));
+    if (line.trim() === `::${token}::`) state.stopped.token = null;
+    else state.shown.push(maskSecrets(line, state.masks));
     return;
   }
-  if (name === undefined) reading.shown.push(masked(line, reading.masks));
-  else carryOut(reading, name, propertiesOf(properties ?? ''), unescapeData(message ?? ''));
+  if (name === undefined) state.shown.push(maskSecrets(line, state.masks));
+  else runWorkflowCommand(state, name, parseCommandProperties(properties ?? ''), unescapeData(message ?? ''));
 };
 
 export const createLineReader = (secrets: readonly string[]): LineReader => {
-  const reading: Reading = { annotations: [], shown: [], masks: [...secrets], leaks: [], stopped: { token: null } };
-  const { annotations, shown, masks, leaks } = reading;
-  return { annotations, shown, masks, leaks, read: (line) => readLine(reading, line) };
+  const state: ReaderState = { annotations: [], shown: [], masks: [...secrets], leaks: [], stopped: { token: null } };
+  const { annotations, shown, masks, leaks } = state;
+  return { annotations, shown, masks, leaks, read: (line) => processLogLine(state, line) };
 };
 
-/** A file of `name=value` lines and `name<<DELIMITER` blocks. A malformed one throws, as it fails the step. */
+/**
+ * Parses a file of `name=value` lines and `name<<DELIMITER` blocks. Throws if it is malformed, which would fail a real
+ * step.
+ */
 export const parseFileCommands = (text: string): Record<string, string> => {
   const values: Record<string, string> = {};
   const lines = text.split(/\r?\n/);
@@ -97,9 +107,9 @@ export const parseFileCommands = (text: string): Record<string, string> => {
     if (line === '') continue;
     const block = /^([^=]+?)<<(.+)$/.exec(line);
     if (block === null) {
-      const at = line.indexOf('=');
-      if (at <= 0) throw new Error(`Invalid format '${line}'`);
-      values[line.slice(0, at)] = line.slice(at + 1);
+      const equalsIndex = line.indexOf('=');
+      if (equalsIndex <= 0) throw new Error(`Invalid format '${line}'`);
+      values[line.slice(0, equalsIndex)] = line.slice(equalsIndex + 1);
       continue;
     }
     const end = lines.indexOf(block[2] ?? '', index + 1);

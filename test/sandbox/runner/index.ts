@@ -15,13 +15,13 @@ export interface RunEvent {
 }
 
 export interface RunOptions {
-  /** `dist/index.js`. Its `action.yml` lies one folder up, or where `actionFile` says. */
+  /** The path of `dist/index.js`. Its `action.yml` is one folder up, unless `actionFile` is set. */
   readonly bundle: string;
   readonly actionFile?: string;
   readonly inputs: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
   readonly event?: RunEvent;
-  /** Where GitHub is: `url` is `GITHUB_API_URL`. */
+  /** The GitHub server that the run uses. `url` becomes `GITHUB_API_URL`. */
   readonly github?: {
     readonly url: string;
     readonly serverUrl: string;
@@ -29,16 +29,19 @@ export interface RunOptions {
     readonly repository: string;
   };
   readonly workspace?: string;
-  /** Cancels the run as GitHub does: SIGINT, 7.5 s later SIGTERM, 2.5 s later SIGKILL; then the post step. */
+  /**
+   * Cancels the run as GitHub does, with SIGINT, SIGTERM 7.5 s later, and SIGKILL 2.5 s after that. The post step then
+   * runs.
+   */
   readonly cancel?: AbortSignal;
-  /** Kills the process at once and runs no post step: a runner that died. */
+  /** Simulates a lost runner. The process is killed at once, and the post step does not run. */
   readonly die?: AbortSignal;
-  /** Kills the process of the main step alone: its machine lives, and runs the post step. */
+  /** Kills only the main step's process. The runner survives, and runs the post step. */
   readonly crash?: AbortSignal;
-  /** Leaves the post step out: half of the time of a run that has nothing left to do in it. */
+  /** Skips the post step, which halves the time of a run whose post step has nothing to do. */
   readonly skipPost?: boolean;
   readonly onLine?: (line: string) => void;
-  /** The step is killed and the run fails after this; default 120 s. */
+  /** The step is killed after this time, and the run fails. Defaults to 120 s. */
   readonly timeoutMs?: number;
 }
 
@@ -53,9 +56,11 @@ export interface StepResult {
   readonly summary: string;
   readonly annotations: readonly Annotation[];
   readonly masks: readonly string[];
-  /** Where a masked value showed up: a raw line, or `output NAME`, `summary`. Must be empty. */
+  /**
+   * The places where a masked value appeared: a raw line, `output NAME` or `summary`. Tests expect this to be empty.
+   */
   readonly leaks: readonly string[];
-  /** From the start of the process to its first line. */
+  /** The time from the start of the process to its first line of output. */
   readonly firstLineMs: number | null;
   readonly durationMs: number;
   readonly timedOut: boolean;
@@ -67,13 +72,13 @@ export interface RunResult extends StepResult {
   readonly temp: string;
 }
 
-interface Action {
+interface ActionMetadata {
   readonly inputs?: Readonly<Record<string, { readonly default?: unknown } | null>>;
-  /** Paths from the action's folder. */
+  /** The entry points, as paths relative to the action's folder. */
   readonly runs?: { readonly post?: string };
 }
 
-const FILES = {
+const COMMAND_FILES = {
   GITHUB_OUTPUT: 'output',
   GITHUB_STATE: 'state',
   GITHUB_STEP_SUMMARY: 'summary.md',
@@ -81,35 +86,37 @@ const FILES = {
   GITHUB_PATH: 'path',
 };
 
-const actions = new Map<string, Action>();
+const actionMetadataCache = new Map<string, ActionMetadata>();
 
-const readAction = (options: RunOptions): Action => {
+const readActionMetadata = (options: RunOptions): ActionMetadata => {
   const file = options.actionFile ?? resolve(dirname(options.bundle), '..', 'action.yml');
   const text = readFileSync(file, 'utf8');
-  const action = actions.get(text) ?? (parse(text) as Action);
-  actions.set(text, action);
+  const action = actionMetadataCache.get(text) ?? (parse(text) as ActionMetadata);
+  actionMetadataCache.set(text, action);
   return action;
 };
 
-const inputName = (name: string): string => `INPUT_${name.replaceAll(' ', '_').toUpperCase()}`;
+const toInputEnvName = (name: string): string => `INPUT_${name.replaceAll(' ', '_').toUpperCase()}`;
 
-/** What stands in `default:`; only the expressions that this action uses. */
-const evaluated = (value: unknown, options: RunOptions): string =>
+/**
+ * Evaluates an input's `default:`. The only supported expression is `github.token`, which is all that this action uses.
+ */
+const evaluateInputDefault = (value: unknown, options: RunOptions): string =>
   String(value ?? '').replaceAll(/\$\{\{\s*github\.token\s*\}\}/g, options.github?.token ?? '');
 
-const inputEnv = (action: Action, options: RunOptions): Record<string, string> => {
+const buildInputEnv = (action: ActionMetadata, options: RunOptions): Record<string, string> => {
   const defaults = Object.entries(action.inputs ?? {}).map(
-    ([name, input]) => [name, evaluated(input?.default, options)] as const,
+    ([name, input]) => [name, evaluateInputDefault(input?.default, options)] as const,
   );
-  const all = { ...Object.fromEntries(defaults), ...options.inputs };
-  // As the runner hands them on: values of `with:` come without space around them only if written so.
-  return Object.fromEntries(Object.entries(all).map(([name, value]) => [inputName(name), value]));
+  const inputs = { ...Object.fromEntries(defaults), ...options.inputs };
+  // Like the real runner, this passes the values of `with:` on without trimming them.
+  return Object.fromEntries(Object.entries(inputs).map(([name, value]) => [toInputEnvName(name), value]));
 };
 
 const DEFAULT_EVENT: RunEvent = { name: 'workflow_dispatch', payload: { inputs: {} } };
-const SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
+const DEFAULT_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 
-const githubEnv = (options: RunOptions, workspace: string, temp: string): Record<string, string> => {
+const buildGitHubEnv = (options: RunOptions, workspace: string, temp: string): Record<string, string> => {
   const event = options.event ?? DEFAULT_EVENT;
   const repository = options.github?.repository ?? 'acme/checkout';
   const server = options.github?.serverUrl ?? 'http://127.0.0.1:9';
@@ -133,7 +140,7 @@ const githubEnv = (options: RunOptions, workspace: string, temp: string): Record
     GITHUB_RUN_ID: '4711',
     GITHUB_RUN_NUMBER: '42',
     GITHUB_RUN_ATTEMPT: '1',
-    GITHUB_SHA: event.sha ?? SHA,
+    GITHUB_SHA: event.sha ?? DEFAULT_SHA,
     GITHUB_WORKSPACE: workspace,
     RUNNER_OS: process.platform === 'win32' ? 'Windows' : process.platform === 'darwin' ? 'macOS' : 'Linux',
     RUNNER_ARCH: process.arch.toUpperCase(),
@@ -143,28 +150,32 @@ const githubEnv = (options: RunOptions, workspace: string, temp: string): Record
   };
 };
 
-/** The machine's own environment, without what could lead to a real cluster. */
-const systemEnv = (temp: string): Record<string, string> => {
-  const kept = ['PATH', 'SystemRoot', 'TEMP', 'TMP', 'TMPDIR', 'LANG'];
-  const own = Object.fromEntries(
-    kept.flatMap((name) => (process.env[name] === undefined ? [] : [[name, process.env[name]]])),
+/**
+ * Inherits only a few environment variables, and replaces HOME, so that a run cannot find a real cluster's kubeconfig.
+ */
+const buildSystemEnv = (temp: string): Record<string, string> => {
+  const inheritedNames = ['PATH', 'SystemRoot', 'TEMP', 'TMP', 'TMPDIR', 'LANG'];
+  const inherited = Object.fromEntries(
+    inheritedNames.flatMap((name) => (process.env[name] === undefined ? [] : [[name, process.env[name]]])),
   );
-  return { ...own, HOME: temp, USERPROFILE: temp };
+  return { ...inherited, HOME: temp, USERPROFILE: temp };
 };
 
-const contentOf = (file: string): string => readFileSync(file, 'utf8');
+const readTextFile = (file: string): string => readFileSync(file, 'utf8');
 
-const stepFiles = (temp: string, step: string): Record<keyof typeof FILES, string> => {
+const createCommandFiles = (temp: string, step: string): Record<keyof typeof COMMAND_FILES, string> => {
   mkdirSync(join(temp, step), { recursive: true });
-  const paths = Object.entries(FILES).map(([name, file]) => [name, join(temp, step, file)] as const);
+  const paths = Object.entries(COMMAND_FILES).map(([name, file]) => [name, join(temp, step, file)] as const);
   for (const [, path] of paths) writeFileSync(path, '');
-  return Object.fromEntries(paths) as Record<keyof typeof FILES, string>;
+  return Object.fromEntries(paths) as Record<keyof typeof COMMAND_FILES, string>;
 };
 
-const leaksIn = (named: Readonly<Record<string, string>>, masks: readonly string[]): string[] =>
-  Object.entries(named).flatMap(([where, text]) => (masks.some((mask) => text.includes(mask)) ? [where] : []));
+const findSecretLeaks = (textsByLocation: Readonly<Record<string, string>>, masks: readonly string[]): string[] =>
+  Object.entries(textsByLocation).flatMap(([location, text]) =>
+    masks.some((mask) => text.includes(mask)) ? [location] : [],
+  );
 
-const runStep = async (
+const runActionStep = async (
   options: RunOptions,
   step: 'main' | 'post',
   script: string,
@@ -172,7 +183,7 @@ const runStep = async (
   temp: string,
   cancel: AbortSignal | undefined,
 ): Promise<StepResult> => {
-  const files = stepFiles(temp, step);
+  const files = createCommandFiles(temp, step);
   const token = options.github?.token;
   const reader = createLineReader(token === undefined || token === '' ? [] : [token]);
   const onLine = (line: string): void => {
@@ -182,54 +193,57 @@ const runStep = async (
   };
   const signals = { cancel, die: options.die, timeoutMs: options.timeoutMs ?? 120_000 };
   const child: ChildResult = await runScript(script, { ...env, ...files }, signals, onLine);
-  const outputs = parseFileCommands(contentOf(files.GITHUB_OUTPUT));
-  const summary = contentOf(files.GITHUB_STEP_SUMMARY);
-  const named = Object.fromEntries(Object.entries(outputs).map(([name, value]) => [`output ${name}`, value]));
+  const outputs = parseFileCommands(readTextFile(files.GITHUB_OUTPUT));
+  const summary = readTextFile(files.GITHUB_STEP_SUMMARY);
+  const textsByLocation = Object.fromEntries(Object.entries(outputs).map(([name, value]) => [`output ${name}`, value]));
   return {
     ...child,
     shown: reader.shown,
     outputs,
-    state: parseFileCommands(contentOf(files.GITHUB_STATE)),
-    exported: parseFileCommands(contentOf(files.GITHUB_ENV)),
+    state: parseFileCommands(readTextFile(files.GITHUB_STATE)),
+    exported: parseFileCommands(readTextFile(files.GITHUB_ENV)),
     summary,
     annotations: reader.annotations,
     masks: reader.masks,
-    leaks: [...reader.leaks, ...leaksIn({ ...named, summary }, reader.masks)],
+    leaks: [...reader.leaks, ...findSecretLeaks({ ...textsByLocation, summary }, reader.masks)],
   };
 };
 
-const stateEnv = (state: Readonly<Record<string, string>>): Record<string, string> =>
+const buildStateEnv = (state: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(state).map(([name, value]) => [`STATE_${name}`, value]));
 
-/** Runs the bundle's main and post step as the GitHub runner does: inputs, files, commands, signals. */
+/**
+ * Runs the bundle's main and post steps as the GitHub runner does, with its inputs, command files, workflow commands
+ * and signals.
+ */
 export const runAction = async (options: RunOptions): Promise<RunResult> => {
   const temp = scratchFolder('canary-sandbox-run-');
   const workspace = options.workspace ?? join(temp, 'workspace');
   mkdirSync(workspace, { recursive: true });
   const eventPath = join(temp, 'event.json');
   writeFileSync(eventPath, JSON.stringify((options.event ?? DEFAULT_EVENT).payload));
-  const action = readAction(options);
+  const action = readActionMetadata(options);
   const env = {
-    ...systemEnv(temp),
-    ...githubEnv(options, workspace, temp),
+    ...buildSystemEnv(temp),
+    ...buildGitHubEnv(options, workspace, temp),
     GITHUB_EVENT_PATH: eventPath,
     ...options.env,
     // Every declared input replaces the job's variable of the same name: actions/runner 02523b9, Handler.cs.
-    ...inputEnv(action, options),
+    ...buildInputEnv(action, options),
   };
-  const deaths = [options.die, options.crash].filter((signal) => signal !== undefined);
-  const mortal = { ...options, ...(deaths.length > 0 && { die: AbortSignal.any(deaths) }) };
-  const main = await runStep(mortal, 'main', options.bundle, env, temp, options.cancel);
+  const killSignals = [options.die, options.crash].filter((signal) => signal !== undefined);
+  const mainOptions = { ...options, ...(killSignals.length > 0 && { die: AbortSignal.any(killSignals) }) };
+  const main = await runActionStep(mainOptions, 'main', options.bundle, env, temp, options.cancel);
   const hasPost = options.die?.aborted !== true && options.skipPost !== true;
   const script = hasPost ? action.runs?.post : undefined;
   const post =
     script === undefined
       ? null
-      : await runStep(
+      : await runActionStep(
           options,
           'post',
           join(dirname(options.bundle), basename(script)),
-          { ...env, ...stateEnv(main.state) },
+          { ...env, ...buildStateEnv(main.state) },
           temp,
           undefined,
         );

@@ -1,8 +1,8 @@
 import { DROPS, HANGS } from '../app/scenario.ts';
 import { type Dialect, deploymentOf, type Hit } from './counting.ts';
 
-// GetMetricData as botocore 1.45.8 describes it (data/cloudwatch/2010-08-01/service-2.json), with the metrics of an ALB:
-// awsdocs/elb-application-load-balancers-user-guide at fb24293, doc_source/load-balancer-cloudwatch-metrics.md.
+// Mocks GetMetricData as botocore 1.45.8 describes it (data/cloudwatch/2010-08-01/service-2.json). The ALB metrics
+// follow awsdocs/elb-application-load-balancers-user-guide at fb24293, doc_source/load-balancer-cloudwatch-metrics.md.
 
 interface MetricStat {
   readonly Metric: {
@@ -21,21 +21,25 @@ interface MetricData {
 }
 
 const MINUTE_MS = 60_000;
-const MOST_QUERIES = 500;
+const MAX_QUERIES = 500;
 
 /**
- * When a request adds to a metric, and how much. The balancer's own 502 and 504 are in no metric of a target group. The guide
- * does not say when a request is counted, so this takes the harder case: on arrival, and its response when that comes.
+ * Returns the time and value that a request adds to an ALB metric. The load balancer's own 502 and 504 appear in no
+ * target group metric. The guide does not say when a request is counted, so this assumes the harder case: the request
+ * on arrival, and its response when it is sent.
  */
-const observed = (name: string, { at, code, latencyMs }: Hit): readonly (readonly [at: number, value: number])[] => {
+const toMetricObservations = (
+  name: string,
+  { at, code, latencyMs }: Hit,
+): readonly (readonly [at: number, value: number])[] => {
   if (name === 'RequestCount') return [[at, 1]];
   if (code === HANGS || code === DROPS) return [];
   if (name === 'TargetResponseTime') return [[at + latencyMs, latencyMs / 1000]];
   return name === `HTTPCode_Target_${Math.floor(code / 100)}XX_Count` ? [[at + latencyMs, 1]] : [];
 };
 
-const pointsOf = (
-  hits: readonly Hit[],
+const computeMetricPoints = (
+  requests: readonly Hit[],
   { Metric: { Namespace, MetricName, Dimensions }, Period, Stat }: MetricStat,
   { StartTime, EndTime }: MetricData,
 ): readonly (readonly [seconds: number, value: number])[] => {
@@ -47,24 +51,26 @@ const pointsOf = (
   const service = dimensions.get('TargetGroup')?.split('/')[1];
   // An ALB reports once a minute, whatever the period.
   const periodMs = Math.max(MINUTE_MS, Period * 1000);
-  const all = hits.flatMap((hit) => (deploymentOf(hit.pod) === service ? observed(MetricName, hit) : []));
-  return [...Map.groupBy(all, ([at]) => (Math.floor(at / periodMs) * periodMs) / 1000)]
+  const observations = requests.flatMap((hit) =>
+    deploymentOf(hit.pod) === service ? toMetricObservations(MetricName, hit) : [],
+  );
+  return [...Map.groupBy(observations, ([at]) => (Math.floor(at / periodMs) * periodMs) / 1000)]
     .filter(([start]) => start >= StartTime && start < EndTime)
     .sort(([a], [b]) => a - b)
-    .map(([start, some]) => [
+    .map(([start, periodObservations]) => [
       start,
-      some.reduce((sum, [, value]) => sum + value, 0) / (Stat === 'Sum' ? 1 : some.length),
+      periodObservations.reduce((sum, [, value]) => sum + value, 0) / (Stat === 'Sum' ? 1 : periodObservations.length),
     ]);
 };
 
 export const cloudwatch: Dialect = {
   route: /^POST \/$/,
-  error: (words) => ({ __type: 'com.amazon.coral.service#Exception', message: words }),
+  error: (errorMessage) => ({ __type: 'com.amazon.coral.service#Exception', message: errorMessage }),
   answer: ({ body, hits }, isPartial) => {
-    const asked = JSON.parse(body) as MetricData;
-    if (asked.MetricDataQueries.length > MOST_QUERIES) throw new Error('too many queries');
-    const MetricDataResults = asked.MetricDataQueries.map(({ Id, MetricStat }) => {
-      const points = pointsOf(hits, MetricStat, asked);
+    const request = JSON.parse(body) as MetricData;
+    if (request.MetricDataQueries.length > MAX_QUERIES) throw new Error('too many queries');
+    const MetricDataResults = request.MetricDataQueries.map(({ Id, MetricStat }) => {
+      const points = computeMetricPoints(hits, MetricStat, request);
       return {
         Id,
         StatusCode: isPartial ? 'PartialData' : 'Complete',

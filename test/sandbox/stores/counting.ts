@@ -1,10 +1,10 @@
-/** One request that a pod got. */
+/** A request that a pod received. */
 export interface Hit {
   readonly at: number;
   readonly pod: string;
   readonly code: number;
   readonly latencyMs: number;
-  /** The requests that its row stands for where telemetry is sampled. */
+  /** The number of requests that this row represents, if telemetry is sampled. */
   readonly itemCount?: number;
 }
 
@@ -14,9 +14,9 @@ export interface Asked {
   readonly to: number;
   readonly bucketMs: number;
   readonly byPod: boolean;
-  /** A regular expression need only match a part of a name. */
+  /** True if a regular expression only has to match part of a pod's name. */
   readonly isLoose?: boolean;
-  /** Each row counts `itemCount` times. */
+  /** True if each row counts `itemCount` times. */
   readonly isWeighted?: boolean;
 }
 
@@ -29,59 +29,72 @@ export interface Incoming {
   readonly url: URL;
   readonly body: string;
   readonly hits: readonly Hit[];
-  readonly count: (asked: Asked) => readonly Line[];
+  readonly count: (query: Asked) => readonly Line[];
 }
 
-/** A vendor's API, written after its documentation. It knows the queries of usages.ts, and is no parser of the language. */
+/**
+ * A mock of a metrics provider's API, based on its documentation. It recognises the queries of usages.ts, and does not
+ * parse the query language.
+ */
 export interface Dialect {
-  /** Method and path. */
+  /** Matches the request's method and path. */
   readonly route: RegExp;
-  /** The status and body for a request that only this provider refuses; null: it takes the request. */
+  /**
+   * Returns the status and body for a request that this particular provider rejects, or null if it accepts the request.
+   */
   refusal?(request: { readonly url: URL; readonly headers: object }): readonly [number, unknown] | null;
-  /** Text, or what becomes JSON. It throws where the request lacks something. */
+  /** Returns the response body, as text or as a value to serialise as JSON. Throws if the request is incomplete. */
   answer(incoming: Incoming, isPartial: boolean): unknown;
-  /** The body of a refusal. */
-  error(words: string): unknown;
+  /** Builds the body of an error response. */
+  error(message: string): unknown;
 }
 
 export const deploymentOf = (pod: string): string => pod.split('-').slice(0, -2).join('-');
 
-const podsIn = ({ text, isLoose }: Asked): ((pod: string) => boolean) => {
+const buildPodFilter = ({ text, isLoose }: Asked): ((pod: string) => boolean) => {
   const source = /\^?\(+checkout[^'"/]*\{5\}\)\$?|checkout[\w-]*(?:\[a-z0-9\]){5}/.exec(text)?.[0];
   const name = /checkout(?:-canary)?/.exec(text)?.[0];
   const pattern = new RegExp(isLoose ? `${source}` : `^(?:${source})$`);
   return (pod) => (source === undefined ? deploymentOf(pod) === name : pattern.test(pod));
 };
 
-const OF_FAILURES = /5xx|>= ?500|error\.count|failures|== false/i;
-const OF_LATENCY = /(?<!count\([\w.]*)duration|latencies/i;
+const FAILURE_QUERY_PATTERN = /5xx|>= ?500|error\.count|failures|== false/i;
+const LATENCY_QUERY_PATTERN = /(?<!count\([\w.]*)duration|latencies/i;
 
-export const countIn = (hits: readonly Hit[], asked: Asked): readonly Line[] => {
-  const { text, from, to, bucketMs, byPod } = asked;
+export const countIn = (hits: readonly Hit[], query: Asked): readonly Line[] => {
+  const { text, from, to, bucketMs, byPod } = query;
   if (!(from < to && bucketMs > 0)) throw new Error('the time or the length of a bucket is missing');
-  const [isOurs, least, isLatency] = [podsIn(asked), OF_FAILURES.test(text) ? 500 : 0, OF_LATENCY.test(text)];
-  const found = hits.filter(({ at, code, pod }) => at >= from && at < to && code >= least && isOurs(pod));
-  const countOf = (some: readonly Hit[]): number =>
-    some.reduce((sum, { itemCount = 1 }) => sum + (asked.isWeighted ? itemCount : 1), 0);
-  return [...Map.groupBy(found, ({ pod }) => (byPod ? pod : null))].map(([pod, own]) => ({
+  const [isSelectedPod, minStatus, isLatency] = [
+    buildPodFilter(query),
+    FAILURE_QUERY_PATTERN.test(text) ? 500 : 0,
+    LATENCY_QUERY_PATTERN.test(text),
+  ];
+  const matchingHits = hits.filter(
+    ({ at, code, pod }) => at >= from && at < to && code >= minStatus && isSelectedPod(pod),
+  );
+  const countHits = (bucketHits: readonly Hit[]): number =>
+    bucketHits.reduce((sum, { itemCount = 1 }) => sum + (query.isWeighted ? itemCount : 1), 0);
+  return [...Map.groupBy(matchingHits, ({ pod }) => (byPod ? pod : null))].map(([pod, podHits]) => ({
     pod,
-    points: [...Map.groupBy(own, ({ at }) => at - (at % bucketMs))].map(([start, some]) => [
+    points: [...Map.groupBy(podHits, ({ at }) => at - (at % bucketMs))].map(([start, bucketHits]) => [
       start,
-      isLatency ? some.reduce((sum, { latencyMs }) => sum + latencyMs, 0) / some.length : countOf(some),
+      isLatency
+        ? bucketHits.reduce((sum, { latencyMs }) => sum + latencyMs, 0) / bucketHits.length
+        : countHits(bucketHits),
     ]),
   }));
 };
 
-/** With a point for each bucket, as some stores answer. */
+/** Returns a point for every bucket, with `gap` for the empty ones, as some metrics providers do. */
 export const filled = <Gap>(
   { points }: Line,
   { from, to, bucketMs }: Asked,
   gap: Gap,
 ): (readonly [number, number | Gap])[] => {
-  const known = new Map(points);
+  const valuesByStart = new Map(points);
   return Array.from({ length: (to - from) / bucketMs }, (_, index) => from + index * bucketMs).map((at) => [
     at,
-    known.get(at) ?? gap,
+    valuesByStart.get(at) ?? gap,
   ]);
 };
 

@@ -2,11 +2,11 @@ import { type Dialect, numberIn, parameter } from './counting.ts';
 
 export const azure: Dialect = {
   route: /^POST \/v1\/workspaces\/[\w-]{36}\/query$/,
-  error: (words) => ({
+  error: (errorMessage) => ({
     error: {
       code: 'BadArgumentError',
       message: 'The request had some invalid properties',
-      innererror: { message: words },
+      innererror: { message: errorMessage },
     },
   }),
   answer: ({ body, count }, isPartial) => {
@@ -35,7 +35,7 @@ export const azure: Dialect = {
 
 export const search: Dialect = {
   route: /^(?:GET|POST) \/logs-\*\/_search$/,
-  error: (words) => ({ error: { root_cause: [{ reason: words }], reason: 'all shards failed' } }),
+  error: (errorMessage) => ({ error: { root_cause: [{ reason: errorMessage }], reason: 'all shards failed' } }),
   answer: ({ url, body, count }, isPartial) => {
     const source = body || parameter(url, 'source');
     const time = {
@@ -43,24 +43,32 @@ export const search: Dialect = {
       to: numberIn(source, /"lt":(\d+)/),
       bucketMs: 1000 * numberIn(source, /"fixed_interval":"(\d+)s/),
     };
-    const aggregations = Object.entries((JSON.parse(source) as { readonly aggs: object }).aggs).map(([name, asked]) => {
-      const text = JSON.stringify(asked);
-      const cells = count({ text, ...time, byPod: text.includes('"pods"') }).flatMap(({ pod, points }) =>
-        points.map(([at, value]) => ({ pod, at, value })),
-      );
-      const buckets = [...Map.groupBy(cells, ({ at }) => at)].map(([key, some]) => ({
-        key,
-        doc_count: some.reduce((sum, { value }) => sum + value, 0),
-        ...(text.includes('"percentiles"') && { doc_count: 1, number: { values: { '99.0': some[0]?.value } } }),
-        ...(text.includes('"pods"') && {
-          pods: { sum_other_doc_count: 0, buckets: some.map(({ pod, value }) => ({ key: pod, doc_count: value })) },
-        }),
-      }));
-      return [name, { times: { buckets } }];
-    });
+    const aggregations = Object.entries((JSON.parse(source) as { readonly aggs: object }).aggs).map(
+      ([name, aggregation]) => {
+        const text = JSON.stringify(aggregation);
+        const cells = count({ text, ...time, byPod: text.includes('"pods"') }).flatMap(({ pod, points }) =>
+          points.map(([at, value]) => ({ pod, at, value })),
+        );
+        const buckets = [...Map.groupBy(cells, ({ at }) => at)].map(([key, bucketCells]) => ({
+          key,
+          doc_count: bucketCells.reduce((sum, { value }) => sum + value, 0),
+          ...(text.includes('"percentiles"') && {
+            doc_count: 1,
+            number: { values: { '99.0': bucketCells[0]?.value } },
+          }),
+          ...(text.includes('"pods"') && {
+            pods: {
+              sum_other_doc_count: 0,
+              buckets: bucketCells.map(({ pod, value }) => ({ key: pod, doc_count: value })),
+            },
+          }),
+        }));
+        return [name, { times: { buckets } }];
+      },
+    );
     return {
       timed_out: false,
-      // As OpenSearch 2.19.1 answers while a primary shard is unassigned.
+      // OpenSearch 2.19.1 reports a partial result in this way while a primary shard is unassigned.
       _shards: { total: 2, successful: isPartial ? 1 : 2, skipped: 0, failed: 0 },
       aggregations: Object.fromEntries(aggregations),
     };
@@ -69,8 +77,9 @@ export const search: Dialect = {
 
 export const loki: Dialect = {
   route: /^GET \/loki\/api\/v1\/query_range$/,
-  error: (words) => words,
-  // `auth_enabled: true` is the default of Grafana's chart 6.55.0. A gateway that checks credentials names the tenant itself.
+  error: (errorMessage) => errorMessage,
+  // Loki requires a tenant, because `auth_enabled: true` is the default of Grafana's chart 6.55.0. A gateway that
+  // checks credentials sets the tenant itself.
   refusal: ({ headers }) => ('x-scope-orgid' in headers || 'authorization' in headers ? null : [401, 'no org id\n']),
   answer: ({ url, count }, isPartial) => {
     const result = parameter(url, 'query')
@@ -98,19 +107,20 @@ export const loki: Dialect = {
 
 export const splunk: Dialect = {
   route: /^POST \/services\/search\/jobs$/,
-  error: (words) => ({ messages: [{ type: 'FATAL', text: words }] }),
+  error: (errorMessage) => ({ messages: [{ type: 'FATAL', text: errorMessage }] }),
   answer: ({ body, count }, isPartial) => {
     const form = new URLSearchParams(body);
-    const whole = form.get('search') ?? '';
+    const searchText = form.get('search') ?? '';
     const time = {
       from: 1000 * Number(form.get('earliest_time')),
       to: 1000 * Number(form.get('latest_time')),
-      bucketMs: 1000 * numberIn(whole, /_time\/(\d+)/),
+      bucketMs: 1000 * numberIn(searchText, /_time\/(\d+)/),
     };
-    // Fields as Splunk's OpenTelemetry Collector chart at 8876653 writes them. A search for another field finds nothing.
-    const searches = whole.split('] [').filter((text) => /\sk8s\.namespace\.name=.*\sk8s\.pod\.name=/.test(text));
+    // The fields are those that Splunk's OpenTelemetry Collector chart at 8876653 writes. A search for other fields
+    // finds nothing.
+    const searches = searchText.split('] [').filter((text) => /\sk8s\.namespace\.name=.*\sk8s\.pod\.name=/.test(text));
     const results = searches.flatMap((text) =>
-      count({ text, ...time, byPod: whole.endsWith('cr_pod'), isLoose: true }).flatMap(({ pod, points }) =>
+      count({ text, ...time, byPod: searchText.endsWith('cr_pod'), isLoose: true }).flatMap(({ pod, points }) =>
         points.map(([at, value]) => ({
           cr_query: `${numberIn(text, /cr_query=(\d+)/)}`,
           cr_at: `${at / 1000}`,

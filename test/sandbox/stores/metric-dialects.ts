@@ -2,7 +2,7 @@ import { type Dialect, filled, numberIn, parameter } from './counting.ts';
 
 export const datadog: Dialect = {
   route: /^GET \/api\/v1\/query$/,
-  error: (words) => ({ errors: [words] }),
+  error: (errorMessage) => ({ errors: [errorMessage] }),
   answer: ({ url, count }, isPartial) => {
     const time = { from: 1000 * Number(parameter(url, 'from')), to: 1000 * Number(parameter(url, 'to')) + 1 };
     const series = parameter(url, 'query')
@@ -32,13 +32,13 @@ export const datadog: Dialect = {
 
 export const newrelic: Dialect = {
   route: /^POST \/graphql$/,
-  error: (words) => ({ errors: [{ message: words }] }),
+  error: (errorMessage) => ({ errors: [{ message: errorMessage }] }),
   answer: ({ body, count }, isPartial) => {
     const { query } = JSON.parse(body) as { readonly query: string };
     const fields = [...query.matchAll(/(\w+): nrql\(query: ("(?:\\.|[^"\\])*")/g)].map(([, alias, quoted = '']) => {
       const text = JSON.parse(quoted) as string;
       const bucketMs = 1000 * numberIn(text, /TIMESERIES (\d+) seconds/);
-      const asked = {
+      const bucketQuery = {
         text,
         from: numberIn(text, /SINCE (\d+)/),
         to: numberIn(text, /UNTIL (\d+)/),
@@ -46,8 +46,8 @@ export const newrelic: Dialect = {
         byPod: text.includes('FACET'),
       };
       const column = /SELECT (\w+)\(([\w.]+)/.exec(text)?.slice(1).join('.') ?? '';
-      const results = count(asked).flatMap((line) =>
-        filled(line, asked, column.startsWith('count') ? 0 : null).map(([at, value]) => ({
+      const results = count(bucketQuery).flatMap((line) =>
+        filled(line, bucketQuery, column.startsWith('count') ? 0 : null).map(([at, value]) => ({
           beginTimeSeconds: at / 1000,
           endTimeSeconds: (at + bucketMs) / 1000,
           [column]: value,
@@ -66,21 +66,24 @@ export const newrelic: Dialect = {
 const METRIC_KEYS = ['shop.requests.count', 'shop.duration'];
 const DIMENSION_KEYS = ['k8s.namespace.name', 'k8s.workload.name', 'k8s.pod.name', 'status'];
 
-const selectorsOf = (url: URL): readonly string[] => parameter(url, 'metricSelector').split(/,(?=shop\.)/);
+const parseMetricSelectors = (url: URL): readonly string[] => parameter(url, 'metricSelector').split(/,(?=shop\.)/);
 
-/** As "Metrics API - GET metric data points" has it: 404 for an unknown metric, and 200 with a warning for an unknown dimension. */
+/**
+ * Follows Dynatrace's "Metrics API - GET metric data points". An unknown metric gets 404, and an unknown dimension gets
+ * 200 with a warning.
+ */
 export const dynatrace: Dialect = {
   route: /^GET \/api\/v2\/metrics\/query$/,
   refusal: ({ url }) => {
-    const key = selectorsOf(url)
+    const key = parseMetricSelectors(url)
       .map((text) => text.replace(/:.*/s, ''))
-      .find((one) => !METRIC_KEYS.includes(one));
+      .find((metricKey) => !METRIC_KEYS.includes(metricKey));
     return key === undefined ? null : [404, { error: { code: 404, message: `Metric ${key} not found` } }];
   },
-  error: (words) => ({ error: { code: 400, message: words } }),
+  error: (errorMessage) => ({ error: { code: 400, message: errorMessage } }),
   answer: ({ url, count }, isPartial) => {
     const bucketMs = 60_000 * numberIn(parameter(url, 'resolution'), /^(\d+)m$/);
-    const result = selectorsOf(url).map((text) => {
+    const result = parseMetricSelectors(url).map((text) => {
       const unknown = [...text.matchAll(/(?:eq|splitBy)\("([^"]*)"/g)].find(
         ([, key = '']) => !DIMENSION_KEYS.includes(key),
       );
@@ -90,17 +93,17 @@ export const dynatrace: Dialect = {
           data: [],
           warnings: [`The dimension key \`${unknown[1]}\` has been referenced, but the metric has no such key.`],
         };
-      const asked = {
+      const bucketQuery = {
         text,
         from: Number(parameter(url, 'from')),
         to: Number(parameter(url, 'to')),
         bucketMs,
         byPod: !text.includes('splitBy()'),
       };
-      const data = count(asked).map((line) => ({
+      const data = count(bucketQuery).map((line) => ({
         dimensionMap: line.pod === null ? {} : { 'k8s.pod.name': line.pod },
-        timestamps: filled(line, asked, null).map(([at]) => at + bucketMs),
-        values: filled(line, asked, null).map(([, value]) => value),
+        timestamps: filled(line, bucketQuery, null).map(([at]) => at + bucketMs),
+        values: filled(line, bucketQuery, null).map(([, value]) => value),
       }));
       return { metricId: text, data, ...(isPartial && { warnings: ['The limit of tuples was reached'] }) };
     });
@@ -110,7 +113,7 @@ export const dynatrace: Dialect = {
 
 export const google: Dialect = {
   route: /^GET \/v3\/projects\/acme-shop\/timeSeries$/,
-  error: (words) => ({ error: { code: 400, message: words } }),
+  error: (errorMessage) => ({ error: { code: 400, message: errorMessage } }),
   answer: ({ url, count }, isPartial) => {
     const bucketMs = 1000 * numberIn(parameter(url, 'aggregation.alignmentPeriod'), /^(\d+)s$/);
     const time = {
@@ -140,32 +143,32 @@ export const google: Dialect = {
 
 export const graphite: Dialect = {
   route: /^GET \/render$/,
-  error: (words) => words,
+  error: (errorMessage) => errorMessage,
   answer: ({ url, count }, isPartial) => {
     const time = {
       from: 1000 * (Number(parameter(url, 'from')) + 1),
       to: 1000 * (Number(parameter(url, 'until')) + 1),
     };
     const series = url.searchParams.getAll('target').flatMap((text) => {
-      const asked = {
+      const bucketQuery = {
         text,
         ...time,
         bucketMs: 1000 * (numberIn(text, /'(\d+)s'/) || 10),
         byPod: text.includes('aliasByTags'),
       };
-      return count(asked).map((line) => ({
+      return count(bucketQuery).map((line) => ({
         target: `${/'([^']*)'\)$/.exec(text)?.[1]}${line.pod ?? ''}`,
-        datapoints: filled(line, asked, null).map(([at, value]) => [value, at / 1000]),
+        datapoints: filled(line, bucketQuery, null).map(([at, value]) => [value, at / 1000]),
       }));
     });
-    // It has no way to say that something is missing: the answer is cut.
+    // Graphite cannot report a partial result, so the mock truncates the response instead.
     return isPartial ? JSON.stringify(series).slice(0, -1) : series;
   },
 };
 
 export const influxdb: Dialect = {
   route: /^GET \/query$/,
-  error: (words) => ({ error: words }),
+  error: (errorMessage) => ({ error: errorMessage }),
   answer: ({ url, count }, isPartial) => ({
     results: parameter(url, 'q')
       .split(';')
@@ -189,12 +192,12 @@ export const influxdb: Dialect = {
   }),
 };
 
-const event = (type: string, data: object): string =>
+const formatServerSentEvent = (type: string, data: object): string =>
   `event: ${type}\n${JSON.stringify(data, null, 1).replace(/^/gm, 'data: ')}\n\n`;
 
 export const signalflow: Dialect = {
   route: /^POST \/v2\/signalflow\/execute$/,
-  error: (words) => ({ message: words }),
+  error: (errorMessage) => ({ message: errorMessage }),
   answer: ({ url, body, count }, isPartial) => {
     const time = {
       from: Number(parameter(url, 'start')),
@@ -206,14 +209,22 @@ export const signalflow: Dialect = {
         const label = /publish\('(\w+)'\)/.exec(text)?.[1];
         const tsId = `${label}${pod}`;
         return [
-          event('metadata', { tsId, properties: { sf_streamLabel: label, 'k8s.pod.name': pod ?? undefined } }),
+          formatServerSentEvent('metadata', {
+            tsId,
+            properties: { sf_streamLabel: label, 'k8s.pod.name': pod ?? undefined },
+          }),
           ...points.map(([at, value]) =>
-            event('data', { logicalTimestampMs: at + time.bucketMs, data: [{ tsId, value }] }),
+            formatServerSentEvent('data', { logicalTimestampMs: at + time.bucketMs, data: [{ tsId, value }] }),
           ),
         ];
       }),
     );
-    const control = (name: string): string => event('control-message', { event: name, timestampMs: time.to });
-    return [control('STREAM_START'), ...events, control(isPartial ? 'CHANNEL_ABORT' : 'END_OF_CHANNEL')].join('');
+    const formatControlMessage = (name: string): string =>
+      formatServerSentEvent('control-message', { event: name, timestampMs: time.to });
+    return [
+      formatControlMessage('STREAM_START'),
+      ...events,
+      formatControlMessage(isPartial ? 'CHANNEL_ABORT' : 'END_OF_CHANNEL'),
+    ].join('');
   },
 };

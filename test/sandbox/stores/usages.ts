@@ -1,27 +1,28 @@
-/** What a user of a store writes. The page of each store shows the same. */
+/** An example configuration for a metrics provider. The provider's page in docs/ shows the same one. */
 export interface Usage {
   readonly settings: string;
-  /** With a key behind each. */
+  /** The start of each authentication header. The API key is appended to it. */
   readonly headers: readonly string[];
   readonly requests: string;
   readonly failures: string;
   readonly query: string;
 }
 
-const TAGS = 'kube_namespace:{{namespace}},kube_deployment:{{deployment}}';
-const ALB = 'LoadBalancer=app/shop/50dc6c495c0c9188 TargetGroup={{target-group}}';
+const DATADOG_TAGS = 'kube_namespace:{{namespace}},kube_deployment:{{deployment}}';
+const ALB_DIMENSIONS = 'LoadBalancer=app/shop/50dc6c495c0c9188 TargetGroup={{target-group}}';
 const NRQL = "FROM Metric WHERE appName = 'checkout' AND host RLIKE '{{pods}}'";
-const WORKLOAD = 'eq("k8s.namespace.name","{{namespace}}"),eq("k8s.workload.name","{{deployment}}")';
-const GKE =
+const DYNATRACE_WORKLOAD_FILTER = 'eq("k8s.namespace.name","{{namespace}}"),eq("k8s.workload.name","{{deployment}}")';
+const GKE_FILTER =
   'resource.labels.namespace_name = "{{namespace}}" AND resource.labels.pod_name = monitoring.regex.full_match("{{pods}}")';
 const KQL = 'AppRequests | where AppRoleInstance matches regex "{{pods}}"';
 const INFLUX = "FROM http WHERE namespace = '{{namespace}}' AND pod =~ /{{pods}}/";
 const LUCENE = 'kubernetes.namespace:{{namespace}} AND kubernetes.pod.name:/{{pods}}/';
 const LOGQL = '{namespace="{{namespace}}", pod=~"{{pods}}"} | json';
 const SPL = 'index=access k8s.namespace.name={{namespace}}';
-const FLOW = "filter=filter('k8s.namespace.name', '{{namespace}}') and filter('k8s.deployment.name', '{{deployment}}')";
+const SIGNALFLOW_FILTER =
+  "filter=filter('k8s.namespace.name', '{{namespace}}') and filter('k8s.deployment.name', '{{deployment}}')";
 
-const SEARCH: Usage = {
+const ELASTICSEARCH_EXAMPLE: Usage = {
   settings: 'index: logs-*\npod: kubernetes.pod.name',
   headers: ['Authorization: ApiKey'],
   requests: `${LUCENE} AND status:*`,
@@ -40,31 +41,31 @@ export const USAGES: Readonly<Record<string, Usage>> = {
   cloudwatch: {
     settings: 'region: eu-west-1',
     headers: [],
-    requests: `Sum AWS/ApplicationELB RequestCount ${ALB}`,
-    failures: `Sum AWS/ApplicationELB HTTPCode_Target_5XX_Count+TargetConnectionErrorCount ${ALB}`,
-    query: `Average AWS/ApplicationELB TargetResponseTime ${ALB}`,
+    requests: `Sum AWS/ApplicationELB RequestCount ${ALB_DIMENSIONS}`,
+    failures: `Sum AWS/ApplicationELB HTTPCode_Target_5XX_Count+TargetConnectionErrorCount ${ALB_DIMENSIONS}`,
+    query: `Average AWS/ApplicationELB TargetResponseTime ${ALB_DIMENSIONS}`,
   },
   datadog: {
     settings: 'site: datadoghq.eu',
     headers: ['DD-API-KEY:', 'DD-APPLICATION-KEY:'],
-    requests: `sum:shop.requests{${TAGS}}`,
-    failures: `sum:shop.requests{${TAGS},status:5xx}`,
-    query: `p99:shop.duration{${TAGS}}`,
+    requests: `sum:shop.requests{${DATADOG_TAGS}}`,
+    failures: `sum:shop.requests{${DATADOG_TAGS},status:5xx}`,
+    query: `p99:shop.duration{${DATADOG_TAGS}}`,
   },
   dynatrace: {
     settings: 'pod: k8s.pod.name',
     headers: ['Authorization: Api-Token'],
-    requests: `shop.requests.count:filter(and(${WORKLOAD})):splitBy("k8s.pod.name")`,
-    failures: `shop.requests.count:filter(and(${WORKLOAD},eq("status","5xx"))):splitBy("k8s.pod.name")`,
-    query: `shop.duration:filter(and(${WORKLOAD})):splitBy():avg`,
+    requests: `shop.requests.count:filter(and(${DYNATRACE_WORKLOAD_FILTER})):splitBy("k8s.pod.name")`,
+    failures: `shop.requests.count:filter(and(${DYNATRACE_WORKLOAD_FILTER},eq("status","5xx"))):splitBy("k8s.pod.name")`,
+    query: `shop.duration:filter(and(${DYNATRACE_WORKLOAD_FILTER})):splitBy():avg`,
   },
-  elasticsearch: SEARCH,
+  elasticsearch: ELASTICSEARCH_EXAMPLE,
   google: {
     settings: 'project: acme-shop\npod: resource.labels.pod_name',
     headers: ['Authorization: Bearer'],
-    requests: `metric.type = "istio.io/service/server/request_count" AND ${GKE}`,
-    failures: `metric.type = "istio.io/service/server/request_count" AND ${GKE} AND metric.labels.response_code >= 500`,
-    query: `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "istio.io/service/server/response_latencies" AND ${GKE}`,
+    requests: `metric.type = "istio.io/service/server/request_count" AND ${GKE_FILTER}`,
+    failures: `metric.type = "istio.io/service/server/request_count" AND ${GKE_FILTER} AND metric.labels.response_code >= 500`,
+    query: `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "istio.io/service/server/response_latencies" AND ${GKE_FILTER}`,
   },
   graphite: {
     settings: 'pod: 2',
@@ -94,7 +95,7 @@ export const USAGES: Readonly<Record<string, Usage>> = {
     failures: `SELECT count(apm.service.error.count) ${NRQL}`,
     query: `SELECT average(apm.service.transaction.duration) ${NRQL}`,
   },
-  opensearch: { ...SEARCH, headers: ['Authorization: Basic'] },
+  opensearch: { ...ELASTICSEARCH_EXAMPLE, headers: ['Authorization: Basic'] },
   splunk: {
     settings: 'pod: k8s.pod.name',
     headers: ['Authorization: Bearer'],
@@ -105,38 +106,38 @@ export const USAGES: Readonly<Record<string, Usage>> = {
   'splunk-observability': {
     settings: 'realm: eu0\npod: k8s.pod.name',
     headers: ['X-SF-Token:'],
-    requests: `data('shop.requests', ${FLOW}, rollup='delta')`,
-    failures: `data('shop.requests', ${FLOW} and filter('status', '5xx'), rollup='delta')`,
-    query: `data('shop.duration', ${FLOW}).mean()`,
+    requests: `data('shop.requests', ${SIGNALFLOW_FILTER}, rollup='delta')`,
+    failures: `data('shop.requests', ${SIGNALFLOW_FILTER} and filter('status', '5xx'), rollup='delta')`,
+    query: `data('shop.duration', ${SIGNALFLOW_FILTER}).mean()`,
   },
 };
 
-/** The second metric of CloudWatch's page. */
+/** The second metric on CloudWatch's docs page, which counts requests that got no response from a target. */
 export const ALB_UNANSWERED = {
   name: 'unanswered',
-  requests: `Sum AWS/ApplicationELB RequestCount ${ALB}`,
-  failures: `Sum AWS/ApplicationELB RequestCount - HTTPCode_Target_2XX_Count - HTTPCode_Target_3XX_Count - HTTPCode_Target_4XX_Count - HTTPCode_Target_5XX_Count ${ALB}`,
+  requests: `Sum AWS/ApplicationELB RequestCount ${ALB_DIMENSIONS}`,
+  failures: `Sum AWS/ApplicationELB RequestCount - HTTPCode_Target_2XX_Count - HTTPCode_Target_3XX_Count - HTTPCode_Target_4XX_Count - HTTPCode_Target_5XX_Count ${ALB_DIMENSIONS}`,
 } as const;
 
 export const STORE_KEY = 'k3y-0f-the-st0re-7c1a3f52';
-/** Of the job, for CloudWatch. */
+/** The job's AWS credentials for CloudWatch, as environment variables. */
 export const AWS_KEYS = { AWS_ACCESS_KEY_ID: 'AKIAOFTHESANDBOX0001', AWS_SECRET_ACCESS_KEY: STORE_KEY } as const;
 
 export const usageOf = (name: string): Usage => {
-  const usage = USAGES[name];
-  if (usage === undefined) throw new Error(`test/sandbox/stores/usages.ts has no example for the store ${name}`);
-  return usage;
+  const example = USAGES[name];
+  if (example === undefined) throw new Error(`test/sandbox/stores/usages.ts has no example for the store ${name}`);
+  return example;
 };
 
-/** The inputs of a release that is judged by its failures. `more`: further settings. */
-export const storeInputs = (name: string, url: string, more = ''): Readonly<Record<string, string>> => {
+/** Builds the inputs of a release whose error rate is analysed with the named metrics provider. */
+export const storeInputs = (name: string, url: string, extraSettings = ''): Readonly<Record<string, string>> => {
   const { settings, headers, requests, failures } = usageOf(name);
   return {
     prometheus: '',
     store: name,
     'store-url': url,
-    'store-settings': `${settings}\n${more}`,
-    'store-headers': headers.map((start) => `${start} ${STORE_KEY}`).join('\n'),
+    'store-settings': `${settings}\n${extraSettings}`,
+    'store-headers': headers.map((headerPrefix) => `${headerPrefix} ${STORE_KEY}`).join('\n'),
     metrics: JSON.stringify([{ name: 'errors', requests, failures }]),
   };
 };

@@ -1,55 +1,58 @@
-/** Something that is due at an instant. Of two of the same instant, the one set first comes first, as in Node. */
+/**
+ * A callback that is due at an instant. As in Node, timers for the same instant fire in the order in which they were
+ * set.
+ */
 export interface Entry {
   readonly at: number;
   readonly order: number;
   readonly act: () => void;
-  /** A cancelled entry stays in its place and is passed over. */
+  /** A cancelled timer stays in the queue, and is skipped when it is due. */
   cancelled: boolean;
 }
 
 export interface Agenda {
   add(entry: Entry): void;
-  /** Takes out the one that is due next; undefined: nothing is. */
+  /** Removes and returns the timer that is due next, or undefined if the queue is empty. */
   next(): Entry | undefined;
 }
 
-const isBefore = (a: Entry, b: Entry): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
+const isDueBefore = (a: Entry, b: Entry): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
 
-/** A binary heap: a release sets tens of thousands of timers. */
+/** The queue is a binary heap, because a release sets tens of thousands of timers. */
 export const createAgenda = (): Agenda => {
   const heap: Entry[] = [];
-  const rise = (entry: Entry, from: number): void => {
-    let place = from;
-    while (place > 0) {
-      const above = (place - 1) >> 1;
-      const parent = heap[above];
-      if (parent === undefined || !isBefore(entry, parent)) break;
-      heap[place] = parent;
-      place = above;
+  const siftUp = (entry: Entry, from: number): void => {
+    let index = from;
+    while (index > 0) {
+      const parentIndex = (index - 1) >> 1;
+      const parent = heap[parentIndex];
+      if (parent === undefined || !isDueBefore(entry, parent)) break;
+      heap[index] = parent;
+      index = parentIndex;
     }
-    heap[place] = entry;
+    heap[index] = entry;
   };
-  const sink = (entry: Entry): void => {
-    let place = 0;
+  const siftDown = (entry: Entry): void => {
+    let index = 0;
     for (;;) {
-      const [left, right] = [heap[2 * place + 1], heap[2 * place + 2]];
-      const isRight = left !== undefined && right !== undefined && isBefore(right, left);
-      const least = isRight ? right : left;
-      if (least === undefined || !isBefore(least, entry)) break;
-      heap[place] = least;
-      place = 2 * place + (isRight ? 2 : 1);
+      const [left, right] = [heap[2 * index + 1], heap[2 * index + 2]];
+      const isRight = left !== undefined && right !== undefined && isDueBefore(right, left);
+      const earlierChild = isRight ? right : left;
+      if (earlierChild === undefined || !isDueBefore(earlierChild, entry)) break;
+      heap[index] = earlierChild;
+      index = 2 * index + (isRight ? 2 : 1);
     }
-    heap[place] = entry;
+    heap[index] = entry;
   };
   return {
     add: (entry) => {
       heap.push(entry);
-      rise(entry, heap.length - 1);
+      siftUp(entry, heap.length - 1);
     },
     next: () => {
       const [first] = heap;
       const last = heap.pop();
-      if (last !== undefined && last !== first) sink(last);
+      if (last !== undefined && last !== first) siftDown(last);
       return first;
     },
   };

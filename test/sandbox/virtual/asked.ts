@@ -1,7 +1,7 @@
 import http, { type ClientRequestArgs } from 'node:http';
 import type { LookupFunction } from 'node:net';
 
-/** A request, as Node reads it from its address and its options. */
+/** An HTTP request, as Node derives it from the URL and options of `http.request`. */
 export interface Asked {
   readonly method: string;
   readonly host: string;
@@ -12,46 +12,58 @@ export interface Asked {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Servers refuse more than 16 KiB; what comes near is left to Node. */
-const LONGEST_PATH = 8_000;
+/**
+ * Servers reject a request head above 16 KiB, so a request with a longer path than this goes through Node's real HTTP
+ * code.
+ */
+const MAX_IN_MEMORY_PATH_LENGTH = 8_000;
 
 type Options = ClientRequestArgs & { readonly lookup?: LookupFunction };
 
-/** Any value may be a list; a value that no header can have is refused as Node does it. */
-const headersOf = ({ headers = {}, auth }: Options, host: string): Record<string, string> => {
-  const found: Record<string, string> = { host };
+/** Joins list values, and throws on an invalid header value as Node does. */
+const normaliseHeaders = ({ headers = {}, auth }: Options, host: string): Record<string, string> => {
+  const normalised: Record<string, string> = { host };
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined) continue;
     const text = Array.isArray(value) ? value.join(', ') : String(value);
     http.validateHeaderValue(name, text);
-    found[name.toLowerCase()] = text.trim();
+    normalised[name.toLowerCase()] = text.trim();
   }
-  if (typeof auth === 'string') found['authorization'] ??= `Basic ${Buffer.from(auth).toString('base64')}`;
-  return found;
+  if (typeof auth === 'string') normalised['authorization'] ??= `Basic ${Buffer.from(auth).toString('base64')}`;
+  return normalised;
 };
 
-/** Null for what needs a socket: TLS, tunnels, agents that connect in their own way. */
-export const readAsked = (given: readonly unknown[]): Asked | null => {
-  const [first, second] = given;
+/**
+ * Returns null for a request that needs a socket, such as TLS, a tunnel, or an agent that makes its own connections.
+ */
+export const readAsked = (args: readonly unknown[]): Asked | null => {
+  const [first, second] = args;
   const url = typeof first === 'string' ? new URL(first) : first instanceof URL ? first : null;
   const options = ((url === null ? first : second) ?? {}) as Options;
   if (typeof options === 'function') return null;
   const { method = 'GET', agent, protocol = url?.protocol ?? 'http:' } = options;
   const path = options.path ?? (url === null ? '/' : `${url.pathname}${url.search}`);
-  const isPlain = agent === undefined || (typeof agent === 'object' && agent.constructor === http.Agent);
-  const isOdd = url?.username !== undefined && url.username !== '';
-  if (protocol !== 'http:' || method === 'CONNECT' || !isPlain || isOdd || path.length > LONGEST_PATH) return null;
+  const hasPlainAgent = agent === undefined || (typeof agent === 'object' && agent.constructor === http.Agent);
+  const hasUrlCredentials = url?.username !== undefined && url.username !== '';
+  if (
+    protocol !== 'http:' ||
+    method === 'CONNECT' ||
+    !hasPlainAgent ||
+    hasUrlCredentials ||
+    path.length > MAX_IN_MEMORY_PATH_LENGTH
+  )
+    return null;
   if (options.createConnection !== undefined || /[^\x21-\xff]/.test(path)) return null;
   const host = options.hostname ?? options.host ?? url?.hostname.replace(/^\[|\]$/g, '') ?? 'localhost';
   const port = Number(options.port ?? (url?.port || 80));
-  // http.Agent keeps what it was made with; its type does not say so.
+  // An http.Agent keeps its constructor options in `options`, which its type does not declare.
   const { lookup } = ((agent as { readonly options?: Options } | undefined)?.options ?? {}) as Options;
   return {
     method,
     host,
     port,
     path,
-    headers: headersOf(options, port === 80 ? host : `${host}:${port}`),
+    headers: normaliseHeaders(options, port === 80 ? host : `${host}:${port}`),
     lookup: options.lookup ?? lookup,
     signal: options.signal,
   };

@@ -1,4 +1,4 @@
-// Everything by which Node tells or awaits time, on a virtual one. Microtasks, `nextTick` and the event loop stay real.
+// Puts Node's timers and clocks on virtual time. Microtasks, `nextTick` and the event loop stay real.
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
@@ -8,15 +8,15 @@ import type { Time } from './time.ts';
 
 type Callback = (...values: readonly unknown[]) => void;
 
-/** Node overflows beyond this, and fires at once. */
-const LONGEST_MS = 2_147_483_647;
+/** A longer delay overflows in Node, and the timer fires at once. */
+const MAX_TIMER_DELAY_MS = 2_147_483_647;
 
-const delayOf = (ms: unknown): number => {
+const normaliseDelay = (ms: unknown): number => {
   const delay = Math.trunc(Number(ms)) || 0;
-  return delay < 1 || delay > LONGEST_MS ? 1 : delay;
+  return delay < 1 || delay > MAX_TIMER_DELAY_MS ? 1 : delay;
 };
 
-/** What `setTimeout` and `setInterval` return, as far as libraries use it. */
+/** The parts of Node's Timeout object that libraries use. */
 interface Timer {
   refresh(): Timer;
   close(): Timer;
@@ -27,12 +27,12 @@ interface Timer {
   [Symbol.dispose](): void;
 }
 
-const timerOf = (set: () => Entry): Timer => {
-  let entry = set();
+const createTimerHandle = (schedule: () => Entry): Timer => {
+  let entry = schedule();
   const timer: Timer = {
     refresh: () => {
       entry.cancelled = true;
-      entry = set();
+      entry = schedule();
       return timer;
     },
     close: () => {
@@ -48,16 +48,16 @@ const timerOf = (set: () => Entry): Timer => {
   return timer;
 };
 
-const timersOn = (time: Time) => {
+const createVirtualTimers = (time: Time) => {
   const setTimeout = (callback: Callback, ms?: number, ...values: readonly unknown[]): Timer => {
     const owner = owners.getStore();
-    return timerOf(() => time.after(delayOf(ms), () => as(owner, () => callback(...values))));
+    return createTimerHandle(() => time.after(normaliseDelay(ms), () => as(owner, () => callback(...values))));
   };
   const setInterval = (callback: Callback, ms?: number, ...values: readonly unknown[]): Timer => {
     const owner = owners.getStore();
-    const timer = timerOf(() =>
-      time.after(delayOf(ms), () => {
-        // Before the callback, which may clear it.
+    const timer = createTimerHandle(() =>
+      time.after(normaliseDelay(ms), () => {
+        // Reschedules the timer before the callback, because the callback may clear it.
         timer.refresh();
         as(owner, () => callback(...values));
       }),
@@ -68,17 +68,17 @@ const timersOn = (time: Time) => {
   return { setTimeout, setInterval, clearTimeout: clear, clearInterval: clear };
 };
 
-/** Work that is due in the next turn of the event loop must be done before time goes on. */
-const immediateOn = ({ busy }: Time) => {
-  const real = globalThis.setImmediate;
+/** Tracks `setImmediate` callbacks, so that virtual time does not advance until they have run. */
+const createTrackedImmediates = ({ busy }: Time) => {
+  const realSetImmediate = globalThis.setImmediate;
   const pending = new WeakSet<object>();
-  const done = (immediate: object): void => {
+  const markDone = (immediate: object): void => {
     if (pending.delete(immediate)) busy.end();
   };
   const setImmediate = (callback: Callback, ...values: readonly unknown[]): NodeJS.Immediate => {
     busy.begin();
-    const immediate = real(() => {
-      done(immediate);
+    const immediate = realSetImmediate(() => {
+      markDone(immediate);
       callback(...values);
     });
     pending.add(immediate);
@@ -86,75 +86,78 @@ const immediateOn = ({ busy }: Time) => {
   };
   const clear = globalThis.clearImmediate;
   const clearImmediate = (immediate: NodeJS.Immediate | undefined): void => {
-    if (immediate !== undefined && immediate !== null) done(immediate);
+    if (immediate !== undefined && immediate !== null) markDone(immediate);
     clear(immediate);
   };
   return { setImmediate, clearImmediate };
 };
 
-const aborted = (signal: AbortSignal): Error =>
+const buildAbortError = (signal: AbortSignal): Error =>
   Object.assign(new Error('The operation was aborted', { cause: signal.reason }), {
     name: 'AbortError',
     code: 'ABORT_ERR',
   });
 
-/** `setTimeout` of `node:timers/promises`. */
-const sleepOn =
+/** Creates a virtual replacement for the `setTimeout` of `node:timers/promises`. */
+const createVirtualSleep =
   (time: Time) =>
   <Value>(ms?: number, value?: Value, { signal }: { readonly signal?: AbortSignal } = {}): Promise<Value | undefined> =>
     new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(aborted(signal));
-      const stop = (): void => {
+      if (signal?.aborted) return reject(buildAbortError(signal));
+      const onAbort = (): void => {
         entry.cancelled = true;
-        if (signal !== undefined) reject(aborted(signal));
+        if (signal !== undefined) reject(buildAbortError(signal));
       };
-      const entry = time.after(delayOf(ms), () => {
-        signal?.removeEventListener('abort', stop);
+      const entry = time.after(normaliseDelay(ms), () => {
+        signal?.removeEventListener('abort', onAbort);
         resolve(value);
       });
-      signal?.addEventListener('abort', stop, { once: true });
+      signal?.addEventListener('abort', onAbort, { once: true });
     });
 
-/** One for all: most deadlines pass when what they were for has long been done, and its stack would cost more than all else here. */
-const TIMED_OUT = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
-/** The same of whatever is given up: each effect of a release is, once it has its answer. */
-const GIVEN_UP = new DOMException('This operation was aborted', 'AbortError');
+/**
+ * All timeouts share one error. Most expire long after their work is done, and capturing a stack for each would be the
+ * clock's largest cost.
+ */
+const TIMEOUT_REASON = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+/** All aborts share one error too, because every effect of a release is aborted once it has its response. */
+const DEFAULT_ABORT_REASON = new DOMException('This operation was aborted', 'AbortError');
 
-const deadlineOn =
+const createVirtualSignalTimeout =
   (time: Time) =>
   (ms: number): AbortSignal => {
     const control = new AbortController();
-    time.after(delayOf(ms), () => control.abort(TIMED_OUT));
+    time.after(normaliseDelay(ms), () => control.abort(TIMEOUT_REASON));
     return control.signal;
   };
 
-const giveUpCheaply = (): void => {
+const installSharedAbortReason = (): void => {
   const { abort } = AbortController.prototype;
-  AbortController.prototype.abort = function (this: AbortController, reason: unknown = GIVEN_UP): void {
+  AbortController.prototype.abort = function (this: AbortController, reason: unknown = DEFAULT_ABORT_REASON): void {
     abort.call(this, reason);
   };
 };
 
-const dateOn = (time: Time): DateConstructor => {
+const createVirtualDateClass = (time: Time): DateConstructor => {
   const RealDate = globalThis.Date;
-  const construct = (given: readonly unknown[]): Date =>
-    Reflect.construct(RealDate, given.length === 0 ? [time.now()] : given);
-  // Called by `new`, so that it is no arrow function.
-  function VirtualDate(...given: readonly unknown[]): Date {
-    return construct(given);
+  const construct = (args: readonly unknown[]): Date =>
+    Reflect.construct(RealDate, args.length === 0 ? [time.now()] : args);
+  // This is not an arrow function, because it is called with `new`.
+  function VirtualDate(...args: readonly unknown[]): Date {
+    return construct(args);
   }
   Object.setPrototypeOf(VirtualDate, RealDate);
   return Object.assign(VirtualDate, { prototype: RealDate.prototype, now: time.now }) as unknown as DateConstructor;
 };
 
-/** For the whole process, and for good. */
+/** Permanently puts the whole process on virtual time. */
 export const installClock = (time: Time): void => {
-  const own = { ...timersOn(time), ...immediateOn(time) };
-  Object.assign(globalThis, own, { Date: dateOn(time) });
-  Object.assign(timers, own);
-  Object.assign(timersPromises, { setTimeout: sleepOn(time) });
-  Object.assign(AbortSignal, { timeout: deadlineOn(time) });
-  giveUpCheaply();
+  const virtualTimers = { ...createVirtualTimers(time), ...createTrackedImmediates(time) };
+  Object.assign(globalThis, virtualTimers, { Date: createVirtualDateClass(time) });
+  Object.assign(timers, virtualTimers);
+  Object.assign(timersPromises, { setTimeout: createVirtualSleep(time) });
+  Object.assign(AbortSignal, { timeout: createVirtualSignalTimeout(time) });
+  installSharedAbortReason();
   const { timeOrigin } = performance;
   performance.now = () => time.now() - timeOrigin;
   syncBuiltinESMExports();

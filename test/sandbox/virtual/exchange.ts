@@ -1,5 +1,5 @@
-// Node's HTTP client without a network. Who asks a server of this process is handed to it as an object: a socket, an agent
-// and two parsers for each request take most of the time of a release.
+// Replaces Node's HTTP client with one that needs no network. A request is passed to a server of this process as an
+// object, because a socket, an agent and two parsers per request would take most of a release's run time.
 import { EventEmitter } from 'node:events';
 import { type ClientRequest, type IncomingMessage, type Server, STATUS_CODES } from 'node:http';
 import { Readable } from 'node:stream';
@@ -11,25 +11,25 @@ export interface Ending {
   destroy(): unknown;
 }
 
-/** To the server that listens there. */
+/** A connection to an in-process HTTP server. */
 export interface Way {
   readonly line: Line;
   readonly server: Server;
-  /** Who ends what the client has open: its run when it dies, and the next start. */
+  /** The sets that track the open request, so that it is destroyed when its run dies or the sandbox restarts. */
   readonly clients: readonly Set<Ending>[];
-  /** What the server has open. */
+  /** The responses that the server has not finished. */
   readonly serving: Set<Ending>;
 }
 
-export type Find = (asked: Asked, done: (found: Way | Error) => void) => void;
+export type Find = (parsed: Asked, done: (result: Way | Error) => void) => void;
 
-const reset = (message: string): Error => Object.assign(new Error(message), { code: 'ECONNRESET' });
+const buildConnectionResetError = (message: string): Error => Object.assign(new Error(message), { code: 'ECONNRESET' });
 
-const abortError = ({ reason }: AbortSignal): Error =>
+const buildAbortError = ({ reason }: AbortSignal): Error =>
   Object.assign(new Error('The operation was aborted', { cause: reason }), { name: 'AbortError', code: 'ABORT_ERR' });
 
-/** What one end tells the other, in its order, however long each piece takes. */
-const towards = ({ now, latency, deliver }: Line): ((act: () => void) => void) => {
+/** Delivers messages in one direction and in order, even if their latencies differ. */
+const createOrderedChannel = ({ now, latency, deliver }: Line): ((act: () => void) => void) => {
   const state = { arrivesAt: 0 };
   return (act) => {
     state.arrivesAt = Math.max(state.arrivesAt, now() + latency());
@@ -37,19 +37,19 @@ const towards = ({ now, latency, deliver }: Line): ((act: () => void) => void) =
   };
 };
 
-/** `leave`: the reader has had enough before the end. */
-const answerOf = ({ status, headers }: Piece, leave: () => void): IncomingMessage => {
-  const answer = new Readable({
+/** Creates the response stream that the client reads. `onDestroy` also runs if the client stops reading early. */
+const createIncomingResponse = ({ status, headers }: Piece, onDestroy: () => void): IncomingMessage => {
+  const response = new Readable({
     read: () => {
-      // What comes is pushed.
+      // Data is pushed as it arrives.
     },
     destroy: (error, done) => {
-      leave();
-      // As Node's: whoever does not listen is not told.
-      process.nextTick(() => done(answer.listenerCount('error') === 0 ? null : error));
+      onDestroy();
+      // As in Node, the error is only emitted if there is a listener for it.
+      process.nextTick(() => done(response.listenerCount('error') === 0 ? null : error));
     },
   });
-  return Object.assign(answer, {
+  return Object.assign(response, {
     statusCode: status,
     statusMessage: STATUS_CODES[status] ?? '',
     headers,
@@ -57,90 +57,94 @@ const answerOf = ({ status, headers }: Piece, leave: () => void): IncomingMessag
   }) as unknown as IncomingMessage;
 };
 
-interface State {
+interface RequestState {
   readonly body: Buffer[];
   answer: IncomingMessage | null;
-  /** Tells the server that nobody waits any more, and whoever could end this that there is nothing to end. */
+  /**
+   * Notifies the server that the client has stopped waiting, and removes the request from the sets of open requests.
+   */
   close: () => void;
   isOver: boolean;
 }
 
-/** Carries the request there and the answer back. */
-const carry = (
-  asked: Asked,
+/** Creates the server's request and response objects, and relays the response to the client. */
+const createServerExchange = (
+  parsed: Asked,
   body: Buffer | null,
-  way: Way,
-  receive: (piece: Piece) => void,
-  lost: () => void,
+  connection: Way,
+  receive: (part: Piece) => void,
+  onHangUp: () => void,
 ): Served => {
-  const back = towards(way.line);
+  const toClient = createOrderedChannel(connection.line);
   const served = serve(
-    asked,
+    parsed,
     body,
-    (piece) => back(() => way.line.as(() => receive(piece))),
-    () => back(() => way.line.as(lost)),
+    (part) => toClient(() => connection.line.as(() => receive(part))),
+    () => toClient(() => connection.line.as(onHangUp)),
   );
-  way.serving.add(served.response);
-  served.response.once('close', () => way.serving.delete(served.response));
+  connection.serving.add(served.response);
+  served.response.once('close', () => connection.serving.delete(served.response));
   return served;
 };
 
-export const createRequest = (asked: Asked, find: Find): ClientRequest => {
-  const state: State = { body: [], answer: null, close: () => undefined, isOver: false };
-  const over = (): boolean => {
+export const createRequest = (parsed: Asked, connect: Find): ClientRequest => {
+  const state: RequestState = { body: [], answer: null, close: () => undefined, isOver: false };
+  const finish = (): boolean => {
     if (state.isOver) return false;
     state.isOver = true;
-    asked.signal?.removeEventListener('abort', abort);
+    parsed.signal?.removeEventListener('abort', abort);
     state.close();
     process.nextTick(() => request.emit('close'));
     return true;
   };
   const fail = (error: Error): void => {
     const { answer } = state;
-    if (!over()) return;
-    if (answer !== null) answer.destroy(reset('aborted'));
+    if (!finish()) return;
+    if (answer !== null) answer.destroy(buildConnectionResetError('aborted'));
     else process.nextTick(() => request.emit('error', error));
   };
-  const abort = (): void => fail(abortError(asked.signal as AbortSignal));
-  const receive = (piece: Piece): void => {
+  const abort = (): void => fail(buildAbortError(parsed.signal as AbortSignal));
+  const receive = (part: Piece): void => {
     if (state.isOver) return;
     if (state.answer === null) {
-      state.answer = answerOf(piece, over);
+      state.answer = createIncomingResponse(part, finish);
       if (!request.emit('response', state.answer)) state.answer.resume();
     }
-    if (piece.chunk !== null) state.answer.push(piece.chunk);
-    if (!piece.isLast) return;
+    if (part.chunk !== null) state.answer.push(part.chunk);
+    if (!part.isLast) return;
     state.answer.push(null);
-    over();
+    finish();
   };
-  const open = (way: Way): void => {
-    const there = towards(way.line);
+  const open = (connection: Way): void => {
+    const toServer = createOrderedChannel(connection.line);
     const body = state.body.length === 0 ? null : Buffer.concat(state.body);
-    const served = carry(asked, body, way, receive, () => fail(reset('socket hang up')));
-    for (const all of way.clients) all.add(request);
+    const served = createServerExchange(parsed, body, connection, receive, () =>
+      fail(buildConnectionResetError('socket hang up')),
+    );
+    for (const openRequests of connection.clients) openRequests.add(request);
     state.close = () => {
-      for (const all of way.clients) all.delete(request);
-      if (!served.response.destroyed) there(served.gone);
+      for (const openRequests of connection.clients) openRequests.delete(request);
+      if (!served.response.destroyed) toServer(served.gone);
     };
-    there(() => served.response.destroyed || way.server.emit('request', served.request, served.response));
+    toServer(() => served.response.destroyed || connection.server.emit('request', served.request, served.response));
   };
   const request = Object.assign(new EventEmitter(), {
     write: (chunk: string | Buffer): boolean => state.body.push(Buffer.from(chunk as string)) > 0,
     end: (chunk?: string | Buffer): unknown => {
       if (chunk !== undefined) request.write(chunk);
       process.nextTick(() => {
-        if (!state.isOver) find(asked, (found) => (found instanceof Error ? fail(found) : open(found)));
+        if (!state.isOver) connect(parsed, (result) => (result instanceof Error ? fail(result) : open(result)));
       });
       return request;
     },
     destroy: (error?: Error): unknown => {
-      fail(error ?? reset('socket hang up'));
+      fail(error ?? buildConnectionResetError('socket hang up'));
       return request;
     },
     abort: (): unknown => request.destroy(),
     setTimeout: (): unknown => request,
   });
-  if (asked.signal?.aborted) process.nextTick(abort);
-  else asked.signal?.addEventListener('abort', abort, { once: true });
+  if (parsed.signal?.aborted) process.nextTick(abort);
+  else parsed.signal?.addEventListener('abort', abort, { once: true });
   return request as unknown as ClientRequest;
 };

@@ -1,5 +1,5 @@
-// Octokit's `fetch` is undici's, with one pool of connections for the whole process: here each run has its own, which ends
-// with it.
+// Octokit uses undici's `fetch`, which has one connection pool for the whole process. Here each run gets its own pool,
+// which ends with the run.
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Agent, type Dispatcher, fetch, setGlobalDispatcher } from 'undici';
@@ -8,17 +8,20 @@ import type { installWire } from './wire.ts';
 
 type Connect = ReturnType<typeof installWire>['connect'];
 
-const createAgent = (connect: Connect): Agent =>
+const createInMemoryAgent = (connect: Connect): Agent =>
   new Agent({
     connect: ({ hostname, port }, done) => {
       const socket = connect({ host: hostname, port: port || 80 });
-      // It asks for what a net.Socket has that HTTP needs, and no more.
+      // The cast is safe, because undici only uses the parts of net.Socket that HTTP needs.
       socket.once('connect', () => done(null, socket as unknown as Parameters<typeof done>[1] & object));
       socket.once('error', (error) => done(error, null));
     },
   });
 
-/** Its parser is WebAssembly, which another thread compiles in real time: before time is virtual, with one real request. */
+/**
+ * Makes one real request before time becomes virtual, because another thread compiles undici's WebAssembly parser in
+ * real time.
+ */
 export const warmUpFetch = async (): Promise<void> => {
   const server = http.createServer((_request, response) => response.end());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -30,15 +33,15 @@ export const warmUpFetch = async (): Promise<void> => {
 
 export const installFetch = (connect: Connect): void => {
   const agents = new WeakMap<Owner, Agent>();
-  const ours = createAgent(connect);
-  const agentOf = (owner: Owner | undefined): Agent => {
-    if (owner === undefined) return ours;
-    const agent = agents.get(owner) ?? createAgent(connect);
+  const defaultAgent = createInMemoryAgent(connect);
+  const getAgent = (owner: Owner | undefined): Agent => {
+    if (owner === undefined) return defaultAgent;
+    const agent = agents.get(owner) ?? createInMemoryAgent(connect);
     agents.set(owner, agent);
     return agent;
   };
-  const perRun: Pick<Dispatcher, 'dispatch'> = {
-    dispatch: (options, handler) => agentOf(owners.getStore()).dispatch(options, handler),
+  const perRunDispatcher: Pick<Dispatcher, 'dispatch'> = {
+    dispatch: (options, handler) => getAgent(owners.getStore()).dispatch(options, handler),
   };
-  setGlobalDispatcher(perRun as Dispatcher);
+  setGlobalDispatcher(perRunDispatcher as Dispatcher);
 };

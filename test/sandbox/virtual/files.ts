@@ -3,13 +3,13 @@ import files from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import type { Time } from './time.ts';
 
-type Work = (...given: readonly unknown[]) => unknown;
+type FileOperation = (...args: readonly unknown[]) => unknown;
 
-/** The real one. */
-const turn = globalThis.setImmediate;
+/** Captured before the virtual clock replaces it. */
+const realSetImmediate = globalThis.setImmediate;
 
-/** By which the action reads and writes without blocking. */
-const USED = {
+/** The synchronous equivalents of the `fs/promises` functions that the action uses. */
+const SYNC_EQUIVALENTS = {
   access: disk.accessSync,
   appendFile: disk.appendFileSync,
   mkdtemp: disk.mkdtempSync,
@@ -18,24 +18,33 @@ const USED = {
   writeFile: disk.writeFileSync,
 } as const;
 
-/** Wrapped when this module loads: @actions/core keeps the functions that it finds, and is loaded before they are replaced. */
-const current = new Map(Object.keys(USED).map((name) => [name, files[name as keyof typeof USED] as Work]));
-for (const name of current.keys())
-  Object.assign(files, { [name]: (...given: readonly unknown[]) => current.get(name)?.(...given) });
+/**
+ * The functions are wrapped when this module loads, because @actions/core keeps references to them before they are
+ * replaced.
+ */
+const implementations = new Map(
+  Object.keys(SYNC_EQUIVALENTS).map((name) => [name, files[name as keyof typeof SYNC_EQUIVALENTS] as FileOperation]),
+);
+for (const name of implementations.keys())
+  Object.assign(files, { [name]: (...args: readonly unknown[]) => implementations.get(name)?.(...args) });
 
-/** Other threads would read and write in real time: here it is done at once, and known in the next turn of the event loop. */
+/**
+ * Makes file I/O synchronous, with the result in the next turn of the event loop. Node's thread pool would do it in
+ * real time.
+ */
 export const installFiles = ({ busy }: Time): void => {
-  const atOnce = (work: Work): Work => {
-    return async (...given) => {
+  const wrapAsAsync = (operation: FileOperation): FileOperation => {
+    return async (...args) => {
       busy.begin();
       try {
-        await new Promise<void>((resolve) => void turn(resolve));
-        return work(...given);
+        await new Promise<void>((resolve) => void realSetImmediate(resolve));
+        return operation(...args);
       } finally {
         busy.end();
       }
     };
   };
-  for (const [name, work] of Object.entries(USED)) current.set(name, atOnce(work as Work));
+  for (const [name, operation] of Object.entries(SYNC_EQUIVALENTS))
+    implementations.set(name, wrapAsAsync(operation as FileOperation));
   syncBuiltinESMExports();
 };

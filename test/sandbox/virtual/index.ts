@@ -8,29 +8,31 @@ import { type Program, runInside } from './run.ts';
 import { createTime, type Time } from './time.ts';
 import { installWire, type Wire } from './wire.ts';
 
-/** The world in virtual time, for the rest of this process. */
+/** Controls virtual time, which stays installed for the rest of this process. */
 export interface Virtual {
-  /** Time passes while the work goes on, and only then. */
+  /** Advances virtual time while `work` runs. Outside such a call, time stands still. */
   during<Value>(work: () => Promise<Value>): Promise<Value>;
-  /** The same start for all: the same seed gives the same release, to the byte, whatever ran before it. */
+  /**
+   * Resets time, network and randomness. The same seed then gives the same release byte for byte, whatever ran before.
+   */
   restart(seed: number): Promise<void>;
-  /** How long a piece of a request or an answer takes one way, in ms, until the next start. */
-  latency(of: () => number): void;
+  /** Sets the one-way network latency in ms of each part of a request or response, until the next restart. */
+  latency(getLatencyMs: () => number): void;
   now(): number;
 }
 
-const START = Date.parse('2026-03-01T10:00:00Z');
+const START_TIME = Date.parse('2026-03-01T10:00:00Z');
 
-interface Installed {
+interface VirtualRuntime {
   readonly time: Time;
   readonly chance: Chance;
   readonly wire: Wire;
   readonly run: RunScript;
 }
 
-const install = async (program: Program): Promise<Installed> => {
+const installVirtualRuntime = async (program: Program): Promise<VirtualRuntime> => {
   await warmUpFetch();
-  const time = createTime(START);
+  const time = createTime(START_TIME);
   const chance = installChance(1);
   const wire = installWire(time);
   installFiles(time);
@@ -40,30 +42,34 @@ const install = async (program: Program): Promise<Installed> => {
   return { time, chance, wire, run: runInside(time, program) };
 };
 
-const INSTALLED = Symbol.for('canary-rollout.virtual');
-/** A test runner may load these modules anew for each file, but the process has only one time. */
-const place = globalThis as { [INSTALLED]?: Promise<Installed> };
+const RUNTIME_KEY = Symbol.for('canary-rollout.virtual');
+/**
+ * The runtime is stored globally, because a test runner may reload these modules for each file but the process has only
+ * one clock.
+ */
+const globalSlot = globalThis as { [RUNTIME_KEY]?: Promise<VirtualRuntime> };
 
 /**
- * Puts this process into virtual time: the sandbox and each run of the action (`program`) share it, on a clock that jumps
- * to the next timer as soon as nobody has anything left to do. Nothing leaves the process.
+ * Puts this process into virtual time, shared by the sandbox and each run of the action (`program`). The clock jumps to
+ * the next timer as soon as no work is pending. No network traffic leaves the process.
  */
 export const startVirtual = async (program: Program): Promise<Virtual> => {
-  place[INSTALLED] ??= install(program);
-  const { time, chance, wire, run } = await place[INSTALLED];
+  globalSlot[RUNTIME_KEY] ??= installVirtualRuntime(program);
+  const { time, chance, wire, run } = await globalSlot[RUNTIME_KEY];
   useRunner(run);
   return {
     during: time.during,
     restart: async (seed) => {
-      time.restart(START);
+      time.restart(START_TIME);
       wire.restart();
-      // What the last world still does when its connections are closed must not take any of the next one's luck or time.
+      // Lets the previous sandbox finish closing its connections, so that it uses none of the next one's random numbers
+      // or time.
       await time.settled();
-      time.restart(START);
+      time.restart(START_TIME);
       chance.restart(seed);
     },
-    latency: (of) => {
-      wire.latency = of;
+    latency: (getLatencyMs) => {
+      wire.latency = getLatencyMs;
     },
     now: time.now,
   };

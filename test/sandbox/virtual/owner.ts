@@ -1,19 +1,19 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 /**
- * Whose work is under way in this process: a run of the action, which can be killed, or the world's (nobody's). It follows
- * every promise, timer and socket of the run.
+ * Identifies the run of the action to which the current work belongs, so that the run can be killed. It follows every
+ * promise, timer and socket of the run. The sandbox's own work has no owner.
  */
 export interface Owner {
-  /** Nothing that it has still planned happens any more. */
+  /** True once the run has exited. Its pending timers then never fire. */
   readonly isDead: () => boolean;
   readonly connections: Set<{ destroy(): unknown }>;
 }
 
 export const owners = new AsyncLocalStorage<Owner>();
 
-/** Most of what happens is the same one's as before: a new context costs more than to look. */
-export const as = <Value>(owner: Owner | undefined, act: () => Value): Value =>
-  owners.getStore() === owner ? act() : owner === undefined ? owners.exit(act) : owners.run(owner, act);
+/** Skips the context switch if the owner is unchanged, which is the common case and cheaper to check than to switch. */
+export const as = <Value>(owner: Owner | undefined, action: () => Value): Value =>
+  owners.getStore() === owner ? action() : owner === undefined ? owners.exit(action) : owners.run(owner, action);
 
-export const asNobody = <Value>(act: () => Value): Value => as(undefined, act);
+export const asNobody = <Value>(action: () => Value): Value => as(undefined, action);

@@ -1,5 +1,5 @@
-// What a program sees of its process: environment, arguments, output, signals and exit, each run its own. Runs are told
-// apart by their asynchronous context; everybody else sees the real process.
+// Gives each in-process run its own environment, arguments, output, signals and exit. Runs are identified by their
+// async context, and all other code sees the real process.
 import { EventEmitter } from 'node:events';
 import { Writable } from 'node:stream';
 import { type Owner, owners } from './owner.ts';
@@ -14,7 +14,7 @@ export interface Inside extends Owner {
 
 const SIGNALS: ReadonlySet<unknown> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP']);
 
-/** Both streams of a process, as one log. */
+/** Creates the stream that receives both stdout and stderr of a run. */
 export const outputTo = (print: (text: string) => void): Writable =>
   new Writable({
     decodeStrings: false,
@@ -24,40 +24,40 @@ export const outputTo = (print: (text: string) => void): Writable =>
     },
   });
 
-const inside = (): Inside | undefined => owners.getStore() as Inside | undefined;
+const getCurrentVirtualProcess = (): Inside | undefined => owners.getStore() as Inside | undefined;
 
-/** The property as `own` has it for whoever runs inside, and as it was for the others. */
-const perRun = (name: 'env' | 'argv' | 'stdout' | 'stderr', own: (run: Inside) => unknown): void => {
+/** Redefines a property of `process`, so that a run sees its own value and other code sees the real one. */
+const definePerRunProperty = (name: 'env' | 'argv' | 'stdout' | 'stderr', getValue: (run: Inside) => unknown): void => {
   const real = process[name];
   Object.defineProperty(process, name, {
     configurable: true,
     enumerable: true,
     get: () => {
-      const run = inside();
-      return run === undefined ? real : own(run);
+      const run = getCurrentVirtualProcess();
+      return run === undefined ? real : getValue(run);
     },
   });
 };
 
-type Listen = (event: string, handler: (...values: readonly unknown[]) => void) => unknown;
+type ListenerMethod = (event: string, handler: (...values: readonly unknown[]) => void) => unknown;
 
 export const installProcess = (): void => {
-  perRun('env', ({ env }) => env);
-  perRun('argv', ({ argv }) => argv);
-  perRun('stdout', ({ output }) => output);
-  perRun('stderr', ({ output }) => output);
+  definePerRunProperty('env', ({ env }) => env);
+  definePerRunProperty('argv', ({ argv }) => argv);
+  definePerRunProperty('stdout', ({ output }) => output);
+  definePerRunProperty('stderr', ({ output }) => output);
   const { exit } = process;
   Object.assign(process, {
     exit: (code?: number) => {
-      const run = inside();
+      const run = getCurrentVirtualProcess();
       if (run === undefined) return exit.call(process, code);
       run.exit(code ?? 0, null);
     },
   });
   for (const name of ['on', 'off'] as const) {
-    const real = process[name].bind(process) as Listen;
-    const listen: Listen = (event, handler) => {
-      const run = inside();
+    const real = process[name].bind(process) as ListenerMethod;
+    const listen: ListenerMethod = (event, handler) => {
+      const run = getCurrentVirtualProcess();
       if (run === undefined || !SIGNALS.has(event)) return real(event, handler);
       run.signals[name](event, handler);
       return process;

@@ -4,30 +4,34 @@ import { as, asNobody } from './owner.ts';
 import { createSignals, type Inside, outputTo } from './process.ts';
 import type { Time } from './time.ts';
 
-/** What a process does from its start to its exit. */
+/** The entry point of a process, which runs from its start to its exit. */
 export type Program = () => Promise<void>;
 
-type End = Pick<ChildResult, 'code' | 'signal'>;
+type ExitStatus = Pick<ChildResult, 'code' | 'signal'>;
 
-/** Node starts and ends in about this time; users go on meanwhile. */
-const START_MS = 300;
-const END_MS = 100;
+/** The approximate times that Node takes to start and to exit. User traffic continues during them. */
+const NODE_STARTUP_MS = 300;
+const NODE_SHUTDOWN_MS = 100;
 
-const NOTHING: Readonly<Record<string, string>> = {};
+const EMPTY_ENV: Readonly<Record<string, string>> = {};
 
-interface Running {
+interface StartedProcess {
   readonly run: Inside;
-  readonly ended: Promise<End>;
+  readonly ended: Promise<ExitStatus>;
 }
 
-const begin = (script: string, env: Readonly<Record<string, string>>, print: (text: string) => void): Running => {
-  const { promise: ended, resolve } = Promise.withResolvers<End>();
+const createVirtualProcess = (
+  script: string,
+  env: Readonly<Record<string, string>>,
+  print: (text: string) => void,
+): StartedProcess => {
+  const { promise: ended, resolve } = Promise.withResolvers<ExitStatus>();
   const state = { isDead: false };
   const connections: Inside['connections'] = new Set();
   const run: Inside = {
-    // What a dead run still does between two waits finds none of the runner's files.
+    // A killed run gets an empty environment, so that code that is still executing cannot find the runner's files.
     get env() {
-      return state.isDead ? NOTHING : env;
+      return state.isDead ? EMPTY_ENV : env;
     },
     argv: [process.execPath, script],
     signals: createSignals(),
@@ -44,14 +48,14 @@ const begin = (script: string, env: Readonly<Record<string, string>>, print: (te
   return { run, ended };
 };
 
-const send = (run: Inside, signal: NodeJS.Signals): void => {
+const sendSignal = (run: Inside, signal: NodeJS.Signals): void => {
   if (run.isDead()) return;
   if (signal === 'SIGKILL' || run.signals.listenerCount(signal) === 0) run.exit(null, signal);
   else as(run, () => run.signals.emit(signal, signal));
 };
 
-/** Lines as they are complete; the rest at the end. */
-const lineReader = (onLine: (line: string) => void) => {
+/** Emits each line once it is complete, and any unterminated text at the end. */
+const createLineSplitter = (onLine: (line: string) => void) => {
   const state = { rest: '' };
   return {
     read: (text: string): void => {
@@ -65,34 +69,34 @@ const lineReader = (onLine: (line: string) => void) => {
   };
 };
 
-/** As `runChild`, with the program in this process instead of one of its own. */
+/** Runs scripts like `runInChildProcess`, but executes `program` in this process. */
 export const runInside =
   (time: Time, program: Program): RunScript =>
   (script, env, signals, onLine) => {
     const sleep = (ms: number): Promise<void> => asNobody(() => new Promise((resolve) => time.after(ms, resolve)));
-    const work = async (): Promise<ChildResult> => {
+    const runToExit = async (): Promise<ChildResult> => {
       const startedAt = time.now();
       const lines: string[] = [];
       const result = { firstLineMs: null as number | null, timedOut: false };
-      const reader = lineReader((line) => {
+      const reader = createLineSplitter((line) => {
         result.firstLineMs ??= time.now() - startedAt;
         lines.push(line);
         asNobody(() => onLine(line));
       });
-      const { run, ended } = begin(script, env, reader.read);
-      const limit = time.after(signals.timeoutMs, () => {
+      const { run, ended } = createVirtualProcess(script, env, reader.read);
+      const timeout = time.after(signals.timeoutMs, () => {
         result.timedOut = !run.isDead();
-        send(run, 'SIGKILL');
+        sendSignal(run, 'SIGKILL');
       });
       whenAborted(signals.cancel, () => {
-        send(run, 'SIGINT');
+        sendSignal(run, 'SIGINT');
         asNobody(() => {
-          time.after(SIGTERM_AFTER_MS, () => send(run, 'SIGTERM'));
-          time.after(SIGTERM_AFTER_MS + SIGKILL_AFTER_MS, () => send(run, 'SIGKILL'));
+          time.after(SIGTERM_AFTER_MS, () => sendSignal(run, 'SIGTERM'));
+          time.after(SIGTERM_AFTER_MS + SIGKILL_AFTER_MS, () => sendSignal(run, 'SIGKILL'));
         });
       });
-      whenAborted(signals.die, () => send(run, 'SIGKILL'));
-      await sleep(START_MS);
+      whenAborted(signals.die, () => sendSignal(run, 'SIGKILL'));
+      await sleep(NODE_STARTUP_MS);
       if (!run.isDead())
         as(run, () => {
           program().catch((error: unknown) => {
@@ -100,11 +104,11 @@ export const runInside =
             run.exit(1, null);
           });
         });
-      const end = await ended;
-      limit.cancelled = true;
-      await sleep(END_MS);
+      const exitStatus = await ended;
+      timeout.cancelled = true;
+      await sleep(NODE_SHUTDOWN_MS);
       reader.end();
-      return { ...end, ...result, stdout: lines.join('\n'), durationMs: time.now() - startedAt };
+      return { ...exitStatus, ...result, stdout: lines.join('\n'), durationMs: time.now() - startedAt };
     };
-    return time.during(() => asNobody(work));
+    return time.during(() => asNobody(runToExit));
   };

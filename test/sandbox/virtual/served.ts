@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Asked } from './asked.ts';
 
-/** Of an answer, what goes on its way at once. */
+/** The part of a response that is sent in one write. */
 export interface Piece {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -13,14 +13,14 @@ export interface Piece {
 export interface Served {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** Nobody waits for the answer any more. */
+  /** Closes the response, because the client has stopped waiting for it. */
   gone(): void;
 }
 
 type Chunk = string | Buffer | undefined;
 
-/** As far as the sandbox's servers read one. */
-const requestOf = ({ method, path, headers }: Asked, body: Buffer | null): IncomingMessage =>
+/** Implements only the parts of IncomingMessage that the sandbox's servers read. */
+const createIncomingRequest = ({ method, path, headers }: Asked, body: Buffer | null): IncomingMessage =>
   ({
     method,
     url: path,
@@ -30,12 +30,15 @@ const requestOf = ({ method, path, headers }: Asked, body: Buffer | null): Incom
     },
   }) as unknown as IncomingMessage;
 
-/** A server's end of a request. `hangUp`: the connection breaks before the answer was complete. */
-export const serve = (asked: Asked, body: Buffer | null, send: (piece: Piece) => void, hangUp: () => void): Served => {
+/**
+ * Creates the request and response objects that a server handles. `hangUp` is called if the connection breaks before
+ * the response is complete.
+ */
+export const serve = (parsed: Asked, body: Buffer | null, send: (part: Piece) => void, hangUp: () => void): Served => {
   const headers: Record<string, string> = {};
   const state = { hasEnded: false, isClosed: false };
-  const request = requestOf(asked, body);
-  const put = (chunk: Chunk, isLast: boolean): void => {
+  const request = createIncomingRequest(parsed, body);
+  const sendPart = (chunk: Chunk, isLast: boolean): void => {
     response.headersSent = true;
     const bytes = chunk === undefined || chunk.length === 0 ? null : Buffer.from(chunk as string);
     send({ status: response.statusCode, headers, chunk: bytes, isLast });
@@ -54,20 +57,21 @@ export const serve = (asked: Asked, body: Buffer | null, send: (piece: Piece) =>
     setHeader: (name: string, value: unknown): void => {
       headers[name.toLowerCase()] = String(value);
     },
-    writeHead: (status: number, more: Readonly<Record<string, unknown>> = {}): void => {
-      for (const [name, value] of Object.entries(more)) if (value !== undefined) response.setHeader(name, value);
+    writeHead: (status: number, extraHeaders: Readonly<Record<string, unknown>> = {}): void => {
+      for (const [name, value] of Object.entries(extraHeaders))
+        if (value !== undefined) response.setHeader(name, value);
       Object.assign(response, { statusCode: status, headersSent: true });
     },
-    flushHeaders: (): void => put(undefined, false),
-    write: (chunk: Chunk, written?: unknown): boolean => {
-      if (!state.hasEnded) put(chunk, false);
-      if (typeof written === 'function') process.nextTick(written as () => void);
+    flushHeaders: (): void => sendPart(undefined, false),
+    write: (chunk: Chunk, onWritten?: unknown): boolean => {
+      if (!state.hasEnded) sendPart(chunk, false);
+      if (typeof onWritten === 'function') process.nextTick(onWritten as () => void);
       return true;
     },
     end: (chunk?: Chunk): unknown => {
       if (state.hasEnded) return response;
       state.hasEnded = true;
-      put(chunk, true);
+      sendPart(chunk, true);
       process.nextTick(() => {
         response.emit('finish');
         close();

@@ -1,40 +1,41 @@
 import { Duplex } from 'node:stream';
 
-/** What lies between two ends. */
+/** The simulated network link between the two ends of a connection. */
 export interface Line {
   readonly now: () => number;
   readonly latency: () => number;
-  /** After that many ms, even if the sender has died meanwhile. */
+  /** Runs `act` after `ms`, even if the sender has died in the meantime. */
   readonly deliver: (ms: number, act: () => void) => void;
-  /** In the name of whoever opened the connection. */
+  /** Runs `act` in the async context of the run that opened the connection. */
   readonly as: (act: () => void) => void;
 }
 
-/** One end of a connection, with what HTTP clients and servers ask of a `net.Socket`. */
+/** An in-memory end of a connection, with the parts of `net.Socket` that HTTP clients and servers use. */
 export interface MemorySocket extends Duplex {
   readonly remoteAddress: string;
   connecting: boolean;
-  /** Tells whoever waits for it. */
+  /** Emits `connect` and `ready`. */
   connected(): void;
 }
 
-type Send = (act: (peer: MemorySocket) => void) => void;
+type SendToPeer = (act: (peer: MemorySocket) => void) => void;
 
-const createSocket = (send: Send): MemorySocket => {
+const createMemorySocket = (send: SendToPeer): MemorySocket => {
   const end = (): void => send((peer) => peer.push(null));
   const duplex = new Duplex({
     allowHalfOpen: false,
     read: () => {
-      // What comes is pushed.
+      // Data is pushed as it arrives.
     },
     write: (chunk: Buffer, _encoding, done) => {
       if (chunk.length > 0) send((peer) => peer.push(chunk));
       process.nextTick(done);
     },
-    // HTTP writes head, length, text and end of an answer by themselves, and holds them back to go as one.
+    // Node's HTTP code writes a response's head, length, body and end separately, and corks the socket to send them as
+    // one.
     writev: (chunks, done) => {
-      const all = Buffer.concat(chunks.map(({ chunk }) => chunk as Buffer));
-      if (all.length > 0) send((peer) => peer.push(all));
+      const data = Buffer.concat(chunks.map(({ chunk }) => chunk as Buffer));
+      if (data.length > 0) send((peer) => peer.push(data));
       process.nextTick(done);
     },
     final: (done) => {
@@ -46,7 +47,7 @@ const createSocket = (send: Send): MemorySocket => {
       done(error);
     },
   });
-  const itself = (): MemorySocket => socket;
+  const returnSocket = (): MemorySocket => socket;
   const socket: MemorySocket = Object.assign(duplex, {
     remoteAddress: '127.0.0.1',
     remoteFamily: 'IPv4',
@@ -57,40 +58,43 @@ const createSocket = (send: Send): MemorySocket => {
       socket.emit('connect');
       socket.emit('ready');
     },
-    setTimeout: itself,
-    setNoDelay: itself,
-    setKeepAlive: itself,
-    ref: itself,
-    unref: itself,
+    setTimeout: returnSocket,
+    setNoDelay: returnSocket,
+    setKeepAlive: returnSocket,
+    ref: returnSocket,
+    unref: returnSocket,
   });
   return socket;
 };
 
-/** Client and server end. What one sends arrives in its order, however long each piece takes. */
+/**
+ * Creates the client and server ends of a connection. Data arrives in order, even if the latencies of its chunks
+ * differ.
+ */
 export const socketPair = (line: Line): readonly [client: MemorySocket, served: MemorySocket] => {
-  const way = (to: () => MemorySocket, as: Line['as']) => {
+  const createChannel = (getPeer: () => MemorySocket, runInContext: Line['as']) => {
     const state = { arrivesAt: 0 };
     return (act: (peer: MemorySocket) => void): void => {
       state.arrivesAt = Math.max(state.arrivesAt, line.now() + line.latency());
       line.deliver(state.arrivesAt - line.now(), () => {
-        const peer = to();
-        if (!peer.destroyed && !peer.readableEnded) as(() => act(peer));
+        const peer = getPeer();
+        if (!peer.destroyed && !peer.readableEnded) runInContext(() => act(peer));
       });
     };
   };
-  const client: MemorySocket = createSocket(
-    way(
-      () => served,
+  const client: MemorySocket = createMemorySocket(
+    createChannel(
+      () => serverSide,
       (act) => act(),
     ),
   );
-  const served: MemorySocket = createSocket(way(() => client, line.as));
-  return [client, served];
+  const serverSide: MemorySocket = createMemorySocket(createChannel(() => client, line.as));
+  return [client, serverSide];
 };
 
-/** A connection that never comes to be. */
+/** Creates a socket whose connection attempt fails with this error. */
 export const failedSocket = (error: Error): MemorySocket => {
-  const socket = createSocket(() => undefined);
+  const socket = createMemorySocket(() => undefined);
   process.nextTick(() => socket.destroy(error));
   return socket;
 };

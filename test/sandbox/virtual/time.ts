@@ -6,52 +6,53 @@ export interface Busy {
   end(): void;
 }
 
-/** Time that passes only when nobody has anything left to do, and then at once to the next timer. */
+/** A clock that only advances when no work is pending, and then jumps straight to the next timer. */
 export interface Time {
-  /** Epoch ms. */
+  /** Returns the virtual time in epoch ms. */
   now(): number;
-  /** Belongs to whoever sets it: a dead run's timers do not come. */
+  /** Sets a timer that belongs to the current run. A dead run's timers never fire. */
   after(ms: number, act: () => void): Entry;
-  /** Work that is under way without a timer: time waits for it. */
+  /** Counts pending work that has no timer. The clock does not advance until that work is done. */
   readonly busy: Busy;
-  /** Lets time pass until the work is done. */
+  /** Advances virtual time until `work` is done. */
   during<Value>(work: () => Promise<Value>): Promise<Value>;
-  /** Begins anew at an instant, as if nothing had ever been planned. */
+  /** Sets the clock to this instant, and discards all timers. */
   restart(at: number): void;
-  /** Whatever was under way in this process without a timer has come to its end. */
+  /** Resolves once all pending work without a timer has finished. */
   settled(): Promise<void>;
 }
 
-/** The real one: Node does promises and `nextTick` to the end before each. */
-const turn = globalThis.setImmediate;
+/** The real `setImmediate`. Node drains all promise and `nextTick` callbacks before it runs each immediate. */
+const realSetImmediate = globalThis.setImmediate;
 
-/** Closing a connection takes some: each end tells the next. */
+/** Closing a connection takes several turns of the event loop, because each end notifies the other. */
 const QUIET_TURNS = 10;
 
-const nextOf = (agenda: Agenda): Entry | undefined => {
+const takeNextActiveTimer = (agenda: Agenda): Entry | undefined => {
   const next = agenda.next();
-  return next?.cancelled === true ? nextOf(agenda) : next;
+  return next?.cancelled === true ? takeNextActiveTimer(agenda) : next;
 };
 
 export const createTime = (start: number): Time => {
   const state = { now: start, order: 0, waiting: 0, busy: 0, passes: false, agenda: createAgenda() };
 
-  /** One entry in each turn of the event loop, once all that the last one caused has been done. */
-  const pass = (): void => {
-    // Whoever ends the last work under way lets it go on: asking in every turn until then costs more than the work.
+  /** Fires one timer per turn of the event loop, once all the work that the previous timer caused is done. */
+  const fireNextTimer = (): void => {
+    // Stops while work is pending, and resumes when the last of it ends. Polling in every turn would cost more than the
+    // work.
     state.passes = state.waiting > 0 && state.busy === 0;
     if (!state.passes) return;
-    // Before anything is done: what throws is whoever's fault, and time goes on.
-    turn(pass);
-    const next = nextOf(state.agenda);
+    // Schedules the next turn first, so that time goes on even if the timer's callback throws.
+    realSetImmediate(fireNextTimer);
+    const next = takeNextActiveTimer(state.agenda);
     if (next === undefined) return;
     state.now = Math.max(state.now, next.at);
     next.act();
   };
-  const goOn = (): void => {
+  const resumeClock = (): void => {
     if (state.passes || state.waiting === 0) return;
     state.passes = true;
-    asNobody(() => turn(pass));
+    asNobody(() => realSetImmediate(fireNextTimer));
   };
   const busy: Busy = {
     begin: () => {
@@ -59,7 +60,7 @@ export const createTime = (start: number): Time => {
     },
     end: () => {
       state.busy -= 1;
-      if (state.busy === 0) goOn();
+      if (state.busy === 0) resumeClock();
     },
   };
   return {
@@ -79,7 +80,7 @@ export const createTime = (start: number): Time => {
     busy,
     during: async (work) => {
       state.waiting += 1;
-      goOn();
+      resumeClock();
       try {
         return await work();
       } finally {
@@ -90,8 +91,8 @@ export const createTime = (start: number): Time => {
       Object.assign(state, { now: at, order: 0, agenda: createAgenda() });
     },
     settled: async () => {
-      for (let quiet = 0; quiet < QUIET_TURNS; quiet = state.busy === 0 ? quiet + 1 : 0)
-        await new Promise<void>((resolve) => turn(resolve));
+      for (let quietTurns = 0; quietTurns < QUIET_TURNS; quietTurns = state.busy === 0 ? quietTurns + 1 : 0)
+        await new Promise<void>((resolve) => realSetImmediate(resolve));
     },
   };
 };

@@ -1,4 +1,4 @@
-// Node's own HTTP clients and servers, joined in memory: no socket is opened, whatever address somebody names.
+// Connects Node's HTTP clients and servers in memory. No real socket is opened, whatever the address.
 import dns from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
@@ -11,9 +11,11 @@ import { failedSocket, type Line, type MemorySocket, socketPair } from './socket
 import type { Time } from './time.ts';
 
 export interface Wire {
-  /** How long a piece takes one way, in ms. At least 1: what is sent is never there in the same instant. */
+  /**
+   * Returns the one-way latency in ms. It is at least 1, so that data never arrives in the instant in which it is sent.
+   */
   latency: () => number;
-  /** Forgets every server, connection and latency, and numbers ports from the beginning. */
+  /** Drops all servers and connections, and resets the latency and the port numbering. */
   restart(): void;
 }
 
@@ -29,50 +31,57 @@ type Connect = (options: Endpoint) => MemorySocket;
 const FIRST_PORT = 40_000;
 const LOOPBACK = /^(127\.\d+\.\d+\.\d+|::1)$/;
 
-const quickest = (): number => 1;
+const getMinLatencyMs = (): number => 1;
 
-const failure = (code: string, message: string): Error => Object.assign(new Error(`${message}`), { code });
+const buildSystemError = (code: string, message: string): Error => Object.assign(new Error(`${message}`), { code });
 
-const notFound = (host: string): Error => failure('ENOTFOUND', `getaddrinfo ENOTFOUND ${host}`);
+const buildHostNotFoundError = (host: string): Error => buildSystemError('ENOTFOUND', `getaddrinfo ENOTFOUND ${host}`);
 
-/** `localhost` is known; there is nobody to ask for another name. */
-const lookup: LookupFunction = (host, options, done) => {
+/** Resolves only `localhost`. Any other name fails with ENOTFOUND. */
+const lookUpLocalhostOnly: LookupFunction = (host, options, done) => {
   process.nextTick(() => {
-    if (host !== 'localhost') done(notFound(host), '', 0);
+    if (host !== 'localhost') done(buildHostNotFoundError(host), '', 0);
     else if (options.all === true) done(null, [{ address: '127.0.0.1', family: 4 }]);
     else done(null, '127.0.0.1', 4);
   });
 };
 
-/** The address behind a name, by whatever resolver the caller brought. */
-const resolved = (host: string, ask: LookupFunction, done: (error: Error | null, address: string) => void): void => {
+/** Resolves a host name to an address, with the resolver that the caller supplies. */
+const resolveHostAddress = (
+  host: string,
+  resolver: LookupFunction,
+  done: (error: Error | null, address: string) => void,
+): void => {
   if (isIP(host) !== 0) done(null, host);
   else
-    ask(host, { all: true }, (error, found) => {
-      const [first] = typeof found === 'string' ? [{ address: found }] : (found ?? []);
+    resolver(host, { all: true }, (error, addresses) => {
+      const [first] = typeof addresses === 'string' ? [{ address: addresses }] : (addresses ?? []);
       done(error, first?.address ?? '');
     });
 };
 
-/** The requests that a server has not answered yet, without a connection of their own. */
-const serving = new WeakMap<http.Server, Set<Ending>>();
+/** Each server's unfinished responses to requests that were made without a socket. */
+const openResponsesByServer = new WeakMap<http.Server, Set<Ending>>();
 
-const servedBy = (server: http.Server): Set<Ending> => {
-  const all = serving.get(server) ?? new Set<Ending>();
-  serving.set(server, all);
-  return all;
+const getOpenResponses = (server: http.Server): Set<Ending> => {
+  const responses = openResponsesByServer.get(server) ?? new Set<Ending>();
+  openResponsesByServer.set(server, responses);
+  return responses;
 };
 
-/** A server listens by being known here; what it does is its own, whoever asks. */
-const patchServers = (servers: Map<number, http.Server>, nextPort: () => number): void => {
+/**
+ * Makes `listen` register a server in memory instead of binding a port. A server's work does not belong to the run that
+ * calls it.
+ */
+const patchHttpServers = (servers: Map<number, http.Server>, nextPort: () => number): void => {
   const ports = new WeakMap<http.Server, number>();
   const { address, close } = http.Server.prototype;
   Object.assign(http.Server.prototype, {
-    listen(this: http.Server, wanted: number, _host: string, ready?: () => void) {
-      const port = wanted === 0 ? nextPort() : wanted;
+    listen(this: http.Server, requestedPort: number, _host: string, ready?: () => void) {
+      const port = requestedPort === 0 ? nextPort() : requestedPort;
       servers.set(port, this);
       ports.set(this, port);
-      // Node writes the real date into it.
+      // Sets the Date header from virtual time, because Node would use the real date.
       this.prependListener('request', (_request, response) => {
         response.setHeader('date', new Date().toUTCString());
       });
@@ -88,110 +97,116 @@ const patchServers = (servers: Map<number, http.Server>, nextPort: () => number)
       if (port === undefined) return close.call(this, done);
       servers.delete(port);
       this.closeAllConnections();
-      for (const one of servedBy(this)) one.destroy();
+      for (const response of getOpenResponses(this)) response.destroy();
       if (done !== undefined) process.nextTick(done);
       return this;
     },
   });
 };
 
-type Reach = (to: Endpoint, owner: Owner | undefined, done: (found: http.Server | Error | null) => void) => void;
+type FindServer = (to: Endpoint, owner: Owner | undefined, done: (target: http.Server | Error | null) => void) => void;
 
-/** The server behind an address, or why there is none; null: who asks has died meanwhile. */
-const reaching =
-  (servers: ReadonlyMap<number, http.Server>): Reach =>
+/**
+ * Finds the server at an address. The callback gets an error if there is none, and null if the calling run has died.
+ */
+const createServerFinder =
+  (servers: ReadonlyMap<number, http.Server>): FindServer =>
   (to, owner, done) => {
     const port = Number(to.port ?? 80);
-    resolved(to.host ?? to.hostname ?? 'localhost', to.lookup ?? dns.lookup, (error, address) => {
+    resolveHostAddress(to.host ?? to.hostname ?? 'localhost', to.lookup ?? dns.lookup, (error, address) => {
       const server = LOOPBACK.test(address) ? servers.get(port) : undefined;
       if (error !== null) done(error);
       else if (owner?.isDead() === true) done(null);
-      else done(server ?? failure('ECONNREFUSED', `connect ECONNREFUSED ${address}:${port}`));
+      else done(server ?? buildSystemError('ECONNREFUSED', `connect ECONNREFUSED ${address}:${port}`));
     });
   };
 
-type LineOf = (owner: Owner | undefined) => Line;
+type CreateLink = (owner: Owner | undefined) => Line;
 
-const connecting =
-  (open: Set<Ending>, reach: Reach, lineOf: LineOf): Connect =>
+const createSocketConnector =
+  (openConnections: Set<Ending>, findServer: FindServer, createLink: CreateLink): Connect =>
   (to) => {
     const owner = owners.getStore();
-    const [client, served] = socketPair(lineOf(owner));
-    for (const all of [open, owner?.connections]) {
-      all?.add(client);
-      client.once('close', () => all?.delete(client));
+    const [client, serverSide] = socketPair(createLink(owner));
+    for (const connections of [openConnections, owner?.connections]) {
+      connections?.add(client);
+      client.once('close', () => connections?.delete(client));
     }
     process.nextTick(() =>
-      reach(to, owner, (found) => {
-        if (found === null || found instanceof Error) return void client.destroy(found ?? undefined);
-        asNobody(() => found.emit('connection', served));
+      findServer(to, owner, (target) => {
+        if (target === null || target instanceof Error) return void client.destroy(target ?? undefined);
+        asNobody(() => target.emit('connection', serverSide));
         client.connected();
       }),
     );
     return client;
   };
 
-type Request = (...given: readonly unknown[]) => http.ClientRequest;
+type Request = (...args: readonly unknown[]) => http.ClientRequest;
 
-/** What needs no connection gets none. */
-const requesting =
-  (open: Set<Ending>, reach: Reach, lineOf: LineOf, real: Request): Request =>
-  (...given) => {
-    const asked = readAsked(given);
-    if (asked === null) return real(...given);
+/** Replaces `http.request`. A request that does not need a socket is passed to the server directly. */
+const createRequestFunction =
+  (openConnections: Set<Ending>, findServer: FindServer, createLink: CreateLink, realRequest: Request): Request =>
+  (...args) => {
+    const parsed = readAsked(args);
+    if (parsed === null) return realRequest(...args);
     const owner = owners.getStore();
-    const clients = owner === undefined ? [open] : [open, owner.connections];
+    const clients = owner === undefined ? [openConnections] : [openConnections, owner.connections];
     const find: Find = (to, done) =>
-      reach(to, owner, (found) => {
-        if (found instanceof Error) done(found);
-        else if (found !== null) done({ line: lineOf(owner), server: found, clients, serving: servedBy(found) });
+      findServer(to, owner, (target) => {
+        if (target instanceof Error) done(target);
+        else if (target !== null)
+          done({ line: createLink(owner), server: target, clients, serving: getOpenResponses(target) });
       });
-    const request = createRequest(asked, find);
-    const heard = given.at(-1);
-    if (typeof heard === 'function') request.once('response', heard as (answer: http.IncomingMessage) => void);
+    const request = createRequest(parsed, find);
+    const callback = args.at(-1);
+    if (typeof callback === 'function') request.once('response', callback as (answer: http.IncomingMessage) => void);
     return request;
   };
 
 export const installWire = (time: Time): Wire & { readonly connect: Connect } => {
   const servers = new Map<number, http.Server>();
-  const open = new Set<Ending>();
+  const openConnections = new Set<Ending>();
   const state = { port: FIRST_PORT, start: 0 };
-  const wire = {
-    latency: quickest,
+  const network = {
+    latency: getMinLatencyMs,
     restart: (): void => {
-      // What they still send on their way out must not reach the next start, nor take any of its luck.
+      // Invalidates the old connections, so that data that they send while closing neither reaches the next sandbox nor
+      // uses its random numbers.
       state.start += 1;
-      // Somebody may keep them for later, and the next server has the same address.
-      for (const one of open) one.destroy();
-      open.clear();
+      // A client may keep connections for reuse, and the next server gets the same address.
+      for (const connection of openConnections) connection.destroy();
+      openConnections.clear();
       servers.clear();
       state.port = FIRST_PORT;
-      wire.latency = quickest;
+      network.latency = getMinLatencyMs;
     },
   };
-  patchServers(servers, () => {
+  patchHttpServers(servers, () => {
     state.port += 1;
     return state.port;
   });
-  const lineOf: LineOf = (owner) => {
+  const createLink: CreateLink = (owner) => {
     const { start } = state;
     return {
       deliver: (ms, act) => {
         if (start === state.start) asNobody(() => time.after(ms, act));
       },
       now: time.now,
-      latency: () => (start === state.start ? wire.latency() : 1),
+      latency: () => (start === state.start ? network.latency() : 1),
       as: (act) => as(owner, act),
     };
   };
-  const reach = reaching(servers);
-  const connect = connecting(open, reach, lineOf);
+  const findServer = createServerFinder(servers);
+  const connect = createSocketConnector(openConnections, findServer, createLink);
   Object.assign(http.Agent.prototype, { createConnection: connect });
-  Object.assign(http, { request: requesting(open, reach, lineOf, http.request as Request) });
-  Object.assign(https.Agent.prototype, {
-    createConnection: ({ host }: Endpoint) => failedSocket(notFound(host ?? 'localhost')),
+  Object.assign(http, {
+    request: createRequestFunction(openConnections, findServer, createLink, http.request as Request),
   });
-  Object.assign(dns, { lookup });
+  Object.assign(https.Agent.prototype, {
+    createConnection: ({ host }: Endpoint) => failedSocket(buildHostNotFoundError(host ?? 'localhost')),
+  });
+  Object.assign(dns, { lookup: lookUpLocalhostOnly });
   syncBuiltinESMExports();
-  return Object.assign(wire, { connect });
+  return Object.assign(network, { connect });
 };
