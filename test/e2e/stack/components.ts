@@ -148,7 +148,7 @@ export const startTraefik = (processes: Processes, folders: Folders): void =>
       '--providers.kubernetescrd=true',
       '--providers.kubernetescrd.allowcrossnamespace=true',
       '--providers.kubernetesgateway=true',
-      '--providers.kubernetesgateway.experimentalchannel=true', // Enables TCPRoute. Traefik then serves nothing unless that CRD is installed.
+      '--providers.kubernetesgateway.experimentalchannel=true', // For TCPRoute. Without that CRD, Traefik would serve nothing.
       '--providers.kubernetesgateway.statusaddress.ip=127.0.0.1',
       '--providers.kubernetesingressnginx=true',
       '--providers.providersthrottleduration=200ms',

@@ -1,11 +1,11 @@
 // The pod farm is one process that serves HTTP and gRPC for every fake pod in the cluster.
 //
 // All pod IPs are local addresses of this network namespace, so one listener receives the traffic for all pods, and
-// tells them apart by the destination address. It watches Pods and EndpointSlices to learn which pods exist and which
-// of them receive traffic.
+// identifies the pod by the destination address. The farm watches Pods and EndpointSlices to learn which pods exist and
+// which of them receive traffic.
 //
-// node farm.ts --kubeconfig FILE --seed WORD --certificates FOLDER
-//     [--port 8080] [--grpc-port 8081] [--tls-port 8443] [--metrics-port 9102]
+//    node farm.ts --kubeconfig FILE --seed WORD --certificates FOLDER
+//      [--port 8080] [--grpc-port 8081] [--tls-port 8443] [--metrics-port 9102]
 
 import { parseArgs } from 'node:util';
 import { createEndpoints } from './farm/endpoints.ts';

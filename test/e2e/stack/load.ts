@@ -1,10 +1,10 @@
-// An open-loop load generator: requests are sent on schedule whether or not earlier ones were answered, so that a slow
-// server cannot hide behind a patient client.
+// An open-loop load generator. Requests are sent on schedule even if earlier ones are still pending, so that a slow
+// server does not reduce the load.
 //
-//   node load.ts --host NAME [--url URL] [--grpc] [--method GET] [--rps 100] [--seconds 10] [--seed WORD]
+//    node load.ts --host NAME [--url URL] [--grpc] [--method GET] [--rps 100] [--seconds 10] [--seed WORD]
 //
-// Prints one JSON report. A request that could not be sent because of the in-flight limit is counted as `notSent`: a
-// report with any is not a measurement of the rate asked for.
+// It prints one JSON report. Requests that the in-flight limit blocked are counted as `notSent`. A report with any of
+// those does not measure the requested rate.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -17,13 +17,13 @@ import { type Answer, createTally, type LoadReport, type Tally } from './tally.t
 export interface LoadOptions {
   readonly sender: Sender;
   readonly rps: number;
-  /** It can be stopped earlier. */
+  /** The duration of the load, unless it is stopped earlier. */
   readonly seconds: number;
-  /** Each request leaves at a random moment of its slot, so that it is not in step with the router's turns. */
+  /** Seeds the random send time within each slot, which keeps requests out of step with the router's round robin. */
   readonly seed: string;
   readonly inFlight?: number;
-  /** Called for each answer and each connection error. */
-  readonly onAnswer?: (answer: Answer) => void;
+  /** Called for each response and each connection error. */
+  readonly onAnswer?: (response: Answer) => void;
 }
 
 export interface Load {
@@ -39,8 +39,8 @@ interface Progress {
   stopped: boolean;
 }
 
-const sendOne = (sender: Sender, tally: Tally, progress: Progress, inFlight: number): void => {
-  if (progress.open >= inFlight) {
+const sendAndRecordRequest = (sender: Sender, tally: Tally, progress: Progress, maxInFlight: number): void => {
+  if (progress.open >= maxInFlight) {
     progress.notSent += 1;
     return;
   }
@@ -61,33 +61,33 @@ export const startLoad = (options: LoadOptions): Load => {
   const tally = createTally(onAnswer);
   const planned = Math.round(rps * seconds);
   const progress: Progress = { sent: 0, notSent: 0, open: 0, maxLateMs: 0, stopped: false };
-  const done = (): number => progress.sent + progress.notSent;
+  const countScheduled = (): number => progress.sent + progress.notSent;
 
-  const run = async (): Promise<LoadReport> => {
+  const runSchedule = async (): Promise<LoadReport> => {
     const startedAt = performance.now();
-    const next = createSchedule(rps, randomOf('load', options.seed), startedAt);
-    while (!progress.stopped && done() < planned) {
+    const takeNextDue = createSchedule(rps, randomOf('load', options.seed), startedAt);
+    while (!progress.stopped && countScheduled() < planned) {
       const now = performance.now();
-      for (let late = next(now); late !== null && done() < planned; late = next(now)) {
-        progress.maxLateMs = Math.max(progress.maxLateMs, late);
-        sendOne(sender, tally, progress, inFlight);
+      for (let lateMs = takeNextDue(now); lateMs !== null && countScheduled() < planned; lateMs = takeNextDue(now)) {
+        progress.maxLateMs = Math.max(progress.maxLateMs, lateMs);
+        sendAndRecordRequest(sender, tally, progress, inFlight);
       }
       await sleep(Math.min(5, 1000 / rps));
     }
     const duration = (performance.now() - startedAt) / 1000;
-    while (progress.open > 0) await sleep(10); // Bounded by the request timeout.
+    while (progress.open > 0) await sleep(10); // The request timeout bounds this wait.
     sender.close();
     return tally.report({ ...progress, seconds: duration });
   };
   return {
-    report: run(),
+    report: runSchedule(),
     stop: () => {
       progress.stopped = true;
     },
   };
 };
 
-const main = async (): Promise<void> => {
+const runLoadCommand = async (): Promise<void> => {
   const { values } = parseArgs({
     options: {
       url: { type: 'string', default: GATEWAY_URL },
@@ -99,12 +99,12 @@ const main = async (): Promise<void> => {
       seed: { type: 'string', default: '1' },
     },
   });
-  const where = { url: values.url, host: values.host, method: values.method };
-  const sender = values.grpc ? createGrpcSender(where) : createHttpSender(where);
+  const target = { url: values.url, host: values.host, method: values.method };
+  const sender = values.grpc ? createGrpcSender(target) : createHttpSender(target);
   const load = startLoad({ sender, rps: Number(values.rps), seconds: Number(values.seconds), seed: values.seed });
   process.once('SIGINT', load.stop);
   process.once('SIGTERM', load.stop);
   console.log(JSON.stringify(await load.report, null, 2));
 };
 
-if (import.meta.main) await main();
+if (import.meta.main) await runLoadCommand();

@@ -1,6 +1,7 @@
-// A stack with Istio and Contour beside Traefik, for people.
+// Starts a stack with Istio and Contour in addition to Traefik, for manual use. It runs COMMAND, or a shell, and then
+// stops.
 //
-//   node test/e2e/stack/meshes.ts [--seed WORD] [COMMAND...]     starts it, runs COMMAND (a shell by default) in it, ends it
+//    node test/e2e/stack/meshes.ts [--seed WORD] [COMMAND...]
 
 import { startContour } from './meshes/contour.ts';
 import { startIstio } from './meshes/istio.ts';

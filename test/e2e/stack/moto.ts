@@ -7,27 +7,30 @@ import { BIN } from './settings.ts';
 
 export const MOTO_VERSION = '5.2.5';
 
-const HOME = join(BIN, `moto-${MOTO_VERSION}`);
-const PYTHON = join(HOME, 'bin/python');
+const VENV_FOLDER = join(BIN, `moto-${MOTO_VERSION}`);
+const PYTHON = join(VENV_FOLDER, 'bin/python');
 
 export interface Moto {
   readonly url: string;
-  /** One that has botocore. */
+  /** The path of a Python interpreter that has botocore. */
   readonly python: string;
   stop(): Promise<void>;
 }
 
-/** From PyPI, once: outside of a stack's network namespace. `moto[server]` would bring what all other services need. */
+/**
+ * Installs moto from PyPI once, which must happen outside a stack's network namespace. `moto[server]` is avoided,
+ * because it installs the dependencies of every AWS service.
+ */
 export const installMoto = (): void => {
-  const done = join(HOME, 'installed');
-  if (fs.existsSync(done)) return;
-  execFileSync('python3', ['-m', 'venv', HOME], { stdio: 'inherit' });
+  const markerFile = join(VENV_FOLDER, 'installed');
+  if (fs.existsSync(markerFile)) return;
+  execFileSync('python3', ['-m', 'venv', VENV_FOLDER], { stdio: 'inherit' });
   const packages = [`moto==${MOTO_VERSION}`, 'flask', 'flask-cors', 'pyyaml'];
   execFileSync(PYTHON, ['-m', 'pip', 'install', '--quiet', '--no-compile', ...packages], { stdio: 'inherit' });
-  fs.writeFileSync(done, '');
+  fs.writeFileSync(markerFile, '');
 };
 
-/** Amazon's services as moto plays them, on a free port of 127.0.0.1. */
+/** Starts moto, a mock of the AWS APIs, on a free port of 127.0.0.1. */
 export const startMoto = async (): Promise<Moto> => {
   installMoto();
   const logs = fs.mkdtempSync(join(tmpdir(), 'canary-moto-'));
@@ -36,17 +39,17 @@ export const startMoto = async (): Promise<Moto> => {
     await processes.stop();
     fs.rmSync(logs, { recursive: true });
   };
-  const address = (): string =>
+  const readServerUrl = (): string =>
     /http:\/\/127\.0\.0\.1:\d+/.exec(fs.readFileSync(join(logs, 'moto.log'), 'utf8'))?.[0] ?? '';
-  // Its botocore would look for the credentials of the machine.
+  // Keeps botocore from querying the EC2 metadata service for the machine's credentials.
   processes.start('moto', PYTHON, ['-m', 'moto.server', '-H', '127.0.0.1', '-p', '0'], {
     AWS_EC2_METADATA_DISABLED: 'true',
   });
   try {
-    await processes.until('the start of moto', () => address() !== '', 60_000);
+    await processes.until('the start of moto', () => readServerUrl() !== '', 60_000);
   } catch (error) {
     await stop();
     throw error;
   }
-  return { url: address(), python: PYTHON, stop };
+  return { url: readServerUrl(), python: PYTHON, stop };
 };

@@ -4,16 +4,16 @@ import { POD_NETWORK } from './settings.ts';
 export const INSIDE = 'CANARY_E2E_NAMESPACE';
 
 /**
- * A network with nothing but loopback, mounts of its own, and processes that end with the first one. As root; otherwise
- * as root of a user namespace, where the system allows it.
+ * Gives the stack a loopback-only network, private mounts, and processes that end with the first one. This needs root,
+ * or a user namespace where the system allows one.
  */
-const OWN = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'] as const;
+const UNSHARE_FLAGS = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'] as const;
 
-const works = (flags: readonly string[]): boolean => spawnSync('unshare', [...flags, 'true']).status === 0;
+const canUnshareWith = (flags: readonly string[]): boolean => spawnSync('unshare', [...flags, 'true']).status === 0;
 
-const flagsHere = (): readonly string[] => {
-  const candidates = process.getuid?.() === 0 ? [OWN] : [['--map-root-user', ...OWN]];
-  const flags = candidates.find(works);
+const selectUnshareFlags = (): readonly string[] => {
+  const candidates = process.getuid?.() === 0 ? [UNSHARE_FLAGS] : [['--map-root-user', ...UNSHARE_FLAGS]];
+  const flags = candidates.find(canUnshareWith);
   if (!flags) {
     throw new Error(
       'the end-to-end tests need Linux namespaces: run them as root, or allow unprivileged user namespaces ' +
@@ -23,31 +23,32 @@ const flagsHere = (): readonly string[] => {
   return flags;
 };
 
-/** Whether this process is one that `enterNamespace` started. */
+/** True if `enterLinuxNamespace` started this process. */
 export const isInside = (): boolean => process.env[INSIDE] === '1';
 
-/** Loopback up, every pod address local, and shared memory that nobody else sees. */
-const furnish = (): void => {
+/** Mounts a private /dev/shm, brings loopback up, and makes every pod IP a local address. */
+const setUpNetworkAndShm = (): void => {
   execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', '/dev/shm']);
   execFileSync('ip', ['link', 'set', 'lo', 'up']);
   execFileSync('ip', ['route', 'add', 'local', POD_NETWORK, 'dev', 'lo']);
 };
 
 /**
- * True inside. Outside, starts this script again inside, passes its end on as the exit code, and returns false: no
- * traffic of a run can reach, or come from, any other address of the machine, and two runs cannot meet.
+ * Returns true inside the Linux namespaces. Outside, it restarts this script inside them, forwards its exit code, and
+ * returns false. A run's traffic is thus isolated from the rest of the machine and from other runs.
  */
 export const enterNamespace = (script: string): boolean => {
   if (isInside()) {
-    furnish();
+    setUpNetworkAndShm();
     return true;
   }
-  const again = [process.execPath, ...process.execArgv, script, ...process.argv.slice(2)];
-  const child = spawn('unshare', [...flagsHere(), ...again], {
+  const command = [process.execPath, ...process.execArgv, script, ...process.argv.slice(2)];
+  const child = spawn('unshare', [...selectUnshareFlags(), ...command], {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     env: { ...process.env, [INSIDE]: '1' },
   });
-  // `unshare` ignores these, and the first process of a namespace does not get them: the channel's end tells it.
+  // `unshare` ignores these signals, and PID 1 of a namespace does not receive them. Closing the IPC channel notifies
+  // the child instead.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.connected && child.disconnect());
   child.on('error', (error) => console.error(`unshare cannot be started: ${error.message}`));
   child.on('exit', (code) => {
@@ -56,8 +57,8 @@ export const enterNamespace = (script: string): boolean => {
   return false;
 };
 
-/** Inside: calls back when the process outside was interrupted or is gone. */
+/** Inside the Linux namespaces, calls back when the outer process is interrupted or exits. */
 export const whenAbandoned = (callback: () => void): void => {
   process.once('disconnect', callback);
-  process.channel?.unref(); // It does not keep a finished run alive.
+  process.channel?.unref(); // The IPC channel must not keep a finished run alive.
 };

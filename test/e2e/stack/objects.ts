@@ -2,15 +2,17 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Folders, NODES, PORT } from './settings.ts';
 
-const nodes = (): readonly object[] =>
+const buildNodeObjects = (): readonly object[] =>
   NODES.map((name) => ({
     apiVersion: 'v1',
     kind: 'Node',
     metadata: { name, labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux' } },
   }));
 
-/** One listener without TLS: HTTPRoutes and GRPCRoutes (HTTP/2 with prior knowledge) of every namespace. */
-const gateway = (): readonly object[] => [
+/**
+ * The Gateway has one plain listener, for HTTPRoutes and GRPCRoutes (HTTP/2 with prior knowledge) from every namespace.
+ */
+const buildTraefikGatewayObjects = (): readonly object[] => [
   {
     apiVersion: 'gateway.networking.k8s.io/v1',
     kind: 'GatewayClass',
@@ -37,10 +39,10 @@ const gateway = (): readonly object[] => [
 ];
 
 /**
- * Prometheus as a Service, for clients that reach it through the API server. That proxy only dials addresses of pods, so
- * a fake pod lends Prometheus its IP.
+ * Exposes Prometheus as a Service, for clients that use the API server's service proxy. That proxy dials only pod IPs,
+ * so Prometheus gets a fake pod.
  */
-const monitoring = (): readonly object[] => {
+const buildPrometheusObjects = (): readonly object[] => {
   const labels = { app: 'prometheus' };
   const metadata = { name: 'prometheus', namespace: 'monitoring' };
   const ports = [{ name: 'web', containerPort: PORT.prometheus }];
@@ -62,16 +64,22 @@ const monitoring = (): readonly object[] => {
   ];
 };
 
-/** What every stack has before the first case. */
-export const stackObjects = (): readonly object[] => [...nodes(), ...gateway(), ...monitoring()];
+/** Builds the objects that every stack has before its first case. */
+export const stackObjects = (): readonly object[] => [
+  ...buildNodeObjects(),
+  ...buildTraefikGatewayObjects(),
+  ...buildPrometheusObjects(),
+];
 
 /**
- * Without a default certificate Traefik makes an RSA key for each change of a route or pod (3.7.10, pkg/tls/tlsmanager.go).
- * On a busy machine it then falls tens of seconds behind. Any certificate will do.
+ * Without a default certificate, Traefik generates an RSA key on every route or pod change (3.7.10,
+ * pkg/tls/tlsmanager.go). On a busy machine, it then falls tens of seconds behind. Any certificate will do.
  */
 export const defaultCertificate = ({ run }: Folders): readonly object[] => {
   const metadata = { name: 'default', namespace: 'default' };
-  const [crt, key] = ['crt', 'key'].map((end) => readFileSync(join(run, `certs/apiserver.${end}`), 'base64'));
+  const [crt, key] = ['crt', 'key'].map((extension) =>
+    readFileSync(join(run, `certs/apiserver.${extension}`), 'base64'),
+  );
   return [
     { apiVersion: 'v1', kind: 'Secret', metadata, type: 'kubernetes.io/tls', data: { 'tls.crt': crt, 'tls.key': key } },
     {

@@ -5,68 +5,76 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface Processes {
   start(name: string, command: string, args: readonly string[], env?: Readonly<Record<string, string>>): void;
-  /** Polls until `check` holds. Throws at the deadline, and with the end of its log when a process has ended. */
-  until(what: string, check: () => boolean | Promise<boolean>, timeoutMs?: number): Promise<void>;
-  /** As a crash does, on purpose: it does not count as ended by itself. */
+  /**
+   * Polls until `check` returns true. Throws after the timeout, or with the log tail of any process that has exited.
+   */
+  until(description: string, check: () => boolean | Promise<boolean>, timeoutMs?: number): Promise<void>;
+  /** Kills a process to simulate a crash. It is not reported by `ended`. */
   kill(name: string): Promise<void>;
-  /** The names of those that ended by themselves. */
+  /** Returns the names of the processes that exited unexpectedly. */
   ended(): readonly string[];
-  /** Resident memory by name, in MiB. */
+  /** Returns each process's resident memory in MiB, by name. */
   memory(): Readonly<Record<string, number>>;
-  /** Processor time since their start by name, in seconds. */
+  /** Returns each process's total CPU time in seconds, by name. */
   processorTime(): Readonly<Record<string, number>>;
-  /** Ends them, last first. */
+  /** Stops all processes, in reverse order of their start. */
   stop(): Promise<void>;
 }
 
-interface Running {
+interface SupervisedProcess {
   readonly name: string;
   readonly child: ChildProcess;
 }
 
-const hasEnded = ({ child }: Running): boolean =>
+const hasProcessExited = ({ child }: SupervisedProcess): boolean =>
   child.pid === undefined || child.exitCode !== null || child.signalCode !== null;
 
-const end = async (running: Running): Promise<void> => {
-  for (const [signal, patienceMs] of [
+const terminateProcess = async (running: SupervisedProcess): Promise<void> => {
+  for (const [signal, timeoutMs] of [
     ['SIGTERM', 5000],
     ['SIGKILL', 1000],
   ] as const) {
-    if (hasEnded(running)) return;
+    if (hasProcessExited(running)) return;
     running.child.kill(signal);
-    for (let waited = 0; waited < patienceMs && !hasEnded(running); waited += 20) await sleep(20);
+    for (let waited = 0; waited < timeoutMs && !hasProcessExited(running); waited += 20) await sleep(20);
   }
 };
 
-const kill = async (all: Running[], name: string): Promise<void> => {
-  const running = all.find((one) => one.name === name);
+const killProcessByName = async (processes: SupervisedProcess[], name: string): Promise<void> => {
+  const running = processes.find((candidate) => candidate.name === name);
   if (running === undefined) throw new Error(`${name} was not started`);
-  all.splice(all.indexOf(running), 1);
+  processes.splice(processes.indexOf(running), 1);
   running.child.kill('SIGKILL');
-  await end(running);
+  await terminateProcess(running);
 };
 
-const memoryOf = (pid: number | undefined): number => {
+const readResidentMemoryMib = (pid: number | undefined): number => {
   try {
     const [, kib] = /VmRSS:\s+(\d+)/.exec(fs.readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
     return Math.round(Number(kib ?? 0) / 1024);
   } catch {
-    return 0; // It is gone.
+    return 0; // The process has exited.
   }
 };
 
-/** Ticks of 10 ms on every Linux: proc_pid_stat(5), fields 14 and 15, after a name that may have blanks. */
-const processorTimeOf = (pid: number | undefined): number => {
+/**
+ * Reads fields 14 and 15 of proc_pid_stat(5), which follow a name that may contain spaces. They count 10 ms ticks on
+ * every Linux.
+ */
+const readCpuSeconds = (pid: number | undefined): number => {
   try {
     const fields = fs.readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
     return Math.round((Number(fields[11]) + Number(fields[12])) / 100);
   } catch {
-    return 0; // It is gone.
+    return 0; // The process has exited.
   }
 };
 
-/** Detached from the terminal: an interrupt is for the harness, which ends them in order. */
-const launch = (
+/**
+ * The process is detached from the terminal, so that Ctrl-C reaches only the harness, which stops the processes in
+ * order.
+ */
+const spawnWithLogFile = (
   log: string,
   command: string,
   args: readonly string[],
@@ -85,42 +93,43 @@ const launch = (
   return child;
 };
 
-/** Starts the components of one stack; what they say goes to `logs`. */
+/** Creates the supervisor for one stack's processes. Their output goes to the `logs` folder. */
 export const superviseIn = (logs: string): Processes => {
-  const all: Running[] = [];
-  const tail = (name: string): string =>
+  const processes: SupervisedProcess[] = [];
+  const readLogTail = (name: string): string =>
     fs
       .readFileSync(join(logs, `${name}.log`), 'utf8')
       .trimEnd()
       .split('\n')
       .slice(-15)
       .join('\n');
-  const until: Processes['until'] = async (what, check, timeoutMs = 30_000) => {
+  const until: Processes['until'] = async (description, check, timeoutMs = 30_000) => {
     const deadline = Date.now() + timeoutMs;
-    let last = '';
+    let lastError = '';
     while (Date.now() < deadline) {
-      const dead = all.find(hasEnded);
-      if (dead) throw new Error(`${dead.name} ended; the end of its log:\n${tail(dead.name)}`);
+      const exitedProcess = processes.find(hasProcessExited);
+      if (exitedProcess)
+        throw new Error(`${exitedProcess.name} ended; the end of its log:\n${readLogTail(exitedProcess.name)}`);
       try {
         if (await check()) return;
       } catch (error) {
-        last = error instanceof Error ? error.message : String(error);
+        lastError = error instanceof Error ? error.message : String(error);
       }
       await sleep(50);
     }
-    throw new Error(`${what} did not happen within ${timeoutMs / 1000} s ${last}`);
+    throw new Error(`${description} did not happen within ${timeoutMs / 1000} s ${lastError}`);
   };
   return {
     start: (name, command, args, env = {}) => {
-      all.push({ name, child: launch(join(logs, `${name}.log`), command, args, env) });
+      processes.push({ name, child: spawnWithLogFile(join(logs, `${name}.log`), command, args, env) });
     },
     until,
-    kill: (name) => kill(all, name),
-    ended: () => all.filter(hasEnded).map(({ name }) => name),
-    memory: () => Object.fromEntries(all.map(({ name, child }) => [name, memoryOf(child.pid)])),
-    processorTime: () => Object.fromEntries(all.map(({ name, child }) => [name, processorTimeOf(child.pid)])),
+    kill: (name) => killProcessByName(processes, name),
+    ended: () => processes.filter(hasProcessExited).map(({ name }) => name),
+    memory: () => Object.fromEntries(processes.map(({ name, child }) => [name, readResidentMemoryMib(child.pid)])),
+    processorTime: () => Object.fromEntries(processes.map(({ name, child }) => [name, readCpuSeconds(child.pid)])),
     stop: async () => {
-      for (const running of all.toReversed()) await end(running);
+      for (const running of processes.toReversed()) await terminateProcess(running);
     },
   };
 };

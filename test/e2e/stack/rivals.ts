@@ -3,10 +3,10 @@ import type { Processes } from './processes.ts';
 import { BIN, type Folders, kubeconfigOf, manifests, PORT, PROMETHEUS_URL } from './settings.ts';
 import type { Stack } from './stack.ts';
 
-/** What `startStack` has to define for them. */
+/** The CRD folders that Flagger and Argo Rollouts need, for `startStack`. */
 export const RIVAL_DEFINITIONS = ['flagger', 'argo'] as const;
 
-/** Every 2 s it looks for Canary objects; their checks have intervals of their own, of at least 10 s. */
+/** Flagger polls for Canary objects every 2 s. Each Canary's analysis has its own interval, of at least 10 s. */
 const startFlagger = (processes: Processes, folders: Folders): void =>
   processes.start('flagger', join(BIN, 'flagger'), [
     `-kubeconfig=${kubeconfigOf(folders, 'flagger')}`,
@@ -17,8 +17,8 @@ const startFlagger = (processes: Processes, folders: Folders): void =>
     '-log-level=info',
   ]);
 
-/** Its default Traefik group is the one of Traefik 2. */
-const startArgo = (processes: Processes, folders: Folders): void =>
+/** Argo Rollouts defaults to Traefik 2's API group, so the current one is set explicitly. */
+const startArgoRollouts = (processes: Processes, folders: Folders): void =>
   processes.start(
     'argo-rollouts',
     join(BIN, 'rollouts-controller'),
@@ -34,19 +34,19 @@ const startArgo = (processes: Processes, folders: Folders): void =>
     { POD_NAMESPACE: 'argo-rollouts' },
   );
 
-const answers = async (port: number, path: string): Promise<boolean> =>
+const isEndpointOk = async (port: number, path: string): Promise<boolean> =>
   (await fetch(`http://127.0.0.1:${port}${path}`)).ok;
 
 export type Rival = 'flagger' | 'argo-rollouts';
 
-/** Unless it runs. Resolves when it serves. */
+/** Starts Flagger or Argo Rollouts unless it is already running. Resolves when it is healthy. */
 export const startRival = async ({ processes, folders }: Stack, name: Rival): Promise<void> => {
-  const [start, port] = name === 'flagger' ? [startFlagger, PORT.flagger] : [startArgo, PORT.argoHealth];
+  const [start, port] = name === 'flagger' ? [startFlagger, PORT.flagger] : [startArgoRollouts, PORT.argoHealth];
   if (!(name in processes.memory())) start(processes, folders);
-  await processes.until(`${name} healthy`, () => answers(port, '/healthz'), 60_000);
+  await processes.until(`${name} healthy`, () => isEndpointOk(port, '/healthz'), 60_000);
 };
 
-/** Flagger and Argo Rollouts with their definitions, however often it is asked. */
+/** Installs the CRDs of Flagger and Argo Rollouts, and starts both controllers. It is safe to call repeatedly. */
 export const startRivals = async (stack: Stack): Promise<void> => {
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'argo-rollouts' } };
   const definitions = RIVAL_DEFINITIONS.flatMap((name) => ['-f', manifests(name)]);

@@ -1,10 +1,12 @@
-/** So much is caught up at once. */
-const CATCH_UP_MS = 200;
+/** After a stall, the load generator catches up on at most this much of its schedule. */
+const MAX_CATCH_UP_MS = 200;
 
 /**
- * Takes the next request when it is due: how late it is (ms), or null before its time. One falls into each slot, at a random
- * moment. What fell due while the machine held the generator itself up is left out: thousands at once would hold it up again,
- * for longer each time.
+ * Creates a function that takes the next request if it is due, and returns how late it is in ms, or null if none is
+ * due. Each time slot has one request, at a random offset.
+ *
+ * Requests that fell due during a long stall are dropped, because sending thousands at once would stall the generator
+ * again, for longer each time.
  */
 export const createSchedule = (
   rps: number,
@@ -16,10 +18,10 @@ export const createSchedule = (
   let due = startedAt;
   return (now) => {
     if (due > now) return null;
-    const late = now - due;
-    origin += Math.max(0, late - CATCH_UP_MS);
+    const lateMs = now - due;
+    origin += Math.max(0, lateMs - MAX_CATCH_UP_MS);
     slot += 1;
     due = origin + ((slot + random()) / rps) * 1000;
-    return late;
+    return lateMs;
   };
 };

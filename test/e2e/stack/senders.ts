@@ -6,11 +6,11 @@ import { type ConnectionOptions, createSecureContext } from 'node:tls';
 export interface Reply {
   readonly version: string;
   readonly code: number;
-  /** Which one answered, by HTTP. */
+  /** The name of the pod that responded. It is set only for HTTP. */
   readonly pod?: string | undefined;
 }
 
-/** Sends one request. Rejects when no whole answer came. */
+/** Sends single requests. `send` rejects if no complete response arrives. */
 export interface Sender {
   send(): Promise<Reply>;
   close(): void;
@@ -19,23 +19,23 @@ export interface Sender {
 export interface Where {
   readonly url: string;
   readonly host: string;
-  /** A proxy repeats a GET on its own when a connection breaks, a POST never. */
+  /** A proxy retries a GET when a connection breaks, but never a POST. */
   readonly method?: string;
   readonly path?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
   readonly connections?: number;
-  /** A connection for each request: what splits connections is seen request by request. */
+  /** Opens a new connection for each request, so that a router that splits connections also splits requests. */
   readonly isFresh?: boolean;
 }
 
-const timedOut = (): Error => Object.assign(new Error('timeout'), { code: 'TIMEOUT' });
+const createTimeoutError = (): Error => Object.assign(new Error('timeout'), { code: 'TIMEOUT' });
 
 /**
- * The stack's certificate is for no host. Connections with one context that resume their sessions by TLS 1.2 take half as
- * long as others (1.1 of 2.1 ms, both ends together), and both ends share two cores here.
+ * Skips verification, because the stack's certificate matches none of these hosts. A shared context with TLS 1.2
+ * session resumption halves a connection's cost (1.1 instead of 2.1 ms for both ends), which matters on two cores.
  */
-const tlsOptions = (
+const buildTlsOptions = (
   servername: string,
 ): Pick<ConnectionOptions, 'servername' | 'rejectUnauthorized' | 'secureContext'> => ({
   servername,
@@ -43,22 +43,22 @@ const tlsOptions = (
   secureContext: createSecureContext({ maxVersion: 'TLSv1.2' }),
 });
 
-export const createHttpSender = (where: Where): Sender => {
-  const isTls = where.url.startsWith('https:');
+export const createHttpSender = (target: Where): Sender => {
+  const isTls = target.url.startsWith('https:');
   const { Agent, request: start } = isTls ? https : http;
-  const keepAlive = where.isFresh !== true;
-  const agent = new Agent({ keepAlive, maxSockets: where.connections ?? 2000, scheduling: 'lifo' });
+  const keepAlive = target.isFresh !== true;
+  const agent = new Agent({ keepAlive, maxSockets: target.connections ?? 2000, scheduling: 'lifo' });
   const options: https.RequestOptions = {
     agent,
-    method: where.method ?? 'GET',
-    path: where.path ?? '/',
-    headers: { ...where.headers, host: where.host },
-    ...(isTls && tlsOptions(where.host)),
-    timeout: where.timeoutMs ?? 10_000,
+    method: target.method ?? 'GET',
+    path: target.path ?? '/',
+    headers: { ...target.headers, host: target.host },
+    ...(isTls && buildTlsOptions(target.host)),
+    timeout: target.timeoutMs ?? 10_000,
   };
   const send = (): Promise<Reply> =>
     new Promise((resolve, reject) => {
-      const request = start(where.url, options, (response) => {
+      const request = start(target.url, options, (response) => {
         response.resume();
         response.on('error', reject);
         response.on('end', () =>
@@ -69,14 +69,14 @@ export const createHttpSender = (where: Where): Sender => {
           }),
         );
       });
-      request.on('timeout', () => request.destroy(timedOut()));
+      request.on('timeout', () => request.destroy(createTimeoutError()));
       request.on('error', reject);
       request.end();
     });
   return { send, close: () => agent.destroy() };
 };
 
-const callOn = (
+const sendGrpcCall = (
   session: http2.ClientHttp2Session,
   headers: http2.OutgoingHttpHeaders,
   timeoutMs: number,
@@ -85,10 +85,10 @@ const callOn = (
     const stream = session.request(headers);
     let version = 'none';
     let status: string | undefined;
-    stream.setTimeout(timeoutMs, () => stream.destroy(timedOut()));
-    stream.on('response', (head) => {
-      version = String(head['x-version'] ?? 'none');
-      status = head['grpc-status'] === undefined ? undefined : String(head['grpc-status']); // A trailers-only answer.
+    stream.setTimeout(timeoutMs, () => stream.destroy(createTimeoutError()));
+    stream.on('response', (responseHeaders) => {
+      version = String(responseHeaders['x-version'] ?? 'none');
+      status = responseHeaders['grpc-status'] === undefined ? undefined : String(responseHeaders['grpc-status']); // A trailers-only response has it here.
     });
     stream.on('trailers', (trailers) => {
       status = String(trailers['grpc-status']);
@@ -99,34 +99,37 @@ const callOn = (
       else resolve({ version, code: status === '0' ? 200 : 500 });
     });
     stream.resume();
-    stream.end(Buffer.alloc(5)); // An uncompressed message of no bytes.
+    stream.end(Buffer.alloc(5)); // Sends an empty, uncompressed gRPC message.
   });
 
-/** Calls by gRPC's own framing over HTTP/2 with prior knowledge, on a few long connections as gRPC clients have. */
-export const createGrpcSender = (where: Where): Sender => {
-  const sessions: (http2.ClientHttp2Session | undefined)[] = Array.from({ length: where.connections ?? 4 });
-  let turn = 0;
-  const session = (): http2.ClientHttp2Session => {
-    turn = (turn + 1) % sessions.length;
-    const open = sessions[turn];
-    if (open && !open.closed && !open.destroyed) return open;
-    const fresh = http2.connect(where.url);
-    fresh.on('error', () => {}); // Its streams report it.
-    sessions[turn] = fresh;
-    return fresh;
+/**
+ * Creates a sender of gRPC calls over HTTP/2 with prior knowledge. Like a real gRPC client, it uses a few long-lived
+ * connections.
+ */
+export const createGrpcSender = (target: Where): Sender => {
+  const sessions: (http2.ClientHttp2Session | undefined)[] = Array.from({ length: target.connections ?? 4 });
+  let sessionIndex = 0;
+  const getNextSession = (): http2.ClientHttp2Session => {
+    sessionIndex = (sessionIndex + 1) % sessions.length;
+    const existing = sessions[sessionIndex];
+    if (existing && !existing.closed && !existing.destroyed) return existing;
+    const newSession = http2.connect(target.url);
+    newSession.on('error', () => {}); // The session's streams report the error.
+    sessions[sessionIndex] = newSession;
+    return newSession;
   };
   const headers = {
-    ...where.headers,
+    ...target.headers,
     ':method': 'POST',
-    ':path': where.path ?? '/shop.Checkout/Pay',
+    ':path': target.path ?? '/shop.Checkout/Pay',
     ':scheme': 'http',
-    ':authority': where.host,
+    ':authority': target.host,
     'content-type': 'application/grpc',
     te: 'trailers',
   };
-  const timeoutMs = where.timeoutMs ?? 10_000;
+  const timeoutMs = target.timeoutMs ?? 10_000;
   return {
-    send: () => callOn(session(), headers, timeoutMs),
-    close: () => sessions.forEach((open) => void open?.close()),
+    send: () => sendGrpcCall(getNextSession(), headers, timeoutMs),
+    close: () => sessions.forEach((existing) => void existing?.close()),
   };
 };

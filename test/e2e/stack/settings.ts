@@ -1,21 +1,21 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** Every stack has a network namespace of its own, so that these never collide. */
+/** The ports are fixed. Every stack has its own network namespace, so they never collide. */
 export const PORT = {
   etcd: 2379,
   etcdPeer: 2380,
   api: 6443,
   controllerManager: 10257,
   scheduler: 10259,
-  /** HTTP and gRPC without TLS. */
+  /** Traefik's entry point for HTTP and gRPC without TLS. */
   gateway: 8000,
-  /** TCP as it comes, on entry points of their own: two routes for every connection would collide on one. */
+  /** Raw TCP needs one entry point for each route kind, because two catch-all routes would collide on a shared one. */
   gatewayTcp: 8001,
   gatewayTcpRoutes: 8002,
-  /** TLS that the pods end. */
+  /** Traefik's entry point for TLS passthrough to the pods. */
   gatewayTls: 8003,
-  /** Traefik's metrics and /ping. */
+  /** Serves Traefik's metrics and /ping. */
   traefik: 8082,
   prometheus: 9190,
   /** The container ports of every pod. */
@@ -23,21 +23,21 @@ export const PORT = {
   farmGrpc: 8081,
   farmTls: 8443,
   farmMetrics: 9102,
-  /** Of Istio, when it runs: Gateways of its own kind, its Envoy's metrics, Gateways of the Gateway API. */
+  /** Istio's ports, if it runs: the Istio Gateway, Envoy's metrics, and the Gateway API Gateway. */
   istioGateway: 8010,
   istioEnvoy: 8011,
   istioRoutes: 8012,
   istiodXds: 15010,
   istiodHttp: 15080,
   istiodMetrics: 15014,
-  /** Of Contour, when it runs. */
+  /** Contour's ports, if it runs. */
   contourGateway: 8020,
   contourEnvoy: 8021,
   contourEnvoyAdmin: 8022,
   contourHttp: 8023,
   contourDebug: 8024,
   contourXds: 8025,
-  /** Of the rivals, when they run. */
+  /** The ports of Flagger and Argo Rollouts, if they run. */
   flagger: 8181,
   argo: 8390,
   argoHealth: 8391,
@@ -54,7 +54,7 @@ export const GATEWAY_URL = `http://127.0.0.1:${PORT.gateway}`;
 export const PROMETHEUS_URL = `http://127.0.0.1:${PORT.prometheus}`;
 export const API_URL = `https://127.0.0.1:${PORT.api}`;
 
-/** Who talks to the API server, by name in the audit log. */
+/** The API server's clients, under the names that they have in the audit log. */
 export const USERS = [
   'harness',
   'farm',
@@ -69,11 +69,11 @@ export const USERS = [
 ] as const;
 export type User = (typeof USERS)[number];
 
-/** Where one stack keeps its files. */
+/** The folders in which one stack keeps its files. */
 export interface Folders {
-  /** Logs, keys, kubeconfigs. */
+  /** The folder for logs, keys and kubeconfigs. */
   readonly run: string;
-  /** On tmpfs: etcd and Prometheus have no fsync to wait for. */
+  /** The data folder is on tmpfs, so that etcd and Prometheus do not wait for fsync. */
   readonly data: string;
 }
 

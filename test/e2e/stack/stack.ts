@@ -1,6 +1,7 @@
-// A real Kubernetes control plane with fake nodes and real traffic, in a network namespace of its own.
+// Runs a real Kubernetes control plane with fake nodes and real traffic, in its own network namespace. As a command, it
+// starts the stack, runs COMMAND or a shell in it, and then stops it.
 //
-//   node test/e2e/stack/stack.ts [--seed WORD] [COMMAND...]     starts it, runs COMMAND (a shell by default) in it, ends it
+//    node test/e2e/stack/stack.ts [--seed WORD] [COMMAND...]
 
 import { execFile, spawn } from 'node:child_process';
 import fs from 'node:fs';
@@ -36,22 +37,22 @@ export interface Stack {
   readonly folders: Folders;
   readonly kubeconfig: string;
   readonly auditLog: string;
-  /** PEM. */
+  /** The API server's certificate, in PEM format. */
   readonly certificate: string;
-  /** Of the user `harness`, who may do everything. */
+  /** The token of the `harness` user, which is a cluster admin. */
   readonly token: string;
   readonly processes: Processes;
   kubectl(args: readonly string[], input?: string): Promise<string>;
-  /** Ends the processes; the folder with the logs is removed unless it is to be kept. */
+  /** Stops all processes, and removes the log folder unless `keepLogs` is set. */
   stop(options: { readonly keepLogs: boolean }): Promise<void>;
 }
 
-const answers = async (port: number, path: string): Promise<boolean> =>
+const isEndpointOk = async (port: number, path: string): Promise<boolean> =>
   (await fetch(`http://127.0.0.1:${port}${path}`)).ok;
 
-const apiIsReady = (): Promise<boolean> =>
+const isApiServerReady = (): Promise<boolean> =>
   new Promise((resolve) => {
-    // Health is public and the certificate not known yet.
+    // `/readyz` needs no credentials, and the certificate is not known yet.
     https
       .get(
         { port: PORT.api, host: '127.0.0.1', path: '/readyz', rejectUnauthorized: false, agent: false },
@@ -63,7 +64,7 @@ const apiIsReady = (): Promise<boolean> =>
       .on('error', () => resolve(false));
   });
 
-const kubectlOf =
+const createKubectlRunner =
   (kubeconfig: string): Stack['kubectl'] =>
   async (args, input) => {
     const running = promisify(execFile)(join(BIN, 'kubectl'), ['--kubeconfig', kubeconfig, ...args], {
@@ -73,7 +74,7 @@ const kubectlOf =
     return (await running).stdout.trim();
   };
 
-const makeFolders = (): Folders => {
+const createStackFolders = (): Folders => {
   const run = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-e2e-'));
   const data = fs.mkdtempSync(join(fs.existsSync('/dev/shm') ? '/dev/shm' : run, 'canary-rollout-data-'));
   for (const path of [join(run, 'logs'), join(data, 'etcd')]) fs.mkdirSync(path, { mode: 0o700 });
@@ -83,9 +84,9 @@ const makeFolders = (): Folders => {
 const startControlPlane = async (processes: Processes, folders: Folders): Promise<Tokens> => {
   const tokens = writeIdentities(folders);
   startEtcd(processes, folders);
-  await processes.until('etcd healthy', () => answers(PORT.etcd, '/health'));
+  await processes.until('etcd healthy', () => isEndpointOk(PORT.etcd, '/health'));
   startApiserver(processes, folders);
-  await processes.until('apiserver ready', apiIsReady, 60_000);
+  await processes.until('apiserver ready', isApiServerReady, 60_000);
   writeKubeconfigs(folders, tokens);
   startControllers(processes, folders);
   startKwok(processes, folders);
@@ -97,36 +98,42 @@ const startDataPlane = async (
   folders: Folders,
   seed: string,
   kubectl: Stack['kubectl'],
-  more: readonly string[],
+  extraCrdFolders: readonly string[],
 ): Promise<void> => {
   startFarm(processes, folders, seed);
   startPrometheus(processes, folders);
-  // Definitions before Traefik, which watches only the kinds it finds.
-  const definitions = ['gatewayapi', 'gatewayapi-l4', 'traefik', ...more].flatMap((name) => ['-f', manifests(name)]);
+  // The CRDs are installed before Traefik starts, because it watches only the kinds that exist then.
+  const definitions = ['gatewayapi', 'gatewayapi-l4', 'traefik', ...extraCrdFolders].flatMap((name) => [
+    '-f',
+    manifests(name),
+  ]);
   await kubectl(['apply', '--server-side', ...definitions]);
   await kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=30s']);
   const list = { apiVersion: 'v1', kind: 'List', items: [...stackObjects(), ...defaultCertificate(folders)] };
   await kubectl(['apply', '--server-side', '--field-manager=stack', '-f', '-'], JSON.stringify(list));
   startTraefik(processes, folders);
   await kubectl(['wait', '--for=condition=Ready', 'node', '--all', '--timeout=60s']);
-  await processes.until('traefik healthy', () => answers(PORT.traefik, '/ping'));
+  await processes.until('traefik healthy', () => isEndpointOk(PORT.traefik, '/ping'));
   await kubectl(['wait', '--for=condition=Programmed', 'gateway', 'canary-gateway', '--timeout=60s']);
-  await processes.until('farm serving', () => answers(PORT.farmMetrics, '/metrics'));
-  await processes.until('prometheus ready', () => answers(PORT.prometheus, '/-/ready'));
+  await processes.until('farm serving', () => isEndpointOk(PORT.farmMetrics, '/metrics'));
+  await processes.until('prometheus ready', () => isEndpointOk(PORT.prometheus, '/-/ready'));
 };
 
 export interface StackOptions {
-  /** Kinds to define beside the usual ones, by the name of their folder: before Traefik starts. */
+  /** Extra CRDs to install before Traefik starts, by the name of their manifests folder. */
   readonly definitions?: readonly string[];
 }
 
-/** Starts everything and resolves when it serves; only inside a namespace of `enterNamespace`. */
+/**
+ * Starts all components, and resolves when they are ready. It must be called inside the namespaces of
+ * `enterLinuxNamespace`.
+ */
 export const startStack = async (seed: string, { definitions = [] }: StackOptions = {}): Promise<Stack> => {
   if (!fs.existsSync(join(BIN, 'traefik'))) throw new Error('build the components first: test/e2e/stack/build.sh');
-  const folders = makeFolders();
+  const folders = createStackFolders();
   const processes = superviseIn(join(folders.run, 'logs'));
   const kubeconfig = kubeconfigOf(folders, 'harness');
-  const kubectl = kubectlOf(kubeconfig);
+  const kubectl = createKubectlRunner(kubeconfig);
   const stop: Stack['stop'] = async ({ keepLogs }) => {
     await processes.stop();
     fs.rmSync(folders.data, { recursive: true, force: true });
@@ -135,7 +142,7 @@ export const startStack = async (seed: string, { definitions = [] }: StackOption
   whenAbandoned(() => {
     console.error('interrupted');
     fs.rmSync(folders.run, { recursive: true, force: true });
-    process.exit(130); // The first process of the namespace: all others end with it, and its mounts are gone.
+    process.exit(130); // This is the namespace's PID 1, so all other processes and the mounts end with it.
   });
   try {
     const tokens = await startControlPlane(processes, folders);
@@ -149,7 +156,7 @@ export const startStack = async (seed: string, { definitions = [] }: StackOption
   }
 };
 
-/** The environment of a process that is to find this stack. */
+/** Builds the environment variables that a process needs to use this stack. */
 export const environmentOf = (stack: Stack): Readonly<Record<string, string>> => ({
   KUBECONFIG: stack.kubeconfig,
   PATH: `${BIN}:${process.env['PATH']}`,
@@ -158,21 +165,21 @@ export const environmentOf = (stack: Stack): Readonly<Record<string, string>> =>
   AUDIT_LOG: stack.auditLog,
 });
 
-/** What starts beside the stack, and the environment of a process that is to find it. */
-type Companions = (stack: Stack) => Promise<Readonly<Record<string, string>>>;
+/** Starts extra components on the stack, and returns the environment variables for reaching them. */
+type StartExtraComponents = (stack: Stack) => Promise<Readonly<Record<string, string>>>;
 
-/** Starts a stack, runs the command of the arguments in it, a shell by default, and ends it. */
-export const runInStack = async (startCompanions: Companions = async () => ({})): Promise<void> => {
+/** Starts a stack, runs the command from the command line or a shell in it, and then stops the stack. */
+export const runInStack = async (startExtras: StartExtraComponents = async () => ({})): Promise<void> => {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: { seed: { type: 'string', default: '1' } },
   });
-  const started = Date.now();
+  const startedAt = Date.now();
   const stack = await startStack(values.seed);
-  const companions = await startCompanions(stack);
-  console.error(`up in ${((Date.now() - started) / 1000).toFixed(1)} s; logs in ${stack.folders.run}/logs`);
+  const extraEnv = await startExtras(stack);
+  console.error(`up in ${((Date.now() - startedAt) / 1000).toFixed(1)} s; logs in ${stack.folders.run}/logs`);
   const [command = process.env['SHELL'] ?? 'sh', ...args] = positionals;
-  const env = { ...process.env, ...environmentOf(stack), ...companions };
+  const env = { ...process.env, ...environmentOf(stack), ...extraEnv };
   const child = spawn(command, args, { stdio: 'inherit', env });
   process.exitCode = await new Promise<number>((resolve) => {
     child.on('error', () => resolve(127)).on('exit', (code) => resolve(code ?? 1));

@@ -1,6 +1,9 @@
 import { createLatencies, type Latencies } from './latencies.ts';
 
-/** One answer; `code` is the HTTP status (for gRPC 200 for OK, 500 otherwise), 0 a connection error. Times are of `performance.now()`. */
+/**
+ * A response, with times from `performance.now()`. `code` is the HTTP status, or 0 for a connection error. For gRPC, it
+ * is 200 for OK and 500 otherwise.
+ */
 export interface Answer {
   readonly version: string;
   readonly code: number;
@@ -8,7 +11,7 @@ export interface Answer {
   readonly endedAt: number;
 }
 
-const MOST_FAILURES = 5;
+const MAX_FAILURE_SAMPLES = 5;
 
 export interface VersionReport {
   readonly total: number;
@@ -20,7 +23,7 @@ export interface VersionReport {
 export interface LoadReport {
   readonly sent: number;
   readonly notSent: number;
-  /** How far behind its schedule the generator itself fell. */
+  /** The longest time by which the load generator fell behind its schedule. */
   readonly maxLateMs: number;
   readonly ok: number;
   readonly non2xx: number;
@@ -32,81 +35,81 @@ export interface LoadReport {
   readonly p99Ms: number;
   readonly versions: Readonly<Record<string, VersionReport>>;
   readonly statuses: Readonly<Record<string, number>>;
-  /** The first few that failed. */
+  /** The first few failed requests, as examples. */
   readonly failures: readonly Answer[];
 }
 
 export interface Tally {
-  answered(answer: Answer): void;
+  answered(response: Answer): void;
   failed(error: NodeJS.ErrnoException, sentAt: number): void;
   report(schedule: Pick<LoadReport, 'sent' | 'notSent' | 'maxLateMs' | 'seconds'>): LoadReport;
 }
 
-interface VersionTally {
+interface VersionCounts {
   total: number;
   non2xx: number;
   readonly latencies: Latencies;
 }
 
-const add = (entry: VersionTally, { code, sentAt, endedAt }: Answer): void => {
+const addResponse = (entry: VersionCounts, { code, sentAt, endedAt }: Answer): void => {
   entry.total += 1;
   if (code < 200 || code > 299) entry.non2xx += 1;
   entry.latencies.add(endedAt - sentAt);
 };
 
-const reportOf = ({ total, non2xx, latencies }: VersionTally): VersionReport => ({
+const toVersionReport = ({ total, non2xx, latencies }: VersionCounts): VersionReport => ({
   total,
   non2xx,
   p50Ms: latencies.quantile(0.5),
   p99Ms: latencies.quantile(0.99),
 });
 
-const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
+const sumCounts = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
 
-/** Counts what came back. */
-export const createTally = (onAnswer: (answer: Answer) => void): Tally => {
-  const all = createLatencies();
-  const versions = new Map<string, VersionTally>();
+/** Creates the counter of responses and connection errors that builds a load report. */
+export const createTally = (onAnswer: (response: Answer) => void): Tally => {
+  const allLatencies = createLatencies();
+  const versions = new Map<string, VersionCounts>();
   const statuses: Record<string, number> = {};
   const errorCodes: Record<string, number> = {};
   const failures: Answer[] = [];
-  const keep = (answer: Answer): void => {
-    const isGood = answer.code >= 200 && answer.code <= 299;
-    if (!isGood && failures.length < MOST_FAILURES) failures.push(answer);
+  const sampleIfFailed = (response: Answer): void => {
+    const isSuccess = response.code >= 200 && response.code <= 299;
+    if (!isSuccess && failures.length < MAX_FAILURE_SAMPLES) failures.push(response);
   };
   return {
-    answered: (answer) => {
-      const entry = versions.get(answer.version) ?? { total: 0, non2xx: 0, latencies: createLatencies() };
-      versions.set(answer.version, entry);
-      add(entry, answer);
-      all.add(answer.endedAt - answer.sentAt);
-      statuses[answer.code] = (statuses[answer.code] ?? 0) + 1;
-      keep(answer);
-      onAnswer(answer);
+    answered: (response) => {
+      const entry = versions.get(response.version) ?? { total: 0, non2xx: 0, latencies: createLatencies() };
+      versions.set(response.version, entry);
+      addResponse(entry, response);
+      allLatencies.add(response.endedAt - response.sentAt);
+      statuses[response.code] = (statuses[response.code] ?? 0) + 1;
+      sampleIfFailed(response);
+      onAnswer(response);
     },
     failed: (error, sentAt) => {
       const code = error.code ?? error.message;
       errorCodes[code] = (errorCodes[code] ?? 0) + 1;
-      const answer = { version: 'none', code: 0, sentAt, endedAt: performance.now() };
-      keep(answer);
-      onAnswer(answer);
+      const response = { version: 'none', code: 0, sentAt, endedAt: performance.now() };
+      sampleIfFailed(response);
+      onAnswer(response);
     },
     report: ({ sent, notSent, maxLateMs, seconds }) => {
-      const answers = [...versions.values()];
-      const non2xx = sum(answers.map((entry) => entry.non2xx));
+      const versionCounts = [...versions.values()];
+      const non2xx = sumCounts(versionCounts.map((entry) => entry.non2xx));
       return {
         sent,
         notSent,
         maxLateMs: Math.round(maxLateMs),
-        ok: sum(answers.map((entry) => entry.total)) - non2xx,
+        ok: sumCounts(versionCounts.map((entry) => entry.total)) - non2xx,
         non2xx,
-        connectionErrors: sum(Object.values(errorCodes)),
+        connectionErrors: sumCounts(Object.values(errorCodes)),
         errorCodes,
         seconds: Number(seconds.toFixed(2)),
         rps: Math.round(sent / seconds),
-        p50Ms: all.quantile(0.5),
-        p99Ms: all.quantile(0.99),
-        versions: Object.fromEntries([...versions].map(([version, entry]) => [version, reportOf(entry)])),
+        p50Ms: allLatencies.quantile(0.5),
+        p99Ms: allLatencies.quantile(0.99),
+        versions: Object.fromEntries([...versions].map(([version, entry]) => [version, toVersionReport(entry)])),
         statuses,
         failures,
       };

@@ -2,19 +2,19 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster } from '../../sandbox/cluster/index.ts';
 import { startCluster } from '../../sandbox/cluster/index.ts';
 
-const held = {} as { cluster: Cluster };
+const fixture = {} as { cluster: Cluster };
 beforeAll(async () => {
-  held.cluster = await startCluster({ namespaces: ['shop', 'other'] });
+  fixture.cluster = await startCluster({ namespaces: ['shop', 'other'] });
 });
-afterAll(() => held.cluster.stop());
+afterAll(() => fixture.cluster.stop());
 
-const call = async (
+const callApiServer = async (
   token: string,
   method: string,
   path: string,
   body?: object,
 ): Promise<{ code: number; body: unknown }> => {
-  const response = await fetch(`${held.cluster.url}${path}`, {
+  const response = await fetch(`${fixture.cluster.url}${path}`, {
     method,
     headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json', 'user-agent': 'me/1' },
     ...(body && { body: JSON.stringify(body) }),
@@ -22,62 +22,76 @@ const call = async (
   return { code: response.status, body: await response.json().catch(() => null) };
 };
 
-const review = async (token: string, resourceAttributes: object): Promise<unknown> => {
+const reviewSelfAccess = async (token: string, resourceAttributes: object): Promise<unknown> => {
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-  const { body } = await call(token, 'POST', path, { spec: { resourceAttributes } });
+  const { body } = await callApiServer(token, 'POST', path, { spec: { resourceAttributes } });
   return (body as { status: { allowed: boolean } }).status.allowed;
 };
 
-describe('rights', () => {
+describe('RBAC in the sandbox', () => {
   const rules = [
     { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'create'], namespaces: ['shop'] },
     { apiGroups: ['apps'], resources: ['deployments'], verbs: ['get'], resourceNames: ['checkout'] },
   ];
 
-  test('a token can do what its rules say and no more, and a review says the same', async () => {
-    const token = held.cluster.token('limited', rules);
+  test('limits a token to its RBAC rules, and a SelfSubjectAccessReview agrees', async () => {
+    const token = fixture.cluster.token('limited', rules);
     const configMaps = '/api/v1/namespaces/shop/configmaps';
 
-    expect((await call(token, 'POST', configMaps, { metadata: { name: 'a' } })).code).toBe(201);
-    expect((await call(token, 'GET', `${configMaps}/a`)).code).toBe(200);
-    expect((await call(token, 'DELETE', `${configMaps}/a`)).code).toBe(403);
-    expect((await call(token, 'GET', configMaps)).code).toBe(403);
-    expect((await call(token, 'GET', '/api/v1/namespaces/other/configmaps/a')).code).toBe(403);
-    expect(await review(token, { verb: 'get', group: '', resource: 'configmaps', namespace: 'shop' })).toBe(true);
-    expect(await review(token, { verb: 'delete', group: '', resource: 'configmaps', namespace: 'shop' })).toBe(false);
-    expect(await review(token, { verb: 'get', group: '', resource: 'configmaps', namespace: 'other' })).toBe(false);
+    expect((await callApiServer(token, 'POST', configMaps, { metadata: { name: 'a' } })).code).toBe(201);
+    expect((await callApiServer(token, 'GET', `${configMaps}/a`)).code).toBe(200);
+    expect((await callApiServer(token, 'DELETE', `${configMaps}/a`)).code).toBe(403);
+    expect((await callApiServer(token, 'GET', configMaps)).code).toBe(403);
+    expect((await callApiServer(token, 'GET', '/api/v1/namespaces/other/configmaps/a')).code).toBe(403);
+    expect(await reviewSelfAccess(token, { verb: 'get', group: '', resource: 'configmaps', namespace: 'shop' })).toBe(
+      true,
+    );
+    expect(
+      await reviewSelfAccess(token, { verb: 'delete', group: '', resource: 'configmaps', namespace: 'shop' }),
+    ).toBe(false);
+    expect(await reviewSelfAccess(token, { verb: 'get', group: '', resource: 'configmaps', namespace: 'other' })).toBe(
+      false,
+    );
   });
 
-  test('a rule with names holds for these names only', async () => {
-    const token = held.cluster.token('named', rules);
+  test('applies an RBAC rule with `resourceNames` only to those names', async () => {
+    const token = fixture.cluster.token('named', rules);
     const deployments = '/apis/apps/v1/namespaces/shop/deployments';
 
-    expect((await call(token, 'GET', `${deployments}/checkout`)).code).toBe(404);
-    expect((await call(token, 'GET', `${deployments}/cart`)).code).toBe(403);
+    expect((await callApiServer(token, 'GET', `${deployments}/checkout`)).code).toBe(404);
+    expect((await callApiServer(token, 'GET', `${deployments}/cart`)).code).toBe(403);
     expect(
-      await review(token, { verb: 'get', group: 'apps', resource: 'deployments', namespace: 'shop', name: 'checkout' }),
+      await reviewSelfAccess(token, {
+        verb: 'get',
+        group: 'apps',
+        resource: 'deployments',
+        namespace: 'shop',
+        name: 'checkout',
+      }),
     ).toBe(true);
-    expect(await review(token, { verb: 'get', group: 'apps', resource: 'deployments', namespace: 'shop' })).toBe(false);
+    expect(
+      await reviewSelfAccess(token, { verb: 'get', group: 'apps', resource: 'deployments', namespace: 'shop' }),
+    ).toBe(false);
   });
 
-  test('a revoked token is nobody', async () => {
-    const token = held.cluster.token('brief', rules);
-    held.cluster.revokeToken(token);
+  test('rejects a revoked token with 401', async () => {
+    const token = fixture.cluster.token('brief', rules);
+    fixture.cluster.revokeToken(token);
 
-    expect((await call(token, 'GET', '/api/v1/namespaces/shop/configmaps/a')).code).toBe(401);
+    expect((await callApiServer(token, 'GET', '/api/v1/namespaces/shop/configmaps/a')).code).toBe(401);
   });
 });
 
-describe('the audit log', () => {
-  test('tells who wrote what, and counts dry runs and reads as no writes', async () => {
-    const { adminToken, calls } = held.cluster;
-    const before = held.cluster.writes().length;
+describe("the sandbox's audit log", () => {
+  test('records the user of each write, and does not count dry runs or reads as writes', async () => {
+    const { adminToken, calls } = fixture.cluster;
+    const before = fixture.cluster.writes().length;
     const path = '/api/v1/namespaces/shop/configmaps';
-    await call(adminToken, 'POST', `${path}?dryRun=All`, { metadata: { name: 'log' } });
-    await call(adminToken, 'GET', `${path}/log`);
-    await call(adminToken, 'POST', path, { metadata: { name: 'log' } });
+    await callApiServer(adminToken, 'POST', `${path}?dryRun=All`, { metadata: { name: 'log' } });
+    await callApiServer(adminToken, 'GET', `${path}/log`);
+    await callApiServer(adminToken, 'POST', path, { metadata: { name: 'log' } });
 
-    const writes = held.cluster.writes().slice(before);
+    const writes = fixture.cluster.writes().slice(before);
     expect(writes).toMatchObject([
       {
         verb: 'create',
@@ -97,38 +111,40 @@ describe('the audit log', () => {
   });
 });
 
-describe('trouble on purpose', () => {
+describe('injected API server faults', () => {
   const path = '/api/v1/namespaces/shop/configmaps';
 
-  test('a fault answers as often as it was told to', async () => {
-    const { adminToken, faults } = held.cluster;
+  test('applies an API server fault only as many times as configured', async () => {
+    const { adminToken, faults } = fixture.cluster;
     faults.push({
       matches: ({ verb }) => verb === 'create',
       answer: { kind: 'status', code: 503, reason: 'ServiceUnavailable', message: 'not now' },
       times: 1,
     });
-    const first = await call(adminToken, 'POST', path, { metadata: { name: 'fault' } });
-    const second = await call(adminToken, 'POST', path, { metadata: { name: 'fault' } });
+    const first = await callApiServer(adminToken, 'POST', path, { metadata: { name: 'fault' } });
+    const second = await callApiServer(adminToken, 'POST', path, { metadata: { name: 'fault' } });
     faults.length = 0;
 
     expect([first.code, second.code]).toEqual([503, 201]);
   });
 
-  test('a lost answer hides a write that was done', async () => {
-    const { adminToken, faults } = held.cluster;
+  test('applies a write whose response is lost to a fault', async () => {
+    const { adminToken, faults } = fixture.cluster;
     faults.push({ matches: ({ verb }) => verb === 'create', answer: { kind: 'lost-answer' }, times: 1 });
 
-    await expect(call(adminToken, 'POST', path, { metadata: { name: 'hidden' } })).rejects.toThrow('fetch failed');
-    expect(held.cluster.get('v1', 'ConfigMap', 'shop', 'hidden')).not.toBeNull();
+    await expect(callApiServer(adminToken, 'POST', path, { metadata: { name: 'hidden' } })).rejects.toThrow(
+      'fetch failed',
+    );
+    expect(fixture.cluster.get('v1', 'ConfigMap', 'shop', 'hidden')).not.toBeNull();
   });
 
-  test('a version that can no longer be replayed is a 410 in the watch', async () => {
-    const { adminToken } = held.cluster;
-    const { body } = await call(adminToken, 'GET', path);
+  test('sends a 410 Expired watch event for a resourceVersion that is too old', async () => {
+    const { adminToken } = fixture.cluster;
+    const { body } = await callApiServer(adminToken, 'GET', path);
     const version = (body as { metadata: { resourceVersion: string } }).metadata.resourceVersion;
-    await call(adminToken, 'POST', path, { metadata: { name: 'later' } });
-    held.cluster.dropWatches({ forget: true });
-    const response = await fetch(`${held.cluster.url}${path}?watch=true&resourceVersion=${version}`, {
+    await callApiServer(adminToken, 'POST', path, { metadata: { name: 'later' } });
+    fixture.cluster.dropWatches({ forget: true });
+    const response = await fetch(`${fixture.cluster.url}${path}?watch=true&resourceVersion=${version}`, {
       headers: { authorization: `Bearer ${adminToken}` },
     });
 

@@ -5,24 +5,25 @@ import { storeConformance } from '../../conformance/store.ts';
 import type { Cluster } from '../../sandbox/cluster/index.ts';
 import { startCluster } from '../../sandbox/cluster/index.ts';
 
-const namespaced = (rules: readonly Rule[]) => rules.map((rule) => ({ ...rule, namespaces: ['conformance'] }));
+const limitRulesToNamespace = (rules: readonly Rule[]) =>
+  rules.map((rule) => ({ ...rule, namespaces: ['conformance'] }));
 
-describe('the API server of the sandbox', () => {
-  const running = {} as { cluster: Cluster };
+describe("the sandbox's API server", () => {
+  const fixture = {} as { cluster: Cluster };
   beforeAll(async () => {
-    running.cluster = await startCluster({ namespaces: ['conformance'] });
+    fixture.cluster = await startCluster({ namespaces: ['conformance'] });
   });
-  afterAll(() => running.cluster.stop());
+  afterAll(() => fixture.cluster.stop());
 
   const connect = async (): Promise<Entrance> => {
-    const { url, adminToken } = running.cluster;
+    const { url, adminToken } = fixture.cluster;
     return {
       url,
       headers: { authorization: `Bearer ${adminToken}` },
       namespace: 'conformance',
-      grant: async (rules) => running.cluster.token('limited', namespaced(rules)),
+      grant: async (rules) => fixture.cluster.token('limited', limitRulesToNamespace(rules)),
     };
   };
   apiServerConformance(connect);
-  describe('holds state and lock', () => storeConformance(connect));
+  describe('rollout state and lock storage', () => storeConformance(connect));
 });

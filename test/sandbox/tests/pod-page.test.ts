@@ -3,14 +3,14 @@ import type { Sandbox } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
 
-const held: Sandbox[] = [];
+const sandboxes: Sandbox[] = [];
 afterEach(async () => {
-  for (const sandbox of held.splice(0)) await sandbox.stop();
+  for (const sandbox of sandboxes.splice(0)) await sandbox.stop();
 });
 
-const start = async () => {
+const startSinglePodSandbox = async () => {
   const sandbox = await startSandbox();
-  held.push(sandbox);
+  sandboxes.push(sandbox);
   const { cluster } = sandbox;
   cluster.apply(shopObjects({ replicas: 1 }));
   await sandbox.ready('shop', 'checkout');
@@ -24,9 +24,9 @@ const start = async () => {
   return { sandbox, name, get };
 };
 
-describe('a pod behind the API server', () => {
-  test('tells what it counted, with the labels that it knows itself', async () => {
-    const { sandbox, name, get } = await start();
+describe("the API server's pod proxy in the sandbox", () => {
+  test("serves a pod's request counters, without the `pod` label that Prometheus would add", async () => {
+    const { sandbox, name, get } = await startSinglePodSandbox();
     sandbox.traffic.start({ rps: 500, target: 'service/checkout' });
     await sandbox.until('requests', () => sandbox.traffic.records.filter(({ pod }) => pod === name).length >= 50);
     sandbox.traffic.stop();
@@ -42,8 +42,8 @@ describe('a pod behind the API server', () => {
     expect(text).not.toContain('pod=');
   });
 
-  test('answers where an address without a port leads: at its first one', async () => {
-    const { name, get } = await start();
+  test("proxies to a pod's first port if the URL has none, and returns 404 for an unknown path", async () => {
+    const { name, get } = await startSinglePodSandbox();
 
     expect((await get(`${name}/proxy/metrics`)).code).toBe(200);
     expect((await get(`http:${name}:8080/proxy/metrics?x=1`)).code).toBe(200);
@@ -53,22 +53,22 @@ describe('a pod behind the API server', () => {
   test.each([
     ['where nobody listens', '9999', 503, 'connection refused'],
     ['by the name of a port', 'http', 503, 'error trying to reach service'],
-  ])('does not answer %s', async (_name, port, code, words) => {
-    const { name, get } = await start();
+  ])('returns 503 when a pod is addressed %s', async (_name, port, code, message) => {
+    const { name, get } = await startSinglePodSandbox();
 
-    const answer = await get(`${name}:${port}/proxy/metrics`);
+    const response = await get(`${name}:${port}/proxy/metrics`);
 
-    expect(answer).toMatchObject({ code, text: expect.stringContaining(words) });
+    expect(response).toMatchObject({ code, text: expect.stringContaining(message) });
   });
 
-  test('is not there under another name', async () => {
-    const { get } = await start();
+  test('returns 404 when proxying to a pod that does not exist', async () => {
+    const { get } = await startSinglePodSandbox();
 
     expect((await get('nobody:9102/proxy/metrics')).code).toBe(404);
   });
 
-  test('is not reached without the right to', async () => {
-    const { sandbox, name, get } = await start();
+  test('returns 403 without the RBAC permission for `pods/proxy`', async () => {
+    const { sandbox, name, get } = await startSinglePodSandbox();
     const token = sandbox.cluster.token('reader', [
       { namespaces: ['shop'], apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'] },
     ]);
@@ -79,8 +79,8 @@ describe('a pod behind the API server', () => {
     });
   });
 
-  test('counts from nought when it was started again, as its status says', async () => {
-    const { sandbox, name, get } = await start();
+  test("resets a pod's counters on restart, and raises its `restartCount`", async () => {
+    const { sandbox, name, get } = await startSinglePodSandbox();
     sandbox.traffic.start({ rps: 500, target: 'service/checkout' });
     await sandbox.until('requests', () => sandbox.traffic.records.some(({ pod }) => pod === name));
     sandbox.traffic.stop();
@@ -95,8 +95,8 @@ describe('a pod behind the API server', () => {
     expect(() => sandbox.restart('shop', 'nobody')).toThrow('there is no pod shop/nobody');
   });
 
-  test('says what a test has it say', async () => {
-    const { sandbox, name, get } = await start();
+  test('serves a custom pod response that a test has registered', async () => {
+    const { sandbox, name, get } = await startSinglePodSandbox();
     sandbox.cluster.podPages.unshift((_pod, port, path) => (port === 1234 ? `asked for ${path}` : null));
 
     expect(await get(`${name}:1234/proxy/stats/prometheus`)).toEqual({

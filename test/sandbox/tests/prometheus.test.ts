@@ -6,13 +6,16 @@ import type { Samples } from '../../sandbox/prometheus/samples.ts';
 import { append } from '../../sandbox/prometheus/samples.ts';
 import type { Value } from '../../sandbox/prometheus/values.ts';
 
-const T0 = 1_700_000_000_000;
+const START_MS = 1_700_000_000_000;
 
-/** Two pods: one counts 2 a second, the other 4 and starts again at 30 s; a histogram; a gauge that ended. */
-const store = (): Samples => {
+/**
+ * Builds two pods' counters, a histogram, and a gauge that goes stale at 30 s. Pod a counts 2 a second. Pod b counts 4,
+ * and resets every 30 s.
+ */
+const buildSampleStore = (): Samples => {
   const samples: Samples = new Map();
   for (let second = 0; second <= 60; second += 5) {
-    const at = T0 + second * 1000;
+    const at = START_MS + second * 1000;
     append(samples, { __name__: 'requests', pod: 'a', code: '200' }, at, second * 2);
     append(samples, { __name__: 'requests', pod: 'b', code: '500' }, at, (second % 30) * 4);
     for (const [le, count] of [
@@ -26,14 +29,15 @@ const store = (): Samples => {
   return samples;
 };
 
-const at = (seconds: number): number => T0 + seconds * 1000;
-const ask = (query: string, seconds = 60): Value => evaluate(query, store(), at(seconds));
-const numbers = (value: Value): number[] =>
+const toEpochMs = (seconds: number): number => START_MS + seconds * 1000;
+const evaluateAtSecond = (query: string, seconds = 60): Value =>
+  evaluate(query, buildSampleStore(), toEpochMs(seconds));
+const listVectorValues = (value: Value): number[] =>
   value.kind === 'vector' ? value.samples.map((sample) => sample.value) : [];
-const labels = (value: Value): object[] =>
+const listVectorLabels = (value: Value): object[] =>
   value.kind === 'vector' ? value.samples.map((sample) => sample.labels) : [];
 
-describe('PromQL', () => {
+describe("the sandbox's PromQL engine", () => {
   test.each([
     ['requests', [120, 0]],
     ['requests{pod="a"}', [120]],
@@ -66,8 +70,8 @@ describe('PromQL', () => {
     ['rate(requests{pod="a"}[20s])', [2]],
     ['irate(requests{pod="a"}[20s])', [2]],
     ['ended', []],
-  ])('%s is %j', (query, expected) => {
-    const value = numbers(ask(query));
+  ])('evaluates `%s` to %j', (query, expected) => {
+    const value = listVectorValues(evaluateAtSecond(query));
 
     expect(value).toHaveLength(expected.length);
     value.forEach((number, index) => {
@@ -75,44 +79,52 @@ describe('PromQL', () => {
     });
   });
 
-  test('a rate counts on over a counter that starts again', () => {
-    // 20 s, 25 s: 80, 100; 30 s: 0; 35 s: 20.
-    expect(numbers(ask('increase(requests{pod="b"}[20s])', 35))[0]).toBeCloseTo(((100 - 80 + 0 + 20) / 15) * 20, 6);
+  test('handles a counter reset in `increase`', () => {
+    // The samples are 80 at 20 s, 100 at 25 s, 0 at 30 s and 20 at 35 s.
+    expect(listVectorValues(evaluateAtSecond('increase(requests{pod="b"}[20s])', 35))[0]).toBeCloseTo(
+      ((100 - 80 + 0 + 20) / 15) * 20,
+      6,
+    );
   });
 
-  test('a range is raw points with their own times, the older end left out', () => {
-    const value = ask('requests{pod="a"}[10s]');
+  test('returns raw samples for a range selector, excluding the start of the range', () => {
+    const value = evaluateAtSecond('requests{pod="a"}[10s]');
 
     expect(value).toMatchObject({
       kind: 'matrix',
       series: [
         {
           points: [
-            [at(55), 110],
-            [at(60), 120],
+            [toEpochMs(55), 110],
+            [toEpochMs(60), 120],
           ],
         },
       ],
     });
   });
 
-  test('a quantile is interpolated in its bucket', () => {
-    expect(numbers(ask('histogram_quantile(0.7, rate(latency_bucket[30s]))'))[0]).toBeCloseTo(0.1 + 0.4 * (20 / 40), 6);
-    expect(numbers(ask('histogram_quantile(0.99, rate(latency_bucket[30s]))'))).toEqual([0.5]);
+  test('interpolates `histogram_quantile` within its bucket', () => {
+    expect(listVectorValues(evaluateAtSecond('histogram_quantile(0.7, rate(latency_bucket[30s]))'))[0]).toBeCloseTo(
+      0.1 + 0.4 * (20 / 40),
+      6,
+    );
+    expect(listVectorValues(evaluateAtSecond('histogram_quantile(0.99, rate(latency_bucket[30s]))'))).toEqual([0.5]);
   });
 
-  test('functions and arithmetic drop the name, comparisons keep it', () => {
-    expect(labels(ask('rate(requests{pod="a"}[20s])'))).toEqual([{ pod: 'a', code: '200' }]);
-    expect(labels(ask('requests{pod="a"} > 1'))).toEqual([{ __name__: 'requests', pod: 'a', code: '200' }]);
+  test('drops `__name__` in `rate`, and keeps it in a comparison', () => {
+    expect(listVectorLabels(evaluateAtSecond('rate(requests{pod="a"}[20s])'))).toEqual([{ pod: 'a', code: '200' }]);
+    expect(listVectorLabels(evaluateAtSecond('requests{pod="a"} > 1'))).toEqual([
+      { __name__: 'requests', pod: 'a', code: '200' },
+    ]);
   });
 
-  test('a division of nothing by nothing is NaN', () => {
-    expect(numbers(ask('sum(requests{pod="b"}) / sum(requests{pod="b"})'))).toEqual([Number.NaN]);
+  test('evaluates 0 / 0 to NaN', () => {
+    expect(listVectorValues(evaluateAtSecond('sum(requests{pod="b"}) / sum(requests{pod="b"})'))).toEqual([Number.NaN]);
   });
 
-  test('a value older than five minutes is none', () => {
-    expect(numbers(ask('requests', 60 + 299))).toHaveLength(2);
-    expect(numbers(ask('requests', 60 + 300))).toEqual([]);
+  test('ignores samples that are older than the five-minute lookback', () => {
+    expect(listVectorValues(evaluateAtSecond('requests', 60 + 299))).toHaveLength(2);
+    expect(listVectorValues(evaluateAtSecond('requests', 60 + 300))).toEqual([]);
   });
 
   test.each([
@@ -127,28 +139,28 @@ describe('PromQL', () => {
     ['rate(a)', '1:6: parse error: expected type range vector in call to function "rate", got instant vector'],
     ['', 'unknown position: parse error: no expression found in input'],
     ['{a=""}', '1:1: parse error: vector selector must contain at least one non-empty matcher'],
-  ])('%j is a parse error with its position', (query, message) => {
-    expect(() => ask(query)).toThrow(message);
+  ])("rejects the query %j with Prometheus' parse error", (query, message) => {
+    expect(() => evaluateAtSecond(query)).toThrow(message);
   });
 
-  test('several series on one side of an operation are an error of execution', () => {
-    expect(() => ask('requests / on() requests')).toThrow('many-to-many matching not allowed');
+  test('rejects many-to-many matching in a binary operation', () => {
+    expect(() => evaluateAtSecond('requests / on() requests')).toThrow('many-to-many matching not allowed');
   });
 });
 
-describe('the HTTP API', () => {
-  const held = {} as { prometheus: Prometheus };
+describe("the sandbox's Prometheus HTTP API", () => {
+  const fixture = {} as { prometheus: Prometheus };
   beforeEach(async () => {
-    held.prometheus = await startPrometheus(() => new Map(), { scrapeIntervalMs: 20, authorization: 'Bearer t' });
+    fixture.prometheus = await startPrometheus(() => new Map(), { scrapeIntervalMs: 20, authorization: 'Bearer t' });
   });
-  afterEach(() => held.prometheus.stop());
+  afterEach(() => fixture.prometheus.stop());
 
   const get = (path: string, authorization = 'Bearer t'): Promise<Response> =>
-    fetch(`${held.prometheus.url}${path}`, { headers: { authorization }, redirect: 'manual' });
+    fetch(`${fixture.prometheus.url}${path}`, { headers: { authorization }, redirect: 'manual' });
 
-  test('answers a query by GET and by POST, with numbers as text', async () => {
+  test('answers an instant query by GET and by POST, with sample values as strings', async () => {
     const byGet = await (await get('/api/v1/query?query=vector(1)&time=1700000000.5')).json();
-    const byPost = await fetch(`${held.prometheus.url}/api/v1/query`, {
+    const byPost = await fetch(`${fixture.prometheus.url}/api/v1/query`, {
       method: 'POST',
       headers: { authorization: 'Bearer t' },
       body: new URLSearchParams({ query: 'vector(1)', time: '1700000000.5' }),
@@ -159,7 +171,7 @@ describe('the HTTP API', () => {
     expect(await byPost.json()).toEqual(byGet);
   });
 
-  test('answers a wrong query with 400 and its position', async () => {
+  test("responds to an invalid query with 400 and the error's position", async () => {
     const response = await get('/api/v1/query?query=sum(');
 
     expect(response.status).toBe(400);
@@ -167,26 +179,28 @@ describe('the HTTP API', () => {
     expect(await response.json()).toEqual({ status: 'error', errorType: 'bad_data', error });
   });
 
-  test('refuses who does not say the right word', async () => {
+  test('rejects a query with the wrong bearer token with 401', async () => {
     expect((await get('/api/v1/query?query=vector(1)', 'Bearer x')).status).toBe(401);
   });
 
-  test('scrapes a series until it is ended', async () => {
-    const { prometheus } = held;
-    const series = async (): Promise<unknown[]> =>
+  test('scrapes a custom series until the test removes it', async () => {
+    const { prometheus } = fixture;
+    const querySeries = async (): Promise<unknown[]> =>
       ((await (await get('/api/v1/query?query=special')).json()) as { data: { result: unknown[] } }).data.result;
-    const until = async (length: number): Promise<void> => {
-      while ((await series()).length !== length);
+    const waitForSeriesCount = async (length: number): Promise<void> => {
+      while ((await querySeries()).length !== length);
     };
     prometheus.set({ __name__: 'special', name: '|`<img>::error::' }, Number.NaN);
-    await until(1);
-    expect(await series()).toMatchObject([{ metric: { name: '|`<img>::error::' }, value: [expect.anything(), 'NaN'] }]);
+    await waitForSeriesCount(1);
+    expect(await querySeries()).toMatchObject([
+      { metric: { name: '|`<img>::error::' }, value: [expect.anything(), 'NaN'] },
+    ]);
     prometheus.set({ __name__: 'special', name: '|`<img>::error::' }, null);
-    await until(0);
+    await waitForSeriesCount(0);
   });
 
-  test('has trouble on purpose', async () => {
-    const { faults } = held.prometheus;
+  test('injects a 429, broken JSON and a redirect into Prometheus responses', async () => {
+    const { faults } = fixture.prometheus;
     faults.push({ answer: { kind: 'status', code: 429, retryAfterSeconds: 7 }, times: 1 });
     faults.push({ answer: { kind: 'broken-json' }, times: 1 });
     faults.push({ answer: { kind: 'redirect', location: 'http://elsewhere.example/' }, times: 1 });

@@ -13,7 +13,7 @@ const GITHUB = {
   repository: 'acme/checkout',
 };
 
-const run = (script: string, options: Partial<RunOptions> = {}): Promise<RunResult> =>
+const runStubAction = (script: string, options: Partial<RunOptions> = {}): Promise<RunResult> =>
   runAction({
     bundle: join(FIXTURES, 'stub.mjs'),
     actionFile: join(FIXTURES, 'action.yml'),
@@ -23,9 +23,9 @@ const run = (script: string, options: Partial<RunOptions> = {}): Promise<RunResu
     ...options,
   });
 
-describe('the runner', () => {
-  test('hands inputs, their defaults and the event on, and reads the files back', async () => {
-    const result = await run('');
+describe("the sandbox's GitHub runner", () => {
+  test('passes inputs, defaults and the event to an action, and reads its outputs, state and summary', async () => {
+    const result = await runStubAction('');
 
     expect(result.stdout).toContain('status=auto space=yes');
     expect(result.stdout).toContain('event=7 pull_request');
@@ -37,8 +37,8 @@ describe('the runner', () => {
     });
   });
 
-  test('carries out commands and does not show them', async () => {
-    const { annotations, shown, masks } = await run('');
+  test('processes workflow commands, and hides them from the log', async () => {
+    const { annotations, shown, masks } = await runStubAction('');
 
     expect(annotations).toEqual([
       { level: 'error', message: 'first\nsecond', properties: { file: 'a.yml', line: '3', title: 'A: b' } },
@@ -48,47 +48,53 @@ describe('the runner', () => {
   });
 
   test('runs the post step with the state of the main step', async () => {
-    const { post } = await run('fail');
+    const { post } = await runStubAction('fail');
 
     expect(post?.stdout).toBe('post of r-1');
   });
 
-  test('tells where a masked value shows up, and hides it from those who watch', async () => {
-    const { leaks, shown } = await run('leak');
+  test('reports where a masked secret leaks, and masks it in the log', async () => {
+    const { leaks, shown } = await runStubAction('leak');
 
     expect(leaks).toEqual(['the word is s3cret', 'output word']);
     expect(shown).toContain('the word is ***');
   });
 
-  test('takes lines between stop-commands and its token as text', async () => {
-    const { annotations, shown } = await run('stop');
+  test('treats the lines between `stop-commands` and its token as plain text', async () => {
+    const { annotations, shown } = await runStubAction('stop');
 
     expect(shown).toContain('::error::not a command');
     expect(annotations.map(({ message }) => message)).toEqual(['first\nsecond', 'again']);
   });
 
-  test('cancels by SIGINT and still runs the post step', async () => {
+  test('cancels a step with SIGINT, and still runs the post step', async () => {
     const cancel = new AbortController();
-    const result = await run('wait', { cancel: cancel.signal, onLine: (line) => line === 'waiting' && cancel.abort() });
+    const result = await runStubAction('wait', {
+      cancel: cancel.signal,
+      onLine: (line) => line === 'waiting' && cancel.abort(),
+    });
 
     expect(result.stdout).toContain('interrupted');
     expect([result.code, result.post?.code]).toEqual([1, 0]);
   });
 
-  test('a runner that dies runs nothing more', async () => {
+  test('skips the post step when the runner dies', async () => {
     const die = new AbortController();
-    const result = await run('wait', { die: die.signal, onLine: (line) => line === 'waiting' && die.abort() });
+    const result = await runStubAction('wait', {
+      die: die.signal,
+      onLine: (line) => line === 'waiting' && die.abort(),
+    });
 
     expect(result).toMatchObject({ code: null, signal: 'SIGKILL', post: null });
   });
 
-  test('a step that does not end is ended', async () => {
-    const { timedOut, signal } = await run('wait', { timeoutMs: 500 });
+  test('kills a step that exceeds its timeout', async () => {
+    const { timedOut, signal } = await runStubAction('wait', { timeoutMs: 500 });
 
     expect([timedOut, signal]).toEqual([true, 'SIGKILL']);
   });
 
-  test('a file that is malformed throws', () => {
+  test('throws on a malformed output or state file', () => {
     expect(() => parseFileCommands('status')).toThrow("Invalid format 'status'");
     expect(() => parseFileCommands('a<<END\nb')).toThrow('Matching delimiter not found');
   });

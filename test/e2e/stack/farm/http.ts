@@ -25,7 +25,7 @@ const respondToHttpRequest = (connection: HttpConnection, response: http.ServerR
       'content-type': 'application/json',
       'x-version': pod.identity.version,
       'x-pod': pod.identity.pod,
-      ...(pod.draining && { connection: 'close' }), // A draining server tells clients to reconnect.
+      ...(pod.draining && { connection: 'close' }), // A draining server makes its clients reconnect.
     });
     response.end(JSON.stringify(pod.identity));
     record(pod.http, String(code), ms);

@@ -6,16 +6,16 @@ import type { Stack } from '../stack.ts';
 import { answers, define, type Mesh, oncePerStack, START_MS, startEnvoy, urlOf, writeJson } from './mesh.ts';
 import { scrape } from './scrape-jobs.ts';
 
-/** Of the HTTPProxies and Ingresses that it serves. */
+/** The ingress class of the HTTPProxies and Ingresses that Contour serves. */
 export const CONTOUR_CLASS = 'contour';
 
-const startController = (stack: Stack): void => {
+const startContourController = (stack: Stack): void => {
   const config = { 'accesslog-level': 'disabled', network: { 'admin-port': PORT.contourEnvoyAdmin } };
   stack.processes.start('contour', join(BIN, 'contour'), [
     'serve',
     `--kubeconfig=${kubeconfigOf(stack.folders, 'contour')}`,
     `--config-path=${writeJson(stack, 'contour.json', config)}`,
-    '--insecure', // Plain gRPC to Envoy.
+    '--insecure', // Serves xDS to Envoy without TLS.
     '--xds-address=127.0.0.1',
     `--xds-port=${PORT.contourXds}`,
     '--disable-leader-election',
@@ -26,7 +26,7 @@ const startController = (stack: Stack): void => {
     `--health-port=${PORT.contourHttp}`,
     '--debug-http-address=127.0.0.1',
     `--debug-http-port=${PORT.contourDebug}`,
-    // From here on not Contour's own addresses: it hands them to Envoy.
+    // The remaining addresses are Envoy's. Contour only passes them on.
     '--stats-address=127.0.0.1',
     `--stats-port=${PORT.contourEnvoy}`,
     '--envoy-service-http-address=127.0.0.1',
@@ -35,7 +35,7 @@ const startController = (stack: Stack): void => {
   ]);
 };
 
-const writeBootstrap = async ({ folders }: Stack): Promise<string> => {
+const writeEnvoyBootstrap = async ({ folders }: Stack): Promise<string> => {
   const path = join(folders.run, 'contour-envoy.json');
   await promisify(execFile)(join(BIN, 'contour'), [
     'bootstrap',
@@ -48,14 +48,14 @@ const writeBootstrap = async ({ folders }: Stack): Promise<string> => {
   return path;
 };
 
-/** Contour and its Envoy, on a running stack; once per stack. Resolves when both serve. */
+/** Starts Contour and its Envoy on a running stack, at most once per stack. Resolves when both are ready. */
 export const startContour = oncePerStack(async (stack: Stack): Promise<Mesh> => {
   const { processes } = stack;
   await define(stack, 'contour');
-  startController(stack);
+  startContourController(stack);
   await processes.until('contour ready', () => answers(PORT.contourHttp, '/healthz'), START_MS);
   const flags = ['--service-cluster', 'contour', '--service-node', 'contour-envoy'];
-  startEnvoy(stack, 'contour-envoy', await writeBootstrap(stack), flags);
+  startEnvoy(stack, 'contour-envoy', await writeEnvoyBootstrap(stack), flags);
   await processes.until('the gateway of Contour ready', () => answers(PORT.contourEnvoy, '/ready'), START_MS);
   scrape(stack.folders, 'contour-gateway', PORT.contourEnvoy);
   return { gatewayUrl: urlOf(PORT.contourGateway), metricsUrl: urlOf(PORT.contourEnvoy, '/stats/prometheus') };

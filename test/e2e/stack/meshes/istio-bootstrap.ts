@@ -1,16 +1,19 @@
 import { PORT } from '../settings.ts';
 import { GATEWAY_IP, GATEWAY_LABELS, ISTIO_NAMESPACE } from './istio-objects.ts';
 
-/** What the gateway claims to be; istiod adapts to older proxies. */
+/** The Istio version that the gateway reports. istiod adapts its configuration to older proxies. */
 const ISTIO_VERSION = '1.31.0';
 
-const node = {
-  id: `router~${GATEWAY_IP}~gateway.${ISTIO_NAMESPACE}~${ISTIO_NAMESPACE}.svc.cluster.local`, // TYPE~IP~POD~DOMAIN
+const envoyNode = {
+  id: `router~${GATEWAY_IP}~gateway.${ISTIO_NAMESPACE}~${ISTIO_NAMESPACE}.svc.cluster.local`, // The format is TYPE~IP~POD~DOMAIN.
   cluster: `gateway.${ISTIO_NAMESPACE}`,
   metadata: { NAMESPACE: ISTIO_NAMESPACE, CLUSTER_ID: 'Kubernetes', ISTIO_VERSION, LABELS: GATEWAY_LABELS },
 };
 
-/** Istio's own tags: its cluster names have dots, and with Envoy's they end up in metric names. */
+/**
+ * Uses Istio's stats tags. Istio's cluster names contain dots, so with Envoy's default tags they would end up in metric
+ * names.
+ */
 const statsConfig = {
   use_all_default_tags: false,
   stats_tags: [
@@ -21,7 +24,7 @@ const statsConfig = {
   ],
 };
 
-const socketAddress = (port: number): object => ({ socket_address: { address: '127.0.0.1', port_value: port } });
+const buildSocketAddress = (port: number): object => ({ socket_address: { address: '127.0.0.1', port_value: port } });
 
 const HTTP_OPTIONS = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
 
@@ -38,16 +41,18 @@ const xdsCluster = {
   },
   load_assignment: {
     cluster_name: 'xds-grpc',
-    endpoints: [{ lb_endpoints: [{ endpoint: { address: socketAddress(PORT.istiodXds) } }] }],
+    endpoints: [{ lb_endpoints: [{ endpoint: { address: buildSocketAddress(PORT.istiodXds) } }] }],
   },
 };
 
-const fromAds = { ads: {}, resource_api_version: 'V3', initial_fetch_timeout: '0s' };
+const adsConfigSource = { ads: {}, resource_api_version: 'V3', initial_fetch_timeout: '0s' };
 
-/** What pilot-agent would generate, less what only sidecars, certificates and tracing need. */
+/**
+ * Builds the Envoy bootstrap that pilot-agent would generate, without the parts for sidecars, certificates and tracing.
+ */
 export const istioBootstrap = (): object => ({
-  node,
-  admin: { address: socketAddress(PORT.istioEnvoy) },
+  node: envoyNode,
+  admin: { address: buildSocketAddress(PORT.istioEnvoy) },
   stats_config: statsConfig,
   dynamic_resources: {
     ads_config: {
@@ -56,8 +61,8 @@ export const istioBootstrap = (): object => ({
       set_node_on_first_message_only: true,
       grpc_services: [{ envoy_grpc: { cluster_name: xdsCluster.name } }],
     },
-    cds_config: fromAds,
-    lds_config: fromAds,
+    cds_config: adsConfigSource,
+    lds_config: adsConfigSource,
   },
   static_resources: { clusters: [xdsCluster] },
 });

@@ -1,24 +1,26 @@
 import { PORT } from '../settings.ts';
 
 export const ISTIO_NAMESPACE = 'istio-system';
-/** Of a Gateway of Istio's own kind and of one of the Gateway API; both take hosts and routes of every namespace. */
+/**
+ * The name of both the Istio Gateway and the Gateway API Gateway. Both accept hosts and routes from every namespace.
+ */
 export const ISTIO_GATEWAY = 'canary-gateway';
-/** What a Gateway of Istio's own kind selects. */
+/** The labels that the Istio Gateway selects. */
 export const GATEWAY_LABELS = { istio: 'ingressgateway' };
-/** Of no pod: istiod goes by the proxy's metadata then. */
+/** No pod has this IP, so istiod identifies the proxy by its metadata. */
 export const GATEWAY_IP = '10.244.255.253';
 const GATEWAY_SERVICE = 'istio-ingressgateway';
 
-const gatewayPorts = (): readonly object[] =>
+const buildGatewayPorts = (): readonly object[] =>
   [PORT.istioGateway, PORT.istioRoutes].map((port) => ({ name: `http-${port}`, port }));
 
-/** A Gateway of the Gateway API finds its proxy through a Service, and is Programmed if that has endpoints. */
-const gatewayService = (): readonly object[] => [
+/** A Gateway API Gateway finds its proxy through a Service, and is Programmed if that Service has endpoints. */
+const buildGatewayServiceObjects = (): readonly object[] => [
   {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: GATEWAY_SERVICE, namespace: ISTIO_NAMESPACE },
-    spec: { selector: GATEWAY_LABELS, ports: gatewayPorts() },
+    spec: { selector: GATEWAY_LABELS, ports: buildGatewayPorts() },
   },
   {
     apiVersion: 'discovery.k8s.io/v1',
@@ -30,11 +32,11 @@ const gatewayService = (): readonly object[] => [
     },
     addressType: 'IPv4',
     endpoints: [{ addresses: [GATEWAY_IP], conditions: { ready: true } }],
-    ports: gatewayPorts(),
+    ports: buildGatewayPorts(),
   },
 ];
 
-const gateways = (): readonly object[] => [
+const buildGatewayObjects = (): readonly object[] => [
   {
     apiVersion: 'networking.istio.io/v1',
     kind: 'Gateway',
@@ -51,7 +53,7 @@ const gateways = (): readonly object[] => [
     kind: 'Gateway',
     metadata: { name: ISTIO_GATEWAY, namespace: ISTIO_NAMESPACE },
     spec: {
-      gatewayClassName: 'istio', // istiod makes the class.
+      gatewayClassName: 'istio', // istiod creates this GatewayClass.
       addresses: [{ type: 'Hostname', value: `${GATEWAY_SERVICE}.${ISTIO_NAMESPACE}.svc.cluster.local` }],
       listeners: [
         { name: 'http', protocol: 'HTTP', port: PORT.istioRoutes, allowedRoutes: { namespaces: { from: 'All' } } },
@@ -61,16 +63,16 @@ const gateways = (): readonly object[] => [
 ];
 
 /**
- * Stands in for Istio's own stats filter, which upstream Envoy lacks: Envoy counts into stats with the labels below, and
- * Prometheus derives Istio's names and labels from them when it scrapes.
+ * Replaces Istio's stats filter, which upstream Envoy lacks. Envoy counts requests with the tags below, and Prometheus
+ * relabels them to Istio's metric names and labels.
  */
-const statsLogger = (reporter: string): object => {
+const buildStatsLogger = (reporter: string): object => {
   const tags = Object.entries({
     reporter,
     response_code: '%RESPONSE_CODE%',
     response_flags: '%RESPONSE_FLAGS%',
-    upstream: '%UPSTREAM_CLUSTER_RAW%', // outbound|PORT|SUBSET|HOST
-    workload: '%UPSTREAM_METADATA(istio:workload)%', // WORKLOAD;NAMESPACE;APP;REVISION;CLUSTER
+    upstream: '%UPSTREAM_CLUSTER_RAW%', // The format is outbound|PORT|SUBSET|HOST.
+    workload: '%UPSTREAM_METADATA(istio:workload)%', // The format is WORKLOAD;NAMESPACE;APP;REVISION;CLUSTER.
   }).map(([name, format]) => ({ name, value_format: format }));
   return {
     name: 'envoy.access_loggers.stats',
@@ -85,11 +87,11 @@ const statsLogger = (reporter: string): object => {
   };
 };
 
-const MANAGER = 'envoy.filters.network.http_connection_manager';
-const MANAGER_TYPE =
+const HTTP_MANAGER_FILTER = 'envoy.filters.network.http_connection_manager';
+const HTTP_MANAGER_TYPE_URL =
   'type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager';
 
-const filter = (): object => ({
+const buildEnvoyFilter = (): object => ({
   apiVersion: 'networking.istio.io/v1alpha3',
   kind: 'EnvoyFilter',
   metadata: { name: 'stack', namespace: ISTIO_NAMESPACE },
@@ -97,15 +99,20 @@ const filter = (): object => ({
     configPatches: [
       {
         applyTo: 'NETWORK_FILTER',
-        match: { context: 'GATEWAY', listener: { filterChain: { filter: { name: MANAGER } } } },
+        match: { context: 'GATEWAY', listener: { filterChain: { filter: { name: HTTP_MANAGER_FILTER } } } },
         patch: {
           operation: 'MERGE',
-          // The gateway's report, and the one that the sidecar of the pod would make.
-          value: { typed_config: { '@type': MANAGER_TYPE, access_log: ['source', 'destination'].map(statsLogger) } },
+          // Counts each request as the gateway would (`source`), and as the pod's sidecar would (`destination`).
+          value: {
+            typed_config: {
+              '@type': HTTP_MANAGER_TYPE_URL,
+              access_log: ['source', 'destination'].map(buildStatsLogger),
+            },
+          },
         },
       },
       {
-        // Gateway API has no way to say it: listen on loopback only.
+        // Binds the listener to loopback, for which the Gateway API has no field.
         applyTo: 'LISTENER',
         match: { context: 'GATEWAY', listener: { portNumber: PORT.istioRoutes } },
         patch: {
@@ -117,10 +124,10 @@ const filter = (): object => ({
   },
 });
 
-/** What istiod needs to serve routes through one gateway. */
+/** Builds the objects that istiod needs to serve routes through one gateway. */
 export const istioObjects = (): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: ISTIO_NAMESPACE } },
-  ...gatewayService(),
-  ...gateways(),
-  filter(),
+  ...buildGatewayServiceObjects(),
+  ...buildGatewayObjects(),
+  buildEnvoyFilter(),
 ];

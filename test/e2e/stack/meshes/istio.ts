@@ -7,20 +7,21 @@ import { answers, apply, define, type Mesh, oncePerStack, START_MS, startEnvoy, 
 import { scrape } from './scrape-jobs.ts';
 
 export interface Istio extends Mesh {
-  /** HTTP without TLS, for routes of the Gateway API. */
+  /** The plain HTTP URL for Gateway API routes. */
   readonly routesUrl: string;
 }
 
-const ENVIRONMENT = {
+const ISTIOD_ENV = {
   POD_NAME: 'istiod',
   POD_NAMESPACE: ISTIO_NAMESPACE,
   ENABLE_CA_SERVER: 'false',
   PILOT_CERT_PROVIDER: 'none',
   ENABLE_LEADER_ELECTION: 'false',
   PILOT_ENABLE_GATEWAY_API_DEPLOYMENT_CONTROLLER: 'false',
-  // 10 s by default: many cases at a time leave it no quiet moment, and what came one after the other would go out together.
+  // The default is 10 s. Parallel cases leave istiod no quiet period, so it would merge consecutive weight changes into
+  // one push.
   PILOT_DEBOUNCE_MAX: '200ms',
-  // Filters that only Istio's own build of Envoy has.
+  // Disables filters that only Istio's own build of Envoy has.
   PILOT_ENABLE_METADATA_EXCHANGE: 'false',
   PILOT_ENABLE_ALPN_FILTER: 'false',
 };
@@ -32,21 +33,21 @@ const startIstiod = (stack: Stack): void =>
     [
       'discovery',
       `--kubeconfig=${kubeconfigOf(stack.folders, 'istiod')}`,
-      // Otherwise clusters name a secret service that only pilot-agent provides.
+      // With automatic mTLS, Envoy's clusters would refer to a secret discovery service that only pilot-agent provides.
       `--meshConfig=${writeJson(stack, 'mesh.json', { enableAutoMtls: false })}`,
       `--grpcAddr=127.0.0.1:${PORT.istiodXds}`,
       `--httpAddr=127.0.0.1:${PORT.istiodHttp}`,
       `--monitoringAddr=127.0.0.1:${PORT.istiodMetrics}`,
       '--secureGRPCAddr=',
-      '--httpsAddr=', // Its webhooks would need certificates; nothing calls them.
+      '--httpsAddr=', // Disables the webhooks, which need certificates and are never called.
       '--ctrlz_port=0',
     ],
-    ENVIRONMENT,
+    ISTIOD_ENV,
   );
 
 /**
- * istiod and an Envoy as its gateway, on a running stack; once per stack. Resolves when both serve. VirtualServices name the
- * gateway `istio-system/canary-gateway`, routes of the Gateway API have it as their parent.
+ * Starts istiod and a gateway Envoy on a running stack, at most once per stack. Resolves when both are ready.
+ * VirtualServices and Gateway API routes both refer to the gateway as `istio-system/canary-gateway`.
  */
 export const startIstio = oncePerStack(async (stack: Stack): Promise<Istio> => {
   const { processes, kubectl } = stack;
@@ -56,7 +57,7 @@ export const startIstio = oncePerStack(async (stack: Stack): Promise<Istio> => {
   await processes.until('istiod ready', () => answers(PORT.istiodHttp, '/ready'), START_MS);
   startEnvoy(stack, 'istio-envoy', writeJson(stack, 'istio-envoy.json', istioBootstrap()));
   await processes.until('the gateway of Istio ready', () => answers(PORT.istioEnvoy, '/ready'), START_MS);
-  // The full name: Istio has Gateways of its own.
+  // The API group is needed, because Istio also has a Gateway kind.
   const gateway = `gateways.gateway.networking.k8s.io/${ISTIO_GATEWAY}`;
   await kubectl(['-n', ISTIO_NAMESPACE, 'wait', '--for=condition=Programmed', gateway, '--timeout=60s']);
   scrape(stack.folders, 'istio-gateway', PORT.istioEnvoy);

@@ -3,22 +3,22 @@ import { join } from 'node:path';
 import { BIN, manifests } from '../settings.ts';
 import type { Stack } from '../stack.ts';
 
-/** A data plane beside Traefik. */
+/** An Envoy-based data plane that runs in addition to Traefik. */
 export interface Mesh {
-  /** HTTP without TLS, for routes of its own kind. */
+  /** The plain HTTP URL for the mesh's own route kind. */
   readonly gatewayUrl: string;
-  /** What its Envoy counts, in Prometheus' format. */
+  /** The URL of the Envoy's metrics, in Prometheus format. */
   readonly metricsUrl: string;
 }
 
-/** The longest that one of its processes may take to serve, on a busy machine too. */
+/** The maximum time for a mesh process to become ready, even on a busy machine. */
 export const START_MS = 60_000;
 
 export const urlOf = (port: number, path = ''): string => `http://127.0.0.1:${port}${path}`;
 
 export const answers = async (port: number, path: string): Promise<boolean> => (await fetch(urlOf(port, path))).ok;
 
-/** Applies the definitions of a folder and waits until the API server serves them. */
+/** Applies the CRDs in a manifests folder, and waits until they are established. */
 export const define = async ({ kubectl }: Stack, name: string): Promise<void> => {
   const definitions = ['-f', manifests(name)];
   await kubectl(['apply', '--server-side', ...definitions]);
@@ -30,7 +30,7 @@ export const apply = async ({ kubectl }: Stack, items: readonly object[]): Promi
   await kubectl(['apply', '--server-side', '--field-manager=stack', '-f', '-'], JSON.stringify(list));
 };
 
-/** Writes a file of the stack; JSON is YAML. */
+/** Writes a config file into the stack's folder as JSON, which is also valid YAML. Returns its path. */
 export const writeJson = ({ folders }: Stack, name: string, content: object): string => {
   const path = join(folders.run, name);
   fs.writeFileSync(path, JSON.stringify(content));
@@ -48,16 +48,16 @@ export const startEnvoy = (
     ...['--concurrency', '1'],
     ...['--log-level', 'warning'],
     ...['--component-log-level', 'misc:error'], // istiod sends deprecated fields with every push.
-    '--disable-hot-restart', // Two Envoys would share its memory.
+    '--disable-hot-restart', // Otherwise two Envoys would use the same shared memory.
     ...flags,
   ]);
 
-/** Suites share a stack: a second control plane would find its ports taken, and end. */
+/** Suites share a stack, and a second control plane would find its ports taken and exit. */
 export const oncePerStack = <Started>(start: (stack: Stack) => Promise<Started>): typeof start => {
-  const all = new WeakMap<Stack, Promise<Started>>();
+  const startedByStack = new WeakMap<Stack, Promise<Started>>();
   return (stack) => {
-    const started = all.get(stack) ?? start(stack);
-    all.set(stack, started);
+    const started = startedByStack.get(stack) ?? start(stack);
+    startedByStack.set(stack, started);
     return started;
   };
 };

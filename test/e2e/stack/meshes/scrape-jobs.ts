@@ -4,15 +4,15 @@ import type { Folders } from '../settings.ts';
 
 export type MeshJob = 'istio-gateway' | 'contour-gateway';
 
-const folderOf = ({ run }: Folders): string => join(run, 'targets');
-const fileOf = (folders: Folders, job: MeshJob): string => join(folderOf(folders), `${job}.json`);
+const getTargetsFolder = ({ run }: Folders): string => join(run, 'targets');
+const getTargetsFile = (folders: Folders, job: MeshJob): string => join(getTargetsFolder(folders), `${job}.json`);
 
-/** Before Prometheus starts: it watches only folders that are there. */
-export const makeTargetsFolder = (folders: Folders): void => fs.mkdirSync(folderOf(folders));
+/** The targets folder must be created before Prometheus starts, because Prometheus watches only folders that exist. */
+export const makeTargetsFolder = (folders: Folders): void => fs.mkdirSync(getTargetsFolder(folders));
 
-/** Makes Prometheus scrape the Envoy that has its statistics on the port. */
+/** Makes Prometheus scrape the Envoy that serves its metrics on this port. */
 export const scrape = (folders: Folders, job: MeshJob, port: number): void =>
-  fs.writeFileSync(fileOf(folders, job), JSON.stringify([{ targets: [`127.0.0.1:${port}`] }]));
+  fs.writeFileSync(getTargetsFile(folders, job), JSON.stringify([{ targets: [`127.0.0.1:${port}`] }]));
 
 interface Relabel {
   readonly source: string;
@@ -20,37 +20,40 @@ interface Relabel {
   readonly target: string;
 }
 
-const fromUpstream = (regex: string, target: string): Relabel => ({ source: 'upstream', regex, target });
-const fromWorkload = (regex: string, target: string): Relabel => ({ source: 'workload', regex, target });
+const relabelFromUpstream = (regex: string, target: string): Relabel => ({ source: 'upstream', regex, target });
+const relabelFromWorkload = (regex: string, target: string): Relabel => ({ source: 'workload', regex, target });
 
-/** Out of `outbound|PORT|SUBSET|NAME.NAMESPACE.svc.cluster.local` and `WORKLOAD;NAMESPACE;APP;REVISION;CLUSTER`. */
+/**
+ * Extracts Istio's labels from `outbound|PORT|SUBSET|NAME.NAMESPACE.svc.cluster.local` and
+ * `WORKLOAD;NAMESPACE;APP;REVISION;CLUSTER`.
+ */
 const ISTIO_LABELS: readonly Relabel[] = [
-  fromUpstream('[^|]*\\|[^|]*\\|([^|]*)\\|.*', 'destination_subset'), // Istio has no such label.
-  fromUpstream('[^|]*\\|[^|]*\\|[^|]*\\|(.+)', 'destination_service'),
-  fromUpstream('[^|]*\\|[^|]*\\|[^|]*\\|([^.]+)\\..*', 'destination_service_name'),
-  fromUpstream('[^|]*\\|[^|]*\\|[^|]*\\|[^.]+\\.([^.]+)\\..*', 'destination_service_namespace'),
-  fromWorkload('([^;]*);.*', 'destination_workload'),
-  fromWorkload('[^;]*;([^;]*);.*', 'destination_workload_namespace'),
-  fromWorkload('[^;]*;[^;]*;([^;]*);.*', 'destination_canonical_service'),
+  relabelFromUpstream('[^|]*\\|[^|]*\\|([^|]*)\\|.*', 'destination_subset'), // Real Istio has no such label.
+  relabelFromUpstream('[^|]*\\|[^|]*\\|[^|]*\\|(.+)', 'destination_service'),
+  relabelFromUpstream('[^|]*\\|[^|]*\\|[^|]*\\|([^.]+)\\..*', 'destination_service_name'),
+  relabelFromUpstream('[^|]*\\|[^|]*\\|[^|]*\\|[^.]+\\.([^.]+)\\..*', 'destination_service_namespace'),
+  relabelFromWorkload('([^;]*);.*', 'destination_workload'),
+  relabelFromWorkload('[^;]*;([^;]*);.*', 'destination_workload_namespace'),
+  relabelFromWorkload('[^;]*;[^;]*;([^;]*);.*', 'destination_canonical_service'),
 ];
 
-/** The statistics of `statsLogger` under Istio's own names. */
+/** Gives the metrics from `buildStatsLogger` Istio's own names and labels. */
 const istioRelabels: readonly object[] = [
   { source_labels: ['__name__'], regex: 'envoy_(istio_.+)', target_label: '__name__' },
-  { source_labels: ['reporter', 'workload'], regex: 'destination;-?', action: 'drop' }, // It reached no pod.
+  { source_labels: ['reporter', 'workload'], regex: 'destination;-?', action: 'drop' }, // These requests reached no pod.
   ...ISTIO_LABELS.map(({ source, regex, target }) => ({ source_labels: [source], regex, target_label: target })),
   { regex: 'upstream|workload', action: 'labeldrop' },
 ];
 
-const jobOf = (folders: Folders, job: MeshJob, relabels: readonly object[]): object => ({
+const buildScrapeJob = (folders: Folders, job: MeshJob, relabels: readonly object[]): object => ({
   job_name: job,
   metrics_path: '/stats/prometheus',
-  file_sd_configs: [{ files: [fileOf(folders, job)], refresh_interval: '1s' }],
+  file_sd_configs: [{ files: [getTargetsFile(folders, job)], refresh_interval: '1s' }],
   metric_relabel_configs: relabels,
 });
 
-/** Scrape jobs without a target until the mesh runs. */
+/** Builds the Istio and Contour scrape jobs, which have no target until that mesh is started. */
 export const meshJobs = (folders: Folders): readonly object[] => [
-  jobOf(folders, 'istio-gateway', istioRelabels),
-  jobOf(folders, 'contour-gateway', []),
+  buildScrapeJob(folders, 'istio-gateway', istioRelabels),
+  buildScrapeJob(folders, 'contour-gateway', []),
 ];

@@ -3,7 +3,7 @@ import { createPods, type Manifest, nextOutcome, type Pods, PROXIES_MS } from '.
 
 const IP = '10.244.0.7';
 
-interface Traits {
+interface PodOptions {
   readonly uid?: string;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly isDeleted?: boolean;
@@ -11,13 +11,13 @@ interface Traits {
   readonly phase?: string;
 }
 
-const pod = ({
+const buildPod = ({
   uid = 'a',
   annotations = {},
   isDeleted = false,
   tag = '1.0',
   phase = 'Running',
-}: Traits = {}): Manifest => ({
+}: PodOptions = {}): Manifest => ({
   metadata: {
     uid,
     name: `checkout-${uid}`,
@@ -29,69 +29,69 @@ const pod = ({
   status: { podIP: IP, phase },
 });
 
-const answers = (pods: Pods): boolean => pods.at(IP)?.stopped === false;
+const isPodServing = (pods: Pods): boolean => pods.at(IP)?.stopped === false;
 
-describe('a deleted pod', () => {
+describe('a deleted fake pod', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
-  test('answers as long as a Service leads to it, and until the proxies have heard that none does', () => {
+  test('keeps a deleted pod serving while an EndpointSlice lists it, and for the drain time after that', () => {
     const listed = new Set(['a']);
     const pods = createPods('1', (uid) => listed.has(uid));
-    pods.upsert(pod());
-    pods.upsert(pod({ isDeleted: true }));
+    pods.upsert(buildPod());
+    pods.upsert(buildPod({ isDeleted: true }));
     vi.advanceTimersByTime(4500);
     pods.remove('a');
     vi.advanceTimersByTime(2 * PROXIES_MS);
-    expect(answers(pods)).toBe(true);
+    expect(isPodServing(pods)).toBe(true);
 
     listed.clear();
     vi.advanceTimersByTime(PROXIES_MS - 500);
-    expect(answers(pods)).toBe(true);
+    expect(isPodServing(pods)).toBe(true);
     vi.advanceTimersByTime(1000);
-    expect(answers(pods)).toBe(false);
+    expect(isPodServing(pods)).toBe(false);
   });
 
-  test('stops when its template says so, whoever still sends to it', () => {
+  test('stops a deleted pod after its `farm/drain` time, even if an EndpointSlice still lists it', () => {
     const pods = createPods('1', () => true);
     const annotations = { 'farm/drain': '1s' };
-    pods.upsert(pod({ annotations }));
-    pods.upsert(pod({ annotations, isDeleted: true }));
-    expect(answers(pods)).toBe(true);
+    pods.upsert(buildPod({ annotations }));
+    pods.upsert(buildPod({ annotations, isDeleted: true }));
+    expect(isPodServing(pods)).toBe(true);
     vi.advanceTimersByTime(1100);
-    expect(answers(pods)).toBe(false);
+    expect(isPodServing(pods)).toBe(false);
   });
 
-  test('gives up its connections to the pod that gets its address', () => {
+  test('stops a draining pod when a new pod gets its IP', () => {
     const pods = createPods('1', () => true);
-    pods.upsert(pod());
-    const old = pods.at(IP);
-    pods.upsert(pod({ isDeleted: true }));
+    pods.upsert(buildPod());
+    const oldPod = pods.at(IP);
+    pods.upsert(buildPod({ isDeleted: true }));
     pods.remove('a');
-    pods.upsert(pod({ uid: 'b' }));
-    expect([old?.stopped, pods.at(IP)?.uid, answers(pods)]).toEqual([true, 'b', true]);
+    pods.upsert(buildPod({ uid: 'b' }));
+    expect([oldPod?.stopped, pods.at(IP)?.uid, isPodServing(pods)]).toEqual([true, 'b', true]);
   });
 });
 
-test('a pod answers from its address on, unless its container crashes or has ended', () => {
-  const runs = (traits: Traits): boolean | undefined => {
+test('runs a fake pod as soon as it has an IP, unless its container crashes or has completed', () => {
+  const isRunning = (options: PodOptions): boolean | undefined => {
     const pods = createPods('1', () => false);
-    pods.upsert(pod(traits));
+    pods.upsert(buildPod(options));
     return pods.at(IP)?.running;
   };
-  expect(runs({ phase: 'Pending' })).toBe(true);
-  expect(runs({ phase: 'Pending', tag: '2.0-crash' })).toBe(false);
-  expect(runs({ phase: 'Succeeded' })).toBe(false);
+  expect(isRunning({ phase: 'Pending' })).toBe(true);
+  expect(isRunning({ phase: 'Pending', tag: '2.0-crash' })).toBe(false);
+  expect(isRunning({ phase: 'Succeeded' })).toBe(false);
 });
 
-test('requests follow the seed of the template, and else that of the stack', () => {
-  const failures = (stackSeed: string, annotations: Readonly<Record<string, string>> = {}): string => {
+test("seeds request failures with the `farm/seed` annotation, or otherwise with the stack's seed", () => {
+  const drawFailurePattern = (stackSeed: string, annotations: Readonly<Record<string, string>> = {}): string => {
     const pods = createPods(stackSeed, () => false);
-    pods.upsert(pod({ tag: '1.0-bad50', annotations }));
-    const only = pods.all()[0];
-    return Array.from({ length: 50 }, () => (only && nextOutcome(only).fails ? 'x' : '.')).join('');
+    pods.upsert(buildPod({ tag: '1.0-bad50', annotations }));
+    const onlyPod = pods.all()[0];
+    return Array.from({ length: 50 }, () => (onlyPod && nextOutcome(onlyPod).fails ? 'x' : '.')).join('');
   };
-  expect(failures('1')).toBe(failures('1'));
-  expect(failures('1')).not.toBe(failures('2'));
-  expect(failures('2', { 'farm/seed': '1' })).toBe(failures('1'));
+  expect(drawFailurePattern('1')).toBe(drawFailurePattern('1'));
+  expect(drawFailurePattern('1')).not.toBe(drawFailurePattern('2'));
+  expect(drawFailurePattern('2', { 'farm/seed': '1' })).toBe(drawFailurePattern('1'));
 });

@@ -2,35 +2,35 @@ import { expect, test } from 'vitest';
 import { randomOf } from '../random.ts';
 import { createSchedule } from '../schedule.ts';
 
-/** How many requests leave at each of these moments. */
-const sentAt = (moments: readonly number[], rps: number): readonly number[] => {
+/** Polls a schedule at these times, and returns the number of requests sent at each. */
+const countRequestsSent = (pollTimes: readonly number[], rps: number): readonly number[] => {
   const next = createSchedule(rps, randomOf('schedule'), 0);
-  return moments.map((now) => {
+  return pollTimes.map((now) => {
     let sent = 0;
     while (next(now) !== null) sent += 1;
     return sent;
   });
 };
 
-const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
+const sumCounts = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
 
-test('a generator that is called often sends at the rate asked for', () => {
-  const everyFiveMs = Array.from({ length: 2000 }, (_, turn) => turn * 5);
-  const sent = sum(sentAt(everyFiveMs, 200));
+test('the load generator sends at the requested rate when it is polled often', () => {
+  const everyFiveMs = Array.from({ length: 2000 }, (_, index) => index * 5);
+  const sent = sumCounts(countRequestsSent(everyFiveMs, 200));
   expect(Math.abs(sent - 2000)).toBeLessThanOrEqual(1);
 });
 
-test('one that was held up for seconds catches up on its last moments, and goes on at the same rate', () => {
-  const [before, after = 0, ...later] = sentAt(
-    [0, 5000, ...Array.from({ length: 200 }, (_, turn) => 5005 + turn * 5)],
+test('the load generator catches up only 200 ms after a long stall, then keeps its rate', () => {
+  const [before, after = 0, ...later] = countRequestsSent(
+    [0, 5000, ...Array.from({ length: 200 }, (_, index) => 5005 + index * 5)],
     200,
   );
   expect(before).toBe(1);
   expect(after).toBeLessThanOrEqual(42);
-  expect(Math.abs(sum(later) - 200)).toBeLessThanOrEqual(2);
+  expect(Math.abs(sumCounts(later) - 200)).toBeLessThanOrEqual(2);
 });
 
-test('it tells how late a request is', () => {
+test('the load schedule returns how late a request is, or null if none is due', () => {
   const next = createSchedule(100, () => 0, 0);
   expect([next(0), next(5), next(3010)]).toEqual([0, null, 3000]);
 });
