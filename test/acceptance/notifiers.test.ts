@@ -41,7 +41,7 @@ const listTraceSpans = (receivers: Receivers): Span[] =>
     .flatMap(({ resourceSpans }) => resourceSpans[0].scopeSpans[0].spans);
 const listNotifyWarnings = ({ annotations }: Release): string[] =>
   annotations.map(({ message }) => message).filter((message) => message.startsWith('Could not notify'));
-const matching = (pattern: RegExp | string): unknown => expect.stringMatching(pattern);
+const matchText = (pattern: RegExp | string): unknown => expect.stringMatching(pattern);
 const buildCommandInputs = (name: string): Inputs => ({ command: name, image: '' });
 const PAUSING_INPUTS = { weights: '20, 60', until: '20', interval: '3s' };
 
@@ -50,7 +50,7 @@ describe.concurrent('all notification targets together', () => {
     'a release over three jobs produces one chat message, one trace and each event once',
     inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
       const first = await job(PAUSING_INPUTS, { TRACEPARENT: `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01` });
-      expect(slackOf(receivers)).toEqual([[matching(/paused at 20% as planned/)]]);
+      expect(slackOf(receivers)).toEqual([[matchText(/paused at 20% as planned/)]]);
       for (const key of Object.values(KEYS)) expect(JSON.stringify(stateOf(shop))).not.toContain(key);
       await job(buildCommandInputs('sweep'));
       await sleep(30_000);
@@ -58,11 +58,11 @@ describe.concurrent('all notification targets together', () => {
 
       expect([first, last].flatMap(listNotifyWarnings)).toEqual([]);
       expect(slackOf(receivers)).toEqual([[last.summary.split('\n')[0]?.replace(/### |`/g, '')]]);
-      expect(receivers.taken('/slack').map(({ text }) => text)).toContainEqual(matching(/60% of traffic on 1.4.2/));
+      expect(receivers.taken('/slack').map(({ text }) => text)).toContainEqual(matchText(/60% of traffic on 1.4.2/));
       expect([...receivers.teams.values()].map(({ replies }) => replies)).toEqual([[]]);
       expect(receivers.taken('/hook').map(({ text }) => text)).toEqual([
-        matching(/starting/),
-        matching(/serves all traffic/),
+        matchText(/starting/),
+        matchText(/serves all traffic/),
       ]);
       expect(eventsOf(receivers)).toBe('started step paused step promoted');
       expect(receivers.taken('/pagerduty')).toHaveLength(2);
@@ -96,13 +96,13 @@ describe.concurrent('all notification targets together', () => {
     inShopWithNotifiers({ rps: 50 }, async ({ told: receivers, job }) => {
       await job({ image: BAD, metrics: ERRORS_METRIC, interval: '10s', 'teams-webhook': `${receivers.url}/template` });
 
-      expect(slackOf(receivers)).toEqual([[matching(/rolled back at 50%/), matching(/error rate too high/)]]);
+      expect(slackOf(receivers)).toEqual([[matchText(/rolled back at 50%/), matchText(/error rate too high/)]]);
       expect(
         receivers.taken('/slack').filter((message) => JSON.stringify(message).includes('"range":"here"')),
       ).toMatchObject([{ reply_broadcast: true }]);
       expect(receivers.taken('/template').map(({ action }) => action)).toEqual(['post', 'post']);
       expect(listTraceSpans(receivers).find(({ name }) => name === 'step 1: 50%')).toMatchObject({
-        status: { code: 2, message: matching(/^canary \d.*Evidence score/) },
+        status: { code: 2, message: matchText(/^canary \d.*Evidence score/) },
       });
     }),
   );
@@ -117,11 +117,11 @@ describe.concurrent('all notification targets together', () => {
       await sleep(20_000);
       receivers.fault = () => null;
       await sleep(30_000);
-      expect(slackOf(receivers)).toEqual([[matching(/waiting for approval/), matching(/waiting for approval/)]]);
+      expect(slackOf(receivers)).toEqual([[matchText(/waiting for approval/), matchText(/waiting for approval/)]]);
       await annotate(shop, 'resume');
       await run.ended;
 
-      expect(slackOf(receivers)).toEqual([[matching(/serves all traffic/), matching(/waiting for approval/)]]);
+      expect(slackOf(receivers)).toEqual([[matchText(/serves all traffic/), matchText(/waiting for approval/)]]);
       expect(eventsOf(receivers)).toBe('started step approval promoted');
       const waitSpan = listTraceSpans(receivers).find(({ name }) => name === 'wait for approval');
       expect((Number(waitSpan?.endTimeUnixNano) - Number(waitSpan?.startTimeUnixNano)) / 1e9).toBeCloseTo(47, -1);
@@ -136,7 +136,9 @@ describe.concurrent('all notification targets together', () => {
       await run.die();
       await job(buildCommandInputs('sweep'));
 
-      expect(slackOf(receivers)).toEqual([[matching(/ended without finishing/), matching(/ended without finishing/)]]);
+      expect(slackOf(receivers)).toEqual([
+        [matchText(/ended without finishing/), matchText(/ended without finishing/)],
+      ]);
     }),
   );
 
@@ -147,7 +149,7 @@ describe.concurrent('all notification targets together', () => {
       await shop.release(buildCommandInputs('sweep'));
       await job(buildCommandInputs('abort'));
 
-      expect(slackOf(receivers)).toEqual([[matching(/aborted/), matching(/aborted/)]]);
+      expect(slackOf(receivers)).toEqual([[matchText(/aborted/), matchText(/aborted/)]]);
     }),
   );
 
@@ -193,7 +195,7 @@ describe.concurrent('failing notification targets', () => {
         expect(Math.abs(ms - (baselines[0]?.ms ?? 0)), failure).toBeLessThan(100);
         expect(afterMs - (baselines[0]?.afterMs ?? 0), failure).toBeLessThanOrEqual(5_000);
         const expectedError = { down: 'ECONNREFUSED', slow: 'no response' }[String(failure)] ?? `HTTP ${failure}`;
-        expect(listNotifyWarnings(release)).toEqual(Array(8).fill(matching(expectedError)));
+        expect(listNotifyWarnings(release)).toEqual(Array(8).fill(matchText(expectedError)));
         if (failure === '429') expect(receivers.requests).toHaveLength(8);
         for (const key of [...Object.values(KEYS), `${receivers.url}/`]) expect(release.everything).not.toContain(key);
         await expectClean(shop);

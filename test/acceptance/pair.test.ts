@@ -6,43 +6,47 @@ import type { Inputs, Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable, lastWord } from './steering.ts';
 
-interface Shape {
+interface ObjectShape {
   readonly metadata: { readonly labels: Readonly<Record<string, string>> };
   readonly spec: { readonly replicas: number; readonly template: { readonly spec: object } };
 }
 
-const track = (value: string) => ({ app: 'checkout', track: value });
-const labelled = (deployment: Shape, name: string, value: string, replicas: number): object => ({
+const buildTrackLabels = (value: string) => ({ app: 'checkout', track: value });
+const buildTrackDeployment = (deployment: ObjectShape, name: string, value: string, replicas: number): object => ({
   ...deployment,
-  metadata: { ...deployment.metadata, name, labels: track(value) },
+  metadata: { ...deployment.metadata, name, labels: buildTrackLabels(value) },
   spec: {
     ...deployment.spec,
     replicas,
-    selector: { matchLabels: track(value) },
-    template: { ...deployment.spec.template, metadata: { labels: track(value) } },
+    selector: { matchLabels: buildTrackLabels(value) },
+    template: { ...deployment.spec.template, metadata: { labels: buildTrackLabels(value) } },
   },
 });
 
-/** Two versions kept side by side by hand: `checkout` and `checkout-b`, which has so many pods. */
-const pairOf = (selector: Readonly<Record<string, string>>, pods: number, route: string | null): ShopOptions => {
-  const [deployment, service, ...rest] = shopObjects({ route }) as [Shape, Shape, ...object[]];
+/** Builds two Deployments that the user maintains side by side: `checkout`, and `checkout-b` with `pods` replicas. */
+const buildDeploymentPair = (
+  selector: Readonly<Record<string, string>>,
+  pods: number,
+  route: string | null,
+): ShopOptions => {
+  const [deployment, service, ...rest] = shopObjects({ route }) as [ObjectShape, ObjectShape, ...object[]];
   return {
     objects: [
-      labelled(deployment, 'checkout', 'primary', 3),
-      labelled(deployment, 'checkout-b', 'canary', pods),
+      buildTrackDeployment(deployment, 'checkout', 'primary', 3),
+      buildTrackDeployment(deployment, 'checkout-b', 'canary', pods),
       { ...service, spec: { ...service.spec, selector } },
       ...rest,
     ],
   };
 };
-const ONE_SERVICE = pairOf({ app: 'checkout' }, 1, null);
-const BY_ROUTE = pairOf(track('primary'), 1, 'checkout');
+const PAIR_BEHIND_SERVICE = buildDeploymentPair({ app: 'checkout' }, 1, null);
+const PAIR_WITH_ROUTE = buildDeploymentPair(buildTrackLabels('primary'), 1, 'checkout');
 
-const PAIR = { 'canary-deployment': 'checkout-b' } as const;
-const BY_PODS: Inputs = { ...PAIR, route: 'replicas', weights: '25, 50', metrics: ERRORS_METRIC };
-const BY_WEIGHT: Inputs = { ...PAIR, metrics: ERRORS_METRIC };
+const PAIR_INPUTS = { 'canary-deployment': 'checkout-b' } as const;
+const REPLICAS_INPUTS: Inputs = { ...PAIR_INPUTS, route: 'replicas', weights: '25, 50', metrics: ERRORS_METRIC };
+const ROUTE_INPUTS: Inputs = { ...PAIR_INPUTS, metrics: ERRORS_METRIC };
 
-const opened = async (shop: Shop, endpoints: number, target: string): Promise<unknown> => {
+const startPairTraffic = async (shop: Shop, endpoints: number, target: string): Promise<unknown> => {
   await shop.ready('shop', 'checkout');
   await shop.ready('shop', 'checkout-b');
   await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === endpoints);
@@ -51,11 +55,14 @@ const opened = async (shop: Shop, endpoints: number, target: string): Promise<un
   await shop.until('metrics of stable', () => shop.traffic.records.length > 240);
   return specOf(shop.object('Deployment', 'checkout-b'));
 };
-const byPods = (shop: Shop): Promise<unknown> => opened(shop, 4, 'service/checkout');
-const byRoute = (shop: Shop): Promise<unknown> => opened(shop, 3, 'httproute/checkout');
+const startServiceTraffic = (shop: Shop): Promise<unknown> => startPairTraffic(shop, 4, 'service/checkout');
+const startRouteTraffic = (shop: Shop): Promise<unknown> => startPairTraffic(shop, 3, 'httproute/checkout');
 
-/** The pair as it was found, but for the image where one is named; nothing was deleted but what we made, and nobody lost. */
-const expectGivenBack = async (shop: Shop, before: unknown, image = STABLE): Promise<void> => {
+/**
+ * Asserts that `checkout-b` is unchanged apart from `image`, that no Deployment was created or deleted, and that no
+ * request was lost.
+ */
+const expectPairRestored = async (shop: Shop, before: unknown, image = STABLE): Promise<void> => {
   const spec = JSON.parse(JSON.stringify(before).replaceAll(STABLE, image)) as unknown;
   expect(specOf(shop.object('Deployment', 'checkout-b'))).toEqual(spec);
   expect(of(shop.cluster.calls, 'delete', 'deployments')).toEqual([]);
@@ -66,23 +73,23 @@ const expectGivenBack = async (shop: Shop, before: unknown, image = STABLE): Pro
 };
 
 describe.concurrent.each([
-  { where: 'behind one Service', objects: ONE_SERVICE, open: byPods, inputs: BY_PODS },
-  { where: 'beside a route', objects: BY_ROUTE, open: byRoute, inputs: BY_WEIGHT },
-])('a pair $where', ({ objects, open, inputs }) => {
+  { where: 'behind one Service', objects: PAIR_BEHIND_SERVICE, open: startServiceTraffic, inputs: REPLICAS_INPUTS },
+  { where: 'beside a route', objects: PAIR_WITH_ROUTE, open: startRouteTraffic, inputs: ROUTE_INPUTS },
+])('`canary-deployment` $where', ({ objects, open, inputs }) => {
   test(
-    'that fails requests is rolled back, and is what it was',
+    "rolls back a bad version, and restores the user's canary Deployment",
     inShop(objects, async (shop) => {
       const before = await open(shop);
       const release = await shop.release({ ...inputs, image: BAD });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(imageOfStable(shop)).toBe(STABLE);
-      await expectGivenBack(shop, before);
+      await expectPairRestored(shop, before);
     }),
   );
 
   test(
-    'is given back when the run is cancelled',
+    "restores the user's canary Deployment when the run is cancelled",
     inShop({ ...objects, post: true }, async (shop) => {
       const before = await open(shop);
       const run = begin(shop, { ...inputs, interval: '60s' });
@@ -90,12 +97,12 @@ describe.concurrent.each([
       const release = await run.cancel();
 
       expectStatus(lastWord(release), 'aborted', 'cancelled', 1);
-      await expectGivenBack(shop, before);
+      await expectPairRestored(shop, before);
     }),
   );
 
   test(
-    'whose runner died is given back by a sweep',
+    "a sweep restores the user's canary Deployment after the runner dies",
     inShop(objects, async (shop) => {
       const before = await open(shop);
       const run = begin(shop, { ...inputs, interval: '60s' });
@@ -104,32 +111,32 @@ describe.concurrent.each([
       await give(shop, 'sweep', { deployment: '' });
 
       expect(imageOfStable(shop)).toBe(STABLE);
-      await expectGivenBack(shop, before);
+      await expectPairRestored(shop, before);
     }),
     180_000,
   );
 });
 
-describe.concurrent('a pair behind one Service', () => {
+describe.concurrent('`canary-deployment` with `route: replicas`', () => {
   test(
-    'is promoted by the number of pods, and keeps the new version',
-    inShop(ONE_SERVICE, async (shop) => {
-      const before = await byPods(shop);
-      const release = await shop.release(BY_PODS);
+    "promotes by replica count, and leaves the user's canary Deployment on the new version",
+    inShop(PAIR_BEHIND_SERVICE, async (shop) => {
+      const before = await startServiceTraffic(shop);
+      const release = await shop.release(REPLICAS_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps).toMatchObject([{ weight: 25 }, { weight: 50 }]);
       expect(imageOfStable(shop)).toBe(GOOD);
-      await expectGivenBack(shop, before, GOOD);
+      await expectPairRestored(shop, before, GOOD);
     }),
   );
 
   test(
-    'is refused with more pods than the first weight asks for',
-    inShop(pairOf({ app: 'checkout' }, 2, null), async (shop) => {
+    'rejects a canary Deployment that has more pods than the first weight allows',
+    inShop(buildDeploymentPair({ app: 'checkout' }, 2, null), async (shop) => {
       await shop.ready('shop', 'checkout');
       await shop.ready('shop', 'checkout-b');
-      const release = await shop.release({ ...BY_PODS, metrics: '', prometheus: '' });
+      const release = await shop.release({ ...REPLICAS_INPUTS, metrics: '', prometheus: '' });
 
       expectRejected(shop, release, 'route-unsupported');
       expectFinding(release, 'pair-capacity', 'error', '2 pods');
@@ -137,37 +144,37 @@ describe.concurrent('a pair behind one Service', () => {
   );
 
   test(
-    'is refused where the route sends requests to that Service',
-    inShop(pairOf({ app: 'checkout' }, 1, 'checkout'), async (shop) => {
+    "rejects a route whose Service selects both stable and the user's canary Deployment",
+    inShop(buildDeploymentPair({ app: 'checkout' }, 1, 'checkout'), async (shop) => {
       await shop.ready('shop', 'checkout-b');
-      expectRejected(shop, await shop.release(PAIR), 'ambiguous-service');
+      expectRejected(shop, await shop.release(PAIR_INPUTS), 'ambiguous-service');
     }),
   );
 });
 
-describe.concurrent('a pair beside a route', () => {
+describe.concurrent('`canary-deployment` with a router', () => {
   test(
-    'is promoted, and keeps the new version',
-    inShop(BY_ROUTE, async (shop) => {
-      const before = await byRoute(shop);
+    "promotes through the route, and leaves the user's canary Deployment on the new version",
+    inShop(PAIR_WITH_ROUTE, async (shop) => {
+      const before = await startRouteTraffic(shop);
       const route = specOf(shop.object('HTTPRoute', 'checkout'));
-      const release = await shop.release(BY_WEIGHT);
+      const release = await shop.release(ROUTE_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(imageOfStable(shop)).toBe(GOOD);
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
-      await expectGivenBack(shop, before, GOOD);
+      await expectPairRestored(shop, before, GOOD);
     }),
   );
 
   test(
-    'is rolled back when somebody sets another image, which is theirs to keep',
-    inShop(BY_ROUTE, async (shop) => {
-      await byRoute(shop);
-      const run = begin(shop, { ...BY_WEIGHT, interval: '60s' });
+    "rolls back if another writer changes the canary Deployment's image, and keeps that image",
+    inShop(PAIR_WITH_ROUTE, async (shop) => {
+      await startRouteTraffic(shop);
+      const run = begin(shop, { ...ROUTE_INPUTS, interval: '60s' });
       await run.said(HOLDING);
-      const other = 'registry.example/checkout:1.4.3';
-      const patch = { spec: { template: { spec: { containers: [{ name: 'checkout', image: other }] } } } };
+      const otherImage = 'registry.example/checkout:1.4.3';
+      const patch = { spec: { template: { spec: { containers: [{ name: 'checkout', image: otherImage }] } } } };
       await fetch(new URL('/apis/apps/v1/namespaces/shop/deployments/checkout-b', shop.cluster.url), {
         method: 'PATCH',
         headers: {
@@ -180,7 +187,7 @@ describe.concurrent('a pair beside a route', () => {
 
       expectStatus(release, 'rolled-back', 'canary-not-ready', 1);
       expect(release.result.reason).toContain('The image of Deployment checkout-b was changed');
-      expect(JSON.stringify(shop.object('Deployment', 'checkout-b').spec)).toContain(other);
+      expect(JSON.stringify(shop.object('Deployment', 'checkout-b').spec)).toContain(otherImage);
       await expectClean(shop);
     }),
   );

@@ -2,21 +2,24 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
 
-const DOWN = 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable';
+const STORE_DOWN_WARNING = 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable';
 
-/** The store that has the failures is down: the one before it answers without them. */
-const loseFailures = (shop: Shop, of: RegExp): void => {
+/**
+ * Simulates a partial response: the backend that holds the failure series is down, and the querier responds without
+ * them.
+ */
+const dropFailureSeries = (shop: Shop, queryPattern: RegExp): void => {
   shop.prometheus.faults.push({
-    matches: (query) => query.includes('5..') && of.test(query),
-    answer: { kind: 'result', data: { resultType: 'matrix', result: [] }, warnings: [DOWN] },
+    matches: (query) => query.includes('5..') && queryPattern.test(query),
+    answer: { kind: 'result', data: { resultType: 'matrix', result: [] }, warnings: [STORE_DOWN_WARNING] },
   });
 };
 
-describe.concurrent('failures that the metrics store could not reach', () => {
+describe.concurrent('a partial response from the metrics provider', () => {
   test(
-    'are no good news: a bad release is not promoted',
+    'does not promote a bad release whose failures are missing from a partial response',
     inShop({ rps: 200 }, async (shop) => {
-      loseFailures(shop, /canary/);
+      dropFailureSeries(shop, /canary/);
       const release = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'no-data-timeout': '2s' });
 
       expect(release.outputs).toMatchObject({
@@ -29,9 +32,9 @@ describe.concurrent('failures that the metrics store could not reach', () => {
   );
 
   test(
-    'of stable are found before anything is written',
+    "rejects a release before any write if stable's metrics come as a partial response",
     inShop({ rps: 100 }, async (shop) => {
-      loseFailures(shop, /./);
+      dropFailureSeries(shop, /./);
       const release = await shop.release({ metrics: ERRORS_METRIC });
 
       expectRejected(shop, release, 'metrics-unreachable');

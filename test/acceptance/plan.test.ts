@@ -4,12 +4,12 @@ import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectUntouched, GOOD, HEAD, openShop, STABLE, specOf } from './shop.ts';
 
-describe('a plan', () => {
+describe('`command: plan`', () => {
   let shop: Shop;
   let release: Release;
   let before: readonly unknown[];
 
-  const objects = (): readonly unknown[] => [
+  const snapshotObjects = (): readonly unknown[] => [
     shop.object('Deployment', 'checkout').metadata.resourceVersion,
     specOf(shop.object('Deployment', 'checkout')),
     specOf(shop.object('HTTPRoute', 'checkout')),
@@ -17,7 +17,7 @@ describe('a plan', () => {
 
   beforeAll(async () => {
     shop = await openShop({ rps: 100, github: { pulls: [{ number: 7, headSha: HEAD }] } });
-    before = objects();
+    before = snapshotObjects();
     release = await shop.release(
       { command: 'plan', weights: '5, 20, 50', interval: '30s', metrics: ERRORS_METRIC, 'commit-status': 'auto' },
       { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
@@ -26,30 +26,30 @@ describe('a plan', () => {
 
   afterAll(() => shop.stop());
 
-  test('writes nothing and succeeds', () => {
+  test('`plan` writes nothing and succeeds', () => {
     expect(release.outputs).toMatchObject({ status: 'planned', 'reason-code': 'planned', 'steps-completed': '0' });
     expect(release.code).toBe(0);
     expectUntouched(shop);
-    expect(objects()).toEqual(before);
+    expect(snapshotObjects()).toEqual(before);
   });
 
-  test('sends every write that a run would make, dry', () => {
-    const dry = shop.cluster.calls.filter(({ dryRun }) => dryRun);
+  test('`plan` sends every write of a release as a server-side dry run', () => {
+    const dryRuns = shop.cluster.calls.filter(({ dryRun }) => dryRun);
 
-    expect(new Set(dry.map(({ verb, resource }) => `${verb} ${resource}`))).toEqual(
+    expect(new Set(dryRuns.map(({ verb, resource }) => `${verb} ${resource}`))).toEqual(
       new Set(['create services', 'create deployments', 'create pods', 'patch httproutes', 'patch deployments']),
     );
-    expect(dry.filter(({ code }) => code >= 300)).toEqual([]);
+    expect(dryRuns.filter(({ code }) => code >= 300)).toEqual([]);
   });
 
-  test('tells the steps, the time they take and the most pods at a time', () => {
+  test('`plan` reports the steps, their duration and the peak number of pods', () => {
     expect(release.summary).toMatch(/\| 1 \| 5% \| 30s \| 1 \|/);
     expect(release.summary).toMatch(/\| 3 \| 50% \| 30s \| 2 \|/);
     expect(release.summary).toMatch(/takes at least 1m\d+s/);
     expect(release.summary).toMatch(/up to \d canary and stable pods at a time/);
   });
 
-  test('tells every object and field that it would touch', () => {
+  test('`plan` lists every object and field that the release would change', () => {
     for (const text of [
       '`Deployment shop/checkout-canary` | create',
       '`Service shop/checkout-canary` | create',
@@ -61,12 +61,12 @@ describe('a plan', () => {
       expect(release.summary).toContain(text);
   });
 
-  test('prints the Role that a run needs', () => {
+  test('`plan` prints the Role that a release needs', () => {
     expect(release.summary).toContain('kind: Role');
     expect(release.summary).toContain('["leases"], verbs: [get, create, patch, delete]');
   });
 
-  test('gives a result with images and route and without steps', () => {
+  test('`plan` outputs a `result` with the images and the route, but no steps', () => {
     expect(release.result).toMatchObject({
       schemaVersion: 1,
       status: 'planned',
@@ -75,7 +75,7 @@ describe('a plan', () => {
     });
   });
 
-  test('says nothing about the commit: it released nothing', () => {
+  test('`plan` sets no commit status', () => {
     expect(shop.github.statuses).toEqual([]);
   });
 });

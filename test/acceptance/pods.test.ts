@@ -7,24 +7,24 @@ import { HOLDING } from './log-lines.ts';
 import { BAD, expectRejected, GOOD, inShop, type Shop, when } from './shop.ts';
 import { expectStatus, give } from './steering.ts';
 
-const NO_STORE = { prometheus: '' } as const;
+const NO_METRICS_PROVIDER = { prometheus: '' } as const;
 
-const podsOf = ({ cluster }: Shop) => cluster.list('v1', 'Pod', 'shop').map(({ metadata }) => metadata);
-const isCanary = ({ name }: { readonly name: string }): boolean => name.includes('canary');
+const listPodMetadata = ({ cluster }: Shop) => cluster.list('v1', 'Pod', 'shop').map(({ metadata }) => metadata);
+const isCanaryPod = ({ name }: { readonly name: string }): boolean => name.includes('canary');
 
-const crash = (shop: Shop, pods = podsOf(shop).filter(isCanary).slice(0, 1)): void => {
+const restartPodsThreeTimes = (shop: Shop, pods = listPodMetadata(shop).filter(isCanaryPod).slice(0, 1)): void => {
   for (const { name } of [...pods, ...pods, ...pods]) shop.restart('shop', name);
 };
 
 describe('pods that restart', () => {
   test(
-    'end a release that Flagger carries out, whose report has their errors',
+    "a crash loop rolls back a Flagger release, and the report shows the pods' errors",
     under('Flagger', async (shop) => {
       const running = await shop.underWay({ image: `${GOOD}-noisy`, 'pod-logs': 'summary' });
       await pass(3_000);
-      crash(
+      restartPodsThreeTimes(
         shop,
-        podsOf(shop).filter(({ name }) => !name.includes('primary')),
+        listPodMetadata(shop).filter(({ name }) => !name.includes('primary')),
       );
       const release = await running.ended;
 
@@ -34,11 +34,11 @@ describe('pods that restart', () => {
   );
 
   test(
-    'end a release that has no metrics, in the middle of a long step',
+    'a crash loop rolls back a release without metrics in the middle of a long step',
     inShop({}, async (shop) => {
       const release = await shop.release(
-        { ...NO_STORE, interval: '30m' },
-        { onLine: when(HOLDING, () => crash(shop)) },
+        { ...NO_METRICS_PROVIDER, interval: '30m' },
+        { onLine: when(HOLDING, () => restartPodsThreeTimes(shop)) },
       );
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
@@ -50,29 +50,34 @@ describe('pods that restart', () => {
   );
 
   test.each([[{}], [{ 'promote-at': 'last-step' }], [{ route: 'replicas' }]])(
-    'are seen before a short last step is promoted: %o',
-    (more) =>
+    'detects a crash loop before a short last step is promoted: %o',
+    (inputs) =>
       inShop({}, async (shop) => {
-        const release = await shop.release({ ...NO_STORE, ...more }, { onLine: when(HOLDING, () => crash(shop)) });
+        const release = await shop.release(
+          { ...NO_METRICS_PROVIDER, ...inputs },
+          { onLine: when(HOLDING, () => restartPodsThreeTimes(shop)) },
+        );
 
         expectStatus(release, 'rolled-back', 'metric-failed', 1);
       })(),
   );
 
   test(
-    'count between two jobs',
+    '`resume` counts the pod restarts that happened between two jobs',
     inShop({}, async (shop) => {
-      await shop.release({ ...NO_STORE, weights: '20, 50', until: '20' });
-      crash(shop);
+      await shop.release({ ...NO_METRICS_PROVIDER, weights: '20, 50', until: '20' });
+      restartPodsThreeTimes(shop);
 
       expectStatus(await give(shop, 'resume'), 'rolled-back', 'metric-failed', 1);
     }),
   );
 
   test(
-    'are only reported where those of stable do the same',
+    "only reports canary restarts if stable's pods restart as often",
     inShop({}, async (shop) => {
-      const release = await shop.release(NO_STORE, { onLine: when(HOLDING, () => crash(shop, podsOf(shop))) });
+      const release = await shop.release(NO_METRICS_PROVIDER, {
+        onLine: when(HOLDING, () => restartPodsThreeTimes(shop, listPodMetadata(shop))),
+      });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.summary).toMatch(/pods restarted 6 times.*restarted 9 times/);
@@ -80,13 +85,16 @@ describe('pods that restart', () => {
   );
 
   test(
-    'are only reported with `dry-run`, the one key that the preset takes',
+    '`preset: pods` accepts only `dry-run`, which reports restarts without rolling back',
     inShop({}, async (shop) => {
-      const wrong = await shop.release({ ...NO_STORE, metrics: '- preset: pods\n  ceiling: 1%' });
-      expectRejected(shop, wrong, 'invalid-config');
-      expectFinding(wrong, 'invalid-metric', 'error', '`dry-run`', '`ceiling`');
+      const invalidRelease = await shop.release({ ...NO_METRICS_PROVIDER, metrics: '- preset: pods\n  ceiling: 1%' });
+      expectRejected(shop, invalidRelease, 'invalid-config');
+      expectFinding(invalidRelease, 'invalid-metric', 'error', '`dry-run`', '`ceiling`');
       const metrics = '- preset: pods\n  dry-run: true';
-      const release = await shop.release({ ...NO_STORE, metrics }, { onLine: when(HOLDING, () => crash(shop)) });
+      const release = await shop.release(
+        { ...NO_METRICS_PROVIDER, metrics },
+        { onLine: when(HOLDING, () => restartPodsThreeTimes(shop)) },
+      );
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.summary).toContain('Dry run: **pods** would have triggered a rollback');
@@ -94,29 +102,29 @@ describe('pods that restart', () => {
   );
 });
 
-describe('the report', () => {
-  const LINE = '×, new) level=error msg="order 4711: column discount does not exist"';
+describe('pod logs and resource usage in the report', () => {
+  const ERROR_LOG_LINE = '×, new) level=error msg="order 4711: column discount does not exist"';
 
   test(
-    "of a rollback has the canary's first errors above the steps, and leads to a page that exists",
+    "a rollback report shows the canary's first errors above the steps, and links to an existing page",
     inShop({ rps: 100 }, async (shop) => {
       const env = { GITHUB_ACTION_REPOSITORY: 'platform/canary', GITHUB_ACTION_REF: 'v1' };
       const { summary } = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'pod-logs': 'summary' }, { env });
 
-      const [top] = summary.split('\n|');
-      expect(top).toContain(LINE);
-      const [, page] = /\]\(\S+\/platform\/canary\/blob\/v1\/(\S+)\)/.exec(top ?? '') ?? [];
+      const [aboveSteps] = summary.split('\n|');
+      expect(aboveSteps).toContain(ERROR_LOG_LINE);
+      const [, page] = /\]\(\S+\/platform\/canary\/blob\/v1\/(\S+)\)/.exec(aboveSteps ?? '') ?? [];
       expect(existsSync(new URL(`../../${page}`, import.meta.url))).toBe(true);
     }),
   );
 
   test(
-    'shows new errors, CPU and memory, none of which decides',
+    'reports new log errors, CPU and memory, but does not roll back for them',
     inShop({}, async (shop) => {
-      const measure = (): void =>
+      const applyPodMetrics = (): void =>
         shop.cluster.apply(
-          podsOf(shop).map(({ name, namespace, labels }) => {
-            const usage = isCanary({ name })
+          listPodMetadata(shop).map(({ name, namespace, labels }) => {
+            const usage = isCanaryPod({ name })
               ? { cpu: '900000000n', memory: '2Gi' }
               : { cpu: '50m', memory: '102400Ki' };
             return {
@@ -129,18 +137,18 @@ describe('the report', () => {
         );
       const release = await shop.release(
         { image: `${GOOD}-noisy`, 'pod-logs': 'summary' },
-        { onLine: when(HOLDING, measure) },
+        { onLine: when(HOLDING, applyPodMetrics) },
       );
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.summary).toContain(LINE);
+      expect(release.summary).toContain(ERROR_LOG_LINE);
       expect(release.summary).toContain('canary 0.9 CPU and 2 GiB, stable 0.05 CPU and 100 MiB');
       expect(release.stdout + JSON.stringify(release.outputs)).not.toContain('discount');
     }),
   );
 
   test(
-    'reads no log with `pod-logs: off`',
+    'reads no pod logs with `pod-logs: off`',
     inShop({}, async (shop) => {
       await shop.release({ image: `${GOOD}-noisy`, 'pod-logs': 'off' });
 

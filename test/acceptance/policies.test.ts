@@ -6,49 +6,53 @@ import type { Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of } from './shop.ts';
 import { begin } from './steering.ts';
 
-const KINDS = {
+const API_VERSION_BY_KIND = {
   NetworkPolicy: 'networking.k8s.io/v1',
   PodDisruptionBudget: 'policy/v1',
   PodMonitor: 'monitoring.coreos.com/v1',
 } as const;
-const CHECKOUT = { matchLabels: { app: 'checkout' } };
+const CHECKOUT_SELECTOR = { matchLabels: { app: 'checkout' } };
 
-const policy = (kind: keyof typeof KINDS, name: string, spec: object): object => ({
-  apiVersion: KINDS[kind],
+const buildPolicy = (kind: keyof typeof API_VERSION_BY_KIND, name: string, spec: object): object => ({
+  apiVersion: API_VERSION_BY_KIND[kind],
   kind,
   metadata: { name, namespace: 'shop', labels: { 'argocd.argoproj.io/instance': 'shop' } },
   spec,
 });
 
-/** What a shop with some care has: its pods closed, its database open to it alone, its nodes drained with care. */
+/**
+ * The policies of a well-run shop: restricted ingress to its pods and its database, a PodDisruptionBudget and a
+ * PodMonitor.
+ */
 const POLICIES = [
-  policy('NetworkPolicy', 'checkout', {
-    podSelector: CHECKOUT,
+  buildPolicy('NetworkPolicy', 'checkout', {
+    podSelector: CHECKOUT_SELECTOR,
     policyTypes: ['Ingress'],
     ingress: [{ from: [{ namespaceSelector: { matchLabels: { role: 'gateway' } } }] }],
   }),
-  policy('NetworkPolicy', 'database', {
+  buildPolicy('NetworkPolicy', 'database', {
     podSelector: { matchLabels: { app: 'database' } },
     policyTypes: ['Ingress'],
-    ingress: [{ from: [{ podSelector: CHECKOUT }], ports: [{ port: 5432, protocol: 'TCP' }] }],
+    ingress: [{ from: [{ podSelector: CHECKOUT_SELECTOR }], ports: [{ port: 5432, protocol: 'TCP' }] }],
   }),
-  policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT, minAvailable: 2 }),
-  policy('PodMonitor', 'checkout', { selector: CHECKOUT, podMetricsEndpoints: [{ port: 'http' }] }),
+  buildPolicy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT_SELECTOR, minAvailable: 2 }),
+  buildPolicy('PodMonitor', 'checkout', { selector: CHECKOUT_SELECTOR, podMetricsEndpoints: [{ port: 'http' }] }),
 ];
-const ALLOW = 'NetworkPolicy/checkout, NetworkPolicy/database, PodDisruptionBudget/checkout, PodMonitor/checkout';
-const COPY = 'NetworkPolicy, PodDisruptionBudget, PodMonitor';
-const COPIES = [
+const ALLOW_ALL_POLICIES =
+  'NetworkPolicy/checkout, NetworkPolicy/database, PodDisruptionBudget/checkout, PodMonitor/checkout';
+const COPIED_KINDS = 'NetworkPolicy, PodDisruptionBudget, PodMonitor';
+const EXPECTED_COPIES = [
   'networkpolicies checkout-canary',
   'networkpolicies database-canary-peers',
   'poddisruptionbudgets checkout-canary',
   'podmonitors checkout-canary',
 ];
 
-const all = ({ cluster }: Shop) =>
-  Object.entries(KINDS).flatMap(([kind, apiVersion]) => cluster.list(apiVersion, kind, 'shop'));
+const listPolicies = ({ cluster }: Shop) =>
+  Object.entries(API_VERSION_BY_KIND).flatMap(([kind, apiVersion]) => cluster.list(apiVersion, kind, 'shop'));
 
-/** Of somebody who may release, and may only read policies. */
-const withoutCopies = ({ cluster }: Shop): string => {
+/** Returns the kubeconfig of a user who may release, but may only read policies. */
+const buildPolicyReaderKubeconfig = ({ cluster }: Shop): string => {
   const groups = ['', 'apps', 'autoscaling', 'coordination.k8s.io', 'gateway.networking.k8s.io'];
   const rules = [
     { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'list', 'watch'] },
@@ -57,78 +61,84 @@ const withoutCopies = ({ cluster }: Shop): string => {
   return cluster.kubeconfig(cluster.token('narrow', rules));
 };
 
-/** A shop with the policies; its body must leave them as they are. */
-const guarded = (options: Parameters<typeof inShop>[0], body: (shop: Shop) => Promise<void>) =>
+/** Wraps a test body in a shop with the policies, and asserts afterwards that they are unchanged. */
+const inShopWithPolicies = (options: Parameters<typeof inShop>[0], body: (shop: Shop) => Promise<void>) =>
   inShop(options, async (shop) => {
     shop.cluster.apply(POLICIES);
-    const before = structuredClone(all(shop));
+    const before = structuredClone(listPolicies(shop));
     await body(shop);
-    expect(all(shop)).toEqual(before);
+    expect(listPolicies(shop)).toEqual(before);
   });
 
-/** A create names its object in the body alone. */
-const nameOf = ({ name, body }: Call): string =>
+/** A create request has the object's name only in its body. */
+const getObjectName = ({ name, body }: Call): string =>
   name || String((body as { metadata?: { name?: unknown } } | null)?.metadata?.name ?? '');
 
-const changed = (shop: Shop, verb: string): string[] =>
+const listPolicyWrites = (shop: Shop, verb: string): string[] =>
   shop.cluster
     .writes()
     .filter((call) => call.verb === verb && !call.dryRun && /policies|budgets|monitors/.test(call.resource))
-    .map((call) => `${call.resource} ${nameOf(call)}`)
+    .map((call) => `${call.resource} ${getObjectName(call)}`)
     .sort();
 
-const expectCopied = (shop: Shop, { stdout }: Release): void => {
-  expect([changed(shop, 'create'), changed(shop, 'delete')], stdout).toEqual([COPIES, COPIES]);
+const expectCopiesCreatedAndDeleted = (shop: Shop, { stdout }: Release): void => {
+  expect([listPolicyWrites(shop, 'create'), listPolicyWrites(shop, 'delete')], stdout).toEqual([
+    EXPECTED_COPIES,
+    EXPECTED_COPIES,
+  ]);
 };
 
-describe.concurrent('policies that cover stable and not the canary', () => {
+describe.concurrent('policies that select stable but not the canary', () => {
   test(
-    'are refused by name where they may not be copied, all of them at once, with nothing written',
-    guarded({}, async (shop) => {
-      const release = await shop.release({ kubeconfig: withoutCopies(shop) });
+    'rejects and names all policies that it may not copy, and writes nothing',
+    inShopWithPolicies({}, async (shop) => {
+      const release = await shop.release({ kubeconfig: buildPolicyReaderKubeconfig(shop) });
 
       expectRejected(shop, release, 'policy-mismatch');
-      for (const name of ALLOW.split(', ')) expect(release.everything).toContain(`\`allow: ${name}\``);
+      for (const name of ALLOW_ALL_POLICIES.split(', ')) expect(release.everything).toContain(`\`allow: ${name}\``);
       expect(release.everything).toMatch(/resources: \[[^\]]*networkpolicies/);
     }),
   );
 
   test(
-    'are warnings where they are allowed, and one that is not is copied',
-    guarded({}, async (shop) => {
-      const most = await shop.release({ command: 'plan', allow: ALLOW.replace(', NetworkPolicy/database', '') });
-      const each = await shop.release({ command: 'plan', allow: ALLOW });
+    'warns about policies in `allow`, and plans a copy of any that is not listed',
+    inShopWithPolicies({}, async (shop) => {
+      const planWithCopy = await shop.release({
+        command: 'plan',
+        allow: ALLOW_ALL_POLICIES.replace(', NetworkPolicy/database', ''),
+      });
+      const planAllAllowed = await shop.release({ command: 'plan', allow: ALLOW_ALL_POLICIES });
 
-      expect(most.outputs['status'], most.stdout).toBe('planned');
-      expect(most.everything).toContain('NetworkPolicy shop/database-canary-peers');
-      expect(each.outputs['status'], each.stdout).toBe('planned');
-      expect(each.everything).not.toContain('database-canary-peers');
-      expect(each.result.warnings.join('\n')).toContain('(allowed by `allow: NetworkPolicy/database`)');
+      expect(planWithCopy.outputs['status'], planWithCopy.stdout).toBe('planned');
+      expect(planWithCopy.everything).toContain('NetworkPolicy shop/database-canary-peers');
+      expect(planAllAllowed.outputs['status'], planAllAllowed.stdout).toBe('planned');
+      expect(planAllAllowed.everything).not.toContain('database-canary-peers');
+      expect(planAllAllowed.result.warnings.join('\n')).toContain('(allowed by `allow: NetworkPolicy/database`)');
     }),
   );
 
   test(
-    'are copied for a good release though nobody asked, and the copies are gone afterwards',
-    guarded({ rps: 50 }, async (shop) => {
+    'copies policies for the canary by default, and deletes the copies after the promotion',
+    inShopWithPolicies({ rps: 50 }, async (shop) => {
       const release = await shop.release({ image: GOOD, metrics: ERRORS_METRIC });
 
       expect(release.outputs['status'], release.stdout).toBe('promoted');
       expect(shop.traffic.report().lost).toBe(0);
-      expectCopied(shop, release);
+      expectCopiesCreatedAndDeleted(shop, release);
       await expectClean(shop);
     }),
   );
 
   test(
-    'are copied for a bad release, before its pods, and removed after them',
-    guarded({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ copy: COPY, image: BAD, metrics: ERRORS_METRIC, interval: '20s' });
+    'creates policy copies before the canary, and deletes them after it in a rollback',
+    inShopWithPolicies({ rps: 50 }, async (shop) => {
+      const release = await shop.release({ copy: COPIED_KINDS, image: BAD, metrics: ERRORS_METRIC, interval: '20s' });
 
       expect(release.outputs['status'], release.stdout).toBe('rolled-back');
-      expectCopied(shop, release);
+      expectCopiesCreatedAndDeleted(shop, release);
       const order = shop.cluster
         .writes()
-        .filter((call) => !call.dryRun && nameOf(call) === 'checkout-canary' && call.verb !== 'patch')
+        .filter((call) => !call.dryRun && getObjectName(call) === 'checkout-canary' && call.verb !== 'patch')
         .map(({ verb, resource }) => `${verb} ${resource}`);
       expect(order.indexOf('create networkpolicies')).toBeLessThan(order.indexOf('create deployments'));
       expect(order.indexOf('delete networkpolicies')).toBeGreaterThan(order.indexOf('delete deployments'));
@@ -137,29 +147,29 @@ describe.concurrent('policies that cover stable and not the canary', () => {
   );
 
   test(
-    'have copies that a dead runner leaves, and the next run removes and makes anew',
-    guarded({}, async (shop) => {
-      const run = begin(shop, { copy: COPY, interval: '50s' });
+    'the next run deletes and recreates the policy copies that a dead runner left',
+    inShopWithPolicies({}, async (shop) => {
+      const run = begin(shop, { copy: COPIED_KINDS, interval: '50s' });
       await run.said(HOLDING_50_S);
       await run.die();
-      expect(changed(shop, 'delete')).toEqual([]);
+      expect(listPolicyWrites(shop, 'delete')).toEqual([]);
 
-      const next = await shop.release({ copy: COPY, 'on-expired': 'rollback' });
+      const next = await shop.release({ copy: COPIED_KINDS, 'on-expired': 'rollback' });
 
       expect(next.outputs['status'], next.stdout).toBe('promoted');
-      expect(changed(shop, 'create')).toEqual([...COPIES, ...COPIES].sort());
-      expect(changed(shop, 'delete')).toEqual([...COPIES, ...COPIES].sort());
+      expect(listPolicyWrites(shop, 'create')).toEqual([...EXPECTED_COPIES, ...EXPECTED_COPIES].sort());
+      expect(listPolicyWrites(shop, 'delete')).toEqual([...EXPECTED_COPIES, ...EXPECTED_COPIES].sort());
       await expectClean(shop);
     }),
     180_000,
   );
 
   test(
-    'are not copied over an object that has the copy’s name',
+    'rejects a policy copy whose name is already taken',
     inShop({}, async (shop) => {
-      const taken = policy('PodMonitor', 'checkout-canary', { selector: { matchLabels: { app: 'cart' } } });
-      shop.cluster.apply([...POLICIES, taken]);
-      const release = await shop.release({ copy: COPY });
+      const nameClash = buildPolicy('PodMonitor', 'checkout-canary', { selector: { matchLabels: { app: 'cart' } } });
+      shop.cluster.apply([...POLICIES, nameClash]);
+      const release = await shop.release({ copy: COPIED_KINDS });
 
       expect(release.outputs['reason-code'], release.stdout).toBe('object-exists');
       expect(of(shop.cluster.writes(), 'create', 'podmonitors')).toEqual([]);

@@ -4,19 +4,19 @@ import { AT_WEIGHT_50, AWAITING_APPROVAL, STEPS_PASSED } from './log-lines.ts';
 import { expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable, stateOf, weightsOf } from './steering.ts';
 
-const PREVIEW = { preview: 'header x-canary=always' } as const;
-/** Nobody gets the new version until somebody who has seen it says so. */
-const LOOK_FIRST = {
-  ...PREVIEW,
+const PREVIEW_INPUTS = { preview: 'header x-canary=always' } as const;
+/** Users get the new version only after a tester has approved the preview. */
+const PREVIEW_APPROVAL_INPUTS = {
+  ...PREVIEW_INPUTS,
   weights: '',
   interval: '',
   steps: '- { weight: 0, interval: 1s, approval: true }\n- { weight: 50, interval: 10s }\n',
 } as const;
 
-const isOfTester = ({ service }: { readonly service: string }): boolean => service === 'shop/preview-checkout';
+const isTesterRequest = ({ service }: { readonly service: string }): boolean => service === 'shop/preview-checkout';
 
-/** What the pod of the preview answers from now on. */
-const spoilPreview = (shop: Shop): void =>
+/** Makes the preview pod fail all requests. */
+const injectPreviewErrors = (shop: Shop): void =>
   shop.cluster.apply(
     shop.cluster
       .list('v1', 'Pod', 'shop')
@@ -27,7 +27,7 @@ const spoilPreview = (shop: Shop): void =>
       })),
   );
 
-const test200 = (name: string, body: (shop: Shop) => Promise<void>): void =>
+const testWithTraffic = (name: string, body: (shop: Shop) => Promise<void>): void =>
   test(
     name,
     inShop({ rps: 200 }, async (shop) => {
@@ -40,11 +40,11 @@ const test200 = (name: string, body: (shop: Shop) => Promise<void>): void =>
   );
 
 describe.concurrent('a preview', () => {
-  test200('shows testers the new version, and no user meets it before its first weight', async (shop) => {
-    const release = begin(shop, { ...LOOK_FIRST, metrics: ERRORS_METRIC });
+  testWithTraffic('shows testers the new version, and no user meets it before its first weight', async (shop) => {
+    const release = begin(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
     await release.said(AWAITING_APPROVAL);
     const stop = shop.traffic.start({ rps: 20, target: 'httproute/preview-checkout' });
-    await shop.until('testers', () => shop.traffic.records.filter(isOfTester).length > 40);
+    await shop.until('testers', () => shop.traffic.records.filter(isTesterRequest).length > 40);
     stop();
     const before = [...shop.traffic.records];
     expect(weightsOf(shop)).toEqual([100, 0]);
@@ -52,8 +52,10 @@ describe.concurrent('a preview', () => {
     await give(shop, 'resume');
     const ended = await release.ended;
 
-    expect(new Set(before.filter(isOfTester).map(({ version }) => version))).toEqual(new Set(['1.4.2']));
-    expect(new Set(before.filter((one) => !isOfTester(one)).map(({ version }) => version))).toEqual(new Set(['1.4.1']));
+    expect(new Set(before.filter(isTesterRequest).map(({ version }) => version))).toEqual(new Set(['1.4.2']));
+    expect(new Set(before.filter((record) => !isTesterRequest(record)).map(({ version }) => version))).toEqual(
+      new Set(['1.4.1']),
+    );
     expectStatus(status, 'accepted', 'listed', 0);
     expectStatus(ended, 'promoted', 'completed', 0);
     expect(ended.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([
@@ -63,23 +65,23 @@ describe.concurrent('a preview', () => {
     expect(imageOfStable(shop)).toBe(GOOD);
   });
 
-  test200('is no evidence: whatever testers break, the users decide', async (shop) => {
-    const release = begin(shop, { ...PREVIEW, weights: '50', interval: '20s', metrics: ERRORS_METRIC });
+  testWithTraffic('is no evidence: whatever testers break, the users decide', async (shop) => {
+    const release = begin(shop, { ...PREVIEW_INPUTS, weights: '50', interval: '20s', metrics: ERRORS_METRIC });
     await release.said(AT_WEIGHT_50);
-    spoilPreview(shop);
+    injectPreviewErrors(shop);
     const stop = shop.traffic.start({ rps: 200, target: 'httproute/preview-checkout' });
     await release.said(STEPS_PASSED);
     stop();
     const ended = await release.ended;
 
-    const testers = shop.traffic.records.filter(isOfTester);
+    const testers = shop.traffic.records.filter(isTesterRequest);
     expect(testers.filter(({ code }) => code === 500).length).toBeGreaterThan(1_000);
     expectStatus(ended, 'promoted', 'completed', 0);
     expect(ended.result.harm.canaryFailures).toBe(0);
   });
 
-  test200('is closed at once when the release is aborted, before anybody met it', async (shop) => {
-    const release = begin(shop, LOOK_FIRST);
+  testWithTraffic('is closed at once when the release is aborted, before anybody met it', async (shop) => {
+    const release = begin(shop, PREVIEW_APPROVAL_INPUTS);
     await release.said(AWAITING_APPROVAL);
     await give(shop, 'abort');
     const ended = await release.ended;
@@ -89,8 +91,8 @@ describe.concurrent('a preview', () => {
     expect(imageOfStable(shop)).toBe(STABLE);
   });
 
-  test200('does not spare the canary the judgement when it is promoted at weight 0', async (shop) => {
-    const release = begin(shop, { ...LOOK_FIRST, metrics: ERRORS_METRIC });
+  testWithTraffic('does not spare the canary the judgement when it is promoted at weight 0', async (shop) => {
+    const release = begin(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
     await release.said(AWAITING_APPROVAL);
     await give(shop, 'promote');
     const ended = await release.ended;
@@ -99,27 +101,27 @@ describe.concurrent('a preview', () => {
     expect(ended.stdout).toMatch(/Canary weight is 50% \(.*\)\. Analysing the canary once before skipping/);
   });
 
-  test200('stays open when the job ends at weight 0, until another job lets the users in', async (shop) => {
-    const left = await shop.release({ ...PREVIEW, weights: '0, 50', until: '0' });
-    const open = specOf(shop.object('HTTPRoute', 'preview-checkout'));
+  testWithTraffic('stays open when the job ends at weight 0, until another job lets the users in', async (shop) => {
+    const paused = await shop.release({ ...PREVIEW_INPUTS, weights: '0, 50', until: '0' });
+    const previewRouteSpec = specOf(shop.object('HTTPRoute', 'preview-checkout'));
     const resumed = await give(shop, 'resume');
 
-    expectStatus(left, 'paused', 'paused', 0);
-    expect(left.report).toMatch(/Try the new version.*curl -L -H 'x-canary: always'/);
-    expect(open).toMatchObject({ rules: [{ backendRefs: [{ name: 'preview-checkout' }] }] });
+    expectStatus(paused, 'paused', 'paused', 0);
+    expect(paused.report).toMatch(/Try the new version.*curl -L -H 'x-canary: always'/);
+    expect(previewRouteSpec).toMatchObject({ rules: [{ backendRefs: [{ name: 'preview-checkout' }] }] });
     expectStatus(resumed, 'promoted', 'completed', 0);
     expect(imageOfStable(shop)).toBe(GOOD);
   });
 
-  test200('of a runner that died is removed by the sweep', async (shop) => {
-    const release = begin(shop, LOOK_FIRST);
+  testWithTraffic('of a runner that died is removed by the sweep', async (shop) => {
+    const release = begin(shop, PREVIEW_APPROVAL_INPUTS);
     await release.said(AWAITING_APPROVAL);
-    const dead = await release.die();
-    expect(dead.signal).toBe('SIGKILL');
+    const killedRun = await release.die();
+    expect(killedRun.signal).toBe('SIGKILL');
     expect(stateOf(shop)?.phase).toBe('progressing');
-    const swept = await give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+    const sweep = await give(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
-    expectStatus(swept, 'accepted', 'swept', 0);
+    expectStatus(sweep, 'accepted', 'swept', 0);
     expect(imageOfStable(shop)).toBe(STABLE);
   });
 });

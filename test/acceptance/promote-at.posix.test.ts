@@ -4,12 +4,12 @@ import { AWAITING_STABLE } from './log-lines.ts';
 import { expectClean, GOOD, inShop } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';
 
-const IN_PLACE = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
+const IN_PLACE_INPUTS = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
 
 test(
-  'promote-at: last-step leaves the traffic as it is when it is cancelled while stable is updated, and `promote` finishes it',
+  "with `promote-at: last-step`, a cancellation during stable's update halts, and `promote` finishes it",
   inShop({ rps: 50 }, async (shop) => {
-    const run = begin(shop, IN_PLACE);
+    const run = begin(shop, IN_PLACE_INPUTS);
     await run.said(AWAITING_STABLE);
     const cancelled = await run.cancel();
 

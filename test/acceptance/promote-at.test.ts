@@ -12,63 +12,66 @@ import type { Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectUntouched, GOOD, inShop, of, operationsOf, STABLE, weightsIn } from './shop.ts';
 import { begin, expectStatus, imageOfStable } from './steering.ts';
 
-const IN_PLACE = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
-/** The lease of a dead run is watched for its whole 30 s. */
-const DEAD_MS = 180_000;
+const IN_PLACE_INPUTS = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
+/** Taking over from a dead run means watching its Lease for the full 30 s. */
+const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-/** Weights that the canary was given, in order. */
-const canaryWeights = (shop: Shop): unknown[] =>
+/** Returns the weights that the canary was given, in order. */
+const listCanaryWeights = (shop: Shop): unknown[] =>
   of(shop.cluster.writes(), 'patch', 'httproutes').flatMap((call) =>
     weightsIn(call).flatMap(({ path, value }) => (path.endsWith('/backendRefs/1/weight') ? [value] : [])),
   );
 
-const canarySizes = (shop: Shop): unknown[] =>
+const listCanarySizes = (shop: Shop): unknown[] =>
   of(shop.cluster.writes(), 'patch', 'deployments')
     .filter(({ name }) => name === 'checkout-canary')
     .flatMap(operationsOf)
     .filter(({ op, path }) => op !== 'test' && path === '/spec/replicas')
     .map(({ value }) => value);
 
-/** The fewest ready pods that stable's status ever told of, while something runs. */
-const watchStable = async <Value>(shop: Shop, running: Promise<Value>): Promise<readonly [Value, number]> => {
-  const seen: number[] = [];
-  const look = (): void => {
+/** Awaits a promise, and returns its value with the lowest `readyReplicas` that stable had in the meantime. */
+const trackMinReadyStablePods = async <Value>(
+  shop: Shop,
+  running: Promise<Value>,
+): Promise<readonly [Value, number]> => {
+  const readyCounts: number[] = [];
+  const sample = (): void => {
     const { readyReplicas = 0 } = shop.object('Deployment', 'checkout')['status'] as { readyReplicas?: number };
-    seen.push(readyReplicas);
+    readyCounts.push(readyReplicas);
   };
-  const timer = setInterval(look, 20);
+  const timer = setInterval(sample, 20);
   try {
-    return [await running, Math.min(...seen)];
+    return [await running, Math.min(...readyCounts)];
   } finally {
     clearInterval(timer);
   }
 };
 
-const expectAllServed = (shop: Shop): void => expect(shop.traffic.report().lostBy).toEqual({});
+const expectNoLostRequests = (shop: Shop): void => expect(shop.traffic.report().lostBy).toEqual({});
 
 describe.concurrent('promote-at: last-step', () => {
   test(
     'updates stable in place while the canary keeps the last weight, without a second full set of pods',
     inShop({ rps: 100 }, async (shop) => {
-      const [release, least] = await watchStable(shop, shop.release(IN_PLACE));
+      const [release, minReadyPods] = await trackMinReadyStablePods(shop, shop.release(IN_PLACE_INPUTS));
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.stdout).toContain('Updating stable Deployment checkout in place, with the canary at 50%');
       expect(release.stdout).toContain('Stable is updated. Analysing it at 50% of traffic');
-      // 25 % of three, the default, is no pod.
-      expect(least).toBe(3);
-      expect(canarySizes(shop)).toEqual([2]);
-      expect(canaryWeights(shop).filter((weight) => weight === 100)).toEqual([]);
+      // The default `maxUnavailable`, 25% of three pods, rounds down to zero.
+      expect(minReadyPods).toBe(3);
+      expect(listCanarySizes(shop)).toEqual([2]);
+      expect(listCanaryWeights(shop).filter((weight) => weight === 100)).toEqual([]);
       expect(imageOfStable(shop)).toBe(GOOD);
-      expectAllServed(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'rolls a bad version back before stable is touched',
+    '`promote-at: last-step` rolls back a bad version before stable is changed',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...IN_PLACE, image: BAD, interval: '20s' });
+      const release = await shop.release({ ...IN_PLACE_INPUTS, image: BAD, interval: '20s' });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(imageOfStable(shop)).toBe(STABLE);
@@ -77,9 +80,9 @@ describe.concurrent('promote-at: last-step', () => {
   );
 
   test(
-    'is what the plan says, with the pods that it needs at most',
+    '`plan` describes the in-place update and its peak number of pods',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...IN_PLACE, command: 'plan' });
+      const release = await shop.release({ ...IN_PLACE_INPUTS, command: 'plan' });
 
       expectStatus(release, 'planned', 'planned', 0);
       expect(release.report).toContain('After the last step stable is updated in place');
@@ -89,7 +92,7 @@ describe.concurrent('promote-at: last-step', () => {
   );
 });
 
-const STAGES: readonly (readonly [stage: string, line: RegExp])[] = [
+const CRASH_POINTS: readonly (readonly [stage: string, line: RegExp])[] = [
   ['the point of no return', COMMITTING],
   ["stable's update", UPDATING_IN_PLACE],
   ['the wait for stable', AWAITING_STABLE],
@@ -98,21 +101,21 @@ const STAGES: readonly (readonly [stage: string, line: RegExp])[] = [
   ['the cleaning up', RESTORING_ROUTE],
 ];
 
-describe.concurrent('promote-at: last-step, after a runner that died at', () => {
-  test.each(STAGES)(
-    '%s: the next run finishes it, and nobody is lost',
+describe.concurrent('`promote-at: last-step` after a runner dies', () => {
+  test.each(CRASH_POINTS)(
+    'after a crash at %s, the next run finishes the in-place promotion and loses no request',
     (_, line) =>
       inShop({ rps: 20 }, async (shop) => {
-        const run = begin(shop, { ...IN_PLACE, weights: '50' });
+        const run = begin(shop, { ...IN_PLACE_INPUTS, weights: '50' });
         await run.said(line);
         expect((await run.die()).signal).toBe('SIGKILL');
-        const next: Release = await shop.release({ ...IN_PLACE, weights: '50' });
+        const next: Release = await shop.release({ ...IN_PLACE_INPUTS, weights: '50' });
 
         expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted' });
         expect(imageOfStable(shop)).toBe(GOOD);
-        expectAllServed(shop);
+        expectNoLostRequests(shop);
         await expectClean(shop);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 });

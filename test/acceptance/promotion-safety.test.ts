@@ -15,15 +15,15 @@ import {
   weightsOf,
 } from './steering.ts';
 
-/** One second of users: the watch reports the lost pods at once. */
-const FEW = 50;
+/** This is one second of traffic, because the watch reports lost pods immediately. */
+const MAX_LOST_REQUESTS = 50;
 
-const changeStable = (shop: Shop, patch: object): void =>
+const patchStable = (shop: Shop, patch: object): void =>
   change(shop.cluster, shop.object('Deployment', 'checkout'), patch);
 
-describe('past the point of no return, users leave a side without pods', () => {
+describe('a version that loses all its pods past the point of no return', () => {
   test(
-    'while stable is updated',
+    'moves traffic off a canary that loses its pods while stable is being updated',
     inShop(SHOP, async (shop) => {
       const run = begin(shop, PLAN, LONG);
       await onCanary(shop);
@@ -35,38 +35,38 @@ describe('past the point of no return, users leave a side without pods', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.warnings.filter((text) => text.includes('no ready pod'))).toHaveLength(1);
-      expect(shop.traffic.report().lost).toBeLessThan(FEW);
+      expect(shop.traffic.report().lost).toBeLessThan(MAX_LOST_REQUESTS);
     }),
   );
 
   test(
-    'while `resume` waits for the deploy step, and again when that leaves stable without pods',
+    'while `resume` waits for the deploy step, traffic moves to whichever version has pods',
     inShop(SHOP, async (shop) => {
       await shop.release({ ...PLAN, until: 'promotion', 'ready-timeout': '15m' }, LONG);
       const resume = begin(shop, only('resume'), LONG);
       await pass(20_000);
       evict(shop, 'checkout-canary', 30_000);
       await pass(60_000);
-      const [onStable, lost] = [weightsOf(shop), shop.traffic.report().lost];
+      const [weightsAfterCanaryEviction, lost] = [weightsOf(shop), shop.traffic.report().lost];
       evict(shop, 'checkout', 30_000);
       await pass(10_000);
-      const back = weightsOf(shop);
+      const weightsAfterStableEviction = weightsOf(shop);
       await pass(30_000);
       shop.cluster.pace.startDelayMs = 100;
       await deploy(shop, GOOD);
 
       expectStatus(await resume.ended, 'promoted', 'completed', 0);
-      expect([onStable, back]).toEqual([
+      expect([weightsAfterCanaryEviction, weightsAfterStableEviction]).toEqual([
         [100, 0],
         [0, 100],
       ]);
-      expect(lost).toBeLessThan(FEW);
+      expect(lost).toBeLessThan(MAX_LOST_REQUESTS);
       await expectClean(shop);
     }),
   );
 
   test(
-    'in a sweep, which leaves the rollout to its deploy step',
+    'a sweep moves traffic off a canary without pods, and leaves the rollout to its deploy step',
     inShop(SHOP, async (shop) => {
       await shop.release({ ...PLAN, until: 'promotion' }, LONG);
       evict(shop, 'checkout-canary', 3_600_000);
@@ -82,7 +82,7 @@ describe('past the point of no return, users leave a side without pods', () => {
   );
 
   test(
-    'in a sweep of a halted rollout, which stays halted',
+    'a sweep moves traffic off a halted canary without pods, and the rollout stays halted',
     inShop(SHOP, async (shop) => {
       await halt(shop);
       evict(shop, 'checkout-canary', 3_600_000);
@@ -99,7 +99,7 @@ describe('past the point of no return, users leave a side without pods', () => {
 });
 
 test(
-  'the eviction of the only canary pod is rolled back, and the reason names it',
+  'rolls back when the only canary pod is evicted, and names the eviction as the reason',
   inShop(SHOP, async (shop) => {
     const run = begin(shop, { ...PLAN, interval: '10m' }, LONG);
     await run.said(HOLDING);
@@ -110,7 +110,7 @@ test(
 
     expectStatus(release, 'rolled-back', 'canary-not-ready', 1);
     expect(release.outputs['reason']).toContain('EvictionByEvictionAPI');
-    expect(shop.traffic.report().lost).toBeLessThan(FEW);
+    expect(shop.traffic.report().lost).toBeLessThan(MAX_LOST_REQUESTS);
   }),
 );
 
@@ -132,13 +132,13 @@ describe.each([2, 3])('load that triples on the canary, with minReplicas %i', (m
     'keep-stable': '1m',
     metrics: ERRORS_METRIC,
   };
-  const hpaOf = (shop: Shop, name: string) =>
+  const findHpa = (shop: Shop, name: string) =>
     shop.cluster.get('autoscaling/v2', 'HorizontalPodAutoscaler', 'shop', name);
-  const readyOf = (shop: Shop) =>
+  const countReadyStablePods = (shop: Shop) =>
     (shop.object('Deployment', 'checkout').status as { readyReplicas?: number }).readyReplicas;
 
-  const grow = (shop: Shop, pods: number): void => {
-    const copy = hpaOf(shop, 'checkout-canary');
+  const scaleCanaryHpa = (shop: Shop, pods: number): void => {
+    const copy = findHpa(shop, 'checkout-canary');
     if (copy === null) throw new Error('the canary has no autoscaler');
     change(shop.cluster, copy, { metadata: { annotations: { 'sandbox/desired': `${pods}` } } });
   };
@@ -146,29 +146,31 @@ describe.each([2, 3])('load that triples on the canary, with minReplicas %i', (m
   test.each([
     ['promoted', () => {}],
     ['rolled-back', spoilCanary],
-  ])('has scaled stable before the traffic returns, when it is %s', (status, meanwhile) =>
-    inShop(SHOP, async (shop) => {
-      shop.cluster.apply([HPA]);
-      const run = begin(shop, BLUE_GREEN, LONG);
-      await onCanary(shop);
-      grow(shop, 6);
-      await pass(15_000);
-      grow(shop, 10);
-      await pass(15_000);
-      meanwhile(shop);
-      await shop.until('the return', () => weightsOf(shop)[1] !== 100, 900_000);
-      const pods = readyOf(shop);
+  ])(
+    'scales stable up for the higher load before traffic returns to it, when the release is %s',
+    (status, changeCanary) =>
+      inShop(SHOP, async (shop) => {
+        shop.cluster.apply([HPA]);
+        const run = begin(shop, BLUE_GREEN, LONG);
+        await onCanary(shop);
+        scaleCanaryHpa(shop, 6);
+        await pass(15_000);
+        scaleCanaryHpa(shop, 10);
+        await pass(15_000);
+        changeCanary(shop);
+        await shop.until('the return', () => weightsOf(shop)[1] !== 100, 900_000);
+        const pods = countReadyStablePods(shop);
 
-      expect([(await run.ended).outputs['status'], pods]).toEqual([status, 10]);
-      expect(hpaOf(shop, 'checkout')?.spec).toEqual(HPA.spec);
-      expect(hpaOf(shop, 'checkout')?.metadata.annotations ?? {}).toEqual({});
-    })(),
+        expect([(await run.ended).outputs['status'], pods]).toEqual([status, 10]);
+        expect(findHpa(shop, 'checkout')?.spec).toEqual(HPA.spec);
+        expect(findHpa(shop, 'checkout')?.metadata.annotations ?? {}).toEqual({});
+      })(),
   );
 });
 
 describe('a tag that is pushed again', () => {
   test(
-    'between two jobs is rolled back',
+    'rolls back if the tag is pushed again between two jobs',
     inShop(SHOP, async (shop) => {
       await shop.release({ ...PLAN, weights: '20', until: '20' }, LONG);
       shop.cluster.movedImages.set(GOOD, 'another build');
@@ -179,7 +181,7 @@ describe('a tag that is pushed again', () => {
   );
 
   test(
-    'gets no traffic on stable, though every canary pod has the new build by then',
+    'halts before stable serves a re-pushed tag, even if every canary pod has the new build by then',
     inShop(SHOP, async (shop) => {
       await shop.release({ ...PLAN, until: 'promotion' }, LONG);
       shop.cluster.movedImages.set(GOOD, 'another build');
@@ -191,28 +193,28 @@ describe('a tag that is pushed again', () => {
   );
 });
 
-describe('a stable that cannot be updated any more is rolled back', () => {
+describe('a stable that can no longer be updated', () => {
   const CHANGES: Record<string, (shop: Shop) => void> = {
-    paused: (shop) => changeStable(shop, { spec: { paused: true } }),
+    paused: (shop) => patchStable(shop, { spec: { paused: true } }),
     replaced: (shop) => shop.cluster.apply(shopObjects().slice(0, 1)),
   };
 
-  test.each(Object.keys(CHANGES).flatMap((how) => ['100', 'last-step'].map((at) => [how, at])))(
-    '%s, with promote-at %s',
-    (how, at) =>
-      inShop(SHOP, async (shop) => {
-        const run = begin(shop, { ...PLAN, 'promote-at': at }, LONG);
-        await run.said(HOLDING);
-        CHANGES[how]?.(shop);
+  test.each(
+    Object.keys(CHANGES).flatMap((changeName) => ['100', 'last-step'].map((promoteAt) => [changeName, promoteAt])),
+  )('rolls back if stable is %s during a step, with `promote-at: %s`', (changeName, promoteAt) =>
+    inShop(SHOP, async (shop) => {
+      const run = begin(shop, { ...PLAN, 'promote-at': promoteAt }, LONG);
+      await run.said(HOLDING);
+      CHANGES[changeName]?.(shop);
 
-        expectStatus(await run.ended, 'rolled-back', 'stable-changed', 1);
-        expect([imageOfStable(shop), shop.traffic.report().lost]).toEqual([STABLE, 0]);
-        await expectClean(shop);
-      })(),
+      expectStatus(await run.ended, 'rolled-back', 'stable-changed', 1);
+      expect([imageOfStable(shop), shop.traffic.report().lost]).toEqual([STABLE, 0]);
+      await expectClean(shop);
+    })(),
   );
 
   test(
-    'by a dry run that the API server refuses',
+    "rolls back if the API server rejects the dry run of stable's update",
     inShop(SHOP, async (shop) => {
       const run = begin(shop, PLAN, LONG);
       await run.said(HOLDING);
@@ -228,30 +230,30 @@ describe('a stable that cannot be updated any more is rolled back', () => {
   );
 });
 
-describe('a restart of stable is not another version', () => {
-  const restart = (shop: Shop): void =>
-    changeStable(shop, {
+describe('a `kubectl rollout restart` of stable', () => {
+  const restartStable = (shop: Shop): void =>
+    patchStable(shop, {
       spec: { template: { metadata: { annotations: { 'kubectl.kubernetes.io/restartedAt': `${Date.now()}` } } } },
     });
 
   test(
-    'during a step',
+    'does not treat a restart of stable during a step as a new version',
     inShop(SHOP, async (shop) => {
       const run = begin(shop, PLAN, LONG);
       await run.said(HOLDING);
-      restart(shop);
+      restartStable(shop);
 
       expectStatus(await run.ended, 'promoted', 'completed', 0);
     }),
   );
 
   test(
-    'while it gets a whole pod template',
+    'does not treat a restart of stable during a pod template update as a new version',
     inShop(SHOP, async (shop) => {
       await shop.release(PLAN, LONG);
       const run = begin(shop, { ...PLAN, command: 'rollback', image: '' }, LONG);
       await shop.until('the update of stable', () => imageOfStable(shop) === STABLE, 600_000);
-      restart(shop);
+      restartStable(shop);
 
       expectStatus(await run.ended, 'promoted', 'completed', 0);
       expect(podsOf(shop, 'checkout')).toHaveLength(3);
@@ -260,7 +262,7 @@ describe('a restart of stable is not another version', () => {
 });
 
 test(
-  'a token that expires during a step is not blamed on the canary, and a re-run finishes',
+  'halts without blaming the canary if the token expires during a step, and a re-run finishes',
   inShop({ ...SHOP, post: true }, async (shop) => {
     const token = shop.cluster.token('deployer', [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }]);
     const run = begin(shop, { ...PLAN, interval: '30s', kubeconfig: shop.cluster.kubeconfig(token) }, runOf(42));

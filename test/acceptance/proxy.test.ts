@@ -9,85 +9,87 @@ import { inShop } from './shop.ts';
 
 interface Proxy {
   readonly url: string;
-  /** `host:port`, as asked for. */
+  /** The `host:port` of each request that the proxy received. */
   readonly asked: string[];
 }
 
-/** A proxy of a company: it knows where prometheus.example:9090 is, and lets nobody to other places. */
+/**
+ * Runs the body with a corporate proxy that forwards to prometheus.example:9090, and returns 403 for every other host.
+ */
 const withProxy = async (shop: Shop, body: (proxy: Proxy) => Promise<void>): Promise<void> => {
-  const asked: string[] = [];
+  const requestedHosts: string[] = [];
   const server = createServer((request, response) => {
     const { host, pathname, search } = new URL(request.url ?? '', 'http://none');
-    asked.push(host);
+    requestedHosts.push(host);
     if (host !== 'prometheus.example:9090') return void response.writeHead(403).end();
-    get(`${shop.prometheus.url}${pathname}${search}`, (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers);
-      answer.pipe(response);
+    get(`${shop.prometheus.url}${pathname}${search}`, (upstreamResponse) => {
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
+      upstreamResponse.pipe(response);
     }).on('error', () => response.writeHead(502).end());
   });
   server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket) => {
-    asked.push(url);
+    requestedHosts.push(url);
     if (url !== 'prometheus.example:9090') return void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
-    const behind = connect(Number(new URL(shop.prometheus.url).port), '127.0.0.1', () => {
+    const upstream = connect(Number(new URL(shop.prometheus.url).port), '127.0.0.1', () => {
       socket.write('HTTP/1.1 200 Connection established\r\n\r\n');
-      behind.pipe(socket).pipe(behind);
+      upstream.pipe(socket).pipe(upstream);
     });
-    behind.on('error', () => socket.destroy());
-    socket.on('error', () => behind.destroy());
+    upstream.on('error', () => socket.destroy());
+    socket.on('error', () => upstream.destroy());
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   try {
-    await body({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked });
+    await body({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked: requestedHosts });
   } finally {
     server.closeAllConnections();
     server.close();
   }
 };
 
-const METRICS = { command: 'plan', metrics: ERRORS_METRIC };
+const PLAN_INPUTS = { command: 'plan', metrics: ERRORS_METRIC };
 
-describe.concurrent('a proxy', () => {
+describe.concurrent('an HTTP proxy', () => {
   test(
-    'is used for the metrics store, and not for the cluster beside us',
+    'uses the proxy for the metrics provider, but not for a cluster on localhost',
     inShop({ rps: 100 }, (shop) =>
-      withProxy(shop, async ({ url, asked }) => {
+      withProxy(shop, async ({ url, asked: requestedHosts }) => {
         const release = await shop.release(
-          { ...METRICS, prometheus: 'http://prometheus.example:9090' },
+          { ...PLAN_INPUTS, prometheus: 'http://prometheus.example:9090' },
           { env: { HTTP_PROXY: url, HTTPS_PROXY: url } },
         );
 
         expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
-        expect(new Set(asked)).toEqual(new Set(['prometheus.example:9090']));
+        expect(new Set(requestedHosts)).toEqual(new Set(['prometheus.example:9090']));
       }),
     ),
   );
 
   test(
-    'tunnels what is encrypted; when it does not, the metrics store is not reached',
+    'tunnels HTTPS through the proxy, and reports `metrics-unreachable` if the proxy refuses',
     inShop({}, (shop) =>
-      withProxy(shop, async ({ url, asked }) => {
+      withProxy(shop, async ({ url, asked: requestedHosts }) => {
         const release = await shop.release(
-          { ...METRICS, prometheus: 'https://prometheus.example' },
+          { ...PLAN_INPUTS, prometheus: 'https://prometheus.example' },
           { env: { HTTPS_PROXY: url } },
         );
 
         expect(release.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'metrics-unreachable' });
-        expect(new Set(asked)).toEqual(new Set(['prometheus.example:443']));
+        expect(new Set(requestedHosts)).toEqual(new Set(['prometheus.example:443']));
       }),
     ),
   );
 
   test(
-    'is left alone for what NO_PROXY names',
+    'bypasses the proxy for hosts in NO_PROXY',
     inShop({}, (shop) =>
-      withProxy(shop, async ({ url, asked }) => {
+      withProxy(shop, async ({ url, asked: requestedHosts }) => {
         const release = await shop.release(
-          { ...METRICS, prometheus: 'http://prometheus.invalid:9090' },
+          { ...PLAN_INPUTS, prometheus: 'http://prometheus.invalid:9090' },
           { env: { HTTP_PROXY: url, NO_PROXY: 'intern.example, .invalid' } },
         );
 
         expect(release.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'metrics-unreachable' });
-        expect(asked).toEqual([]);
+        expect(requestedHosts).toEqual([]);
       }),
     ),
   );

@@ -1,41 +1,45 @@
-// The README's quick start, with the Role of docs/account.yaml, on a healthy application.
+// Runs the README's quick start on a healthy application, with the Role from docs/account.yaml.
 import { expect, test } from 'vitest';
 import { type Played, withApp } from '../sandbox/app/release.ts';
 import type { Exporter, Scenario } from '../sandbox/app/scenario.ts';
 import type { Result } from './shop.ts';
 
-const healthy = (exporter: Exporter): Scenario => ({ name: 'quick start', expect: 'promoted', exporter });
+const buildHealthyScenario = (exporter: Exporter): Scenario => ({ name: 'quick start', expect: 'promoted', exporter });
 
-/** The sandbox's releases turn these off; the quick start leaves them at their defaults. */
-const DEFAULTS = { comment: '', 'commit-status': '' };
+/** The sandbox turns comments and commit statuses off, but the quick start leaves them at their defaults. */
+const DEFAULT_REPORTING_INPUTS = { comment: '', 'commit-status': '' };
 
-const resultOf = ({ run }: Played): Result => JSON.parse(run.outputs['result'] ?? 'null');
+const parseResultOutput = ({ run }: Played): Result => JSON.parse(run.outputs['result'] ?? 'null');
 
-const expectNoWarning = (played: Played, status: string): void => {
-  const { warnings, findings } = resultOf(played);
-  expect(played.run.outputs['status']).toBe(status);
+const expectNoWarning = (outcome: Played, status: string): void => {
+  const { warnings, findings } = parseResultOutput(outcome);
+  expect(outcome.run.outputs['status']).toBe(status);
   expect(warnings).toEqual([]);
   expect(findings.filter(({ severity }) => severity !== 'note')).toEqual([]);
-  expect(played.run.annotations.filter(({ level }) => level !== 'notice')).toEqual([]);
-  expect(played.run.summary).not.toContain('⚠️');
+  expect(outcome.run.annotations.filter(({ level }) => level !== 'notice')).toEqual([]);
+  expect(outcome.run.summary).not.toContain('⚠️');
 };
 
-test.each<Exporter>(['pods', 'express', 'traefik', 'istio'])('the plan has notes and no warning: %s', (exporter) =>
-  withApp(healthy(exporter), 1, async (app) => {
-    const plan = await app.release({ ...DEFAULTS, command: 'plan' });
+test.each<Exporter>(['pods', 'express', 'traefik', 'istio'])(
+  "the quick start's plan has notes but no warning: %s",
+  (exporter) =>
+    withApp(buildHealthyScenario(exporter), 1, async (app) => {
+      const plan = await app.release({ ...DEFAULT_REPORTING_INPUTS, command: 'plan' });
 
-    expectNoWarning(plan, 'planned');
-    expect(resultOf(plan).findings.map(({ rule }) => rule)).toEqual(
-      expect.arrayContaining(['node-capacity-unchecked', 'rbac-unreadable', 'preset-auto-selected']),
-    );
-  }),
+      expectNoWarning(plan, 'planned');
+      expect(parseResultOutput(plan).findings.map(({ rule }) => rule)).toEqual(
+        expect.arrayContaining(['node-capacity-unchecked', 'rbac-unreadable', 'preset-auto-selected']),
+      );
+    }),
 );
 
-test('the release is promoted without a warning', () =>
-  withApp(healthy('pods'), 1, async (app) => expectNoWarning(await app.release(DEFAULTS), 'promoted')));
+test("the quick start's release is promoted without a warning", () =>
+  withApp(buildHealthyScenario('pods'), 1, async (app) =>
+    expectNoWarning(await app.release(DEFAULT_REPORTING_INPUTS), 'promoted'),
+  ));
 
-test("a NetworkPolicy that selects only stable's pods rejects the release", () =>
-  withApp(healthy('pods'), 1, async (app) => {
+test("rejects the quick start if a NetworkPolicy selects only stable's pods", () =>
+  withApp(buildHealthyScenario('pods'), 1, async (app) => {
     app.sandbox.cluster.apply([
       {
         apiVersion: 'networking.k8s.io/v1',
@@ -45,7 +49,7 @@ test("a NetworkPolicy that selects only stable's pods rejects the release", () =
       },
     ]);
 
-    const { status, findings } = resultOf(await app.release(DEFAULTS));
+    const { status, findings } = parseResultOutput(await app.release(DEFAULT_REPORTING_INPUTS));
 
     expect(status).toBe('rejected');
     expect(findings).toContainEqual(expect.objectContaining({ rule: 'network-policy-mismatch', severity: 'error' }));

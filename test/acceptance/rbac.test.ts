@@ -9,11 +9,11 @@ import type { Release, Shop } from './shop.ts';
 import { expectRejected, expectUntouched, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
-const nameOf = ({ verb, resource }: Right): string => `${verb} ${resource}`;
+const describePermission = ({ verb, resource }: Right): string => `${verb} ${resource}`;
 
-/** Credentials of a user with that name and exactly these rights. */
-const credentials = ({ cluster }: Shop, user: string, rights: readonly Right[]): string => {
-  const rules: readonly Rule[] = rights.map(({ group, resource, verb }) => ({
+/** Returns a kubeconfig for a user with exactly these RBAC permissions. */
+const buildKubeconfigWithPermissions = ({ cluster }: Shop, user: string, permissions: readonly Right[]): string => {
+  const rules: readonly Rule[] = permissions.map(({ group, resource, verb }) => ({
     apiGroups: [group],
     resources: [resource],
     verbs: [verb],
@@ -22,34 +22,44 @@ const credentials = ({ cluster }: Shop, user: string, rights: readonly Right[]):
   return cluster.kubeconfig(cluster.token(user, rules));
 };
 
-const roleOf = async (shop: Shop): Promise<{ readonly all: readonly Right[]; readonly needed: readonly Right[] }> => {
+const readPlannedPermissions = async (
+  shop: Shop,
+): Promise<{ readonly all: readonly Right[]; readonly needed: readonly Right[] }> => {
   const plan = await shop.release({ command: 'plan', metrics: ERRORS_METRIC });
   expectStatus(plan, 'planned', 'planned', 0);
   const optional = optionalIn(plan.summary);
-  const all = rightsIn(plan.summary);
-  return { all, needed: all.filter((right) => !optional.includes(`${nameOf(right)}.${right.group}`)) };
+  const allPermissions = rightsIn(plan.summary);
+  return {
+    all: allPermissions,
+    needed: allPermissions.filter(
+      (permission) => !optional.includes(`${describePermission(permission)}.${permission.group}`),
+    ),
+  };
 };
 
-/** The objects in a job's log, as somebody would copy them from there. */
-const pastedFrom = ({ shown }: Release): readonly KubeObject[] => {
+/** Parses the RBAC objects from a job's log, as a user would copy them from there. */
+const parseManifestsFromLog = ({ shown }: Release): readonly KubeObject[] => {
   const lines = shown.join('\n').split('\n');
   const yaml = lines.slice(lines.indexOf('apiVersion: rbac.authorization.k8s.io/v1'));
-  return parseAllDocuments(yaml.slice(0, yaml.indexOf('')).join('\n')).map((one) => one.toJS());
+  return parseAllDocuments(yaml.slice(0, yaml.indexOf('')).join('\n')).map((document) => document.toJS());
 };
 
-/** So many runs at a time, of a few dozen. */
-const LANES = 4;
-const MANY_MS = 300_000;
+/** The test needs a few dozen runs, and starts this many at a time. */
+const PARALLEL_RUNS = 4;
+const MANY_RUNS_TIMEOUT_MS = 300_000;
 
 test(
-  'the Role and RoleBinding in the log of a run that lacks a right give it, as they stand',
+  'the log of a rejected run has a Role and RoleBinding that grant the missing permissions as printed',
   inShop({ rps: 50 }, async (shop) => {
-    const { all } = await roleOf(shop);
-    const some = all.filter(({ resource }) => resource !== 'leases');
-    const refused = await shop.release({ command: 'plan', kubeconfig: credentials(shop, 'octocat', some) });
+    const { all } = await readPlannedPermissions(shop);
+    const withoutLeases = all.filter(({ resource }) => resource !== 'leases');
+    const rejected = await shop.release({
+      command: 'plan',
+      kubeconfig: buildKubeconfigWithPermissions(shop, 'octocat', withoutLeases),
+    });
 
-    expectRejected(shop, refused, 'forbidden');
-    const [role, binding, ...others] = pastedFrom(refused);
+    expectRejected(shop, rejected, 'forbidden');
+    const [role, binding, ...others] = parseManifestsFromLog(rejected);
     expect(others).toEqual([]);
     expect(role).toMatchObject({
       kind: 'Role',
@@ -64,33 +74,39 @@ test(
   }),
 );
 
-describe.concurrent('the Role that a plan prints', () => {
+describe.concurrent('the Role that `plan` prints', () => {
   test(
-    'is enough for a release, which is refused nothing',
+    'a release with the Role that `plan` prints is promoted without any 403',
     inShop({ rps: 50 }, async (shop) => {
-      const { all } = await roleOf(shop);
-      const release = await shop.release({ metrics: ERRORS_METRIC, kubeconfig: credentials(shop, 'least', all) });
+      const { all } = await readPlannedPermissions(shop);
+      const release = await shop.release({
+        metrics: ERRORS_METRIC,
+        kubeconfig: buildKubeconfigWithPermissions(shop, 'least', all),
+      });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      const refused = shop.cluster.calls.filter(({ user, code }) => user === 'least' && code === 403);
-      expect(refused.map(({ verb, path }) => `${verb} ${path}`)).toEqual([]);
+      const forbiddenCalls = shop.cluster.calls.filter(({ user, code }) => user === 'least' && code === 403);
+      expect(forbiddenCalls.map(({ verb, path }) => `${verb} ${path}`)).toEqual([]);
     }),
   );
 
   test(
-    'has no right that is not missed by name before anything is written, but for those it calls optional',
+    'rejects a release before any write if any required permission is missing, and names it',
     inShop({ rps: 50 }, async (shop) => {
-      const { all, needed } = await roleOf(shop);
-      const waiting = [...needed];
+      const { all, needed } = await readPlannedPermissions(shop);
+      const queue = [...needed];
       const releases = new Map<string, Release>();
-      const lane = async (): Promise<void> => {
-        for (let missing = waiting.shift(); missing !== undefined; missing = waiting.shift()) {
-          const name = nameOf(missing);
-          const rest = all.filter((right) => right !== missing);
-          releases.set(name, await shop.release({ kubeconfig: credentials(shop, name, rest) }));
+      const runWorker = async (): Promise<void> => {
+        for (let missing = queue.shift(); missing !== undefined; missing = queue.shift()) {
+          const name = describePermission(missing);
+          const otherPermissions = all.filter((permission) => permission !== missing);
+          releases.set(
+            name,
+            await shop.release({ kubeconfig: buildKubeconfigWithPermissions(shop, name, otherPermissions) }),
+          );
         }
       };
-      await Promise.all(Array.from({ length: LANES }, lane));
+      await Promise.all(Array.from({ length: PARALLEL_RUNS }, runWorker));
 
       expect(releases.size).toBeGreaterThan(15);
       for (const [name, release] of releases) {
@@ -99,14 +115,17 @@ describe.concurrent('the Role that a plan prints', () => {
         expect(release.outputs['reason']).toContain(`on ${resource}: ${verb}`);
       }
     }),
-    MANY_MS,
+    MANY_RUNS_TIMEOUT_MS,
   );
 
   test(
-    'may be given without what it calls optional: what cannot be read is told as not checked',
+    '`plan` works without the optional permissions, and warns about what it could not check',
     inShop({ rps: 50 }, async (shop) => {
-      const { needed } = await roleOf(shop);
-      const plan = await shop.release({ command: 'plan', kubeconfig: credentials(shop, 'narrow', needed) });
+      const { needed } = await readPlannedPermissions(shop);
+      const plan = await shop.release({
+        command: 'plan',
+        kubeconfig: buildKubeconfigWithPermissions(shop, 'narrow', needed),
+      });
 
       expectStatus(plan, 'planned', 'planned', 0);
       expectFinding(plan, 'rbac-unreadable', 'warning', 'NetworkPolicy');

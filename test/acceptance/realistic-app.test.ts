@@ -1,27 +1,27 @@
-// Whole releases of the realistic application with the quick start's inputs. `npm run bench:releases` plays every scenario with
+// Releases the realistic application with the quick start's inputs. `npm run bench:releases` runs every scenario with
 // ten seeds.
 import { describe, expect, test } from 'vitest';
 import { type Played, play, withApp } from '../sandbox/app/release.ts';
 import type { Scenario } from '../sandbox/app/scenario.ts';
 import { SCENARIOS, VARIANTS } from '../sandbox/app/scenarios.ts';
 
-const scenarioOf = (name: string, more: Partial<Scenario> = {}): Scenario => {
-  const found = [...SCENARIOS, ...VARIANTS].find((one) => one.name === name);
-  if (found === undefined) throw new Error(`no scenario ${name}`);
-  return { ...found, ...more };
+const getScenario = (name: string, overrides: Partial<Scenario> = {}): Scenario => {
+  const scenario = [...SCENARIOS, ...VARIANTS].find((candidate) => candidate.name === name);
+  if (scenario === undefined) throw new Error(`no scenario ${name}`);
+  return { ...scenario, ...overrides };
 };
 
-const resultOf = ({ run }: Played) => {
+const parseResultWithLastWeight = ({ run }: Played) => {
   const result = JSON.parse(run.outputs['result'] ?? 'null');
   return { ...result, weight: result.steps.at(-1)?.weight };
 };
 
-/** What stands above the table of steps. */
-const topOf = ({ run }: Played): string => run.summary.split('\n|')[0] ?? '';
+/** Returns the part of the summary above the table of steps. */
+const getSummaryAboveSteps = ({ run }: Played): string => run.summary.split('\n|')[0] ?? '';
 
-const withKey = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
+const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
 
-describe('a bad release is rolled back', () => {
+describe('a bad release of the realistic application', () => {
   test.each([
     ['404-for-all', 2, 'metric-failed', 5],
     ['istio/403-for-all', 1, 'metric-failed', 5],
@@ -36,21 +36,24 @@ describe('a bad release is rolled back', () => {
     ['traefik/3x-slower', 1, 'metric-failed', 20],
     ['bound-500ms/450ms-to-550ms', 2, 'metric-failed', 20],
     ['500-for-all-0.05rps', 2, 'metric-no-data', 80],
-  ])('%s, seed %i: %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
-    const result = resultOf(await play(scenarioOf(name), seed));
+  ])('rolls back %s (seed %i) with %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
+    const result = parseResultWithLastWeight(await play(getScenario(name), seed));
 
     expect(result).toMatchObject({ status: 'rolled-back', reasonCode });
     expect(result.weight).toBeLessThanOrEqual(weight);
   });
 
-  test.each(['route-2%-500-base-2%', 'route-2%-400', 'route-2%-10x-slower'])('%s names the route', async (name) => {
-    const result = resultOf(await play(scenarioOf(name), 2));
+  test.each(['route-2%-500-base-2%', 'route-2%-400', 'route-2%-10x-slower'])(
+    'names the failing route when it rolls back %s',
+    async (name) => {
+      const result = parseResultWithLastWeight(await play(getScenario(name), 2));
 
-    expect(result).toMatchObject({ status: 'rolled-back', reason: expect.stringContaining('`/checkout`') });
-  });
+      expect(result).toMatchObject({ status: 'rolled-back', reason: expect.stringContaining('`/checkout`') });
+    },
+  );
 });
 
-describe('a good release is promoted', () => {
+describe('a good release of the realistic application', () => {
   test.each([
     ['shared-incident-20%', 2],
     ['express/shared-401-incident', 2],
@@ -65,101 +68,112 @@ describe('a good release is promoted', () => {
     ['traefik/equal-0.2rps', 1],
     ['new-slow-route', 2],
     ['other-buckets', 2],
-  ])('%s, seed %i', async (name, seed) => {
-    expect(resultOf(await play(scenarioOf(name), seed))).toMatchObject({ status: 'promoted' });
+  ])('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
+    expect(parseResultWithLastWeight(await play(getScenario(name), seed))).toMatchObject({ status: 'promoted' });
   });
 });
 
-describe('a key of the preset turns its signal off', () => {
+describe('preset keys that turn a signal off', () => {
   test.each([
     ['client-errors: false', 'traefik/403-for-all', {}],
     ['unanswered: false', 'express/hangs-50%', {}],
     ['exclude-probes: false', 'express/no-users', { weights: '50' }],
-  ])('%s lets %s through', async (key, name, more) => {
-    const scenario = scenarioOf(name, { inputs: { ...withKey(key).inputs, ...more } });
+  ])('the preset key %s lets %s be promoted', async (key, name, overrides) => {
+    const scenario = getScenario(name, { inputs: { ...buildPresetOverride(key).inputs, ...overrides } });
 
-    expect(resultOf(await play(scenario, 1))).toMatchObject({ status: 'promoted' });
+    expect(parseResultWithLastWeight(await play(scenario, 1))).toMatchObject({ status: 'promoted' });
   });
 
-  test('overload: false lets an overload pass every step', async () => {
-    const { steps } = resultOf(await play(scenarioOf('traefik/overloads-errors', withKey('overload: false')), 1));
+  test('`overload: false` lets an overloaded canary pass every step', async () => {
+    const { steps } = parseResultWithLastWeight(
+      await play(getScenario('traefik/overloads-errors', buildPresetOverride('overload: false')), 1),
+    );
 
     expect(steps.map((step: { verdict: string }) => step.verdict)).toEqual(Array(5).fill('passed'));
   });
 
-  test('per-route: false leaves one failing route to the total error rate, which takes longer', async () => {
+  test('`per-route: false` leaves a failing route to the overall error rate, which fails more requests', async () => {
     const name = 'route-2%-500-base-2%';
-    const [on, off] = [await play(scenarioOf(name), 2), await play(scenarioOf(name, withKey('per-route: false')), 2)];
+    const [withPerRoute, withoutPerRoute] = [
+      await play(getScenario(name), 2),
+      await play(getScenario(name, buildPresetOverride('per-route: false')), 2),
+    ];
 
-    expect(off.harmed).toBeGreaterThan(on.harmed);
-    expect(resultOf(off).reason).not.toContain('/checkout');
+    expect(withoutPerRoute.harmed).toBeGreaterThan(withPerRoute.harmed);
+    expect(parseResultWithLastWeight(withoutPerRoute).reason).not.toContain('/checkout');
   });
 });
 
-describe('without users', () => {
-  const staging = scenarioOf('express/no-users');
+describe('an application without users', () => {
+  const staging = getScenario('express/no-users');
 
-  test('the plan says in its first line that it cannot succeed, and the run names the line that restores it', () =>
+  test('without users, `plan` predicts a rollback, and the run suggests `on-no-data: ignore`', () =>
     withApp(staging, 2, async ({ release }) => {
       const [plan, run] = [await release({ command: 'plan' }), await release()];
 
       expect(plan.run.summary.split('\n')[0]).toContain('would be rolled back');
-      expect(resultOf(run)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data' });
-      expect(topOf(run)).toContain('`on-no-data: ignore`');
+      expect(parseResultWithLastWeight(run)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data' });
+      expect(getSummaryAboveSteps(run)).toContain('`on-no-data: ignore`');
     }));
 
   test('`on-no-data: ignore` promotes, and does not claim an analysis', async () => {
-    const played = await play({ ...staging, ...withKey('on-no-data: ignore') }, 2);
+    const outcome = await play({ ...staging, ...buildPresetOverride('on-no-data: ignore') }, 2);
 
-    expect(resultOf(played).status).toBe('promoted');
-    expect(played.run.summary.split('\n')[0]).toContain('not analysed');
-    expect(topOf(played)).not.toContain('sure');
+    expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
+    expect(outcome.run.summary.split('\n')[0]).toContain('not analysed');
+    expect(getSummaryAboveSteps(outcome)).not.toContain('sure');
   });
 });
 
-test('a `min-requests` of the user holds for every step', async () => {
-  const result = resultOf(await play(scenarioOf('traefik/equal-0.2rps', { inputs: { 'min-requests': '20' } }), 1));
+test('an explicit `min-requests` applies to every step', async () => {
+  const result = parseResultWithLastWeight(
+    await play(getScenario('traefik/equal-0.2rps', { inputs: { 'min-requests': '20' } }), 1),
+  );
 
   expect(result).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data', weight: 5 });
 });
 
-test('a preset’s counts by route are saved, and decide in the job that resumes the rollout', () =>
-  withApp(scenarioOf('pods/404-for-30%'), 1, async ({ release }) => {
+test("saves a preset's per-route counts, so that the job that resumes the rollout rolls back on them", () =>
+  withApp(getScenario('pods/404-for-30%'), 1, async ({ release }) => {
     const paused = await release({ until: '10' });
-    const resumed = resultOf(await release({ command: 'resume', image: '', weights: '', interval: '', metrics: '' }));
+    const resumed = parseResultWithLastWeight(
+      await release({ command: 'resume', image: '', weights: '', interval: '', metrics: '' }),
+    );
 
-    expect(resultOf(paused).status).toBe('paused');
+    expect(parseResultWithLastWeight(paused).status).toBe('paused');
     expect(resumed).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed', weight: 20 });
   }));
 
 describe('the harm in the report', () => {
-  test.each(['pods', 'express', 'traefik'] as const)('is that of this rollout alone, by %s', (exporter) =>
-    withApp(scenarioOf('500-for-all', { exporter, rps: 20 }), 1, async ({ release }) => {
-      for (const played of [await release(), await release()]) {
-        const { harm } = resultOf(played);
+  test.each(['pods', 'express', 'traefik'] as const)(
+    "reports only this rollout's failed requests as harm, with the %s exporter",
+    (exporter) =>
+      withApp(getScenario('500-for-all', { exporter, rps: 20 }), 1, async ({ release }) => {
+        for (const outcome of [await release(), await release()]) {
+          const { harm } = parseResultWithLastWeight(outcome);
 
-        expect(played.harmed).toBeGreaterThan(0);
-        expect(harm).toEqual({ canaryRequests: played.harmed, canaryFailures: played.harmed });
-      }
-    }),
+          expect(outcome.harmed).toBeGreaterThan(0);
+          expect(harm).toEqual({ canaryRequests: outcome.harmed, canaryFailures: outcome.harmed });
+        }
+      }),
   );
 
-  test('of a hang is a lower bound, beside an estimate', async () => {
-    const played = await play(scenarioOf('hangs-all'), 1);
-    const { harm } = resultOf(played);
+  test('reports the harm of a hang as a lower bound, with an estimate of unanswered requests', async () => {
+    const outcome = await play(getScenario('hangs-all'), 1);
+    const { harm } = parseResultWithLastWeight(outcome);
 
     expect(harm).toMatchObject({ canaryFailures: 0, isLowerBound: true });
-    expect(harm.canaryUnanswered / played.harmed).toBeGreaterThan(0.8);
-    expect(harm.canaryUnanswered / played.harmed).toBeLessThan(1.25);
+    expect(harm.canaryUnanswered / outcome.harmed).toBeGreaterThan(0.8);
+    expect(harm.canaryUnanswered / outcome.harmed).toBeLessThan(1.25);
   });
 });
 
-describe('what counts cannot decide is shown', () => {
+describe('anomalies that request counts cannot decide', () => {
   test.each([
     ['200-fast-and-empty', /much faster/],
     ['retry-storm-sticks', /single client/],
     ['renamed-metrics', /renamed/],
-  ])('%s', async (name, remark) => {
-    expect(topOf(await play(scenarioOf(name), 2))).toMatch(remark);
+  ])('the summary points out the anomaly in %s', async (name, remark) => {
+    expect(getSummaryAboveSteps(await play(getScenario(name), 2))).toMatch(remark);
   });
 });

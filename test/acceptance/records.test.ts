@@ -6,27 +6,27 @@ import { inKsvc, INPUTS as KSVC } from './ksvc.ts';
 import { GOOD, inShop, type Shop, STABLE } from './shop.ts';
 import { expectStatus, give } from './steering.ts';
 
-const RECORD = { 'deployment-record': 'true', environment: 'production', 'cluster-name': 'eu' };
+const RECORD_INPUTS = { 'deployment-record': 'true', environment: 'production', 'cluster-name': 'eu' };
 
-const digestOf = (image: string): string | undefined =>
+const getImageDigest = (image: string): string | undefined =>
   imageIdOf(image, { moved: new Map(), named: new Map(), gone: new Set() }).split('@')[1];
-const records = ({ github }: Shop): readonly object[] => [...github.records.values()];
+const listDeploymentRecords = ({ github }: Shop): readonly object[] => [...github.records.values()];
 
 describe.concurrent('the deployment record', () => {
   test(
-    'has the old digest after a rollback, and the new one once a later job has promoted it',
+    'records the old digest after a rollback, and the new one once a later job promotes it',
     inShop({}, async (shop) => {
-      await shop.release({ ...RECORD, image: `${GOOD}-crash`, 'ready-timeout': '2s' });
-      await shop.release({ ...RECORD, until: '50' });
-      expect(records(shop)).toMatchObject([{ digest: digestOf(STABLE), version: '1.4.1' }]);
+      await shop.release({ ...RECORD_INPUTS, image: `${GOOD}-crash`, 'ready-timeout': '2s' });
+      await shop.release({ ...RECORD_INPUTS, until: '50' });
+      expect(listDeploymentRecords(shop)).toMatchObject([{ digest: getImageDigest(STABLE), version: '1.4.1' }]);
 
       await give(shop, 'resume');
       expect(shop.github.requests.filter(({ path }) => path.startsWith('/orgs/acme/'))).toHaveLength(2);
-      expect(records(shop)).toEqual([
+      expect(listDeploymentRecords(shop)).toEqual([
         {
           name: 'registry.example/checkout',
           version: '1.4.2',
-          digest: digestOf(GOOD),
+          digest: getImageDigest(GOOD),
           status: 'deployed',
           logical_environment: 'production',
           cluster: 'eu',
@@ -38,30 +38,33 @@ describe.concurrent('the deployment record', () => {
   );
 
   test(
-    'is sent by a run that finds nothing to do, and neither by a plan nor unasked',
+    'sends a deployment record for an unchanged release, but not for `plan` or by default',
     inShop({}, async (shop) => {
       await shop.release({ environment: 'production', image: STABLE });
-      await shop.release({ ...RECORD, command: 'plan', image: STABLE });
-      expect(records(shop)).toEqual([]);
+      await shop.release({ ...RECORD_INPUTS, command: 'plan', image: STABLE });
+      expect(listDeploymentRecords(shop)).toEqual([]);
 
-      await shop.release({ ...RECORD, image: STABLE });
-      expect(records(shop)).toMatchObject([{ digest: digestOf(STABLE) }]);
+      await shop.release({ ...RECORD_INPUTS, image: STABLE });
+      expect(listDeploymentRecords(shop)).toMatchObject([{ digest: getImageDigest(STABLE) }]);
     }),
   );
 
   test(
-    'of a Service of Knative has the revision that serves, and is left out where no digest is known',
+    "records a Knative Service's serving revision only if its digest is known",
     inKsvc({ rps: 0 }, async (shop) => {
-      const { stdout } = await shop.release({ ...KSVC, ...RECORD, weights: '50' });
+      const { stdout } = await shop.release({ ...KSVC, ...RECORD_INPUTS, weights: '50' });
 
-      expect([records(shop), stdout]).toEqual([[], expect.stringContaining(`no node reports the digest of ${GOOD}`)]);
+      expect([listDeploymentRecords(shop), stdout]).toEqual([
+        [],
+        expect.stringContaining(`no node reports the digest of ${GOOD}`),
+      ]);
 
-      await shop.release({ ...KSVC, ...RECORD, weights: '50', image: `${GOOD}@${digestOf(GOOD)}` });
-      expect(records(shop)).toMatchObject([{ version: '1.4.2', digest: digestOf(GOOD) }]);
+      await shop.release({ ...KSVC, ...RECORD_INPUTS, weights: '50', image: `${GOOD}@${getImageDigest(GOOD)}` });
+      expect(listDeploymentRecords(shop)).toMatchObject([{ version: '1.4.2', digest: getImageDigest(GOOD) }]);
     }),
   );
 
-  const TROUBLE: readonly (readonly [string, GitHubFault['answer']])[] = [
+  const GITHUB_FAILURES: readonly (readonly [string, GitHubFault['answer']])[] = [
     ['artifact-metadata: write', { kind: 'status', code: 403 }],
     ['rejected the token', { kind: 'status', code: 401 }],
     ['an attestation', { kind: 'status', code: 404 }],
@@ -72,13 +75,13 @@ describe.concurrent('the deployment record', () => {
   ];
 
   test(
-    'that GitHub Enterprise Server has no route for names the versions without it',
+    'names the unsupported Enterprise Server versions if the deployment record API returns 404',
     inShop({ github: { basePath: '/api/v3' } }, async (shop) => {
       shop.github.faults.push({
         matches: ({ path }) => path.startsWith('/orgs/'),
         answer: { kind: 'status', code: 404 },
       });
-      const release = await shop.release(RECORD);
+      const release = await shop.release(RECORD_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.stdout.match(/Could not write the deployment record.*/g)).toEqual([
@@ -87,15 +90,17 @@ describe.concurrent('the deployment record', () => {
     }),
   );
 
-  test.each(everySecond(TROUBLE))('that fails is a warning and no more: %s', (words, answer) =>
-    inShop({}, async (shop) => {
-      shop.github.faults.push({ matches: ({ path }) => path.startsWith('/orgs/'), answer });
-      const release = await shop.release(RECORD);
+  test.each(everySecond(GITHUB_FAILURES))(
+    'only warns if the deployment record cannot be written: %s',
+    (message, answer) =>
+      inShop({}, async (shop) => {
+        shop.github.faults.push({ matches: ({ path }) => path.startsWith('/orgs/'), answer });
+        const release = await shop.release(RECORD_INPUTS);
 
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.stdout.match(/Could not write the deployment record.*/g)).toEqual([
-        expect.stringContaining(words),
-      ]);
-    })(),
+        expectStatus(release, 'promoted', 'completed', 0);
+        expect(release.stdout.match(/Could not write the deployment record.*/g)).toEqual([
+          expect.stringContaining(message),
+        ]);
+      })(),
   );
 });

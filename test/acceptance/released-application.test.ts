@@ -1,4 +1,4 @@
-// What bbafa646 left of whole releases, opened by today's version.
+// Tests the current version against the cluster state that whole releases by version bbafa646 left behind.
 import { expect, test } from 'vitest';
 import { readSnapshot, restoreSnapshot } from '../released/snapshot.ts';
 import { installApplication, type Via, type WholeApp } from '../sandbox/application.ts';
@@ -8,11 +8,11 @@ import { GOOD, inShop, openShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 import { expectNothingLeft, imageIn, settingsOf } from './whole.ts';
 
-/** The files of the release, which installing the application in a second shop writes. */
-const writeFiles = async (via: Via): Promise<WholeApp> => {
-  const other = await openShop({ objects: [] });
-  const app = installApplication(other.cluster, via, shopObjects());
-  await other.stop();
+/** Writes the release's files by installing the application in a second, temporary shop. */
+const writeApplicationFiles = async (via: Via): Promise<WholeApp> => {
+  const scratchShop = await openShop({ objects: [] });
+  const app = installApplication(scratchShop.cluster, via, shopObjects());
+  await scratchShop.stop();
   return app;
 };
 
@@ -28,8 +28,8 @@ const readVersions = (shop: Shop): readonly string[] => [
   settingsOf(shop),
 ];
 
-test('a paused release by `apply` is resumed to its end', async () => {
-  const app = await writeFiles('apply');
+test('resumes and promotes an `apply` release that an older version paused', async () => {
+  const app = await writeApplicationFiles('apply');
   await inRestoredShop('apply-paused-at-20', async (shop) => {
     await shop.ready('shop', 'checkout-canary');
 
@@ -39,7 +39,7 @@ test('a paused release by `apply` is resumed to its end', async () => {
   }).finally(app.close);
 });
 
-test.each(['apply', 'followers'])('a release by `%s` is rolled back from its `previous` annotations', (via) =>
+test.each(['apply', 'followers'])("rolls back an older version's `%s` release from its `previous` annotations", (via) =>
   inRestoredShop(`${via}-promoted`, async (shop) => {
     expect(shop.object('Deployment', 'checkout').metadata.annotations).toHaveProperty([
       'canary-rollout.github.io/last-release',

@@ -4,9 +4,9 @@ import type { Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
 import { as } from './steering.ts';
 
-const WORKER: ShopOptions = { objects: shopObjects({ route: null }).slice(0, 1) };
-/** Pods that a Service can select together with the canary's: its selector asks for less than the Deployment's. */
-const servedByPods = (): object[] => {
+const WORKER_SHOP: ShopOptions = { objects: shopObjects({ route: null }).slice(0, 1) };
+/** Builds a Deployment whose Service has a broader selector, so that it can select the canary's pods too. */
+const buildObjectsWithSharedService = (): object[] => {
   const [deployment, service] = shopObjects({ route: null }) as [Deployment, object];
   const labels = { app: 'checkout', role: 'web' };
   const template = { ...deployment.spec.template, metadata: { labels } };
@@ -18,10 +18,10 @@ interface Deployment {
   readonly spec: { readonly template: object };
 }
 
-const SPLIT = { route: 'replicas', weights: '25, 50' };
+const REPLICAS_INPUTS = { route: 'replicas', weights: '25, 50' };
 
-/** Replicas that were asked of the canary, in order. */
-const sizes = (shop: Shop): unknown[] => [
+/** Returns the replica counts that were set on the canary, in order. */
+const listCanarySizes = (shop: Shop): unknown[] => [
   ...of(shop.cluster.calls, 'create', 'deployments').map(
     ({ body }) => (body as { spec: { replicas: number } }).spec.replicas,
   ),
@@ -31,30 +31,30 @@ const sizes = (shop: Shop): unknown[] => [
     .map(({ value }) => value),
 ];
 
-const image = (shop: Shop): unknown => {
+const readStableImage = (shop: Shop): unknown => {
   const { spec } = shop.object('Deployment', 'checkout');
   return (spec as { template?: { spec?: { containers?: { image?: string }[] } } }).template?.spec?.containers?.[0]
     ?.image;
 };
 
-/** A bad release whose pods take so long to exit. */
-const slowToStop = (delay: string): ShopOptions => ({
+/** Returns the options for a shop whose pods take this long to exit. */
+const buildSlowStoppingShop = (delay: string): ShopOptions => ({
   objects: shopObjects({ route: null, templateAnnotations: { 'sandbox/stop-delay': delay } }).slice(0, 2),
 });
 
 const abortAtFirstStep = async (shop: Shop) => {
   await shop.ready('shop', 'checkout');
-  await shop.release({ ...SPLIT, until: '25' });
+  await shop.release({ ...REPLICAS_INPUTS, until: '25' });
   return shop.release(
     { command: 'abort', image: '', weights: '', interval: '', drain: '', route: '' },
     { ...as('mona'), timeoutMs: 600_000 },
   );
 };
 
-describe.concurrent('a rollback by the number of pods', () => {
+describe.concurrent('a rollback with `route: replicas`', () => {
   test(
-    'reports the traffic as back only when the canary pods are gone',
-    inShop(slowToStop('30s'), async (shop) => {
+    "reports traffic as returned only when the canary's pods are gone",
+    inShop(buildSlowStoppingShop('30s'), async (shop) => {
       const release = await abortAtFirstStep(shop);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
@@ -64,8 +64,8 @@ describe.concurrent('a rollback by the number of pods', () => {
   );
 
   test(
-    'does not confirm the return while pods outlast the wait, and still cleans up',
-    inShop(slowToStop('60m'), async (shop) => {
+    'reports the rollback as unconfirmed if canary pods are still terminating, and still cleans up',
+    inShop(buildSlowStoppingShop('60m'), async (shop) => {
       const release = await abortAtFirstStep(shop);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
@@ -78,27 +78,27 @@ describe.concurrent('a rollback by the number of pods', () => {
   );
 });
 
-describe.concurrent('a release by the number of pods', () => {
+describe.concurrent('a release with `route: replicas`', () => {
   test(
-    'of a worker without a Service goes from pod to pod and is promoted',
-    inShop(WORKER, async (shop) => {
+    'promotes a worker without a Service by scaling up its canary',
+    inShop(WORKER_SHOP, async (shop) => {
       await shop.ready('shop', 'checkout');
-      const release = await shop.release(SPLIT);
+      const release = await shop.release(REPLICAS_INPUTS);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'final-weight': '100' });
-      expect(sizes(shop).filter((size) => size !== 0)).toEqual([1, 3]);
-      expect(image(shop)).toBe(GOOD);
+      expect(listCanarySizes(shop).filter((size) => size !== 0)).toEqual([1, 3]);
+      expect(readStableImage(shop)).toBe(GOOD);
       expect(of(shop.cluster.calls, 'create', 'services')).toEqual([]);
       await expectClean(shop);
     }),
   );
 
   test(
-    'of a worker that crashes is rolled back',
-    inShop(WORKER, async (shop) => {
+    'rolls back a worker whose canary crashes',
+    inShop(WORKER_SHOP, async (shop) => {
       await shop.ready('shop', 'checkout');
       const crashing = 'registry.example/checkout:1.5.0-crash';
-      const release = await shop.release({ ...SPLIT, image: crashing, 'ready-timeout': '10s' });
+      const release = await shop.release({ ...REPLICAS_INPUTS, image: crashing, 'ready-timeout': '10s' });
 
       expect(release.outputs, release.stdout).toMatchObject({
         status: 'rolled-back',
@@ -106,31 +106,34 @@ describe.concurrent('a release by the number of pods', () => {
         'final-weight': '0',
       });
       expect(release.outputs['reason']).toContain('CrashLoopBackOff');
-      expect(image(shop)).toBe(STABLE);
+      expect(readStableImage(shop)).toBe(STABLE);
       await expectClean(shop);
     }),
   );
 
   test(
-    'that fails requests is rolled back, and nobody is lost',
-    inShop({ objects: servedByPods() }, async (shop) => {
+    '`route: replicas` rolls back a canary that fails requests, and loses no request',
+    inShop({ objects: buildObjectsWithSharedService() }, async (shop) => {
       await shop.ready('shop', 'checkout');
       await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
       shop.traffic.start({ rps: 200, target: 'service/checkout' });
       await shop.until('metrics of stable', () => shop.traffic.records.length > 240);
-      const release = await shop.release({ ...SPLIT, image: BAD, metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...REPLICAS_INPUTS, image: BAD, metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
-      expect(image(shop)).toBe(STABLE);
+      expect(readStableImage(shop)).toBe(STABLE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
-  /** As `kubectl expose` makes it: one label for Deployment and Service, so that only owners keep the pods apart. */
-  const EXPOSED: ShopOptions = { objects: shopObjects({ route: null }) };
+  /**
+   * The Deployment and the Service share one label, as after `kubectl expose`. Only owner references tell the versions'
+   * pods apart.
+   */
+  const EXPOSED_SHOP: ShopOptions = { objects: shopObjects({ route: null }) };
 
-  const serving = async (shop: Shop): Promise<void> => {
+  const startServiceTraffic = async (shop: Shop): Promise<void> => {
     await shop.ready('shop', 'checkout');
     await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
     shop.traffic.start({ rps: 200, target: 'service/checkout' });
@@ -140,24 +143,24 @@ describe.concurrent('a release by the number of pods', () => {
   test.for([
     ['its store', {}],
     ['the pods themselves', { prometheus: '', scrape: ':9102/metrics' }],
-  ] as const)('behind a Service of the same labels is judged by %s, each side by its own pods', ([, source]) =>
-    inShop(EXPOSED, async (shop) => {
-      await serving(shop);
-      const release = await shop.release({ ...SPLIT, ...source, image: BAD, metrics: ERRORS_METRIC });
+  ] as const)("tells stable's pods from the canary's despite identical labels, with metrics from %s", ([, source]) =>
+    inShop(EXPOSED_SHOP, async (shop) => {
+      await startServiceTraffic(shop);
+      const release = await shop.release({ ...REPLICAS_INPUTS, ...source, image: BAD, metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
-      expect(image(shop)).toBe(STABLE);
+      expect(readStableImage(shop)).toBe(STABLE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     })(),
   );
 
   test(
-    'is not warned of a return of the traffic that it does not have',
-    inShop(EXPOSED, async (shop) => {
-      await serving(shop);
+    '`route: replicas` does not warn that the return of traffic was not analysed',
+    inShop(EXPOSED_SHOP, async (shop) => {
+      await startServiceTraffic(shop);
       const metrics = '- name: requests\n  query: sum(http_requests_total{pod=~"{{pods}}"})\n  min: 1';
-      const release = await shop.release({ ...SPLIT, weights: '25', metrics });
+      const release = await shop.release({ ...REPLICAS_INPUTS, weights: '25', metrics });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(release.everything).not.toContain('was not analysed');
@@ -165,15 +168,15 @@ describe.concurrent('a release by the number of pods', () => {
   );
 
   test(
-    'behind a Service of the same labels is resumed by a later job from what was saved',
-    inShop(EXPOSED, async (shop) => {
-      await serving(shop);
-      const paused = await shop.release({ ...SPLIT, until: '25', metrics: ERRORS_METRIC });
+    'a later job resumes a `route: replicas` release with identical labels from the saved state',
+    inShop(EXPOSED_SHOP, async (shop) => {
+      await startServiceTraffic(shop);
+      const paused = await shop.release({ ...REPLICAS_INPUTS, until: '25', metrics: ERRORS_METRIC });
       expect(paused.outputs, paused.stdout).toMatchObject({ status: 'paused' });
-      const release = await shop.release({ ...SPLIT, command: 'resume', metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...REPLICAS_INPUTS, command: 'resume', metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(image(shop)).toBe(GOOD);
+      expect(readStableImage(shop)).toBe(GOOD);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),

@@ -1,4 +1,5 @@
-// A release of the version that stable runs is a revert. It ends the canary, at whichever gate the rollout waits.
+// Releasing the version that stable already runs is a revert. A revert ends the canary at whichever gate the rollout is
+// waiting.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,13 +9,13 @@ import { LONG, NEXT, only, pass } from './lifecycle.ts';
 import { expectClean, GOOD, type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
 import { begin, deploy, expectStatus, imageOfStable, lastVersions } from './steering.ts';
 
-const AT_PROMOTION = { until: 'promotion', 'ready-timeout': '1m' } as const;
+const UNTIL_PROMOTION_INPUTS = { until: 'promotion', 'ready-timeout': '1m' } as const;
 
-type Releaser = (shop: Shop, image: string, inputs: Inputs) => Promise<Release>;
+type ReleaseRunner = (shop: Shop, image: string, inputs: Inputs) => Promise<Release>;
 
-const byImage: Releaser = (shop, image, inputs) => shop.release({ ...inputs, image }, LONG);
+const runImageRelease: ReleaseRunner = (shop, image, inputs) => shop.release({ ...inputs, image }, LONG);
 
-const byManifest: Releaser = (shop, image, inputs) => {
+const runManifestRelease: ReleaseRunner = (shop, image, inputs) => {
   const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-revert-'));
   onTestFinished(() => rmSync(workspace, { recursive: true, force: true }));
   writeFileSync(join(workspace, 'checkout.json'), JSON.stringify(shopObjects({ image })[0]));
@@ -30,15 +31,15 @@ const expectReverted = async (shop: Shop, revert: Release, version = '1.4.1'): P
 };
 
 describe.each([
-  ['`image`', byImage, byImage],
-  ['`manifest`', byManifest, byManifest],
-  ['`image` after a `manifest`', byManifest, byImage],
-  ['`manifest` after an `image`', byImage, byManifest],
+  ['`image`', runImageRelease, runImageRelease],
+  ['`manifest`', runManifestRelease, runManifestRelease],
+  ['`image` after a `manifest`', runManifestRelease, runImageRelease],
+  ['`manifest` after an `image`', runImageRelease, runManifestRelease],
 ])('a revert by %s', (_name, release, revert) => {
   test.each([
-    ['until: promotion', AT_PROMOTION],
+    ['until: promotion', UNTIL_PROMOTION_INPUTS],
     ['until: 20', { weights: '20, 60', until: '20' }],
-  ])('ends a rollout that was left at `%s`', (_gate, inputs) =>
+  ])('a revert ends a rollout that is paused at `%s`', (_gate, inputs) =>
     inShop({ rps: 20 }, async (shop) => {
       expectStatus(await release(shop, GOOD, inputs), 'paused', 'paused', 0);
 
@@ -49,56 +50,56 @@ describe.each([
 
 describe('a revert after `until: promotion`', () => {
   test(
-    'ends a rollout with `route: replicas`',
+    'a revert ends a paused rollout with `route: replicas`',
     inShop({ objects: shopObjects({ route: null }) }, async (shop) => {
       await shop.ready('shop', 'checkout');
       await pass(1_000);
       shop.traffic.start({ rps: 20, target: 'service/checkout' });
-      const inputs = { ...AT_PROMOTION, route: 'replicas' };
-      expectStatus(await byImage(shop, GOOD, inputs), 'paused', 'paused', 0);
+      const inputs = { ...UNTIL_PROMOTION_INPUTS, route: 'replicas' };
+      expectStatus(await runImageRelease(shop, GOOD, inputs), 'paused', 'paused', 0);
 
-      await expectReverted(shop, await byImage(shop, STABLE, inputs));
+      await expectReverted(shop, await runImageRelease(shop, STABLE, inputs));
     }),
   );
 
   test(
-    'ends a rollout whose `resume` job died while it waited for the sync',
+    'a revert ends a rollout whose `resume` job died while it waited for the GitOps sync',
     inShop({ rps: 20 }, async (shop) => {
-      await byImage(shop, GOOD, AT_PROMOTION);
+      await runImageRelease(shop, GOOD, UNTIL_PROMOTION_INPUTS);
       const resume = begin(shop, only('resume'), LONG);
       await pass(20_000);
       await resume.die();
 
-      await expectReverted(shop, await byImage(shop, STABLE, AT_PROMOTION));
+      await expectReverted(shop, await runImageRelease(shop, STABLE, UNTIL_PROMOTION_INPUTS));
     }),
   );
 
   test(
-    'ends a rollout that halted because the sync never came',
+    'a revert ends a rollout that halted because the GitOps sync never came',
     inShop({ rps: 20 }, async (shop) => {
-      await byImage(shop, GOOD, AT_PROMOTION);
+      await runImageRelease(shop, GOOD, UNTIL_PROMOTION_INPUTS);
       expectStatus(await shop.release(only('resume'), LONG), 'halted', 'stable-not-updated', 1);
 
-      await expectReverted(shop, await byImage(shop, STABLE, AT_PROMOTION));
+      await expectReverted(shop, await runImageRelease(shop, STABLE, UNTIL_PROMOTION_INPUTS));
     }),
   );
 
   test(
-    'returns the traffic to a hotfix that stable runs, if the release names it',
+    'releasing the hotfix that stable runs ends the canary, and returns traffic to stable',
     inShop({ rps: 20 }, async (shop) => {
-      await byImage(shop, GOOD, AT_PROMOTION);
+      await runImageRelease(shop, GOOD, UNTIL_PROMOTION_INPUTS);
       await deploy(shop, NEXT);
 
-      await expectReverted(shop, await byImage(shop, NEXT, AT_PROMOTION), '1.4.3');
+      await expectReverted(shop, await runImageRelease(shop, NEXT, UNTIL_PROMOTION_INPUTS), '1.4.3');
     }),
   );
 
   test(
-    'is an ordinary release once the sync has updated stable',
+    'a revert is an ordinary release once the GitOps sync has updated stable',
     inShop({ rps: 20 }, async (shop) => {
-      await byImage(shop, GOOD, AT_PROMOTION);
+      await runImageRelease(shop, GOOD, UNTIL_PROMOTION_INPUTS);
       await deploy(shop, GOOD);
-      const revert = await byImage(shop, STABLE, AT_PROMOTION);
+      const revert = await runImageRelease(shop, STABLE, UNTIL_PROMOTION_INPUTS);
       await pass(2_000);
 
       expectStatus(revert, 'paused', 'paused', 0);
@@ -119,6 +120,6 @@ test(
     await run.said(/aiting for approval/);
     await run.die();
 
-    await expectReverted(shop, await byImage(shop, STABLE, inputs));
+    await expectReverted(shop, await runImageRelease(shop, STABLE, inputs));
   }),
 );

@@ -5,33 +5,36 @@ import { describe, expect, test } from 'vitest';
 import { expectRejected, GOOD, type Inputs, inShop, type Release, releaseWithoutCluster, type Shop } from './shop.ts';
 import { give } from './steering.ts';
 
-const withoutEntities = (text: string): string =>
+const decodeEntities = (text: string): string =>
   text.replace(/&#(\d+);/g, (_, digits: string) => String.fromCodePoint(Number(digits))).replaceAll('\u200b', '');
-const findingsOf = ({
+const getFindings = ({
   outputs,
 }: Release): readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[] =>
   JSON.parse(outputs['result'] ?? '').findings;
 
-const severitiesOf = (release: Release, id: string): readonly string[] =>
-  findingsOf(release).flatMap(({ rule, severity }) => (rule === id ? severity : []));
+const listRuleSeverities = (release: Release, id: string): readonly string[] =>
+  getFindings(release).flatMap(({ rule, severity }) => (rule === id ? severity : []));
 
-/** The id is printed and listed, and the older fields of `result` do not have it. */
-const expectWarning = (release: Release, id: string): void => {
-  expect(severitiesOf(release, id), release.stdout).toEqual(['warning']);
-  expect(withoutEntities(release.summary)).toContain(`[${id}]`);
-  const { message = '' } = findingsOf(release).find(({ rule }) => rule === id) ?? {};
+/**
+ * Asserts that the warning's rule id is in the summary and in `result.findings`, but not in `result.warnings` or
+ * `result.reason`.
+ */
+const expectWarningWithRuleId = (release: Release, id: string): void => {
+  expect(listRuleSeverities(release, id), release.stdout).toEqual(['warning']);
+  expect(decodeEntities(release.summary)).toContain(`[${id}]`);
+  const { message = '' } = getFindings(release).find(({ rule }) => rule === id) ?? {};
   expect(release.result.warnings).toContainEqual(expect.stringContaining(message.replace(/\.$/, '')));
   expect(`${message} ${release.result.warnings} ${release.result.reason}`).not.toContain(`[${id}]`);
 };
 
-const expectNoTrace = (release: Release, id: string): void => expect(release.everything).not.toContain(id);
+const expectNotMentioned = (release: Release, id: string): void => expect(release.everything).not.toContain(id);
 
-const UNUSED = 'allow-unused';
-const TYPO = { allow: 'drfit' };
-const UNRELEASED = 'manifest-unreleased-objects';
+const ALLOW_UNUSED_RULE = 'allow-unused';
+const MISSPELT_ALLOW_INPUTS = { allow: 'drfit' };
+const UNRELEASED_OBJECTS_RULE = 'manifest-unreleased-objects';
 
-/** A Deployment, and a ConfigMap that is not released. */
-const releaseManifest = async (shop: Shop, inputs: Inputs = {}): Promise<Release> => {
+/** Releases a manifest that has a Deployment, and a ConfigMap that `manifest` does not release. */
+const runManifestRelease = async (shop: Shop, inputs: Inputs = {}): Promise<Release> => {
   const { deployment = 'basket' } = inputs;
   const labels = { app: 'basket' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'basket', image: GOOD }] } };
@@ -46,7 +49,7 @@ const releaseManifest = async (shop: Shop, inputs: Inputs = {}): Promise<Release
   ];
   const workspace = mkdtempSync(join(tmpdir(), 'canary-rules-'));
   try {
-    writeFileSync(join(workspace, 'app.yaml'), documents.map((one) => JSON.stringify(one)).join('\n---\n'));
+    writeFileSync(join(workspace, 'app.yaml'), documents.map((document) => JSON.stringify(document)).join('\n---\n'));
     return await shop.release({ image: '', deployment, manifest: 'app.yaml', ...inputs }, { workspace });
   } finally {
     rmSync(workspace, { recursive: true, force: true });
@@ -55,86 +58,89 @@ const releaseManifest = async (shop: Shop, inputs: Inputs = {}): Promise<Release
 
 describe.concurrent('a rule id', () => {
   test(
-    'follows an error in the log, its annotation and the summary, and does not allow it',
+    "prints an error's rule id in the log, annotation and summary, and `allow` cannot waive the error",
     inShop({}, async (shop) => {
       const release = await shop.release({ route: 'httproute/chekout', allow: 'route-missing' });
 
       expectRejected(shop, release, 'route-not-found');
       const message = release.result.reason;
-      expect(findingsOf(release)).toEqual([
+      expect(getFindings(release)).toEqual([
         expect.objectContaining({ rule: 'interval-short', severity: 'warning' }),
         { rule: 'route-missing', severity: 'error', where: 'HTTPRoute shop/chekout', message },
       ]);
       const line = `${message.replace(/\.$/, '')} [route-missing]`;
       expect(JSON.stringify(release.annotations)).toContain(line);
       expect(release.stdout.replaceAll(/^::.*$/gm, '')).toContain(line);
-      expect(withoutEntities(release.summary)).toContain(line);
+      expect(decodeEntities(release.summary)).toContain(line);
     }),
   );
 
   test.each([
     ['the configuration', { weights: 'many' }],
     ['the kubeconfig', { kubeconfig: 'no/such/file' }],
-  ])('comes with a mistake in %s', async (_name, inputs) => {
+  ])('prints a rule id for a mistake in %s', async (_name, inputs) => {
     const release = await releaseWithoutCluster(inputs);
-    const errors = findingsOf(release).filter(({ severity }) => severity === 'error');
+    const errors = getFindings(release).filter(({ severity }) => severity === 'error');
 
     expect(errors).toHaveLength(1);
     expect(JSON.stringify(release.annotations)).toContain(`[${errors[0]?.rule}]`);
-    expect(withoutEntities(release.summary)).toContain(`[${errors[0]?.rule}]`);
+    expect(decodeEntities(release.summary)).toContain(`[${errors[0]?.rule}]`);
   });
 
   test(
-    'stays with a warning from the plan to a later job',
+    'a warning keeps its rule id in the plan, the run and a later job',
     inShop({ rps: 20 }, async (shop) => {
-      expectWarning(await shop.release({ ...TYPO, command: 'plan' }), UNUSED);
-      const first = await shop.release({ ...TYPO, weights: '20, 60', until: '20' });
-      expectWarning(first, UNUSED);
-      expect(first.stdout).toContain(`[${UNUSED}]`);
-      expectWarning(await give(shop, 'abort'), UNUSED);
+      expectWarningWithRuleId(await shop.release({ ...MISSPELT_ALLOW_INPUTS, command: 'plan' }), ALLOW_UNUSED_RULE);
+      const first = await shop.release({ ...MISSPELT_ALLOW_INPUTS, weights: '20, 60', until: '20' });
+      expectWarningWithRuleId(first, ALLOW_UNUSED_RULE);
+      expect(first.stdout).toContain(`[${ALLOW_UNUSED_RULE}]`);
+      expectWarningWithRuleId(await give(shop, 'abort'), ALLOW_UNUSED_RULE);
     }),
   );
 
   test(
-    'is listed for a first release and for an unchanged one, until it is allowed',
+    "lists a warning's rule id for a first and an unchanged release, unless it is in `allow`",
     inShop({}, async (shop) => {
-      expectNoTrace(await releaseManifest(shop, { allow: UNRELEASED, command: 'plan' }), UNRELEASED);
-      const first = await releaseManifest(shop);
-      const again = await releaseManifest(shop);
+      expectNotMentioned(
+        await runManifestRelease(shop, { allow: UNRELEASED_OBJECTS_RULE, command: 'plan' }),
+        UNRELEASED_OBJECTS_RULE,
+      );
+      const first = await runManifestRelease(shop);
+      const second = await runManifestRelease(shop);
 
-      expect([first.result.status, again.result.status]).toEqual(['promoted', 'unchanged']);
-      expectWarning(first, UNRELEASED);
-      expectWarning(again, UNRELEASED);
-      expectNoTrace(await releaseManifest(shop, { allow: UNRELEASED }), UNRELEASED);
+      expect([first.result.status, second.result.status]).toEqual(['promoted', 'unchanged']);
+      expectWarningWithRuleId(first, UNRELEASED_OBJECTS_RULE);
+      expectWarningWithRuleId(second, UNRELEASED_OBJECTS_RULE);
+      expectNotMentioned(await runManifestRelease(shop, { allow: UNRELEASED_OBJECTS_RULE }), UNRELEASED_OBJECTS_RULE);
     }),
   );
 });
 
 describe.concurrent('a rule id in `allow`', () => {
   test(
-    'hides a warning everywhere, and is not reported where it matches nothing',
+    'a rule id in `allow` hides its warning everywhere, and is not reported if it matches nothing',
     inShop({ rps: 20 }, async (shop) => {
-      const release = await shop.release({ allow: `drfit\n${UNUSED}` });
+      const release = await shop.release({ allow: `drfit\n${ALLOW_UNUSED_RULE}` });
       const plan = await shop.release({ allow: 'workflow-unchecked', command: 'plan', image: `${GOOD}-next` });
 
       expect([release.result.status, plan.result.status]).toEqual(['promoted', 'planned']);
-      expectNoTrace(release, 'drfit');
-      expectNoTrace(release, UNUSED);
-      expectNoTrace(plan, UNUSED);
+      expectNotMentioned(release, 'drfit');
+      expectNotMentioned(release, ALLOW_UNUSED_RULE);
+      expectNotMentioned(plan, ALLOW_UNUSED_RULE);
     }),
   );
 
   test(
-    'downgrades an error that offers a word, as the word does; both together hide it',
+    'a rule id or its keyword in `allow` downgrades the error, and both together hide it',
     inShop({}, async (shop) => {
       const [id, word] = ['helm-release-name', 'release-name'];
       const plans = await Promise.all(
         ['', word, id, `${word}\n${id}`].map((allow) =>
-          releaseManifest(shop, { command: 'plan', deployment: 'release-name-app', allow }),
+          runManifestRelease(shop, { command: 'plan', deployment: 'release-name-app', allow }),
         ),
       );
 
-      expect(plans.map((plan) => [plan.result.status, ...severitiesOf(plan, id)])).toEqual([
+      expect(plans.map((plan) => [plan.result.status, ...listRuleSeverities(plan, id)])).toEqual([
         ['rejected', 'error'],
         ['planned', 'warning'],
         ['planned', 'warning'],

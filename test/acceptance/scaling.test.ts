@@ -3,39 +3,39 @@ import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, inShop, of, operationsOf, when } from './shop.ts';
 
-/** Somebody scales stable while a weight is held. */
-const scale = (shop: Shop, replicas: number): void => {
+/** Scales stable, as a user would during a step. */
+const scaleStable = (shop: Shop, replicas: number): void => {
   const object = shop.object('Deployment', 'checkout');
   shop.cluster.apply([{ ...object, spec: { ...(object.spec as object), replicas } } as object]);
 };
 
-const canarySizes = (shop: Shop): readonly unknown[] =>
+const listCanarySizes = (shop: Shop): readonly unknown[] =>
   of(shop.cluster.writes(), 'patch', 'deployments')
     .filter(({ name }) => name === 'checkout-canary')
     .flatMap(operationsOf)
     .filter(({ op, path }) => op !== 'test' && path === '/spec/replicas')
     .map(({ value }) => value);
 
-describe.concurrent('stable that is scaled while a weight is held', () => {
+describe.concurrent('scaling stable during a step', () => {
   test(
-    'up takes the canary with it, in the same step',
+    'scales the canary up within the same step when stable is scaled up',
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => scale(shop, 6));
+      const onLine = when(HOLDING, () => scaleStable(shop, 6));
       const release = await shop.release({ interval: '8s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'steps-completed': '1' });
       expect(release.result.steps).toHaveLength(1);
-      // Half of six for the step, and all six for the promotion.
-      expect(canarySizes(shop)).toEqual([3, 6]);
+      // The canary gets half of six pods for the step, and all six for the promotion.
+      expect(listCanarySizes(shop)).toEqual([3, 6]);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
   test(
-    'down is no way back any more for what it carried: the traffic returns while it can',
+    'rolls back when stable is scaled down during a step, while stable can still take the traffic',
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => scale(shop, 2));
+      const onLine = when(HOLDING, () => scaleStable(shop, 2));
       const release = await shop.release({ interval: '60s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({
@@ -51,9 +51,9 @@ describe.concurrent('stable that is scaled while a weight is held', () => {
   );
 
   test(
-    'to zero gets nobody back: the canary keeps its traffic, and a person is called',
+    "halts and keeps the canary's traffic if stable is scaled to zero",
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => scale(shop, 0));
+      const onLine = when(HOLDING, () => scaleStable(shop, 0));
       const release = await shop.release({ interval: '60s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });

@@ -9,39 +9,39 @@ import type { Inputs, Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectUntouched, inShop } from './shop.ts';
 import { begin, expectStatus, give } from './steering.ts';
 
-const COPY = 'checkout-metrics-canary';
-const OF_METRICS = { app: 'checkout', component: 'metrics' };
+const COPY_NAME = 'checkout-metrics-canary';
+const METRICS_SERVICE_LABELS = { app: 'checkout', component: 'metrics' };
 
-const second = (name: string, labels: object, app = 'checkout'): object => ({
+const buildMetricsService = (name: string, labels: object, app = 'checkout'): object => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace: 'shop', labels },
   spec: { selector: { app }, ports: [{ name: 'metrics', port: 9090, targetPort: 'http' }] },
 });
 
-const monitor = (matchLabels: object): object => ({
+const buildServiceMonitor = (matchLabels: object): object => ({
   apiVersion: 'monitoring.coreos.com/v1',
   kind: 'ServiceMonitor',
   metadata: { name: 'checkout', namespace: 'shop' },
   spec: { selector: { matchLabels }, endpoints: [{ port: 'metrics' }] },
 });
 
-const has = (labels: KubeObject['metadata']['labels'], wanted: object = { none: '' }): boolean =>
-  Object.entries(wanted).every(([key, value]) => labels?.[key] === value);
+const matchesLabels = (labels: KubeObject['metadata']['labels'], selector: object = { none: '' }): boolean =>
+  Object.entries(selector).every(([key, value]) => labels?.[key] === value);
 
-/** As a Prometheus of the operator finds pods: through the Services that a monitor selects. */
-const byMonitors = (cluster: Cluster, pod: KubeObject): boolean =>
+/** Discovers pods as the Prometheus Operator does, through the Services that a ServiceMonitor selects. */
+const isScrapedByServiceMonitor = (cluster: Cluster, pod: KubeObject): boolean =>
   cluster.list('monitoring.coreos.com/v1', 'ServiceMonitor', 'shop').some(({ spec }) => {
     const { matchLabels } = (spec as { selector: { matchLabels: object } }).selector;
     return cluster
       .list('v1', 'Service', 'shop')
-      .filter(({ metadata }) => has(metadata.labels, matchLabels))
-      .some((service) => has(pod.metadata.labels, (service.spec as { selector?: object }).selector));
+      .filter(({ metadata }) => matchesLabels(metadata.labels, matchLabels))
+      .some((service) => matchesLabels(pod.metadata.labels, (service.spec as { selector?: object }).selector));
   });
 
-const charted = (body: (shop: Shop) => Promise<void>, labels: object = OF_METRICS) =>
-  inShop({ isScraped: byMonitors }, async (shop) => {
-    shop.cluster.apply([second('checkout-metrics', labels), monitor(labels)]);
+const inShopWithServiceMonitor = (body: (shop: Shop) => Promise<void>, labels: object = METRICS_SERVICE_LABELS) =>
+  inShop({ isScraped: isScrapedByServiceMonitor }, async (shop) => {
+    shop.cluster.apply([buildMetricsService('checkout-metrics', labels), buildServiceMonitor(labels)]);
     const before = structuredClone(shop.object('Service', 'checkout-metrics'));
     shop.traffic.start({ rps: 50, target: 'httproute/checkout' });
     await shop.measured();
@@ -50,153 +50,164 @@ const charted = (body: (shop: Shop) => Promise<void>, labels: object = OF_METRIC
     expect(shop.traffic.report().lostBy).toEqual({});
   });
 
-/** By the store alone: pods that are read beside it would answer for a canary that it does not find. */
-const JUDGED: Inputs = { metrics: ERRORS_METRIC, interval: '3s', scrape: 'off' };
-const PLAN: Inputs = { ...JUDGED, command: 'plan' };
-const UNSCRAPED = "discovers stable's pods through Service checkout-metrics, which does not select the canary's";
+/** Direct scraping is off, because it would supply metrics for a canary that Prometheus does not discover. */
+const ANALYSED_INPUTS: Inputs = { metrics: ERRORS_METRIC, interval: '3s', scrape: 'off' };
+const PLAN_INPUTS: Inputs = { ...ANALYSED_INPUTS, command: 'plan' };
+const UNSCRAPED_WARNING =
+  "discovers stable's pods through Service checkout-metrics, which does not select the canary's";
 
-const nameOf = ({ name, body }: Call): string =>
+const getObjectName = ({ name, body }: Call): string =>
   name || String((body as { metadata?: { name?: unknown } } | null)?.metadata?.name ?? '');
 
-/** Of the copy, and of the canary's Deployment. */
-const lives = ({ cluster }: Shop): readonly string[] =>
+/** Lists the creates and deletes of the Service copy and of the canary's Deployment, in order. */
+const listCreatesAndDeletes = ({ cluster }: Shop): readonly string[] =>
   cluster
     .writes()
     .filter((call) => !call.dryRun && ['create', 'delete'].includes(call.verb))
-    .filter((call) => nameOf(call) === COPY || call.resource === 'deployments')
+    .filter((call) => getObjectName(call) === COPY_NAME || call.resource === 'deployments')
     .map(({ verb, resource }) => `${verb} ${resource}`);
 
-const ONE_LIFE = ['create services', 'create deployments', 'delete deployments', 'delete services'];
+const EXPECTED_WRITE_ORDER = ['create services', 'create deployments', 'delete deployments', 'delete services'];
 
-const expectGone = async (shop: Shop, release: Release, status: string): Promise<void> => {
+const expectCopyRemoved = async (shop: Shop, release: Release, status: string): Promise<void> => {
   expect(release.outputs['status'], release.stdout).toBe(status);
-  expect(lives(shop)).toEqual(ONE_LIFE);
+  expect(listCreatesAndDeletes(shop)).toEqual(EXPECTED_WRITE_ORDER);
   await expectClean(shop);
 };
 
-const expectWarned = (release: Release, text: string): void => {
+const expectUnscrapedWarning = (release: Release, text: string): void => {
   expectStatus(release, 'planned', 'planned', 0);
-  expect(release.result.warnings.join('\n')).toContain(UNSCRAPED);
+  expect(release.result.warnings.join('\n')).toContain(UNSCRAPED_WARNING);
   expect(release.everything).toContain(text);
 };
 
-/** The Role of a release; `reads`: further groups in which it may list. */
-const narrow = ({ cluster }: Shop, reads: readonly string[]): string => {
+/** Returns a kubeconfig with a release's Role. `listableGroups` are further API groups in which it may list. */
+const buildNarrowKubeconfig = ({ cluster }: Shop, listableGroups: readonly string[]): string => {
   const groups = ['', 'apps', 'autoscaling', 'coordination.k8s.io', 'discovery.k8s.io', 'gateway.networking.k8s.io'];
   const rules = [
     { apiGroups: groups, resources: ['*'], verbs: ['*'] },
-    { apiGroups: ['keda.sh', ...reads], resources: ['*'], verbs: ['list'] },
+    { apiGroups: ['keda.sh', ...listableGroups], resources: ['*'], verbs: ['list'] },
   ];
   return cluster.kubeconfig(cluster.token('narrow', rules));
 };
 
-const quota = (services: number): object => ({
+const buildServiceQuota = (services: number): object => ({
   apiVersion: 'v1',
   kind: 'ResourceQuota',
   metadata: { name: 'team', namespace: 'shop' },
   spec: { hard: { services: String(services) } },
 });
 
-describe.concurrent('the copy of the Service through which alone stable is scraped', () => {
+describe.concurrent("the canary's copy of the Service through which Prometheus discovers stable", () => {
   test(
-    'has a good version judged and promoted, with no right but to list monitors',
-    charted(async (shop) => {
-      const release = await shop.release({ ...JUDGED, kubeconfig: narrow(shop, ['monitoring.coreos.com']) });
+    'copies the metrics Service and promotes, with only the extra permission to list ServiceMonitors',
+    inShopWithServiceMonitor(async (shop) => {
+      const release = await shop.release({
+        ...ANALYSED_INPUTS,
+        kubeconfig: buildNarrowKubeconfig(shop, ['monitoring.coreos.com']),
+      });
 
-      await expectGone(shop, release, 'promoted');
-      expect(release.everything).not.toContain(UNSCRAPED);
+      await expectCopyRemoved(shop, release, 'promoted');
+      expect(release.everything).not.toContain(UNSCRAPED_WARNING);
     }),
   );
 
   test(
-    'has a bad version rolled back for its failures, none of which count as stable’s',
-    charted(async (shop) => {
-      const release = await shop.release({ ...JUDGED, image: BAD, interval: '20s' });
+    'rolls back a bad canary that is scraped through the Service copy, and counts no failure for stable',
+    inShopWithServiceMonitor(async (shop) => {
+      const release = await shop.release({ ...ANALYSED_INPUTS, image: BAD, interval: '20s' });
 
-      await expectGone(shop, release, 'rolled-back');
+      await expectCopyRemoved(shop, release, 'rolled-back');
       expect(release.outputs['reason-code']).toBe('metric-failed');
       expect(release.result.steps.at(-1)?.metrics).toMatchObject([{ name: 'errors', stable: 0 }]);
     }),
   );
 
   test(
-    'is listed by a plan, which makes nothing',
-    charted(async (shop) => {
-      shop.cluster.apply([quota(4)]);
-      const release = await shop.release(PLAN);
+    '`plan` lists the copy of the metrics Service, and does not create it',
+    inShopWithServiceMonitor(async (shop) => {
+      shop.cluster.apply([buildServiceQuota(4)]);
+      const release = await shop.release(PLAN_INPUTS);
 
-      expect(release.summary).toContain(`Service shop/${COPY}`);
-      expect(release.everything).not.toContain(UNSCRAPED);
+      expect(release.summary).toContain(`Service shop/${COPY_NAME}`);
+      expect(release.everything).not.toContain(UNSCRAPED_WARNING);
       expectUntouched(shop);
     }),
   );
 
   test(
-    'stays while the rollout is paused, and goes when it is aborted',
-    charted(async (shop) => {
-      const paused = await shop.release({ ...JUDGED, weights: '20, 60', until: '20' });
-      expect([paused.outputs['status'], lives(shop)], paused.stdout).toEqual(['paused', ONE_LIFE.slice(0, 2)]);
+    'keeps the copy of the metrics Service while paused, and deletes it on `abort`',
+    inShopWithServiceMonitor(async (shop) => {
+      const paused = await shop.release({ ...ANALYSED_INPUTS, weights: '20, 60', until: '20' });
+      expect([paused.outputs['status'], listCreatesAndDeletes(shop)], paused.stdout).toEqual([
+        'paused',
+        EXPECTED_WRITE_ORDER.slice(0, 2),
+      ]);
 
-      await expectGone(shop, await give(shop, 'abort'), 'aborted');
+      await expectCopyRemoved(shop, await give(shop, 'abort'), 'aborted');
     }),
   );
 
   test.each([
     ['a sweep', (shop: Shop) => give(shop, 'sweep', { deployment: '' }), 'accepted'],
-    ['the next run, which goes on', (shop: Shop) => shop.release({ ...JUDGED, interval: '50s' }), 'promoted'],
-  ])('is left by a killed run, and removed by %s', (_who, next, status) =>
-    charted(async (shop) => {
-      const run = begin(shop, { ...JUDGED, interval: '50s' });
+    ['the next run, which goes on', (shop: Shop) => shop.release({ ...ANALYSED_INPUTS, interval: '50s' }), 'promoted'],
+  ])('the metrics Service copy of a killed run is deleted by %s', (_who, next, status) =>
+    inShopWithServiceMonitor(async (shop) => {
+      const run = begin(shop, { ...ANALYSED_INPUTS, interval: '50s' });
       await run.said(HOLDING_50_S);
       await run.die();
-      expect(shop.remains()).toContain(`Service ${COPY}`);
+      expect(shop.remains()).toContain(`Service ${COPY_NAME}`);
 
-      await expectGone(shop, await next(shop), status);
+      await expectCopyRemoved(shop, await next(shop), status);
     })(),
   );
 
   test(
-    'is not made for a release without metrics',
-    charted(async (shop) => {
+    'does not copy the metrics Service for a release without metrics',
+    inShopWithServiceMonitor(async (shop) => {
       const release = await shop.release({ command: 'plan' });
 
       expect(release.outputs['status'], release.stdout).toBe('planned');
-      expect(release.everything).not.toContain(COPY);
+      expect(release.everything).not.toContain(COPY_NAME);
     }),
   );
 });
 
-describe.concurrent('what is in the way of that copy is warned of, and refuses nothing:', () => {
+describe.concurrent('obstacles to copying the metrics Service', () => {
   test(
-    'a Service of somebody else with its name, which stays as it is',
-    charted(async (shop) => {
-      shop.cluster.apply([second(COPY, {}, 'cart')]);
-      const foreign = structuredClone(shop.object('Service', COPY));
-      const release = await shop.release({ ...JUDGED, 'no-data-timeout': '30s' });
+    'warns if another Service has the name of the metrics Service copy, and leaves it unchanged',
+    inShopWithServiceMonitor(async (shop) => {
+      shop.cluster.apply([buildMetricsService(COPY_NAME, {}, 'cart')]);
+      const foreignService = structuredClone(shop.object('Service', COPY_NAME));
+      const release = await shop.release({ ...ANALYSED_INPUTS, 'no-data-timeout': '30s' });
 
       expectStatus(release, 'rolled-back', 'metric-no-data', 1);
-      expect(release.everything).toContain(`Rename or delete Service shop/${COPY}`);
-      expect(shop.object('Service', COPY)).toEqual(foreign);
+      expect(release.everything).toContain(`Rename or delete Service shop/${COPY_NAME}`);
+      expect(shop.object('Service', COPY_NAME)).toEqual(foreignService);
     }),
   );
 
   test(
-    'an API server that refuses its dry run',
-    charted(async (shop) => {
+    'only warns if the API server rejects the dry run of the metrics Service copy',
+    inShopWithServiceMonitor(async (shop) => {
       const answer = { kind: 'status', code: 403, reason: 'Forbidden', message: 'exceeded quota: team' } as const;
-      shop.cluster.faults.push({ matches: (call) => call.verb === 'create' && nameOf(call) === COPY, answer });
+      shop.cluster.faults.push({
+        matches: (call) => call.verb === 'create' && getObjectName(call) === COPY_NAME,
+        answer,
+      });
 
-      expectWarned(await shop.release(PLAN), 'exceeded quota: team');
+      expectUnscrapedWarning(await shop.release(PLAN_INPUTS), 'exceeded quota: team');
     }),
   );
 
   test(
-    'an API server that takes its dry run and refuses the copy itself',
-    charted(async (shop) => {
+    'warns and still promotes if creating the metrics Service copy fails after its dry run',
+    inShopWithServiceMonitor(async (shop) => {
       const answer = { kind: 'status', code: 403, reason: 'Forbidden', message: 'exceeded quota: team' } as const;
-      const matches = (call: Call): boolean => call.verb === 'create' && !call.dryRun && nameOf(call) === COPY;
+      const matches = (call: Call): boolean =>
+        call.verb === 'create' && !call.dryRun && getObjectName(call) === COPY_NAME;
       shop.cluster.faults.push({ matches, answer });
-      const release = await shop.release({ ...JUDGED, scrape: '' });
+      const release = await shop.release({ ...ANALYSED_INPUTS, scrape: '' });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.warnings.join('\n')).toMatch(
@@ -207,18 +218,18 @@ describe.concurrent('what is in the way of that copy is warned of, and refuses n
   );
 
   test(
-    'a quota with room for the canary’s Service alone',
-    charted(async (shop) => {
-      shop.cluster.apply([quota(3)]);
+    'only warns if a ResourceQuota has no room for the metrics Service copy',
+    inShopWithServiceMonitor(async (shop) => {
+      shop.cluster.apply([buildServiceQuota(3)]);
 
-      expectWarned(await shop.release(PLAN), 'ResourceQuota team does not allow 2 more Services');
+      expectUnscrapedWarning(await shop.release(PLAN_INPUTS), 'ResourceQuota team does not allow 2 more Services');
     }),
   );
 
   test(
-    'monitors that may not be listed',
-    charted(async (shop) => {
-      const release = await shop.release({ ...PLAN, kubeconfig: narrow(shop, []) });
+    'only warns if it may not list ServiceMonitors',
+    inShopWithServiceMonitor(async (shop) => {
+      const release = await shop.release({ ...PLAN_INPUTS, kubeconfig: buildNarrowKubeconfig(shop, []) });
 
       expectStatus(release, 'planned', 'planned', 0);
       expectFinding(release, 'rbac-unreadable', 'warning', 'ServiceMonitor');
@@ -226,16 +237,19 @@ describe.concurrent('what is in the way of that copy is warned of, and refuses n
   );
 
   test(
-    'a monitor that needs a copy too, until the rights for that are given',
-    charted(
+    'warns if the ServiceMonitor needs a copy too, and promotes once the permissions are granted',
+    inShopWithServiceMonitor(
       async (shop) => {
-        const kubeconfig = narrow(shop, ['monitoring.coreos.com']);
-        expectWarned(await shop.release({ ...PLAN, kubeconfig }), '`copy: ServiceMonitor` prints the Role');
+        const kubeconfig = buildNarrowKubeconfig(shop, ['monitoring.coreos.com']);
+        expectUnscrapedWarning(
+          await shop.release({ ...PLAN_INPUTS, kubeconfig }),
+          '`copy: ServiceMonitor` prints the Role',
+        );
 
-        await expectGone(shop, await shop.release(JUDGED), 'promoted');
+        await expectCopyRemoved(shop, await shop.release(ANALYSED_INPUTS), 'promoted');
         expect(shop.cluster.list('monitoring.coreos.com/v1', 'ServiceMonitor', 'shop')).toHaveLength(1);
       },
-      { ...OF_METRICS, 'app.kubernetes.io/managed-by': 'Helm' },
+      { ...METRICS_SERVICE_LABELS, 'app.kubernetes.io/managed-by': 'Helm' },
     ),
   );
 });

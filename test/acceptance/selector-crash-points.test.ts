@@ -8,10 +8,10 @@ import { atFirstWriteOf } from './stages.ts';
 import { annotate, begin, entriesOf, expectStatus, give, imageOfStable } from './steering.ts';
 
 /** The Lease of a dead run takes 30s to expire. */
-const DEAD_MS = 180_000;
+const DEAD_RUN_TIMEOUT_MS = 180_000;
 const INPUTS = { ...SELECTOR, metrics: ERRORS_METRIC };
 
-/** The stages that write, and how a sweep ends the rollout from there. */
+/** The stages that write, each with the outcome of a sweep after a crash in it. */
 const STAGES = [
   ['preparing/claim', 'rolled-back'],
   ['preparing/canary', 'rolled-back'],
@@ -25,47 +25,47 @@ const STAGES = [
   ['promoting/unclaim', 'promoted'],
 ] as const;
 
-const POINTS = STAGES.flatMap(([stage, end]) => [true, false].map((isLost) => ({ stage, end, isLost })));
+const CRASH_POINTS = STAGES.flatMap(([stage, end]) => [true, false].map((isLost) => ({ stage, end, isLost })));
 
-const sweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
-const diesAt = async (shop: Shop, stage: string, isLost: boolean): Promise<void> => {
+const killRunnerInStage = async (shop: Shop, stage: string, isLost: boolean): Promise<void> => {
   const die = new AbortController();
   atFirstWriteOf(shop, stage, isLost, () => die.abort());
-  const dead = await shop.release(INPUTS, { die: die.signal });
-  expect(dead.signal, dead.stdout).toBe('SIGKILL');
+  const killedRun = await shop.release(INPUTS, { die: die.signal });
+  expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
 describe.concurrent('a runner that dies with `route: selector`', () => {
-  test.each(everySecond(POINTS))(
-    'at the first write of $stage (lost: $isLost) is $end by a sweep',
+  test.each(everySecond(CRASH_POINTS))(
+    'after a crash at the first write of $stage (lost: $isLost), a sweep ends the selector switch as $end',
     ({ stage, end, isLost }) =>
       behindService(async (shop) => {
-        await diesAt(shop, stage, isLost);
-        const swept = await sweep(shop);
+        await killRunnerInStage(shop, stage, isLost);
+        const sweep = await runSweep(shop);
 
-        expectStatus(swept, 'accepted', 'swept', 0);
-        expect(entriesOf(swept), swept.stdout).toMatchObject([{ phase: end }]);
+        expectStatus(sweep, 'accepted', 'swept', 0);
+        expect(entriesOf(sweep), sweep.stdout).toMatchObject([{ phase: end }]);
         expect(imageOfStable(shop)).toBe(end === 'promoted' ? GOOD : STABLE);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
-  test.each(everySecond(POINTS.toReversed()))(
-    'at the first write of $stage (lost: $isLost) is finished by the next run',
+  test.each(everySecond(CRASH_POINTS.toReversed()))(
+    'after a crash at the first write of $stage (lost: $isLost), the next run finishes the selector switch',
     ({ stage, isLost }) =>
       behindService(async (shop) => {
-        await diesAt(shop, stage, isLost);
+        await killRunnerInStage(shop, stage, isLost);
         const next = await shop.release(INPUTS);
 
         expect(next.code, next.stdout).toBe(0);
         expect(imageOfStable(shop)).toBe(GOOD);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test(
-    'before its switch back arrives leaves it to a sweep',
+    'a sweep switches the selector back if the runner dies before its own patch arrives',
     behindService(async (shop) => {
       const die = new AbortController();
       const run = begin(shop, { ...INPUTS, 'keep-stable': '10m' }, { die: die.signal });
@@ -80,9 +80,9 @@ describe.concurrent('a runner that dies with `route: selector`', () => {
       expect((await run.ended).signal).toBe('SIGKILL');
       expect(selectorOf(shop)).toEqual({ app: 'checkout-canary' });
 
-      expectStatus(await sweep(shop), 'accepted', 'swept', 0);
+      expectStatus(await runSweep(shop), 'accepted', 'swept', 0);
       expect(imageOfStable(shop)).toBe(STABLE);
     }),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 });

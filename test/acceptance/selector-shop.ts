@@ -1,4 +1,4 @@
-// A shop without a router, for `route: selector`.
+// Sets up a shop without a router, for `route: selector`.
 import { expect } from 'vitest';
 import { shopObjects } from '../sandbox/shop.ts';
 import { expectClean, type Inputs, inShop, type Shop, type ShopOptions } from './shop.ts';
@@ -8,25 +8,28 @@ export const SELECTOR: Inputs = { route: 'selector', weights: '', interval: '5s'
 export const selectorOf = (shop: Shop): unknown =>
   (shop.object('Service', 'checkout').spec as { readonly selector?: unknown }).selector;
 
-/** The versions that users met, in order. */
+/** Returns the versions that served users, in order, without consecutive repeats. */
 export const versionsMet = ({ traffic }: Shop): readonly (string | null)[] =>
-  traffic.records.map(({ version }) => version).filter((version, index, all) => version !== all[index - 1]);
+  traffic.records.map(({ version }) => version).filter((version, index, versions) => version !== versions[index - 1]);
 
-const serviceNow = (shop: Shop): unknown => {
+const snapshotService = (shop: Shop): unknown => {
   const { metadata, spec } = shop.object('Service', 'checkout');
   return structuredClone({ uid: metadata.uid, labels: metadata.labels, annotations: metadata.annotations ?? {}, spec });
 };
 
-/** Users call the Service. Whatever the body does, no request is lost, and the Service ends as it began. */
+/**
+ * Wraps a test body in a shop whose users call the Service. Asserts afterwards that no request was lost and that the
+ * Service is restored.
+ */
 export const behindService = (body: (shop: Shop) => Promise<void>, options: ShopOptions = {}): (() => Promise<void>) =>
   inShop({ objects: shopObjects({ route: null }), ...options }, async (shop) => {
     await shop.ready('shop', 'checkout');
     await shop.until('the endpoints', () => (shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length ?? 0) >= 3);
     shop.traffic.start({ rps: 50, target: 'service/checkout' });
     await shop.measured();
-    const before = serviceNow(shop);
+    const before = snapshotService(shop);
     await body(shop);
     expect(shop.traffic.report().lostBy).toEqual({});
-    expect(serviceNow(shop)).toEqual(before);
+    expect(snapshotService(shop)).toEqual(before);
     await expectClean(shop);
   });

@@ -12,14 +12,14 @@ import { BAD, expectRejected, GOOD, type Inputs, inShop, of, operationsOf, type 
 import { annotate, begin, deploy, expectStatus, give, imageOfStable, lastWord } from './steering.ts';
 import { withWatchdog } from './watchdog-account.ts';
 
-const ANALYSED: Inputs = { ...SELECTOR, metrics: ERRORS_METRIC };
-const HELD: Inputs = { ...ANALYSED, 'keep-stable': '10m' };
-const FOUND: Inputs = { ...ANALYSED, route: '', strategy: 'blue-green' };
-const ON_CANARY = { app: 'checkout-canary' };
-const [OLD, NEW] = ['1.4.1', '1.4.2'];
-const LONG_MS = 900_000;
+const ANALYSED_INPUTS: Inputs = { ...SELECTOR, metrics: ERRORS_METRIC };
+const LONG_HOLD_INPUTS: Inputs = { ...ANALYSED_INPUTS, 'keep-stable': '10m' };
+const AUTO_DETECT_INPUTS: Inputs = { ...ANALYSED_INPUTS, route: '', strategy: 'blue-green' };
+const CANARY_SELECTOR = { app: 'checkout-canary' };
+const [OLD_VERSION, NEW_VERSION] = ['1.4.1', '1.4.2'];
+const LONG_TIMEOUT_MS = 900_000;
 
-const switches = ({ cluster }: Shop): readonly unknown[] =>
+const listSelectorSwitches = ({ cluster }: Shop): readonly unknown[] =>
   of(cluster.writes(), 'patch', 'services').flatMap((call) =>
     operationsOf(call).flatMap(({ op, path, value }) => (op === 'add' && path.startsWith('/spec/') ? [value] : [])),
   );
@@ -29,10 +29,10 @@ const setSelector = (shop: Shop, selector: object): void => {
   shop.cluster.apply([{ ...service, spec: { ...(service.spec as object), selector } }]);
 };
 
-const isOnStable = (shop: Shop): boolean => JSON.stringify(selectorOf(shop)) === '{"app":"checkout"}';
+const selectsStable = (shop: Shop): boolean => JSON.stringify(selectorOf(shop)) === '{"app":"checkout"}';
 
-/** The `with` of each example in the guide that needs no router. */
-const guideExamples = (): readonly Inputs[] =>
+/** Returns the `with` block of each example in the blue-green guide that needs no router. */
+const readGuideExamples = (): readonly Inputs[] =>
   [...readFileSync('docs/guides/blue-green.md', 'utf8').matchAll(/```yaml\n(.*?)```/gs)]
     .map(([, text = '']) => (parse(text) as { with: Record<string, unknown> }).with)
     .filter((inputs) => inputs['route'] === 'selector')
@@ -40,13 +40,13 @@ const guideExamples = (): readonly Inputs[] =>
 
 describe.concurrent('blue-green without a router', () => {
   test(
-    'is what `strategy: blue-green` does where no route points to the Service',
+    "`strategy: blue-green` switches the Service's selector if no route points to the Service",
     behindService(async (shop) => {
-      const run = begin(shop, FOUND);
+      const run = begin(shop, AUTO_DETECT_INPUTS);
       await run.said(AT_WEIGHT_0);
-      expect(versionsMet(shop)).toEqual([OLD]);
+      expect(versionsMet(shop)).toEqual([OLD_VERSION]);
       await run.said(AT_WEIGHT_100);
-      expect(selectorOf(shop)).toEqual(ON_CANARY);
+      expect(selectorOf(shop)).toEqual(CANARY_SELECTOR);
       expect(shop.object('Deployment', 'checkout-canary')['status']).toMatchObject({ readyReplicas: 3 });
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
       expect(imageOfStable(shop)).toBe(STABLE);
@@ -56,8 +56,8 @@ describe.concurrent('blue-green without a router', () => {
       expectFinding(release, 'selector-chosen', 'note', 'checkout');
       expect(release.result.warnings).toEqual([]);
       expect(release.result.steps.map(({ weight }) => weight)).toEqual([0, 100]);
-      expect(switches(shop)).toEqual(['checkout-canary', 'checkout']);
-      expect(versionsMet(shop)).toEqual([OLD, NEW]);
+      expect(listSelectorSwitches(shop)).toEqual(['checkout-canary', 'checkout']);
+      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
       expect(imageOfStable(shop)).toBe(GOOD);
     }),
   );
@@ -65,9 +65,9 @@ describe.concurrent('blue-green without a router', () => {
   test.each([
     ['weights', { weights: '10' }],
     ['a weight to pause at', { until: '5' }],
-  ])('is not chosen when the user set %s', (_, inputs) =>
+  ])('does not fall back to a selector switch if the user set %s', (_, inputs) =>
     behindService(async (shop) => {
-      const release = await shop.release({ ...FOUND, ...inputs });
+      const release = await shop.release({ ...AUTO_DETECT_INPUTS, ...inputs });
 
       expectRejected(shop, release, 'route-not-found');
       expectFinding(release, 'route-none-found', 'error', 'checkout');
@@ -75,11 +75,11 @@ describe.concurrent('blue-green without a router', () => {
   );
 
   test(
-    'is not chosen when RBAC may hide a route',
+    'does not fall back to a selector switch if missing RBAC permissions may hide a route',
     behindService(async (shop) => {
       const groups = ['', 'apps', 'autoscaling', 'coordination.k8s.io', 'discovery.k8s.io', 'keda.sh'];
       const token = shop.cluster.token('narrow', [{ apiGroups: groups, resources: ['*'], verbs: ['*'] }]);
-      const release = await shop.release({ ...FOUND, kubeconfig: shop.cluster.kubeconfig(token) });
+      const release = await shop.release({ ...AUTO_DETECT_INPUTS, kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
       expect(rulesIn(release)).toContain('route-none-found');
@@ -87,50 +87,50 @@ describe.concurrent('blue-green without a router', () => {
   );
 
   test(
-    'can be asked for behind a route, which stays untouched and is no bypass',
+    '`route: selector` works behind an HTTPRoute, without patching it or warning of a bypass',
     inShop({ rps: 50 }, async (shop) => {
-      const release = await shop.release(ANALYSED);
+      const release = await shop.release(ANALYSED_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.warnings).toEqual([]);
       expect(of(shop.cluster.writes(), 'patch', 'httproutes')).toEqual([]);
-      expect(versionsMet(shop)).toEqual([OLD, NEW]);
+      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
     }),
   );
 
-  test.each(guideExamples())(
-    'runs as the guide has it (%#)',
+  test.each(readGuideExamples())(
+    "promotes with the blue-green guide's `route: selector` example %#",
     (inputs) =>
       behindService(async (shop) => {
         shop.cluster.podPages.unshift((_pod, _port, path) => (path === '/healthz' ? 'ok' : null));
-        const release = await shop.release({ weights: '', interval: '', ...inputs }, { timeoutMs: LONG_MS });
+        const release = await shop.release({ weights: '', interval: '', ...inputs }, { timeoutMs: LONG_TIMEOUT_MS });
         if (inputs['until'] !== undefined) {
           expectStatus(release, 'paused', 'paused', 0);
-          expect(versionsMet(shop)).toEqual([OLD]);
+          expect(versionsMet(shop)).toEqual([OLD_VERSION]);
         }
         const ended = inputs['until'] === undefined ? release : await give(shop, 'resume');
 
         expectStatus(ended, 'promoted', 'completed', 0);
-        expect(versionsMet(shop)).toEqual([OLD, NEW]);
+        expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
       })(),
-    LONG_MS,
+    LONG_TIMEOUT_MS,
   );
 
   test(
-    'also serves `skip-analysis`, in one step',
+    'a selector switch with `skip-analysis` takes a single step',
     behindService(async (shop) => {
-      const release = await shop.release({ ...FOUND, 'skip-analysis': 'true' });
+      const release = await shop.release({ ...AUTO_DETECT_INPUTS, 'skip-analysis': 'true' });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps.map(({ weight }) => weight)).toEqual([100]);
-      expect(versionsMet(shop)).toEqual([OLD, NEW]);
+      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
     }),
   );
 
   test(
     'warns that `on-failure: hold` keeps open connections on a failed canary',
     behindService(async (shop) => {
-      const plan = await shop.release({ ...ANALYSED, 'on-failure': 'hold', command: 'plan' });
+      const plan = await shop.release({ ...ANALYSED_INPUTS, 'on-failure': 'hold', command: 'plan' });
 
       expectFinding(plan, 'selector-hold-keeps-connections', 'warning');
     }),
@@ -141,7 +141,7 @@ describe.concurrent('blue-green without a router', () => {
     ['`strategy: canary`', { strategy: 'canary', 'keep-stable': '' }, 'invalid-steps'],
     ['a name', { route: 'selector/checkout', 'keep-stable': '' }, 'invalid-route'],
     ['`preview`', { preview: 'header x-canary=always' }, 'preview-unsupported'],
-  ])('rejects %s', (_, inputs, rule) =>
+  ])('rejects `route: selector` with %s', (_, inputs, rule) =>
     behindService(async (shop) => {
       expectFinding(await shop.release({ ...SELECTOR, ...inputs }), rule, 'error');
       expect(shop.cluster.writes()).toEqual([]);
@@ -149,25 +149,27 @@ describe.concurrent('blue-green without a router', () => {
   );
 
   test(
-    'dry-runs the switch in a plan',
+    '`plan` sends the selector switch as a dry run',
     behindService(async (shop) => {
-      const plan = await shop.release({ ...ANALYSED, command: 'plan' });
+      const plan = await shop.release({ ...ANALYSED_INPUTS, command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
-      const dry = shop.cluster.calls.filter(({ dryRun, name }) => dryRun && name === 'checkout').flatMap(operationsOf);
-      expect(dry).toContainEqual({ op: 'add', path: '/spec/selector/app', value: 'checkout-canary' });
+      const dryRunOperations = shop.cluster.calls
+        .filter(({ dryRun, name }) => dryRun && name === 'checkout')
+        .flatMap(operationsOf);
+      expect(dryRunOperations).toContainEqual({ op: 'add', path: '/spec/selector/app', value: 'checkout-canary' });
     }),
   );
 
   test(
-    'keeps the users on the canary until a deploy step has updated stable',
+    '`until: promotion` keeps the selector on the canary until a deploy step has updated stable',
     behindService(async (shop) => {
-      expectStatus(await shop.release({ ...ANALYSED, until: 'promotion' }), 'paused', 'paused', 0);
-      expect(selectorOf(shop)).toEqual(ON_CANARY);
+      expectStatus(await shop.release({ ...ANALYSED_INPUTS, until: 'promotion' }), 'paused', 'paused', 0);
+      expect(selectorOf(shop)).toEqual(CANARY_SELECTOR);
       await deploy(shop, GOOD);
 
       expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
-      expect(versionsMet(shop)).toEqual([OLD, NEW]);
+      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
     }),
   );
 });
@@ -178,7 +180,7 @@ describe.concurrent('a selector switch with `load` and no users', () => {
   test.each([
     [200, 'promoted', ['checkout-canary', 'checkout']],
     [404, 'rolled-back', []],
-  ])('of a version that answers %i is %s', (code, status, expected) =>
+  ])('under `load`, a selector switch to a version that responds with %i is %s', (code, status, expected) =>
     behindService(async (shop) => {
       shop.traffic.stop();
       shop.cluster.podPages.unshift(({ metadata }, _port, path) =>
@@ -187,36 +189,36 @@ describe.concurrent('a selector switch with `load` and no users', () => {
       const release = await shop.release(LOAD);
 
       expect(release.outputs['status'], release.stdout).toBe(status);
-      expect(switches(shop)).toEqual(expected);
+      expect(listSelectorSwitches(shop)).toEqual(expected);
     })(),
   );
 });
 
-describe.concurrent('the selector is never switched', () => {
+describe.concurrent('cases in which the selector is never switched', () => {
   test(
-    'after a failed check',
+    'does not switch the selector after a failed check',
     behindService(async (shop) => {
       shop.cluster.podPages.unshift(({ metadata }, _port, path) =>
         path !== '/healthz' ? null : metadata.name.includes('canary') ? 500 : 'ok',
       );
-      expectStatus(await shop.release({ ...ANALYSED, checks: '/healthz' }), 'rolled-back', 'check-failed', 1);
-      expect(switches(shop)).toEqual([]);
+      expectStatus(await shop.release({ ...ANALYSED_INPUTS, checks: '/healthz' }), 'rolled-back', 'check-failed', 1);
+      expect(listSelectorSwitches(shop)).toEqual([]);
     }),
   );
 
   test(
-    'without a baseline',
+    'does not switch the selector without baseline metrics from stable',
     behindService(async (shop) => {
       shop.traffic.stop();
-      const release = await shop.release({ ...ANALYSED, 'no-data-timeout': '20s' });
+      const release = await shop.release({ ...ANALYSED_INPUTS, 'no-data-timeout': '20s' });
 
       expectStatus(release, 'rolled-back', 'metric-no-data', 1);
-      expect(switches(shop)).toEqual([]);
+      expect(listSelectorSwitches(shop)).toEqual([]);
     }),
   );
 
   test(
-    'with a threshold that is relative to stable',
+    'rejects a selector switch with a threshold that is relative to stable',
     behindService(async (shop) => {
       const metrics = `- { name: rate, query: 'sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))', max-increase: 20% }`;
       const release = await shop.release({ ...SELECTOR, metrics });
@@ -227,77 +229,81 @@ describe.concurrent('the selector is never switched', () => {
   );
 });
 
-describe.concurrent('the selector is switched back', () => {
+describe.concurrent('switching the selector back', () => {
   test.each([
     ['abort', 'aborted-by-user'],
     ['cancel', 'cancelled'],
-  ])('within a second of %s', (how, code) =>
+  ])('switches the selector back within a second of %s', (trigger, code) =>
     behindService(async (shop) => {
-      const run = begin(shop, HELD);
+      const run = begin(shop, LONG_HOLD_INPUTS);
       await run.said(AT_WEIGHT_100);
       await pass(1_000);
-      const asked = Date.now();
-      void (how === 'abort' ? annotate(shop, 'abort') : run.cancel());
-      await shop.until('the switch back', () => isOnStable(shop));
+      const requestTime = Date.now();
+      void (trigger === 'abort' ? annotate(shop, 'abort') : run.cancel());
+      await shop.until('the switch back', () => selectsStable(shop));
 
-      expect(Date.now() - asked).toBeLessThan(1_000);
+      expect(Date.now() - requestTime).toBeLessThan(1_000);
       expect(lastWord(await run.ended).outputs['reason-code']).toBe(code);
-      expect(versionsMet(shop)).toEqual([OLD, NEW, OLD]);
+      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION, OLD_VERSION]);
     })(),
   );
 
-  const RATIO = `sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))`;
+  const ERROR_RATIO_QUERY = `sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))`;
 
   test.each([
     ['errors against the baseline', BAD, ERRORS_METRIC, 10_000],
     ['a few more errors', 'registry.example/checkout:1.5.0-bad10', '- preset: auto', 30_000],
-    ['a threshold', BAD, `- { name: errors, query: '${RATIO}', max: 0.05, every: 2s }`, 30_000],
+    ['a threshold', BAD, `- { name: errors, query: '${ERROR_RATIO_QUERY}', max: 0.05, every: 2s }`, 30_000],
     ['latency against the baseline', 'registry.example/checkout:1.5.0-slow400', '- preset: auto', 90_000],
   ])(
-    'for %s, long before `keep-stable` ends',
+    'switches the selector back for %s, long before `keep-stable` ends',
     (_, image, metrics, withinMs) =>
       behindService(async (shop) => {
-        const run = begin(shop, { ...HELD, interval: '20s', image, metrics }, { timeoutMs: LONG_MS });
-        await shop.until('the switch', () => !isOnStable(shop), 60_000);
-        await shop.until('the switch back', () => isOnStable(shop), withinMs);
+        const run = begin(
+          shop,
+          { ...LONG_HOLD_INPUTS, interval: '20s', image, metrics },
+          { timeoutMs: LONG_TIMEOUT_MS },
+        );
+        await shop.until('the switch', () => !selectsStable(shop), 60_000);
+        await shop.until('the switch back', () => selectsStable(shop), withinMs);
         const release = await run.ended;
 
         expectStatus(release, 'rolled-back', 'metric-failed', 1);
         expect(imageOfStable(shop)).toBe(STABLE);
       })(),
-    LONG_MS,
+    LONG_TIMEOUT_MS,
   );
 
   test(
-    'when the canary serves nobody, long before `keep-stable` ends',
+    'switches the selector back if the canary gets no requests, long before `keep-stable` ends',
     behindService(async (shop) => {
-      const run = begin(shop, HELD, { timeoutMs: LONG_MS });
-      await shop.until('the switch', () => !isOnStable(shop), 60_000);
+      const run = begin(shop, LONG_HOLD_INPUTS, { timeoutMs: LONG_TIMEOUT_MS });
+      await shop.until('the switch', () => !selectsStable(shop), 60_000);
       shop.traffic.stop();
-      await shop.until('the switch back', () => isOnStable(shop), 90_000);
+      await shop.until('the switch back', () => selectsStable(shop), 90_000);
 
       expectStatus(await run.ended, 'rolled-back', 'metric-no-data', 1);
     }),
-    LONG_MS,
+    LONG_TIMEOUT_MS,
   );
 
   test(
-    "by the watchdog's patch, which touches no other Service",
+    "the watchdog's patch switches the selector back, and touches no other Service",
     behindService(async (shop) => {
-      const run = begin(shop, { ...HELD, ...withWatchdog(shop) });
+      const run = begin(shop, { ...LONG_HOLD_INPUTS, ...withWatchdog(shop) });
       await run.said(AT_WEIGHT_100);
       await run.die();
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
       type Pod = { template: { spec: { containers: [{ args: string[]; env: object[] }] } } };
       const [{ args, env }] = (job as unknown as { spec: Pod }).spec.template.spec.containers;
       const [, resource, name, , body = '', ...others] = args;
-      const answer = await fetch(new URL(`/api/v1/namespaces/shop/${resource}/${name}`, shop.cluster.url), {
+      const response = await fetch(new URL(`/api/v1/namespaces/shop/${resource}/${name}`, shop.cluster.url), {
         method: 'PATCH',
         headers: { authorization: `Bearer ${shop.cluster.adminToken}`, 'content-type': 'application/json-patch+json' },
         body,
       });
 
-      expect([answer.status, isOnStable(shop), others]).toEqual([200, true, []]);
+      expect([response.status, selectsStable(shop), others]).toEqual([200, true, []]);
       expect(env).toContainEqual({ name: 'LAST_NAME', value: '' });
       expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
       expect(imageOfStable(shop)).toBe(STABLE);
@@ -306,9 +312,9 @@ describe.concurrent('the selector is switched back', () => {
   );
 
   test(
-    'also after the API server refused it several times, and the canary stays until then',
+    'retries switching the selector back after the API server rejects it several times',
     behindService(async (shop) => {
-      const run = begin(shop, HELD);
+      const run = begin(shop, LONG_HOLD_INPUTS);
       await run.said(AT_WEIGHT_100);
       const refusals = { left: 5 };
       shop.cluster.faults.push({
@@ -319,20 +325,20 @@ describe.concurrent('the selector is switched back', () => {
       await annotate(shop, 'abort');
 
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
-      expect(switches(shop).at(-1)).toBe('checkout');
+      expect(listSelectorSwitches(shop).at(-1)).toBe('checkout');
     }),
     180_000,
   );
 
   test(
-    'and not again when Helm or GitOps resets it',
+    'rolls back without a second switch if Helm or GitOps resets the selector',
     behindService(async (shop) => {
-      const run = begin(shop, HELD);
+      const run = begin(shop, LONG_HOLD_INPUTS);
       await run.said(AT_WEIGHT_100);
       setSelector(shop, { app: 'checkout' });
 
       expectStatus(await run.ended, 'rolled-back', 'route-changed', 1);
-      expect(switches(shop)).toEqual(['checkout-canary']);
+      expect(listSelectorSwitches(shop)).toEqual(['checkout-canary']);
     }),
   );
 });
@@ -344,10 +350,10 @@ describe.concurrent('the Service of a selector switch', () => {
   };
 
   test(
-    'gets a warning if Argo CD manages it',
+    'warns about a selector switch on a Service that Argo CD manages',
     behindService(
       async (shop) => {
-        const plan = await shop.release({ ...ANALYSED, command: 'plan' });
+        const plan = await shop.release({ ...ANALYSED_INPUTS, command: 'plan' });
 
         expectFinding(plan, 'gitops-owns-route', 'warning', 'Service shop/checkout');
         expect(plan.summary).toContain('.spec.selector');
@@ -365,13 +371,13 @@ describe.concurrent('the Service of a selector switch', () => {
   );
 
   test(
-    'gets no new selector key, which a re-apply would leave behind',
+    "adds no new key to the Service's selector, because a re-apply would leave it behind",
     behindService(
       async (shop) => {
-        const run = begin(shop, { ...ANALYSED, service: 'checkout' });
+        const run = begin(shop, { ...ANALYSED_INPUTS, service: 'checkout' });
         await run.said(AT_WEIGHT_100);
         expect(shop.object('Service', 'checkout-canary').spec).toMatchObject({ selector: { tier: 'web-canary' } });
-        expect(selectorOf(shop)).toEqual(ON_CANARY);
+        expect(selectorOf(shop)).toEqual(CANARY_SELECTOR);
         expectStatus(await run.ended, 'promoted', 'completed', 0);
       },
       {
@@ -391,11 +397,11 @@ describe.concurrent('the Service of a selector switch', () => {
   );
 
   test(
-    'may be what Prometheus scrapes through: stable vanishes with the switch',
+    "promotes although the switch removes stable from Prometheus's service discovery",
     behindService(
       async (shop) => {
-        const inputs = { ...ANALYSED, scrape: 'off', 'keep-stable': '40s', 'no-data-timeout': '15s' };
-        const release = await shop.release(inputs, { timeoutMs: LONG_MS });
+        const inputs = { ...ANALYSED_INPUTS, scrape: 'off', 'keep-stable': '40s', 'no-data-timeout': '15s' };
+        const release = await shop.release(inputs, { timeoutMs: LONG_TIMEOUT_MS });
 
         expectStatus(release, 'promoted', 'completed', 0);
         expect(release.result.warnings).toEqual([]);
@@ -408,11 +414,11 @@ describe.concurrent('the Service of a selector switch', () => {
             .some(({ spec }) => (spec as { selector: { app: string } }).selector.app === pod.metadata.labels?.['app']),
       },
     ),
-    LONG_MS,
+    LONG_TIMEOUT_MS,
   );
 
   test(
-    "gets a warning if a metric selects by the Service's name",
+    "warns about a selector switch if a metric selects by the Service's name",
     behindService(async (shop) => {
       const metrics = ERRORS_METRIC.replaceAll('pod=~"{{pods}}"', 'app="{{service}}"');
 

@@ -7,55 +7,55 @@ import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectRejected, inShop, type Release, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
-const rulesForMonitoring = (yaml: string): readonly Rule[] =>
+const parseMonitoringRoleRules = (yaml: string): readonly Rule[] =>
   parseAllDocuments(yaml)
-    .map((one) => one.toJS() as { kind: string; metadata: { namespace: string }; rules: readonly Rule[] })
+    .map((document) => document.toJS() as { kind: string; metadata: { namespace: string }; rules: readonly Rule[] })
     .filter(({ kind, metadata }) => kind === 'Role' && metadata.namespace === 'monitoring')
     .flatMap(({ rules }) => rules.map((rule) => ({ ...rule, namespaces: ['monitoring'] })));
 
-const plan = (shop: Shop, user: string, rules: readonly Rule[]): Promise<Release> => {
-  const inShopOnly = EVERYTHING.map((rule) => ({ ...rule, namespaces: ['shop'] }));
+const runPlanWithRules = (shop: Shop, user: string, rules: readonly Rule[]): Promise<Release> => {
+  const shopAdminRules = EVERYTHING.map((rule) => ({ ...rule, namespaces: ['shop'] }));
   return shop.release({
     command: 'plan',
     metrics: ERRORS_METRIC,
     prometheus: 'service://monitoring/prometheus:9090',
-    kubeconfig: shop.cluster.kubeconfig(shop.cluster.token(user, [...inShopOnly, ...rules])),
+    kubeconfig: shop.cluster.kubeconfig(shop.cluster.token(user, [...shopAdminRules, ...rules])),
   });
 };
 
-const reaches = (rules: readonly Rule[], name: string): boolean =>
+const canProxyToService = (rules: readonly Rule[], name: string): boolean =>
   isAllowed(
     { user: 'ci', rules },
     { verb: 'get', group: '', resource: 'services/proxy', name, namespace: 'monitoring' },
   );
 
 test(
-  'the Role of the quick start reaches Prometheus and no other Service',
+  "the quick start's Role can proxy to Prometheus, but not to another Service",
   inShop({ rps: 50 }, async (shop) => {
-    const rules = rulesForMonitoring(readFileSync(join(import.meta.dirname, '../../docs/account.yaml'), 'utf8'));
+    const rules = parseMonitoringRoleRules(readFileSync(join(import.meta.dirname, '../../docs/account.yaml'), 'utf8'));
 
-    expectStatus(await plan(shop, 'quick-start', rules), 'planned', 'planned', 0);
-    expect(reaches(rules, 'alertmanager:9093')).toBe(false);
+    expectStatus(await runPlanWithRules(shop, 'quick-start', rules), 'planned', 'planned', 0);
+    expect(canProxyToService(rules, 'alertmanager:9093')).toBe(false);
   }),
 );
 
 test(
-  'the Role in a refusal reaches Prometheus and no other Service',
+  'the Role printed in a rejection can proxy to Prometheus, but not to another Service',
   inShop({ rps: 50 }, async (shop) => {
-    const refused = await plan(shop, 'without', []);
-    expectRejected(shop, refused, 'forbidden');
-    const rules = rulesForMonitoring(/```yaml\n([\s\S]*?)```/.exec(refused.summary)?.[1] ?? '');
+    const rejected = await runPlanWithRules(shop, 'without', []);
+    expectRejected(shop, rejected, 'forbidden');
+    const rules = parseMonitoringRoleRules(/```yaml\n([\s\S]*?)```/.exec(rejected.summary)?.[1] ?? '');
 
-    expectStatus(await plan(shop, 'granted', rules), 'planned', 'planned', 0);
-    expect(reaches(rules, 'alertmanager:9093')).toBe(false);
+    expectStatus(await runPlanWithRules(shop, 'granted', rules), 'planned', 'planned', 0);
+    expect(canProxyToService(rules, 'alertmanager:9093')).toBe(false);
   }),
 );
 
 test(
-  'a Role without resourceNames keeps working',
+  'accepts a `services/proxy` Role without resourceNames',
   inShop({ rps: 50 }, async (shop) => {
     const rule = { apiGroups: [''], resources: ['services/proxy'], verbs: ['get'], namespaces: ['monitoring'] };
 
-    expectStatus(await plan(shop, 'earlier', [rule]), 'planned', 'planned', 0);
+    expectStatus(await runPlanWithRules(shop, 'earlier', [rule]), 'planned', 'planned', 0);
   }),
 );

@@ -6,8 +6,8 @@ import type { Shop } from './shop.ts';
 import { expectClean, expectUntouched, inShop, of, weightsIn } from './shop.ts';
 import { begin, expectStatus } from './steering.ts';
 
-/** Another way to stable's pods than the route. */
-const ADMIN = {
+/** A second HTTPRoute to stable's pods. */
+const ADMIN_ROUTE = {
   apiVersion: 'gateway.networking.k8s.io/v1',
   kind: 'HTTPRoute',
   metadata: { name: 'admin', namespace: 'shop' },
@@ -19,17 +19,17 @@ const ADMIN = {
 };
 
 describe.concurrent('several routes to one Service', () => {
-  const inTwo = (body: (shop: Shop) => Promise<void>) =>
+  const inShopWithTwoRoutes = (body: (shop: Shop) => Promise<void>) =>
     inShop({}, async (shop) => {
-      shop.cluster.apply([ADMIN]);
+      shop.cluster.apply([ADMIN_ROUTE]);
       shop.traffic.start({ rps: 100, target: 'httproute/checkout' });
       await shop.measured();
       await body(shop);
     });
 
   test(
-    'none named: refused, with the block that names both',
-    inTwo(async (shop) => {
+    'rejects two routes to one Service if `route` is omitted, and prints a `route` that lists both',
+    inShopWithTwoRoutes(async (shop) => {
       const release = await shop.release({ route: '' });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'ambiguous-route' });
@@ -39,8 +39,8 @@ describe.concurrent('several routes to one Service', () => {
   );
 
   test(
-    'one named: its release says "all traffic on the route", and names the other',
-    inTwo(async (shop) => {
+    'warns about the bypass route if only one of two is named, and reports "all traffic on the route"',
+    inShopWithTwoRoutes(async (shop) => {
       const release = await shop.release({ metrics: ERRORS_METRIC });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -48,26 +48,26 @@ describe.concurrent('several routes to one Service', () => {
       expectFinding(release, 'bypass-route', 'warning', 'HTTPRoute admin');
       expect(release.report).toContain('serves all traffic on the route');
       expect(release.everything).not.toMatch(/serves all traffic(?! on)/);
-      expect(weightsOf(shop, 'admin')).toEqual([]);
+      expect(listPatchedWeights(shop, 'admin')).toEqual([]);
     }),
   );
 
   test(
-    'both named: every weight is written to both, in order',
-    inTwo(async (shop) => {
+    'writes every weight to both routes, in order, if both are named',
+    inShopWithTwoRoutes(async (shop) => {
       const release = await shop.release({ route: 'httproute/checkout\nhttproute/admin', metrics: ERRORS_METRIC });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.outputs['reason']).toBe('The new version serves all traffic');
-      expect(weightsOf(shop, 'admin')).toEqual(weightsOf(shop, 'checkout'));
+      expect(listPatchedWeights(shop, 'admin')).toEqual(listPatchedWeights(shop, 'checkout'));
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
   test(
-    'one of them deleted while a weight is held: the other goes back, and the rest is cleaned up',
-    inTwo(async (shop) => {
+    'rolls back and cleans up if one of two routes is deleted during a step',
+    inShopWithTwoRoutes(async (shop) => {
       const run = begin(shop, { route: 'httproute/checkout\nhttproute/admin', interval: '30s' });
       await run.said(HOLDING);
       await fetch(new URL('/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes/admin', shop.cluster.url), {
@@ -83,7 +83,7 @@ describe.concurrent('several routes to one Service', () => {
   );
 });
 
-const weightsOf = (shop: Shop, route: string): unknown[] =>
+const listPatchedWeights = (shop: Shop, route: string): unknown[] =>
   of(shop.cluster.writes(), 'patch', 'httproutes')
     .filter(({ name }) => name === route)
     .flatMap((call) => weightsIn(call).map(({ value }) => value));
