@@ -8,21 +8,24 @@ import type { World } from '../faults/world.ts';
 import type { Context } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 
-/** `stack 7-3` or `sandbox 7-3`: this schedule alone. */
-const ONLY = process.env['CANARY_SCHEDULE'] ?? '';
+/** If set, such as to `stack 7-3` or `sandbox 7-3`, only that fault schedule runs. */
+const SCHEDULE_FILTER = process.env['CANARY_SCHEDULE'] ?? '';
 
-interface Place {
+interface ScheduleTarget {
   readonly name: 'stack' | 'sandbox';
   readonly full: number;
   readonly short: number;
-  /** Its schedules are not those of the other place. */
+  /**
+   * The number of the first schedule. The stack and the sandbox use different ranges, so that they run different
+   * schedules.
+   */
   readonly first: number;
-  /** Side by side: they wait more than they work. */
+  /** The number of schedules that run at the same time. They spend most of their time waiting. */
   readonly lanes: number;
   open(context: Context, name: string): Promise<OpenWorld>;
 }
 
-const PLACES: readonly Place[] = [
+const SCHEDULE_TARGETS: readonly ScheduleTarget[] = [
   {
     name: 'stack',
     full: 24,
@@ -34,29 +37,30 @@ const PLACES: readonly Place[] = [
   { name: 'sandbox', full: 200, short: 4, first: 101, lanes: 10, open: () => openSandboxWorld(1) },
 ];
 
-const seedsOf = ({ name, full, short, first }: Place, context: Context): readonly string[] => {
-  if (ONLY !== '') return ONLY.startsWith(`${name} `) ? [ONLY.slice(name.length + 1)] : [];
+const listScheduleSeeds = ({ name, full, short, first }: ScheduleTarget, context: Context): readonly string[] => {
+  if (SCHEDULE_FILTER !== '')
+    return SCHEDULE_FILTER.startsWith(`${name} `) ? [SCHEDULE_FILTER.slice(name.length + 1)] : [];
   return Array.from({ length: context.full ? full : short }, (_, index) => `${context.seed}-${first + index}`);
 };
 
-const runOne = async (
+const runFaultSchedule = async (
   context: Context,
-  place: Place,
-  world: World,
+  target: ScheduleTarget,
+  environment: World,
   seed: string,
 ): Promise<{ readonly isClean: boolean }> => {
   const { claims } = context;
   const schedule = scheduleOf(seed);
-  // Stable may run this version from the schedule before.
+  // The tag includes the seed, because stable may already run the plain tag after the previous schedule.
   const trial = { ...schedule, tag: `${schedule.tag}-${seed}` };
-  const tried = await runTrial(world, trial);
-  const wrong = problemsOf(world, tried);
-  const text = `${cellOf(tried)}: ${scheduleText(schedule)}`;
-  claims.figure({ kind: 'requests', sent: tried.sent, lost: tried.lost });
-  claims.claim(`${place.name} ${seed}`, wrong.length === 0, wrong.length === 0 ? text : [text, ...wrong]);
-  if (wrong.length === 0) return { isClean: true };
-  console.log(dossierOf(tried));
-  console.log(`      this one alone: CANARY_SCHEDULE="${place.name} ${seed}" npm run e2e -- schedules`);
+  const result = await runTrial(environment, trial);
+  const problems = problemsOf(environment, result);
+  const text = `${cellOf(result)}: ${scheduleText(schedule)}`;
+  claims.figure({ kind: 'requests', sent: result.sent, lost: result.lost });
+  claims.claim(`${target.name} ${seed}`, problems.length === 0, problems.length === 0 ? text : [text, ...problems]);
+  if (problems.length === 0) return { isClean: true };
+  console.log(dossierOf(result));
+  console.log(`      this one alone: CANARY_SCHEDULE="${target.name} ${seed}" npm run e2e -- schedules`);
   return { isClean: false };
 };
 
@@ -66,19 +70,19 @@ export const schedules: Suite = {
   alone: 'full',
   releases: 3,
   run: async (context) => {
-    for (const place of PLACES) {
-      const seeds = seedsOf(place, context);
-      const started = Date.now();
+    for (const target of SCHEDULE_TARGETS) {
+      const seeds = listScheduleSeeds(target, context);
+      const startedAt = Date.now();
       await inLanes(
         seeds,
-        place.lanes,
-        (name) => place.open(context, name),
-        (world, seed) => runOne(context, place, world, seed),
+        target.lanes,
+        (name) => target.open(context, name),
+        (environment, seed) => runFaultSchedule(context, target, environment, seed),
       );
       if (seeds.length > 0)
         context.claims.note(
-          `${seeds.length} schedules on the ${place.name}`,
-          `${Math.round((Date.now() - started) / 1000)} s`,
+          `${seeds.length} schedules on the ${target.name}`,
+          `${Math.round((Date.now() - startedAt) / 1000)} s`,
         );
     }
   },

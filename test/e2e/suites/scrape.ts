@@ -18,45 +18,52 @@ const METRICS = `
   failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
 `;
 
-const SERVED_BY = 'httproute-{{namespace}}-.+-svc-{{namespace}}-{{service}}-[0-9]+@kubernetesgateway';
+const TRAEFIK_SERVICE_PATTERN = 'httproute-{{namespace}}-.+-svc-{{namespace}}-{{service}}-[0-9]+@kubernetesgateway';
 const ROUTER_METRICS = `
 - name: errors
-  requests: traefik_service_requests_total{service=~"${SERVED_BY}"}
-  failures: traefik_service_requests_total{service=~"${SERVED_BY}", code=~"5.."}
+  requests: traefik_service_requests_total{service=~"${TRAEFIK_SERVICE_PATTERN}"}
+  failures: traefik_service_requests_total{service=~"${TRAEFIK_SERVICE_PATTERN}", code=~"5.."}
 `;
 
-/** A proxy that nobody runs: pods cannot be asked at their own addresses, while the API server, by https, can. */
-const NO_WAY_TO_PODS = { http_proxy: 'http://127.0.0.1:9' } as const;
+/**
+ * Sets an HTTP proxy that is not running. The action then cannot reach pods at their IPs, but can still reach the API
+ * server over HTTPS.
+ */
+const UNREACHABLE_PODS_ENV = { http_proxy: 'http://127.0.0.1:9' } as const;
 const POLL_MS = 50;
-/** Twice the pace of reading. */
-const LIMIT_MS = 2_000;
+/** The limit is twice the action's scrape interval. */
+const MAX_FIRST_SCRAPE_DELAY_MS = 2_000;
 
-const open = (context: Context, namespace: string, others: readonly KubeObject[] = []): Promise<Case> => {
+const openScrapeShop = (
+  context: Context,
+  namespace: string,
+  extraObjects: readonly KubeObject[] = [],
+): Promise<Case> => {
   const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
-  return openCase(context, { namespace, objects: [...objects, ...others], rps: context.full ? 200 : 50 });
+  return openCase(context, { namespace, objects: [...objects, ...extraObjects], rps: context.full ? 200 : 50 });
 };
 
-const inputsOf = ({ shop }: Case, version: string): Inputs => ({
+const buildScrapeInputs = ({ shop }: Case, version: string): Inputs => ({
   ...releaseInputs(shop, imageOf('checkout', version), 'checkout'),
   prometheus: '',
   scrape: ':9102/metrics',
   metrics: METRICS,
 });
 
-/** Reads of pods through the API server. */
-const proxiedReads = ({ stack }: Context, user: string): readonly AuditEvent[] =>
+/** Lists the user's scrapes of pods through the API server's proxy. */
+const listProxiedPodReads = ({ stack }: Context, user: string): readonly AuditEvent[] =>
   auditOf(stack.auditLog, user).filter(({ subresource }) => subresource === 'proxy');
 
-/** When each pod of the Deployment was first seen Ready, from outside. */
-const watchReady = (context: Context, namespace: string, prefix: string) => {
+/** Polls the pods with this name prefix, and records when each was first seen Ready. */
+const pollPodReadyTimes = (context: Context, namespace: string, prefix: string) => {
   const ready = new Map<string, number>();
   const ended = new AbortController();
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     while (!ended.signal.aborted) {
       for (const pod of await context.kube.list(paths.pods(namespace))) {
         const isReady = listAt(pod, 'status', 'conditions').some(
-          (one) => textAt(one, 'type') === 'Ready' && textAt(one, 'status') === 'True',
+          (condition) => textAt(condition, 'type') === 'Ready' && textAt(condition, 'status') === 'True',
         );
         const { name } = pod.metadata;
         if (isReady && name.startsWith(prefix) && !ready.has(name)) ready.set(name, Date.now());
@@ -64,7 +71,7 @@ const watchReady = (context: Context, namespace: string, prefix: string) => {
       await sleep(POLL_MS);
     }
   };
-  const done = look();
+  const done = poll();
   return {
     stop: async (): Promise<ReadonlyMap<string, number>> => {
       ended.abort();
@@ -75,21 +82,22 @@ const watchReady = (context: Context, namespace: string, prefix: string) => {
 };
 
 /**
- * A runner that reaches the pods, with a store beside them that answers the expression. Pods that are late at their own
- * address are asked through the API server, which this one may not do: what it judges by, it read at their own.
+ * Simulates a runner that can reach the pods, with a Prometheus for the `query` metric. The action retries slow pods
+ * through the API server, but this ServiceAccount may not use `pods/proxy`. So all scraped data came from the pods'
+ * IPs.
  */
-const nearby = async (context: Context, namespace: string): Promise<void> => {
-  const opened = await open(context, namespace);
+const runDirectScrapeCase = async (context: Context, namespace: string): Promise<void> => {
+  const opened = await openScrapeShop(context, namespace);
   const inputs = { ...releaseInputs(opened.shop, imageOf('checkout', '2.0'), 'checkout'), scrape: ':9102/metrics' };
   const plan = await startAction({ ...inputs, command: 'plan' }, context.github.url).done;
-  const rights = rightsIn(plan.summary).filter(({ resource }) => resource !== 'pods/proxy');
-  const kubeconfig = await grant(context, namespace, 'near', rights);
+  const permissions = rightsIn(plan.summary).filter(({ resource }) => resource !== 'pods/proxy');
+  const kubeconfig = await grant(context, namespace, 'near', permissions);
   const run = await startAction({ ...inputs, kubeconfig }, context.github.url).done;
   const report = await opened.traffic.end();
 
   claimStatus(context, run, 'promoted', 'completed', 0);
   claimNoneLost(context, report);
-  const reads = proxiedReads(context, `system:serviceaccount:${namespace}:near`);
+  const reads = listProxiedPodReads(context, `system:serviceaccount:${namespace}:near`);
   context.claims.claim(
     'pods are read at their own addresses',
     reads.length > 0 && reads.every(({ status }) => status === 403),
@@ -99,49 +107,52 @@ const nearby = async (context: Context, namespace: string): Promise<void> => {
   await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
-interface Seen {
-  /** From Ready to the first reading of each canary pod, ms. */
+interface ScrapeMeasurement {
+  /** For each canary pod, the ms from Ready to its first scrape. */
   readonly firstReadMs: readonly number[];
-  /** From the first request that reached the canary to the next reading of it, and to its first sample in Prometheus, ms. */
+  /**
+   * The ms from the first canary request to the next scrape of the canary. `storedMs` ends at its first sample in
+   * Prometheus instead.
+   */
   readonly seenMs: number;
   readonly storedMs: number;
-  /** From the first request that failed on the canary to the last that reached it, ms. */
+  /** The ms from the first request that reached the canary to the last. */
   readonly exposureMs: number;
   readonly harmed: number;
 }
 
-const claimToldHarm = (context: Context, run: ActionRun, harmed: number): void => {
-  const told = numberAt(run.result, 'harm', 'canaryFailures');
+const expectReportedHarmWithinActual = (context: Context, run: ActionRun, harmed: number): void => {
+  const reportedFailures = numberAt(run.result, 'harm', 'canaryFailures');
   context.claims.claim(
     'the report tells harm that there was, and no more',
-    told > 0 && told <= harmed,
-    `${told} told, ${harmed} counted`,
+    reportedFailures > 0 && reportedFailures <= harmed,
+    `${reportedFailures} told, ${harmed} counted`,
   );
 };
 
-/** A runner that only reaches the API server. */
-const farAway = async (context: Context, namespace: string): Promise<Seen> => {
-  const opened = await open(context, namespace);
-  const ready = watchReady(context, namespace, 'checkout-canary-');
-  const inputs = { ...inputsOf(opened, '2.0-bad20'), interval: '30s' };
-  const run = await startAction(inputs, context.github.url, null, NO_WAY_TO_PODS).done;
+/** Simulates a runner that can reach only the API server. */
+const runProxiedScrapeCase = async (context: Context, namespace: string): Promise<ScrapeMeasurement> => {
+  const opened = await openScrapeShop(context, namespace);
+  const ready = pollPodReadyTimes(context, namespace, 'checkout-canary-');
+  const inputs = { ...buildScrapeInputs(opened, '2.0-bad20'), interval: '30s' };
+  const run = await startAction(inputs, context.github.url, null, UNREACHABLE_PODS_ENV).done;
   const readyAt = await ready.stop();
   const report = await opened.traffic.end();
 
   claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
-  const others = lostSince(opened.traffic.answers, run.startedAt, '2.0-bad20');
+  const stableFailures = lostSince(opened.traffic.answers, run.startedAt, '2.0-bad20');
   context.claims.claim(
     'only the canary failed requests',
-    others.length === 0 && report.notSent === 0,
+    stableFailures.length === 0 && report.notSent === 0,
     report.errorCodes,
   );
   const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
-  claimToldHarm(context, run, harmed);
+  expectReportedHarmWithinActual(context, run, harmed);
   await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
-  const reads = proxiedReads(context, opened.shop.user).filter(({ status }) => status === 200);
+  const reads = listProxiedPodReads(context, opened.shop.user).filter(({ status }) => status === 200);
   const firstReadMs = [...readyAt].flatMap(([name, at]) => {
-    const first = reads.find((one) => one.at >= at && one.uri.includes(`/pods/${name}:9102/proxy/metrics`));
+    const first = reads.find((read) => read.at >= at && read.uri.includes(`/pods/${name}:9102/proxy/metrics`));
     return first === undefined ? [] : [first.at - at];
   });
   context.claims.claim(
@@ -151,48 +162,53 @@ const farAway = async (context: Context, namespace: string): Promise<Seen> => {
   );
   const seconds = (run.endedAt - run.startedAt) / 1000;
   context.claims.note('reads of pods through the API server', `${reads.length} in ${seconds.toFixed(0)} s`);
-  const canary = opened.traffic.answers.filter(({ version }) => version === '2.0-bad20').map(({ sentAt }) => sentAt);
-  const [began, ended] = [Math.min(...canary), Math.max(...canary)];
-  const next = reads.find(({ at, uri }) => at >= began && uri.includes('/pods/checkout-canary-'));
+  const canaryRequestTimes = opened.traffic.answers
+    .filter(({ version }) => version === '2.0-bad20')
+    .map(({ sentAt }) => sentAt);
+  const [firstRequestAt, lastRequestAt] = [Math.min(...canaryRequestTimes), Math.max(...canaryRequestTimes)];
+  const nextRead = reads.find(({ at, uri }) => at >= firstRequestAt && uri.includes('/pods/checkout-canary-'));
   return {
     firstReadMs,
-    seenMs: Math.round((next?.at ?? Number.NaN) - began),
-    storedMs: Math.round((await firstSampleOf(namespace)) - began),
+    seenMs: Math.round((nextRead?.at ?? Number.NaN) - firstRequestAt),
+    storedMs: Math.round((await queryFirstCanarySampleTime(namespace)) - firstRequestAt),
     harmed,
-    exposureMs: Math.round(ended - began),
+    exposureMs: Math.round(lastRequestAt - firstRequestAt),
   };
 };
 
 /** Epoch ms of the first sample of a canary pod in Prometheus, which scrapes every second here. */
-const firstSampleOf = async (namespace: string): Promise<number> => {
+const queryFirstCanarySampleTime = async (namespace: string): Promise<number> => {
   const query = `http_requests_total{namespace="${namespace}", pod=~"checkout-canary-.*"}[5m]`;
   const answer: unknown = await (
     await fetch(`${PROMETHEUS_URL}/api/v1/query?query=${encodeURIComponent(query)}`)
   ).json();
-  const firsts = listAt(answer, 'data', 'result').map((series) => 1000 * numberAt(series, 'values', 0, 0));
-  return firsts.length === 0 ? Number.NaN : Math.min(...firsts);
+  const firstSampleTimes = listAt(answer, 'data', 'result').map((series) => 1000 * numberAt(series, 'values', 0, 0));
+  return firstSampleTimes.length === 0 ? Number.NaN : Math.min(...firstSampleTimes);
 };
 
-/** Traefik's own counters: a pod of the cluster is Traefik, as far as its address and port can tell. */
-const byRouter = async (context: Context, namespace: string): Promise<void> => {
-  const opened = await open(context, namespace, [
+/**
+ * Scrapes Traefik's own counters. A pod in the cluster acts as Traefik, because Traefik's metrics port answers at that
+ * pod's IP.
+ */
+const runRouterScrapeCase = async (context: Context, namespace: string): Promise<void> => {
+  const opened = await openScrapeShop(context, namespace, [
     deployment({ namespace, name: 'traefik', version: '3', replicas: 1 }),
     service(namespace, 'traefik'),
   ]);
   const inputs = {
-    ...inputsOf(opened, '2.0-bad20'),
+    ...buildScrapeInputs(opened, '2.0-bad20'),
     scrape: 'off',
     'scrape-router': `service://${namespace}/traefik:${PORT.traefik}/metrics`,
     metrics: ROUTER_METRICS,
     interval: '30s',
   };
-  const run = await startAction(inputs, context.github.url, null, NO_WAY_TO_PODS).done;
+  const run = await startAction(inputs, context.github.url, null, UNREACHABLE_PODS_ENV).done;
   const report = await opened.traffic.end();
 
   claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
-  claimToldHarm(context, run, harmed);
-  const reads = proxiedReads(context, opened.shop.user).filter(({ uri }) => !uri.includes(`/pods/traefik-`));
+  expectReportedHarmWithinActual(context, run, harmed);
+  const reads = listProxiedPodReads(context, opened.shop.user).filter(({ uri }) => !uri.includes(`/pods/traefik-`));
   context.claims.claim(
     "no pod but the router's is read",
     reads.length === 0,
@@ -201,11 +217,11 @@ const byRouter = async (context: Context, namespace: string): Promise<void> => {
   await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 };
 
-const allFarAway = async (context: Context): Promise<readonly Seen[]> => {
-  const seen: Seen[] = [];
-  for (let turn = 1; turn <= (context.full ? 20 : 1); turn += 1)
-    seen.push(await farAway(context, `scrape-far-${turn}`));
-  return seen;
+const runAllProxiedScrapeCases = async (context: Context): Promise<readonly ScrapeMeasurement[]> => {
+  const measurements: ScrapeMeasurement[] = [];
+  for (let attempt = 1; attempt <= (context.full ? 20 : 1); attempt += 1)
+    measurements.push(await runProxiedScrapeCase(context, `scrape-far-${attempt}`));
+  return measurements;
 };
 
 export const scrape: Suite = {
@@ -213,17 +229,26 @@ export const scrape: Suite = {
   title: "releases are judged by the app's and the router's pods themselves, with a metrics store and without",
   alone: 'full',
   run: async (context) => {
-    // What is measured has nothing beside it.
-    if (context.full) await Promise.all([nearby(context, 'scrape-near'), byRouter(context, 'scrape-router')]);
-    const seen = await allFarAway(context);
-    const note = (what: string, of: (one: Seen) => number | readonly number[], unit = 'ms'): void =>
-      context.claims.note(what, spread(seen.flatMap(of), unit));
+    // The measured cases run afterwards, with no other case next to them.
+    if (context.full)
+      await Promise.all([runDirectScrapeCase(context, 'scrape-near'), runRouterScrapeCase(context, 'scrape-router')]);
+    const measurements = await runAllProxiedScrapeCases(context);
+    const note = (
+      label: string,
+      pickValues: (measurement: ScrapeMeasurement) => number | readonly number[],
+      unit = 'ms',
+    ): void => context.claims.note(label, spread(measurements.flatMap(pickValues), unit));
     note('from Ready to the first reading of a canary pod', ({ firstReadMs }) => firstReadMs);
     note('from the first canary request to the next reading', ({ seenMs }) => seenMs);
     note("the same to the first sample in the stack's Prometheus", ({ storedMs }) => storedMs);
     note('from the first to the last canary request', ({ exposureMs }) => exposureMs);
     note('failed requests of users', ({ harmed }) => harmed, 'requests');
-    const middle = median(seen.map(({ seenMs }) => seenMs));
-    if (context.full) context.claims.claim('a new version is seen at once', middle <= LIMIT_MS, `${middle} ms`);
+    const medianDelayMs = median(measurements.map(({ seenMs }) => seenMs));
+    if (context.full)
+      context.claims.claim(
+        'a new version is seen at once',
+        medianDelayMs <= MAX_FIRST_SCRAPE_DELAY_MS,
+        `${medianDelayMs} ms`,
+      );
   },
 };

@@ -26,11 +26,16 @@ export const serviceUrl: Suite = {
 
     claimStatus(context, run, 'promoted', 'completed', 0);
     claimNoneLost(context, await opened.traffic.end());
-    const proxied = auditOf(context.stack.auditLog, opened.shop.user).filter(
+    const proxiedReads = auditOf(context.stack.auditLog, opened.shop.user).filter(
       ({ subresource }) => subresource === 'proxy',
     );
-    const reads = proxied.length > 0 && proxied.every(({ verb, status }) => verb === 'get' && status < 300);
-    context.claims.claim('its metrics came through the service proxy', reads, `${proxied.length} reads`);
+    const hasOnlySuccessfulReads =
+      proxiedReads.length > 0 && proxiedReads.every(({ verb, status }) => verb === 'get' && status < 300);
+    context.claims.claim(
+      'its metrics came through the service proxy',
+      hasOnlySuccessfulReads,
+      `${proxiedReads.length} reads`,
+    );
     await claimPromoted(context, opened, 'checkout', image);
     await claimRestored(context, opened, ['HTTPRoute/checkout']);
   },

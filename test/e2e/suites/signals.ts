@@ -12,87 +12,98 @@ import type { Suite } from '../harness/suite.ts';
 import { aligned } from '../harness/table.ts';
 import { fits, percent, shareOf } from '../harness/traffic.ts';
 
-/** Cases at a time, so that a measured one has most of the machine to itself. */
-const SIDE_BY_SIDE = 3;
-/** With half of the users on the canary, one of them every 40 ms. */
+/** Few cases run at once, so that a measured case has most of the machine to itself. */
+const MAX_CONCURRENT_CASES = 3;
+/** With half of the traffic, the canary gets a request every 40 ms. */
 const RPS = 50;
-const STEP: Inputs = { weights: '50', interval: '60s' };
-const TIMES = 20;
-/** Twice the targets: others may use the machine too. */
-const WAY_BACK_MS = 600;
-const TRAFFIC_MS = 2000;
-const POST_MS = 4 * 60_000;
+const LONG_STEP_INPUTS: Inputs = { weights: '50', interval: '60s' };
+const SAMPLE_COUNT = 20;
+/** These limits are twice the targets, because other processes may share the machine. */
+const MAX_ROLLBACK_WRITE_MS = 600;
+const MAX_TRAFFIC_RETURN_MS = 2000;
+const MAX_POST_STEP_MS = 4 * 60_000;
 
-/** What a runner, a person or a system does to the process; resolves when it is gone. */
-type Send = (action: RunningAction) => Promise<ActionRun>;
+/** Signals the action as a runner, a person or the system would. Resolves when the process has exited. */
+type SignalSender = (action: RunningAction) => Promise<ActionRun>;
 
-const one =
-  (signal: NodeJS.Signals): Send =>
+const createSingleSignalSender =
+  (signal: NodeJS.Signals): SignalSender =>
   (action) => {
     action.kill(signal);
     return action.done;
   };
 
-const SENDS: Readonly<Record<string, Send>> = {
+const SIGNAL_SENDERS: Readonly<Record<string, SignalSender>> = {
   runner: (action) => action.cancel(),
-  sigterm: one('SIGTERM'),
-  sighup: one('SIGHUP'),
+  sigterm: createSingleSignalSender('SIGTERM'),
+  sighup: createSingleSignalSender('SIGHUP'),
   twice: (action) => {
     setTimeout(() => action.kill('SIGINT'), 200);
     return action.cancel();
   },
 };
 
-interface Reaction {
-  /** From the signal to the moment the API server got the request that returns the traffic. */
+interface CancelLatency {
+  /** The time from the signal until the API server received the write that returns traffic to stable. */
   readonly wayBackMs: number;
-  /** From the signal to the moment the last request that reached the canary was sent. */
+  /** The time from the signal until the last request that reached the canary was sent. */
   readonly trafficMs: number;
 }
 
-/** When the API server got the first accepted write of the route since then. */
-const routeWrittenAfter = ({ stack }: Context, user: string, since: number): number =>
+/** Returns when the API server received the first successful HTTPRoute write after `since`. */
+const findRouteWriteTime = ({ stack }: Context, user: string, since: number): number =>
   writesOf(auditOf(stack.auditLog, user)).find(
     ({ resource, at, status }) => resource === 'httproutes' && at >= since && status < 300,
   )?.at ?? Number.NaN;
 
-/** Stopped in the middle of a step. */
-const interrupted = async (context: Context, namespace: string, send: Send): Promise<Reaction> => {
+/** Signals the action in the middle of a step, and measures how fast traffic returns to stable. */
+const runCancelDuringStep = async (context: Context, namespace: string, send: SignalSender): Promise<CancelLatency> => {
   const { claims } = context;
   const release = await openRelease(context, namespace, RPS);
   const { opened, weights } = release;
-  const inputs = { ...release.inputs, ...STEP };
+  const inputs = { ...release.inputs, ...LONG_STEP_INPUTS };
   const action = startAction(inputs, context.github.url);
   await untilBaking(context, action, release);
-  const at = Date.now();
-  const main = await send(action);
-  const done = await post(context, inputs, main);
+  const signalledAt = Date.now();
+  const mainRun = await send(action);
+  const postRun = await post(context, inputs, mainRun);
   weights.stop();
   const report = await opened.traffic.end();
-  // The runner kills main after ten seconds: then the post step finishes it.
-  claimStatus(context, main.outputs['status'] === undefined ? done : main, 'aborted', 'cancelled', 1);
+  // The runner kills the main step after ten seconds. The post step then finishes the rollback.
+  claimStatus(context, mainRun.outputs['status'] === undefined ? postRun : mainRun, 'aborted', 'cancelled', 1);
   claims.claim('users are back on stable', weightNow(weights) === 0, percent(weightNow(weights)));
   claimNoneLost(context, report);
   await claimRestored(context, opened, UNTOUCHED);
-  const last = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? Number.NaN;
-  const wayBackAt = routeWrittenAfter(context, opened.shop.user, at);
-  return { wayBackMs: Math.round(wayBackAt - at), trafficMs: Math.round(last - at) };
+  const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? Number.NaN;
+  const rollbackWriteAt = findRouteWriteTime(context, opened.shop.user, signalledAt);
+  return {
+    wayBackMs: Math.round(rollbackWriteAt - signalledAt),
+    trafficMs: Math.round(lastCanaryRequestAt - signalledAt),
+  };
 };
 
-const claimTimes = ({ claims, full }: Context, reactions: readonly Reaction[]): void => {
-  const wayBack = reactions.map(({ wayBackMs }) => wayBackMs);
-  const traffic = reactions.map(({ trafficMs }) => trafficMs);
-  for (const ms of wayBack) claims.figure({ kind: 'latency', what: 'way back', ms });
-  for (const ms of traffic) claims.figure({ kind: 'latency', what: 'traffic', ms });
-  claims.note('from the signal to the request that returns the traffic', spread(wayBack, 'ms'));
-  claims.note('from the signal to the last canary request', spread(traffic, 'ms'));
-  if (!full) return; // A few are no measurement.
-  claims.claim('the way back leaves at once', median(wayBack) <= WAY_BACK_MS, spread(wayBack, 'ms'));
-  claims.claim('traffic leaves within a second', median(traffic) <= TRAFFIC_MS, spread(traffic, 'ms'));
+const expectFastRollbackOnSignal = ({ claims, full }: Context, latencies: readonly CancelLatency[]): void => {
+  const rollbackLatencies = latencies.map(({ wayBackMs }) => wayBackMs);
+  const trafficLatencies = latencies.map(({ trafficMs }) => trafficMs);
+  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', what: 'way back', ms });
+  for (const ms of trafficLatencies) claims.figure({ kind: 'latency', what: 'traffic', ms });
+  claims.note('from the signal to the request that returns the traffic', spread(rollbackLatencies, 'ms'));
+  claims.note('from the signal to the last canary request', spread(trafficLatencies, 'ms'));
+  if (!full) return; // The short form has too few samples for a median.
+  claims.claim(
+    'the way back leaves at once',
+    median(rollbackLatencies) <= MAX_ROLLBACK_WRITE_MS,
+    spread(rollbackLatencies, 'ms'),
+  );
+  claims.claim(
+    'traffic leaves within a second',
+    median(trafficLatencies) <= MAX_TRAFFIC_RETURN_MS,
+    spread(trafficLatencies, 'ms'),
+  );
 };
 
-/** Cancelled around one write, which is on its way for longer than the way back takes. */
-interface Row {
+/** The result of a cancel during one write, which is delayed for longer than the rollback takes. */
+interface CancelledWriteResult {
   readonly place: Place;
   readonly said: string;
   readonly postMs: number;
@@ -102,52 +113,55 @@ interface Row {
   readonly log: string;
 }
 
-const HELD_MS = 500;
+const WRITE_DELAY_MS = 500;
 
-const cancelledAt = (context: Context, namespace: string, place: Place): Promise<Row> =>
+const runCancelAtWrite = (context: Context, namespace: string, place: Place): Promise<CancelledWriteResult> =>
   inScene(context, namespace, async (scene) => {
-    const blow: Blow = async (action) => {
-      action.cancel().catch(() => {}); // Its end is awaited elsewhere.
-      await new Promise((resolve) => void setTimeout(resolve, HELD_MS));
+    const cancelAndDelay: Blow = async (action) => {
+      action.cancel().catch(() => {}); // The process's exit is awaited elsewhere.
+      await new Promise((resolve) => void setTimeout(resolve, WRITE_DELAY_MS));
       return 'alive' as const;
     };
-    const { run, proxy } = await live(context, scene, GOOD, place.crash, blow);
-    const began = Date.now();
-    const after = await startAction(quickInputs(scene.opened, GOOD), context.github.url, run.state).done;
-    const postMs = Date.now() - began;
-    const ends = [run, after].map(({ outputs }) => outputs['status']).filter((status) => status !== undefined);
-    const isOver = ends.at(-1) !== 'halted';
+    const { run, proxy } = await live(context, scene, GOOD, place.crash, cancelAndDelay);
+    const postStartedAt = Date.now();
+    const postRun = await startAction(quickInputs(scene.opened, GOOD), context.github.url, run.state).done;
+    const postMs = Date.now() - postStartedAt;
+    const statuses = [run, postRun].map(({ outputs }) => outputs['status']).filter((status) => status !== undefined);
+    const isOver = statuses.at(-1) !== 'halted';
     const left = isOver ? await leftOf(context, scene) : [];
     await scene.opened.traffic.end();
     return {
       place,
-      said: proxy.struck() === undefined ? 'not reached' : ends.join(', '),
+      said: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
       postMs,
       weight: weightNow(scene.weights),
       lost: scene.opened.traffic.answers.filter(isLoss).length,
       left,
-      log: `${tailOf(run)} ⏎ ${tailOf(after)}`,
+      log: `${tailOf(run)} ⏎ ${tailOf(postRun)}`,
     };
   });
 
-/** Back on stable before the point of no return; after it the new version serves, from either copy. */
-const isAsPromised = ({ place, said, weight, lost, left, postMs }: Row): boolean => {
-  if (lost > 0 || left.length > 0 || postMs > POST_MS) return false;
-  const isBack = said === 'aborted' && weight === 0;
+/**
+ * Before the point of no return, traffic must be back on stable. After it, the new version must serve, from either
+ * Deployment.
+ */
+const isSafeCancelResult = ({ place, said, weight, lost, left, postMs }: CancelledWriteResult): boolean => {
+  if (lost > 0 || left.length > 0 || postMs > MAX_POST_STEP_MS) return false;
+  const isRolledBack = said === 'aborted' && weight === 0;
   const isForward = said === 'halted' || (said === 'promoted' && weight === 0);
-  if (place.isPastReturn === null) return isBack || isForward;
-  return place.isPastReturn ? isForward : isBack;
+  if (place.isPastReturn === null) return isRolledBack || isForward;
+  return place.isPastReturn ? isForward : isRolledBack;
 };
 
-/** The first write of every stage held on its way, and the quiet of those that only wait. */
-const placesFor = async (context: Context): Promise<readonly Place[]> => {
+/** Returns a point before the first write of each stage, and a point within each stage that only waits. */
+const discoverCancelPoints = async (context: Context): Promise<readonly Place[]> => {
   const { proxy } = await rehearse(context, 'signal-none', GOOD);
   return placesOf(GOOD.name, proxy.writes).filter(({ crash }) => crash.when !== 'after');
 };
 
-const HEAD = ['cancelled at', 'ends as', 'canary at end', 'left', 'lost', 'post'];
+const TABLE_HEADER = ['cancelled at', 'ends as', 'canary at end', 'left', 'lost', 'post'];
 
-const cellsOf = ({ place, said, weight, left, lost, postMs }: Row): readonly string[] => [
+const formatCancelRow = ({ place, said, weight, left, lost, postMs }: CancelledWriteResult): readonly string[] => [
   place.name,
   said,
   percent(weight),
@@ -156,30 +170,33 @@ const cellsOf = ({ place, said, weight, left, lost, postMs }: Row): readonly str
   `${(postMs / 1000).toFixed(1)} s`,
 ];
 
-const inPhases = async (context: Context, gate: Gate): Promise<void> => {
-  const places = await placesFor(context);
+const runCancelInEveryStage = async (context: Context, gate: Gate): Promise<void> => {
+  const places = await discoverCancelPoints(context);
   const rows = await Promise.all(
-    places.map((place, index) => gated(gate, () => cancelledAt(context, `signal-at-${index + 1}`, place))),
+    places.map((place, index) =>
+      runWithSemaphore(gate, () => runCancelAtWrite(context, `signal-at-${index + 1}`, place)),
+    ),
   );
-  const wrong = rows.filter((row) => !isAsPromised(row));
+  const unsafeRows = rows.filter((row) => !isSafeCancelResult(row));
   const { claims } = context;
-  for (const row of wrong) claims.note(row.place.name, `${row.left.join(', ')} ${row.log}`);
-  const what = 'cancelled with a write on its way, in each stage: back before the point of no return, forward after it';
-  claims.claim(what, wrong.length === 0, `${rows.length} stages, ${wrong.length} wrong`);
-  claims.print(`\n${aligned([HEAD, ...rows.map(cellsOf)])}\n`);
+  for (const row of unsafeRows) claims.note(row.place.name, `${row.left.join(', ')} ${row.log}`);
+  const label =
+    'cancelled with a write on its way, in each stage: back before the point of no return, forward after it';
+  claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} wrong`);
+  claims.print(`\n${aligned([TABLE_HEADER, ...rows.map(formatCancelRow)])}\n`);
 };
 
-/** `on-cancel: keep`: the rollout stays where it is, and so does its traffic. */
-const kept = async (context: Context): Promise<void> => {
+/** With `on-cancel: keep`, a cancelled rollout pauses, and the canary keeps its traffic. */
+const runOnCancelKeepCase = async (context: Context): Promise<void> => {
   const { claims } = context;
   const release = await openRelease(context, 'signal-keep', RPS);
   const { opened, weights } = release;
-  const inputs: Inputs = { ...release.inputs, ...STEP, 'on-cancel': 'keep' };
+  const inputs: Inputs = { ...release.inputs, ...LONG_STEP_INPUTS, 'on-cancel': 'keep' };
   const action = startAction(inputs, context.github.url);
   await untilBaking(context, action, release);
-  const main = await action.cancel();
-  const after = await post(context, inputs, main);
-  claimStatus(context, main, 'paused', 'cancelled', 0);
+  const mainRun = await action.cancel();
+  const postRun = await post(context, inputs, mainRun);
+  claimStatus(context, mainRun, 'paused', 'cancelled', 0);
   const from = Date.now();
   await context.kube.until(
     'enough answers',
@@ -187,7 +204,7 @@ const kept = async (context: Context): Promise<void> => {
   );
   const share = shareOf(opened.traffic.answers, NEW, from, Date.now());
   claims.claim('kept: the canary keeps its share', fits(share, 0.5), `${percent(share.share)} of ${share.requests}`);
-  claims.claim('kept: its post step leaves it so', after.exitCode === 0, tailOf(after));
+  claims.claim('kept: its post step leaves it so', postRun.exitCode === 0, tailOf(postRun));
   const { namespace, kubeconfig } = opened.shop;
   const abort: Inputs = { ...release.inputs, command: 'abort', deployment: 'checkout', namespace, kubeconfig };
   claimStatus(context, await startAction(abort, context.github.url).done, 'aborted', 'aborted-by-user', 1);
@@ -196,28 +213,41 @@ const kept = async (context: Context): Promise<void> => {
   await claimRestored(context, opened, UNTOUCHED);
 };
 
-const gated = async <T>(gate: Gate, act: () => Promise<T>): Promise<T> => {
-  const leave = await gate.enter();
-  return act().finally(leave);
+const runWithSemaphore = async <T>(gate: Gate, task: () => Promise<T>): Promise<T> => {
+  const freeSlot = await gate.enter();
+  return task().finally(freeSlot);
 };
 
-/** Alone, for the times that it takes. */
+/** The full form runs alone, because it measures latencies. */
 export const signals: Suite = {
   name: 'signals',
   title: 'a cancelled rollout gives the traffic back at once, whatever the signal and wherever it stands',
   alone: 'full',
   run: async (context) => {
-    const gate = createGate(SIDE_BY_SIDE);
-    const sends = context.full ? Object.keys(SENDS) : ['runner'];
+    const gate = createGate(MAX_CONCURRENT_CASES);
+    const sends = context.full ? Object.keys(SIGNAL_SENDERS) : ['runner'];
     const names = sends.flatMap((name) =>
-      Array.from({ length: context.full && name === 'runner' ? TIMES : 1 }, (_, index) => `${name}-${index + 1}`),
-    );
-    const reactions = await Promise.all(
-      names.map((name) =>
-        gated(gate, () => interrupted(context, `signal-${name}`, SENDS[name.replace(/-\d+$/, '')] ?? one('SIGINT'))),
+      Array.from(
+        { length: context.full && name === 'runner' ? SAMPLE_COUNT : 1 },
+        (_, index) => `${name}-${index + 1}`,
       ),
     );
-    claimTimes(context, reactions);
-    if (context.full) await Promise.all([gated(gate, () => kept(context)), inPhases(context, gate)]);
+    const latencies = await Promise.all(
+      names.map((name) =>
+        runWithSemaphore(gate, () =>
+          runCancelDuringStep(
+            context,
+            `signal-${name}`,
+            SIGNAL_SENDERS[name.replace(/-\d+$/, '')] ?? createSingleSignalSender('SIGINT'),
+          ),
+        ),
+      ),
+    );
+    expectFastRollbackOnSignal(context, latencies);
+    if (context.full)
+      await Promise.all([
+        runWithSemaphore(gate, () => runOnCancelKeepCase(context)),
+        runCancelInEveryStage(context, gate),
+      ]);
   },
 };

@@ -7,16 +7,16 @@ import type { Context } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 import { percent } from '../harness/traffic.ts';
 
-/** Killed while the first weight is held. */
-const deadInStep = async (context: Context, release: Opened): Promise<void> => {
+/** Kills the action while it holds the first weight. */
+const killDuringFirstStep = async (context: Context, release: Opened): Promise<void> => {
   const action = startAction({ ...release.inputs, interval: '60s' }, context.github.url);
   await untilBaking(context, action, release);
   action.kill('SIGKILL');
   await action.done;
 };
 
-/** Killed when stable is being replaced. */
-const deadLate = async (context: Context, { inputs, opened }: Opened): Promise<void> => {
+/** Kills the action while stable is being updated. */
+const killDuringStableUpdate = async (context: Context, { inputs, opened }: Opened): Promise<void> => {
   const action = startAction({ ...inputs, weights: '50' }, context.github.url);
   const path = `${paths.deployments(opened.shop.namespace)}/checkout`;
   const isUpdated = async (): Promise<boolean> =>
@@ -26,11 +26,11 @@ const deadLate = async (context: Context, { inputs, opened }: Opened): Promise<v
   await action.done;
 };
 
-const entryOf = (runs: readonly ActionRun[], namespace: string): unknown =>
-  runs.flatMap((run) => listAt(run.result, 'rollouts')).find((one) => textAt(one, 'namespace') === namespace);
+const findSweepEntry = (runs: readonly ActionRun[], namespace: string): unknown =>
+  runs.flatMap((run) => listAt(run.result, 'rollouts')).find((entry) => textAt(entry, 'namespace') === namespace);
 
-const claimSwept = (context: Context, runs: readonly ActionRun[], namespace: string, phase: string): void => {
-  const entry = entryOf(runs, namespace);
+const expectSweptPhase = (context: Context, runs: readonly ActionRun[], namespace: string, phase: string): void => {
+  const entry = findSweepEntry(runs, namespace);
   context.claims.claim(
     `${namespace} is reported as ${phase}`,
     textAt(entry, 'phase') === phase,
@@ -38,57 +38,59 @@ const claimSwept = (context: Context, runs: readonly ActionRun[], namespace: str
   );
 };
 
-const NAMES = ['swept-step', 'swept-late', 'swept-kept', 'swept-over'] as const;
+const SWEPT_NAMESPACES = ['swept-step', 'swept-late', 'swept-kept', 'swept-over'] as const;
 
-const run = async (context: Context): Promise<void> => {
+const runSweepSuite = async (context: Context): Promise<void> => {
   const { claims } = context;
-  const [inStep, late, kept, over] = await Promise.all(NAMES.map((name) => openRelease(context, name)));
-  if (!inStep || !late || !kept || !over) throw new Error('four shops were to be opened');
-  const paused = await Promise.all([
-    runAction(context, { ...kept.inputs, until: '10' }),
-    runAction(context, { ...over.inputs, until: '10', hold: '1s' }),
-    deadInStep(context, inStep),
-    deadLate(context, late),
+  const [killedInStep, killedLate, stillHeld, holdExpired] = await Promise.all(
+    SWEPT_NAMESPACES.map((name) => openRelease(context, name)),
+  );
+  if (!killedInStep || !killedLate || !stillHeld || !holdExpired) throw new Error('four shops were to be opened');
+  const firstRuns = await Promise.all([
+    runAction(context, { ...stillHeld.inputs, until: '10' }),
+    runAction(context, { ...holdExpired.inputs, until: '10', hold: '1s' }),
+    killDuringFirstStep(context, killedInStep),
+    killDuringStableUpdate(context, killedLate),
   ]);
-  for (const one of paused.slice(0, 2)) if (one) claimStatus(context, one, 'paused', 'paused', 0);
+  for (const pausedRun of firstRuns.slice(0, 2)) if (pausedRun) claimStatus(context, pausedRun, 'paused', 'paused', 0);
 
-  const { prometheus = '' } = inStep.inputs;
+  const { prometheus = '' } = killedInStep.inputs;
   const startedAt = Date.now();
-  // Beside other suites, whose dead runs are not its own, it sweeps one namespace at a time.
+  // The short form sweeps one namespace at a time, because other suites are running and have killed runs of their own.
   const runs = await Promise.all(
-    (context.full ? ['*'] : NAMES).map((namespace) =>
+    (context.full ? ['*'] : SWEPT_NAMESPACES).map((namespace) =>
       runAction(context, { command: 'sweep', namespace, kubeconfig: context.stack.kubeconfig, prometheus }),
     ),
   );
-  // Rollouts that other suites left halted make a sweep of all namespaces fail, as they should.
-  if (!context.full) for (const swept of runs) claimStatus(context, swept, 'accepted', 'swept', 0);
-  const accepted = runs.map(({ outputs }) => outputs['status']);
+  // Rollouts that other suites left halted rightly make a sweep of all namespaces fail.
+  if (!context.full) for (const sweepRun of runs) claimStatus(context, sweepRun, 'accepted', 'swept', 0);
+  const statuses = runs.map(({ outputs }) => outputs['status']);
   claims.claim(
     'the sweep is made',
-    accepted.every((status) => status === 'accepted'),
-    accepted,
+    statuses.every((status) => status === 'accepted'),
+    statuses,
   );
   claims.note('the sweep of four namespaces', `${((Date.now() - startedAt) / 1000).toFixed(1)} s`);
-  for (const { weights } of [inStep, late, kept, over]) weights.stop();
-  const backAt = inStep.weights.held().find(({ from }) => from > startedAt)?.from ?? Number.NaN;
-  claims.note('from its start to the way back of the dead one', `${((backAt - startedAt) / 1000).toFixed(1)} s`);
+  for (const { weights } of [killedInStep, killedLate, stillHeld, holdExpired]) weights.stop();
+  const rolledBackAt = killedInStep.weights.held().find(({ from }) => from > startedAt)?.from ?? Number.NaN;
+  claims.note('from its start to the way back of the dead one', `${((rolledBackAt - startedAt) / 1000).toFixed(1)} s`);
 
-  claimSwept(context, runs, 'swept-step', 'rolled-back');
-  claimSwept(context, runs, 'swept-late', 'promoted');
-  claimSwept(context, runs, 'swept-kept', 'paused');
-  claimSwept(context, runs, 'swept-over', 'rolled-back');
-  const stays = weightNow(kept.weights);
-  claims.claim('the one that may wait keeps its weight', Math.abs(stays - 0.1) < 0.0005, percent(stays));
-  const leftOver = at(entryOf(runs, 'swept-over'), 'note');
-  claims.claim('the one whose hold is over is told why', String(leftOver).includes('not resumed within'), leftOver);
-  for (const release of [inStep, over]) {
+  expectSweptPhase(context, runs, 'swept-step', 'rolled-back');
+  expectSweptPhase(context, runs, 'swept-late', 'promoted');
+  expectSweptPhase(context, runs, 'swept-kept', 'paused');
+  expectSweptPhase(context, runs, 'swept-over', 'rolled-back');
+  const heldWeight = weightNow(stillHeld.weights);
+  claims.claim('the one that may wait keeps its weight', Math.abs(heldWeight - 0.1) < 0.0005, percent(heldWeight));
+  const expiryNote = at(findSweepEntry(runs, 'swept-over'), 'note');
+  claims.claim('the one whose hold is over is told why', String(expiryNote).includes('not resumed within'), expiryNote);
+  for (const release of [killedInStep, holdExpired]) {
     claimNoneLost(context, await release.opened.traffic.end());
     await claimRestored(context, release.opened, UNTOUCHED);
   }
-  claimNoneLost(context, await late.opened.traffic.end());
-  await claimPromoted(context, late.opened, 'checkout', IMAGE);
-  await claimRestored(context, late.opened, ['HTTPRoute/checkout', 'Service/checkout']);
-  claimNoneLost(context, await kept.opened.traffic.end());
+  claimNoneLost(context, await killedLate.opened.traffic.end());
+  await claimPromoted(context, killedLate.opened, 'checkout', IMAGE);
+  await claimRestored(context, killedLate.opened, ['HTTPRoute/checkout', 'Service/checkout']);
+  claimNoneLost(context, await stillHeld.opened.traffic.end());
 };
 
 export const sweep: Suite = {
@@ -96,5 +98,5 @@ export const sweep: Suite = {
   title: 'one sweep of all namespaces makes safe what nobody drives, and leaves alone what may wait',
   alone: 'full',
   releases: 4,
-  run,
+  run: runSweepSuite,
 };

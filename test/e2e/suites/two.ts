@@ -19,8 +19,8 @@ import { httpSender, startTraffic, type Traffic, untilServed } from '../harness/
 const NAMESPACE = 'two';
 const APPS = ['cart', 'pay'] as const;
 
-/** One rule for each app. */
-const openTwo = async (context: Context): Promise<{ opened: Case; pay: Traffic; route: KubeObject }> => {
+/** Deploys both apps behind one route, which has a rule for each. */
+const openTwoAppShop = async (context: Context): Promise<{ opened: Case; pay: Traffic; route: KubeObject }> => {
   const rules = APPS.map((name) => ({
     matches: [{ path: { type: 'PathPrefix', value: `/${name}` } }],
     backendRefs: [{ name, port: 80 }],
@@ -41,49 +41,55 @@ const openTwo = async (context: Context): Promise<{ opened: Case; pay: Traffic; 
   return { opened, pay: startTraffic({ sender: paySender, rps: 60, seed: context.seed }), route };
 };
 
-const inputsOf = ({ shop }: Case, name: string, version: string): Inputs =>
+const buildAppReleaseInputs = ({ shop }: Case, name: string, version: string): Inputs =>
   releaseInputs(shop, imageOf(name, version), name);
 
-/** Releases the first app, then the second beside it, and the first once more, which is refused. */
-const releaseBoth = async (context: Context, opened: Case): Promise<readonly [ActionRun, ActionRun]> => {
-  const cart = startAction(inputsOf(opened, 'cart', '2.0'), context.github.url);
-  const ended = cart.done.then((run) => Promise.reject(new Error(`it ended before it took the lock: ${tailOf(run)}`)));
+/** Releases both apps concurrently, and asserts that a duplicate release of the first app is rejected. */
+const releaseBothAppsConcurrently = async (
+  context: Context,
+  opened: Case,
+): Promise<readonly [ActionRun, ActionRun]> => {
+  const cart = startAction(buildAppReleaseInputs(opened, 'cart', '2.0'), context.github.url);
+  const endedEarly = cart.done.then((run) =>
+    Promise.reject(new Error(`it ended before it took the lock: ${tailOf(run)}`)),
+  );
   const isLocked = async (): Promise<boolean> => (await context.kube.list(paths.leases(NAMESPACE))).length > 0;
-  await Promise.race([ended, context.kube.until('the lock', isLocked)]);
-  ended.catch(() => {}); // From here on its end is expected.
-  // To be refused takes a while: the second run watches the lock for a sign of life first.
-  const again = runAction(context, inputsOf(opened, 'cart', '2.0'));
-  const paid = await runAction(context, inputsOf(opened, 'pay', '2.0'));
-  claimStatus(context, await again, 'rejected', 'lock-held', 1);
-  return [await cart.done, paid];
+  await Promise.race([endedEarly, context.kube.until('the lock', isLocked)]);
+  endedEarly.catch(() => {}); // Once the lock is taken, the run is expected to end.
+  // The rejection takes a while, because the duplicate run first watches the lock for a renewal.
+  const duplicateRun = runAction(context, buildAppReleaseInputs(opened, 'cart', '2.0'));
+  const payRun = await runAction(context, buildAppReleaseInputs(opened, 'pay', '2.0'));
+  claimStatus(context, await duplicateRun, 'rejected', 'lock-held', 1);
+  return [await cart.done, payRun];
 };
 
-const claimWeights = ({ claims }: Context, name: string, watched: Watched): void => {
-  const reached = watched.held().map(({ weight }) => weight);
-  const both = [0.1, 0.5].every((weight) => reached.some((held) => Math.abs(held - weight) < 0.0005));
-  claims.claim(`${name} went through its own weights`, both, reached);
+const expectAppReachedItsWeights = ({ claims }: Context, name: string, weightWatch: Watched): void => {
+  const reached = weightWatch.held().map(({ weight }) => weight);
+  const hasReachedBoth = [0.1, 0.5].every((weight) => reached.some((held) => Math.abs(held - weight) < 0.0005));
+  claims.claim(`${name} went through its own weights`, hasReachedBoth, reached);
 };
 
-const release = async (context: Context): Promise<void> => {
-  const { opened, pay, route } = await openTwo(context);
+const runSharedRouteSuite = async (context: Context): Promise<void> => {
+  const { opened, pay, route } = await openTwoAppShop(context);
   const weights = [
     await watchWeights(context.kube, route, 'cart-canary', 0),
     await watchWeights(context.kube, route, 'pay-canary', 1),
   ];
-  const [carted, paid] = await releaseBoth(context, opened);
-  for (const watched of weights) watched.stop();
+  const [cartRun, payRun] = await releaseBothAppsConcurrently(context, opened);
+  for (const weightWatch of weights) weightWatch.stop();
 
-  claimStatus(context, carted, 'promoted', 'completed', 0);
-  claimStatus(context, paid, 'promoted', 'completed', 0);
-  for (const [index, watched] of weights.entries()) claimWeights(context, APPS[index] ?? '', watched);
-  const overlap = Math.min(carted.endedAt, paid.endedAt) - paid.startedAt;
+  claimStatus(context, cartRun, 'promoted', 'completed', 0);
+  claimStatus(context, payRun, 'promoted', 'completed', 0);
+  for (const [index, weightWatch] of weights.entries())
+    expectAppReachedItsWeights(context, APPS[index] ?? '', weightWatch);
+  const overlap = Math.min(cartRun.endedAt, payRun.endedAt) - payRun.startedAt;
   context.claims.claim('both were under way at the same time', overlap > 10_000, `${(overlap / 1000).toFixed(1)} s`);
   for (const name of APPS) await claimPromoted(context, opened, name, imageOf(name, '2.0'));
   await claimRestored(context, opened, ['HTTPRoute/shop']);
 
-  // One after both shows what the next one after it would: the full form has both.
+  // One further release is enough for the short form. The full form releases both apps again.
   for (const name of context.full ? APPS : APPS.slice(0, 1)) {
-    const inputs = { ...inputsOf(opened, name, '3.0'), weights: '50' };
+    const inputs = { ...buildAppReleaseInputs(opened, name, '3.0'), weights: '50' };
     claimStatus(context, await runAction(context, inputs), 'promoted', 'completed', 0);
     await claimPromoted(context, opened, name, imageOf(name, '3.0'));
   }
@@ -98,5 +104,5 @@ export const two: Suite = {
     'two rollouts share a route, at a time and one after another, without touching each other; a Deployment has one rollout at a time',
   alone: false,
   releases: 2,
-  run: release,
+  run: runSharedRouteSuite,
 };

@@ -10,7 +10,7 @@ import { PORT } from '../stack/settings.ts';
 
 const NAMESPACE = 'worker';
 
-const handTo = (ip: string): Promise<Reply> =>
+const sendJobToWorker = (ip: string): Promise<Reply> =>
   new Promise((resolve, reject) => {
     const request = http.request({ host: ip, port: PORT.farm, method: 'POST', agent: false }, (response) => {
       response.resume();
@@ -22,36 +22,36 @@ const handTo = (ip: string): Promise<Reply> =>
     request.end();
   });
 
-/** A queue: every worker that runs takes a share of the jobs, whoever started it. */
-const createQueue = ({ kube }: Context): Sender => {
+/** Simulates a queue. Every running worker pod takes an equal share of the jobs, whichever Deployment owns it. */
+const createMockJobQueue = ({ kube }: Context): Sender => {
   let workers: readonly string[] = [];
-  let turn = 0;
-  const look = async (): Promise<void> => {
+  let jobCount = 0;
+  const refreshWorkers = async (): Promise<void> => {
     const { status, body } = await kube.call('GET', paths.pods(NAMESPACE));
     const items = status === 200 ? ((body as { items: readonly unknown[] }).items ?? []) : [];
     workers = items
       .filter((pod) => textAt(pod, 'status', 'phase') === 'Running' && !textAt(pod, 'metadata', 'deletionTimestamp'))
       .map((pod) => textAt(pod, 'status', 'podIP'));
   };
-  const timer = setInterval(() => void look().catch(() => {}), 250);
+  const timer = setInterval(() => void refreshWorkers().catch(() => {}), 250);
   return {
     send: () => {
-      turn += 1;
-      const worker = workers[turn % workers.length];
-      return worker === undefined ? Promise.resolve({ version: 'none', code: 200 }) : handTo(worker);
+      jobCount += 1;
+      const worker = workers[jobCount % workers.length];
+      return worker === undefined ? Promise.resolve({ version: 'none', code: 200 }) : sendJobToWorker(worker);
     },
     close: () => clearInterval(timer),
   };
 };
 
-const release = async (context: Context): Promise<void> => {
+const runWorkerSuite = async (context: Context): Promise<void> => {
   const labels = { app: 'mailer', track: 'stable' };
   const app = deployment({ namespace: NAMESPACE, name: 'mailer', version: '1.0', labels });
   const opened = await openCase(context, {
     namespace: NAMESPACE,
     objects: [app],
     rps: 50,
-    sender: createQueue(context),
+    sender: createMockJobQueue(context),
   });
   const inputs = {
     ...releaseInputs(opened.shop, imageOf('mailer', '2.0'), 'mailer'),
@@ -59,11 +59,11 @@ const release = async (context: Context): Promise<void> => {
     weights: '25, 50',
   };
 
-  const bad = await runAction(context, { ...inputs, image: imageOf('mailer', '2.0-bad50') });
-  const harmed = opened.traffic.answers.filter(({ code }) => code !== 200);
-  claimStatus(context, bad, 'rolled-back', 'metric-failed', 1);
-  const onlyCanary = harmed.length > 0 && harmed.every(({ version }) => version === '2.0-bad50');
-  context.claims.claim('only the bad canary failed jobs', onlyCanary, `${harmed.length} jobs`);
+  const badRun = await runAction(context, { ...inputs, image: imageOf('mailer', '2.0-bad50') });
+  const failedJobs = opened.traffic.answers.filter(({ code }) => code !== 200);
+  claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+  const hasOnlyCanaryFailed = failedJobs.length > 0 && failedJobs.every(({ version }) => version === '2.0-bad50');
+  context.claims.claim('only the bad canary failed jobs', hasOnlyCanaryFailed, `${failedJobs.length} jobs`);
   await claimRestored(context, opened, ['Deployment/mailer']);
 
   const run = await runAction(context, inputs);
@@ -80,5 +80,5 @@ export const worker: Suite = {
   name: 'worker',
   title: 'a queue worker without a Service is released by the number of pods',
   alone: false,
-  run: release,
+  run: runWorkerSuite,
 };

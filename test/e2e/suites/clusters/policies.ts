@@ -230,10 +230,10 @@ const runCanaryAlreadyCoveredCase = (context: CheckContext) => {
   });
 };
 
-const buildPolicyCase = (check: string, name: string, what: string, run: CheckCase['run']): CheckCase => ({
+const buildPolicyCase = (check: string, name: string, description: string, run: CheckCase['run']): CheckCase => ({
   check,
   name,
-  what,
+  what: description,
   run,
 });
 

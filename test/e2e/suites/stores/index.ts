@@ -8,7 +8,7 @@ import type { Real } from './real.ts';
 import { tryReleases } from './releases.ts';
 import { tryShapes } from './shapes.ts';
 
-/** `--only` takes the names of stores, and `shapes` for no releases. */
+/** `--only` accepts the names of metrics providers, and `shapes` to skip the releases. */
 export const stores: Suite = {
   name: 'stores',
   title: 'VictoriaMetrics, Graphite, InfluxDB, moto and OpenSearch judge a good release and two bad ones',
@@ -16,17 +16,19 @@ export const stores: Suite = {
   components: ['stores'],
   run: async (context) => {
     const { only, claims } = context;
-    const named = Object.entries(PROGRAMS).filter(([name]) => only.includes(name));
+    const selectedProviders = Object.entries(PROGRAMS).filter(([name]) => only.includes(name));
     const folder = fs.mkdtempSync(join(tmpdir(), 'canary-stores-'));
     const processes = superviseIn(folder);
-    const running: Real[] = [];
+    const runningProviders: Real[] = [];
     try {
-      for (const [name, start] of named.length > 0 ? named : Object.entries(PROGRAMS))
-        running.push(await start(processes, fs.mkdtempSync(join(folder, name))));
-      for (const real of running.filter(({ name }) => name !== 'victoriametrics')) await tryShapes(real, claims.claim);
-      if (!only.includes('shapes')) await Promise.all(running.map((real) => tryReleases(context, real)));
+      for (const [name, start] of selectedProviders.length > 0 ? selectedProviders : Object.entries(PROGRAMS))
+        runningProviders.push(await start(processes, fs.mkdtempSync(join(folder, name))));
+      for (const provider of runningProviders.filter(({ name }) => name !== 'victoriametrics'))
+        await tryShapes(provider, claims.claim);
+      if (!only.includes('shapes'))
+        await Promise.all(runningProviders.map((provider) => tryReleases(context, provider)));
     } finally {
-      await Promise.all([processes.stop(), ...running.map((real) => real.stop?.())]);
+      await Promise.all([processes.stop(), ...runningProviders.map((provider) => provider.stop?.())]);
       fs.rmSync(folder, { recursive: true });
     }
   },

@@ -8,67 +8,68 @@ import { MOTO_VERSION, startMoto } from '../../stack/moto.ts';
 import { BIN } from '../../stack/settings.ts';
 import { cellsOf, post, type Real, type Start, summing, untilUp } from './real.ts';
 
-// Ports are fixed: a stack has a network of its own.
+// The ports can be fixed, because each stack has its own network namespace.
 
-const ROOT = join(BIN, 'stores');
-const versionOf = (name: string): string =>
-  /\d+\.\d+\.\d+/.exec(fs.readFileSync(join(ROOT, `${name}.version`), 'utf8'))?.[0] ?? '?';
+const PROVIDERS_FOLDER = join(BIN, 'stores');
+const readInstalledVersion = (name: string): string =>
+  /\d+\.\d+\.\d+/.exec(fs.readFileSync(join(PROVIDERS_FOLDER, `${name}.version`), 'utf8'))?.[0] ?? '?';
 
-const victoriametrics: Start = async (processes, folder) => {
+const startVictoriaMetrics: Start = async (processes, folder) => {
   const url = 'http://127.0.0.1:8428';
-  processes.start('victoriametrics', join(ROOT, 'usr/bin/victoria-metrics'), [
+  processes.start('victoriametrics', join(PROVIDERS_FOLDER, 'usr/bin/victoria-metrics'), [
     `-storageDataPath=${folder}`,
     '-httpListenAddr=127.0.0.1:8428',
   ]);
   await untilUp(processes, `${url}/health`);
   const counters = new Map<string, number>();
-  const add: Real['add'] = async (hits) => {
-    for (const { namespace, pod, code } of hits) {
+  const add: Real['add'] = async (requests) => {
+    for (const { namespace, pod, code } of requests) {
       const series = `http_requests_total{namespace="${namespace}",pod="${pod}",code="${code}"}`;
       counters.set(series, (counters.get(series) ?? 0) + 1);
     }
     await post(`${url}/api/v1/import/prometheus`, [...counters].map((line) => `${line.join(' ')}\n`).join(''));
   };
-  return { name: 'victoriametrics', version: `VictoriaMetrics ${versionOf('victoria-metrics')}`, url, add };
+  return { name: 'victoriametrics', version: `VictoriaMetrics ${readInstalledVersion('victoria-metrics')}`, url, add };
 };
 
-const influxdb: Start = async (processes, folder) => {
+const startInfluxDb: Start = async (processes, folder) => {
   const url = 'http://127.0.0.1:8086';
   const config = `reporting-disabled = true\n[meta]\ndir = "${folder}/meta"\n[data]\ndir = "${folder}/data"\nwal-dir = "${folder}/wal"\n[http]\nbind-address = "127.0.0.1:8086"\n`;
   fs.writeFileSync(join(folder, 'config'), config);
-  processes.start('influxdb', join(ROOT, 'usr/bin/influxd'), ['-config', join(folder, 'config')]);
+  processes.start('influxdb', join(PROVIDERS_FOLDER, 'usr/bin/influxd'), ['-config', join(folder, 'config')]);
   await untilUp(processes, `${url}/ping`);
   await post(`${url}/query?q=CREATE+DATABASE+telegraf`, '');
   const sum = summing();
-  const add: Real['add'] = async (hits) => {
-    const lines = cellsOf(hits, 1_000).map(({ namespace, pod, status, count, latencyMs, at }) => {
+  const add: Real['add'] = async (requests) => {
+    const lines = cellsOf(requests, 1_000).map(({ namespace, pod, status, count, latencyMs, at }) => {
       const series = `http,namespace=${namespace},pod=${pod},status=${status}`;
       return `${series} requests=${sum(`${series} ${at}`, count)}i,total=${sum(series, count)}i,duration=${latencyMs} ${at}`;
     });
     await post(`${url}/write?db=telegraf&precision=ms`, lines.join('\n'));
   };
-  return { name: 'influxdb', version: `InfluxDB ${versionOf('influxdb')}`, url, add };
+  return { name: 'influxdb', version: `InfluxDB ${readInstalledVersion('influxdb')}`, url, add };
 };
 
-const graphiteFiles = (folder: string): Readonly<Record<string, string>> => ({
+const buildGraphiteConfigFiles = (folder: string): Readonly<Record<string, string>> => ({
   'carbon.conf': `[cache]\nSTORAGE_DIR = ${folder}\nLOCAL_DATA_DIR = ${folder}/whisper\nCONF_DIR = ${folder}\nLOG_DIR = ${folder}\nPID_DIR = ${folder}\nENABLE_TAGS = False\nLINE_RECEIVER_INTERFACE = 127.0.0.1\nPICKLE_RECEIVER_PORT = 0\nCACHE_QUERY_INTERFACE = 127.0.0.1\n`,
   'storage-schemas.conf': '[all]\npattern = .*\nretentions = 10s:6h\n',
   'stack_settings.py': `SECRET_KEY = 'stack'\nTIME_ZONE = 'UTC'\nSTORAGE_DIR = LOG_DIR = CONF_DIR = '${folder}'\nWHISPER_DIR = '${folder}/whisper'\nINDEX_FILE = '${folder}/index'\n`,
 });
 
-const graphite: Start = async (processes, folder) => {
+const startGraphite: Start = async (processes, folder) => {
   const url = 'http://127.0.0.1:8085';
   fs.mkdirSync(join(folder, 'whisper'));
-  for (const [name, text] of Object.entries(graphiteFiles(folder))) fs.writeFileSync(join(folder, name), text);
+  for (const [name, text] of Object.entries(buildGraphiteConfigFiles(folder)))
+    fs.writeFileSync(join(folder, name), text);
   const env = {
-    PYTHONPATH: `${folder}:${ROOT}/usr/lib/python3/dist-packages`,
+    PYTHONPATH: `${folder}:${PROVIDERS_FOLDER}/usr/lib/python3/dist-packages`,
     GRAPHITE_ROOT: folder,
     GRAPHITE_SETTINGS_MODULE: 'stack_settings',
   };
   processes.start(
     'carbon',
     '/usr/bin/python3',
-    [join(ROOT, 'usr/bin/carbon-cache'), `--config=${folder}/carbon.conf`, '--debug', 'start'],
+    [join(PROVIDERS_FOLDER, 'usr/bin/carbon-cache'), `--config=${folder}/carbon.conf`, '--debug', 'start'],
     env,
   );
   processes.start(
@@ -89,8 +90,8 @@ const graphite: Start = async (processes, folder) => {
   );
   await untilUp(processes, `${url}/render?target=none&format=json`);
   const sum = summing();
-  const add: Real['add'] = async (hits) => {
-    const points = cellsOf(hits, 10_000).flatMap(({ namespace, pod, status, count, latencyMs, at }) => {
+  const add: Real['add'] = async (requests) => {
+    const points = cellsOf(requests, 10_000).flatMap(({ namespace, pod, status, count, latencyMs, at }) => {
       const path = `stats_counts.${namespace}.${pod}.status.${status}`;
       return [
         [path, sum(`${path} ${at}`, count), at / 1000] as const,
@@ -98,17 +99,17 @@ const graphite: Start = async (processes, folder) => {
       ];
     });
     await send(points.map((point) => `${point.join(' ')}\n`).join(''));
-    // A glob finds a series only when carbon has made its file.
-    const isMade = (path: string): boolean =>
+    // A glob finds a series only after carbon has created its Whisper file.
+    const hasWhisperFile = (path: string): boolean =>
       Boolean(fs.statSync(`${join(folder, 'whisper', ...path.split('.'))}.wsp`, { throwIfNoEntry: false })?.size);
-    await processes.until('the files of carbon', () => points.every(([path]) => isMade(path)));
+    await processes.until('the files of carbon', () => points.every(([path]) => hasWhisperFile(path)));
   };
-  return { name: 'graphite', version: `Graphite ${versionOf('graphite-web')}`, url, add };
+  return { name: 'graphite', version: `Graphite ${readInstalledVersion('graphite-web')}`, url, add };
 };
 
-const JSON_BODY = { 'content-type': 'application/json' };
+const JSON_HEADERS = { 'content-type': 'application/json' };
 
-const opensearch: Start = async (processes, folder) => {
+const startOpenSearch: Start = async (processes, folder) => {
   const [url, home] = ['http://127.0.0.1:9200', join(folder, 'home')];
   const settings = [
     'discovery.type=single-node',
@@ -116,12 +117,12 @@ const opensearch: Start = async (processes, folder) => {
     `path.logs=${folder}`,
     'cluster.routing.allocation.disk.threshold_enabled=false',
   ];
-  // It must not run as root: `nobody` gets a copy of its own.
-  execFileSync('cp', ['-a', join(ROOT, 'opensearch'), home]);
+  // OpenSearch refuses to run as root, so the user `nobody` gets its own copy of it.
+  execFileSync('cp', ['-a', join(PROVIDERS_FOLDER, 'opensearch'), home]);
   execFileSync('chown', ['-hR', '65534:65534', folder]);
   fs.chmodSync(join(folder, '..'), 0o711);
   const command = ['--reuid=65534', '--regid=65534', '--clear-groups', join(home, 'bin/opensearch')];
-  processes.start('opensearch', 'setpriv', [...command, ...settings.map((one) => `-E${one}`)], {
+  processes.start('opensearch', 'setpriv', [...command, ...settings.map((setting) => `-E${setting}`)], {
     OPENSEARCH_JAVA_HOME: join(home, 'lib/jvm'),
     OPENSEARCH_JAVA_OPTS: '-Xms512m -Xmx512m -XX:TieredStopAtLevel=1',
     OPENSEARCH_TMPDIR: folder,
@@ -132,9 +133,9 @@ const opensearch: Start = async (processes, folder) => {
     'kubernetes.namespace': { type: 'keyword' },
     'kubernetes.pod.name': { type: 'keyword' },
   };
-  await post(`${url}/logs-shop`, JSON.stringify({ mappings: { properties } }), JSON_BODY, 'PUT');
-  const add: Real['add'] = async (hits) => {
-    const lines = hits.map(({ namespace, pod, code, at, latencyMs }) => ({
+  await post(`${url}/logs-shop`, JSON.stringify({ mappings: { properties } }), JSON_HEADERS, 'PUT');
+  const add: Real['add'] = async (requests) => {
+    const lines = requests.map(({ namespace, pod, code, at, latencyMs }) => ({
       '@timestamp': at,
       kubernetes: { namespace, pod: { name: pod } },
       workload: deploymentOf(pod),
@@ -144,29 +145,29 @@ const opensearch: Start = async (processes, folder) => {
     await post(
       `${url}/logs-shop/_bulk?refresh=true`,
       lines.map((line) => `{"index":{}}\n${JSON.stringify(line)}\n`).join(''),
-      JSON_BODY,
+      JSON_HEADERS,
     );
   };
   const { version } = (await (await fetch(url)).json()) as { readonly version: { readonly number: string } };
   return { name: 'opensearch', version: `OpenSearch ${version.number}`, url, add };
 };
 
-/** moto tells the service by the signature's scope, and checks no more of it. */
-const PUT_METRICS = {
+/** moto picks the AWS service from the signature's scope, and does not verify the signature. */
+const PUT_METRIC_DATA_HEADERS = {
   'content-type': 'application/x-amz-json-1.0',
   'x-amz-target': 'GraniteServiceVersion20100801.PutMetricData',
   authorization:
     'AWS4-HMAC-SHA256 Credential=agent/20260101/eu-west-1/monitoring/aws4_request, SignedHeaders=host, Signature=0',
 };
 
-const cloudwatch: Start = async () => {
+const startMockCloudWatch: Start = async () => {
   const { url, stop } = await startMoto();
-  const add: Real['add'] = async (hits) => {
-    const cells = cellsOf(
-      hits.map((hit) => ({ ...hit, pod: deploymentOf(hit.pod) })),
+  const add: Real['add'] = async (requests) => {
+    const buckets = cellsOf(
+      requests.map((request) => ({ ...request, pod: deploymentOf(request.pod) })),
       10_000,
     );
-    const MetricData = cells.flatMap(({ namespace, pod, status, count, latencyMs, at }) => {
+    const MetricData = buckets.flatMap(({ namespace, pod, status, count, latencyMs, at }) => {
       const Dimensions = [
         { Name: 'LoadBalancer', Value: 'app/shop/50dc6c495c0c9188' },
         { Name: 'TargetGroup', Value: `targetgroup/${pod}/${namespace}` },
@@ -183,15 +184,15 @@ const cloudwatch: Start = async () => {
         Timestamp: at / 1000,
       }));
     });
-    await post(url, JSON.stringify({ Namespace: 'AWS/ApplicationELB', MetricData }), PUT_METRICS);
+    await post(url, JSON.stringify({ Namespace: 'AWS/ApplicationELB', MetricData }), PUT_METRIC_DATA_HEADERS);
   };
   return { name: 'cloudwatch', version: `moto ${MOTO_VERSION}`, url, add, stop };
 };
 
 export const PROGRAMS: Readonly<Record<string, Start>> = {
-  victoriametrics,
-  graphite,
-  influxdb,
-  cloudwatch,
-  opensearch,
+  victoriametrics: startVictoriaMetrics,
+  graphite: startGraphite,
+  influxdb: startInfluxDb,
+  cloudwatch: startMockCloudWatch,
+  opensearch: startOpenSearch,
 };

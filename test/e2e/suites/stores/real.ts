@@ -5,13 +5,13 @@ export interface Served extends Hit {
   readonly namespace: string;
 }
 
-/** A store that runs, and what an agent would send it. */
+/** A running metrics provider, with a way to send it requests as a metrics agent would. */
 export interface Real {
   readonly name: string;
   readonly version: string;
   readonly url: string;
-  /** Resolves when they can be asked for. */
-  add(hits: readonly Served[]): Promise<void>;
+  /** Records the requests, and resolves when they can be queried. */
+  add(requests: readonly Served[]): Promise<void>;
   stop?(): Promise<void>;
 }
 
@@ -45,26 +45,29 @@ export interface Cell extends Served {
   readonly count: number;
 }
 
-/** Requests by pod, status and span of time; `at` is where the span begins. */
-export const cellsOf = (hits: readonly Served[], spanMs: number): readonly Cell[] =>
+/** Groups requests by pod, status and time span. Each bucket's `at` is the start of its span. */
+export const cellsOf = (requests: readonly Served[], spanMs: number): readonly Cell[] =>
   [
     ...Map.groupBy(
-      hits,
+      requests,
       ({ namespace, pod, code, at }) => `${namespace} ${pod} ${code} ${Math.floor(at / spanMs)}`,
     ).values(),
-  ].flatMap((some) =>
-    some.slice(0, 1).map(
+  ].flatMap((group) =>
+    group.slice(0, 1).map(
       (first): Cell => ({
         ...first,
         at: first.at - (first.at % spanMs),
         status: first.code < 500 ? '2xx' : '5xx',
-        count: some.length,
+        count: group.length,
       }),
     ),
   );
 
-/** Adds to a sum by its key, and gives the sum: for stores in which a second point replaces the first. */
-export const summing = (): ((key: string, more: number) => number) => {
+/**
+ * Returns a function that adds to a key's total and returns that total. Some providers need totals, because a second
+ * point with the same timestamp replaces the first.
+ */
+export const summing = (): ((key: string, increment: number) => number) => {
   const sums = new Map<string, number>();
-  return (key, more) => sums.set(key, (sums.get(key) ?? 0) + more).get(key) ?? 0;
+  return (key, increment) => sums.set(key, (sums.get(key) ?? 0) + increment).get(key) ?? 0;
 };

@@ -11,13 +11,13 @@ import type { Real, Served } from './real.ts';
 
 const RPS = 20;
 const FLUSH_MS = 2_000;
-/** Until stable has a bucket that is trusted. */
-const PAST_MS = 20_000;
+/** Stable serves traffic this long before the release, so that it has one bucket that the analysis trusts. */
+const STABLE_HISTORY_MS = 20_000;
 
-const inputsOf = ({ name, url }: Real): Inputs => {
+const buildRealProviderInputs = ({ name, url }: Real): Inputs => {
   if (name === 'victoriametrics') return { prometheus: url, metrics: ERRORS_METRIC };
   const { metrics = '', ...inputs } = storeInputs(name, url, 'bucket: 10s\ndelay: 10s');
-  // No controller makes TargetGroupBindings here.
+  // The target group is spelled out, because no controller creates TargetGroupBindings on the stack.
   return {
     ...inputs,
     metrics: metrics.replaceAll('{{target-group}}', 'targetgroup/{{deployment}}/{{namespace}}'),
@@ -25,8 +25,8 @@ const inputsOf = ({ name, url }: Real): Inputs => {
   };
 };
 
-/** It writes the access log. */
-const logging = (namespace: string, log: Served[]): Sender => {
+/** Creates a sender that records each response in `log`, as an access log would. */
+const createLoggingSender = (namespace: string, log: Served[]): Sender => {
   const sender = httpSender(`${namespace}.example`);
   const send: Sender['send'] = async () => {
     const reply = await sender.send();
@@ -37,48 +37,63 @@ const logging = (namespace: string, log: Served[]): Sender => {
   return { ...sender, send };
 };
 
-const release = async (context: Context, real: Real, percent: number, log: Served[]): Promise<string> => {
-  const [namespace, version] = [`${real.name}-${percent}`, percent === 0 ? '2.0' : `2.0-bad${percent}`];
+const runReleaseWithProvider = async (
+  context: Context,
+  provider: Real,
+  failurePercent: number,
+  log: Served[],
+): Promise<string> => {
+  const [namespace, version] = [
+    `${provider.name}-${failurePercent}`,
+    failurePercent === 0 ? '2.0' : `2.0-bad${failurePercent}`,
+  ];
   const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   const objects = [
     deployment({ namespace, name: 'checkout', version: '1.0', replicas: 2 }),
     service(namespace, 'checkout'),
     route,
   ];
-  const { shop, traffic } = await openCase(context, { namespace, objects, rps: RPS, sender: logging(namespace, log) });
-  await sleep(PAST_MS);
+  const { shop, traffic } = await openCase(context, {
+    namespace,
+    objects,
+    rps: RPS,
+    sender: createLoggingSender(namespace, log),
+  });
+  await sleep(STABLE_HISTORY_MS);
   const inputs = {
     ...releaseInputs(shop, imageOf('checkout', version), 'checkout'),
-    ...inputsOf(real),
+    ...buildRealProviderInputs(provider),
     scrape: 'off',
     weights: '20, 30',
     interval: '60s',
   };
   const run = await startAction(inputs, context.github.url, null, AWS_KEYS).done;
   const harmed = (await traffic.end()).versions[version]?.non2xx ?? 0;
-  const [ended, expected] = [
+  const [actual, expected] = [
     `${run.outputs['status']} ${run.outputs['reason-code']}`,
-    percent === 0 ? 'promoted completed' : 'rolled-back metric-failed',
+    failurePercent === 0 ? 'promoted completed' : 'rolled-back metric-failed',
   ];
-  const isRight = ended === expected && !run.log.includes('was not analysed');
+  const isAsExpected = actual === expected && !run.log.includes('was not analysed');
   context.claims.claim(
-    `${real.version}: a release that fails ${percent} % ends as ${expected}`,
-    isRight,
-    isRight ? run.outputs['reason'] : tailOf(run),
+    `${provider.version}: a release that fails ${failurePercent} % ends as ${expected}`,
+    isAsExpected,
+    isAsExpected ? run.outputs['reason'] : tailOf(run),
   );
-  return `${percent} %: ${run.outputs['status']} after ${Math.round((run.endedAt - run.startedAt) / 1000)} s, ${harmed} harmed`;
+  return `${failurePercent} %: ${run.outputs['status']} after ${Math.round((run.endedAt - run.startedAt) / 1000)} s, ${harmed} harmed`;
 };
 
-/** Three releases side by side, while an agent ships what their pods answered. */
-export const tryReleases = async (context: Context, real: Real): Promise<void> => {
+/** Runs three releases concurrently, while their access log is shipped to the metrics provider. */
+export const tryReleases = async (context: Context, provider: Real): Promise<void> => {
   const log: Served[] = [];
   let isOver = false;
-  const ship = async (): Promise<void> => {
-    while (!isOver) await Promise.all([sleep(FLUSH_MS), log.length > 0 && real.add(log.splice(0))]);
+  const shipAccessLog = async (): Promise<void> => {
+    while (!isOver) await Promise.all([sleep(FLUSH_MS), log.length > 0 && provider.add(log.splice(0))]);
   };
-  const all = Promise.all([0, 5, 50].map((percent) => release(context, real, percent, log))).finally(() => {
+  const releases = Promise.all(
+    [0, 5, 50].map((failurePercent) => runReleaseWithProvider(context, provider, failurePercent, log)),
+  ).finally(() => {
     isOver = true;
   });
-  const [ends] = await Promise.all([all, ship()]);
-  context.claims.note(`releases on ${real.version}`, ends.join('; '));
+  const [summaries] = await Promise.all([releases, shipAccessLog()]);
+  context.claims.note(`releases on ${provider.version}`, summaries.join('; '));
 };

@@ -10,21 +10,21 @@ import type { Suite } from '../../harness/suite.ts';
 import { type Facts, relay } from './region.ts';
 import { type Region, startRegion } from './regions.ts';
 
-const NAMES = ['eu-west', 'us-east', 'ap-south'];
+const REGION_NAMES = ['eu-west', 'us-east', 'ap-south'];
 
-interface Play {
+interface WaveCase {
   readonly title: string;
   readonly workflow: 'waves' | 'in step';
   readonly version: string;
-  /** Pods fail by their tag, so a bad region has one of its own. */
+  /** Input overrides by region. Pods fail depending on their image tag, so a bad region gets its own tag. */
   readonly odd: Readonly<Record<string, Inputs>>;
   readonly jobs: Readonly<Record<string, readonly string[]>>;
-  /** Of the rows, and the state of all. */
+  /** The expected icon of each row of the comment, followed by the state of the overall commit status. */
   readonly signs: string;
   readonly versions: readonly string[];
 }
 
-const PLAYS: readonly Play[] = [
+const WAVE_CASES: readonly WaveCase[] = [
   {
     title: 'a bad first region',
     workflow: 'waves',
@@ -54,75 +54,82 @@ const PLAYS: readonly Play[] = [
   },
 ];
 
-const pullOf = (play: Play): { readonly number: number; readonly headSha: string } => {
-  const number = PLAYS.indexOf(play) + 1;
+const getPullRequestOfCase = (waveCase: WaveCase): { readonly number: number; readonly headSha: string } => {
+  const number = WAVE_CASES.indexOf(waveCase) + 1;
   return { number, headSha: String(number).repeat(40) };
 };
 
-const factsOf = (regions: readonly Region[]): Promise<readonly Facts[]> =>
-  Promise.all(regions.map((one) => one.facts(null)));
+const fetchAllRegionStats = (regions: readonly Region[]): Promise<readonly Facts[]> =>
+  Promise.all(regions.map((region) => region.facts(null)));
 
-const stepOf =
-  ({ claims }: Context, regions: readonly Region[], github: GitHub, play: Play): RunStep =>
-  async (name, given, cancel) => {
-    const region = regions[NAMES.indexOf(name)];
+const createRegionStepRunner =
+  ({ claims }: Context, regions: readonly Region[], github: GitHub, waveCase: WaveCase): RunStep =>
+  async (name, stepInputs, cancel) => {
+    const region = regions[REGION_NAMES.indexOf(name)];
     if (region === undefined) throw new Error(`there is no region ${name}`);
-    const quick = { image: imageOf(APP, play.version), weights: '20, 50', interval: '5s', drain: '3s' };
-    const inputs = { ...given, ...quick, ...play.odd[name], 'github-token': github.token };
+    const quickInputs = { image: imageOf(APP, waveCase.version), weights: '20, 50', interval: '5s', drain: '3s' };
+    const inputs = { ...stepInputs, ...quickInputs, ...waveCase.odd[name], 'github-token': github.token };
     cancel.addEventListener('abort', () => void region.cancel(null));
-    const ended = await region.run({ inputs, commit: pullOf(play).headSha });
-    claims.note(name, ended.outputs['reason'] ?? ended.tail);
-    return ended;
+    const jobResult = await region.run({ inputs, commit: getPullRequestOfCase(waveCase).headSha });
+    claims.note(name, jobResult.outputs['reason'] ?? jobResult.tail);
+    return jobResult;
   };
 
-const playOne = async (context: Context, regions: readonly Region[], github: GitHub, play: Play): Promise<void> => {
-  const claim = (what: string, is: unknown, wanted: unknown): void =>
-    context.claims.claim(`${play.title}: ${what}`, isDeepStrictEqual(is, wanted), is);
-  const [before, asked] = [await factsOf(regions), github.requests.length];
+const runWaveCase = async (
+  context: Context,
+  regions: readonly Region[],
+  github: GitHub,
+  waveCase: WaveCase,
+): Promise<void> => {
+  const expectEqual = (label: string, actual: unknown, expected: unknown): void =>
+    context.claims.claim(`${waveCase.title}: ${label}`, isDeepStrictEqual(actual, expected), actual);
+  const [before, requestsBefore] = [await fetchAllRegionStats(regions), github.requests.length];
   const jobs = await playWorkflow(
-    documented('guides/multiple-clusters.md', play.workflow),
-    stepOf(context, regions, github, play),
+    documented('guides/multiple-clusters.md', waveCase.workflow),
+    createRegionStepRunner(context, regions, github, waveCase),
   );
-  const after = await factsOf(regions);
-  const { number, headSha } = pullOf(play);
+  const after = await fetchAllRegionStats(regions);
+  const { number, headSha } = getPullRequestOfCase(waveCase);
   const comments = github.comments.filter(({ issue }) => issue === number).map(({ body }) => body);
-  const all = github.statuses.findLast(({ sha, context: name }) => sha === headSha && name.endsWith('(all clusters)'));
-  const signs = comments.map((body) => [...(body.match(/(?<=^\| )[^|\s-]+/gm) ?? []), all?.state].join(' '));
-  claim('jobs', jobs, play.jobs);
-  claim('one comment, a row each, the status of the worst', signs, [play.signs]);
-  claim(
+  const overallStatus = github.statuses.findLast(
+    ({ sha, context: name }) => sha === headSha && name.endsWith('(all clusters)'),
+  );
+  const signs = comments.map((body) => [...(body.match(/(?<=^\| )[^|\s-]+/gm) ?? []), overallStatus?.state].join(' '));
+  expectEqual('jobs', jobs, waveCase.jobs);
+  expectEqual('one comment, a row each, the status of the worst', signs, [waveCase.signs]);
+  expectEqual(
     'what the clusters run',
     after.map(({ versions }) => versions),
-    play.versions,
+    waveCase.versions,
   );
-  const requests = after.map((facts, index) => facts.requests - (before[index]?.requests ?? 0));
-  if (play.jobs['rest']?.length === 0) claim('requests to the clusters behind it', requests.slice(1), [0, 0]);
-  context.claims.note('requests to GitHub', github.requests.length - asked);
+  const requests = after.map((stats, index) => stats.requests - (before[index]?.requests ?? 0));
+  if (waveCase.jobs['rest']?.length === 0) expectEqual('requests to the clusters behind it', requests.slice(1), [0, 0]);
+  context.claims.note('requests to GitHub', github.requests.length - requestsBefore);
   context.claims.print(comments.join('\n'));
 };
 
-const run = async (context: Context): Promise<void> => {
+const runWavesSuite = async (context: Context): Promise<void> => {
   const { claims, stack, seed } = context;
-  const github = await startGitHub({ pulls: PLAYS.map(pullOf), basePath: '' });
+  const github = await startGitHub({ pulls: WAVE_CASES.map(getPullRequestOfCase), basePath: '' });
   const socket = join(stack.folders.run, 'github.sock');
-  const door = relay({ host: '127.0.0.1', port: Number(new URL(github.url).port) }).listen(socket);
+  const gitHubRelay = relay({ host: '127.0.0.1', port: Number(new URL(github.url).port) }).listen(socket);
   const regions: Region[] = [];
   try {
-    for (const name of NAMES) regions.push(await startRegion(name, stack.folders.run, socket, seed));
-    for (const play of PLAYS) await playOne(context, regions, github, play);
-    const facts = await factsOf(regions);
-    const uids = facts.map(({ uid }) => uid.slice(0, 8));
+    for (const name of REGION_NAMES) regions.push(await startRegion(name, stack.folders.run, socket, seed));
+    for (const waveCase of WAVE_CASES) await runWaveCase(context, regions, github, waveCase);
+    const stats = await fetchAllRegionStats(regions);
+    const uids = stats.map(({ uid }) => uid.slice(0, 8));
     claims.claim('they are three API servers', new Set(uids).size === 3, uids);
-    for (const { sent, lost } of facts) claims.figure({ kind: 'requests', sent, lost });
+    for (const { sent, lost } of stats) claims.figure({ kind: 'requests', sent, lost });
     claims.claim(
       'no request is lost',
-      facts.every(({ sent, lost }) => sent > 0 && lost === 0),
-      facts.map(({ sent, lost }) => `${lost} of ${sent}`),
+      stats.every(({ sent, lost }) => sent > 0 && lost === 0),
+      stats.map(({ sent, lost }) => `${lost} of ${sent}`),
     );
     claims.claim('GitHub is asked as it describes itself', github.violations.length === 0, github.violations);
   } finally {
     await Promise.all([...regions.map((region) => region.stop()), github.stop()]);
-    door.close();
+    gitHubRelay.close();
   }
 };
 
@@ -131,5 +138,5 @@ export const waves: Suite = {
   title:
     'the workflows of docs/guides/multiple-clusters.md on three stacks: one comment, and a bad region stops those behind it',
   alone: true,
-  run,
+  run: runWavesSuite,
 };

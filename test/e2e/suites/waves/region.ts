@@ -1,7 +1,7 @@
-// One more cluster: a stack in namespaces of its own, with a shop under load. It takes orders on a socket file, and finds
-// GitHub behind another, since no network leads from one stack to the next.
+// Runs one more cluster: a stack in its own Linux namespaces, with a shop under load. No network connects the stacks,
+// so it takes commands on one Unix socket, and reaches the mock GitHub through another.
 //
-//   node test/e2e/suites/waves/region.ts SOCKET GITHUB-SOCKET SEED
+// Usage: node test/e2e/suites/waves/region.ts SOCKET GITHUB-SOCKET SEED
 
 import { once } from 'node:events';
 import http from 'node:http';
@@ -28,70 +28,70 @@ export interface Orders {
 }
 
 export interface Facts {
-  /** Of the namespace kube-system: no two clusters have the same. */
+  /** The UID of the kube-system namespace, which identifies the cluster. */
   readonly uid: string;
-  /** Of all Deployments of the shop, by their tags. */
+  /** The image tags of all of the shop's Deployments. */
   readonly versions: string;
-  /** Of the action, so far. */
+  /** The number of API requests that the action has made so far. */
   readonly requests: number;
   readonly sent: number;
-  /** Requests of users that failed, and not by a bad version. */
+  /** The number of failed user requests, not counting those that a bad version failed. */
   readonly lost: number;
 }
 
 const GITHUB_PORT = 7070;
 
-const factsOf = async ({ kube, stack }: Context, { shop, traffic }: Case): Promise<Facts> => ({
+const collectRegionStats = async ({ kube, stack }: Context, { shop, traffic }: Case): Promise<Facts> => ({
   uid: textAt(await kube.get(`${paths.namespaces()}/kube-system`), 'metadata', 'uid'),
   versions: (await kube.list(paths.deployments(shop.namespace)))
-    .map((one) => textAt(one, 'spec', 'template', 'spec', 'containers', 0, 'image').split(`${APP}:`)[1])
+    .map((deployment) => textAt(deployment, 'spec', 'template', 'spec', 'containers', 0, 'image').split(`${APP}:`)[1])
     .join(' and '),
   requests: auditOf(stack.auditLog, shop.user).length,
   sent: traffic.answers.length,
   lost: traffic.answers.filter(({ code, version }) => code !== 200 && !version?.includes('bad')).length,
 });
 
-const ordersOf = (context: Context, opened: Case): Orders => {
+const createRegionApi = (context: Context, opened: Case): Orders => {
   let running: RunningAction | null = null;
   return {
     run: async ({ inputs, commit }) => {
-      const start = (state: Inputs | null): RunningAction =>
+      const startStep = (state: Inputs | null): RunningAction =>
         startAction({ ...inputs, kubeconfig: opened.shop.kubeconfig }, context.github.url, state, {
           GITHUB_SHA: commit,
         });
-      running = start(null);
+      running = startStep(null);
       const main = await running.done;
       running = null;
-      const post = await start(main.state).done;
+      const post = await startStep(main.state).done;
       return { code: main.exitCode, outputs: { ...main.outputs, ...post.outputs }, tail: tailOf(main) };
     },
     cancel: async () => {
       await running?.cancel();
       return null;
     },
-    facts: () => factsOf(context, opened),
+    facts: () => collectRegionStats(context, opened),
   };
 };
 
-/** Joins each connection to a new one elsewhere. */
-export const relay = (to: net.NetConnectOpts): net.Server =>
-  net.createServer((near) => {
-    const far = net.connect(to);
-    near.on('error', () => far.destroy()).pipe(far);
-    far.on('error', () => near.destroy()).pipe(near);
+/** Creates a server that forwards each connection to `target`. */
+export const relay = (target: net.NetConnectOpts): net.Server =>
+  net.createServer((incoming) => {
+    const outgoing = net.connect(target);
+    incoming.on('error', () => outgoing.destroy()).pipe(outgoing);
+    outgoing.on('error', () => incoming.destroy()).pipe(incoming);
   });
 
-const serve = async ([socket = '', path = '', seed = '']: readonly string[]): Promise<void> => {
+const serveRegion = async ([socket = '', path = '', seed = '']: readonly string[]): Promise<void> => {
   const stack = await startStack(seed);
   relay({ path }).listen(GITHUB_PORT, '127.0.0.1');
   const github = { url: `http://127.0.0.1:${GITHUB_PORT}`, requests: [], stop: () => undefined };
   const [kube, claims] = [createKube(stack.certificate, stack.token), createLedger(console.error).of('region')];
   const context: Context = { stack, kube, github, claims, seed, full: false, only: [], opened: new Set() };
   await inScene(context, 'shop', async ({ opened }) => {
-    const orders = ordersOf(context, opened);
+    const api = createRegionApi(context, opened);
     const server = http.createServer(async (request, response) => {
-      const order = orders[request.url?.slice(1) as keyof Orders];
-      response.end(JSON.stringify(await order((await json(request)) as never)));
+      const handler = api[request.url?.slice(1) as keyof Orders];
+      response.end(JSON.stringify(await handler((await json(request)) as never)));
     });
     server.listen(socket, () => console.log('ready'));
     await once(process.stdin.resume(), 'end');
@@ -100,4 +100,4 @@ const serve = async ([socket = '', path = '', seed = '']: readonly string[]): Pr
   process.exit(0);
 };
 
-if (import.meta.main && enterNamespace(import.meta.filename)) await serve(process.argv.slice(2));
+if (import.meta.main && enterNamespace(import.meta.filename)) await serveRegion(process.argv.slice(2));

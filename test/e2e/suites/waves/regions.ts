@@ -11,17 +11,22 @@ export interface Region extends Orders {
   stop(): Promise<unknown>;
 }
 
-/** Resolves when its shop has users. `github`: a socket file. */
-export const startRegion = async (name: string, folder: string, github: string, seed: string): Promise<Region> => {
+/** Starts a region's stack, and resolves when its shop has traffic. `gitHubSocket` is the path of a Unix socket. */
+export const startRegion = async (
+  name: string,
+  folder: string,
+  gitHubSocket: string,
+  seed: string,
+): Promise<Region> => {
   const socketPath = join(folder, `${name}.sock`);
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'region.ts'), socketPath, github, seed], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'region.ts'), socketPath, gitHubSocket, seed], {
     stdio: ['pipe', 'pipe', 'inherit'],
     env: { ...process.env, [INSIDE]: '' },
   });
-  const ended = once(child, 'exit');
-  await Promise.race([once(child.stdout, 'data'), ended]);
+  const exited = once(child, 'exit');
+  await Promise.race([once(child.stdout, 'data'), exited]);
   if (child.exitCode !== null) throw new Error(`the stack of ${name} did not start`);
-  const order =
+  const createApiCall =
     (path: `/${keyof Orders}`) =>
     async <Answer>(body: unknown): Promise<Answer> => {
       const request = http.request({ socketPath, path, method: 'POST', agent: false }).end(JSON.stringify(body));
@@ -30,7 +35,7 @@ export const startRegion = async (name: string, folder: string, github: string, 
     };
   const stop = (): Promise<unknown> => {
     child.stdin.end();
-    return ended;
+    return exited;
   };
-  return { name, run: order('/run'), cancel: order('/cancel'), facts: order('/facts'), stop };
+  return { name, run: createApiCall('/run'), cancel: createApiCall('/cancel'), facts: createApiCall('/facts'), stop };
 };

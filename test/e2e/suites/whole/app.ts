@@ -1,4 +1,4 @@
-// One case's namespace, with the team's own Helm and kubectl beside the action.
+// Sets up one case's namespace, with helpers that run the action, and plain Helm and kubectl as a team would.
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ export type HelmMajor = 3 | 4;
 
 export interface Step {
   readonly environment?: Inputs;
-  /** The files of the workspace, by name. */
+  /** The files to write to the workspace, by name. */
   readonly files?: Inputs;
 }
 
@@ -20,33 +20,34 @@ export interface App {
   readonly context: Context;
   readonly major: HelmMajor;
   readonly namespace: string;
-  /** The ServiceAccount that the action runs as, and its kubeconfig. */
+  /** The user name of the ServiceAccount that the action runs as. `kubeconfig` logs in as it. */
   readonly user: string;
   readonly kubeconfig: string;
-  /** A folder of this case, and a copy of the test chart in it. */
+  /** The case's temporary folder. `chart` is a copy of the test chart inside it. */
   readonly folder: string;
   readonly chart: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
   field(object: string, path: string): Promise<string>;
-  /** Plain Helm, as the team runs it. */
+  /** Runs plain Helm, as the team would without the action. */
   helm(...args: readonly string[]): Promise<{ readonly ok: boolean; readonly output: string }>;
-  /** Installs the chart with plain Helm, and gives each Deployment a route. */
+  /** Installs the chart with plain Helm, and gives the `web` Deployment a route. */
   install(values?: string): Promise<void>;
   route(name: string): Promise<void>;
   start(inputs: Inputs, step?: Step): RunningAction;
-  /** Releases the chart with these arguments. */
+  /** Runs the action to release the chart with these Helm arguments. */
   upgrade(args: string, inputs?: Inputs): Promise<ActionRun>;
   revisions(): Promise<readonly string[]>;
-  same(what: string, found: unknown, expected: unknown): void;
-  /** `outcome` is the status and the reason code. */
-  expectOutcome(what: string, run: ActionRun, outcome: string): void;
+  /** Asserts that two values are equal as JSON. */
+  same(label: string, actual: unknown, expected: unknown): void;
+  /** `outcome` is the status and the reason code, such as `promoted, completed`. */
+  expectOutcome(label: string, run: ActionRun, outcome: string): void;
 }
 
 export interface Case {
   readonly name: string;
-  /** The versions of Helm for the short form, and so for CI. The full form has both. */
+  /** The Helm versions that the short form, and so CI, runs. The full form runs both. */
   readonly short: readonly HelmMajor[];
-  /** Is set if the case makes sense for one version only. */
+  /** Set if the case applies to only one Helm version. */
   readonly only?: HelmMajor;
   readonly play: (app: App) => Promise<void>;
 }
@@ -55,15 +56,15 @@ export const PROMOTED = 'promoted, completed';
 
 export const helmFolder = (major: HelmMajor): string => join(BIN, `real-node/helm${major}`);
 
-export const waitUntil = async (what: string, isReached: () => Promise<boolean>): Promise<void> => {
+export const waitUntil = async (description: string, isReached: () => Promise<boolean>): Promise<void> => {
   const deadline = Date.now() + 180_000;
   while (!(await isReached())) {
-    if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`);
+    if (Date.now() > deadline) throw new Error(`timed out waiting until ${description}`);
     await sleep(500);
   }
 };
 
-const buildRoute = (name: string, namespace: string): string =>
+const buildHttpRouteJson = (name: string, namespace: string): string =>
   JSON.stringify({
     apiVersion: 'gateway.networking.k8s.io/v1',
     kind: 'HTTPRoute',
@@ -75,8 +76,8 @@ const buildRoute = (name: string, namespace: string): string =>
     },
   });
 
-/** The stack has no provisioner. */
-const buildVolume = (namespace: string): string =>
+/** The PersistentVolume is created up front, because the stack has no volume provisioner. */
+const buildPersistentVolumeJson = (namespace: string): string =>
   JSON.stringify({
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -96,7 +97,7 @@ export const openApp = async (context: Context, name: string, major: HelmMajor):
   const kubeconfig = await identityOf(context, namespace, 'releaser');
   const binding = ['clusterrolebinding', namespace, '--clusterrole=cluster-admin'];
   await stack.kubectl(['create', ...binding, `--serviceaccount=${namespace}:releaser`]);
-  await stack.kubectl(['create', '-f', '-'], buildVolume(namespace));
+  await stack.kubectl(['create', '-f', '-'], buildPersistentVolumeJson(namespace));
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-whole-'));
   const chart = join(folder, 'chart');
   fs.cpSync(join(import.meta.dirname, 'chart'), chart, { recursive: true });
@@ -110,7 +111,7 @@ export const openApp = async (context: Context, name: string, major: HelmMajor):
       );
     });
   const route: App['route'] = async (deployment) => {
-    await kubectl(['apply', '-f', '-'], buildRoute(deployment, namespace));
+    await kubectl(['apply', '-f', '-'], buildHttpRouteJson(deployment, namespace));
     await kubectl(['rollout', 'status', `deployment/${deployment}`, '--timeout=3m']);
   };
   const start: App['start'] = (inputs, { environment = {}, files = {} } = {}) => {
@@ -118,8 +119,8 @@ export const openApp = async (context: Context, name: string, major: HelmMajor):
     const variables = { PATH: `${helmFolder(major)}:${BIN}`, GITHUB_RUN_ID: String(Date.now()), ...environment };
     return startAction({ ...defaults, ...inputs }, github.url, null, variables, files);
   };
-  const claim = (what: string, holds: boolean, measured: unknown): void =>
-    claims.claim(`${name}, Helm ${major}: ${what}`, holds, measured);
+  const claim = (label: string, holds: boolean, measured: unknown): void =>
+    claims.claim(`${name}, Helm ${major}: ${label}`, holds, measured);
 
   return {
     ...{ context, major, namespace, kubeconfig, folder, chart, kubectl, helm, route, start },
@@ -136,10 +137,14 @@ export const openApp = async (context: Context, name: string, major: HelmMajor):
       (JSON.parse((await helm('history', 'shop', '-o', 'json')).output) as { status: string }[]).map(
         ({ status }) => status,
       ),
-    same: (what, found, expected) => claim(what, JSON.stringify(found) === JSON.stringify(expected), found),
-    expectOutcome: (what, run, outcome) => {
-      const found = `${run.outputs['status']}, ${run.outputs['reason-code']}`;
-      claim(`${what} ends as ${outcome}`, found === outcome, found === outcome ? found : `${found}: ${tailOf(run)}`);
+    same: (label, actual, expected) => claim(label, JSON.stringify(actual) === JSON.stringify(expected), actual),
+    expectOutcome: (label, run, outcome) => {
+      const actual = `${run.outputs['status']}, ${run.outputs['reason-code']}`;
+      claim(
+        `${label} ends as ${outcome}`,
+        actual === outcome,
+        actual === outcome ? actual : `${actual}: ${tailOf(run)}`,
+      );
     },
   };
 };

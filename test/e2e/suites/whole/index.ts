@@ -1,4 +1,4 @@
-// Whole releases at their edges, with the real Helm 3 and 4 and kubectl.
+// Tests the edge cases of releases with `helm` and `apply`, using the real Helm 3, Helm 4 and kubectl.
 import fs from 'node:fs';
 import type { Context } from '../../harness/shop.ts';
 import type { Suite } from '../../harness/suite.ts';
@@ -8,16 +8,16 @@ import { PLAN_CASES } from './plans.ts';
 import { SECRET_CASES } from './secrets.ts';
 import { TEAM_HELM_CASES } from './team-helm.ts';
 
-const CASES: readonly Case[] = [...DATA_CASES, ...TEAM_HELM_CASES, ...PLAN_CASES, ...SECRET_CASES];
-const AT_ONCE = 4;
+const HELM_CASES: readonly Case[] = [...DATA_CASES, ...TEAM_HELM_CASES, ...PLAN_CASES, ...SECRET_CASES];
+const MAX_CONCURRENT_CASES = 4;
 
-const listVersions = ({ full, only }: Context, testCase: Case): readonly HelmMajor[] => {
+const listHelmVersionsToTest = ({ full, only }: Context, testCase: Case): readonly HelmMajor[] => {
   if (only.length > 0 && !only.includes(testCase.name)) return [];
   if (!full && only.length === 0) return testCase.short;
   return testCase.only === undefined ? [3, 4] : [testCase.only];
 };
 
-const playCase = async (context: Context, { name, play }: Case, major: HelmMajor): Promise<void> => {
+const runHelmCase = async (context: Context, { name, play }: Case, major: HelmMajor): Promise<void> => {
   try {
     const app = await openApp(context, name, major);
     await play(app).finally(() => fs.rmSync(app.folder, { recursive: true, force: true }));
@@ -33,11 +33,13 @@ export const whole: Suite = {
   alone: true,
   needsHelm: true,
   run: async (context) => {
-    const waiting = CASES.flatMap((testCase) => listVersions(context, testCase).map((major) => ({ testCase, major })));
-    const work = async (): Promise<void> => {
-      for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-        await playCase(context, next.testCase, next.major);
+    const queue = HELM_CASES.flatMap((testCase) =>
+      listHelmVersionsToTest(context, testCase).map((major) => ({ testCase, major })),
+    );
+    const runWorker = async (): Promise<void> => {
+      for (let next = queue.shift(); next !== undefined; next = queue.shift())
+        await runHelmCase(context, next.testCase, next.major);
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    await Promise.all(Array.from({ length: MAX_CONCURRENT_CASES }, runWorker));
   },
 };

@@ -1,4 +1,4 @@
-// A plan writes nothing, and the release is the one that was planned.
+// Checks that a plan writes nothing, and that the promoted release is the one that was planned.
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
@@ -15,20 +15,24 @@ interface HelpFlag {
 }
 
 /** Cobra prints a type after a flag that takes a value, and `[=…]` if the value is optional. */
-const readHelpFlags = async (app: App): Promise<readonly HelpFlag[]> => {
+const readHelmUpgradeFlags = async (app: App): Promise<readonly HelpFlag[]> => {
   const { output } = await app.helm('upgrade', '--help');
   const lines = output.slice(output.indexOf('\nFlags:')).matchAll(/^ +(?:-\w, )?(--[\w-]+)( \S+)? {2,}/gm);
   return [...lines].map(([, name = '', type]) => ({ name, takesValue: type !== undefined && !type.includes('[=') }));
 };
 
-interface Renderings {
-  /** Has null for a line that the action or Helm refuses. */
+interface RenderResults {
+  /** The manifest for each command line, or null if the action or Helm rejects the line. */
   readonly manifests: readonly (string | null)[];
   readonly valueFlags: readonly string[];
 }
 
 /** Runs the action's own Helm client, without the rest of a plan. */
-const renderLines = async (app: App, lines: readonly string[], flags: readonly string[] = []): Promise<Renderings> => {
+const renderHelmCommandLines = async (
+  app: App,
+  lines: readonly string[],
+  flags: readonly string[] = [],
+): Promise<RenderResults> => {
   const args = [
     join(import.meta.dirname, '../../../../scripts/render-chart.ts'),
     helmFolder(app.major),
@@ -37,11 +41,11 @@ const renderLines = async (app: App, lines: readonly string[], flags: readonly s
   ];
   const running = promisify(execFile)(process.execPath, args, { maxBuffer: 64 * 2 ** 20 });
   running.child.stdin?.end(JSON.stringify({ kubeconfig: app.kubeconfig, lines, flags }));
-  return JSON.parse((await running).stdout) as Renderings;
+  return JSON.parse((await running).stdout) as RenderResults;
 };
 
 /** Words that could turn a dry run off, or make a flag consume its neighbour. */
-const AWKWARD = [
+const HAZARDOUS_WORDS = [
   '--',
   '-',
   "''",
@@ -55,7 +59,7 @@ const AWKWARD = [
   '--unknown',
   'x=y',
 ];
-const VALID_VALUES: Readonly<Record<string, string>> = {
+const VALID_FLAG_VALUES: Readonly<Record<string, string>> = {
   '--timeout': '1m',
   '--history-max': '1',
   '--burst-limit': '50',
@@ -68,14 +72,14 @@ const VALID_VALUES: Readonly<Record<string, string>> = {
   '--set-json': 'note=1',
 };
 
-const drawLine = (random: () => number, flags: readonly HelpFlag[]): string => {
+const generateHelmCommandLine = (random: () => number, flags: readonly HelpFlag[]): string => {
   const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
   const drawWords = (): string => {
     const flag = pick(flags);
     const chance = random();
-    if (chance < 0.1) return pick(AWKWARD);
+    if (chance < 0.1) return pick(HAZARDOUS_WORDS);
     if (!flag.takesValue || chance < 0.25) return flag.name;
-    const value = chance < 0.55 ? pick(AWKWARD) : (VALID_VALUES[flag.name] ?? 'note=1');
+    const value = chance < 0.55 ? pick(HAZARDOUS_WORDS) : (VALID_FLAG_VALUES[flag.name] ?? 'note=1');
     return `${flag.name}${pick([' ', '='])}${value}`;
   };
   const words = ['upgrade', pick(['shop', 'shop', 'other']), './chart', '--install', '--set tag=v2'];
@@ -84,19 +88,22 @@ const drawLine = (random: () => number, flags: readonly HelpFlag[]): string => {
   return words.join(' ');
 };
 
-const generatedLines = async (app: App): Promise<void> => {
+const runGeneratedCommandLinesCase = async (app: App): Promise<void> => {
   const { seed, full, stack } = app.context;
   await app.install();
-  const flags = await readHelpFlags(app);
+  const flags = await readHelmUpgradeFlags(app);
 
-  // These would reach for a program or a host, and say nothing about the dry run.
-  const local = flags.filter(({ name }) => !['--repo', '--post-renderer', '--enable-dns'].includes(name));
+  // These flags would start a program or contact a host, and prove nothing about the dry run.
+  const localFlags = flags.filter(({ name }) => !['--repo', '--post-renderer', '--enable-dns'].includes(name));
   const random = randomOf(seed, 'helm lines', app.major);
-  const lastFlags = local
+  const danglingFlagLines = localFlags
     .filter((flag) => flag.takesValue)
     .map(({ name }) => `upgrade shop ./chart --set tag=v2 ${name}`);
-  const lines = [...lastFlags, ...Array.from({ length: full ? 600 : 50 }, () => drawLine(random, local))];
-  const { manifests, valueFlags } = await renderLines(
+  const lines = [
+    ...danglingFlagLines,
+    ...Array.from({ length: full ? 600 : 50 }, () => generateHelmCommandLine(random, localFlags)),
+  ];
+  const { manifests, valueFlags } = await renderHelmCommandLines(
     app,
     lines,
     flags.map(({ name }) => name),
@@ -132,8 +139,11 @@ const VALUES_FILES = {
   'cert.pem': 'line 1\nline 2, with = and \\\n',
 };
 
-/** The copies that the action renders must give what the sources give to plain Helm. */
-const sameValues = async (app: App): Promise<void> => {
+/**
+ * The action renders copies of the chart and the values files. The result must equal plain Helm's rendering of the
+ * originals.
+ */
+const runValuesMatchHelmCase = async (app: App): Promise<void> => {
   for (const [name, text] of Object.entries(VALUES_FILES)) fs.writeFileSync(join(app.folder, name), text);
   fs.writeFileSync(join(app.folder, 'store.jks'), Buffer.from([0xfe, 0xed, 0, 0xff, 10]));
   fs.writeFileSync(join(app.chart, '.helmignore'), 'ignored.txt\n');
@@ -151,7 +161,7 @@ const sameValues = async (app: App): Promise<void> => {
     '-f b.yaml --reuse-values --set note=null',
     '-f empty.yaml',
   ];
-  const { manifests } = await renderLines(
+  const { manifests } = await renderHelmCommandLines(
     app,
     lines.map((line) => `upgrade shop ./chart ${line}`),
   );
@@ -162,7 +172,7 @@ const sameValues = async (app: App): Promise<void> => {
   }
 };
 
-const movingInputs = async (app: App): Promise<void> => {
+const runChangingRepositoryCase = async (app: App): Promise<void> => {
   await app.install('flags=1');
   const repository = join(app.folder, 'repository');
   const publish = async (version: string, size: string): Promise<void> => {
@@ -193,7 +203,7 @@ const movingInputs = async (app: App): Promise<void> => {
 };
 
 export const PLAN_CASES: readonly Case[] = [
-  { name: 'lines', short: [3, 4], play: generatedLines },
-  { name: 'values', short: [3, 4], play: sameValues },
-  { name: 'moving', short: [3], play: movingInputs },
+  { name: 'lines', short: [3, 4], play: runGeneratedCommandLinesCase },
+  { name: 'values', short: [3, 4], play: runValuesMatchHelmCase },
+  { name: 'moving', short: [3], play: runChangingRepositoryCase },
 ];

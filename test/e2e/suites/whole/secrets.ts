@@ -1,19 +1,19 @@
-// The errors of Helm and Kustomize show no secret, and their text stays in the log.
+// Checks that errors from Helm and Kustomize leak no secret, and that their text appears only in the log.
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Inputs } from '../../harness/action.ts';
 import type { App, Case } from './app.ts';
 
-/** Both are made up. The second does not look random, so only knowing it can hide it. */
+/** Both passwords are made up. The second does not look random, so the action can mask it only by knowing its value. */
 const PASSWORDS = ['Zq7madeUp41xVk9w', 'tuesday-walrus'] as const;
 
-interface Failure {
+interface ToolFailure {
   readonly what: string;
   readonly inputs: Inputs;
   readonly files?: Inputs;
 }
 
-const listFailures = ({ chart }: App, password: string): readonly Failure[] => {
+const listToolFailures = ({ chart }: App, password: string): readonly ToolFailure[] => {
   const upgrade = (args: string): Inputs => ({ helm: `upgrade --install shop ${chart} ${args}` });
   const kustomization = (text: string): Inputs => ({ 'k8s/kustomization.yaml': text });
   return [
@@ -52,28 +52,28 @@ const listFailures = ({ chart }: App, password: string): readonly Failure[] => {
   ];
 };
 
-const toolErrors = async (app: App): Promise<void> => {
+const runToolErrorsCase = async (app: App): Promise<void> => {
   const { github, full } = app.context;
   fs.writeFileSync(join(app.chart, 'values.schema.json'), '{"properties":{"pw":{"type":"string","pattern":"^sk_"}}}');
   const cases = PASSWORDS.flatMap((password) =>
-    listFailures(app, password).map((failure) => ({ ...failure, password })),
+    listToolFailures(app, password).map((failure) => ({ ...failure, password })),
   );
-  // The short form has each failure once, with the passwords in turn.
+  // The short form runs each failure once, alternating between the passwords.
   for (const { what, inputs, files = {}, password } of cases.filter(
     (_, index) => full || index % 2 === app.major % 2,
   )) {
     const run = await app.start({ ...inputs, comment: 'true' }, { environment: { PW: password }, files }).done;
     const [, error = ''] = /(?:Helm|Kustomize) failed: (.*)/.exec(run.log) ?? [];
-    // The runner consumes these commands, and does not print them.
+    // The runner consumes `::add-mask::` commands, and does not print them.
     const log = run.log.replaceAll(/^::add-mask::.*/gm, '');
     const reports = `${run.summary}${JSON.stringify([run.outputs, github.requests])}`;
-    const found = [
+    const actual = [
       run.outputs['status'],
       error !== '',
       `${log}${reports}`.includes(password),
       reports.includes(error.slice(0, 40)),
     ];
-    app.same(`${what} is rejected, logged, not leaked and not reported (${error.slice(0, 200)})`, found, [
+    app.same(`${what} is rejected, logged, not leaked and not reported (${error.slice(0, 200)})`, actual, [
       'rejected',
       true,
       false,
@@ -82,4 +82,4 @@ const toolErrors = async (app: App): Promise<void> => {
   }
 };
 
-export const SECRET_CASES: readonly Case[] = [{ name: 'errors', short: [3], play: toolErrors }];
+export const SECRET_CASES: readonly Case[] = [{ name: 'errors', short: [3], play: runToolErrorsCase }];

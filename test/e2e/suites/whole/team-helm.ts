@@ -1,33 +1,35 @@
-// The team's own Helm keeps working.
+// Checks that plain Helm keeps working on a release that the action has upgraded.
 import { type App, type Case, PROMOTED } from './app.ts';
 
-const readManagers = (app: App): Promise<string> => app.field('configmap/flags', '.metadata.managedFields[*].manager');
+const readFieldManagers = (app: App): Promise<string> =>
+  app.field('configmap/flags', '.metadata.managedFields[*].manager');
 
-const expectPlainUpgrade = async (app: App, what: string, size: string, tag: string): Promise<void> => {
+const expectPlainHelmUpgradeWorks = async (app: App, subject: string, size: string, tag: string): Promise<void> => {
   const { ok, output } = await app.helm('upgrade', 'shop', app.chart, '--set', `tag=${tag},flags=${size}`);
-  app.same(`a plain upgrade changes ${what}`, ok ? await app.field('configmap/flags', '.data.SIZE') : output, size);
+  app.same(`a plain upgrade changes ${subject}`, ok ? await app.field('configmap/flags', '.data.SIZE') : output, size);
 };
 
-const newObject = async (app: App): Promise<void> => {
+const runNewObjectManagersCase = async (app: App): Promise<void> => {
   await app.install();
   app.expectOutcome('a release that adds a ConfigMap', await app.upgrade('--set tag=v2,flags=10'), PROMOTED);
-  app.same('Helm is its only field manager', await readManagers(app), 'helm');
-  await expectPlainUpgrade(app, 'it', '20', 'v2');
+  app.same('Helm is its only field manager', await readFieldManagers(app), 'helm');
+  await expectPlainHelmUpgradeWorks(app, 'it', '20', 'v2');
 
-  // Release bbafa646 left its annotation and no field managers, before Helm applied the object.
+  // Simulates version bbafa646 of the action, which created objects with its annotation and no field managers before
+  // Helm applied them.
   await app.kubectl(['annotate', 'configmap/flags', 'canary-rollout.github.io/created-by=earlier']);
   await app.kubectl(['patch', 'configmap/flags', '--type=merge', '-p', '{"metadata":{"managedFields":[{}]}}']);
-  await expectPlainUpgrade(app, 'nothing', '20', 'v2');
+  await expectPlainHelmUpgradeWorks(app, 'nothing', '20', 'v2');
   app.same(
     'an object left by an earlier version has a second manager',
-    await readManagers(app),
+    await readFieldManagers(app),
     'helm before-first-apply',
   );
   app.expectOutcome('the same release', await app.upgrade('--set tag=v2,flags=20'), 'unchanged, already-running');
-  await expectPlainUpgrade(app, 'the repaired object', '30', 'v2');
+  await expectPlainHelmUpgradeWorks(app, 'the repaired object', '30', 'v2');
 };
 
-const conflict = async (app: App): Promise<void> => {
+const runFieldConflictCase = async (app: App): Promise<void> => {
   await app.install();
   await app.kubectl(['scale', 'deployment/web', '--replicas=2']);
   app.expectOutcome(
@@ -35,7 +37,7 @@ const conflict = async (app: App): Promise<void> => {
     await app.upgrade('--set tag=v2', { command: 'plan' }),
     'rejected, refused-by-cluster',
   );
-  // Plain Helm fails on it, and so does its rollback, which marks the failed revision as superseded.
+  // Plain Helm fails on the field conflict. So does its rollback, which marks the failed revision as superseded.
   await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2');
   await app.helm('rollback', 'shop', '1');
   app.expectOutcome(
@@ -53,7 +55,7 @@ const conflict = async (app: App): Promise<void> => {
   app.same('`command: rollback` skips it', await app.field('deployment/web', '..image'), 'registry.example/web:v1');
 };
 
-const haltedAgain = async (app: App): Promise<void> => {
+const runHaltedRerunCase = async (app: App): Promise<void> => {
   await app.install('worker=v1');
   for (const attempt of ['the first attempt', 'the re-run']) {
     const run = await app.upgrade('--reuse-values --set tag=v2,worker=v2-never', { 'ready-timeout': '15s' });
@@ -62,17 +64,17 @@ const haltedAgain = async (app: App): Promise<void> => {
 };
 
 /** The canary of the rollback needs a ConfigMap that the last release removed, and Helm 3 does not expect it to exist. */
-const restoredObject = async (app: App): Promise<void> => {
+const runRestoredConfigMapCase = async (app: App): Promise<void> => {
   await app.install('flags=10');
   await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2', '--wait');
-  const back = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.expectOutcome('a rollback that restores a ConfigMap', back, PROMOTED);
-  await expectPlainUpgrade(app, 'it', '20', 'v1');
+  const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
+  app.expectOutcome('a rollback that restores a ConfigMap', rollbackRun, PROMOTED);
+  await expectPlainHelmUpgradeWorks(app, 'it', '20', 'v1');
 };
 
 export const TEAM_HELM_CASES: readonly Case[] = [
-  { name: 'managers', short: [4], only: 4, play: newObject },
-  { name: 'conflict', short: [4], only: 4, play: conflict },
-  { name: 'halted', short: [], play: haltedAgain },
-  { name: 'restored', short: [], play: restoredObject },
+  { name: 'managers', short: [4], only: 4, play: runNewObjectManagersCase },
+  { name: 'conflict', short: [4], only: 4, play: runFieldConflictCase },
+  { name: 'halted', short: [], play: runHaltedRerunCase },
+  { name: 'restored', short: [], play: runRestoredConfigMapCase },
 ];
