@@ -2,7 +2,10 @@ import { relative } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { build } from '../scripts/build.ts';
 
-/** What runs as a process of its own is what users would run if this was released. */
+/**
+ * Builds the bundle, so that tests with real processes run the code that users would get from a release. Vitest
+ * requires the name `setup`.
+ */
 export const setup = (project: TestProject): void => {
   project.config.env = {
     ...project.config.env,

@@ -1,19 +1,23 @@
-/** How many random cases a rule gets: fewer in `npm test`, once they were seen to find a planted defect, and all with FULL=1. */
-export const cases = (short: number, full: number): number => (process.env['FULL'] === '1' ? full : short);
+/**
+ * Returns the number of random cases for a property: all with FULL=1, and otherwise fewer, which were still enough to
+ * find a planted defect.
+ */
+export const cases = (quickCount: number, fullCount: number): number =>
+  process.env['FULL'] === '1' ? fullCount : quickCount;
 
-/** Of a table of combinations every row and every column in `npm test`; the whole table with FULL=1. */
+/** Returns a diagonal of the table that covers every row and every column, or all combinations with FULL=1. */
 export const diagonal = <Row, Column, Cell>(
   rows: readonly Row[],
   columns: readonly Column[],
-  cell: (row: Row, column: Column) => Cell,
+  buildCell: (row: Row, column: Column) => Cell,
 ): readonly Cell[] =>
-  rows.flatMap((row, r) =>
-    columns.flatMap((column, c) => {
-      const isShort = r % columns.length === c || c % rows.length === r;
-      return isShort || process.env['FULL'] === '1' ? [cell(row, column)] : [];
+  rows.flatMap((row, rowIndex) =>
+    columns.flatMap((column, columnIndex) => {
+      const isOnDiagonal = rowIndex % columns.length === columnIndex || columnIndex % rows.length === rowIndex;
+      return isOnDiagonal || process.env['FULL'] === '1' ? [buildCell(row, column)] : [];
     }),
   );
 
-/** Every second of a list in `npm test`, the first and the last among them; all with FULL=1. */
+/** Returns every second item, including the first and the last, or all items with FULL=1. */
 export const everySecond = <Item>(items: readonly Item[]): readonly Item[] =>
   items.filter((_, index) => index % 2 === 0 || index === items.length - 1 || process.env['FULL'] === '1');

@@ -1,8 +1,9 @@
 import { startVirtual } from './sandbox/virtual/index.ts';
-// The program loads it late, and while a module is loaded the clock runs away.
+// The action imports this module lazily. It is preloaded here, because the virtual clock runs ahead while a module
+// loads.
 import '../src/action/migrate.ts';
 import { runAction } from '../src/action/program.ts';
 import { startActionProcess } from '../src/action/start.ts';
 
-/** The action in virtual time, of which the process has one. */
+/** The action, running in virtual time. The process has a single virtual clock. */
 export const virtual = await startVirtual(() => runAction(startActionProcess()));

@@ -1,13 +1,13 @@
-// Every file of this project in virtual time, from the same start with the same seed.
+// Runs every test file of this Vitest project in virtual time, from the same start time and with the same seed.
 import { beforeAll } from 'vitest';
 import { virtual } from './virtual-world.ts';
 
 beforeAll(async () => {
   await virtual.restart(1);
-  const { promise: over, resolve: end } = Promise.withResolvers<void>();
-  const passing = virtual.during(() => over);
+  const { promise: fileFinished, resolve: finishFile } = Promise.withResolvers<void>();
+  const clockRunning = virtual.during(() => fileFinished);
   return (): Promise<void> => {
-    end();
-    return passing;
+    finishFile();
+    return clockRunning;
   };
 });

@@ -128,8 +128,8 @@ describe.concurrent('a release with `route: replicas`', () => {
   );
 
   /**
-   * The Deployment and the Service share one label, as after `kubectl expose`. Only owner references tell the versions'
-   * pods apart.
+   * The Deployment and the Service share one label, as after `kubectl expose`. Only owner references distinguish
+   * stable's pods from the canary's.
    */
   const EXPOSED_SHOP: ShopOptions = { objects: shopObjects({ route: null }) };
 

@@ -78,7 +78,7 @@ export interface ShopOptions extends SandboxOptions {
   /** User traffic in requests per second. If unset, no traffic is sent. */
   readonly rps?: number;
   readonly target?: string;
-  /** True to run the post step, as a real runner does. Skipping it halves a run's duration. */
+  /** Whether the post step runs, as it does on a real runner. Skipping it halves a run's duration. */
   readonly post?: boolean;
 }
 

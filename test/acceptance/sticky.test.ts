@@ -11,22 +11,26 @@ import { annotate, begin, expectStatus, give, imageOfStable } from './steering.t
 import { withWatchdog } from './watchdog-account.ts';
 
 const CLIENTS = 100;
-const STICKY = { sticky: 'true', weights: '20, 50', interval: '5s' } as const;
-/** The lease of a dead run is watched for its whole 30 s. */
-const DEAD_MS = 180_000;
+const STICKY_INPUTS = { sticky: 'true', weights: '20, 50', interval: '5s' } as const;
+/** Taking over from a dead run means watching its Lease for the full 30 s. */
+const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-const wait = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** How many clients took each path through the versions, such as `old new old`. */
-const pathsIn = (shop: Shop, from = 0, to = Number.POSITIVE_INFINITY): Readonly<Record<string, number>> => {
+/** Counts the clients by the sequence of versions that served them, such as `old new old`. */
+const countClientsByVersionPath = (
+  shop: Shop,
+  from = 0,
+  to = Number.POSITIVE_INFINITY,
+): Readonly<Record<string, number>> => {
   const records = shop.traffic.records.filter(({ at }) => at >= from && at < to);
   const paths = [...versionsByClient(records).values()].map((versions) =>
     versions.map((version) => (version === '1.4.1' ? 'old' : 'new')).join(' '),
   );
-  return Object.fromEntries([...Map.groupBy(paths, (path) => path)].map(([path, all]) => [path, all.length]));
+  return Object.fromEntries([...Map.groupBy(paths, (path) => path)].map(([path, clients]) => [path, clients.length]));
 };
 
-const onIstio = (shop: Shop): void => {
+const assignRouteToIstio = (shop: Shop): void => {
   const route = shop.object('HTTPRoute', 'checkout');
   const annotations = { 'sandbox/controller': 'istio.io/gateway-controller' };
   shop.cluster.apply([
@@ -38,12 +42,15 @@ const onIstio = (shop: Shop): void => {
   ]);
 };
 
-/** Whatever happens, no request is lost and the route ends as it began. */
-const withClients = (body: (shop: Shop) => Promise<void>) =>
+/**
+ * Wraps a test body in a shop with 100 returning clients. Asserts afterwards that no request was lost and that the
+ * route is restored.
+ */
+const inShopWithClients = (body: (shop: Shop) => Promise<void>) =>
   inShop({}, async (shop) => {
-    onIstio(shop);
+    assignRouteToIstio(shop);
     shop.traffic.start({ rps: 100, clients: CLIENTS, target: 'httproute/checkout' });
-    await wait(2_000);
+    await waitMs(2_000);
     await shop.measured();
     const route = specOf(shop.object('HTTPRoute', 'checkout'));
     await body(shop);
@@ -52,47 +59,53 @@ const withClients = (body: (shop: Shop) => Promise<void>) =>
     await expectClean(shop);
   });
 
-const expectOneVisit = (shop: Shop): void =>
-  expect(Object.keys(pathsIn(shop)).toSorted()).toEqual(['old', 'old new old']);
+const expectAtMostOneCanaryVisit = (shop: Shop): void =>
+  expect(Object.keys(countClientsByVersionPath(shop)).toSorted()).toEqual(['old', 'old new old']);
 
 describe.concurrent('sticky: true', () => {
   test(
-    'moves each client to the new version once, with the inputs of the guide',
-    withClients(async (shop) => {
+    "the session affinity guide's inputs move each client to the new version exactly once",
+    inShopWithClients(async (shop) => {
       const guide = readFileSync(new URL('../../docs/guides/session-affinity.md', import.meta.url), 'utf8');
-      const given: object = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '').with;
-      const inputs = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
+      const guideInputs: object = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '').with;
+      const inputs = Object.fromEntries(Object.entries(guideInputs).map(([name, value]) => [name, String(value)]));
       const release = await shop.release({ ...inputs, image: GOOD, interval: '5s', metrics: ERRORS_METRIC });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(pathsIn(shop)).toEqual({ 'old new': CLIENTS });
-      // Nobody new arrives, so the first draw lasts until promotion.
+      expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
+      // No new clients arrive, so the first step's assignment lasts until the promotion.
       const shares = release.result.steps.map(({ observedShare }) => observedShare ?? 0);
       expect(Math.max(...shares) - Math.min(...shares)).toBeLessThan(0.2 * Math.max(...shares));
     }),
   );
 
   test(
-    'is needed for that',
-    withClients(async (shop) => {
-      await shop.release({ ...STICKY, sticky: 'false' });
+    'without `sticky`, most clients switch between the versions',
+    inShopWithClients(async (shop) => {
+      await shop.release({ ...STICKY_INPUTS, sticky: 'false' });
 
-      expect(pathsIn(shop)['old new'] ?? 0).toBeLessThan(CLIENTS / 2);
+      expect(countClientsByVersionPath(shop)['old new'] ?? 0).toBeLessThan(CLIENTS / 2);
     }),
   );
 
   test(
-    'releases everybody on a rollback, and draws them again in the next rollout',
-    withClients(async (shop) => {
-      const bad = await shop.release({ ...STICKY, image: BAD, weights: '50', interval: '30s', metrics: ERRORS_METRIC });
-      expectStatus(bad, 'rolled-back', 'metric-failed', 1);
-      expectOneVisit(shop);
+    'a rollback returns all sticky clients to stable, and the next rollout assigns them again',
+    inShopWithClients(async (shop) => {
+      const badRelease = await shop.release({
+        ...STICKY_INPUTS,
+        image: BAD,
+        weights: '50',
+        interval: '30s',
+        metrics: ERRORS_METRIC,
+      });
+      expectStatus(badRelease, 'rolled-back', 'metric-failed', 1);
+      expectAtMostOneCanaryVisit(shop);
 
-      const next = begin(shop, { ...STICKY, weights: '50', interval: '60s' });
+      const next = begin(shop, { ...STICKY_INPUTS, weights: '50', interval: '60s' });
       await next.said(HOLDING);
-      await wait(3_000);
+      await waitMs(3_000);
       const visits = [...versionsByClient(shop.traffic.records).values()].map(({ length }) => length);
-      // Never on a canary, on the second only, on the first only, on both.
+      // The four lengths are for clients that reached no canary, only the second, only the first, or both.
       expect([...new Set(visits)].toSorted()).toEqual([1, 2, 3, 4]);
       await annotate(shop, 'abort');
       expectStatus(await next.ended, 'aborted', 'aborted-by-user', 1);
@@ -100,15 +113,15 @@ describe.concurrent('sticky: true', () => {
   );
 
   test(
-    "releases everybody with the watchdog's patch",
-    withClients(async (shop) => {
-      const run = begin(shop, { ...STICKY, ...withWatchdog(shop), weights: '50', interval: '60s' });
+    "the watchdog's patch returns all sticky clients to stable",
+    inShopWithClients(async (shop) => {
+      const run = begin(shop, { ...STICKY_INPUTS, ...withWatchdog(shop), weights: '50', interval: '60s' });
       await run.said(AT_WEIGHT_50);
-      await wait(3_000);
+      await waitMs(3_000);
       await run.die();
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
       const { args } = JSON.parse(JSON.stringify(job)).spec.template.spec.containers[0] as { args: string[] };
-      const answer = await fetch(
+      const response = await fetch(
         new URL('/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes/checkout', shop.cluster.url),
         {
           method: 'PATCH',
@@ -116,19 +129,19 @@ describe.concurrent('sticky: true', () => {
             authorization: `Bearer ${shop.cluster.adminToken}`,
             'content-type': 'application/json-patch+json',
           },
-          // As the kubelet expands arguments.
+          // The kubelet expands `$$` in arguments to `$`.
           body: args[4]?.replaceAll('$$', '$') ?? '',
         },
       );
-      expect(answer.status).toBe(200);
+      expect(response.status).toBe(200);
       const patchedAt = Date.now();
-      await wait(3_000);
+      await waitMs(3_000);
 
-      expect(pathsIn(shop, patchedAt + 1_000)).toEqual({ old: CLIENTS });
-      expectOneVisit(shop);
+      expect(countClientsByVersionPath(shop, patchedAt + 1_000)).toEqual({ old: CLIENTS });
+      expectAtMostOneCanaryVisit(shop);
       expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
     }),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test.for([
@@ -138,52 +151,57 @@ describe.concurrent('sticky: true', () => {
     ['promoting/update-stable', GOOD],
     ['promoting/return-some', GOOD],
     ['promoting/restore-route', GOOD],
-  ] as const)('holds when the runner dies at %s and a sweep ends the rollout', { timeout: DEAD_MS }, ([stage, image]) =>
-    withClients(async (shop) => {
-      const die = new AbortController();
-      atFirstWriteOf(shop, stage, true, () => die.abort());
-      expect((await shop.release(STICKY, { die: die.signal })).signal).toBe('SIGKILL');
-      expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
+  ] as const)(
+    'clients stay sticky when the runner dies at %s and a sweep ends the rollout',
+    { timeout: DEAD_RUN_TIMEOUT_MS },
+    ([stage, image]) =>
+      inShopWithClients(async (shop) => {
+        const die = new AbortController();
+        atFirstWriteOf(shop, stage, true, () => die.abort());
+        expect((await shop.release(STICKY_INPUTS, { die: die.signal })).signal).toBe('SIGKILL');
+        expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
 
-      expect(imageOfStable(shop)).toBe(image);
-      if (image === GOOD) expect(pathsIn(shop)).toEqual({ 'old new': CLIENTS });
-      else expect(['old', 'old new old']).toEqual(expect.arrayContaining(Object.keys(pathsIn(shop))));
-    })(),
+        expect(imageOfStable(shop)).toBe(image);
+        if (image === GOOD) expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
+        else
+          expect(['old', 'old new old']).toEqual(expect.arrayContaining(Object.keys(countClientsByVersionPath(shop))));
+      })(),
   );
 
   test(
-    'keeps its cookie when the next run resumes the rollout',
-    withClients(async (shop) => {
-      const run = begin(shop, STICKY);
+    'keeps the affinity cookie when the next run resumes the rollout',
+    inShopWithClients(async (shop) => {
+      const run = begin(shop, STICKY_INPUTS);
       await run.said(AT_WEIGHT_50);
       await run.die();
 
-      expectStatus(await shop.release(STICKY), 'promoted', 'completed', 0);
-      expect(pathsIn(shop)).toEqual({ 'old new': CLIENTS });
+      expectStatus(await shop.release(STICKY_INPUTS), 'promoted', 'completed', 0);
+      expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
     }),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test(
-    'works after `match` and `mirror`, and warns about an update in place',
-    withClients(async (shop) => {
-      const ahead = { match: 'header x-beta=yes', mirror: '50%', allow: 'repeated-requests' };
-      const plan = await shop.release({ ...STICKY, command: 'plan', 'promote-at': 'last-step' });
+    '`sticky` works after `match` and `mirror`, and warns about `promote-at: last-step`',
+    inShopWithClients(async (shop) => {
+      const matchAndMirrorInputs = { match: 'header x-beta=yes', mirror: '50%', allow: 'repeated-requests' };
+      const plan = await shop.release({ ...STICKY_INPUTS, command: 'plan', 'promote-at': 'last-step' });
       expectFinding(plan, 'sticky-update-in-place', 'warning', 'promote-at');
 
-      expectStatus(await shop.release({ ...STICKY, ...ahead }), 'promoted', 'completed', 0);
-      expect(pathsIn(shop)).toEqual({ 'old new': CLIENTS });
+      expectStatus(await shop.release({ ...STICKY_INPUTS, ...matchAndMirrorInputs }), 'promoted', 'completed', 0);
+      expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
     }),
   );
 
   test(
-    'is rejected on other routers, with those that support it',
+    'rejects `sticky` on an unsupported router, and lists the routers that support it',
     inShop({}, async (shop) => {
-      const pair = await shop.release({ ...STICKY, route: 'replicas', weights: '25, 50' });
+      const replicasRelease = await shop.release({ ...STICKY_INPUTS, route: 'replicas', weights: '25, 50' });
 
-      expectFinding(pair, 'sticky-unsupported', 'error', 'replicas');
-      for (const router of ['gateway-api', 'istio', 'traefik']) expect(pair.summary).toContain(`\`${router}\``);
-      expectRejected(shop, await shop.release(STICKY), 'route-unsupported');
+      expectFinding(replicasRelease, 'sticky-unsupported', 'error', 'replicas');
+      for (const router of ['gateway-api', 'istio', 'traefik'])
+        expect(replicasRelease.summary).toContain(`\`${router}\``);
+      expectRejected(shop, await shop.release(STICKY_INPUTS), 'route-unsupported');
     }),
   );
 });

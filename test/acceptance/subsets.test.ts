@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { shopObjects } from '../sandbox/shop.ts';
 import { BAD, expectClean, expectRejected, inShop, type Shop } from './shop.ts';
 
-const ISTIO = 'networking.istio.io/v1';
+const ISTIO_API_VERSION = 'networking.istio.io/v1';
 const metadata = { name: 'checkout', namespace: 'shop' };
 const INPUTS = { route: 'virtualservice/checkout', metrics: '- preset: auto', interval: '5s' };
 
-const deployment = (name: string, version: string, tag: string) => {
+const buildVersionedDeployment = (name: string, version: string, tag: string) => {
   const labels = { app: 'checkout', version };
   const ports = [{ name: 'http', containerPort: 8080 }];
   const containers = [{ name, image: `registry.example/${name}:${tag}`, ports }];
@@ -18,21 +18,29 @@ const deployment = (name: string, version: string, tag: string) => {
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...metadata, name }, spec };
 };
 
-const to = (subset: string | null, weight = 100) => ({
+const buildSubsetDestination = (subset: string | null, weight = 100) => ({
   destination: { host: 'checkout', ...(subset && { subset }) },
   weight,
 });
 
-/** `checkout` is v1 and `other` v2 of one Service, whose label the canary has another value of. */
-const sharing = (routes: readonly object[][], body: (shop: Shop) => Promise<void>) => {
+/**
+ * Wraps a test body in a shop where `checkout` (subset v1) and `other` (v2) share a Service. The canary has another
+ * value for that Service's label.
+ */
+const inShopWithSubsets = (routes: readonly object[][], body: (shop: Shop) => Promise<void>) => {
   const subsets = ['v1', 'v2'].map((version) => ({ name: version, labels: { app: 'checkout', version } }));
   const http = routes.map((route, index) => ({ match: [{ uri: { prefix: `/${index}` } }], route }));
   const objects = [
-    deployment('checkout', 'v1', '1.4.1'),
-    deployment('other', 'v2', 'other'),
+    buildVersionedDeployment('checkout', 'v1', '1.4.1'),
+    buildVersionedDeployment('other', 'v2', 'other'),
     ...shopObjects().slice(1),
-    { apiVersion: ISTIO, kind: 'DestinationRule', metadata, spec: { host: 'checkout', subsets } },
-    { apiVersion: ISTIO, kind: 'VirtualService', metadata, spec: { hosts: ['shop.example'], gateways: ['web'], http } },
+    { apiVersion: ISTIO_API_VERSION, kind: 'DestinationRule', metadata, spec: { host: 'checkout', subsets } },
+    {
+      apiVersion: ISTIO_API_VERSION,
+      kind: 'VirtualService',
+      metadata,
+      spec: { hosts: ['shop.example'], gateways: ['web'], http },
+    },
   ];
   return inShop({ objects }, async (shop) => {
     for (const name of ['checkout', 'other']) await shop.ready('shop', name);
@@ -44,42 +52,49 @@ const sharing = (routes: readonly object[][], body: (shop: Shop) => Promise<void
   });
 };
 
-const routeOf = (shop: Shop) => structuredClone(shop.cluster.get(ISTIO, 'VirtualService', 'shop', 'checkout')?.spec);
-const shareOfOther = (shop: Shop) => {
+const readVirtualServiceSpec = (shop: Shop) =>
+  structuredClone(shop.cluster.get(ISTIO_API_VERSION, 'VirtualService', 'shop', 'checkout')?.spec);
+const computeOtherDeploymentShare = (shop: Shop) => {
   const { sent, versions } = shop.traffic.report();
   return (versions['other']?.requests ?? 0) / sent;
 };
 
-describe('one of two Deployments behind a Service', () => {
+describe('one of two Istio subsets behind a Service', () => {
   test(
-    'is released by its subset, and the other keeps its rule and its share',
-    sharing([[to('v2')], [to('v1', 80), to('v2', 20)]], async (shop) => {
-      const before = routeOf(shop);
-      const run = await shop.release(INPUTS);
+    'releases one Istio subset, while the other subset keeps its rule and its share',
+    inShopWithSubsets(
+      [[buildSubsetDestination('v2')], [buildSubsetDestination('v1', 80), buildSubsetDestination('v2', 20)]],
+      async (shop) => {
+        const before = readVirtualServiceSpec(shop);
+        const run = await shop.release(INPUTS);
 
-      expect(run.outputs['status'], run.stdout).toBe('promoted');
-      expect(Math.abs(shareOfOther(shop) - 0.6)).toBeLessThan(0.02);
-      expect(routeOf(shop)).toEqual(before);
-      await expectClean(shop);
-    }),
+        expect(run.outputs['status'], run.stdout).toBe('promoted');
+        expect(Math.abs(computeOtherDeploymentShare(shop) - 0.6)).toBeLessThan(0.02);
+        expect(readVirtualServiceSpec(shop)).toEqual(before);
+        await expectClean(shop);
+      },
+    ),
   );
 
   test(
-    'is aborted by another job, which knows the subsets from the state',
-    sharing([[to('v2')], [to('v2', 20), to('v1', 80)]], async (shop) => {
-      const before = routeOf(shop);
-      const first = await shop.release({ ...INPUTS, weights: '50, 80', until: '50' });
-      const second = await shop.release({ command: 'abort' });
+    "another job aborts a subset's release, using the subsets in the saved state",
+    inShopWithSubsets(
+      [[buildSubsetDestination('v2')], [buildSubsetDestination('v2', 20), buildSubsetDestination('v1', 80)]],
+      async (shop) => {
+        const before = readVirtualServiceSpec(shop);
+        const first = await shop.release({ ...INPUTS, weights: '50, 80', until: '50' });
+        const second = await shop.release({ command: 'abort' });
 
-      expect([first.outputs['status'], second.outputs['status']], second.stdout).toEqual(['paused', 'aborted']);
-      expect(second.stdout).not.toContain('was added during the rollout');
-      expect(routeOf(shop)).toEqual(before);
-    }),
+        expect([first.outputs['status'], second.outputs['status']], second.stdout).toEqual(['paused', 'aborted']);
+        expect(second.stdout).not.toContain('was added during the rollout');
+        expect(readVirtualServiceSpec(shop)).toEqual(before);
+      },
+    ),
   );
 
   test(
-    'gets the requests of a bad canary, and it alone, when the route refuses the way back',
-    sharing([[to('v1'), to('v2', 0)]], async (shop) => {
+    "if the rollback patch is rejected, the canary's Service sends its requests to stable's subset only",
+    inShopWithSubsets([[buildSubsetDestination('v1'), buildSubsetDestination('v2', 0)]], async (shop) => {
       const answer = { kind: 'status', code: 403, reason: 'Forbidden', message: 'frozen' } as const;
       const hasFailed = () => shop.traffic.records.some(({ code }) => code === 500);
       shop.cluster.faults.push({
@@ -87,24 +102,34 @@ describe('one of two Deployments behind a Service', () => {
         answer,
       });
       await shop.release({ ...INPUTS, image: BAD });
-      const last = shop.traffic.records.filter(({ service }) => service === 'shop/checkout-canary').slice(-20);
+      const lastRequests = shop.traffic.records.filter(({ service }) => service === 'shop/checkout-canary').slice(-20);
 
-      expect([...new Set(last.map(({ version }) => version))]).toEqual(['1.4.1']);
-      expect(shareOfOther(shop)).toBe(0);
+      expect([...new Set(lastRequests.map(({ version }) => version))]).toEqual(['1.4.1']);
+      expect(computeOtherDeploymentShare(shop)).toBe(0);
     }),
   );
 
   test.each([
-    ['a destination has no subset', [[to('v1')], [to(null)]], {}, '`subset: v1`'],
-    ['the route knows no subsets', [[to('v1')]], { route: 'httproute/checkout' }, 'Deployment other'],
+    [
+      'a destination has no subset',
+      [[buildSubsetDestination('v1')], [buildSubsetDestination(null)]],
+      {},
+      '`subset: v1`',
+    ],
+    [
+      'the route knows no subsets',
+      [[buildSubsetDestination('v1')]],
+      { route: 'httproute/checkout' },
+      'Deployment other',
+    ],
     [
       'a preview would take the requests of the other',
-      [[to('v1')], [to('v2')]],
+      [[buildSubsetDestination('v1')], [buildSubsetDestination('v2')]],
       { preview: 'header x-try=1' },
       'subset v2',
     ],
-  ])('is refused where %s', (_, routes, inputs, text) =>
-    sharing(routes, async (shop) => {
+  ])('rejects a Service shared by two Deployments if %s', (_, routes, inputs, text) =>
+    inShopWithSubsets(routes, async (shop) => {
       const run = await shop.release({ ...INPUTS, ...inputs });
 
       expectRejected(shop, run, 'ambiguous-service');

@@ -19,89 +19,90 @@ import {
   weightsOf,
 } from './steering.ts';
 
-/** The lease of a dead run is watched for its whole 30 s. */
-const DEAD_MS = 180_000;
-const AT_PROMOTION = { until: 'promotion' } as const;
-const AT_20 = { weights: '20, 60', until: '20' } as const;
+/** Taking over from a dead run means watching its Lease for the full 30 s. */
+const DEAD_RUN_TIMEOUT_MS = 180_000;
+const UNTIL_PROMOTION_INPUTS = { until: 'promotion' } as const;
+const UNTIL_20_INPUTS = { weights: '20, 60', until: '20' } as const;
 
-/** A scheduled workflow knows no Deployment. */
-const sweep = (shop: Shop, namespace = 'shop'): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace });
+/** Runs a sweep as a scheduled workflow does, without naming a Deployment. */
+const runSweep = (shop: Shop, namespace = 'shop'): Promise<Release> =>
+  give(shop, 'sweep', { deployment: '', namespace });
 
-const expectSwept = (release: Release, entry: object): void => {
+const expectSweepEntry = (release: Release, entry: object): void => {
   expectStatus(release, 'accepted', 'swept', 0);
   expect(entriesOf(release), release.stdout).toMatchObject([{ namespace: 'shop', deployment: 'checkout', ...entry }]);
 };
 
-const holdIsOver = async (shop: Shop): Promise<void> => {
-  const over = Date.now() + 1_100;
-  await shop.until('the end of hold', () => Date.now() > over);
+const waitForHoldToExpire = async (shop: Shop): Promise<void> => {
+  const expiry = Date.now() + 1_100;
+  await shop.until('the end of hold', () => Date.now() > expiry);
 };
 
-const failuresInStore = ({ prometheus }: Shop): number =>
+const countFailuresInPrometheus = ({ prometheus }: Shop): number =>
   [...prometheus.samples.values()]
     .filter(({ labels }) => labels['__name__'] === 'http_requests_total' && labels['code'] === '500')
     .reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
 
-const expectNobodyLost = (shop: Shop): void => expect(shop.traffic.report().lostBy).toEqual({});
+const expectNoLostRequests = (shop: Shop): void => expect(shop.traffic.report().lostBy).toEqual({});
 
 describe.concurrent('a sweep of a paused rollout', () => {
   test(
-    'leaves it as it is while nothing speaks against it',
+    "a sweep checks a paused rollout's metrics, and leaves it paused if they are healthy",
     inShop({ rps: 100 }, async (shop) => {
-      expectLeft(shop, await shop.release({ ...AT_20, metrics: ERRORS_METRIC, interval: '2s' }), 20);
-      const asked = shop.prometheus.requests.length;
-      const swept = await sweep(shop, '*');
+      expectLeft(shop, await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' }), 20);
+      const queryCount = shop.prometheus.requests.length;
+      const sweep = await runSweep(shop, '*');
 
-      expectSwept(swept, { phase: 'paused', weight: 20, lock: 'free', failed: false });
-      expect(entriesOf(swept)[0]?.note).toMatch(/^Paused\./);
-      expect(shop.prometheus.requests.length).toBeGreaterThan(asked);
+      expectSweepEntry(sweep, { phase: 'paused', weight: 20, lock: 'free', failed: false });
+      expect(entriesOf(sweep)[0]?.note).toMatch(/^Paused\./);
+      expect(shop.prometheus.requests.length).toBeGreaterThan(queryCount);
       expect([weightsOf(shop), holderOf(shop), stateOf(shop)?.phase]).toEqual([[80, 20], '', 'left']);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
     }),
   );
 
   test(
-    'rolls it back when its hold is over',
+    'a sweep rolls back a paused rollout whose `hold` has expired',
     inShop({ rps: 20 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      expectLeft(shop, await shop.release({ ...AT_20, hold: '1s' }), 20);
-      await holdIsOver(shop);
-      const swept = await sweep(shop);
+      expectLeft(shop, await shop.release({ ...UNTIL_20_INPUTS, hold: '1s' }), 20);
+      await waitForHoldToExpire(shop);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'rolled-back', weight: 0, failed: false });
-      expect(swept.everything).toMatch(/not resumed within 1s/);
+      expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });
+      expect(sweep.everything).toMatch(/not resumed within 1s/);
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expect(imageOfStable(shop)).toBe(STABLE);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'acts on a command that was left for it by kubectl',
+    'a sweep runs the command that `kubectl annotate` left on a paused rollout',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(AT_20), 20);
+      expectLeft(shop, await shop.release(UNTIL_20_INPUTS), 20);
       await annotate(shop, `resume@${stateOf(shop)?.plan.target.rolloutId}`);
-      const swept = await sweep(shop);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'promoted', weight: 100, failed: false });
-      expect(swept.stdout).toMatch(/shop\/checkout: Received `resume` from a cluster user/);
+      expectSweepEntry(sweep, { phase: 'promoted', weight: 100, failed: false });
+      expect(sweep.stdout).toMatch(/shop\/checkout: Received `resume` from a cluster user/);
       expect(imageOfStable(shop)).toBe(GOOD);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'rolls it back when the canary has turned bad meanwhile',
+    'a sweep rolls back a paused rollout whose canary has started to fail',
     inShop({ rps: 200 }, async (shop) => {
-      expectLeft(shop, await shop.release({ ...AT_20, metrics: ERRORS_METRIC, interval: '2s' }), 20);
+      expectLeft(shop, await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' }), 20);
       spoilCanary(shop);
-      await shop.until('failures that the store knows', () => failuresInStore(shop) > 60);
-      const swept = await sweep(shop);
+      await shop.until('failures that the store knows', () => countFailuresInPrometheus(shop) > 60);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'rolled-back', weight: 0, failed: false });
-      expect(swept.everything).toMatch(/errors/);
+      expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });
+      expect(sweep.everything).toMatch(/errors/);
       expect(imageOfStable(shop)).toBe(STABLE);
       await expectClean(shop);
     }),
@@ -110,111 +111,117 @@ describe.concurrent('a sweep of a paused rollout', () => {
 
 describe.concurrent('a sweep after until: promotion', () => {
   test(
-    'finishes what the deploy step has updated',
+    'a sweep finishes the promotion once the deploy step has updated stable',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(AT_PROMOTION), 100);
+      expectLeft(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
       await deploy(shop, GOOD);
-      const swept = await sweep(shop);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'promoted', weight: 100, failed: false });
+      expectSweepEntry(sweep, { phase: 'promoted', weight: 100, failed: false });
       expect(imageOfStable(shop)).toBe(GOOD);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'leaves the deploy step its time',
+    'a sweep leaves an `until: promotion` rollout paused while it waits for the deploy step',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(AT_PROMOTION), 100);
-      const swept = await sweep(shop);
+      expectLeft(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'paused', weight: 100, failed: false });
+      expectSweepEntry(sweep, { phase: 'paused', weight: 100, failed: false });
       expect([weightsOf(shop), holderOf(shop), lastVersions(shop)]).toEqual([[0, 100], '', ['1.4.2']]);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
     }),
   );
 
   test(
-    'returns to the old version when its hold is over and nothing was deployed',
+    'a sweep rolls back an `until: promotion` rollout if `hold` expires and nothing was deployed',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release({ ...AT_PROMOTION, hold: '1s' }), 100);
-      await holdIsOver(shop);
-      const swept = await sweep(shop);
+      expectLeft(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, hold: '1s' }), 100);
+      await waitForHoldToExpire(shop);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'rolled-back', weight: 0, failed: false });
+      expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });
       expect([imageOfStable(shop), lastVersions(shop)]).toEqual([STABLE, ['1.4.1']]);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'keeps the canary serving, and fails, when its hold is over and something else was deployed',
+    'a sweep fails and keeps the canary serving if `hold` expires and another image was deployed',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release({ ...AT_PROMOTION, hold: '1s' }), 100);
+      expectLeft(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, hold: '1s' }), 100);
       await deploy(shop, 'registry.example/checkout:1.6.0');
-      await holdIsOver(shop);
-      const swept = await sweep(shop);
+      await waitForHoldToExpire(shop);
+      const sweep = await runSweep(shop);
 
-      expectStatus(swept, 'accepted', 'sweep-failed', 1);
-      expect(entriesOf(swept)).toMatchObject([{ phase: 'halted', weight: 100, failed: true }]);
+      expectStatus(sweep, 'accepted', 'sweep-failed', 1);
+      expect(entriesOf(sweep)).toMatchObject([{ phase: 'halted', weight: 100, failed: true }]);
       expect([weightsOf(shop), lastVersions(shop)]).toEqual([[0, 100], ['1.4.2']]);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
     }),
   );
 });
 
-describe.concurrent('a sweep of what a dead runner left', () => {
+describe.concurrent('a sweep after a runner died', () => {
   test(
-    'rolls it back',
+    'a sweep rolls back the rollout of a dead runner',
     inShop({ rps: 20 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
       const run = begin(shop, { interval: '60s' });
       await run.said(HOLDING);
       await run.die();
-      const swept = await sweep(shop);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'rolled-back', weight: 0, failed: false });
+      expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expect(imageOfStable(shop)).toBe(STABLE);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test(
-    'past the point of no return finishes it',
+    "a sweep promotes a dead runner's rollout that is past the point of no return",
     inShop({ rps: 20 }, async (shop) => {
       shop.cluster.pace.startDelayMs = 1_000;
       const run = begin(shop);
       await run.said(AWAITING_STABLE);
       await run.die();
-      const swept = await sweep(shop);
+      const sweep = await runSweep(shop);
 
-      expectSwept(swept, { phase: 'promoted', weight: 100, failed: false });
+      expectSweepEntry(sweep, { phase: 'promoted', weight: 100, failed: false });
       expect(imageOfStable(shop)).toBe(GOOD);
-      expectNobodyLost(shop);
+      expectNoLostRequests(shop);
       await expectClean(shop);
     }),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test(
-    'leaves alone what a run drives, and finds nothing where nothing is open',
+    "a sweep leaves a live run's rollout alone, and writes nothing if there is no rollout",
     inShop({ rps: 20 }, async (shop) => {
-      const none = await sweep(shop);
+      const emptySweep = await runSweep(shop);
       expectUntouched(shop);
       const run = begin(shop, { interval: '60s' });
       await run.said(HOLDING);
-      const swept = await sweep(shop, '*');
+      const sweep = await runSweep(shop, '*');
       await give(shop, 'abort');
       const ended = await run.ended;
 
-      expectStatus(none, 'accepted', 'swept', 0);
-      expect(entriesOf(none)).toEqual([]);
-      expectSwept(swept, { phase: 'progressing', weight: 50, lock: 'held', note: 'A run controls it', failed: false });
+      expectStatus(emptySweep, 'accepted', 'swept', 0);
+      expect(entriesOf(emptySweep)).toEqual([]);
+      expectSweepEntry(sweep, {
+        phase: 'progressing',
+        weight: 50,
+        lock: 'held',
+        note: 'A run controls it',
+        failed: false,
+      });
       expectStatus(ended, 'aborted', 'aborted-by-user', 1);
     }),
   );

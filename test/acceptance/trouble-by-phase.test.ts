@@ -8,49 +8,50 @@ import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
 import { expectStatus, imageOfStable, stateOf } from './steering.ts';
 
-/** `committed`: past the point of no return. */
+/** The phase `committed` means past the point of no return. */
 const PHASES = ['preparing', 'progressing', 'promoting', 'committed'] as const;
 type Phase = (typeof PHASES)[number];
 
-const phaseOf = (shop: Shop): string => {
+const readRolloutPhase = (shop: Shop): string => {
   const state = stateOf(shop) as (ReturnType<typeof stateOf> & { readonly committedAt?: number | null }) | null;
   return typeof state?.committedAt === 'number' ? 'committed' : (state?.phase ?? '');
 };
 
-const refused = (code: number, reason: string): ClusterFault['answer'] => ({
+const buildStatusFault = (code: number, reason: string): ClusterFault['answer'] => ({
   kind: 'status',
   code,
   reason,
   message: 'by order of the test',
 });
 
-interface Trouble {
+interface ApiFault {
   readonly what: string;
   readonly answer: ClusterFault['answer'];
-  /** Of so many requests in a row. */
+  /** The number of consecutive requests that get this fault. */
   readonly times: number;
   readonly isWriteOnly?: boolean;
 }
 
-const TROUBLES: readonly Trouble[] = [
+const API_FAULTS: readonly ApiFault[] = [
   { what: 'resets connections', answer: { kind: 'reset' }, times: 4 },
-  { what: 'is unavailable', answer: refused(503, 'ServiceUnavailable'), times: 4 },
-  { what: 'asks for patience', answer: refused(429, 'TooManyRequests'), times: 3 },
+  { what: 'is unavailable', answer: buildStatusFault(503, 'ServiceUnavailable'), times: 4 },
+  { what: 'asks for patience', answer: buildStatusFault(429, 'TooManyRequests'), times: 3 },
   { what: 'loses the answers to writes', answer: { kind: 'lost-answer' }, times: 1, isWriteOnly: true },
-  { what: 'reports conflicts', answer: refused(409, 'Conflict'), times: 2, isWriteOnly: true },
+  { what: 'reports conflicts', answer: buildStatusFault(409, 'Conflict'), times: 2, isWriteOnly: true },
   { what: 'says nothing', answer: { kind: 'silence' }, times: 1 },
 ];
 
 const isObjectWrite = ({ verb, resource, dryRun }: Call): boolean =>
   ['create', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases)$|reviews$/.test(resource);
 
-describe.concurrent('an API server that for a while', () => {
-  const cases = diagonal(TROUBLES, PHASES, (trouble, phase) => ({ ...trouble, phase }));
+describe.concurrent('a temporary API server fault', () => {
+  const cases = diagonal(API_FAULTS, PHASES, (apiFault, phase) => ({ ...apiFault, phase }));
 
-  test.each(cases)('$what while a release is $phase does not keep it from its end', (trouble) =>
+  test.each(cases)('promotes although the API server $what while the release is $phase', (apiFault) =>
     inShop({ rps: 50 }, async (shop) => {
-      const { answer, times, phase, isWriteOnly } = trouble;
-      const matches = (call: Call): boolean => phaseOf(shop) === phase && (isWriteOnly !== true || isObjectWrite(call));
+      const { answer, times, phase, isWriteOnly } = apiFault;
+      const matches = (call: Call): boolean =>
+        readRolloutPhase(shop) === phase && (isWriteOnly !== true || isObjectWrite(call));
       const fault: ClusterFault = { matches, answer, times };
       shop.cluster.faults.push(fault);
       const release = await shop.release();
@@ -64,7 +65,7 @@ describe.concurrent('an API server that for a while', () => {
   );
 });
 
-const SILENCES: readonly (readonly [string, PrometheusFault['answer']])[] = [
+const PROVIDER_OUTAGES: readonly (readonly [string, PrometheusFault['answer']])[] = [
   ['refuses connections', { kind: 'reset' }],
   ['is unavailable', { kind: 'status', code: 503 }],
   ['asks for patience', { kind: 'status', code: 429, retryAfterSeconds: 1 }],
@@ -73,32 +74,32 @@ const SILENCES: readonly (readonly [string, PrometheusFault['answer']])[] = [
   ['finds nothing', { kind: 'result', data: { resultType: 'matrix', result: [] } }],
 ];
 
-/** From its first question in that phase on. */
-const silence = (shop: Shop, answer: PrometheusFault['answer'], phase: Phase): void => {
+/** Makes Prometheus fail every query, starting with the first one in this phase. */
+const startProviderOutage = (shop: Shop, answer: PrometheusFault['answer'], phase: Phase): void => {
   const state = { isSilent: false };
   const matches = (): boolean => {
-    state.isSilent ||= phaseOf(shop) === phase;
+    state.isSilent ||= readRolloutPhase(shop) === phase;
     return state.isSilent;
   };
   shop.prometheus.faults.push({ matches, answer });
 };
 
-const HELD = { metrics: ERRORS_METRIC, interval: '20s', 'no-data-timeout': '5s' };
-const COMMITTED = { metrics: ERRORS_METRIC, 'no-data-timeout': '5s' };
+const LONG_STEP_INPUTS = { metrics: ERRORS_METRIC, interval: '20s', 'no-data-timeout': '5s' };
+const SHORT_STEP_INPUTS = { metrics: ERRORS_METRIC, 'no-data-timeout': '5s' };
 
-describe.concurrent('a metrics store that from then on', () => {
-  const cases = diagonal(SILENCES, ['progressing', 'committed'] as const, ([what, answer], phase) => ({
+describe.concurrent('a lasting metrics provider outage', () => {
+  const cases = diagonal(PROVIDER_OUTAGES, ['progressing', 'committed'] as const, ([what, answer], phase) => ({
     what,
     answer,
     phase,
   }));
 
   test.each(cases.filter(({ phase }) => phase === 'progressing'))(
-    '$what while a weight is held has the release rolled back, as nobody could judge it',
+    'rolls back for lack of data if the metrics provider $what during a step',
     ({ answer }) =>
       inShop({ rps: 50 }, async (shop) => {
-        silence(shop, answer, 'progressing');
-        const release = await shop.release(HELD);
+        startProviderOutage(shop, answer, 'progressing');
+        const release = await shop.release(LONG_STEP_INPUTS);
 
         expectStatus(release, 'rolled-back', 'metric-no-data', 1);
         expect(imageOfStable(shop)).toBe(STABLE);
@@ -108,11 +109,11 @@ describe.concurrent('a metrics store that from then on', () => {
   );
 
   test.each(cases.filter(({ phase }) => phase === 'committed'))(
-    '$what past the point of no return does not hold users up for ever',
+    'finishes the promotion if the metrics provider $what past the point of no return',
     ({ answer }) =>
       inShop({ rps: 50 }, async (shop) => {
-        silence(shop, answer, 'committed');
-        const release = await shop.release(COMMITTED);
+        startProviderOutage(shop, answer, 'committed');
+        const release = await shop.release(SHORT_STEP_INPUTS);
 
         expectStatus(release, 'promoted', 'completed', 0);
         expect(imageOfStable(shop)).toBe(GOOD);

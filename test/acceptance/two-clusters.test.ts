@@ -6,40 +6,44 @@ import type { Inputs, Release, Shop } from './shop.ts';
 import { BAD, expectClean, GOOD, HEAD, inShop, STABLE } from './shop.ts';
 import { begin, expectStatus } from './steering.ts';
 
-const PULLS = { pulls: [{ number: 7, headSha: HEAD }] };
-const REPORTS: Inputs = { comment: 'auto', 'commit-status': 'auto', metrics: ERRORS_METRIC };
+const GITHUB_OPTIONS = { pulls: [{ number: 7, headSha: HEAD }] };
+const REPORTING_INPUTS: Inputs = { comment: 'auto', 'commit-status': 'auto', metrics: ERRORS_METRIC };
 const event = pullRequestEvent({ number: 7, headSha: HEAD });
 
-/** Two clusters with the same Deployment, and the GitHub of the first. */
+/** Wraps a test body in two clusters with the same Deployment. Both report to the first one's GitHub. */
 const inTwoShops = (body: (eu: Shop, us: Shop) => Promise<void>): (() => Promise<void>) =>
-  inShop({ rps: 200, github: PULLS }, (eu) => inShop({ rps: 200 }, (us) => body(eu, us))());
+  inShop({ rps: 200, github: GITHUB_OPTIONS }, (eu) => inShop({ rps: 200 }, (us) => body(eu, us))());
 
-/** The jobs of a matrix: a good version in one cluster, one that fails in the other. */
-const releaseInBoth = (eu: Shop, us: Shop, names: readonly [Inputs, Inputs]): Promise<readonly [Release, Release]> =>
+/** Runs two matrix jobs: a good version in one cluster, and a bad version in the other. */
+const releaseInBothClusters = (
+  eu: Shop,
+  us: Shop,
+  names: readonly [Inputs, Inputs],
+): Promise<readonly [Release, Release]> =>
   Promise.all([
-    eu.release({ ...REPORTS, ...names[0], image: GOOD }, { event }),
-    us.release({ ...REPORTS, ...names[1], image: BAD }, { event, github: eu.github }),
+    eu.release({ ...REPORTING_INPUTS, ...names[0], image: GOOD }, { event }),
+    us.release({ ...REPORTING_INPUTS, ...names[1], image: BAD }, { event, github: eu.github }),
   ]);
 
-const headlines = ({ github }: Shop): readonly string[] =>
+const listCommentHeadlines = ({ github }: Shop): readonly string[] =>
   github.comments.map(({ body }) => /^### (.*?)(?: after| · |$)/m.exec(body)?.[1] ?? '').sort();
-/** The last word of each commit status. */
-const statuses = ({ github }: Shop): Readonly<Record<string, string>> =>
+/** Returns the latest state of each commit status, by context. */
+const getLatestStatuses = ({ github }: Shop): Readonly<Record<string, string>> =>
   Object.fromEntries(github.statuses.map(({ context, state }) => [context, state]));
 
 describe.concurrent('one Deployment in two clusters, promoted in one and rolled back in the other', () => {
   test(
-    'has both verdicts, each with the name of its cluster',
+    'reports a promotion in one cluster and a rollback in the other, each with its `cluster-name`',
     inTwoShops(async (eu, us) => {
-      const [good, bad] = await releaseInBoth(eu, us, [{ 'cluster-name': 'eu' }, { 'cluster-name': 'us' }]);
+      const [good, bad] = await releaseInBothClusters(eu, us, [{ 'cluster-name': 'eu' }, { 'cluster-name': 'us' }]);
 
       expectStatus(good, 'promoted', 'completed', 0);
       expectStatus(bad, 'rolled-back', 'metric-failed', 1);
-      expect(headlines(eu)).toEqual([
+      expect(listCommentHeadlines(eu)).toEqual([
         expect.stringMatching(/^🔴 checkout in us: .* rolled back/),
         expect.stringMatching(/^🟢 checkout in eu: .* serves all traffic/),
       ]);
-      expect(statuses(eu)).toEqual({
+      expect(getLatestStatuses(eu)).toEqual({
         'canary-rollout/shop/checkout (eu)': 'success',
         'canary-rollout/shop/checkout (us)': 'failure',
       });
@@ -48,18 +52,18 @@ describe.concurrent('one Deployment in two clusters, promoted in one and rolled 
   );
 
   test(
-    'has both verdicts without names too, and who reads them learns what to add',
+    "reports both clusters' outcomes without `cluster-name`, and suggests setting it",
     inTwoShops(async (eu, us) => {
-      const runs = await releaseInBoth(eu, us, [{}, {}]);
+      const runs = await releaseInBothClusters(eu, us, [{}, {}]);
 
-      expect(headlines(eu)).toEqual([
+      expect(listCommentHeadlines(eu)).toEqual([
         expect.stringMatching(/^🔴 checkout: .* rolled back/),
         expect.stringMatching(/^🟢 checkout: .* serves all traffic/),
       ]);
-      expect(Object.values(statuses(eu)).sort()).toEqual(['failure', 'success']);
-      const told = runs.filter(({ summary }) => summary.includes('`cluster-name: NAME`'));
-      expect(told.length).toBeGreaterThan(0);
-      for (const { annotations } of told)
+      expect(Object.values(getLatestStatuses(eu)).sort()).toEqual(['failure', 'success']);
+      const runsWithHint = runs.filter(({ summary }) => summary.includes('`cluster-name: NAME`'));
+      expect(runsWithHint.length).toBeGreaterThan(0);
+      for (const { annotations } of runsWithHint)
         expect(annotations.some(({ message }) => /also released in another cluster.*cluster-name/.test(message))).toBe(
           true,
         );
@@ -67,48 +71,48 @@ describe.concurrent('one Deployment in two clusters, promoted in one and rolled 
   );
 });
 
-describe.concurrent('without names', () => {
-  const quick = { comment: 'auto', 'commit-status': 'auto' };
+describe.concurrent('reports without `cluster-name`', () => {
+  const reportingInputs = { comment: 'auto', 'commit-status': 'auto' };
 
   test(
-    'a run that finds nothing to do leaves the word of another cluster alone',
-    inShop({ github: PULLS }, (eu) =>
+    'an unchanged run does not overwrite the report of another cluster',
+    inShop({ github: GITHUB_OPTIONS }, (eu) =>
       inShop({}, async (us) => {
-        const refused = await us.release({ ...quick, service: 'nowhere' }, { event, github: eu.github });
-        const unchanged = await eu.release({ ...quick, image: STABLE }, { event });
+        const rejected = await us.release({ ...reportingInputs, service: 'nowhere' }, { event, github: eu.github });
+        const unchanged = await eu.release({ ...reportingInputs, image: STABLE }, { event });
 
-        expectStatus(refused, 'rejected', 'service-not-found', 1);
+        expectStatus(rejected, 'rejected', 'service-not-found', 1);
         expectStatus(unchanged, 'unchanged', 'already-running', 0);
-        expect(headlines(eu)).toEqual([
+        expect(listCommentHeadlines(eu)).toEqual([
           expect.stringMatching(/^⚪ checkout: nothing was touched/),
           expect.stringMatching(/^🟢 checkout: nothing to do/),
         ]);
-        expect(Object.values(statuses(eu))).toEqual(['failure', 'success']);
+        expect(Object.values(getLatestStatuses(eu))).toEqual(['failure', 'success']);
         expect(unchanged.summary).toContain('`cluster-name: NAME`');
       })(),
     ),
   );
 
   test(
-    'a Deployment that was deleted and made anew is not taken for one of another cluster',
-    inShop({ github: PULLS }, async (shop) => {
-      await shop.release({ ...quick, image: STABLE }, { event });
+    'does not mistake a recreated Deployment for one in another cluster',
+    inShop({ github: GITHUB_OPTIONS }, async (shop) => {
+      await shop.release({ ...reportingInputs, image: STABLE }, { event });
       shop.cluster.delete('apps/v1', 'Deployment', 'shop', 'checkout');
       shop.cluster.apply(shopObjects());
       await shop.ready('shop', 'checkout');
-      const again = await shop.release({ ...quick, image: STABLE }, { event });
+      const secondRun = await shop.release({ ...reportingInputs, image: STABLE }, { event });
 
-      expectStatus(again, 'unchanged', 'already-running', 0);
-      expect([headlines(shop).length, Object.keys(statuses(shop)).length]).toEqual([1, 1]);
-      expect(again.everything).not.toContain('another cluster');
+      expectStatus(secondRun, 'unchanged', 'already-running', 0);
+      expect([listCommentHeadlines(shop).length, Object.keys(getLatestStatuses(shop)).length]).toEqual([1, 1]);
+      expect(secondRun.everything).not.toContain('another cluster');
     }),
   );
 });
 
-describe.concurrent('a rollout in a cluster with a name', () => {
+describe.concurrent('a rollout with `cluster-name`', () => {
   test(
-    'is reported in the same place by a job that ends it and does not know the name',
-    inShop({ github: PULLS }, async (shop) => {
+    "an `abort` job without `cluster-name` updates the named cluster's comment and status",
+    inShop({ github: GITHUB_OPTIONS }, async (shop) => {
       const reports = { comment: 'auto', 'commit-status': 'auto' };
       const release = begin(shop, { ...reports, interval: '60s', 'cluster-name': 'eu' }, { event });
       await release.said(HOLDING);
@@ -116,8 +120,8 @@ describe.concurrent('a rollout in a cluster with a name', () => {
       const abort = await shop.release({ ...reports, command: 'abort', image: '' }, { event: pushEvent(HEAD) });
 
       expectStatus(abort, 'aborted', 'aborted-by-user', 1);
-      expect(headlines(shop)).toEqual([expect.stringMatching(/^⏹️ checkout in eu: .* aborted/)]);
-      expect(statuses(shop)).toEqual({ 'canary-rollout/shop/checkout (eu)': 'failure' });
+      expect(listCommentHeadlines(shop)).toEqual([expect.stringMatching(/^⏹️ checkout in eu: .* aborted/)]);
+      expect(getLatestStatuses(shop)).toEqual({ 'canary-rollout/shop/checkout (eu)': 'failure' });
       expect(JSON.parse(abort.outputs['result'] ?? '').rollout.cluster).toBe('eu');
       await expectClean(shop);
     }),

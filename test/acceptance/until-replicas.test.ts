@@ -6,15 +6,15 @@ import { deploy, expectStatus, give, imageOfStable, stateOf } from './steering.t
 
 const [deployment, service] = shopObjects({ route: null }) as [{ readonly metadata: object }, object];
 const annotations = { 'argocd.argoproj.io/tracking-id': 'checkout:apps/Deployment:shop/checkout' };
-/** Argo CD manages stable, and nothing in front of its Service has weights. */
-const GITOPS: ShopOptions = {
+/** Argo CD manages stable, and there is no router in front of its Service. */
+const GITOPS_SHOP: ShopOptions = {
   objects: [{ ...deployment, metadata: { ...deployment.metadata, annotations } }, service],
 };
-const SPLIT = { route: 'replicas', weights: '25, 50' } as const;
-const AT_PROMOTION = { ...SPLIT, until: 'promotion' } as const;
+const REPLICAS_INPUTS = { route: 'replicas', weights: '25, 50' } as const;
+const UNTIL_PROMOTION_INPUTS = { ...REPLICAS_INPUTS, until: 'promotion' } as const;
 
-const withUsers = (body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
-  inShop(GITOPS, async (shop) => {
+const inGitOpsShopWithTraffic = (body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
+  inShop(GITOPS_SHOP, async (shop) => {
     await shop.ready('shop', 'checkout');
     await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
     shop.traffic.start({ rps: 100, target: 'service/checkout' });
@@ -27,8 +27,8 @@ const expectStableNeverWritten = (shop: Shop): void => {
   expect(patches.flatMap(operationsOf).filter(({ op, path }) => op !== 'test' && path.startsWith('/spec'))).toEqual([]);
 };
 
-const handOver = async (shop: Shop, inputs: Readonly<Record<string, string>> = {}): Promise<void> => {
-  const release = await shop.release({ ...AT_PROMOTION, ...inputs });
+const runUntilPromotion = async (shop: Shop, inputs: Readonly<Record<string, string>> = {}): Promise<void> => {
+  const release = await shop.release({ ...UNTIL_PROMOTION_INPUTS, ...inputs });
   expectStatus(release, 'paused', 'paused', 0);
   expect(release.outputs['final-weight']).toBe('50');
   expect(release.summary).not.toMatch(/serves all users|no traffic meanwhile/);
@@ -38,9 +38,9 @@ const handOver = async (shop: Shop, inputs: Readonly<Record<string, string>> = {
 
 describe.concurrent('`until: promotion` with `route: replicas`', () => {
   test(
-    'keeps the canary pods while a commit updates stable, and `resume` removes them',
-    withUsers(async (shop) => {
-      await handOver(shop, { metrics: ERRORS_METRIC, interval: '2s' });
+    "keeps the canary's pods while a GitOps commit updates stable, and `resume` removes them",
+    inGitOpsShopWithTraffic(async (shop) => {
+      await runUntilPromotion(shop, { metrics: ERRORS_METRIC, interval: '2s' });
       await deploy(shop, GOOD);
 
       const resume = await give(shop, 'resume');
@@ -52,9 +52,14 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'rolls a bad canary back before the commit',
-    withUsers(async (shop) => {
-      const release = await shop.release({ ...AT_PROMOTION, image: BAD, metrics: ERRORS_METRIC, interval: '5s' });
+    'rolls back a bad `route: replicas` canary before the GitOps commit',
+    inGitOpsShopWithTraffic(async (shop) => {
+      const release = await shop.release({
+        ...UNTIL_PROMOTION_INPUTS,
+        image: BAD,
+        metrics: ERRORS_METRIC,
+        interval: '5s',
+      });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back' });
       expectStableNeverWritten(shop);
@@ -63,9 +68,9 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'removes the canary on `abort` when the commit never came',
-    withUsers(async (shop) => {
-      await handOver(shop);
+    '`abort` removes the canary if the GitOps commit never came',
+    inGitOpsShopWithTraffic(async (shop) => {
+      await runUntilPromotion(shop);
 
       expectStatus(await give(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
       expect(imageOfStable(shop)).toBe(STABLE);
@@ -77,10 +82,10 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
 
   test(
     'halts when stable is not updated in time, and a later `resume` finishes',
-    withUsers(async (shop) => {
-      await handOver(shop, { 'ready-timeout': '20s' });
-      const early = await give(shop, 'resume');
-      expectStatus(early, 'halted', 'stable-not-updated', 1);
+    inGitOpsShopWithTraffic(async (shop) => {
+      await runUntilPromotion(shop, { 'ready-timeout': '20s' });
+      const earlyResume = await give(shop, 'resume');
+      expectStatus(earlyResume, 'halted', 'stable-not-updated', 1);
       await deploy(shop, GOOD);
 
       expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
@@ -92,9 +97,9 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'can be set by the `resume` of a rollout that was paused at a weight',
-    withUsers(async (shop) => {
-      expectStatus(await shop.release({ ...SPLIT, until: '25', allow: 'drift' }), 'paused', 'paused', 0);
+    '`resume` with `until: promotion` pauses a rollout again at its last weight',
+    inGitOpsShopWithTraffic(async (shop) => {
+      expectStatus(await shop.release({ ...REPLICAS_INPUTS, until: '25', allow: 'drift' }), 'paused', 'paused', 0);
       const resume = await give(shop, 'resume', { until: 'promotion' });
 
       expectStatus(resume, 'paused', 'paused', 0);
@@ -104,9 +109,9 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'is the advice when Argo CD manages stable',
-    withUsers(async (shop) => {
-      const release = await shop.release(SPLIT);
+    'suggests `until: promotion` for `route: replicas` if Argo CD manages stable',
+    inGitOpsShopWithTraffic(async (shop) => {
+      const release = await shop.release(REPLICAS_INPUTS);
 
       expectRejected(shop, release, 'owned-by-controller');
       expect(release.summary).toContain('until: promotion');
@@ -114,9 +119,9 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
   );
 
   test(
-    'is the advice when stable was updated while the rollout was paused at a weight',
-    withUsers(async (shop) => {
-      await shop.release({ ...SPLIT, until: '50', allow: 'drift' });
+    'suggests `until: promotion` if stable was updated while the rollout was paused at a weight',
+    inGitOpsShopWithTraffic(async (shop) => {
+      await shop.release({ ...REPLICAS_INPUTS, until: '50', allow: 'drift' });
       await deploy(shop, GOOD);
       const resume = await give(shop, 'resume');
 

@@ -5,7 +5,7 @@ export const WATCHDOG = {
   'watchdog-service-account': 'watchdog',
 } as const;
 
-/** Creates the watchdog's ServiceAccount, as docs/operate/watchdog.md asks, and returns the inputs. */
+/** Creates the watchdog's ServiceAccount, as docs/operate/watchdog.md requires, and returns the watchdog's inputs. */
 export const withWatchdog = (shop: Shop): typeof WATCHDOG => {
   shop.cluster.apply([{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'watchdog', namespace: 'shop' } }]);
   return WATCHDOG;

@@ -5,25 +5,25 @@ import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, inShop, of, weightsIn } from './shop.ts';
 import { WATCHDOG, withWatchdog } from './watchdog-account.ts';
 
-const jobs = (shop: Shop): readonly string[] =>
+const listJobNames = (shop: Shop): readonly string[] =>
   shop.cluster.list('batch/v1', 'Job', 'shop').map(({ metadata }) => metadata.name);
 
 describe.concurrent('a release with a watchdog', () => {
   test(
-    'starts it before the first request can reach the canary, and leaves nothing of it',
+    'starts the watchdog Job before the canary gets traffic, and deletes it after the promotion',
     inShop({ rps: 100 }, async (shop) => {
       const release = await shop.release({ ...withWatchdog(shop), metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       const calls = shop.cluster.calls.filter(({ dryRun, code }) => !dryRun && code < 300);
-      const started = calls.findIndex(({ verb, resource }) => verb === 'create' && resource === 'jobs');
-      const shifted = calls.findIndex((call) =>
+      const jobIndex = calls.findIndex(({ verb, resource }) => verb === 'create' && resource === 'jobs');
+      const shiftIndex = calls.findIndex((call) =>
         weightsIn(call).some(({ path, value }) => /\/1\//.test(path) && value !== 0),
       );
-      expect(started).toBeGreaterThan(-1);
-      expect(started).toBeLessThan(shifted);
+      expect(jobIndex).toBeGreaterThan(-1);
+      expect(jobIndex).toBeLessThan(shiftIndex);
       expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
-      expect(jobs(shop)).toEqual([]);
+      expect(listJobNames(shop)).toEqual([]);
       await expectClean(shop);
     }),
   );
@@ -40,13 +40,13 @@ describe.concurrent('a release with a watchdog', () => {
       expect(release.summary).toContain('Check that the ServiceAccount watchdog exists');
       expect(release.summary).toContain('The canary never had traffic');
       expect(new Set(shop.traffic.records.map(({ version }) => version))).toEqual(new Set(['1.4.1']));
-      expect(jobs(shop)).toEqual([]);
+      expect(listJobNames(shop)).toEqual([]);
       await expectClean(shop);
     }),
   );
 
   test(
-    'that is rolled back leaves nothing of it either',
+    'deletes the watchdog Job after a rollback',
     inShop({ rps: 200 }, async (shop) => {
       const release = await shop.release({
         ...withWatchdog(shop),
@@ -57,13 +57,13 @@ describe.concurrent('a release with a watchdog', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
       expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
-      expect(jobs(shop)).toEqual([]);
+      expect(listJobNames(shop)).toEqual([]);
       await expectClean(shop);
     }),
   );
 
   test(
-    'is planned with the Role of its account, and its Job is sent dry',
+    "`plan` prints the watchdog's Role, and creates its Job only as a dry run",
     inShop({ rps: 100 }, async (shop) => {
       const plan = await shop.release({ ...withWatchdog(shop), metrics: ERRORS_METRIC, command: 'plan' });
 
@@ -86,7 +86,7 @@ describe.concurrent('a release with a watchdog', () => {
   );
 
   test(
-    'is not begun by a runner that may not start Jobs',
+    'rejects a release with a watchdog if it may not create Jobs',
     inShop({}, async (shop) => {
       const groups = [
         '',
@@ -107,7 +107,7 @@ describe.concurrent('a release with a watchdog', () => {
 });
 
 test(
-  'without a watchdog nobody asks for Jobs',
+  'sends no request for Jobs without a watchdog',
   inShop({ rps: 100 }, async (shop) => {
     const release = await shop.release({ metrics: ERRORS_METRIC });
 

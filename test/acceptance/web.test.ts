@@ -3,53 +3,57 @@ import { serve } from './serve.ts';
 import { BAD, expectClean, GOOD, type Inputs, inShop, type Shop } from './shop.ts';
 import { expectStatus, give, stateOf } from './steering.ts';
 
-const KEY = 'key-4f9a7c21e0b3';
-const COUNTED = '- { name: errors, url: "/{{arm}}", requests: $.all, failures: $.failed }';
-const MEASURED = '- { name: errors, url: "/{{arm}}", query: $.ratio, max: 0.1, every: 2s }';
+const API_KEY = 'key-4f9a7c21e0b3';
+const COUNTED_METRIC = '- { name: errors, url: "/{{arm}}", requests: $.all, failures: $.failed }';
+const MEASURED_METRIC = '- { name: errors, url: "/{{arm}}", query: $.ratio, max: 0.1, every: 2s }';
 
-/** An endpoint that adds up what the pods of a version have counted: stable's total falls when they are replaced. */
-const counting = async (shop: Shop): Promise<Inputs> => {
-  const sum = async (labels: string): Promise<number> => {
+/**
+ * Serves a JSON endpoint that sums the counters of a version's pods. Stable's total drops when its pods are replaced.
+ */
+const serveCountersEndpoint = async (shop: Shop): Promise<Inputs> => {
+  const sumRequests = async (labels: string): Promise<number> => {
     const query = new URLSearchParams({ query: `sum(http_requests_total{${labels}})` });
-    const answer = await fetch(`${shop.prometheus.url}/api/v1/query?${query}`);
-    return Number(JSON.parse(await answer.text()).data.result[0]?.value[1] ?? 0);
+    const response = await fetch(`${shop.prometheus.url}/api/v1/query?${query}`);
+    return Number(JSON.parse(await response.text()).data.result[0]?.value[1] ?? 0);
   };
   const web = await serve(async ({ url, headers }) => {
     const names = shop.cluster.list('v1', 'Pod', 'shop').map(({ metadata }) => metadata.name);
     const pods = `pod=~"${names.filter((name) => name.includes('canary') === (url.pathname === '/canary')).join('|')}"`;
-    const [failed, all] = [await sum(`${pods}, code=~"5.."`), await sum(pods)];
-    return headers['x-key'] === KEY ? [200, JSON.stringify({ all, failed, ratio: failed / all })] : [401, ''];
+    const [failed, total] = [await sumRequests(`${pods}, code=~"5.."`), await sumRequests(pods)];
+    return headers['x-key'] === API_KEY
+      ? [200, JSON.stringify({ all: total, failed, ratio: failed / total })]
+      : [401, ''];
   });
-  return { web, 'web-headers': `X-Key: ${KEY}`, prometheus: '' };
+  return { web, 'web-headers': `X-Key: ${API_KEY}`, prometheus: '' };
 };
 
 test.each([
-  ['counters', GOOD, 'completed', COUNTED, '10s'],
-  ['counters', 'registry.example/checkout:2-bad5', 'metric-failed', COUNTED, '60s'],
-  ['one number', GOOD, 'completed', MEASURED, '10s'],
-  ['one number', BAD, 'metric-failed', MEASURED, '10s'],
-])('by %s of a web endpoint alone, %s ends as %s', (_name, image, code, metrics, interval) =>
+  ['counters', GOOD, 'completed', COUNTED_METRIC, '10s'],
+  ['counters', 'registry.example/checkout:2-bad5', 'metric-failed', COUNTED_METRIC, '60s'],
+  ['one number', GOOD, 'completed', MEASURED_METRIC, '10s'],
+  ['one number', BAD, 'metric-failed', MEASURED_METRIC, '10s'],
+])('with only %s from a web endpoint, %s ends as %s', (_name, image, code, metrics, interval) =>
   inShop({ rps: 30 }, async (shop) => {
-    const release = await shop.release({ ...(await counting(shop)), image, metrics, interval });
+    const release = await shop.release({ ...(await serveCountersEndpoint(shop)), image, metrics, interval });
 
     expect(release.outputs['reason-code'], release.stdout).toBe(code);
-    expect(release.stdout).toContain(`::add-mask::${KEY}`);
+    expect(release.stdout).toContain(`::add-mask::${API_KEY}`);
     await expectClean(shop);
   })(),
 );
 
 test(
-  'a web endpoint judges beside Prometheus, and the job that resumes needs both',
+  'analyses a web endpoint together with Prometheus, and `resume` needs both inputs',
   inShop({ rps: 30 }, async (shop) => {
-    const { prometheus: _, ...web } = await counting(shop);
-    const metrics = `${COUNTED.replace('"/', `"${web['web']}/`)}\n- preset: http`;
+    const { prometheus: _, ...web } = await serveCountersEndpoint(shop);
+    const metrics = `${COUNTED_METRIC.replace('"/', `"${web['web']}/`)}\n- preset: http`;
     expectStatus(
       await shop.release({ ...web, metrics, weights: '30, 50', interval: '5s', until: '30' }),
       'paused',
       'paused',
       0,
     );
-    expect(JSON.stringify(stateOf(shop))).not.toContain(KEY);
+    expect(JSON.stringify(stateOf(shop))).not.toContain(API_KEY);
 
     expect((await give(shop, 'resume')).outputs['reason']).toContain('need `web`');
     expect((await give(shop, 'resume', { ...web, prometheus: '' })).outputs['reason']).toContain('need `prometheus`');
@@ -62,12 +66,12 @@ test(
 );
 
 test(
-  'a canary that a web endpoint knows nothing of is never promoted',
+  'rolls back if the web endpoint has no data for the canary',
   inShop({}, async (shop) => {
     const web = await serve(({ url }) => (url.pathname === '/stable' ? [200, '{"ratio": 0}'] : [404, '']));
 
     expectStatus(
-      await shop.release({ web, metrics: MEASURED, 'no-data-timeout': '10s' }),
+      await shop.release({ web, metrics: MEASURED_METRIC, 'no-data-timeout': '10s' }),
       'rolled-back',
       'metric-no-data',
       1,

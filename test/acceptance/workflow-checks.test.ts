@@ -6,9 +6,9 @@ import { expectClean, expectRejected, HEAD, inShop, type Release, type Shop, typ
 import { begin, give, lastWord, spoilCanary, weightsOf } from './steering.ts';
 
 const CHECKS = '- workflow: smoke-test.yml';
-const MAIN = pushEvent(HEAD);
+const PUSH_TO_MAIN = pushEvent(HEAD);
 
-const TEXT = `
+const WORKFLOW_YAML = `
 name: smoke test
 run-name: smoke test \${{ inputs.check-id }}
 on:
@@ -22,40 +22,46 @@ on:
 jobs: {}
 `;
 
-const smokeTest = (plays: PlayedWorkflow['plays'], changes: Partial<PlayedWorkflow> = {}): PlayedWorkflow => ({
-  ...{ file: 'smoke-test.yml', text: TEXT, ...changes },
+const buildSmokeTestWorkflow = (
+  plays: PlayedWorkflow['plays'],
+  changes: Partial<PlayedWorkflow> = {},
+): PlayedWorkflow => ({
+  ...{ file: 'smoke-test.yml', text: WORKFLOW_YAML, ...changes },
   ...(plays === undefined ? {} : { plays }),
 });
 
-/** A shop whose repository has a smoke test that runs so. */
-const tested = (plays?: PlayedWorkflow['plays'], options: ShopOptions['github'] = {}): ShopOptions => ({
+/** Returns the options for a shop whose repository has a smoke test workflow. `plays` controls how its runs behave. */
+const buildShopWithSmokeTest = (plays?: PlayedWorkflow['plays'], options: ShopOptions['github'] = {}): ShopOptions => ({
   rps: 50,
-  github: { workflows: [smokeTest(plays)], ...options },
+  github: { workflows: [buildSmokeTestWorkflow(plays)], ...options },
 });
 
-const atWeight =
-  (weight: string, plays: Partial<PlayedRun>) =>
+const overrideRunAtWeight =
+  (weight: string, overrides: Partial<PlayedRun>) =>
   ({ inputs }: PlayedRun): Partial<PlayedRun> =>
-    inputs['weight'] === weight ? plays : {};
+    inputs['weight'] === weight ? overrides : {};
 
-const weightsTested = ({ github }: Shop): readonly (string | undefined)[] =>
+const listTestedWeights = ({ github }: Shop): readonly (string | undefined)[] =>
   github.runs.map(({ inputs }) => inputs['weight']);
 
-const expectRolledBack = async (shop: Shop, release: Release, why: RegExp): Promise<void> => {
+const expectRolledBack = async (shop: Shop, release: Release, reasonPattern: RegExp): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'check-failed' });
-  expect(release.outputs['reason']).toMatch(why);
+  expect(release.outputs['reason']).toMatch(reasonPattern);
   expect(shop.traffic.report().lostBy).toEqual({});
   await expectClean(shop);
 };
 
-describe.concurrent('a workflow that tests the canary', () => {
+describe.concurrent('a workflow check', () => {
   test(
-    'has to pass before the first user, and again at each weight',
-    inShop(tested(), async (shop) => {
-      const release = await shop.release({ checks: CHECKS, weights: '20, 50', interval: '3s' }, { event: MAIN });
+    'runs the check workflow before the canary gets traffic, and again at each weight',
+    inShop(buildShopWithSmokeTest(), async (shop) => {
+      const release = await shop.release(
+        { checks: CHECKS, weights: '20, 50', interval: '3s' },
+        { event: PUSH_TO_MAIN },
+      );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(weightsTested(shop)).toEqual(['0', '20', '50']);
+      expect(listTestedWeights(shop)).toEqual(['0', '20', '50']);
       expect(shop.github.runs[1]).toMatchObject({
         ref: 'main',
         inputs: { deployment: 'checkout', service: 'checkout-canary', weight: '20' },
@@ -66,16 +72,16 @@ describe.concurrent('a workflow that tests the canary', () => {
   );
 
   test(
-    'keeps a canary that fails it from ever getting a user',
+    'sends no traffic to a canary that fails the check workflow, and links to the failed run',
     inShop(
-      tested(() => ({ conclusion: 'failure' })),
+      buildShopWithSmokeTest(() => ({ conclusion: 'failure' })),
       async (shop) => {
-        const release = await shop.release({ checks: CHECKS }, { event: MAIN });
+        const release = await shop.release({ checks: CHECKS }, { event: PUSH_TO_MAIN });
 
-        const run = `${shop.github.serverUrl}/acme/checkout/actions/runs/9000`;
+        const runUrl = `${shop.github.serverUrl}/acme/checkout/actions/runs/9000`;
         await expectRolledBack(shop, release, /Check failed: workflow smoke-test\.yml failed: /);
-        expect(release.outputs['reason']).toContain(run);
-        expect(release.result.reason).toContain(run);
+        expect(release.outputs['reason']).toContain(runUrl);
+        expect(release.result.reason).toContain(runUrl);
         expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
         expect(release.result.harm.canaryRequests ?? 0).toBe(0);
       },
@@ -83,33 +89,36 @@ describe.concurrent('a workflow that tests the canary', () => {
   );
 
   test(
-    'takes the traffic back when it fails only under users',
-    inShop(tested(atWeight('50', { conclusion: 'timed_out' })), async (shop) => {
-      const release = await shop.release({ checks: CHECKS, weights: '20, 50' }, { event: MAIN });
+    'rolls back if the check workflow fails only at a later weight',
+    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { conclusion: 'timed_out' })), async (shop) => {
+      const release = await shop.release({ checks: CHECKS, weights: '20, 50' }, { event: PUSH_TO_MAIN });
 
       await expectRolledBack(shop, release, /smoke-test\.yml timed out/);
-      expect(weightsTested(shop)).toEqual(['0', '20', '50']);
+      expect(listTestedWeights(shop)).toEqual(['0', '20', '50']);
     }),
   );
 
   test(
-    'that hangs is waited for as long as `within` says, and cancelled',
-    inShop(tested(atWeight('0', { waits: 'waiting', queuedMs: 3_600_000 })), async (shop) => {
-      const checks = `${CHECKS}\n  within: 2m`;
-      const release = await shop.release({ checks }, { event: MAIN, timeoutMs: 600_000 });
+    'cancels a check workflow that does not finish in `within`, and rolls back',
+    inShop(
+      buildShopWithSmokeTest(overrideRunAtWeight('0', { waits: 'waiting', queuedMs: 3_600_000 })),
+      async (shop) => {
+        const checks = `${CHECKS}\n  within: 2m`;
+        const release = await shop.release({ checks }, { event: PUSH_TO_MAIN, timeoutMs: 600_000 });
 
-      await expectRolledBack(shop, release, /did not finish within 2m, it is waiting for an approval/);
-      expect(shop.github.runs[0]?.cancelledAt).not.toBeNull();
-    }),
+        await expectRolledBack(shop, release, /did not finish within 2m, it is waiting for an approval/);
+        expect(shop.github.runs[0]?.cancelledAt).not.toBeNull();
+      },
+    ),
   );
 
   test(
-    'is not waited for when the canary is bad under users',
-    inShop(tested(atWeight('50', { takesMs: 3_600_000 })), async (shop) => {
+    'rolls back on bad metrics without waiting for the check workflow, and cancels it',
+    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 3_600_000 })), async (shop) => {
       const running = begin(
         shop,
         { checks: CHECKS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
-        { event: MAIN },
+        { event: PUSH_TO_MAIN },
       );
       await running.said(HOLDING);
       spoilCanary(shop);
@@ -121,10 +130,10 @@ describe.concurrent('a workflow that tests the canary', () => {
   );
 
   test(
-    "learns how to get the new version by the users' own address, and tests it once while nobody else does",
-    inShop(tested(), async (shop) => {
+    'passes the preview header to the check workflow, and runs it only once at weight 0',
+    inShop(buildShopWithSmokeTest(), async (shop) => {
       const preview = 'header x-canary=always';
-      const release = await shop.release({ checks: CHECKS, preview, weights: '0, 50' }, { event: MAIN });
+      const release = await shop.release({ checks: CHECKS, preview, weights: '0, 50' }, { event: PUSH_TO_MAIN });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(shop.github.runs.map(({ inputs }) => [inputs['weight'], inputs['preview']])).toEqual([
@@ -135,23 +144,23 @@ describe.concurrent('a workflow that tests the canary', () => {
   );
 
   test(
-    'may be asked for before the first user only',
-    inShop(tested(), async (shop) => {
-      const release = await shop.release({ checks: `${CHECKS}\n  at: start` }, { event: MAIN });
+    '`at: start` runs the check workflow only before the canary gets traffic',
+    inShop(buildShopWithSmokeTest(), async (shop) => {
+      const release = await shop.release({ checks: `${CHECKS}\n  at: start` }, { event: PUSH_TO_MAIN });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(weightsTested(shop)).toEqual(['0']);
+      expect(listTestedWeights(shop)).toEqual(['0']);
     }),
   );
 });
 
-describe.concurrent('GitHub', () => {
+describe.concurrent("GitHub's API during a workflow check", () => {
   test(
-    'that goes down while it tests the canary never holds the release longer than `within`',
-    inShop(tested(atWeight('50', { takesMs: 20_000 })), async (shop) => {
-      const running = begin(shop, { checks: `${CHECKS}\n  within: 3m` }, { event: MAIN, timeoutMs: 600_000 });
+    'rolls back after `within` if GitHub goes down during a workflow check',
+    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 20_000 })), async (shop) => {
+      const running = begin(shop, { checks: `${CHECKS}\n  within: 3m` }, { event: PUSH_TO_MAIN, timeoutMs: 600_000 });
       await running.said(SECOND_SMOKE_TEST_RUNNING);
-      const from = Date.now();
+      const start = Date.now();
       shop.github.faults.push({ answer: { kind: 'stall' } });
       const release = await running.ended;
 
@@ -160,14 +169,14 @@ describe.concurrent('GitHub', () => {
         release,
         /workflow smoke-test\.yml did not report its status within 3m, GitHub is unreachable/,
       );
-      expect(Date.now() - from).toBeLessThan(240_000);
+      expect(Date.now() - start).toBeLessThan(240_000);
     }),
   );
 
   test(
-    'that is away for a while is asked again',
-    inShop(tested(atWeight('50', { takesMs: 5_000 })), async (shop) => {
-      const running = begin(shop, { checks: CHECKS }, { event: MAIN });
+    'keeps polling a check workflow through a short GitHub outage',
+    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 5_000 })), async (shop) => {
+      const running = begin(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
       await running.said(HOLDING);
       shop.github.faults.push({ answer: { kind: 'status', code: 502 }, times: 6 });
 
@@ -176,21 +185,21 @@ describe.concurrent('GitHub', () => {
   );
 
   test(
-    'of an enterprise that does not tell which run it started has it found by its name',
-    inShop(tested(undefined, { hasRunDetails: false }), async (shop) => {
-      const release = await shop.release({ checks: CHECKS }, { event: MAIN });
+    "finds the check's run by name on an Enterprise Server that does not return its id",
+    inShop(buildShopWithSmokeTest(undefined, { hasRunDetails: false }), async (shop) => {
+      const release = await shop.release({ checks: CHECKS }, { event: PUSH_TO_MAIN });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(weightsTested(shop)).toEqual(['0', '50']);
+      expect(listTestedWeights(shop)).toEqual(['0', '50']);
     }),
   );
 });
 
-describe.concurrent('a run of the release that ends while a workflow tests', () => {
+describe.concurrent('a release job that ends while it has workflow checks', () => {
   test(
-    'because somebody cancels it cancels the workflow too',
-    inShop({ ...tested(atWeight('50', { takesMs: 600_000 })), post: true }, async (shop) => {
-      const running = begin(shop, { checks: CHECKS }, { event: MAIN });
+    'cancelling the release also cancels the running check workflow',
+    inShop({ ...buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 600_000 })), post: true }, async (shop) => {
+      const running = begin(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
       await running.said(HOLDING);
       const release = lastWord(await running.cancel());
 
@@ -201,39 +210,39 @@ describe.concurrent('a run of the release that ends while a workflow tests', () 
   );
 
   test(
-    'because its runner dies leaves it to the next run, which starts no second one',
-    inShop(tested(atWeight('50', { takesMs: 60_000 })), async (shop) => {
-      const running = begin(shop, { checks: CHECKS }, { event: MAIN });
+    'after a runner dies, the next run follows the same check workflow run instead of starting another',
+    inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 60_000 })), async (shop) => {
+      const running = begin(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
       await running.said(SECOND_SMOKE_TEST_RUNNING);
       await new Promise((resolve) => setTimeout(resolve, 3_000));
       await running.die();
-      const release = await shop.release({ checks: CHECKS }, { event: MAIN });
+      const release = await shop.release({ checks: CHECKS }, { event: PUSH_TO_MAIN });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(weightsTested(shop)).toEqual(['0', '50']);
+      expect(listTestedWeights(shop)).toEqual(['0', '50']);
     }),
   );
 
   test(
-    'on purpose goes on with the tests of the weights that are left',
-    inShop(tested(), async (shop) => {
-      const first = await shop.release({ checks: CHECKS, weights: '20, 50', until: '20' }, { event: MAIN });
+    '`resume` runs the check workflow for the remaining weights',
+    inShop(buildShopWithSmokeTest(), async (shop) => {
+      const first = await shop.release({ checks: CHECKS, weights: '20, 50', until: '20' }, { event: PUSH_TO_MAIN });
       expect([first.outputs['status'], weightsOf(shop)]).toEqual(['paused', [80, 20]]);
       const release = await give(shop, 'resume');
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(weightsTested(shop)).toEqual(['0', '20', '50']);
+      expect(listTestedWeights(shop)).toEqual(['0', '20', '50']);
     }),
   );
 });
 
-describe.concurrent('before anything is written', () => {
-  const PLAIN = { checks: CHECKS };
+describe.concurrent('pre-flight checks of a check workflow', () => {
+  const CHECK_INPUTS = { checks: CHECKS };
 
   test(
-    'the plan says which workflow will be started when',
-    inShop(tested(), async (shop) => {
-      const release = await shop.release({ ...PLAIN, command: 'plan' }, { event: MAIN });
+    '`plan` reports which check workflow will start, and when',
+    inShop(buildShopWithSmokeTest(), async (shop) => {
+      const release = await shop.release({ ...CHECK_INPUTS, command: 'plan' }, { event: PUSH_TO_MAIN });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
       expect(release.summary).toMatch(
@@ -244,31 +253,34 @@ describe.concurrent('before anything is written', () => {
   );
 
   test(
-    'all mistakes are told at once, each with what to do',
+    'reports all mistakes in workflow checks at once, each with its fix',
     inShop(
       {
         github: {
           lacks: ['actions'],
           workflows: [
-            smokeTest(undefined),
-            smokeTest(undefined, { file: 'push-only.yml', text: 'on: push' }),
-            smokeTest(undefined, { file: 'needs.yml', text: TEXT.replace('weight: {', 'region: { required: true,') }),
+            buildSmokeTestWorkflow(undefined),
+            buildSmokeTestWorkflow(undefined, { file: 'push-only.yml', text: 'on: push' }),
+            buildSmokeTestWorkflow(undefined, {
+              file: 'needs.yml',
+              text: WORKFLOW_YAML.replace('weight: {', 'region: { required: true,'),
+            }),
           ],
         },
       },
       async (shop) => {
         const files = ['smoke-tests.yml', 'push-only.yml', 'needs.yml'];
         const checks = files.map((file) => `- workflow: ${file}`).join('\n');
-        const release = await shop.release({ checks, route: 'httproute/chekout' }, { event: MAIN });
+        const release = await shop.release({ checks, route: 'httproute/chekout' }, { event: PUSH_TO_MAIN });
 
-        for (const words of [
+        for (const pattern of [
           /actions: write/,
           /Did you mean `smoke-test\.yml`/,
           /no `workflow_dispatch` trigger/,
           /region/,
           /chekout/,
         ])
-          expect(release.summary).toMatch(words);
+          expect(release.summary).toMatch(pattern);
         expectRejected(shop, release, 'route-not-found');
         expect(shop.github.runs).toEqual([]);
       },
@@ -276,8 +288,8 @@ describe.concurrent('before anything is written', () => {
   );
 
   test(
-    'a pull request tests with the workflow of the default branch',
-    inShop(tested(), async (shop) => {
+    'a pull request runs the check workflow from the default branch',
+    inShop(buildShopWithSmokeTest(), async (shop) => {
       const event = pullRequestEvent({ number: 7, headSha: HEAD });
       const release = await shop.release({ checks: `${CHECKS}\n  at: start` }, { event });
 

@@ -3,18 +3,22 @@ import { ARGO_CD_REVERTED, DEPLOYMENT_DELETED, HOLDING, NO_STABLE_PODS, ROUTE_MI
 import type { Release, Shop } from './shop.ts';
 import { expectClean, inShop, STABLE, specOf, when } from './shop.ts';
 
-const KINDS = { Deployment: 'apps/v1', Service: 'v1', HTTPRoute: 'gateway.networking.k8s.io/v1' } as const;
+const API_VERSION_BY_KIND = {
+  Deployment: 'apps/v1',
+  Service: 'v1',
+  HTTPRoute: 'gateway.networking.k8s.io/v1',
+} as const;
 
-const remove = (shop: Shop, kind: keyof typeof KINDS, name: string): void =>
-  shop.cluster.delete(KINDS[kind], kind, 'shop', name);
+const deleteShopObject = (shop: Shop, kind: keyof typeof API_VERSION_BY_KIND, name: string): void =>
+  shop.cluster.delete(API_VERSION_BY_KIND[kind], kind, 'shop', name);
 
-const backendsOf = (shop: Shop): readonly unknown[] =>
+const readRouteBackends = (shop: Shop): readonly unknown[] =>
   (specOf(shop.object('HTTPRoute', 'checkout')) as { rules: { backendRefs: unknown[] }[] }).rules[0]?.backendRefs ?? [];
 
-/** What a GitOps tool does that finds the route other than git says. */
-const revert = async (shop: Shop): Promise<number> => {
+/** Reverts the route to its state in Git, as Argo CD does when it finds drift. */
+const revertRouteAsArgoCd = async (shop: Shop): Promise<number> => {
   const path = '/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes/checkout?fieldManager=argocd-controller';
-  const answer = await fetch(new URL(path, shop.cluster.url), {
+  const response = await fetch(new URL(path, shop.cluster.url), {
     method: 'PATCH',
     headers: {
       authorization: `Bearer ${shop.cluster.adminToken}`,
@@ -22,34 +26,40 @@ const revert = async (shop: Shop): Promise<number> => {
     },
     body: JSON.stringify({ spec: { rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] } }),
   });
-  return answer.status;
+  return response.status;
 };
 
-/** The look under way, the one that sees it, and what the answer reads for itself. */
-const LOOKS = 3;
+/**
+ * Three reads are allowed: the poll in progress, the poll that sees the change, and the read that the reaction makes.
+ */
+const MAX_POLLS_TO_DETECT = 3;
 
-interface Changed {
+interface DetectionResult {
   readonly release: Release;
-  /** How often the route was read between the change and the line that tells of it. */
+  /** The number of route reads between the change and the log line that reports it. */
   readonly looks: number;
 }
 
-const readsOf = (shop: Shop): number =>
+const countRoutePolls = (shop: Shop): number =>
   shop.cluster.calls.filter(({ verb, resource }) => verb === 'get' && resource === 'httproutes').length;
 
-/** A release under way, and somebody else's hand in it while a weight is held. */
-const whileHeld = async (shop: Shop, change: () => void, told: RegExp): Promise<Changed> => {
+/** Runs a release, applies an external change during a step, and counts the polls until the change is logged. */
+const runWithChangeDuringStep = async (
+  shop: Shop,
+  change: () => void,
+  detectionLine: RegExp,
+): Promise<DetectionResult> => {
   const reads = { before: 0, after: Number.POSITIVE_INFINITY };
   const onHolding = when(HOLDING, () => {
-    reads.before = readsOf(shop);
+    reads.before = countRoutePolls(shop);
     change();
   });
-  const onTold = when(told, () => {
-    reads.after = readsOf(shop);
+  const onDetected = when(detectionLine, () => {
+    reads.after = countRoutePolls(shop);
   });
   const onLine = (line: string): void => {
     onHolding(line);
-    onTold(line);
+    onDetected(line);
   };
   const release = await shop.release({ interval: '60s' }, { onLine });
   return { release, looks: reads.after - reads.before };
@@ -64,18 +74,20 @@ const expectRolledBack = (release: Release, code: string, reason: string): void 
   expect(release.outputs['reason']).toContain(reason);
 };
 
-const expectStable = (shop: Shop): void => {
+const expectStableRestored = (shop: Shop): void => {
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
     template: { spec: { containers: [{ image: STABLE }] } },
   });
-  expect(backendsOf(shop)).toHaveLength(1);
+  expect(readRouteBackends(shop)).toHaveLength(1);
 };
 
 describe.concurrent('a GitOps tool that reverts the route', () => {
   test(
-    'is found out before any traffic moved, and named',
+    'rolls back before any traffic moves if Argo CD reverts the route, and names Argo CD',
     inShop({ rps: 50 }, async (shop) => {
-      const reverting = shop.until('our entry', () => backendsOf(shop).length === 2, 60_000).then(() => revert(shop));
+      const reverting = shop
+        .until('our entry', () => readRouteBackends(shop).length === 2, 60_000)
+        .then(() => revertRouteAsArgoCd(shop));
       const release = await shop.release();
 
       expect(await reverting).toBe(200);
@@ -83,94 +95,106 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
       expect(release.outputs['steps-completed']).toBe('0');
       expect(release.result.harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
       expect(shop.traffic.report().lostBy).toEqual({});
-      expectStable(shop);
+      expectStableRestored(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'while a weight is held is noticed at the next look, named, and left its way',
+    "detects Argo CD's revert of the route at the next poll of a step, and does not undo it",
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => void revert(shop), ARGO_CD_REVERTED);
+      const { release, looks } = await runWithChangeDuringStep(
+        shop,
+        () => void revertRouteAsArgoCd(shop),
+        ARGO_CD_REVERTED,
+      );
 
       expectRolledBack(release, 'route-changed', 'The route was changed by Argo CD');
-      expect(looks).toBeLessThanOrEqual(LOOKS);
+      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expect(shop.traffic.report().lostBy).toEqual({});
-      expectStable(shop);
+      expectStableRestored(shop);
       await expectClean(shop);
     }),
   );
 });
 
-describe.concurrent('what is deleted while a weight is held is noticed at the next look', () => {
+describe.concurrent('an object that is deleted during a step', () => {
   test(
-    'the canary Deployment: the traffic returns',
+    'rolls back at the next poll if the canary Deployment is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(
+      const { release, looks } = await runWithChangeDuringStep(
         shop,
-        () => remove(shop, 'Deployment', 'checkout-canary'),
+        () => deleteShopObject(shop, 'Deployment', 'checkout-canary'),
         DEPLOYMENT_DELETED,
       );
 
       expectRolledBack(release, 'canary-not-ready', 'Deployment checkout-canary was deleted');
-      expect(looks).toBeLessThanOrEqual(LOOKS);
-      expectStable(shop);
+      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expectStableRestored(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'the canary Service: the traffic returns',
+    'rolls back at the next poll if the canary Service is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(
+      const { release, looks } = await runWithChangeDuringStep(
         shop,
-        () => remove(shop, 'Service', 'checkout-canary'),
+        () => deleteShopObject(shop, 'Service', 'checkout-canary'),
         /has no endpoints/,
       );
 
       expectRolledBack(release, 'canary-not-ready', 'Service checkout-canary has no endpoints');
-      expect(looks).toBeLessThanOrEqual(LOOKS);
-      expectStable(shop);
+      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expectStableRestored(shop);
       await expectClean(shop);
     }),
   );
 
   test(
-    'the route: what else is ours is removed',
+    'rolls back and cleans up at the next poll if the route is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => remove(shop, 'HTTPRoute', 'checkout'), ROUTE_MISSING);
+      const { release, looks } = await runWithChangeDuringStep(
+        shop,
+        () => deleteShopObject(shop, 'HTTPRoute', 'checkout'),
+        ROUTE_MISSING,
+      );
 
       expectRolledBack(release, 'route-changed', 'HTTPRoute shop/checkout does not exist');
-      expect(looks).toBeLessThanOrEqual(LOOKS);
+      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       await expectClean(shop);
     }),
   );
 
   test(
-    'stable: nobody is sent to what is not there, and a person is called',
+    'halts and keeps the weights if the stable Deployment is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(
+      const { release, looks } = await runWithChangeDuringStep(
         shop,
-        () => remove(shop, 'Deployment', 'checkout'),
+        () => deleteShopObject(shop, 'Deployment', 'checkout'),
         DEPLOYMENT_DELETED,
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
       expect(release.outputs['reason']).toContain('Deployment checkout was deleted');
-      expect(looks).toBeLessThanOrEqual(LOOKS);
-      expect(backendsOf(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
+      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(readRouteBackends(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),
   );
 
   test(
-    "stable's Service: nobody is sent to what is not there, and a person is called",
+    "halts and keeps the weights if stable's Service is deleted",
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => remove(shop, 'Service', 'checkout'), NO_STABLE_PODS);
+      const { release, looks } = await runWithChangeDuringStep(
+        shop,
+        () => deleteShopObject(shop, 'Service', 'checkout'),
+        NO_STABLE_PODS,
+      );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
       expect(release.outputs['reason']).toContain('Service checkout no longer selects any stable pod');
-      expect(looks).toBeLessThanOrEqual(LOOKS);
-      expect(backendsOf(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
+      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(readRouteBackends(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),
   );
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { inShop } from './shop.ts';
 
-const RATIO = `- name: error rate
+const ERROR_RATE_METRIC = `- name: error rate
   query: |
     sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[5m]))
       / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))
@@ -10,9 +10,9 @@ const RATIO = `- name: error rate
 
 describe.concurrent('a stable that has just started', () => {
   test.each([
-    ['a query', RATIO],
+    ['a query', ERROR_RATE_METRIC],
     ['a preset', '- preset: http\n'],
-  ])('is waited for until the store has read it, judged by %s', (_, metrics) =>
+  ])('waits until Prometheus has scraped a newly started stable, with %s', (_, metrics) =>
     inShop({ prometheus: { scrapeIntervalMs: 15_000 } }, async (shop) => {
       shop.traffic.start({ rps: 20, target: 'httproute/checkout' });
       const release = await shop.release({ command: 'plan', metrics });

@@ -1,4 +1,4 @@
-// The table in config/: mistakes that are rejected before the cluster is read. There is no cluster here.
+// Runs the table in config/, whose mistakes are rejected before the cluster is read. These tests have no cluster.
 import { expect, test } from 'vitest';
 import { type Release, releaseWithoutCluster } from '../acceptance/shop.ts';
 import { loadConfigTable, type Step } from './load.ts';
@@ -6,17 +6,18 @@ import { expectReported, runStep } from './step.ts';
 
 const ROWS = loadConfigTable();
 
-const run = (row: Step): Promise<Release> =>
+const runConfigRow = (row: Step): Promise<Release> =>
   runStep(row, { store: 'http://prometheus.example:9090' }, releaseWithoutCluster);
 
 for (const row of ROWS)
-  test(`${row.name}: ${row.scenario}`, async () => expectReported(row, 'rejected invalid-config', await run(row)));
+  test(`${row.name}: ${row.scenario}`, async () =>
+    expectReported(row, 'rejected invalid-config', await runConfigRow(row)));
 
-// One rule, such as `invalid-metric`, has many hints.
-test('the errors of all rows read as their golden file says', async () => {
+// Rule ids are not enough, because one rule, such as `invalid-metric`, has many different messages.
+test('the error messages of all rows match the golden file', async () => {
   const lines: string[] = [];
   for (const row of ROWS) {
-    const { result, workspace } = await run(row);
+    const { result, workspace } = await runConfigRow(row);
     for (const { severity, message } of result.findings)
       if (severity === 'error') lines.push(`${row.name}: ${message.replaceAll(workspace, '{{workspace}}')}\n`);
   }

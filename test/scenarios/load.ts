@@ -6,36 +6,36 @@ import { z } from 'zod';
 import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
 import { mergePatch } from '../sandbox/cluster/patch.ts';
 
-const texts = z.array(z.string()).default([]);
-const variables = z.record(z.string(), z.string()).default({});
+const stringListSchema = z.array(z.string()).default([]);
+const stringMapSchema = z.record(z.string(), z.string()).default({});
 
-/** A workflow step, and what it must report. */
-const STEP = z.strictObject({
-  /** The sentence that names the test. */
+/** The schema of a workflow step and of the output that it must produce. */
+const STEP_SCHEMA = z.strictObject({
+  /** The sentence that is used as the test's title. */
   scenario: z.string(),
-  /** Where people have it: a thread, or the command that makes it. */
+  /** The real-world origin of the setup: a discussion thread, or the command that generates it. */
   source: z.string(),
   with: z.record(z.string(), z.coerce.string()).default({}),
-  /** Files of the repository. */
-  files: variables,
-  /** Variables of the job. */
-  env: variables,
+  /** The files of the repository, by path. */
+  files: stringMapSchema,
+  /** The environment variables of the job. */
+  env: stringMapSchema,
   /** Rule ids that must be reported. */
-  rules: texts,
-  /** All rule ids that are reported. */
+  rules: stringListSchema,
+  /** The complete list of rule ids that are reported. */
   'only-rules': z.array(z.string()).optional(),
-  /** Data that must appear in the log, the annotations or the summary, and data that must not. */
-  shows: texts,
-  hides: texts,
+  /** `shows` is data that must appear in the log, the annotations or the summary. `hides` is data that must not. */
+  shows: stringListSchema,
+  hides: stringListSchema,
 });
 
-const SCENARIO = STEP.extend({
-  /** Keys of bases.yaml. */
-  base: texts,
-  /** What they call, as `httproute/web`; nobody when absent. */
+const SCENARIO_SCHEMA = STEP_SCHEMA.extend({
+  /** The keys of the bases.yaml entries that the scenario builds on. */
+  base: stringListSchema,
+  /** The target of user traffic, such as `httproute/web`. If unset, there is no traffic. */
   users: z.string().optional(),
   rps: z.number().default(50),
-  /** `metric_relabel_configs` of Prometheus: other frameworks have other names. */
+  /** Prometheus's `metric_relabel_configs`, which simulate the metric names of other frameworks. */
   relabel: z
     .array(
       z.strictObject({
@@ -47,36 +47,42 @@ const SCENARIO = STEP.extend({
       }),
     )
     .default([]),
-  /** What Prometheus wants in the header `Authorization`; absent: nothing. */
+  /** The `Authorization` header that Prometheus requires. If unset, it requires none. */
   login: z.string().optional(),
-  /** Kinds that the cluster does not know. */
-  lacks: texts,
-  /** `STATUS REASON-CODE`. */
+  /** The resource kinds that the cluster does not serve. */
+  lacks: stringListSchema,
+  /** The expected outcome, as `STATUS REASON-CODE`. */
   ends: z.string(),
-  /** A part of the output `result`. */
+  /** The expected subset of the `result` output. */
   result: z.record(z.string(), z.unknown()).default({}),
 });
 
-export type Step = z.infer<typeof STEP> & { readonly name: string };
-export type Scenario = Step & z.infer<typeof SCENARIO> & { readonly objects: readonly KubeObject[] };
+export type Step = z.infer<typeof STEP_SCHEMA> & { readonly name: string };
+export type Scenario = Step & z.infer<typeof SCENARIO_SCHEMA> & { readonly objects: readonly KubeObject[] };
 
-interface Base {
+interface ScenarioBase {
   readonly with?: Step['with'];
   readonly object?: KubeObject;
 }
 
-const textOf = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8');
+const readScenarioFile = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8');
 
-const BASES: Readonly<Record<string, Base>> = parse(textOf('bases.yaml'));
+const BASES: Readonly<Record<string, ScenarioBase>> = parse(readScenarioFile('bases.yaml'));
 
-const baseOf = (name: string): Base => {
+const getScenarioBase = (name: string): ScenarioBase => {
   const base = BASES[name];
   if (base === undefined) throw new Error(`bases.yaml has no ${name}`);
   return structuredClone(base);
 };
 
-/** A document without `apiVersion` is a JSON merge patch for the base object of its kind. Any other is one more object. */
-const withDocuments = (bases: readonly KubeObject[], documents: readonly KubeObject[]): readonly KubeObject[] => {
+/**
+ * A document without `apiVersion` is a JSON merge patch for the base object of its kind. Any other document is an
+ * additional object.
+ */
+const applyScenarioDocuments = (
+  bases: readonly KubeObject[],
+  documents: readonly KubeObject[],
+): readonly KubeObject[] => {
   const objects = [...bases];
   for (const document of documents) {
     const index = bases.findIndex(({ kind }) => kind === document.kind);
@@ -91,25 +97,28 @@ export const scenarioFiles = (): readonly string[] =>
   globSync('*/**/*.yaml', { cwd: import.meta.dirname, exclude: ['config/*'] }).sort();
 
 export const loadScenario = (file: string): Scenario => {
-  const [first, ...documents] = parseAllDocuments(textOf(file))
+  const [first, ...documents] = parseAllDocuments(readScenarioFile(file))
     .map((document): unknown => document.toJS())
-    .filter((one) => one !== null);
-  const own = SCENARIO.parse(first);
-  const bases = own.base.map(baseOf);
+    .filter((document) => document !== null);
+  const scenario = SCENARIO_SCHEMA.parse(first);
+  const bases = scenario.base.map(getScenarioBase);
   return {
-    ...own,
+    ...scenario,
     name: basename(file, '.yaml'),
-    with: Object.assign({}, ...bases.map((base) => base.with), own.with),
-    objects: withDocuments(
+    with: Object.assign({}, ...bases.map((base) => base.with), scenario.with),
+    objects: applyScenarioDocuments(
       bases.flatMap(({ object }) => object ?? []),
       documents as KubeObject[],
     ),
   };
 };
 
-/** Each row has the inputs of the base `deployment`, unless it gives others. */
+/**
+ * Loads the table of configuration errors. Each row starts from the inputs of the base `deployment`, and may override
+ * them.
+ */
 export const loadConfigTable = (): readonly Step[] =>
   globSync('config/*.yaml', { cwd: import.meta.dirname })
     .sort()
-    .flatMap((file) => Object.entries(z.record(z.string(), STEP).parse(parse(textOf(file)))))
-    .map(([name, row]) => ({ ...row, name, with: { ...baseOf('deployment').with, ...row.with } }));
+    .flatMap((file) => Object.entries(z.record(z.string(), STEP_SCHEMA).parse(parse(readScenarioFile(file)))))
+    .map(([name, row]) => ({ ...row, name, with: { ...getScenarioBase('deployment').with, ...row.with } }));

@@ -1,4 +1,4 @@
-// Plays scenarios in the sandbox: a cluster, users, Prometheus and one run of the action.
+// Runs scenarios in the sandbox, each with a cluster, user traffic, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { type Inputs, inShop, type Release, type Shop } from '../acceptance/shop.ts';
@@ -7,26 +7,26 @@ import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
 import { loadScenario, type Scenario, scenarioFiles } from './load.ts';
 import { expectReported, runStep } from './step.ts';
 
-const inNamespace = (one: KubeObject): KubeObject =>
-  one.kind === 'Namespace' ? one : { ...one, metadata: { namespace: 'shop', ...one.metadata } };
+const withDefaultNamespace = (object: KubeObject): KubeObject =>
+  object.kind === 'Namespace' ? object : { ...object, metadata: { namespace: 'shop', ...object.metadata } };
 
-/** Somebody paused it while it ran: one that is made paused never has pods. */
-const unpaused = (one: KubeObject): KubeObject =>
-  one.kind === 'Deployment' ? { ...one, spec: { ...(one.spec as object), paused: false } } : one;
+/** A Deployment that is created paused never gets pods. It is therefore created unpaused, and paused once it runs. */
+const withoutPause = (object: KubeObject): KubeObject =>
+  object.kind === 'Deployment' ? { ...object, spec: { ...(object.spec as object), paused: false } } : object;
 
-const ready = async (shop: Shop, objects: readonly KubeObject[]): Promise<void> => {
+const waitForDeployments = async (shop: Shop, objects: readonly KubeObject[]): Promise<void> => {
   for (const { kind, metadata, spec } of objects) {
     const { replicas = 1 } = (spec ?? {}) as { replicas?: number };
-    // One that never starts is not waited for.
+    // A crashing Deployment never becomes ready, so it is skipped.
     const isBroken = JSON.stringify(spec ?? {}).includes('-crash');
     if (kind === 'Deployment' && replicas > 0 && !isBroken)
       await shop.ready(metadata.namespace ?? 'shop', metadata.name);
   }
-  // The proxies hear of the endpoints a moment later.
+  // The proxies learn of the endpoints a moment later.
   await new Promise((resolve) => setTimeout(resolve, 500));
 };
 
-const placeholdersOf = (shop: Shop): Inputs => {
+const buildPlaceholderValues = (shop: Shop): Inputs => {
   const { clusters, users } = JSON.parse(shop.cluster.kubeconfig()) as {
     readonly clusters: readonly [{ readonly cluster: { readonly server: string } }];
     readonly users: readonly [{ readonly user: { readonly token: string } }];
@@ -34,14 +34,14 @@ const placeholdersOf = (shop: Shop): Inputs => {
   return { server: clusters[0].cluster.server, token: users[0].user.token, store: shop.prometheus.url };
 };
 
-const prometheusOf = ({ relabel, login }: Scenario): PrometheusOptions => ({
+const buildPrometheusOptions = ({ relabel, login }: Scenario): PrometheusOptions => ({
   scrapeIntervalMs: 1_000,
   relabel,
   ...(login !== undefined && { authorization: login }),
 });
 
-/** Every API write and everything that a user can read, without the values that differ between two runs. */
-const record = (folder: string, name: string, shop: Shop, run: Release): void => {
+/** Saves every API write and all user-visible text, without the paths that differ between two runs. */
+const writeRunRecording = (folder: string, name: string, shop: Shop, run: Release): void => {
   const writes = shop.cluster.writes().map(({ verb, path, code, body }) => JSON.stringify([verb, path, code, body]));
   const text = [...writes, run.everything]
     .join('\n')
@@ -52,49 +52,52 @@ const record = (folder: string, name: string, shop: Shop, run: Release): void =>
   writeFileSync(`${folder}/${name}.txt`, text);
 };
 
-const CLOSED = /^(promoted|rolled-back|aborted|unchanged|rejected|planned)/;
+const FINAL_STATUS_PATTERN = /^(promoted|rolled-back|aborted|unchanged|rejected|planned)/;
 
-const playFile = (file: string): void => {
-  const it = loadScenario(file);
+const registerScenarioTest = (file: string): void => {
+  const scenario = loadScenario(file);
   test(
-    `${it.name}: ${it.scenario}`,
-    inShop({ objects: [], prometheus: prometheusOf(it) }, async (shop) => {
-      const placed = it.objects.map(inNamespace);
-      shop.cluster.apply(placed.map(unpaused));
-      for (const kind of it.lacks) shop.cluster.unserved.add(kind);
-      await ready(shop, it.objects);
-      shop.cluster.apply(placed.filter(({ spec }) => (spec as { paused?: boolean } | undefined)?.paused === true));
-      if (it.users !== undefined) {
-        shop.traffic.start({ rps: it.rps, target: it.users });
+    `${scenario.name}: ${scenario.scenario}`,
+    inShop({ objects: [], prometheus: buildPrometheusOptions(scenario) }, async (shop) => {
+      const namespacedObjects = scenario.objects.map(withDefaultNamespace);
+      shop.cluster.apply(namespacedObjects.map(withoutPause));
+      for (const kind of scenario.lacks) shop.cluster.unserved.add(kind);
+      await waitForDeployments(shop, scenario.objects);
+      shop.cluster.apply(
+        namespacedObjects.filter(({ spec }) => (spec as { paused?: boolean } | undefined)?.paused === true),
+      );
+      if (scenario.users !== undefined) {
+        shop.traffic.start({ rps: scenario.rps, target: scenario.users });
         await shop.measured();
       }
 
-      // People have Services and Deployments with `canary` in their names.
-      const own = new Set(shop.remains());
-      const inputs = { ...(it.users === undefined && { prometheus: '' }), ...it.with };
-      const run = await runStep({ ...it, with: inputs }, placeholdersOf(shop), shop.release);
+      // A scenario's own Services and Deployments may have `canary` in their names. Those are not leftovers.
+      const preexisting = new Set(shop.remains());
+      const inputs = { ...(scenario.users === undefined && { prometheus: '' }), ...scenario.with };
+      const run = await runStep({ ...scenario, with: inputs }, buildPlaceholderValues(shop), shop.release);
 
-      if (process.env['RECORD']) record(process.env['RECORD'], it.name, shop, run);
-      expectReported(it, it.ends, run);
-      expect(run.result).toMatchObject(it.result);
+      if (process.env['RECORD']) writeRunRecording(process.env['RECORD'], scenario.name, shop, run);
+      expectReported(scenario, scenario.ends, run);
+      expect(run.result).toMatchObject(scenario.result);
       expect(shop.traffic.report().lostBy).toEqual({});
-      if (CLOSED.test(it.ends)) await shop.until('the collector', () => shop.remains().every((one) => own.has(one)));
+      if (FINAL_STATUS_PATTERN.test(scenario.ends))
+        await shop.until('the collector', () => shop.remains().every((leftover) => preexisting.has(leftover)));
     }),
   );
 };
 
-/** Each part has a test file of its own, so that they run side by side. */
-const PARTS = 4;
+/** Each part has its own test file, so that the parts run in parallel. */
+const PART_COUNT = 4;
 
 export const playPart = (part: number): void =>
   scenarioFiles()
-    .filter((_, index) => index % PARTS === part)
-    .forEach(playFile);
+    .filter((_, index) => index % PART_COUNT === part)
+    .forEach(registerScenarioTest);
 
-/** So many, however many there are. */
-const SOME = 12;
+/** The approximate number of scenarios that `npm test` runs, regardless of the total. */
+const SAMPLE_SIZE = 12;
 
 export const playSome = (): void =>
   scenarioFiles()
-    .filter((_, index, all) => index % Math.ceil(all.length / SOME) === 0)
-    .forEach(playFile);
+    .filter((_, index, files) => index % Math.ceil(files.length / SAMPLE_SIZE) === 0)
+    .forEach(registerScenarioTest);

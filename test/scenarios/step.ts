@@ -1,4 +1,4 @@
-// Runs the workflow step of a scenario or of a table row, and checks what it reported.
+// Runs the workflow step of a scenario or a table row, and checks its output.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -7,15 +7,15 @@ import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
 import type { Inputs, Release, Shop } from '../acceptance/shop.ts';
 import type { Step } from './load.ts';
 
-/** In virtual time. An ALB takes two minutes for each weight. */
-const JOB_MS = 30 * 60_000;
+/** The timeout is in virtual time. It is long because an ALB takes two minutes for each weight. */
+const JOB_TIMEOUT_MS = 30 * 60_000;
 
-const DEFAULTS: Inputs = { image: '', route: '', deployment: '', weights: '50', interval: '3s', drain: '1s' };
+const DEFAULT_INPUTS: Inputs = { image: '', route: '', deployment: '', weights: '50', interval: '3s', drain: '1s' };
 
-/** `{{name}}` is replaced where `values` has that name; `{{pods}}` and the like are the action's own. */
-const filled = (texts: Inputs, values: Inputs): Inputs => {
+/** Replaces each `{{name}}` that is in `values`. The action's own placeholders, such as `{{pods}}`, are left alone. */
+const fillPlaceholders = (texts: Inputs, values: Inputs): Inputs => {
   const fill = (text: string): string =>
-    Object.entries(values).reduce((done, [name, value]) => done.replaceAll(`{{${name}}}`, value), text);
+    Object.entries(values).reduce((result, [name, value]) => result.replaceAll(`{{${name}}}`, value), text);
   return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, fill(text)]));
 };
 
@@ -23,41 +23,42 @@ export const runStep = async (step: Step, placeholders: Inputs, release: Shop['r
   const workspace = mkdtempSync(join(tmpdir(), 'scenario-'));
   const values = { ...placeholders, workspace };
   try {
-    for (const [path, text] of Object.entries(filled(step.files, values))) {
+    for (const [path, text] of Object.entries(fillPlaceholders(step.files, values))) {
       mkdirSync(dirname(join(workspace, path)), { recursive: true });
       writeFileSync(join(workspace, path), text);
     }
-    const inputs = { ...DEFAULTS, ...filled(step.with, values) };
-    // Without this, a manifest with a mistake would start the machine's kubectl, for which virtual time does not wait.
-    const env = { PATH: workspace, ...filled(step.env, values) };
-    return await release(inputs, { workspace, env, timeoutMs: JOB_MS });
+    const inputs = { ...DEFAULT_INPUTS, ...fillPlaceholders(step.with, values) };
+    // PATH is overridden, because an invalid manifest would start the machine's kubectl, and virtual time does not wait
+    // for it.
+    const env = { PATH: workspace, ...fillPlaceholders(step.env, values) };
+    return await release(inputs, { workspace, env, timeoutMs: JOB_TIMEOUT_MS });
   } finally {
     rmSync(workspace, { recursive: true, force: true });
   }
 };
 
-/** Without the lines' times, and with its spaces as people type them. */
-const shownOf = ({ shown, annotations, summary, outputs }: Release): string =>
+/** Joins the log lines, the annotations, the summary and the `reason` output. */
+const collectShownText = ({ shown, annotations, summary, outputs }: Release): string =>
   [...shown, ...annotations.map(({ message }) => message), summary, outputs['reason'] ?? ''].join('\n');
 
-/** `[rule-id]`, as it is printed after a message, or escaped for Markdown. */
-const PRINTED_ID = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULE_CATALOG).join('|')})(?:\\]|&#93;)`, 'g');
+/** Matches `[rule-id]` as it is printed after a message, plain or escaped for Markdown. */
+const PRINTED_RULE_ID_PATTERN = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULE_CATALOG).join('|')})(?:\\]|&#93;)`, 'g');
 
 export const expectReported = (step: Step, ends: string, run: Release): void => {
-  const shown = shownOf(run);
-  // An id counts as reported whether it is in `result` or only printed.
-  const printed = [...shown.matchAll(PRINTED_ID)].map(([, rule]) => rule);
-  const rules = [...new Set([...run.result.findings.map(({ rule }) => rule), ...printed])].sort();
-  // A word in a rule id is not the data that `shows` and `hides` are about.
-  const text = shown.replaceAll(PRINTED_ID, '');
+  const shown = collectShownText(run);
+  // A rule id counts as reported if it is in `result` or only printed.
+  const printedRuleIds = [...shown.matchAll(PRINTED_RULE_ID_PATTERN)].map(([, rule]) => rule);
+  const rules = [...new Set([...run.result.findings.map(({ rule }) => rule), ...printedRuleIds])].sort();
+  // Rule ids are removed, so that their words do not match `shows` or `hides`.
+  const text = shown.replaceAll(PRINTED_RULE_ID_PATTERN, '');
 
   expect(
     {
       ends: `${run.outputs['status']} ${run.outputs['reason-code']}`,
       rules,
       notFound: step.rules.filter((rule) => !rules.includes(rule)),
-      notShown: step.shows.filter((one) => !text.includes(one)),
-      notHidden: step.hides.filter((one) => text.includes(one)),
+      notShown: step.shows.filter((fragment) => !text.includes(fragment)),
+      notHidden: step.hides.filter((fragment) => text.includes(fragment)),
     },
     shown,
   ).toEqual({ ends, rules: step['only-rules']?.toSorted() ?? rules, notFound: [], notShown: [], notHidden: [] });
