@@ -5,36 +5,39 @@ import { type Goal, goalsOf } from './judgement/goals.ts';
 import { simulateAll } from './judgement/pool.ts';
 import { badTables, goalTable, goodTables } from './judgement/table.ts';
 
-/** Simulated releases through the real decider and models of its rivals, one table. What it means: test/bench/README.md. */
-const SEED = 'canary-rollout';
+/**
+ * This benchmark runs simulated releases through the real canary analysis and through models of Flagger and Argo
+ * Rollouts. See test/bench/README.md.
+ */
+const DEFAULT_SEED = 'canary-rollout';
 
 const VERDICTS = ['met', 'missed', 'open', 'impossible'] as const satisfies readonly Goal['verdict'][];
 
 const OPTIONS = {
   short: { type: 'boolean', default: false },
-  seed: { type: 'string', default: SEED },
-  /** The noises whose name has this text, or `realistic` for the realistic application alone. */
+  seed: { type: 'string', default: DEFAULT_SEED },
+  /** Runs only the noise models whose name contains this text. `realistic` runs only the realistic application. */
   only: { type: 'string', default: '' },
 } as const;
 
-/** Releases of the realistic application for each kind of traffic and exporter. */
-const REALISTIC = { short: 1, full: 60 } as const;
+/** The number of releases of the realistic application for each traffic pattern and exporter. */
+const REALISTIC_APP_RUNS = { short: 1, full: 60 } as const;
 
-const simulateNoises = async (isShort: boolean, seed: string, only: string): Promise<void> => {
+const runNoiseSimulations = async (isShort: boolean, seed: string, only: string): Promise<void> => {
   const runs = isShort ? SHORT : FULL;
   const cells = cellsOf(runs).filter(({ noise }) => noise.includes(only));
   if (cells.length === 0)
     throw new Error(`--only: no noise has "${only}" in its name; test/bench/judgement.md lists them`);
-  const started = performance.now();
+  const startedAt = performance.now();
   const totals = await simulateAll(cells, seed);
   const results = cells.map((cell, index) => ({ cell, totals: totals[index] ?? {} }));
   const goals = goalsOf(results, isShort);
-  const seconds = Math.round((performance.now() - started) / 1_000);
+  const seconds = Math.round((performance.now() - startedAt) / 1_000);
   const { user, system } = process.cpuUsage();
-  const processor = Math.round((user + system) / 1e6);
-  const size = `${runs.good} good and ${runs.bad} bad releases a cell, ${runs.unasked} good ones in noise beyond the goals, a fifth where the past is short`;
+  const cpuSeconds = Math.round((user + system) / 1e6);
+  const sampleSizeText = `${runs.good} good and ${runs.bad} bad releases a cell, ${runs.unasked} good ones in noise beyond the goals, a fifth where the past is short`;
   process.stdout.write(
-    `## Judgement, simulated\n\n${isShort ? 'Short' : 'Full'} form: ${size}; seed \`${seed}\`; ${seconds} s, ${processor} s of processor time.\n\n` +
+    `## Judgement, simulated\n\n${isShort ? 'Short' : 'Full'} form: ${sampleSizeText}; seed \`${seed}\`; ${seconds} s, ${cpuSeconds} s of processor time.\n\n` +
       [goalTable(goals), goodTables(results), badTables(results)].join('\n'),
   );
   const counts = VERDICTS.map((name) => `${goals.filter(({ verdict }) => verdict === name).length} ${name}`);
@@ -42,6 +45,6 @@ const simulateNoises = async (isShort: boolean, seed: string, only: string): Pro
 };
 
 const { short, seed, only } = parseArgs({ options: OPTIONS }).values;
-if (only !== 'realistic') await simulateNoises(short, seed, only);
+if (only !== 'realistic') await runNoiseSimulations(short, seed, only);
 if (only === '' || only === 'realistic')
-  process.stdout.write(`\n${await equalVersions(REALISTIC[short ? 'short' : 'full'])}`);
+  process.stdout.write(`\n${await equalVersions(REALISTIC_APP_RUNS[short ? 'short' : 'full'])}`);

@@ -1,12 +1,14 @@
-// Side by side with what users run today: the same app, users, proxy, metrics store and plan, judged by Flagger, by Argo
-// Rollouts and by the shipped bundle.
+// Compares the shipped bundle with real Flagger and Argo Rollouts, using the same app, traffic, proxy, Prometheus and
+// steps.
 //
-//   npx node test/bench/rivals.ts [-- --runs 5 --good 20 --lanes 2 --seed WORD --only KEY,KEY --bad fifty,five]
+// `npx node test/bench/rivals.ts [-- --runs 5 --good 20 --lanes 2 --seed WORD --only KEY,KEY --bad fifty,five]`
 //
-// `--runs` is how often each bad release is made, `--good` how often the good one, `--lanes` how many apps of each
-// contender have good releases at a time. Bad releases come one after another: Traefik begins its turns anew with every
-// change of any route or pod, so that releases at the same time keep users from each other's canaries (3.3 % of them get
-// to a canary of 5 % when there are three changes a second, measured). Every result is printed as it comes.
+// `--runs` is the number of runs of each bad release, and `--good` that of the good release. `--lanes` is the number of
+// apps per contender that run good releases at the same time. Each result is printed as it arrives.
+//
+// Bad releases run one after another. Traefik restarts its round robin whenever any route or pod changes, so concurrent
+// releases take traffic from each other's canaries. With three changes a second, a 5% canary was measured to get 3.3%
+// of the requests.
 
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -41,12 +43,12 @@ const CONTENDERS: readonly Contender[] = [
   withMirror,
 ];
 
-/** From the verdict until the last of the canary's answers have come and its pods have gone. */
+/** The wait after a verdict, until the canary's last responses have arrived and its pods are gone. */
 const SETTLE_MS = 8000;
-/** How long stable has had users before its first release. */
+/** How long stable serves traffic before its first release. */
 const WARM_UP_MS = 30_000;
 
-interface Options {
+interface BenchmarkOptions {
   readonly contenders: readonly Contender[];
   readonly bad: readonly Kind[];
   readonly runs: number;
@@ -55,7 +57,7 @@ interface Options {
   readonly seed: string;
 }
 
-const readOptions = (): Options => {
+const readBenchmarkOptions = (): BenchmarkOptions => {
   const { values } = parseArgs({
     options: {
       runs: { type: 'string', default: '5' },
@@ -67,9 +69,9 @@ const readOptions = (): Options => {
     },
   });
   const keys = values.only.split(',');
-  const unknown = keys.filter((wanted) => !CONTENDERS.some(({ key }) => key === wanted));
-  if (unknown.length > 0) {
-    throw new Error(`unknown contender: ${unknown} (known: ${CONTENDERS.map(({ key }) => key).join(' ')})`);
+  const unknownKeys = keys.filter((requestedKey) => !CONTENDERS.some(({ key }) => key === requestedKey));
+  if (unknownKeys.length > 0) {
+    throw new Error(`unknown contender: ${unknownKeys} (known: ${CONTENDERS.map(({ key }) => key).join(' ')})`);
   }
   const contenders = CONTENDERS.filter(({ key }) => keys.includes(key));
   const [runs, good, lanes] = [Number(values.runs), Number(values.good), Number(values.lanes)];
@@ -79,117 +81,123 @@ const readOptions = (): Options => {
   return { contenders, bad, runs, good, lanes, seed: values.seed };
 };
 
+/** One contender's app in its own namespace, with the traffic sent to it. */
 interface Lane {
   readonly contender: Contender;
   readonly installed: Installed;
   readonly users: Users;
 }
 
-const openLane = async (context: Context, contender: Contender, number: number): Promise<Lane> => {
-  const namespace = `${contender.key}-${number}`;
+const setUpAppWithTraffic = async (context: Context, contender: Contender, laneNumber: number): Promise<Lane> => {
+  const namespace = `${contender.key}-${laneNumber}`;
   const installed = await contender.install(context, namespace);
   const users = await startUsers(installed, `${context.seed} ${namespace}`);
   await untilMeasured({ namespace });
   return { contender, installed, users };
 };
 
-/** One app of each contender. */
-const openLanes = async (context: Context, { contenders }: Options, number: number): Promise<readonly Lane[]> => {
-  const lanes = await Promise.all(contenders.map((contender) => openLane(context, contender, number)));
+/** Sets up one app for each contender, and waits until stable has warmed up. */
+const setUpAppPerContender = async (
+  context: Context,
+  { contenders }: BenchmarkOptions,
+  laneNumber: number,
+): Promise<readonly Lane[]> => {
+  const lanes = await Promise.all(contenders.map((contender) => setUpAppWithTraffic(context, contender, laneNumber)));
   await sleep(WARM_UP_MS);
   return lanes;
 };
 
-/** The verdict on a version, and what users saw of it until a while after. */
-interface AnalysisInput {
-  /** Resolves with the verdict. */
+/** A release in progress. `result` resolves a little after `verdict`, and adds the failures that users saw. */
+interface PendingRelease {
+  /** Resolves when the contender promotes the version, rolls it back, or gives no verdict in time. */
   readonly verdict: Promise<unknown>;
   readonly result: Promise<Result>;
 }
 
-const judge = ({ contender, installed, users }: Lane, kind: Kind, turn: number): AnalysisInput => {
+const startLaneRelease = ({ contender, installed, users }: Lane, kind: Kind, turn: number): PendingRelease => {
   const version = `${kind.key}${turn}${kind.tag}`;
   const lostBefore = users.lost();
   const verdict = installed
     .release(version)
     .catch((error): Analysed => ({ verdict: 'no verdict', reason: String(error) }));
-  const settle = async (): Promise<Result> => {
-    const judged = await verdict;
+  const collectResult = async (): Promise<Result> => {
+    const outcome = await verdict;
     await sleep(SETTLE_MS);
-    const result = { contender, kind, ...judged, ...users.of(version), lost: users.lost() - lostBefore };
+    const result = { contender, kind, ...outcome, ...users.of(version), lost: users.lost() - lostBefore };
     console.log(`${kind.what} (${turn}): ${lineOf(result)}`);
     return result;
   };
-  return { verdict, result: settle() };
+  return { verdict, result: collectResult() };
 };
 
-/** One release by each lane, each when the one before has its verdict. */
-const oneByOne = async (lanes: readonly Lane[], kind: Kind, turn: number): Promise<readonly Result[]> => {
-  const load = watchMachine();
+/** Runs one release in each lane, starting each when the previous one has its verdict. */
+const releaseSequentially = async (lanes: readonly Lane[], kind: Kind, turn: number): Promise<readonly Result[]> => {
+  const describeCpuLoad = watchMachine();
   const results: Promise<Result>[] = [];
   for (const lane of lanes) {
-    const judging = judge(lane, kind, turn);
-    results.push(judging.result);
-    await judging.verdict;
+    const pending = startLaneRelease(lane, kind, turn);
+    results.push(pending.result);
+    await pending.verdict;
   }
-  const all = await Promise.all(results);
-  console.log(`      one by one: ${load()}`);
-  return all;
+  const settledResults = await Promise.all(results);
+  console.log(`      one by one: ${describeCpuLoad()}`);
+  return settledResults;
 };
 
-/** One release by each lane at the same time. */
-const sideBySide = async (lanes: readonly Lane[], kind: Kind, turn: number): Promise<readonly Result[]> => {
-  const load = watchMachine();
-  const results = await Promise.all(lanes.map((lane) => judge(lane, kind, turn).result));
-  console.log(`      ${lanes.length} releases side by side: ${load()}`);
+/** Runs one release in each lane, all at the same time. */
+const releaseConcurrently = async (lanes: readonly Lane[], kind: Kind, turn: number): Promise<readonly Result[]> => {
+  const describeCpuLoad = watchMachine();
+  const results = await Promise.all(lanes.map((lane) => startLaneRelease(lane, kind, turn).result));
+  console.log(`      ${lanes.length} releases side by side: ${describeCpuLoad()}`);
   return results;
 };
 
-const endAll = async (lanes: readonly Lane[]): Promise<void> => {
+const stopAllTraffic = async (lanes: readonly Lane[]): Promise<void> => {
   const reports = await Promise.all(lanes.map(({ users }) => users.end()));
-  const late = Math.max(...reports.map(({ maxLateMs }) => maxLateMs));
+  const maxDelayMs = Math.max(...reports.map(({ maxLateMs }) => maxLateMs));
   const p99 = Math.max(...reports.map(({ p99Ms }) => p99Ms));
   const notSent = reports.reduce((sum, report) => sum + report.notSent, 0);
-  console.log(`      the load: late by at most ${late} ms, p99 at most ${p99} ms, ${notSent} not sent`);
+  console.log(`      the load: late by at most ${maxDelayMs} ms, p99 at most ${p99} ms, ${notSent} not sent`);
 };
 
-const compete = async (context: Context, options: Options): Promise<readonly Result[]> => {
+const runAllReleases = async (context: Context, options: BenchmarkOptions): Promise<readonly Result[]> => {
   const results: Result[] = [];
-  const lanes = [...(await openLanes(context, options, 1))];
+  const lanes = [...(await setUpAppPerContender(context, options, 1))];
   for (const kind of options.bad) {
-    for (let turn = 1; turn <= options.runs; turn += 1) results.push(...(await oneByOne(lanes, kind, turn)));
+    for (let turn = 1; turn <= options.runs; turn += 1) results.push(...(await releaseSequentially(lanes, kind, turn)));
     console.log(`\n${tableOf(results)}\n`);
   }
   const [good] = KINDS.filter(({ key }) => key === 'good');
-  for (let more = 2; good && options.good > 0 && more <= options.lanes; more += 1) {
-    lanes.push(...(await openLanes(context, options, more)));
+  for (let laneNumber = 2; good && options.good > 0 && laneNumber <= options.lanes; laneNumber += 1) {
+    lanes.push(...(await setUpAppPerContender(context, options, laneNumber)));
   }
-  for (let done = 0; good && done < options.good; done += options.lanes) {
-    const left = Math.min(options.lanes, options.good - done);
-    const turn = done / options.lanes + 1;
-    results.push(...(await sideBySide(lanes.slice(0, left * options.contenders.length), good, turn)));
+  for (let releasedCount = 0; good && releasedCount < options.good; releasedCount += options.lanes) {
+    const batchSize = Math.min(options.lanes, options.good - releasedCount);
+    const turn = releasedCount / options.lanes + 1;
+    results.push(...(await releaseConcurrently(lanes.slice(0, batchSize * options.contenders.length), good, turn)));
   }
-  await endAll(lanes);
+  await stopAllTraffic(lanes);
   return results;
 };
 
-/** Without them, Flagger and Argo Rollouts need not be compiled. */
-const hasRivals = ({ contenders }: Options): boolean => contenders.some(({ key }) => !key.startsWith('ours'));
+/** True if Flagger or Argo Rollouts is among the contenders. Otherwise they need not be compiled. */
+const needsRivalControllers = ({ contenders }: BenchmarkOptions): boolean =>
+  contenders.some(({ key }) => !key.startsWith('ours'));
 
-const main = async (options: Options): Promise<void> => {
+const runRivalsBenchmark = async (options: BenchmarkOptions): Promise<void> => {
   const { seed } = options;
   console.log(`seed ${seed}, ${RPS} requests/s to each app, both versions fail 0.5 % of them by themselves`);
-  const stack = await startStack(seed, { definitions: hasRivals(options) ? RIVAL_DEFINITIONS : [] });
-  if (hasRivals(options)) await startRivals(stack);
+  const stack = await startStack(seed, { definitions: needsRivalControllers(options) ? RIVAL_DEFINITIONS : [] });
+  if (needsRivalControllers(options)) await startRivals(stack);
   const github = await startGitHub();
-  const claims = createLedger(console.log).of('rivals');
+  const assertions = createLedger(console.log).of('rivals');
   const kube = createKube(stack.certificate, stack.token);
-  const context: Context = { stack, github, kube, seed, claims, full: true, only: [], opened: new Set() };
+  const context: Context = { stack, github, kube, seed, claims: assertions, full: true, only: [], opened: new Set() };
   const planes = options.contenders.flatMap(({ plane }) => plane ?? []);
   if (planes.length > 0) await defineRoutes(context);
   await startPlanes(context, planes);
   try {
-    const results = await compete(context, options);
+    const results = await runAllReleases(context, options);
     console.log(`\n${tableOf(results)}\n\n${goalsOf(results).join('\n')}`);
     const ended = stack.processes.ended();
     console.log(ended.length === 0 ? '' : `ended before their time: ${ended.join(', ')}`);
@@ -198,21 +206,21 @@ const main = async (options: Options): Promise<void> => {
     await stack.stop({ keepLogs: true });
     throw new Error(`the logs of the stack are in ${stack.folders.run}`, { cause: error });
   }
-  process.exit(0); // Watches and keep-alive connections would hold the process.
+  process.exit(0); // Watches and keep-alive connections would keep the process running.
 };
 
-const prepare = (options: Options): void => {
+const buildStackBinaries = (options: BenchmarkOptions): void => {
   keepBundle();
   const build = join(import.meta.dirname, '../e2e/stack/build.sh');
-  const rivals = hasRivals(options) ? ['rivals'] : [];
+  const rivals = needsRivalControllers(options) ? ['rivals'] : [];
   const meshes = options.contenders.some(({ plane }) => plane !== undefined) ? ['meshes'] : [];
   execFileSync(build, ['tier1', ...rivals, ...meshes], { stdio: ['ignore', 'inherit', 'inherit'] });
 };
 
 try {
-  const options = readOptions();
-  if (!isInside()) prepare(options);
-  if (enterNamespace(import.meta.filename)) await main(options);
+  const options = readBenchmarkOptions();
+  if (!isInside()) buildStackBinaries(options);
+  if (enterNamespace(import.meta.filename)) await runRivalsBenchmark(options);
 } catch (error) {
   console.error(error);
   process.exit(1);

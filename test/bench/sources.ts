@@ -1,5 +1,7 @@
-// Every source of metrics in one table: its tests are run, and whole releases are played against it in virtual time.
-// `npx node test/bench/sources.ts [PART OF A NAME…]`
+// Prints one table of all metrics providers. It runs each provider's tests, and whole releases against it in virtual
+// time.
+//
+// Usage: `npx node test/bench/sources.ts [PART OF A NAME…]`
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,69 +14,71 @@ import { WAYS, type Way } from './sources/ways.ts';
 
 const SEEDS = [1, 2, 3];
 
-interface TestFile {
+interface TestFileReport {
   readonly name: string;
   readonly assertionResults: readonly { readonly fullName: string; readonly status: string }[];
 }
 
-const runTests = (ways: readonly Way[]): readonly TestFile[] => {
+const runConformanceTests = (ways: readonly Way[]): readonly TestFileReport[] => {
   const folder = mkdtempSync(join(tmpdir(), 'canary-sources-'));
   const file = join(folder, 'tests.json');
   const paths = new Set(ways.map(({ tests: [path] }) => path));
   spawnSync('vitest', ['run', '--reporter=json', `--outputFile=${file}`, ...paths], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  const { testResults } = JSON.parse(readFileSync(file, 'utf8')) as { readonly testResults: readonly TestFile[] };
+  const { testResults } = JSON.parse(readFileSync(file, 'utf8')) as { readonly testResults: readonly TestFileReport[] };
   rmSync(folder, { recursive: true });
   return testResults;
 };
 
-const WRONG = 'WRONG';
+const FAILURE_MARKER = 'WRONG';
 
-const conformance = ({ tests: [path, title = ''] }: Way, files: readonly TestFile[]): string => {
-  const own = files
+const formatConformanceResult = ({ tests: [path, title = ''] }: Way, files: readonly TestFileReport[]): string => {
+  const assertions = files
     .filter(({ name }) => name.includes(path))
     .flatMap(({ assertionResults }) => assertionResults)
     .filter(({ fullName }) => fullName.includes(title));
-  const passed = own.filter(({ status }) => status === 'passed').length;
-  return `${passed}/${own.length}${passed > 0 && passed === own.length ? '' : ` ${WRONG}`}`;
+  const passedCount = assertions.filter(({ status }) => status === 'passed').length;
+  return `${passedCount}/${assertions.length}${passedCount > 0 && passedCount === assertions.length ? '' : ` ${FAILURE_MARKER}`}`;
 };
 
-const measure = async (virtual: Virtual, { open }: Way): Promise<readonly string[]> => {
+const measureProvider = async (virtual: Virtual, { open }: Way): Promise<readonly string[]> => {
   if (typeof open === 'string') return [open, '', '', ''];
-  const play = async (percent: number, seed: number): Promise<Played> => {
+  const runRelease = async (percent: number, seed: number): Promise<Played> => {
     await virtual.restart(seed);
     return virtual.during(() => release(open, percent, seed));
   };
-  const harm = async (percent: number): Promise<string> => {
-    const all: Played[] = [];
-    for (const seed of SEEDS) all.push(await play(percent, seed));
-    const missed = all.find(({ end }) => end !== 'rolled-back metric-failed');
+  const measureHarm = async (percent: number): Promise<string> => {
+    const releases: Played[] = [];
+    for (const seed of SEEDS) releases.push(await runRelease(percent, seed));
+    const missed = releases.find(({ end }) => end !== 'rolled-back metric-failed');
     return missed === undefined
-      ? (all.reduce((sum, { harmed }) => sum + harmed, 0) / all.length).toFixed(0)
-      : `${WRONG}: ${missed.end}`;
+      ? (releases.reduce((sum, { harmed }) => sum + harmed, 0) / releases.length).toFixed(0)
+      : `${FAILURE_MARKER}: ${missed.end}`;
   };
-  const { end, minutes, requests } = await play(0, 1);
+  const { end, minutes, requests } = await runRelease(0, 1);
   return [
     (requests / minutes).toFixed(1),
-    await harm(5),
-    await harm(50),
-    end === 'promoted completed' ? `${minutes.toFixed(1)} min` : `${WRONG}: ${end}`,
+    await measureHarm(5),
+    await measureHarm(50),
+    end === 'promoted completed' ? `${minutes.toFixed(1)} min` : `${FAILURE_MARKER}: ${end}`,
   ];
 };
 
-const row = (cells: readonly string[]): number => writeSync(1, `| ${cells.join(' | ')} |\n`);
+const printTableRow = (cells: readonly string[]): number => writeSync(1, `| ${cells.join(' | ')} |\n`);
 
-const asked = process.argv.slice(2);
-const ways = WAYS.filter(({ name }) => asked.length === 0 || asked.some((part) => name.includes(part)));
-if (ways.length === 0) throw new Error(`no such source; there are ${WAYS.map(({ name }) => name).join(', ')}`);
-const files = runTests(ways);
+const nameFilters = process.argv.slice(2);
+const providers = WAYS.filter(
+  ({ name }) => nameFilters.length === 0 || nameFilters.some((part) => name.includes(part)),
+);
+if (providers.length === 0) throw new Error(`no such source; there are ${WAYS.map(({ name }) => name).join(', ')}`);
+const files = runConformanceTests(providers);
 const virtual = await startVirtual(() => runAction(startActionProcess()));
 writeSync(
   1,
   `${RPS} requests/s, weights ${PLAN.weights} for ${PLAN.interval} each; harm: failed requests of users, mean of ${SEEDS.length} releases\n\n`,
 );
-const head = [
+const header = [
   'Source',
   'Conformance',
   'Tried on',
@@ -84,12 +88,18 @@ const head = [
   'at 50 %',
   'A good release',
 ];
-row(head);
-row(head.map(() => '-'));
-let isRight = true;
-for (const way of ways) {
-  const cells = [way.name, conformance(way, files), way.triedOn, way.age, ...(await measure(virtual, way))];
-  isRight &&= !cells.some((cell) => cell.includes(WRONG));
-  row(cells);
+printTableRow(header);
+printTableRow(header.map(() => '-'));
+let hasPassed = true;
+for (const provider of providers) {
+  const cells = [
+    provider.name,
+    formatConformanceResult(provider, files),
+    provider.triedOn,
+    provider.age,
+    ...(await measureProvider(virtual, provider)),
+  ];
+  hasPassed &&= !cells.some((cell) => cell.includes(FAILURE_MARKER));
+  printTableRow(cells);
 }
-process.exit(isRight ? 0 : 1);
+process.exit(hasPassed ? 0 : 1);

@@ -1,55 +1,67 @@
-// Where a good release spends the seconds that are no steps: whole releases in virtual time, against a store that finds pods as
-// late as a real one does. `node test/bench/waits.ts [counted query …]`, with `--stages` for what each stage waited for.
+// Measures the time that a good release spends outside its steps. It runs whole releases in virtual time, against a
+// mock Prometheus that discovers pods as late as a real one.
+//
+// Usage: `node test/bench/waits.ts [counted query …]`. `--stages` shows what each stage waited for.
 import { dirname, join } from 'node:path';
 import { startVirtual, type Virtual } from '../sandbox/virtual/index.ts';
 import { type Played, release, WAYS, type Way } from './waits/release.ts';
 import { plantHook, recordTurns, type Spent, timelineOf } from './waits/timeline.ts';
 
-/** Releases of each way, each at another moment between two scrapes and two rounds in which the store finds pods. */
-const RELEASES = 8;
-/** A request and its answer take twice this. */
+/**
+ * The number of releases per metrics setup. Each starts at a different offset within the scrape and discovery
+ * intervals.
+ */
+const RELEASES_PER_SETUP = 8;
+/** The one-way network latency. A request and its response take twice this long. */
 const LATENCY_MS = 4;
-const SHORTEST_MS = 50;
+const MIN_REPORTED_WAIT_MS = 50;
 
-const seconds = (ms: number): string => (ms / 1000).toFixed(1);
-const print = (...lines: readonly string[]): void =>
+const formatSeconds = (ms: number): string => (ms / 1000).toFixed(1);
+const printLines = (...lines: readonly string[]): void =>
   void process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 
-const rowOf = ({ stage, at, ms, waits }: Spent, startedAt: number): string => {
-  const told = [...waits].filter(([, waited]) => waited >= SHORTEST_MS);
-  const why = told.map(([wait, waited]) => `${wait} ${seconds(waited)}`).join(', ');
-  return `${seconds(at - startedAt).padStart(7)} ${seconds(ms).padStart(6)}  ${stage.padEnd(26)} ${why}`;
+const formatStageRow = ({ stage, at, ms, waits }: Spent, startedAt: number): string => {
+  const longWaits = [...waits].filter(([, waited]) => waited >= MIN_REPORTED_WAIT_MS);
+  const waitsText = longWaits.map(([wait, waited]) => `${wait} ${formatSeconds(waited)}`).join(', ');
+  return `${formatSeconds(at - startedAt).padStart(7)} ${formatSeconds(ms).padStart(6)}  ${stage.padEnd(26)} ${waitsText}`;
 };
 
-interface Timed {
+interface TimedRelease {
   readonly played: Played;
   readonly spent: readonly Spent[];
 }
 
-const time = async (virtual: Virtual, way: Way, index: number): Promise<Timed> => {
+const runTimedRelease = async (virtual: Virtual, setup: Way, index: number): Promise<TimedRelease> => {
   await virtual.restart(index + 1);
   virtual.latency(() => LATENCY_MS);
   const turns = recordTurns();
-  const laterMs = Math.round((index * Math.max(5, way.scrapeSeconds) * 1000) / RELEASES);
-  const played = await virtual.during(() => release(way, laterMs));
-  return { played, spent: timelineOf(turns, played.startedAt, played.endedAt) };
+  const startDelayMs = Math.round((index * Math.max(5, setup.scrapeSeconds) * 1000) / RELEASES_PER_SETUP);
+  const result = await virtual.during(() => release(setup, startDelayMs));
+  return { played: result, spent: timelineOf(turns, result.startedAt, result.endedAt) };
 };
 
-const tell = async (virtual: Virtual, way: Way, hasStages: boolean): Promise<void> => {
-  const all: Timed[] = [];
-  for (let index = 0; index < RELEASES; index += 1) all.push(await time(virtual, way, index));
-  const sorted = all.toSorted((a, b) => a.played.beyondMs - b.played.beyondMs);
+const printOverheadReport = async (virtual: Virtual, setup: Way, hasStages: boolean): Promise<void> => {
+  const releases: TimedRelease[] = [];
+  for (let index = 0; index < RELEASES_PER_SETUP; index += 1)
+    releases.push(await runTimedRelease(virtual, setup, index));
+  const sorted = releases.toSorted((a, b) => a.played.beyondMs - b.played.beyondMs);
   const times = sorted.map(({ played }) => played.beyondMs);
   const mean = times.reduce((sum, ms) => sum + ms, 0) / times.length;
-  const odd = all.filter(({ played }) => played.run.outputs['status'] !== 'promoted' || played.lost > 0);
-  print(`${way.name}: ${seconds(mean)} s beyond the steps, ${seconds(times[0] ?? 0)} to ${seconds(times.at(-1) ?? 0)}`);
-  print(
-    ...odd.map(({ played: { run, lost } }) => `  one ended as ${run.outputs['reason']}, with ${lost} requests lost`),
+  const abnormalReleases = releases.filter(
+    ({ played }) => played.run.outputs['status'] !== 'promoted' || played.lost > 0,
   );
-  const middle = sorted[Math.floor(sorted.length / 2)];
-  if (!hasStages || middle === undefined) return;
-  print('     at   took  stage                      waited for');
-  print(...middle.spent.map((one) => rowOf(one, middle.played.startedAt)), '');
+  printLines(
+    `${setup.name}: ${formatSeconds(mean)} s beyond the steps, ${formatSeconds(times[0] ?? 0)} to ${formatSeconds(times.at(-1) ?? 0)}`,
+  );
+  printLines(
+    ...abnormalReleases.map(
+      ({ played: { run, lost } }) => `  one ended as ${run.outputs['reason']}, with ${lost} requests lost`,
+    ),
+  );
+  const medianRelease = sorted[Math.floor(sorted.length / 2)];
+  if (!hasStages || medianRelease === undefined) return;
+  printLines('     at   took  stage                      waited for');
+  printLines(...medianRelease.spent.map((stageTime) => formatStageRow(stageTime, medianRelease.played.startedAt)), '');
 };
 
 const { source, uproot } = plantHook();
@@ -59,10 +71,11 @@ try {
     readonly startActionProcess: () => unknown;
   };
   const virtual = await startVirtual(() => runAction(startActionProcess()));
-  const asked = process.argv.slice(2);
-  const names = asked.filter((word) => word !== '--stages');
-  for (const [name, way] of Object.entries(WAYS))
-    if (names.length === 0 || names.includes(name)) await tell(virtual, way, asked.includes('--stages'));
+  const args = process.argv.slice(2);
+  const names = args.filter((word) => word !== '--stages');
+  for (const [name, setup] of Object.entries(WAYS))
+    if (names.length === 0 || names.includes(name))
+      await printOverheadReport(virtual, setup, args.includes('--stages'));
 } finally {
   uproot();
 }

@@ -5,8 +5,8 @@ import { ERRORS } from './ours.ts';
 import { weightOf } from './ramp.ts';
 import { canaryPods } from './world.ts';
 
-/** What preflight finds out about the one metric. */
-export const calibrated = (history: (metric: string) => Sample): Calibration => ({
-  ...calibrateMetric(ERRORS, history(ERRORS.name), canaryPods(weightOf(0))),
+/** Calibrates the simulated error-rate metric from stable's history, as pre-flight does. */
+export const calibrated = (getHistory: (metric: string) => Sample): Calibration => ({
+  ...calibrateMetric(ERRORS, getHistory(ERRORS.name), canaryPods(weightOf(0))),
   part: 1,
 });

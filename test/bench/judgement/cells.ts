@@ -6,10 +6,10 @@ export const BASES = [0.001, 0.01] as const;
 export const DECIDERS = ['ours', 'Flagger 1', 'Flagger 5', 'Argo 0', 'Argo 3'] as const;
 export type Decider = (typeof DECIDERS)[number];
 
-/** What makes failures more than independent coins, by the name in the tables. */
+/** A way in which failures deviate from independent random events. `name` labels it in the result tables. */
 export interface Noise {
   readonly name: string;
-  /** G1 is asked of it. */
+  /** True if the goals for good releases (G1 and G5) apply to this noise model. */
   readonly isAsked: boolean;
   readonly trouble: Partial<Omit<Scenario, 'rate' | 'base'>>;
 }
@@ -44,7 +44,10 @@ export const NOISES: readonly Noise[] = [
   { name: 'no past, pods differ by 20 %', isAsked: false, trouble: { past: 0, podSpread: 0.2 } },
 ];
 
-/** What is wrong with the new version: so many times the failures, or half of all requests. */
+/**
+ * The defect of the new version. It fails `times` times as often as stable, or on half of all requests if `times` is
+ * null.
+ */
 export interface Fault {
   readonly name: string;
   readonly times: number | null;
@@ -62,7 +65,7 @@ export const FAULTS: readonly Fault[] = [
 
 export const failureRatio = ({ times }: Fault, base: number): number => (times === null ? 0.5 : base * times);
 
-/** One combination that is simulated many times. */
+/** One combination of noise, traffic and fault, which is simulated many times. */
 export interface Cell {
   readonly noise: string;
   readonly scenario: Scenario;
@@ -72,45 +75,48 @@ export interface Cell {
 }
 
 export interface Runs {
-  /** Good releases a cell, where a goal is asked and where not. */
+  /** The number of good releases per cell that has a goal. `unasked` is the number for cells without one. */
   readonly good: number;
   readonly unasked: number;
-  /** Bad releases a cell. */
+  /** The number of bad releases per cell. */
   readonly bad: number;
 }
 
 export const FULL: Runs = { good: 20_000, unasked: 4_000, bad: 4_000 };
-/** What CI runs: seconds, and enough to see that something broke. */
+/** The run counts for CI. They take seconds, and are enough to reveal a regression. */
 export const SHORT: Runs = { good: 400, unasked: 50, bad: 50 };
 
-const scenarios: readonly Pick<Scenario, 'rate' | 'base'>[] = RATES.flatMap((rate) =>
+const TRAFFIC_LEVELS: readonly Pick<Scenario, 'rate' | 'base'>[] = RATES.flatMap((rate) =>
   BASES.map((base) => ({ rate, base })),
 );
 
-/** The rivals do not look at noise at all: they are shown where it is calm, and in a shared incident. */
-const RIVALS_IN: readonly string[] = [INDEPENDENT, 'incident of 8x'];
+/**
+ * Flagger and Argo Rollouts do not correct for noise, so they are simulated only with independent failures and with a
+ * shared incident.
+ */
+const NOISES_WITH_RIVALS: readonly string[] = [INDEPENDENT, 'incident of 8x'];
 
 export const cellsOf = (runs: Runs): readonly Cell[] =>
   NOISES.flatMap(({ name, isAsked, trouble }) =>
-    scenarios.flatMap((where): readonly Cell[] => {
-      const scenario: Scenario = { ...CALM, ...trouble, ...where };
+    TRAFFIC_LEVELS.flatMap((trafficLevel): readonly Cell[] => {
+      const scenario: Scenario = { ...CALM, ...trouble, ...trafficLevel };
       const faults =
         name === INDEPENDENT
           ? FAULTS
           : FAULTS.filter((fault) => fault.times === 5 || (fault === HALF && 'past' in trouble));
-      // Drawn pod by pod, a release costs five times as much.
-      const part = 'past' in trouble ? 5 : 1;
-      const good: Cell = {
+      // A release that is simulated pod by pod takes five times as long, so these cells get a fifth of the runs.
+      const runDivisor = 'past' in trouble ? 5 : 1;
+      const goodCell: Cell = {
         noise: name,
         scenario,
         fault: GOOD,
-        deciders: RIVALS_IN.includes(name) ? DECIDERS : ['ours'],
-        runs: isAsked ? runs.good / part : runs.unasked,
+        deciders: NOISES_WITH_RIVALS.includes(name) ? DECIDERS : ['ours'],
+        runs: isAsked ? runs.good / runDivisor : runs.unasked,
       };
       const deciders: readonly Decider[] = name === INDEPENDENT ? DECIDERS : ['ours'];
       return [
-        good,
-        ...faults.map((fault): Cell => ({ noise: name, scenario, fault, deciders, runs: runs.bad / part })),
+        goodCell,
+        ...faults.map((fault): Cell => ({ noise: name, scenario, fault, deciders, runs: runs.bad / runDivisor })),
       ];
     }),
   );

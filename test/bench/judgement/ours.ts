@@ -26,10 +26,10 @@ import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
 import type { Random } from './random.ts';
 import { canaryPods, TICK, type Traffic, type World } from './world.ts';
 
-const NOTHING: RequestCounts = { requests: 0, failures: 0 };
+const ZERO_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 const MIN_REQUESTS = 20;
-/** Seconds that steps may stand for evidence in all, and that one may lack requests. */
-const PATIENCE = 300;
+/** The seconds for which suspicious evidence may extend steps in total, and for which a step may lack requests. */
+const MAX_HOLD_SECONDS = 300;
 
 export const ERRORS: EvidenceSpec = {
   kind: 'counted',
@@ -44,8 +44,8 @@ export const ERRORS: EvidenceSpec = {
   slo: null,
 };
 
-/** What preflight plans, with the defaults of the inputs. */
-const planned = (calibration: Calibration): PlannedAnalysis => ({
+/** Builds the analysis settings that pre-flight plans for the default inputs. */
+const buildDefaultAnalysis = (calibration: Calibration): PlannedAnalysis => ({
   ...ODDS_THRESHOLDS.balanced,
   minFailures: MIN_FAILURES_FOR_ROLLBACK,
   minRequests: MIN_REQUESTS,
@@ -55,11 +55,12 @@ const planned = (calibration: Calibration): PlannedAnalysis => ({
   metrics: { [ERRORS.name]: calibration },
 });
 
-/** One release, as far as it has come. Seconds. */
+/** The state of one simulated release so far. Times are in seconds. */
 export interface Progress {
   readonly step: number;
-  /** The step's clock, and how long steps were longer for suspicion so far. */
+  /** The time counted on the current step's clock. */
   readonly held: number;
+  /** The total time by which suspicious evidence has extended steps. */
   readonly suspected: number;
   readonly seconds: number;
   readonly harmed: number;
@@ -67,53 +68,58 @@ export interface Progress {
   readonly stream: EvidenceStream;
 }
 
-const START: Progress = {
+const INITIAL_PROGRESS: Progress = {
   step: 0,
   held: 0,
   suspected: 0,
   seconds: 0,
   harmed: 0,
-  inStep: { canary: NOTHING, stable: NOTHING },
+  inStep: { canary: ZERO_COUNTS, stable: ZERO_COUNTS },
   stream: {
     bound: null,
     pending: { canary: null, stable: null },
-    total: { canary: NOTHING, stable: NOTHING },
+    total: { canary: ZERO_COUNTS, stable: ZERO_COUNTS },
     evidence: NO_EVIDENCE,
   },
 };
 
 /**
- * Drives the decider of src/analysis through the plan, one look every tick. `loss`: part of the samples that get lost; `seen`
- * is told of every look.
+ * Simulates one release under the real canary analysis of src/analysis. `loss` is the share of samples that are lost,
+ * and `onPoll` is called after every poll.
  */
 export const ours = (
   world: World,
   random: Random,
   loss: number,
   calibration: Calibration,
-  seen: (now: Progress) => void = () => {},
-  look: number = TICK,
+  onPoll: (progress: Progress) => void = () => {},
+  pollSeconds: number = TICK,
 ): Ending => {
-  const judgement = planned(calibration);
-  const arriving = createSamples(random, loss);
-  let now = START;
+  const judgement = buildDefaultAnalysis(calibration);
+  const scrapeCounts = createLossyScraper(random, loss);
+  let progress = INITIAL_PROGRESS;
   for (;;) {
-    const traffic = world.pass(look, weightOf(now.step));
-    const stream = taught(now.stream, traffic, calibration);
+    const traffic = world.pass(pollSeconds, weightOf(progress.step));
+    const stream = withDispersionUpdate(progress.stream, traffic, calibration);
     const settings = buildEvidenceSettings(ERRORS, withLearnedDispersion(calibration, stream), WEIGHTS.length, null);
-    const brought = arriving(traffic);
-    const pending = merged(now.stream.pending, brought);
+    const scraped = scrapeCounts(traffic);
+    const pending = addScrapedCounts(progress.stream.pending, scraped);
     const { canary, stable } = pending;
-    // Both versions are judged over the same time: one whose sample got lost lets the other wait.
+    // Both versions are compared over the same period, so if one version's sample is lost, the other's counts wait.
     const isTick = canary !== null && stable !== null;
-    const tick = { step: now.step, subject: canary ?? NOTHING, reference: stable ?? NOTHING, frozen: null };
-    now = {
-      ...now,
-      seconds: now.seconds + look,
-      harmed: now.harmed + traffic.canary.failures,
+    const tick = {
+      step: progress.step,
+      subject: canary ?? ZERO_COUNTS,
+      reference: stable ?? ZERO_COUNTS,
+      frozen: null,
+    };
+    progress = {
+      ...progress,
+      seconds: progress.seconds + pollSeconds,
+      harmed: progress.harmed + traffic.canary.failures,
       inStep: {
-        canary: addRequestCounts(now.inStep.canary, brought.canary ?? NOTHING),
-        stable: addRequestCounts(now.inStep.stable, brought.stable ?? NOTHING),
+        canary: addRequestCounts(progress.inStep.canary, scraped.canary ?? ZERO_COUNTS),
+        stable: addRequestCounts(progress.inStep.stable, scraped.stable ?? ZERO_COUNTS),
       },
       stream: {
         ...stream,
@@ -121,15 +127,17 @@ export const ours = (
         evidence: isTick ? updateEvidence(stream.evidence, tick, settings) : stream.evidence,
       },
     };
-    seen(now);
-    const verdict = isQuiet(now, judgement, settings) ? UNHEARD : verdictOf(now, judgement);
-    if (verdict.kind === 'failed') return endingOf(now, true);
-    now = afterLook(now, verdict, look);
-    if (now.step === WEIGHTS.length) return endingOf(now, false);
+    onPoll(progress);
+    const verdict = canSkipAnalysis(progress, judgement, settings)
+      ? SKIPPED_VERDICT
+      : analyseErrorMetric(progress, judgement);
+    if (verdict.kind === 'failed') return buildReleaseResult(progress, true);
+    progress = advanceStepClock(progress, verdict, pollSeconds);
+    if (progress.step === WEIGHTS.length) return buildReleaseResult(progress, false);
   }
 };
 
-const taught = (stream: EvidenceStream, { pods }: Traffic, calibration: Calibration): EvidenceStream => {
+const withDispersionUpdate = (stream: EvidenceStream, { pods }: Traffic, calibration: Calibration): EvidenceStream => {
   if (pods === undefined) return stream;
   const clumps = recordSubjectBursts(stream.clumps ?? createDispersionState(calibration), pods.canary);
   return applyLatestDispersionEstimate(
@@ -138,20 +146,30 @@ const taught = (stream: EvidenceStream, { pods }: Traffic, calibration: Calibrat
   );
 };
 
-const UNHEARD: MetricVerdict = { kind: 'pending', odds: null, explanation: '' };
+const SKIPPED_VERDICT: MetricVerdict = { kind: 'pending', odds: null, explanation: '' };
 
-/** Within a step, below the odds that hold it, the judge lets the clock run whatever it says: most of the time goes there. */
-const isQuiet = ({ held, stream }: Progress, { holdOdds }: PlannedAnalysis, settings: EvidenceSettings): boolean =>
+/**
+ * True if the full analysis can be skipped, which saves most of the run time. Before a step's end, evidence below the
+ * hold threshold cannot stop its clock.
+ */
+const canSkipAnalysis = (
+  { held, stream }: Progress,
+  { holdOdds }: PlannedAnalysis,
+  settings: EvidenceSettings,
+): boolean =>
   held + TICK < INTERVAL &&
   computeEvidenceScore(stream.evidence, settings) < holdOdds &&
   findObviousFailure(stream.evidence, null) === null;
 
-const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: PlannedAnalysis): MetricVerdict => {
+const analyseErrorMetric = (
+  { stream, inStep, step, suspected }: Progress,
+  judgement: PlannedAnalysis,
+): MetricVerdict => {
   const [verdict] = analyseMetrics([{ spec: ERRORS, state: { streams: [stream], step: inStep, failuresByPod: {} } }], {
     judgement,
     subject: 'canary',
     steps: WEIGHTS.length,
-    isHeldLongEnough: suspected >= PATIENCE,
+    isHeldLongEnough: suspected >= MAX_HOLD_SECONDS,
     isLast: step === WEIGHTS.length - 1,
     canaryPods: canaryPods(weightOf(step)),
   });
@@ -159,30 +177,33 @@ const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: Pla
   return verdict;
 };
 
-/** The clock of a step: it may stand on suspicion, and nothing but a pass ends the step (core/decide.ts). */
-const afterLook = (now: Progress, verdict: MetricVerdict, look: number): Progress => {
-  const stands = isStepClockStopped(seenByClock(verdict));
-  const held = now.held + (stands ? 0 : look);
+/**
+ * Advances the step's clock as src/rollout/machine/decide.ts does. Suspicious evidence can stop the clock, and only a
+ * passing verdict ends the step.
+ */
+const advanceStepClock = (progress: Progress, verdict: MetricVerdict, pollSeconds: number): Progress => {
+  const isClockStopped = isStepClockStopped(buildRolloutForStepClock(verdict));
+  const held = progress.held + (isClockStopped ? 0 : pollSeconds);
   const isOver = held >= INTERVAL;
-  const suspected = now.suspected + (verdict.kind === 'held' && (stands || isOver) ? look : 0);
+  const suspected = progress.suspected + (verdict.kind === 'held' && (isClockStopped || isOver) ? pollSeconds : 0);
   if (isOver && verdict.kind === 'pass')
-    return { ...now, suspected, held: 0, step: now.step + 1, inStep: START.inStep };
-  if (held > INTERVAL + 2 * PATIENCE) throw new Error('a step without requests is not what this simulates');
-  return { ...now, suspected, held };
+    return { ...progress, suspected, held: 0, step: progress.step + 1, inStep: INITIAL_PROGRESS.inStep };
+  if (held > INTERVAL + 2 * MAX_HOLD_SECONDS) throw new Error('a step without requests is not what this simulates');
+  return { ...progress, suspected, held };
 };
 
-/** As much of a rollout as its clock looks at. */
-const seenByClock = (verdict: MetricVerdict): Rollout => {
-  const seen = {
+/** Builds only those fields of a rollout that `isStepClockStopped` reads. */
+const buildRolloutForStepClock = (verdict: MetricVerdict): Rollout => {
+  const partialRollout = {
     paused: null,
     steps: [],
     plan: { target: {}, steps: [], judgement: { mode: 'decide' }, metrics: [ERRORS] },
     metrics: [{ name: ERRORS.name, verdict, noDataSince: null }],
   };
-  return seen as unknown as Rollout;
+  return partialRollout as unknown as Rollout;
 };
 
-const endingOf = ({ seconds, harmed, suspected, stream }: Progress, rolledBack: boolean): Ending => ({
+const buildReleaseResult = ({ seconds, harmed, suspected, stream }: Progress, rolledBack: boolean): Ending => ({
   phi: stream.clumps?.phi,
   rolledBack,
   seconds,
@@ -191,21 +212,24 @@ const endingOf = ({ seconds, harmed, suspected, stream }: Progress, rolledBack: 
   held: suspected > 0,
 });
 
-type Brought = EvidenceStream['pending'];
+type ScrapedCounts = EvidenceStream['pending'];
 
-const merged = (pending: Brought, more: Brought): Brought => ({
-  canary: more.canary === null ? pending.canary : addRequestCounts(pending.canary ?? NOTHING, more.canary),
-  stable: more.stable === null ? pending.stable : addRequestCounts(pending.stable ?? NOTHING, more.stable),
+const addScrapedCounts = (pending: ScrapedCounts, scraped: ScrapedCounts): ScrapedCounts => ({
+  canary: scraped.canary === null ? pending.canary : addRequestCounts(pending.canary ?? ZERO_COUNTS, scraped.canary),
+  stable: scraped.stable === null ? pending.stable : addRequestCounts(pending.stable ?? ZERO_COUNTS, scraped.stable),
 });
 
-/** Counters lose nothing: what a lost sample would have brought comes with that version's next one. */
-const createSamples = (random: Random, loss: number): ((traffic: Traffic) => Brought) => {
-  let unseen: Traffic = { canary: NOTHING, stable: NOTHING };
-  const arm = (name: 'canary' | 'stable', traffic: Traffic): RequestCounts | null => {
-    const all = addRequestCounts(unseen[name], traffic[name]);
-    const arrived = loss === 0 || random.uniform() >= loss;
-    unseen = { ...unseen, [name]: arrived ? NOTHING : all };
-    return arrived ? all : null;
+/**
+ * Creates a scraper that loses a share of its samples. Counters are cumulative, so a lost sample's counts arrive with
+ * that version's next sample.
+ */
+const createLossyScraper = (random: Random, loss: number): ((traffic: Traffic) => ScrapedCounts) => {
+  let unscraped: Traffic = { canary: ZERO_COUNTS, stable: ZERO_COUNTS };
+  const scrapeVersion = (name: 'canary' | 'stable', traffic: Traffic): RequestCounts | null => {
+    const total = addRequestCounts(unscraped[name], traffic[name]);
+    const hasArrived = loss === 0 || random.uniform() >= loss;
+    unscraped = { ...unscraped, [name]: hasArrived ? ZERO_COUNTS : total };
+    return hasArrived ? total : null;
   };
-  return (traffic) => ({ canary: arm('canary', traffic), stable: arm('stable', traffic) });
+  return (traffic) => ({ canary: scrapeVersion('canary', traffic), stable: scrapeVersion('stable', traffic) });
 };

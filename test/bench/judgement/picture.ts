@@ -9,15 +9,15 @@ import { CALM, createWorld, drawPods, type Scenario, STABLE_PODS } from './world
 const SCENARIO: Scenario = { ...CALM, rate: 100, base: 0.01 };
 const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
-/** One release: its evidence by second. */
-interface Course {
+/** The evidence score of one simulated release over time. */
+interface EvidenceCurve {
   readonly name: string;
   readonly colour: string;
   readonly points: readonly (readonly [seconds: number, odds: number])[];
   readonly ending: Ending;
 }
 
-/** Seeds of releases that went as most do. */
+/** The releases to plot. Each seed was chosen to give a typical run. */
 const RELEASES = [
   { name: 'good', ratio: 0.01, colour: '#1a7f37', seed: 'good 3' },
   { name: '2x', ratio: 0.02, colour: '#9a6700', seed: '2x 1' },
@@ -25,7 +25,7 @@ const RELEASES = [
   { name: '50 % fail', ratio: 0.5, colour: '#cf222e', seed: 'half 1' },
 ] as const;
 
-const courseOf = ({ name, ratio, colour, seed }: (typeof RELEASES)[number]): Course => {
+const simulateEvidenceCurve = ({ name, ratio, colour, seed }: (typeof RELEASES)[number]): EvidenceCurve => {
   const random = createRandom(seed);
   const settings = buildEvidenceSettings(ERRORS, CALIBRATION, WEIGHTS.length, null);
   const points: [number, number][] = [[0, 1]];
@@ -38,81 +38,98 @@ const courseOf = ({ name, ratio, colour, seed }: (typeof RELEASES)[number]): Cou
 
 const [WIDTH, HEIGHT] = [820, 420];
 const PLOT = { left: 64, right: 690, top: 44, bottom: 352 };
-const LEAST = 0.01;
-const MOST = 1_000;
-const END = WEIGHTS.length * INTERVAL;
+const MIN_PLOTTED_SCORE = 0.01;
+const MAX_PLOTTED_SCORE = 1_000;
+const PLAN_SECONDS = WEIGHTS.length * INTERVAL;
 
-const x = (seconds: number): string =>
-  (PLOT.left + (Math.min(seconds, END) / END) * (PLOT.right - PLOT.left)).toFixed(1);
+const toPlotX = (seconds: number): string =>
+  (PLOT.left + (Math.min(seconds, PLAN_SECONDS) / PLAN_SECONDS) * (PLOT.right - PLOT.left)).toFixed(1);
 
-const y = (odds: number): string => {
-  const part = Math.log(Math.min(MOST, Math.max(LEAST, odds)) / LEAST) / Math.log(MOST / LEAST);
-  return (PLOT.bottom - part * (PLOT.bottom - PLOT.top)).toFixed(1);
+const toPlotY = (odds: number): string => {
+  const fraction =
+    Math.log(Math.min(MAX_PLOTTED_SCORE, Math.max(MIN_PLOTTED_SCORE, odds)) / MIN_PLOTTED_SCORE) /
+    Math.log(MAX_PLOTTED_SCORE / MIN_PLOTTED_SCORE);
+  return (PLOT.bottom - fraction * (PLOT.bottom - PLOT.top)).toFixed(1);
 };
 
-const text = (left: string | number, top: string | number, words: string, more = ''): string =>
-  `<text x="${left}" y="${top}"${more}>${words}</text>`;
+const renderSvgText = (left: string | number, top: string | number, content: string, attributes = ''): string =>
+  `<text x="${left}" y="${top}"${attributes}>${content}</text>`;
 
-const steps = (): readonly string[] =>
+const renderStepBands = (): readonly string[] =>
   WEIGHTS.flatMap((weight, step) => {
-    const [from, to] = [x(step * INTERVAL), x((step + 1) * INTERVAL)];
+    const [from, to] = [toPlotX(step * INTERVAL), toPlotX((step + 1) * INTERVAL)];
     const fill = step % 2 === 0 ? '#f6f8fa' : '#ffffff';
     const height = PLOT.bottom - PLOT.top;
     return [
       `<rect x="${from}" y="${PLOT.top}" width="${(Number(to) - Number(from)).toFixed(1)}" height="${height}" fill="${fill}"/>`,
-      text(((Number(from) + Number(to)) / 2).toFixed(1), PLOT.top - 10, `${weight * 100} %`, ' text-anchor="middle"'),
+      renderSvgText(
+        ((Number(from) + Number(to)) / 2).toFixed(1),
+        PLOT.top - 10,
+        `${weight * 100} %`,
+        ' text-anchor="middle"',
+      ),
     ];
   });
 
-const axes = (): readonly string[] => [
+const renderAxes = (): readonly string[] => [
   ...[0.01, 0.1, 1, 10, 100, 1_000].flatMap((odds) => [
-    `<line x1="${PLOT.left}" x2="${PLOT.right}" y1="${y(odds)}" y2="${y(odds)}" stroke="#d0d7de"/>`,
-    text(PLOT.left - 8, Number(y(odds)) + 4, String(odds), ' text-anchor="end"'),
+    `<line x1="${PLOT.left}" x2="${PLOT.right}" y1="${toPlotY(odds)}" y2="${toPlotY(odds)}" stroke="#d0d7de"/>`,
+    renderSvgText(PLOT.left - 8, Number(toPlotY(odds)) + 4, String(odds), ' text-anchor="end"'),
   ]),
   ...[0, 60, 120, 180, 240, 300].map((seconds) =>
-    text(x(seconds), PLOT.bottom + 20, `${seconds} s`, ' text-anchor="middle"'),
+    renderSvgText(toPlotX(seconds), PLOT.bottom + 20, `${seconds} s`, ' text-anchor="middle"'),
   ),
-  text(PLOT.left - 48, PLOT.top - 28, 'Evidence score', ' font-weight="600"'),
-  text(PLOT.right, PLOT.top - 28, 'weight', ' text-anchor="end" font-weight="600"'),
+  renderSvgText(PLOT.left - 48, PLOT.top - 28, 'Evidence score', ' font-weight="600"'),
+  renderSvgText(PLOT.right, PLOT.top - 28, 'weight', ' text-anchor="end" font-weight="600"'),
 ];
 
-const limits = (): readonly string[] =>
+const renderThresholdLines = (): readonly string[] =>
   [
     [ODDS_THRESHOLDS.balanced.rollbackOdds, 'roll back', '#cf222e'],
     [ODDS_THRESHOLDS.balanced.holdOdds, 'hold', '#9a6700'],
   ].flatMap(([odds, name, colour]) => [
-    `<line x1="${PLOT.left}" x2="${PLOT.right}" y1="${y(Number(odds))}" y2="${y(Number(odds))}" stroke="${colour}" stroke-dasharray="6 4"/>`,
-    text(PLOT.right + 8, Number(y(Number(odds))) + 4, `${odds}: ${name}`, ` fill="${colour}"`),
+    `<line x1="${PLOT.left}" x2="${PLOT.right}" y1="${toPlotY(Number(odds))}" y2="${toPlotY(Number(odds))}" stroke="${colour}" stroke-dasharray="6 4"/>`,
+    renderSvgText(PLOT.right + 8, Number(toPlotY(Number(odds))) + 4, `${odds}: ${name}`, ` fill="${colour}"`),
   ]);
 
-const line = ({ points, colour, ending }: Course): readonly string[] => {
-  const path = points.map(([seconds, odds]) => `${x(seconds)},${y(odds)}`).join(' ');
+const renderEvidenceCurve = ({ points, colour, ending }: EvidenceCurve): readonly string[] => {
+  const path = points.map(([seconds, odds]) => `${toPlotX(seconds)},${toPlotY(odds)}`).join(' ');
   const [seconds, odds] = points.at(-1) ?? [0, 1];
-  const end = ending.rolledBack ? `<circle cx="${x(seconds)}" cy="${y(odds)}" r="5" fill="${colour}"/>` : '';
-  return [`<polyline points="${path}" fill="none" stroke="${colour}" stroke-width="2"/>`, end];
+  const rollbackMarker = ending.rolledBack
+    ? `<circle cx="${toPlotX(seconds)}" cy="${toPlotY(odds)}" r="5" fill="${colour}"/>`
+    : '';
+  return [`<polyline points="${path}" fill="none" stroke="${colour}" stroke-width="2"/>`, rollbackMarker];
 };
 
-const legend = (courses: readonly Course[]): readonly string[] =>
-  courses.map(({ name, colour, ending }, index) => {
-    const what = ending.rolledBack
+const renderLegend = (curves: readonly EvidenceCurve[]): readonly string[] =>
+  curves.map(({ name, colour, ending }, index) => {
+    const outcomeText = ending.rolledBack
       ? `back after ${ending.seconds} s, ${ending.harmed} requests failed`
       : `promoted after ${ending.seconds} s`;
     const [column, row] = [index % 2, Math.floor(index / 2)];
-    return text(PLOT.left + column * 340, PLOT.bottom + 44 + row * 18, `● ${name}: ${what}`, ` fill="${colour}"`);
+    return renderSvgText(
+      PLOT.left + column * 340,
+      PLOT.bottom + 44 + row * 18,
+      `● ${name}: ${outcomeText}`,
+      ` fill="${colour}"`,
+    );
   });
 
-/** Evidence by time of four simulated releases, as an SVG: 100 requests/s, of which 1 % fail on stable. */
+/**
+ * Renders an SVG of the evidence score over time for four simulated releases, at 100 requests/s with a 1% error rate on
+ * stable.
+ */
 export const drawPicture = (): string => {
-  const courses = RELEASES.map(courseOf);
+  const curves = RELEASES.map(simulateEvidenceCurve);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" font-family="system-ui, sans-serif" font-size="13" fill="#1f2328">`,
     '<title>Evidence against four simulated releases</title>',
     `<rect width="${WIDTH}" height="${HEIGHT}" rx="6" fill="#ffffff"/>`,
-    ...steps(),
-    ...axes(),
-    ...limits(),
-    ...courses.flatMap(line),
-    ...legend(courses),
+    ...renderStepBands(),
+    ...renderAxes(),
+    ...renderThresholdLines(),
+    ...curves.flatMap(renderEvidenceCurve),
+    ...renderLegend(curves),
     '</svg>',
     '',
   ].join('\n');

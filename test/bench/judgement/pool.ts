@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { Cell } from './cells.ts';
 import { type CellTotals, joined, NO_TOTALS } from './simulate.ts';
 
-/** What a worker does at a time. */
+/** A batch of runs of one cell, which a worker simulates in one go. */
 export interface Task {
   readonly cell: number;
   readonly runs: number;
@@ -17,8 +17,8 @@ export interface Done {
 
 const RUNS_PER_TASK = 1_000;
 
-/** A seed of its own for each task: the result is the same with any number of workers. */
-const tasksOf = (cells: readonly Cell[], seed: string): readonly Task[] =>
+/** Gives each task its own seed, so that the result does not depend on the number of workers. */
+const splitIntoTasks = (cells: readonly Cell[], seed: string): readonly Task[] =>
   cells.flatMap(({ runs, noise, scenario, fault }, cell) =>
     Array.from({ length: Math.ceil(runs / RUNS_PER_TASK) }, (_, part): Task => {
       const name = `${noise}|${scenario.rate}|${scenario.base}|${fault.name}|${part}`;
@@ -26,25 +26,25 @@ const tasksOf = (cells: readonly Cell[], seed: string): readonly Task[] =>
     }),
   );
 
-/** Sums of all cells, in their order, by as many threads as there are cores. */
+/** Simulates all cells with one worker thread per core. Returns their totals in the order of `cells`. */
 export const simulateAll = async (cells: readonly Cell[], seed: string): Promise<readonly CellTotals[]> => {
-  const waiting = [...tasksOf(cells, seed)];
+  const queue = [...splitIntoTasks(cells, seed)];
   const totals: CellTotals[] = cells.map(() => NO_TOTALS);
-  const work = (): Promise<void> =>
+  const runWorker = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: cells });
-      const next = (): void => {
-        const task = waiting.shift();
+      const sendNextTask = (): void => {
+        const task = queue.shift();
         if (task !== undefined) worker.postMessage(task);
         else void worker.terminate().then(() => resolve());
       };
       worker.on('error', reject);
-      worker.on('message', ({ cell, totals: more }: Done) => {
-        totals[cell] = joined(totals[cell] ?? NO_TOTALS, more);
-        next();
+      worker.on('message', ({ cell, totals: taskTotals }: Done) => {
+        totals[cell] = joined(totals[cell] ?? NO_TOTALS, taskTotals);
+        sendNextTask();
       });
-      next();
+      sendNextTask();
     });
-  await Promise.all(Array.from({ length: Math.max(1, availableParallelism()) }, work));
+  await Promise.all(Array.from({ length: Math.max(1, availableParallelism()) }, runWorker));
   return totals;
 };

@@ -1,23 +1,26 @@
-/** The default plan; every decider goes through it. Weights from 0 to 1. */
+/**
+ * The default canary weights, as fractions from 0 to 1. The action, Flagger and Argo Rollouts are all simulated with
+ * them.
+ */
 export const WEIGHTS = [0.05, 0.1, 0.2, 0.5, 0.8] as const;
 export const INTERVAL = 60;
 
-/** How one simulated release ended. */
+/** The outcome of one simulated release. */
 export interface Ending {
-  /** What was learnt of clumps by then, where it was. */
+  /** The dispersion factor learned during the release. Unset if none was learned. */
   readonly phi?: number | undefined;
   readonly rolledBack: boolean;
-  /** Seconds from the first canary request. */
+  /** The seconds from the first canary request to the rollback or promotion. */
   readonly seconds: number;
-  /** Canary requests that failed until then. */
+  /** The number of canary requests that failed before the rollback or promotion. */
   readonly harmed: number;
-  /** Rolled back at the first look. */
+  /** True if the release was rolled back at the first poll. */
   readonly atOnce: boolean;
-  /** A step stood still at least once because the release was suspected. */
+  /** True if a step was extended at least once because the metrics looked suspicious. */
   readonly held: boolean;
 }
 
 export const weightOf = (step: number): number => WEIGHTS[step] ?? 0;
 
-/** Canary requests that the whole plan brings, for each request per second of both versions. */
+/** The number of requests that the whole plan sends to the canary, per request per second of total traffic. */
 export const OFFERED = WEIGHTS.reduce((sum, weight) => sum + weight * INTERVAL, 0);

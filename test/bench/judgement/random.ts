@@ -1,23 +1,26 @@
-/** A stream of random numbers that is the same for the same seed, everywhere. */
+/** A random number generator that gives the same sequence for the same seed on every platform. */
 export interface Random {
-  /** Above 0, below 1. */
+  /** Returns a uniform number strictly between 0 and 1. */
   uniform(): number;
   normal(): number;
   poisson(mean: number): number;
 }
 
-/** `seed`: any text. */
+/** Creates a random number generator from any string seed. */
 export const createRandom = (seed: string): Random => {
-  const uniform = createUniform(seed);
-  // Box and Muller.
+  const uniform = createUniformGenerator(seed);
+  // Normal numbers come from the Box-Muller transform.
   const normal = (): number => Math.sqrt(-2 * Math.log(uniform())) * Math.cos(2 * Math.PI * uniform());
-  const poisson = (mean: number): number => (mean < FEW ? countUp(mean, uniform) : transformedRejection(mean, uniform));
+  const poisson = (mean: number): number =>
+    mean < MIN_MEAN_FOR_REJECTION_SAMPLING
+      ? samplePoissonByInversion(mean, uniform)
+      : samplePoissonByRejection(mean, uniform);
   return { uniform, normal, poisson };
 };
 
-/** sfc32 by Chris Doty-Humphrey, seeded by a hash of the text. */
-const createUniform = (seed: string): (() => number) => {
-  const next = seeds(seed);
+/** Creates Chris Doty-Humphrey's sfc32 generator, seeded with a hash of the seed string. */
+const createUniformGenerator = (seed: string): (() => number) => {
+  const next = createSeedHasher(seed);
   let [a, b, c, counter] = [next(), next(), next(), 1];
   const draw = (): number => {
     const sum = (((a + b) | 0) + counter) | 0;
@@ -31,11 +34,11 @@ const createUniform = (seed: string): (() => number) => {
   return () => draw() / 2 ** 32;
 };
 
-/** xmur3: 32 bit at a time out of a text. */
-const seeds = (text: string): (() => number) => {
+/** Creates the xmur3 hash of a string, which returns 32 bits per call. */
+const createSeedHasher = (text: string): (() => number) => {
   let hash = 1779033703 ^ text.length;
-  for (const letter of text) {
-    hash = Math.imul(hash ^ (letter.codePointAt(0) ?? 0), 3432918353);
+  for (const character of text) {
+    hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 3432918353);
     hash = (hash << 13) | (hash >>> 19);
   }
   return () => {
@@ -46,24 +49,27 @@ const seeds = (text: string): (() => number) => {
   };
 };
 
-const FEW = 10;
+const MIN_MEAN_FOR_REJECTION_SAMPLING = 10;
 
-/** By inversion: as many turns as it counts. */
-const countUp = (mean: number, uniform: () => number): number => {
+/** Draws a Poisson number by inverting the CDF. The loop runs once per counted event, so it suits only small means. */
+const samplePoissonByInversion = (mean: number, uniform: () => number): number => {
   if (mean <= 0) return 0;
-  let chance = Math.exp(-mean);
-  let left = uniform() - chance;
+  let probability = Math.exp(-mean);
+  let remainder = uniform() - probability;
   let count = 0;
-  while (left > 0 && count < 1000) {
+  while (remainder > 0 && count < 1000) {
     count += 1;
-    chance *= mean / count;
-    left -= chance;
+    probability *= mean / count;
+    remainder -= probability;
   }
   return count;
 };
 
-/** PTRS: Hörmann, The transformed rejection method for generating Poisson random variables, 1993. */
-const transformedRejection = (mean: number, uniform: () => number): number => {
+/**
+ * Draws a Poisson number with the PTRS algorithm: Hörmann, "The transformed rejection method for generating Poisson
+ * random variables", 1993.
+ */
+const samplePoissonByRejection = (mean: number, uniform: () => number): number => {
   const spread = 0.931 + 2.53 * Math.sqrt(mean);
   const tail = -0.059 + 0.02483 * spread;
   const inverse = 1.1239 + 1.1328 / (spread - 3.4);
@@ -76,24 +82,24 @@ const transformedRejection = (mean: number, uniform: () => number): number => {
     if (us >= 0.07 && v <= quick) return count;
     if (count < 0 || (us < 0.013 && v > us)) continue;
     const height = Math.log((v * inverse) / (tail / (us * us) + spread));
-    if (height <= count * Math.log(mean) - mean - logFactorial(count)) return count;
+    if (height <= count * Math.log(mean) - mean - computeLogFactorial(count)) return count;
   }
 };
 
-const KNOWN = 1024;
+const LOG_FACTORIAL_TABLE_SIZE = 1024;
 
-const FACTORIALS = ((): Float64Array => {
-  const logs = new Float64Array(KNOWN);
-  for (let count = 1, log = 0; count < KNOWN; count += 1) {
+const LOG_FACTORIALS = ((): Float64Array => {
+  const logs = new Float64Array(LOG_FACTORIAL_TABLE_SIZE);
+  for (let count = 1, log = 0; count < LOG_FACTORIAL_TABLE_SIZE; count += 1) {
     log += Math.log(count);
     logs[count] = log;
   }
   return logs;
 })();
 
-/** Stirling where the table ends; off by less than 1e-12 there. */
-const logFactorial = (count: number): number => {
-  if (count < KNOWN) return FACTORIALS[count] ?? 0;
+/** Returns ln(count!) from the table, and beyond it from Stirling's series, whose error there is below 1e-12. */
+const computeLogFactorial = (count: number): number => {
+  if (count < LOG_FACTORIAL_TABLE_SIZE) return LOG_FACTORIALS[count] ?? 0;
   return (
     (count + 0.5) * Math.log(count) - count + 0.5 * Math.log(2 * Math.PI) + 1 / (12 * count) - 1 / (360 * count ** 3)
   );

@@ -4,7 +4,7 @@ import type { CellTotals, Totals } from './simulate.ts';
 import { waldFloor } from './wald.ts';
 import { TICK } from './world.ts';
 
-/** One cell with what was measured in it. */
+/** A simulation cell with the totals measured for each decider. */
 export interface Result {
   readonly cell: Cell;
   readonly totals: CellTotals;
@@ -16,77 +16,92 @@ export interface Estimate {
   readonly error: number;
 }
 
-const share = (count: number, runs: number): Estimate => {
+const estimateProportion = (count: number, runs: number): Estimate => {
   const value = count / runs;
   return { value, error: Math.sqrt((value * (1 - value)) / runs) };
 };
 
-const of = ({ totals, cell }: Result, decider: Decider): Totals => {
-  const found = totals[decider];
-  if (found === undefined) throw new Error(`${decider} did not run in ${cell.noise}`);
-  return found;
+const getDeciderTotals = ({ totals, cell }: Result, decider: Decider): Totals => {
+  const deciderTotals = totals[decider];
+  if (deciderTotals === undefined) throw new Error(`${decider} did not run in ${cell.noise}`);
+  return deciderTotals;
 };
 
 export const ran = ({ totals }: Result, decider: Decider): boolean => totals[decider] !== undefined;
 
 export const rolledBack = (result: Result, decider: Decider): Estimate =>
-  share(of(result, decider).rolledBack, of(result, decider).runs);
+  estimateProportion(getDeciderTotals(result, decider).rolledBack, getDeciderTotals(result, decider).runs);
 
 export const missed = (result: Result, decider: Decider): Estimate =>
-  share(of(result, decider).runs - of(result, decider).rolledBack, of(result, decider).runs);
+  estimateProportion(
+    getDeciderTotals(result, decider).runs - getDeciderTotals(result, decider).rolledBack,
+    getDeciderTotals(result, decider).runs,
+  );
 
-export const held = (result: Result): Estimate => share(of(result, 'ours').held, of(result, 'ours').runs);
+export const held = (result: Result): Estimate =>
+  estimateProportion(getDeciderTotals(result, 'ours').held, getDeciderTotals(result, 'ours').runs);
 
-export const atOnce = (result: Result): Estimate => share(of(result, 'ours').atOnce, of(result, 'ours').runs);
+export const atOnce = (result: Result): Estimate =>
+  estimateProportion(getDeciderTotals(result, 'ours').atOnce, getDeciderTotals(result, 'ours').runs);
 
-/** Canary requests that failed until the roll back, or until the promotion of what was missed. */
+/**
+ * Estimates the mean number of canary requests that fail before the rollback, or before the promotion of a missed bad
+ * release.
+ */
 export const harmed = (result: Result, decider: Decider): Estimate => {
-  const { harmed: sum, harmedSquares, runs } = of(result, decider);
+  const { harmed: sum, harmedSquares, runs } = getDeciderTotals(result, decider);
   const value = sum / runs;
   return { value, error: Math.sqrt(Math.max(0, harmedSquares / runs - value ** 2) / runs) };
 };
 
-/** Seconds from the first canary request to the roll back; null: there was none. */
+/** Returns the mean seconds from the first canary request to the rollback, or null if no release was rolled back. */
 export const reaction = (result: Result, decider: Decider): number | null => {
-  const { rolledBack: count, reaction: sum } = of(result, decider);
+  const { rolledBack: count, reaction: sum } = getDeciderTotals(result, decider);
   return count === 0 ? null : sum / count;
 };
 
-/** Seconds to the promotion. */
+/** Returns the mean seconds from the first canary request to the promotion. */
 export const promotion = (result: Result): number =>
-  of(result, 'ours').promotion / (of(result, 'ours').runs - of(result, 'ours').rolledBack);
+  getDeciderTotals(result, 'ours').promotion /
+  (getDeciderTotals(result, 'ours').runs - getDeciderTotals(result, 'ours').rolledBack);
 
 export const calibration = (result: Result): { readonly phi: number; readonly tolerance: number } => ({
-  phi: of(result, 'ours').phi / of(result, 'ours').runs,
-  tolerance: of(result, 'ours').tolerance / of(result, 'ours').runs,
+  phi: getDeciderTotals(result, 'ours').phi / getDeciderTotals(result, 'ours').runs,
+  tolerance: getDeciderTotals(result, 'ours').tolerance / getDeciderTotals(result, 'ours').runs,
 });
 
-const badOf = ({ fault, scenario }: Cell): number => failureRatio(fault, scenario.base);
+const getCanaryErrorRate = ({ fault, scenario }: Cell): number => failureRatio(fault, scenario.base);
 
 export const floorOf = ({ cell }: Result): { readonly requests: number; readonly harmed: number } =>
-  waldFloor(cell.scenario.base, badOf(cell));
+  waldFloor(cell.scenario.base, getCanaryErrorRate(cell));
 
-/** Times Wald's floor that harm may be, beside one tick's. */
-const TIMES_FLOOR = 2.2;
+/** The harm limit is this multiple of Wald's lower bound, plus the harm of one poll. */
+const MAX_WALD_BOUND_MULTIPLE = 2.2;
 
-/** What one tick at the first weight harms: no decider sees anything before it ends. */
-export const tickHarm = ({ cell }: Result): number => cell.scenario.rate * weightOf(0) * TICK * badOf(cell);
+/** Returns the failed requests of one poll interval at the first weight. No decider can react sooner. */
+export const tickHarm = ({ cell }: Result): number =>
+  cell.scenario.rate * weightOf(0) * TICK * getCanaryErrorRate(cell);
 
-export const harmLimit = (result: Result): number => TIMES_FLOOR * floorOf(result).harmed + tickHarm(result);
+export const harmLimit = (result: Result): number =>
+  MAX_WALD_BOUND_MULTIPLE * floorOf(result).harmed + tickHarm(result);
 
-/** Times the requests of Wald's floor that the whole plan sends to the canary. */
+/**
+ * Returns the requests that the whole plan sends to the canary, as a multiple of the requests that Wald's bound needs.
+ */
 export const offered = (result: Result): number => (OFFERED * result.cell.scenario.rate) / floorOf(result).requests;
 
-/** Only where the plan brings that many can a fault be expected to be seen. */
-const ENOUGH_OFFERED = 9.5;
+/**
+ * A fault is expected to be detected only if the canary gets at least this multiple of the requests in Wald's bound.
+ */
+const MIN_CANARY_TRAFFIC_MULTIPLE = 9.5;
 
-export const isEnough = (result: Result): boolean => offered(result) >= ENOUGH_OFFERED;
+export const isEnough = (result: Result): boolean => offered(result) >= MIN_CANARY_TRAFFIC_MULTIPLE;
 
 export const isGood = ({ cell }: Result): boolean => cell.fault.name === GOOD.name;
 
 export const placeOf = ({ cell: { scenario, fault, noise } }: Result): string => {
-  const what = fault.name === GOOD.name ? noise : fault.name;
-  return `${what}, ${scenario.rate}/s, ${percent(scenario.base)}`;
+  const label = fault.name === GOOD.name ? noise : fault.name;
+  return `${label}, ${scenario.rate}/s, ${percent(scenario.base)}`;
 };
 
 export const percent = (ratio: number, digits = 3): string => `${Number((ratio * 100).toPrecision(digits))} %`;

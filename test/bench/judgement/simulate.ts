@@ -7,14 +7,15 @@ import { createRandom, type Random } from './random.ts';
 import { argo, flagger } from './rivals.ts';
 import { createPodWorld, createWorld, drawHistory, drawPods, type Pods, STABLE_PODS, type World } from './world.ts';
 
-/** Sums over many runs. */
+/** One decider's results, summed over many simulated releases. */
 export interface Totals {
   readonly runs: number;
   readonly rolledBack: number;
   readonly atOnce: number;
   readonly held: number;
-  /** Seconds until the roll back, of those rolled back; and until the promotion, of the others. */
+  /** The seconds until the rollback, summed over the releases that were rolled back. */
   readonly reaction: number;
+  /** The seconds until the promotion, summed over the releases that were promoted. */
   readonly promotion: number;
   readonly harmed: number;
   readonly harmedSquares: number;
@@ -24,7 +25,7 @@ export interface Totals {
 
 export type CellTotals = Readonly<Partial<Record<Decider, Totals>>>;
 
-const NOTHING: Totals = {
+const ZERO_TOTALS: Totals = {
   runs: 0,
   rolledBack: 0,
   atOnce: 0,
@@ -39,59 +40,66 @@ const NOTHING: Totals = {
 
 export const NO_TOTALS: CellTotals = {};
 
-/** So many runs are judged by what one history of stable told: drawing it costs more than a run. */
+/** This many releases share one simulated history of stable, because generating a history costs more than a release. */
 const RUNS_PER_HISTORY = 10;
 
-/** `seed`: the same seed and runs, the same sums. */
+/** Simulates `runs` releases of a cell. The same seed and number of runs give the same totals. */
 export const simulate = (cell: Cell, runs: number, seed: string): CellTotals => {
   const random = createRandom(seed);
   let totals = NO_TOTALS;
-  for (let done = 0; done < runs; done += RUNS_PER_HISTORY) {
+  for (let firstRun = 0; firstRun < runs; firstRun += RUNS_PER_HISTORY) {
     const stable = drawPods(STABLE_PODS, cell.scenario, random);
     const calibration = calibrated((metric) => drawHistory(metric, cell.scenario, stable, random));
-    for (let run = done; run < Math.min(runs, done + RUNS_PER_HISTORY); run += 1)
-      totals = joined(totals, oneOfEach(cell, stable, calibration, random));
+    for (let run = firstRun; run < Math.min(runs, firstRun + RUNS_PER_HISTORY); run += 1)
+      totals = joined(totals, simulateOneReleasePerDecider(cell, stable, calibration, random));
   }
   return totals;
 };
 
-const oneOfEach = (cell: Cell, stable: Pods, calibration: Calibration, random: Random): CellTotals => {
-  const bad = failureRatio(cell.fault, cell.scenario.base);
+const simulateOneReleasePerDecider = (
+  cell: Cell,
+  stable: Pods,
+  calibration: Calibration,
+  random: Random,
+): CellTotals => {
+  const canaryErrorRate = failureRatio(cell.fault, cell.scenario.base);
   const create = calibration.learns === true ? createPodWorld : createWorld;
-  const world = (): World => create(cell.scenario, stable, bad, random);
-  const play: Readonly<Record<Decider, () => Ending>> = {
-    ours: () => ours(world(), random, cell.scenario.loss, calibration, undefined, cell.scenario.look),
-    'Flagger 1': () => flagger(world(), 1),
-    'Flagger 5': () => flagger(world(), 5),
-    'Argo 0': () => argo(world(), 0),
-    'Argo 3': () => argo(world(), 3),
+  const createFreshWorld = (): World => create(cell.scenario, stable, canaryErrorRate, random);
+  const simulators: Readonly<Record<Decider, () => Ending>> = {
+    ours: () => ours(createFreshWorld(), random, cell.scenario.loss, calibration, undefined, cell.scenario.look),
+    'Flagger 1': () => flagger(createFreshWorld(), 1),
+    'Flagger 5': () => flagger(createFreshWorld(), 5),
+    'Argo 0': () => argo(createFreshWorld(), 0),
+    'Argo 3': () => argo(createFreshWorld(), 3),
   };
-  return Object.fromEntries(cell.deciders.map((decider) => [decider, totalsOf(play[decider](), calibration)]));
+  return Object.fromEntries(
+    cell.deciders.map((decider) => [decider, toSingleRunTotals(simulators[decider](), calibration)]),
+  );
 };
 
-const totalsOf = (ending: Ending, { phi, tolerance }: Calibration): Totals => ({
+const toSingleRunTotals = (result: Ending, { phi, tolerance }: Calibration): Totals => ({
   runs: 1,
-  rolledBack: Number(ending.rolledBack),
-  atOnce: Number(ending.atOnce),
-  held: Number(ending.held),
-  reaction: ending.rolledBack ? ending.seconds : 0,
-  promotion: ending.rolledBack ? 0 : ending.seconds,
-  harmed: ending.harmed,
-  harmedSquares: ending.harmed ** 2,
-  phi: ending.phi ?? phi,
+  rolledBack: Number(result.rolledBack),
+  atOnce: Number(result.atOnce),
+  held: Number(result.held),
+  reaction: result.rolledBack ? result.seconds : 0,
+  promotion: result.rolledBack ? 0 : result.seconds,
+  harmed: result.harmed,
+  harmedSquares: result.harmed ** 2,
+  phi: result.phi ?? phi,
   tolerance,
 });
 
 export const joined = (a: CellTotals, b: CellTotals): CellTotals =>
   Object.fromEntries(
     DECIDERS.flatMap((decider) => {
-      const [one, other] = [a[decider], b[decider]];
-      if (one === undefined && other === undefined) return [];
-      return [[decider, plus(one ?? NOTHING, other ?? NOTHING)]];
+      const [first, second] = [a[decider], b[decider]];
+      if (first === undefined && second === undefined) return [];
+      return [[decider, addDeciderTotals(first ?? ZERO_TOTALS, second ?? ZERO_TOTALS)]];
     }),
   );
 
-const plus = (a: Totals, b: Totals): Totals => ({
+const addDeciderTotals = (a: Totals, b: Totals): Totals => ({
   runs: a.runs + b.runs,
   rolledBack: a.rolledBack + b.rolledBack,
   atOnce: a.atOnce + b.atOnce,

@@ -18,13 +18,13 @@ import {
   rolledBack,
 } from './results.ts';
 
-const titled = (title: string, rows: readonly (readonly string[])[]): string =>
+const formatTitledTable = (title: string, rows: readonly (readonly string[])[]): string =>
   rows.slice(1).every((row) => row.slice(1).join('') === '')
     ? ''
     : `### ${title}\n\n${markdownTable(rows.map((row) => [...row]))}\n`;
 
 export const goalTable = (goals: readonly Goal[]): string =>
-  titled('Goals', [
+  formatTitledTable('Goals', [
     ['goal', 'limit', 'worst cell', 'where', 'cells', ''],
     ...goals.map(({ goal, limit, measured, where, cells, verdict }) => [
       goal,
@@ -36,115 +36,120 @@ export const goalTable = (goals: readonly Goal[]): string =>
     ]),
   ]);
 
-const PLACES = RATES.flatMap((rate) => BASES.map((base) => ({ rate, base })));
-const placeNames = PLACES.map(({ rate, base }) => `${rate}/s, ${percent(base)}`);
+const TRAFFIC_LEVELS = RATES.flatMap((rate) => BASES.map((base) => ({ rate, base })));
+const TRAFFIC_LEVEL_NAMES = TRAFFIC_LEVELS.map(({ rate, base }) => `${rate}/s, ${percent(base)}`);
 
-type Show = (result: Result) => string;
+type ResultFormatter = (result: Result) => string;
 
-/** One row for each name, one column for each rate and base. */
-const grid = <Name extends string>(
+/** Builds one table row for each name, with one column for each request rate and base error rate. */
+const buildGridRows = <Name extends string>(
   results: readonly Result[],
   names: readonly Name[],
-  isIn: (result: Result, name: Name) => boolean,
-  show: (result: Result, name: Name) => string,
+  belongsToRow: (result: Result, name: Name) => boolean,
+  formatResult: (result: Result, name: Name) => string,
 ): readonly (readonly string[])[] =>
   names.map((name) => [
     name,
-    ...PLACES.map(({ rate, base }) => {
-      const found = results.find(
-        (result) => isIn(result, name) && result.cell.scenario.rate === rate && result.cell.scenario.base === base,
+    ...TRAFFIC_LEVELS.map(({ rate, base }) => {
+      const match = results.find(
+        (result) =>
+          belongsToRow(result, name) && result.cell.scenario.rate === rate && result.cell.scenario.base === base,
       );
-      return found === undefined ? '' : show(found, name);
+      return match === undefined ? '' : formatResult(match, name);
     }),
   ]);
 
-const byNoise = (title: string, results: readonly Result[], show: Show): string =>
-  titled(title, [
-    ['', ...placeNames],
-    ...grid(
+const formatTableByNoise = (title: string, results: readonly Result[], formatResult: ResultFormatter): string =>
+  formatTitledTable(title, [
+    ['', ...TRAFFIC_LEVEL_NAMES],
+    ...buildGridRows(
       results,
       NOISES.map(({ name }) => name).filter((name) => results.some(({ cell }) => cell.noise === name)),
       ({ cell }, name) => cell.noise === name,
-      show,
+      formatResult,
     ),
   ]);
 
-const share = (value: number): string => percent(value, 2);
+const formatShare = (value: number): string => percent(value, 2);
 
 export const goodTables = (results: readonly Result[]): string => {
   const good = results.filter(isGood);
-  const byDecider = (noise: string): string =>
-    titled(`Good releases rolled back, by decider: ${noise}`, [
-      ['', ...placeNames],
-      ...grid(
+  const formatTableByDecider = (noise: string): string =>
+    formatTitledTable(`Good releases rolled back, by decider: ${noise}`, [
+      ['', ...TRAFFIC_LEVEL_NAMES],
+      ...buildGridRows(
         good.filter(({ cell }) => cell.noise === noise),
         DECIDERS,
         (result, name) => ran(result, name),
-        (result, name) => share(rolledBack(result, name).value),
+        (result, name) => formatShare(rolledBack(result, name).value),
       ),
     ]);
   return [
-    byNoise('Good releases: rolled back / ever held / seconds to promotion', good, (result) =>
-      [share(rolledBack(result, 'ours').value), share(held(result).value), promotion(result).toFixed(0)].join(' / '),
+    formatTableByNoise('Good releases: rolled back / ever held / seconds to promotion', good, (result) =>
+      [
+        formatShare(rolledBack(result, 'ours').value),
+        formatShare(held(result).value),
+        promotion(result).toFixed(0),
+      ].join(' / '),
     ),
-    byNoise('phi and tolerance found in the past, or learnt by the end (means)', good, (result) => {
+    formatTableByNoise('phi and tolerance found in the past, or learnt by the end (means)', good, (result) => {
       const { phi, tolerance } = calibration(result);
       return `${phi.toFixed(1)} / ${tolerance.toFixed(2)}`;
     }),
-    byDecider(INDEPENDENT),
-    byDecider('incident of 8x'),
+    formatTableByDecider(INDEPENDENT),
+    formatTableByDecider('incident of 8x'),
   ].join('\n');
 };
 
 export const badTables = (results: readonly Result[]): string => {
   const bad = results.filter((result) => !isGood(result));
-  const calm = bad.filter(({ cell }) => cell.noise === INDEPENDENT);
-  const times = bad.filter(({ cell }) => cell.fault.name === '5x');
+  const independentResults = bad.filter(({ cell }) => cell.noise === INDEPENDENT);
+  const fiveTimesResults = bad.filter(({ cell }) => cell.fault.name === '5x');
   return [
-    titled('Bad releases: failed requests of users, by decider (missed)', [
+    formatTitledTable('Bad releases: failed requests of users, by decider (missed)', [
       ['', 'N* offered', "Wald's floor", 'G2 limit', ...DECIDERS, 'our seconds', 'ever held'],
-      ...PLACES.flatMap(({ rate, base }) =>
+      ...TRAFFIC_LEVELS.flatMap(({ rate, base }) =>
         FAULTS.flatMap(({ name }) =>
-          calm
+          independentResults
             .filter(
               ({ cell: { scenario, fault } }) =>
                 scenario.rate === rate && scenario.base === base && fault.name === name,
             )
-            .map(badRow),
+            .map(buildBadReleaseRow),
         ),
       ),
     ]),
-    byNoise('5x: failed requests of users / missed, by noise', times, (result) => {
+    formatTableByNoise('5x: failed requests of users / missed, by noise', fiveTimesResults, (result) => {
       const { value } = harmed(result, 'ours');
-      return `${value.toFixed(1)} / ${share(missed(result, 'ours').value)}`;
+      return `${value.toFixed(1)} / ${formatShare(missed(result, 'ours').value)}`;
     }),
-    byNoise(
+    formatTableByNoise(
       '50 %: failed requests of users, by noise',
       bad.filter(({ cell }) => cell.fault.name === HALF.name),
-      (result) => count(harmed(result, 'ours').value),
+      (result) => formatMeanCount(harmed(result, 'ours').value),
     ),
   ].join('\n');
 };
 
-const badRow = (result: Result): readonly string[] => {
+const buildBadReleaseRow = (result: Result): readonly string[] => {
   const { scenario, fault } = result.cell;
   const floor = floorOf(result).harmed;
-  const byDecider = DECIDERS.map((decider) => {
+  const deciderColumns = DECIDERS.map((decider) => {
     const { value } = harmed(result, decider);
-    const isOurs = decider === 'ours' ? `, ${(value / floor).toFixed(1)}x` : '';
-    const miss = missed(result, decider).value;
-    return `${count(value)}${isOurs}${miss === 0 ? '' : ` (${share(miss)})`}`;
+    const multipleText = decider === 'ours' ? `, ${(value / floor).toFixed(1)}x` : '';
+    const missRate = missed(result, decider).value;
+    return `${formatMeanCount(value)}${multipleText}${missRate === 0 ? '' : ` (${formatShare(missRate)})`}`;
   });
   const seconds = reaction(result, 'ours');
   return [
     `${scenario.rate}/s, ${percent(scenario.base)}, ${fault.name}`,
-    `${count(offered(result))}x`,
+    `${formatMeanCount(offered(result))}x`,
     floor.toFixed(1),
     harmLimit(result).toFixed(1),
-    ...byDecider,
+    ...deciderColumns,
     seconds === null ? '' : seconds.toFixed(0),
-    share(held(result).value),
+    formatShare(held(result).value),
   ];
 };
 
-const count = (value: number): string => (value < 100 ? value.toFixed(1) : value.toFixed(0));
+const formatMeanCount = (value: number): string => (value < 100 ? value.toFixed(1) : value.toFixed(0));

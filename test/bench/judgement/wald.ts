@@ -1,14 +1,19 @@
 import { computeKlDivergence } from '../../../src/analysis/evidence.ts';
 
-/** Both errors that Wald's bound is computed for: a good release rolled back, a bad one not. */
-const ERROR = 0.01;
+/** The false positive rate and the false negative rate for which Wald's bound is computed. */
+const ERROR_PROBABILITY = 0.01;
 
 /**
- * Wald's lower bound for any sequential test that even knows both failure ratios: how many canary requests it needs on
- * average to see that they fail with `bad` and not with `good`, and how many users that harms.
+ * Computes Wald's lower bound for any sequential test, even one that knows both error rates. Returns the mean number of
+ * canary requests needed to distinguish `badRate` from `goodRate`, and how many of them fail.
  */
-export const waldFloor = (good: number, bad: number): { readonly requests: number; readonly harmed: number } => {
-  const information = (1 - ERROR) * Math.log((1 - ERROR) / ERROR) + ERROR * Math.log(ERROR / (1 - ERROR));
-  const requests = information / computeKlDivergence(bad, good);
-  return { requests, harmed: bad * Math.max(1, requests) };
+export const waldFloor = (
+  goodRate: number,
+  badRate: number,
+): { readonly requests: number; readonly harmed: number } => {
+  const information =
+    (1 - ERROR_PROBABILITY) * Math.log((1 - ERROR_PROBABILITY) / ERROR_PROBABILITY) +
+    ERROR_PROBABILITY * Math.log(ERROR_PROBABILITY / (1 - ERROR_PROBABILITY));
+  const requests = information / computeKlDivergence(badRate, goodRate);
+  return { requests, harmed: badRate * Math.max(1, requests) };
 };

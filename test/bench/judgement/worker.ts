@@ -6,8 +6,8 @@ import { simulate } from './simulate.ts';
 const cells = workerData as readonly Cell[];
 
 parentPort?.on('message', ({ cell, runs, seed }: Task) => {
-  const found = cells[cell];
-  if (found === undefined) throw new Error(`no cell ${cell}`);
-  const done: Done = { cell, totals: simulate(found, runs, seed) };
-  parentPort?.postMessage(done);
+  const simulationCell = cells[cell];
+  if (simulationCell === undefined) throw new Error(`no cell ${cell}`);
+  const result: Done = { cell, totals: simulate(simulationCell, runs, seed) };
+  parentPort?.postMessage(result);
 });

@@ -10,22 +10,26 @@ import { MOTO_VERSION, type Moto, startMoto } from '../../e2e/stack/moto.ts';
 import { jwtOf, oidcVariables, ROLE, SUBJECT } from '../../sandbox/clouds.ts';
 import { startServer } from '../../unit/system/http/server.ts';
 
-// The login to Amazon against code that is not ours: botocore signs the same requests, and moto plays STS.
+// Checks AWS authentication against independent implementations: botocore signs the same requests, and moto mocks STS.
 
 const SEED = Number(process.argv[2] ?? 1);
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const REGION = 'us-east-1';
 
-const claim = (what: string, holds: boolean, seen: string): void => {
-  console.log(`${holds ? 'ok  ' : 'FAIL'} ${what}: ${seen}`);
-  if (!holds) process.exitCode = 1;
+const reportAssertion = (description: string, hasPassed: boolean, observed: string): void => {
+  console.log(`${hasPassed ? 'ok  ' : 'FAIL'} ${description}: ${observed}`);
+  if (!hasPassed) process.exitCode = 1;
 };
 
-const text = fc.oneof(fc.string(), fc.string({ unit: 'grapheme' }), fc.constant('sum by (le) (a{pod=~"b-.*|c+"}[5m])'));
-const CASE = fc.record({
+const anyText = fc.oneof(
+  fc.string(),
+  fc.string({ unit: 'grapheme' }),
+  fc.constant('sum by (le) (a{pod=~"b-.*|c+"}[5m])'),
+);
+const anySigningCase = fc.record({
   keys: fc.record({ id: fc.constant('ID'), secret: fc.base64String(), session: fc.constantFrom(null, 'a/b+c==') }),
   scope: fc.record({ region: fc.constant(REGION), service: fc.constantFrom('aps', 'monitoring', 'es') }),
-  params: fc.array(fc.tuple(fc.constantFrom('a', 'a-b', 'A', 'match[]', 'query'), text)),
+  params: fc.array(fc.tuple(fc.constantFrom('a', 'a-b', 'A', 'match[]', 'query'), anyText)),
   request: fc.record({
     method: fc.constantFrom('GET', 'POST'),
     url: fc
@@ -35,37 +39,42 @@ const CASE = fc.record({
       ['X-Amz-Target', 'A.B'],
       ['Content-Type', 'application/json;  charset=utf-8'],
     ]),
-    body: text,
+    body: anyText,
   }),
   time: fc.constant('20260301T100000Z'),
 });
 
-const compareSignatures = ({ python }: Moto): void => {
-  const cases = fc.sample(CASE, { numRuns: 2_000, seed: SEED });
-  const printed = execFileSync(python, [join(import.meta.dirname, 'sign.py')], { input: JSON.stringify(cases) });
-  const theirs: readonly string[] = JSON.parse(String(printed));
-  const others = cases.filter(({ request, params, keys, scope }, index) => {
-    const ours = signAwsRequest({ ...request, url: `${request.url}?${new URLSearchParams(params)}` }, keys, scope, NOW);
-    return ours.headers.at(-1)?.[1] !== theirs[index];
+const compareSignaturesWithBotocore = ({ python }: Moto): void => {
+  const cases = fc.sample(anySigningCase, { numRuns: 2_000, seed: SEED });
+  const output = execFileSync(python, [join(import.meta.dirname, 'sign.py')], { input: JSON.stringify(cases) });
+  const botocoreSignatures: readonly string[] = JSON.parse(String(output));
+  const mismatches = cases.filter(({ request, params, keys, scope }, index) => {
+    const signedRequest = signAwsRequest(
+      { ...request, url: `${request.url}?${new URLSearchParams(params)}` },
+      keys,
+      scope,
+      NOW,
+    );
+    return signedRequest.headers.at(-1)?.[1] !== botocoreSignatures[index];
   });
-  const seen = `${cases.length - others.length} of ${cases.length}, seed ${SEED} ${JSON.stringify(others[0]) ?? ''}`;
-  claim("signatures equal botocore's", others.length === 0, seen.trim());
+  const observed = `${cases.length - mismatches.length} of ${cases.length}, seed ${SEED} ${JSON.stringify(mismatches[0]) ?? ''}`;
+  reportAssertion("signatures equal botocore's", mismatches.length === 0, observed.trim());
 };
 
-type Texts = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
-const post = async (http: Http, url: string, fields: Texts): Promise<string> => {
+const postForm = async (http: Http, url: string, fields: StringMap): Promise<string> => {
   const { headers, body } = buildFormPostRequest(url, fields);
-  const answer = await http.send('POST', url, body, {
+  const response = await http.send('POST', url, body, {
     headers,
     ca: null,
     timeoutMs: 60_000,
     signal: new AbortController().signal,
   });
-  return answer.kind === 'answer' ? `${answer.status} ${answer.body}` : answer.message;
+  return response.kind === 'answer' ? `${response.status} ${response.body}` : response.message;
 };
 
-const jobOf = ({ url }: Moto, service: string, role: string | null, environment: Texts) => {
+const createAwsJob = ({ url }: Moto, service: string, role: string | null, environment: StringMap) => {
   const time = { ahead: 0 };
   const masked: string[] = [];
   const clock = { now: () => Date.now() + time.ahead };
@@ -74,15 +83,15 @@ const jobOf = ({ url }: Moto, service: string, role: string | null, environment:
     clock,
     environment,
     readFile: () => null,
-    mask: (all) => masked.push(...all),
+    mask: (secrets) => masked.push(...secrets),
   });
-  const where = { origin: url, endpoint: url, region: REGION, service };
-  const http = logins.logIn({ ...where, cloud: 'aws', input: 'login', audience: null, expiresAt: null, role });
-  return { time, masked, logins, ask: (fields: Texts) => post(http, url, fields) };
+  const endpoint = { origin: url, endpoint: url, region: REGION, service };
+  const http = logins.logIn({ ...endpoint, cloud: 'aws', input: 'login', audience: null, expiresAt: null, role });
+  return { time, masked, logins, ask: (fields: StringMap) => postForm(http, url, fields) };
 };
 
-const makeRole = async (moto: Moto): Promise<void> => {
-  const { ask } = jobOf(moto, 'iam', null, { AWS_ACCESS_KEY_ID: 'made-up', AWS_SECRET_ACCESS_KEY: 'made-up' });
+const createIamRole = async (moto: Moto): Promise<void> => {
+  const { ask } = createAwsJob(moto, 'iam', null, { AWS_ACCESS_KEY_ID: 'made-up', AWS_SECRET_ACCESS_KEY: 'made-up' });
   const policy = JSON.stringify({
     Version: '2012-10-17',
     Statement: [{ Effect: 'Allow', Action: '*', Resource: '*' }],
@@ -91,43 +100,46 @@ const makeRole = async (moto: Moto): Promise<void> => {
   await ask({ Action: 'PutRolePolicy', RoleName: 'metrics', PolicyName: 'all', PolicyDocument: policy });
 };
 
-/** moto wants every request signed or none, and a login is not signed. */
-const checking = async ({ url }: Moto, act: () => Promise<string>): Promise<string> => {
+/**
+ * Turns on moto's signature checks for one call. moto checks either all requests or none, and the OIDC login request is
+ * unsigned.
+ */
+const runWithSignatureChecks = async ({ url }: Moto, sendRequest: () => Promise<string>): Promise<string> => {
   await fetch(`${url}/moto-api/reset-auth`, { method: 'POST', body: '0' });
-  const answer = await act();
+  const response = await sendRequest();
   await fetch(`${url}/moto-api/reset-auth`, { method: 'POST', body: 'inf' });
-  return answer;
+  return response;
 };
 
-const WHO = { Action: 'GetCallerIdentity', Version: '2011-06-15' };
+const GET_CALLER_IDENTITY = { Action: 'GetCallerIdentity', Version: '2011-06-15' };
 
-const logIn = async (moto: Moto, oidc: Texts): Promise<void> => {
-  const job = jobOf(moto, 'sts', ROLE, oidc);
+const verifyOidcLogin = async (moto: Moto, oidc: StringMap): Promise<void> => {
+  const job = createAwsJob(moto, 'sts', ROLE, oidc);
   for (const hours of [0, 1, 5]) {
     job.time.ahead = hours * 3_600_000;
-    const before = job.masked.length;
-    await job.ask(WHO);
-    const answer = await checking(moto, () => job.ask(WHO));
-    const holds = answer.includes('assumed-role/metrics/') && job.masked.length > before;
-    claim(
+    const maskedBefore = job.masked.length;
+    await job.ask(GET_CALLER_IDENTITY);
+    const response = await runWithSignatureChecks(moto, () => job.ask(GET_CALLER_IDENTITY));
+    const hasPassed = response.includes('assumed-role/metrics/') && job.masked.length > maskedBefore;
+    reportAssertion(
       `moto ${MOTO_VERSION} verifies new keys after ${hours} h`,
-      holds,
-      findXmlElementText(answer, 'Arn') ?? answer,
+      hasPassed,
+      findXmlElementText(response, 'Arn') ?? response,
     );
   }
   const [id = '', secret = '', session = ''] = job.masked.slice(-3);
-  const left = { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: session };
-  const wrong = await checking(moto, () =>
-    jobOf(moto, 'sts', null, { ...left, AWS_SECRET_ACCESS_KEY: 'mistaken' }).ask(WHO),
+  const sessionKeys = { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: session };
+  const wrongSecretResponse = await runWithSignatureChecks(moto, () =>
+    createAwsJob(moto, 'sts', null, { ...sessionKeys, AWS_SECRET_ACCESS_KEY: 'mistaken' }).ask(GET_CALLER_IDENTITY),
   );
-  claim(
+  reportAssertion(
     'and refuses a wrong secret',
-    wrong.includes('SignatureDoesNotMatch'),
-    findXmlElementText(wrong, 'Code') ?? wrong,
+    wrongSecretResponse.includes('SignatureDoesNotMatch'),
+    findXmlElementText(wrongSecretResponse, 'Code') ?? wrongSecretResponse,
   );
-  const after = jobOf(moto, 'sts', null, { ...left, ...oidc, GITHUB_RUN_ID: '2' });
-  const arn = findXmlElementText(await after.ask(WHO), 'Arn') ?? '';
-  claim("the role of a login action's keys is taken again", arn.endsWith('/metrics/canary-rollout-2'), arn);
+  const laterJob = createAwsJob(moto, 'sts', null, { ...sessionKeys, ...oidc, GITHUB_RUN_ID: '2' });
+  const arn = findXmlElementText(await laterJob.ask(GET_CALLER_IDENTITY), 'Arn') ?? '';
+  reportAssertion("the role of a login action's keys is taken again", arn.endsWith('/metrics/canary-rollout-2'), arn);
 };
 
 const moto = await startMoto();
@@ -135,9 +147,9 @@ const runner = await startServer((_request, response) =>
   response.end(JSON.stringify({ value: jwtOf({ sub: SUBJECT }) })),
 );
 try {
-  compareSignatures(moto);
-  await makeRole(moto);
-  await logIn(moto, oidcVariables(runner.origin));
+  compareSignaturesWithBotocore(moto);
+  await createIamRole(moto);
+  await verifyOidcLogin(moto, oidcVariables(runner.origin));
 } finally {
   await Promise.all([moto.stop(), runner.close()]);
 }

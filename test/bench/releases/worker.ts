@@ -1,4 +1,5 @@
-// Plays whole releases in virtual time with the action of one source folder. A process of its own: time is one per process.
+// Runs whole releases in virtual time with the action from one source folder. Each worker is a process, because virtual
+// time is process-wide.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -15,7 +16,7 @@ export interface Outcome extends Task {
   readonly status: string;
   readonly reasonCode: string;
   readonly reason: string;
-  /** Of the last step that began, in percent. */
+  /** The weight of the last step that started, in percent. */
   readonly weight: number;
   readonly seconds: number;
   readonly harmed: number;
@@ -23,7 +24,7 @@ export interface Outcome extends Task {
 }
 
 const source = process.argv[2] ?? '';
-// 8f64e29 has the entry points directly in src/.
+// Commit 8f64e29 has its entry points directly in src/.
 const folder = existsSync(join(source, 'action')) ? join(source, 'action') : source;
 type EntryPoint = (actionProcess?: unknown) => Promise<void>;
 

@@ -14,12 +14,17 @@ import {
   within,
 } from './contender.ts';
 
-const pathOf = (namespace: string): string => `/apis/argoproj.io/v1alpha1/namespaces/${namespace}/rollouts/${APP}`;
+const buildRolloutApiPath = (namespace: string): string =>
+  `/apis/argoproj.io/v1alpha1/namespaces/${namespace}/rollouts/${APP}`;
 
-/** The same metric, window and bound as Flagger's. No requests are no failure: a healthy release would be aborted before it had any. */
-const analysisOf = (namespace: string, intervalSeconds: number): object => {
+/**
+ * Uses the same metric, window and threshold as Flagger. An empty result passes, or a healthy release would be aborted
+ * before its first request.
+ */
+const buildAnalysisTemplate = (namespace: string, intervalSeconds: number): object => {
   const pods = `namespace="${namespace}",pod_template_hash="{{args.hash}}"`;
-  const rate = (more: string): string => `sum(rate(http_requests_total{${pods}${more}}[${COURSE.stepSeconds}s]))`;
+  const buildRateQuery = (extraMatcher: string): string =>
+    `sum(rate(http_requests_total{${pods}${extraMatcher}}[${COURSE.stepSeconds}s]))`;
   return {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'AnalysisTemplate',
@@ -32,14 +37,16 @@ const analysisOf = (namespace: string, intervalSeconds: number): object => {
           interval: `${intervalSeconds}s`,
           failureLimit: 0,
           successCondition: `len(result) == 0 || isNaN(result[0]) || result[0] >= ${COURSE.leastSuccessPercent / 100}`,
-          provider: { prometheus: { address: PROMETHEUS_URL, query: `${rate(',code!~"5.."')} / ${rate('')}` } },
+          provider: {
+            prometheus: { address: PROMETHEUS_URL, query: `${buildRateQuery(',code!~"5.."')} / ${buildRateQuery('')}` },
+          },
         },
       ],
     },
   };
 };
 
-const rolloutOf = (namespace: string): object => {
+const buildArgoRollout = (namespace: string): object => {
   const app = appIn(namespace);
   return {
     apiVersion: 'argoproj.io/v1alpha1',
@@ -66,8 +73,11 @@ const rolloutOf = (namespace: string): object => {
   };
 };
 
-/** Its Gateway API plugin cannot be built from the module proxy: the same Traefik by its own kinds. */
-const routeOf = (namespace: string): readonly object[] => [
+/**
+ * Argo's Gateway API plugin cannot be built from the Go module proxy, so the same Traefik is configured through its own
+ * CRDs.
+ */
+const buildTraefikRouteObjects = (namespace: string): readonly object[] => [
   {
     apiVersion: 'traefik.io/v1alpha1',
     kind: 'TraefikService',
@@ -98,28 +108,28 @@ const routeOf = (namespace: string): readonly object[] => [
   },
 ];
 
-const isHealthy = (rollout: unknown): boolean =>
+const isRolloutHealthy = (rollout: unknown): boolean =>
   textAt(rollout, 'status', 'phase') === 'Healthy' &&
   textAt(rollout, 'status', 'stableRS') === textAt(rollout, 'status', 'currentPodHash');
 
-const verdictOf = (rollout: unknown): Verdict | null => {
+const readRolloutVerdict = (rollout: unknown): Verdict | null => {
   if (at(rollout, 'status', 'abort') === true) return 'rolled-back';
-  return isHealthy(rollout) ? 'promoted' : null;
+  return isRolloutHealthy(rollout) ? 'promoted' : null;
 };
 
-const release = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
-  const path = pathOf(namespace);
-  const before = textAt(await context.kube.get(path), 'status', 'currentPodHash');
+const releaseWithArgo = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
+  const path = buildRolloutApiPath(namespace);
+  const previousPodHash = textAt(await context.kube.get(path), 'status', 'currentPodHash');
   await setImage(context, path, imageOf(APP, version));
   const verdict = await within(COURSE.longestMs, async () => {
     const rollout = await context.kube.get(path);
-    return textAt(rollout, 'status', 'currentPodHash') === before ? null : verdictOf(rollout);
+    return textAt(rollout, 'status', 'currentPodHash') === previousPodHash ? null : readRolloutVerdict(rollout);
   });
   const reason = textAt(await context.kube.get(path), 'status', 'message');
   return { verdict: verdict ?? 'no verdict', reason };
 };
 
-/** Argo Rollouts with a background analysis of one failure. */
+/** Creates the Argo Rollouts contender, whose background analysis aborts at the first failed measurement. */
 export const argo = (intervalSeconds: number): Contender => ({
   name: `Argo Rollouts 1.9.1, failureLimit 0, ${intervalSeconds} s`,
   key: `argo-${intervalSeconds}`,
@@ -129,8 +139,14 @@ export const argo = (intervalSeconds: number): Contender => ({
       service(namespace, APP, selector),
       service(namespace, `${APP}-canary`, selector),
     ]);
-    await applyAll(context, [analysisOf(namespace, intervalSeconds), rolloutOf(namespace), ...routeOf(namespace)]);
-    await context.kube.until(`${namespace} healthy`, async () => isHealthy(await context.kube.get(pathOf(namespace))));
-    return { host: shop.host, release: (version) => release(context, namespace, version) };
+    await applyAll(context, [
+      buildAnalysisTemplate(namespace, intervalSeconds),
+      buildArgoRollout(namespace),
+      ...buildTraefikRouteObjects(namespace),
+    ]);
+    await context.kube.until(`${namespace} healthy`, async () =>
+      isRolloutHealthy(await context.kube.get(buildRolloutApiPath(namespace))),
+    );
+    return { host: shop.host, release: (version) => releaseWithArgo(context, namespace, version) };
   },
 });

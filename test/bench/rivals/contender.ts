@@ -7,75 +7,75 @@ import type { Plane } from '../../e2e/suites/routers/case.ts';
 
 export const APP = 'checkout';
 export const RPS = 100;
-/** What both versions fail: a release that is to blame fails more than this. */
-const BASE_RATE = '0.005';
+/** The error rate of both versions. A bad release fails more often than this. */
+const BASE_ERROR_RATE = '0.005';
 
-/** The same for all. */
+/** The steps and threshold that every contender uses. */
 export const COURSE = {
-  /** In %. */
+  /** The canary weights, in percent. */
   weights: [5, 10, 20, 50, 80],
   stepSeconds: 10,
-  /** Of good answers: what Flagger's documentation asks for, and a base rate of 0.5 % allows. */
+  /** The minimum success rate. Flagger's documentation uses this value, and the base error rate of 0.5% meets it. */
   leastSuccessPercent: 99,
-  /** Five steps and some time around them. */
+  /** The timeout of a release, which covers five steps and the time before and after them. */
   longestMs: 240_000,
 } as const;
 
-/** The version that serves before the release. */
+/** Builds the Deployment of the version that serves before the first release. */
 export const appIn = (namespace: string): KubeObject =>
   deployment({
     namespace,
     name: APP,
     version: '1.0',
-    podAnnotations: { 'farm/error-rate': BASE_RATE, 'prometheus.io/port': String(PORT.farmMetrics) },
+    podAnnotations: { 'farm/error-rate': BASE_ERROR_RATE, 'prometheus.io/port': String(PORT.farmMetrics) },
   });
 
-/** `no verdict`: none within the time a release may take. */
+/** `no verdict` means that the release was neither promoted nor rolled back within its timeout. */
 export type Verdict = 'promoted' | 'rolled-back' | 'no verdict';
 
 export interface Analysed {
   readonly verdict: Verdict;
-  /** Why, as far as it is told. */
+  /** The reason for the verdict, if the contender reports one. */
   readonly reason: string;
 }
 
-/** An app in a namespace of its own that one contender releases, with users. */
+/** An app in its own namespace, which one contender releases while it receives traffic. */
 export interface Installed {
-  /** The host its users ask for. */
+  /** The Host header of the app's traffic. */
   readonly host: string;
-  /** How they ask, where it is not through Traefik. */
+  /** Sends the app's traffic. Unset if the traffic goes through Traefik. */
   readonly sender?: Sender;
   /** Releases the version with this tag and waits for the verdict. */
   release(version: string): Promise<Analysed>;
 }
 
-/** Who judges. */
+/** A tool that the benchmark compares: Flagger, Argo Rollouts or a configuration of this action. */
 export interface Contender {
   readonly name: string;
   readonly key: string;
-  /** A data plane beside Traefik that its route needs. */
+  /** The data plane that the contender's route needs in addition to Traefik, if any. */
   readonly plane?: Plane;
-  /** Sets the app up in a new namespace; resolves when it can have users. */
+  /** Deploys the app in a new namespace, and resolves when it can receive traffic. */
   install(context: Context, namespace: string): Promise<Installed>;
 }
 
-/** Of a Deployment's or a Rollout's first container. */
+/** Builds a JSON Patch that sets the image of a Deployment's or Rollout's first container. */
 export const imagePatch = (image: string): readonly object[] => [
   { op: 'replace', path: '/spec/template/spec/containers/0/image', value: image },
 ];
 
-/** Throws when it is refused. */
+/** Sets the image of the workload at this API path. Throws if the API server rejects the patch. */
 export const setImage = async ({ kube }: Context, path: string, image: string): Promise<void> => {
   const { status } = await kube.call('PATCH', path, [...imagePatch(image)], 'application/json-patch+json');
   if (status !== 200) throw new Error(`${path}: the image was not changed (${status})`);
 };
 
-/** The first answer that is not null; null when there is none in time. */
-export const within = async <T>(ms: number, ask: () => Promise<T | null>): Promise<T | null> => {
-  const deadline = Date.now() + ms;
+/** Polls every 200 ms and returns the first result that is not null. Returns null on timeout. */
+export const within = async <T>(timeoutMs: number, poll: () => Promise<T | null>): Promise<T | null> => {
+  const deadline = Date.now() + timeoutMs;
   while (Date.now() < deadline) {
-    const answer = await ask();
-    if (answer !== null) return answer;
+    const result = await poll();
+    if (result !== null) return result;
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
   return null;

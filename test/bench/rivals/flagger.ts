@@ -14,8 +14,11 @@ import {
   within,
 } from './contender.ts';
 
-/** Threshold 1 and 10 s are its floors: it raises anything lower. The metric is its built-in one. */
-const canaryOf = (namespace: string): object => ({
+/**
+ * A threshold of 1 and an interval of 10 s are Flagger's minimums, and it raises lower values. The metric is Flagger's
+ * built-in success rate.
+ */
+const buildFlaggerCanary = (namespace: string): object => ({
   apiVersion: 'flagger.app/v1beta1',
   kind: 'Canary',
   metadata: { name: APP, namespace },
@@ -44,19 +47,19 @@ const canaryOf = (namespace: string): object => ({
   },
 });
 
-const VERDICTS: Readonly<Record<string, Verdict>> = { Succeeded: 'promoted', Failed: 'rolled-back' };
+const VERDICT_BY_PHASE: Readonly<Record<string, Verdict>> = { Succeeded: 'promoted', Failed: 'rolled-back' };
 
-const phaseOf = async ({ kube }: Context, namespace: string): Promise<string> =>
+const readCanaryPhase = async ({ kube }: Context, namespace: string): Promise<string> =>
   textAt(await kube.get(`/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${APP}`), 'status', 'phase');
 
-const release = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
+const releaseWithFlagger = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
   await setImage(context, `${paths.deployments(namespace)}/${APP}`, imageOf(APP, version));
-  const phase = (): Promise<string> => phaseOf(context, namespace);
-  // The phase of the release before stands until this one is noticed.
-  const begun = await within(60_000, async () => ((await phase()) === 'Progressing' ? true : null));
-  if (begun === null) return { verdict: 'no verdict', reason: 'it did not notice the release' };
-  const verdict = await within(COURSE.longestMs, async () => VERDICTS[await phase()] ?? null);
-  return { verdict: verdict ?? 'no verdict', reason: verdict === null ? `still ${await phase()}` : '' };
+  const readPhase = (): Promise<string> => readCanaryPhase(context, namespace);
+  // The Canary keeps the previous release's phase until Flagger notices the new image.
+  const started = await within(60_000, async () => ((await readPhase()) === 'Progressing' ? true : null));
+  if (started === null) return { verdict: 'no verdict', reason: 'it did not notice the release' };
+  const verdict = await within(COURSE.longestMs, async () => VERDICT_BY_PHASE[await readPhase()] ?? null);
+  return { verdict: verdict ?? 'no verdict', reason: verdict === null ? `still ${await readPhase()}` : '' };
 };
 
 export const flagger: Contender = {
@@ -65,9 +68,9 @@ export const flagger: Contender = {
   install: async (context, namespace) => {
     const app = appIn(namespace);
     const shop = await openShop(context, namespace, [app]);
-    await applyAll(context, [canaryOf(namespace)]);
-    const isReady = async (): Promise<boolean> => (await phaseOf(context, namespace)) === 'Initialized';
+    await applyAll(context, [buildFlaggerCanary(namespace)]);
+    const isReady = async (): Promise<boolean> => (await readCanaryPhase(context, namespace)) === 'Initialized';
     await context.kube.until(`Flagger to take over ${namespace}`, isReady, 120_000);
-    return { host: shop.host, release: (version) => release(context, namespace, version) };
+    return { host: shop.host, release: (version) => releaseWithFlagger(context, namespace, version) };
   },
 };

@@ -12,63 +12,74 @@ const METRICS = `
   failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
 `;
 
-export const release = async (context: Context, shop: Shop, version: string, more: Inputs): Promise<Analysed> => {
+export const release = async (
+  context: Context,
+  shop: Shop,
+  version: string,
+  extraInputs: Inputs,
+): Promise<Analysed> => {
   const inputs = {
     ...releaseInputs(shop, imageOf(APP, version), APP),
     metrics: METRICS,
     weights: COURSE.weights.join(', '),
     interval: `${COURSE.stepSeconds}s`,
-    ...more,
+    ...extraInputs,
   };
   const run = await startAction(inputs, context.github.url).done;
   const { status, reason = '' } = run.outputs;
-  // The default leaves the pods alone without a warning, and would be measured as the store.
-  const [unread = ''] = /Pods are not scraped directly.*/.exec(run.summary) ?? [];
+  // By default the action falls back to Prometheus without a warning if it cannot scrape the pods. The note shows when
+  // a result measures that fallback.
+  const [scrapeNote = ''] = /Pods are not scraped directly.*/.exec(run.summary) ?? [];
   if (status === 'promoted' || status === 'rolled-back')
-    return { verdict: status, reason: `${reason} ${unread}`.trim() };
+    return { verdict: status, reason: `${reason} ${scrapeNote}`.trim() };
   return { verdict: 'no verdict', reason: `${status}: ${reason || tailOf(run)}` };
 };
 
-const contender = (name: string, key: string, more: Inputs): Contender => ({
+const createActionContender = (name: string, key: string, extraInputs: Inputs): Contender => ({
   name,
   key,
   install: async (context, namespace) => {
     const app = appIn(namespace);
     const route = httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
     const shop = await openShop(context, namespace, [app, service(namespace, APP), route]);
-    return { host: shop.host, release: (version) => release(context, shop, version, more) };
+    return { host: shop.host, release: (version) => release(context, shop, version, extraInputs) };
   },
 });
 
-/** The shipped bundle with nothing set but `prometheus`: an annotation of the pods says where their metrics are. */
-export const byDefault = contender('ours, by default', 'ours', {});
+/** The shipped bundle with only `prometheus` set. It finds the pods' metrics endpoint through their annotation. */
+export const byDefault = createActionContender('ours, by default', 'ours', {});
 
-/** On Prometheus alone. */
-export const withVendor = contender('ours, from Prometheus', 'ours-store', { scrape: 'off' });
+/** The action with `scrape: off`, which reads metrics only from Prometheus. */
+export const withVendor = createActionContender('ours, from Prometheus', 'ours-store', { scrape: 'off' });
 
-/** And with the pods themselves as the source; the history is still Prometheus'. */
-export const withScrape = contender('ours, with scrape', 'ours-scrape', { scrape: `:${PORT.farmMetrics}/metrics` });
+/** The action with explicit scraping of the pods. Stable's history still comes from Prometheus. */
+export const withScrape = createActionContender('ours, with scrape', 'ours-scrape', {
+  scrape: `:${PORT.farmMetrics}/metrics`,
+});
 
-const istio: Plane = {
+const istioPlane: Plane = {
   needs: 'istio',
   sender: (host) => createHttpSender({ url: `http://127.0.0.1:${PORT.istioRoutes}`, host, method: 'POST' }),
 };
 
-/** Judged on copies of half of the requests first. Traefik makes none, so that its users come through Istio. */
+/**
+ * The action with half of the requests mirrored to the canary first. Its traffic goes through Istio, because Traefik
+ * does not mirror for this route.
+ */
 export const withMirror: Contender = {
   name: 'ours, on copies first',
   key: 'ours-mirror',
-  plane: istio,
+  plane: istioPlane,
   install: async (context, namespace) => {
     const route = httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
     const parentRefs = [{ name: 'canary-gateway', namespace: 'istio-system' }];
-    const throughIstio = { ...route, spec: { ...(route.spec as object), parentRefs } };
-    const shop = await openShop(context, namespace, [appIn(namespace), service(namespace, APP), throughIstio]);
-    const more = { mirror: '50%', allow: 'repeated-requests' };
+    const istioRoute = { ...route, spec: { ...(route.spec as object), parentRefs } };
+    const shop = await openShop(context, namespace, [appIn(namespace), service(namespace, APP), istioRoute]);
+    const extraInputs = { mirror: '50%', allow: 'repeated-requests' };
     return {
       host: shop.host,
-      sender: istio.sender(shop.host),
-      release: (version) => release(context, shop, version, more),
+      sender: istioPlane.sender(shop.host),
+      release: (version) => release(context, shop, version, extraInputs),
     };
   },
 };

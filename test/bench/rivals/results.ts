@@ -3,11 +3,11 @@ import { aligned } from '../../e2e/harness/table.ts';
 import type { Analysed, Contender } from './contender.ts';
 import type { ObjectCache } from './users.ts';
 
-/** What is released. */
+/** A kind of version that the benchmark releases: one of two bad versions, or a good one. */
 export interface Kind {
   readonly key: 'fifty' | 'five' | 'good';
   readonly what: string;
-  /** The part of the image's tag that makes it fail. */
+  /** The suffix of the image tag that makes the version fail. */
   readonly tag: string;
 }
 
@@ -17,28 +17,32 @@ export const KINDS: readonly Kind[] = [
   { key: 'good', what: 'as good as stable', tag: '' },
 ];
 
-/** One release by one contender. */
+/** The result of one release by one contender. */
 export interface Result extends Analysed, ObjectCache {
   readonly contender: Contender;
   readonly kind: Kind;
-  /** Requests that no pod answered while it went on. */
+  /** The number of requests that no pod answered during the release. */
   readonly lost: number;
 }
 
-/** Of users, whoever's fault it was; what stable fails by itself is not counted. */
+/**
+ * Counts the canary's failed requests plus all unanswered requests, whatever their cause. Stable's own failures are not
+ * counted.
+ */
 export const harmOf = ({ failed, lost }: Result): number => failed + lost;
 
-const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
+const computeMean = (values: readonly number[]): number =>
+  values.reduce((sum, value) => sum + value, 0) / values.length;
 
-const range = (values: readonly number[], unit: string, digits: number): string =>
+const formatMeanAndRange = (values: readonly number[], unit: string, digits: number): string =>
   values.length === 0
     ? ''
-    : `${mean(values).toFixed(digits)}${unit} (median ${median(values).toFixed(digits)}, ` +
+    : `${computeMean(values).toFixed(digits)}${unit} (median ${median(values).toFixed(digits)}, ` +
       `${Math.min(...values).toFixed(digits)} to ${Math.max(...values).toFixed(digits)})`;
 
 const VERDICTS = ['rolled-back', 'promoted', 'no verdict'] as const;
 
-const countsOf = (results: readonly Result[]): string =>
+const formatVerdictCounts = (results: readonly Result[]): string =>
   VERDICTS.map((verdict) => ({ verdict, count: results.filter((result) => result.verdict === verdict).length }))
     .filter(({ count }) => count > 0)
     .map(({ verdict, count }) => `${count} ${verdict}`)
@@ -53,7 +57,7 @@ export const lineOf = (result: Result): string =>
     result.reason,
   ].join(' | ');
 
-const HEAD = [
+const TABLE_HEADER = [
   'the release',
   'judged by',
   'verdicts',
@@ -62,57 +66,75 @@ const HEAD = [
   'answered by no pod, all runs',
 ];
 
-const rowOf = (kind: Kind, own: readonly Result[]): readonly string[] => {
-  const back = own.filter(({ verdict }) => verdict === 'rolled-back');
-  const seconds = back.map(({ exposedMs }) => exposedMs / 1000);
-  const harm = kind.key === 'good' ? [] : own.map(harmOf);
-  const lost = own.reduce((sum, result) => sum + result.lost, 0);
-  const name = own[0]?.contender.name ?? '';
-  return [kind.what, name, countsOf(own), range(harm, '', 1), range(seconds, ' s', 1), `${lost}`];
+const buildResultRow = (kind: Kind, contenderResults: readonly Result[]): readonly string[] => {
+  const rolledBack = contenderResults.filter(({ verdict }) => verdict === 'rolled-back');
+  const seconds = rolledBack.map(({ exposedMs }) => exposedMs / 1000);
+  const harm = kind.key === 'good' ? [] : contenderResults.map(harmOf);
+  const lost = contenderResults.reduce((sum, result) => sum + result.lost, 0);
+  const name = contenderResults[0]?.contender.name ?? '';
+  return [
+    kind.what,
+    name,
+    formatVerdictCounts(contenderResults),
+    formatMeanAndRange(harm, '', 1),
+    formatMeanAndRange(seconds, ' s', 1),
+    `${lost}`,
+  ];
 };
 
-/** One row for each kind of release and contender that has a result. */
+/** Formats a table with one row for each kind of release and contender that has a result. */
 export const tableOf = (results: readonly Result[]): string => {
   const contenders = [...new Set(results.map(({ contender }) => contender))];
   const rows = KINDS.flatMap((kind) =>
     contenders
       .map((contender) => results.filter((result) => result.kind === kind && result.contender === contender))
-      .filter((own) => own.length > 0)
-      .map((own) => rowOf(kind, own)),
+      .filter((contenderResults) => contenderResults.length > 0)
+      .map((contenderResults) => buildResultRow(kind, contenderResults)),
   );
-  return aligned([HEAD, ...rows]);
+  return aligned([TABLE_HEADER, ...rows]);
 };
 
-const of = (results: readonly Result[], kind: Kind['key'], contender: string): readonly Result[] =>
+const selectResults = (results: readonly Result[], kind: Kind['key'], contender: string): readonly Result[] =>
   results.filter((result) => result.kind.key === kind && result.contender.key === contender);
 
-/** Of those that were rolled back: one that was not even started harms nobody. NaN when none was. */
-const meanHarm = (results: readonly Result[]): number =>
-  mean(results.filter(({ verdict }) => verdict === 'rolled-back').map(harmOf));
+/**
+ * Averages the harm only over rolled-back releases, because a release that never started causes none. Returns NaN if no
+ * release was rolled back.
+ */
+const computeMeanHarmOfRollbacks = (results: readonly Result[]): number =>
+  computeMean(results.filter(({ verdict }) => verdict === 'rolled-back').map(harmOf));
 
-const goal = (what: string, measured: number, limit: number): string => {
-  if (Number.isNaN(measured) || Number.isNaN(limit)) return `not measured  ${what}`;
-  return `${measured <= limit ? 'met   ' : 'MISSED'}  ${what}: ${measured.toFixed(1)}, at most ${limit.toFixed(1)}`;
+const formatGoalLine = (description: string, measured: number, limit: number): string => {
+  if (Number.isNaN(measured) || Number.isNaN(limit)) return `not measured  ${description}`;
+  return `${measured <= limit ? 'met   ' : 'MISSED'}  ${description}: ${measured.toFixed(1)}, at most ${limit.toFixed(1)}`;
 };
 
-const BY_OURS = ['ours', 'ours-store', 'ours-scrape'] as const;
+const ACTION_CONTENDER_KEYS = ['ours', 'ours-store', 'ours-scrape'] as const;
 
-/** Each goal with what was measured and its limit. */
+/** Formats one line per goal, with its measured value and its limit. */
 export const goalsOf = (results: readonly Result[]): readonly string[] => {
-  const flagger = meanHarm(of(results, 'fifty', 'flagger')) / 10;
-  const argo = meanHarm(of(results, 'fifty', 'argo-2')) / 2;
-  return BY_OURS.flatMap((key) => {
-    const bad = [...of(results, 'fifty', key), ...of(results, 'five', key)];
-    const good = of(results, 'good', key);
+  const flaggerLimit = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', 'flagger')) / 10;
+  const argoLimit = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', 'argo-2')) / 2;
+  return ACTION_CONTENDER_KEYS.flatMap((key) => {
+    const bad = [...selectResults(results, 'fifty', key), ...selectResults(results, 'five', key)];
+    const good = selectResults(results, 'good', key);
     const name = [...bad, ...good][0]?.contender.name ?? key;
-    const harm = meanHarm(of(results, 'fifty', key));
-    const kept = bad.filter(({ verdict }) => verdict !== 'rolled-back').length;
-    const refused = good.filter(({ verdict }) => verdict !== 'promoted').length;
+    const harm = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', key));
+    const missedCount = bad.filter(({ verdict }) => verdict !== 'rolled-back').length;
+    const notPromotedCount = good.filter(({ verdict }) => verdict !== 'promoted').length;
     return [
-      goal(`${name}: failed requests at 50 %, 1/10 of Flagger's`, harm, flagger),
-      goal(`${name}: failed requests at 50 %, 1/2 of Argo's at 2 s`, harm, argo),
-      goal(`${name}: bad releases that were not rolled back, of ${bad.length}`, bad.length ? kept : Number.NaN, 0),
-      goal(`${name}: good releases that were not promoted, of ${good.length}`, good.length ? refused : Number.NaN, 0),
+      formatGoalLine(`${name}: failed requests at 50 %, 1/10 of Flagger's`, harm, flaggerLimit),
+      formatGoalLine(`${name}: failed requests at 50 %, 1/2 of Argo's at 2 s`, harm, argoLimit),
+      formatGoalLine(
+        `${name}: bad releases that were not rolled back, of ${bad.length}`,
+        bad.length ? missedCount : Number.NaN,
+        0,
+      ),
+      formatGoalLine(
+        `${name}: good releases that were not promoted, of ${good.length}`,
+        good.length ? notPromotedCount : Number.NaN,
+        0,
+      ),
     ];
   });
 };

@@ -3,37 +3,40 @@ import { startLoad } from '../../e2e/stack/load.ts';
 import type { LoadReport } from '../../e2e/stack/tally.ts';
 import { type Installed, RPS } from './contender.ts';
 
-/** What the users of one version saw. */
+/** The responses that users received from one version. */
 export interface ObjectCache {
   readonly answers: number;
   readonly failed: number;
-  /** From the first request that it answered to the last, in ms. */
+  /** The time from the first request that the version answered to the last. */
   readonly exposedMs: number;
 }
 
 export interface Users {
   of(version: string): ObjectCache;
-  /** Requests so far that no pod answered: refused by the proxy, or broken off. */
+  /**
+   * Returns the number of requests so far that no pod answered, because the proxy rejected them or the connection
+   * broke.
+   */
   lost(): number;
   end(): Promise<LoadReport>;
 }
 
-interface Count {
+interface ResponseCount {
   answers: number;
   failed: number;
   first: number;
   last: number;
 }
 
-const NOBODY = 'none';
+const NO_VERSION = 'none';
 
-/** Users of a host until `end`; resolves when they are served. */
+/** Waits until the host responds, and then sends it traffic until `end` is called. */
 export const startUsers = async (
   { host, sender = httpSender(host) }: Pick<Installed, 'host' | 'sender'>,
   seed: string,
 ): Promise<Users> => {
   await untilServed(sender);
-  const counts = new Map<string, Count>();
+  const counts = new Map<string, ResponseCount>();
   const load = startLoad({
     sender,
     rps: RPS,
@@ -53,7 +56,7 @@ export const startUsers = async (
       const { answers, failed, first, last } = counts.get(version) ?? { answers: 0, failed: 0, first: 0, last: 0 };
       return { answers, failed, exposedMs: last - first };
     },
-    lost: () => counts.get(NOBODY)?.failed ?? 0,
+    lost: () => counts.get(NO_VERSION)?.failed ?? 0,
     end: () => {
       load.stop();
       return load.report;

@@ -9,18 +9,21 @@ export const RPS = 20;
 export const PLAN = { weights: '20, 30', interval: '120s' } as const;
 
 export interface Played {
-  /** Status and reason code. */
+  /** The release's status and reason code, separated by a space. */
   readonly end: string;
   readonly minutes: number;
   readonly requests: number;
-  /** Counted at the users. */
+  /** The number of failed requests to the new version, counted on the client side. */
   readonly harmed: number;
 }
 
-/** One release that fails so many percent. With each seed it begins elsewhere in a bucket. */
+/**
+ * Runs one release whose version fails this percentage of requests. Each seed starts at a different offset within the
+ * provider's time bucket.
+ */
 export const release = async (
   open: (sandbox: Sandbox) => Promise<Opened>,
-  percent: number,
+  failurePercent: number,
   seed: number,
 ): Promise<Played> => {
   const sandbox = await startSandbox({ seed, prometheus: { scrapeIntervalMs: 2_000_000_000 } });
@@ -31,8 +34,8 @@ export const release = async (
   sandbox.traffic.start({ rps: RPS, target: 'httproute/checkout' });
   const source = await open(sandbox);
   await new Promise((resolve) => setTimeout(resolve, source.pastMs + ((seed * 23_000) % 60_000)));
-  const [startedAt, version] = [Date.now(), percent === 0 ? '2.0.0' : `2.0.0-bad${percent}`];
-  const quiet = { comment: 'false', 'commit-status': 'false', drain: '1s' };
+  const [startedAt, version] = [Date.now(), failurePercent === 0 ? '2.0.0' : `2.0.0-bad${failurePercent}`];
+  const quietInputs = { comment: 'false', 'commit-status': 'false', drain: '1s' };
   const { outputs } = await sandbox.run({
     bundle: join(ROOT, 'dist/index.js'),
     actionFile: join(ROOT, 'action.yml'),
@@ -43,12 +46,12 @@ export const release = async (
       route: 'httproute/checkout',
       image: `registry.example/checkout:${version}`,
       ...PLAN,
-      ...quiet,
+      ...quietInputs,
       ...source.inputs,
     },
     timeoutMs: 3_600_000,
   });
-  const played = {
+  const result = {
     end: `${outputs['status']} ${outputs['reason-code']}`,
     minutes: (Date.now() - startedAt) / 60_000,
     requests: source.asked().length,
@@ -56,5 +59,5 @@ export const release = async (
   };
   await source.stop();
   await sandbox.stop();
-  return played;
+  return result;
 };

@@ -13,66 +13,71 @@ import { startStore } from '../waits/store.ts';
 
 export interface Opened {
   readonly inputs: Readonly<Record<string, string>>;
-  /** Until it knows stable. */
+  /** How long to wait before the release, so that the provider has data for stable. */
   readonly pastMs: number;
-  /** When it was asked. */
+  /** Returns the time of each request to the provider. */
   asked(): readonly number[];
   stop(): unknown;
 }
 
-/** A row of the table. */
+/** A metrics provider, which is one row of the benchmark's table. */
 export interface Way {
   readonly name: string;
-  /** The start of the paths of its tests, and a part of their names. */
+  /** The path prefix of the provider's test files, and optionally a part of the tests' names. */
   readonly tests: readonly [path: string, name?: string];
   readonly triedOn: string;
   readonly age: string;
-  /** Text: why no release is played. */
+  /** Starts the provider in a sandbox. A string instead explains why no release is run. */
   readonly open: ((sandbox: Sandbox) => Promise<Opened>) | string;
 }
 
-const podsAsked = ({ cluster }: Sandbox): readonly number[] =>
+const listPodScrapeTimes = ({ cluster }: Sandbox): readonly number[] =>
   cluster.calls.filter(({ path }) => /\/pods\/.*\/proxy/.test(path)).map(({ at }) => at);
 
-const prometheus =
+const createPrometheusStarter =
   (scrape: string) =>
   async (sandbox: Sandbox): Promise<Opened> => {
     const { url, requests, stop } = await startStore(sandbox, 15_000);
     return {
       inputs: { prometheus: url, scrape, metrics: ERRORS_METRIC },
       pastMs: 90_000,
-      asked: () => [...requests.map(({ at }) => at), ...podsAsked(sandbox)],
+      asked: () => [...requests.map(({ at }) => at), ...listPodScrapeTimes(sandbox)],
       stop,
     };
   };
 
-const scrape = async (sandbox: Sandbox): Promise<Opened> => ({
+const startDirectScrape = async (sandbox: Sandbox): Promise<Opened> => ({
   inputs: { scrape: ':8080/metrics', metrics: ERRORS_METRIC },
   pastMs: 5_000,
-  asked: () => podsAsked(sandbox),
+  asked: () => listPodScrapeTimes(sandbox),
   stop: () => undefined,
 });
 
-const web = async ({ traffic }: Sandbox): Promise<Opened> => {
-  const asked: number[] = [];
+const startWebMetricsServer = async ({ traffic }: Sandbox): Promise<Opened> => {
+  const requestTimes: number[] = [];
   const server = createServer(({ url }, response) => {
-    asked.push(Date.now());
-    const own = traffic.records.filter(({ pod }) => `/${deploymentOf(pod ?? '')}` === url);
-    response.end(JSON.stringify({ requests: own.length, failures: own.filter(({ code }) => code >= 500).length }));
+    requestTimes.push(Date.now());
+    const deploymentRecords = traffic.records.filter(({ pod }) => `/${deploymentOf(pod ?? '')}` === url);
+    response.end(
+      JSON.stringify({
+        requests: deploymentRecords.length,
+        failures: deploymentRecords.filter(({ code }) => code >= 500).length,
+      }),
+    );
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/{{deployment}}`;
   const metrics = JSON.stringify([{ name: 'errors', url, requests: '$.requests', failures: '$.failures' }]);
-  return { inputs: { metrics }, pastMs: 5_000, asked: () => asked, stop: () => server.close() };
+  return { inputs: { metrics }, pastMs: 5_000, asked: () => requestTimes, stop: () => server.close() };
 };
 
-const ofStore = ({ name, bucketMs, delayMs }: CountProvider): Way => {
-  const recorded = join(import.meta.dirname, `../../unit/providers/vendors/recorded/${name}.json`);
+const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): Way => {
+  const recordingPath = join(import.meta.dirname, `../../unit/providers/vendors/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
     tests: ['test/unit/providers/vendors/conformance', `store ${name},`],
-    triedOn: existsSync(recorded)
-      ? (JSON.parse(readFileSync(recorded, 'utf8')) as { readonly of: string }).of
+    triedOn: existsSync(recordingPath)
+      ? (JSON.parse(readFileSync(recordingPath, 'utf8')) as { readonly of: string }).of
       : '*stand-in*',
     age: `${delayMs / 1000} to ${(delayMs + bucketMs) / 1000} s`,
     open: async (sandbox) => {
@@ -82,7 +87,7 @@ const ofStore = ({ name, bucketMs, delayMs }: CountProvider): Way => {
   };
 };
 
-const SCRAPE = ['test/unit/providers/scrape/conformance'] as const;
+const SCRAPE_TESTS = ['test/unit/providers/scrape/conformance'] as const;
 const NO_REQUESTS = 'counts no requests';
 
 export const WAYS: readonly Way[] = [
@@ -91,14 +96,14 @@ export const WAYS: readonly Way[] = [
     tests: ['test/unit/providers/prometheus/prometheus.test'],
     triedOn: 'Prometheus, VictoriaMetrics',
     age: 'a scrape, here 15 s',
-    open: prometheus('off'),
+    open: createPrometheusStarter('off'),
   },
   {
     name: '`prometheus`, pods read ahead',
     tests: ['test/unit/providers/scrape/direct'],
     triedOn: 'Prometheus',
     age: '1 s',
-    open: prometheus(''),
+    open: createPrometheusStarter(''),
   },
   {
     name: '`prometheus-login`',
@@ -107,15 +112,15 @@ export const WAYS: readonly Way[] = [
     age: 'a scrape',
     open: 'as `prometheus`',
   },
-  { name: '`scrape`', tests: SCRAPE, triedOn: 'kube-apiserver', age: '1 s', open: scrape },
-  { name: '`scrape-router`', tests: SCRAPE, triedOn: 'Traefik', age: '1 s', open: 'not measured' },
-  ...METRICS_VENDORS.map(ofStore),
+  { name: '`scrape`', tests: SCRAPE_TESTS, triedOn: 'kube-apiserver', age: '1 s', open: startDirectScrape },
+  { name: '`scrape-router`', tests: SCRAPE_TESTS, triedOn: 'Traefik', age: '1 s', open: 'not measured' },
+  ...METRICS_VENDORS.map(toBenchProvider),
   {
     name: '`url`',
     tests: ['test/unit/providers/web/conformance', 'web'],
     triedOn: '*stand-in*',
     age: '2 s',
-    open: web,
+    open: startWebMetricsServer,
   },
   {
     name: '`external`',

@@ -7,7 +7,7 @@ import { badTables, goalTable, goodTables } from '../../bench/judgement/table.ts
 
 const RUNS = 20_000;
 
-const totals = (changes: Partial<Totals>): Totals => ({
+const buildTotals = (changes: Partial<Totals>): Totals => ({
   runs: RUNS,
   rolledBack: 0,
   atOnce: 0,
@@ -21,47 +21,52 @@ const totals = (changes: Partial<Totals>): Totals => ({
   ...changes,
 });
 
-const harming = (mean: number): Partial<Totals> => ({ harmed: mean * RUNS, harmedSquares: mean ** 2 * RUNS });
+const buildHarmTotals = (mean: number): Partial<Totals> => ({ harmed: mean * RUNS, harmedSquares: mean ** 2 * RUNS });
 
-/** A perfect decider beside rivals that roll everything back, slowly. */
-const perfect = (cell: Cell, decider: Decider): Totals => {
+/** Builds the totals of a perfect action, or of a rival that slowly rolls back every release. */
+const buildPerfectTotals = (cell: Cell, decider: Decider): Totals => {
   const result = { cell, totals: {} };
-  if (decider !== 'ours') return totals({ rolledBack: RUNS, ...harming(30 * cell.scenario.rate) });
-  if (cell.fault.name === GOOD.name) return totals({ promotion: 300 * RUNS });
-  return totals({ rolledBack: RUNS, atOnce: RUNS, reaction: 5 * RUNS, ...harming(floorOf(result).harmed) });
+  if (decider !== 'ours') return buildTotals({ rolledBack: RUNS, ...buildHarmTotals(30 * cell.scenario.rate) });
+  if (cell.fault.name === GOOD.name) return buildTotals({ promotion: 300 * RUNS });
+  return buildTotals({
+    rolledBack: RUNS,
+    atOnce: RUNS,
+    reaction: 5 * RUNS,
+    ...buildHarmTotals(floorOf(result).harmed),
+  });
 };
 
-const resultsWith = (change: (cell: Cell) => Partial<Totals> | null): readonly Result[] =>
+const buildResultsWithChanges = (change: (cell: Cell) => Partial<Totals> | null): readonly Result[] =>
   cellsOf(SHORT).map((cell) => {
-    const found = cell.deciders.map((decider) => [decider, perfect(cell, decider)] as const);
-    const ours = { ...perfect(cell, 'ours'), ...change(cell) };
-    return { cell, totals: { ...Object.fromEntries(found), ours } };
+    const entries = cell.deciders.map((decider) => [decider, buildPerfectTotals(cell, decider)] as const);
+    const actionTotals = { ...buildPerfectTotals(cell, 'ours'), ...change(cell) };
+    return { cell, totals: { ...Object.fromEntries(entries), ours: actionTotals } };
   });
 
-const isIn = (cell: Cell, noise: string, rate: number, base: number, fault: string): boolean =>
+const matchesCell = (cell: Cell, noise: string, rate: number, base: number, fault: string): boolean =>
   cell.noise === noise && cell.scenario.rate === rate && cell.scenario.base === base && cell.fault.name === fault;
 
-const verdicts = (results: readonly Result[], isShort = false): readonly string[] =>
+const listUnmetGoals = (results: readonly Result[], isShort = false): readonly string[] =>
   goalsOf(results, isShort).flatMap(({ goal, verdict }) => (verdict === 'met' ? [] : [`${goal}: ${verdict}`]));
 
-const only = (goals: readonly Goal[], start: string): Goal => {
-  const found = goals.find(({ goal }) => goal.startsWith(start));
-  if (found === undefined) throw new Error(`no goal ${start}`);
-  return found;
+const getGoalByPrefix = (goals: readonly Goal[], prefix: string): Goal => {
+  const match = goals.find(({ goal }) => goal.startsWith(prefix));
+  if (match === undefined) throw new Error(`no goal ${prefix}`);
+  return match;
 };
 
-describe('the table of goals', () => {
-  test('is met by a perfect decider', () => {
-    expect(verdicts(resultsWith(() => null))).toEqual([]);
+describe("the benchmark's goal table", () => {
+  test('a perfect decider meets every benchmark goal', () => {
+    expect(listUnmetGoals(buildResultsWithChanges(() => null))).toEqual([]);
   });
 
-  test('names the worst cell of a missed goal and how many more there are', () => {
-    const results = resultsWith((cell) => {
-      if (isIn(cell, 'clumps of 3', 100, 0.01, 'good')) return { rolledBack: 400 };
-      return isIn(cell, 'clumps of 3', 10, 0.01, 'good') ? { rolledBack: 300 } : null;
+  test('a missed goal names its worst cell, and counts the other cells over the limit', () => {
+    const results = buildResultsWithChanges((cell) => {
+      if (matchesCell(cell, 'clumps of 3', 100, 0.01, 'good')) return { rolledBack: 400 };
+      return matchesCell(cell, 'clumps of 3', 10, 0.01, 'good') ? { rolledBack: 300 } : null;
     });
 
-    expect(only(goalsOf(results, false), 'G1 good releases rolled back: clumps of 3')).toEqual({
+    expect(getGoalByPrefix(goalsOf(results, false), 'G1 good releases rolled back: clumps of 3')).toEqual({
       goal: 'G1 good releases rolled back: clumps of 3',
       limit: '≤ 1 %',
       measured: '2 %',
@@ -76,56 +81,68 @@ describe('the table of goals', () => {
     ['G3 50 % failing: rolled back at the first look, from 100/s on', '50 %', { atOnce: 0.98 * RUNS }],
     ['G4 bad releases missed, where the plan brings 9.5 N* requests', '5x', { rolledBack: 0.94 * RUNS }],
     ['G5 good releases ever held: independent', 'good', { held: 601 }],
-  ])('tells that %s is missed', (goal, fault, change) => {
-    const results = resultsWith((cell) => (isIn(cell, INDEPENDENT, 1000, 0.01, fault) ? change : null));
+  ])('reports this goal as missed just beyond its limit: %s', (goal, fault, change) => {
+    const results = buildResultsWithChanges((cell) =>
+      matchesCell(cell, INDEPENDENT, 1000, 0.01, fault) ? change : null,
+    );
 
-    expect(verdicts(results)).toEqual([`${goal}: missed`]);
+    expect(listUnmetGoals(results)).toEqual([`${goal}: missed`]);
   });
 
-  test('takes harm above 2.2 times the floor and one tick for a miss of G2', () => {
-    const above = (factor: number): readonly Result[] =>
-      resultsWith((cell) =>
-        isIn(cell, INDEPENDENT, 1000, 0.001, '3x') ? harming(factor * harmLimit({ cell, totals: {} })) : null,
+  test("misses goal G2 if the harm exceeds 2.2 times Wald's bound plus one poll's harm", () => {
+    const buildResultsAtHarmFactor = (factor: number): readonly Result[] =>
+      buildResultsWithChanges((cell) =>
+        matchesCell(cell, INDEPENDENT, 1000, 0.001, '3x')
+          ? buildHarmTotals(factor * harmLimit({ cell, totals: {} }))
+          : null,
       );
 
-    expect(verdicts(above(0.99))).toEqual([]);
-    expect(verdicts(above(1.01))).toEqual(['G2 users harmed: 3x: missed']);
+    expect(listUnmetGoals(buildResultsAtHarmFactor(0.99))).toEqual([]);
+    expect(listUnmetGoals(buildResultsAtHarmFactor(1.01))).toEqual(['G2 users harmed: 3x: missed']);
   });
 
-  test('does not ask what no decider can do, and says so', () => {
-    const results = resultsWith((cell) => (isIn(cell, INDEPENDENT, 10, 0.01, '5x') ? harming(101) : null));
+  test('marks a goal as impossible if no decider could meet it', () => {
+    const results = buildResultsWithChanges((cell) =>
+      matchesCell(cell, INDEPENDENT, 10, 0.01, '5x') ? buildHarmTotals(101) : null,
+    );
 
-    expect(verdicts(results)).toContain('G6 fewer harmed than by Flagger 1: 5x: missed');
-    const slow = results.map((result) =>
+    expect(listUnmetGoals(results)).toContain('G6 fewer harmed than by Flagger 1: 5x: missed');
+    const resultsWithLowFlaggerHarm = results.map((result) =>
       result.cell.scenario.rate === 10 && result.totals['Flagger 1'] !== undefined
-        ? { ...result, totals: { ...result.totals, 'Flagger 1': totals({ rolledBack: RUNS, ...harming(4) }) } }
+        ? {
+            ...result,
+            totals: { ...result.totals, 'Flagger 1': buildTotals({ rolledBack: RUNS, ...buildHarmTotals(4) }) },
+          }
         : result,
     );
-    expect(verdicts(slow)).toContain('G6 fewer harmed than by Flagger 1: 5x: impossible');
+    expect(listUnmetGoals(resultsWithLowFlaggerHarm)).toContain('G6 fewer harmed than by Flagger 1: 5x: impossible');
   });
 
-  test('is no comparison with a rival that rolls back fewer good releases', () => {
-    const results = resultsWith(() => null).map((result) =>
+  test('fails goal G6 if Flagger rolls back fewer good releases than the action', () => {
+    const results = buildResultsWithChanges(() => null).map((result) =>
       result.cell.fault.name === GOOD.name && result.totals['Flagger 1'] !== undefined
-        ? { ...result, totals: { ...result.totals, ours: totals({ rolledBack: 100 }), 'Flagger 1': totals({}) } }
+        ? {
+            ...result,
+            totals: { ...result.totals, ours: buildTotals({ rolledBack: 100 }), 'Flagger 1': buildTotals({}) },
+          }
         : result,
     );
 
-    expect(verdicts(results).every((text) => text.startsWith('G6'))).toBe(true);
-    expect(verdicts(results)).toHaveLength(6);
+    expect(listUnmetGoals(results).every((text) => text.startsWith('G6'))).toBe(true);
+    expect(listUnmetGoals(results)).toHaveLength(6);
   });
 
-  test('leaves open in the short form what few runs cannot tell', () => {
-    const results = resultsWith((cell) =>
-      isIn(cell, INDEPENDENT, 1000, 0.01, 'good') ? { runs: 500, rolledBack: 8, promotion: 1, phi: 500 } : null,
+  test('the short form leaves a goal open if there are too few runs to decide', () => {
+    const results = buildResultsWithChanges((cell) =>
+      matchesCell(cell, INDEPENDENT, 1000, 0.01, 'good') ? { runs: 500, rolledBack: 8, promotion: 1, phi: 500 } : null,
     );
 
-    expect(verdicts(results, true)).toEqual(['G1 good releases rolled back: independent: open']);
-    expect(verdicts(results, false)).toEqual(['G1 good releases rolled back: independent: missed']);
+    expect(listUnmetGoals(results, true)).toEqual(['G1 good releases rolled back: independent: open']);
+    expect(listUnmetGoals(results, false)).toEqual(['G1 good releases rolled back: independent: missed']);
   });
 
-  test('is printed with every cell that was simulated', () => {
-    const results = resultsWith(() => null);
+  test('prints the result tables for every request rate, without NaN or undefined values', () => {
+    const results = buildResultsWithChanges(() => null);
 
     const text = [goalTable(goalsOf(results, false)), goodTables(results), badTables(results)].join('\n');
 
@@ -136,10 +153,10 @@ describe('the table of goals', () => {
 });
 
 describe('the simulation', () => {
-  const cell = cellsOf(SHORT).find((one) => isIn(one, INDEPENDENT, 100, 0.01, '5x'));
+  const cell = cellsOf(SHORT).find((candidate) => matchesCell(candidate, INDEPENDENT, 100, 0.01, '5x'));
   if (cell === undefined) throw new Error('no such cell');
 
-  test('gives the same sums for the same seed, and others for another', () => {
+  test('the simulation gives the same totals for the same seed, and different ones for another', () => {
     const first = simulate(cell, 30, 'a');
 
     expect(simulate(cell, 30, 'a')).toEqual(first);
@@ -147,14 +164,17 @@ describe('the simulation', () => {
     expect(Object.values(first).map(({ runs }) => runs)).toEqual([30, 30, 30, 30, 30]);
   });
 
-  test('adds parts up by decider', () => {
-    const sum = joined({ ours: totals({ harmed: 2 }) }, { ours: totals({ harmed: 3 }), 'Argo 0': totals({ held: 1 }) });
+  test('adds up the totals of two batches per decider', () => {
+    const sum = joined(
+      { ours: buildTotals({ harmed: 2 }) },
+      { ours: buildTotals({ harmed: 3 }), 'Argo 0': buildTotals({ held: 1 }) },
+    );
 
     expect(sum.ours).toMatchObject({ runs: 2 * RUNS, harmed: 5 });
     expect(sum['Argo 0']).toMatchObject({ runs: RUNS, held: 1 });
   });
 
-  test('harms fewer users than its rivals by a fault of five times', () => {
+  test('the action harms far fewer requests than Flagger and Argo at a 5x error rate', () => {
     const { ours, 'Flagger 1': flagger, 'Argo 3': argo } = simulate(cell, 100, 'five times');
 
     expect(ours?.rolledBack).toBe(100);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { drawPicture } from '../../bench/judgement/picture.ts';
 
-test('the picture of docs/concepts/canary-analysis.md shows what the decider does', async () => {
+test('the evidence chart in docs/concepts/canary-analysis.md matches the simulated analysis', async () => {
   const picture = drawPicture();
 
   expect(picture).not.toMatch(/NaN|undefined|Infinity/);

@@ -13,72 +13,80 @@ import {
 
 const scenario: Scenario = { ...CALM, rate: 1_000, base: 0.01 };
 
-const passed = (trouble: Partial<Scenario>, canaryBase: number, weight: number, seed: string): readonly Traffic[] => {
+const simulateFiveMinutes = (
+  noise: Partial<Scenario>,
+  canaryBase: number,
+  weight: number,
+  seed: string,
+): readonly Traffic[] => {
   const random = createRandom(seed);
-  const all = { ...scenario, ...trouble };
-  const world = createWorld(all, drawPods(STABLE_PODS, all, random), canaryBase, random);
+  const noisyScenario = { ...scenario, ...noise };
+  const world = createWorld(noisyScenario, drawPods(STABLE_PODS, noisyScenario, random), canaryBase, random);
   return Array.from({ length: 60 }, () => world.pass(5, weight));
 };
 
-const sumOf = (all: readonly Traffic[]): Traffic =>
-  all.reduce((sum, one) => ({
-    canary: addRequestCounts(sum.canary, one.canary),
-    stable: addRequestCounts(sum.stable, one.stable),
+const sumTraffic = (intervals: readonly Traffic[]): Traffic =>
+  intervals.reduce((sum, interval) => ({
+    canary: addRequestCounts(sum.canary, interval.canary),
+    stable: addRequestCounts(sum.stable, interval.stable),
   }));
 
-const ratio = ({ requests, failures }: { requests: number; failures: number }): number => failures / requests;
+const computeErrorRate = ({ requests, failures }: { requests: number; failures: number }): number =>
+  failures / requests;
 
-/** Variance of the failures of stable over their mean. */
-const unevenness = (all: readonly Traffic[]): number => {
-  const counts = all.map(({ stable }) => stable.failures);
+/** Returns the variance of stable's failure counts divided by their mean. */
+const computeDispersionIndex = (intervals: readonly Traffic[]): number => {
+  const counts = intervals.map(({ stable }) => stable.failures);
   const mean = counts.reduce((sum, count) => sum + count, 0) / counts.length;
   return counts.reduce((sum, count) => sum + (count - mean) ** 2, 0) / counts.length / mean;
 };
 
-describe('the simulated world', () => {
-  test('splits the traffic by weight and fails each version by its own ratio', () => {
-    const { canary, stable } = sumOf(passed({}, 0.05, 0.2, 'calm'));
+describe('the traffic simulator', () => {
+  test('the simulator splits traffic by weight, and gives each version its own error rate', () => {
+    const { canary, stable } = sumTraffic(simulateFiveMinutes({}, 0.05, 0.2, 'calm'));
 
     expect(Math.abs(canary.requests / 60_000 - 1)).toBeLessThan(0.02);
     expect(Math.abs(stable.requests / 240_000 - 1)).toBeLessThan(0.02);
-    expect(Math.abs(ratio(canary) / 0.05 - 1)).toBeLessThan(0.1);
-    expect(Math.abs(ratio(stable) / 0.01 - 1)).toBeLessThan(0.1);
+    expect(Math.abs(computeErrorRate(canary) / 0.05 - 1)).toBeLessThan(0.1);
+    expect(Math.abs(computeErrorRate(stable) / 0.01 - 1)).toBeLessThan(0.1);
   });
 
-  test('lets failures come in clumps, as many as without', () => {
-    const all = passed({ clump: 4 }, 0.01, 0.2, 'clumps');
+  test('the simulator groups failures into bursts without changing the error rate', () => {
+    const intervals = simulateFiveMinutes({ clump: 4 }, 0.01, 0.2, 'clumps');
 
-    expect(all.every(({ stable, canary }) => stable.failures % 4 === 0 && canary.failures % 4 === 0)).toBe(true);
-    expect(Math.abs(ratio(sumOf(all).stable) / 0.01 - 1)).toBeLessThan(0.1);
-    expect(unevenness(all)).toBeGreaterThan(2);
-    expect(unevenness(passed({}, 0.01, 0.2, 'clumps'))).toBeLessThan(2);
+    expect(intervals.every(({ stable, canary }) => stable.failures % 4 === 0 && canary.failures % 4 === 0)).toBe(true);
+    expect(Math.abs(computeErrorRate(sumTraffic(intervals).stable) / 0.01 - 1)).toBeLessThan(0.1);
+    expect(computeDispersionIndex(intervals)).toBeGreaterThan(2);
+    expect(computeDispersionIndex(simulateFiveMinutes({}, 0.01, 0.2, 'clumps'))).toBeLessThan(2);
   });
 
-  test('lets both versions fail eight times as often for a minute', () => {
-    const all = passed({ incident: true }, 0.01, 0.5, 'incident');
+  test('a simulated incident raises the error rate of both versions for one minute', () => {
+    const intervals = simulateFiveMinutes({ incident: true }, 0.01, 0.5, 'incident');
 
     for (const arm of ['canary', 'stable'] as const) {
-      const high = all.filter((traffic) => ratio(traffic[arm]) > 0.04);
-      expect(high.length).toBeGreaterThanOrEqual(11);
-      expect(high.length).toBeLessThanOrEqual(13);
+      const incidentIntervals = intervals.filter((traffic) => computeErrorRate(traffic[arm]) > 0.04);
+      expect(incidentIntervals.length).toBeGreaterThanOrEqual(11);
+      expect(incidentIntervals.length).toBeLessThanOrEqual(13);
     }
   });
 
-  test('lets pods differ, and drift, around the same mean', () => {
-    const means = (trouble: Partial<Scenario>): number => {
-      const ratios = Array.from({ length: 200 }, (_, run) => ratio(sumOf(passed(trouble, 0.01, 0.5, `${run}`)).canary));
-      return ratios.reduce((sum, one) => sum + one, 0) / ratios.length;
+  test('pod spread and drift leave the simulated mean error rate unchanged', () => {
+    const computeMeanErrorRate = (noise: Partial<Scenario>): number => {
+      const ratios = Array.from({ length: 200 }, (_, run) =>
+        computeErrorRate(sumTraffic(simulateFiveMinutes(noise, 0.01, 0.5, `${run}`)).canary),
+      );
+      return ratios.reduce((sum, value) => sum + value, 0) / ratios.length;
     };
 
-    expect(Math.abs(means({ podSpread: 0.3 }) / 0.01 - 1)).toBeLessThan(0.05);
-    expect(Math.abs(means({ drift: 0.3 }) / 0.01 - 1)).toBeLessThan(0.05);
-    expect(unevenness(passed({ drift: 0.6 }, 0.01, 0.05, 'drift'))).toBeGreaterThan(2);
+    expect(Math.abs(computeMeanErrorRate({ podSpread: 0.3 }) / 0.01 - 1)).toBeLessThan(0.05);
+    expect(Math.abs(computeMeanErrorRate({ drift: 0.3 }) / 0.01 - 1)).toBeLessThan(0.05);
+    expect(computeDispersionIndex(simulateFiveMinutes({ drift: 0.6 }, 0.01, 0.05, 'drift'))).toBeGreaterThan(2);
   });
 
-  test('passes a minute of drift as the seconds in it', () => {
+  test('simulates a full minute of requests in one call when pods drift', () => {
     const random = createRandom('minute');
-    const drifting = { ...scenario, drift: 0.3 };
-    const world = createWorld(drifting, drawPods(STABLE_PODS, drifting, random), 0.01, random);
+    const driftingScenario = { ...scenario, drift: 0.3 };
+    const world = createWorld(driftingScenario, drawPods(STABLE_PODS, driftingScenario, random), 0.01, random);
 
     const { canary, stable } = world.pass(60, 0.5);
 
@@ -86,8 +94,8 @@ describe('the simulated world', () => {
   });
 });
 
-describe('the history of stable', () => {
-  test('has cumulative counters of every pod over 15 minutes', () => {
+describe("stable's simulated history", () => {
+  test("stable's simulated history has 15 minutes of cumulative counters for every pod", () => {
     const random = createRandom('history');
 
     const history = drawHistory('errors', scenario, drawPods(STABLE_PODS, scenario, random), random);
@@ -100,9 +108,9 @@ describe('the history of stable', () => {
       expect(points.at(-1)?.[0]).toBe(900_000);
       expect(points.every(([, value], index) => value >= (points[index - 1]?.[1] ?? 0))).toBe(true);
     }
-    const last = (all: typeof history.requests): number =>
-      all.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
-    expect(Math.abs(last(history.requests) / 900_000 - 1)).toBeLessThan(0.01);
-    expect(Math.abs(last(history.failures) / 9_000 - 1)).toBeLessThan(0.05);
+    const sumFinalValues = (seriesList: typeof history.requests): number =>
+      seriesList.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
+    expect(Math.abs(sumFinalValues(history.requests) / 900_000 - 1)).toBeLessThan(0.01);
+    expect(Math.abs(sumFinalValues(history.failures) / 9_000 - 1)).toBeLessThan(0.05);
   });
 });

@@ -8,27 +8,33 @@ const ROOT = join(import.meta.dirname, '../../..');
 const WEIGHTS = [5, 10, 20, 50, 80];
 const STEP_SECONDS = 10;
 const RPS = 200;
-/** Of a pod before the start. */
-const SCRAPES = 6;
-/** As the components of test/e2e/ have it. */
-const PACE = { startDelayMs: 700, stopDelayMs: 5_000, routeStatusDelayMs: 100, routeApplyDelayMs: 200 } as const;
-/** The store of the sandbox is not asked. */
+/** The number of times that each stable pod is scraped before the release starts. */
+const WARM_UP_SCRAPES = 6;
+/** These delays match those of the real components in test/e2e/. */
+const CLUSTER_DELAYS = {
+  startDelayMs: 700,
+  stopDelayMs: 5_000,
+  routeStatusDelayMs: 100,
+  routeApplyDelayMs: 200,
+} as const;
+/** This scrape interval disables the sandbox's own Prometheus, which the benchmark does not query. */
 const NEVER_MS = 2_000_000_000;
 
-const PODS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
-const queryOf = (name: string, query: string): string => `- { name: ${name}, query: '${query}', max: 0.5, unit: s }\n`;
-const P99 = queryOf(
+const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
+const buildLatencyMetric = (name: string, query: string): string =>
+  `- { name: ${name}, query: '${query}', max: 0.5, unit: s }\n`;
+const P99_LATENCY_METRIC = buildLatencyMetric(
   'p99 latency',
-  `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket{${PODS}}[{{window}}])))`,
+  `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket{${POD_MATCHERS}}[{{window}}])))`,
 );
-const MEAN = queryOf(
+const MEAN_LATENCY_METRIC = buildLatencyMetric(
   'mean latency',
-  `sum(http_request_duration_seconds_sum{${PODS}}) / sum(http_request_duration_seconds_count{${PODS}})`,
+  `sum(http_request_duration_seconds_sum{${POD_MATCHERS}}) / sum(http_request_duration_seconds_count{${POD_MATCHERS}})`,
 );
 /** A version that never fails has no series for this selector. */
-const ERRORS_ONLY = `- { name: errors, query: 'sum(rate(http_requests_total{${PODS}, code=~"5.."}[{{window}}])) or vector(0)', max: 0.5 }\n`;
+const ERRORS_ONLY_METRIC = `- { name: errors, query: 'sum(rate(http_requests_total{${POD_MATCHERS}, code=~"5.."}[{{window}}])) or vector(0)', max: 0.5 }\n`;
 
-/** The same release, judged in another way. */
+/** The metrics and scrape interval with which the benchmark's release is analysed. */
 export interface Way {
   readonly name: string;
   readonly metrics: string;
@@ -37,23 +43,23 @@ export interface Way {
 
 export const WAYS = {
   counted: { name: 'counted, scraped every second', metrics: ERRORS_METRIC, scrapeSeconds: 1 },
-  query: { name: '`query` with {{window}}, every second', metrics: P99, scrapeSeconds: 1 },
-  errorsOnly: { name: '`query` for errors only, every second', metrics: ERRORS_ONLY, scrapeSeconds: 1 },
+  query: { name: '`query` with {{window}}, every second', metrics: P99_LATENCY_METRIC, scrapeSeconds: 1 },
+  errorsOnly: { name: '`query` for errors only, every second', metrics: ERRORS_ONLY_METRIC, scrapeSeconds: 1 },
   slowCounted: { name: 'counted, every 15 s', metrics: ERRORS_METRIC, scrapeSeconds: 15 },
-  slowWindow: { name: '`query` with {{window}}, every 15 s', metrics: P99, scrapeSeconds: 15 },
-  slowPlain: { name: '`query` without, every 15 s', metrics: MEAN, scrapeSeconds: 15 },
+  slowWindow: { name: '`query` with {{window}}, every 15 s', metrics: P99_LATENCY_METRIC, scrapeSeconds: 15 },
+  slowPlain: { name: '`query` without, every 15 s', metrics: MEAN_LATENCY_METRIC, scrapeSeconds: 15 },
 } as const satisfies Readonly<Record<string, Way>>;
 
 export interface Played {
   readonly run: RunResult;
   readonly startedAt: number;
   readonly endedAt: number;
-  /** Beside the time that its steps were asked to take. */
+  /** The release's duration minus the configured duration of its steps. */
   readonly beyondMs: number;
   readonly lost: number;
 }
 
-const inputsOf = ({ metrics }: Way, prometheus: string): Readonly<Record<string, string>> => ({
+const buildActionInputs = ({ metrics }: Way, prometheus: string): Readonly<Record<string, string>> => ({
   deployment: 'checkout',
   namespace: 'shop',
   route: 'httproute/checkout',
@@ -66,8 +72,8 @@ const inputsOf = ({ metrics }: Way, prometheus: string): Readonly<Record<string,
   'commit-status': 'false',
 });
 
-const openShop = async (): Promise<Sandbox> => {
-  const sandbox = await startSandbox({ pace: PACE, prometheus: { scrapeIntervalMs: NEVER_MS } });
+const startSandboxWithTraffic = async (): Promise<Sandbox> => {
+  const sandbox = await startSandbox({ pace: CLUSTER_DELAYS, prometheus: { scrapeIntervalMs: NEVER_MS } });
   sandbox.cluster.apply(shopObjects());
   await sandbox.ready('shop', 'checkout');
   const { endpoints, rules } = sandbox.cluster.dataPlane;
@@ -76,23 +82,26 @@ const openShop = async (): Promise<Sandbox> => {
   return sandbox;
 };
 
-/** One release of a good version, from the start of the action to its exit. `laterMs`: between scrapes it begins when it likes. */
-export const release = async (way: Way, laterMs: number): Promise<Played> => {
-  const sandbox = await openShop();
-  const scrapeMs = way.scrapeSeconds * 1000;
-  const store = await startStore(sandbox, scrapeMs);
-  await new Promise((resolve) => setTimeout(resolve, 10_000 + SCRAPES * scrapeMs + laterMs));
+/**
+ * Runs one release of a good version, from the action's start to its exit. `startDelayMs` shifts the start relative to
+ * the scrapes.
+ */
+export const release = async (setup: Way, startDelayMs: number): Promise<Played> => {
+  const sandbox = await startSandboxWithTraffic();
+  const scrapeMs = setup.scrapeSeconds * 1000;
+  const prometheus = await startStore(sandbox, scrapeMs);
+  await new Promise((resolve) => setTimeout(resolve, 10_000 + WARM_UP_SCRAPES * scrapeMs + startDelayMs));
   const startedAt = Date.now();
   const run = await sandbox.run({
     bundle: join(ROOT, 'dist/index.js'),
     actionFile: join(ROOT, 'action.yml'),
     skipPost: true,
-    inputs: inputsOf(way, store.url),
+    inputs: buildActionInputs(setup, prometheus.url),
     timeoutMs: 30 * 60_000,
   });
   const endedAt = Date.now();
   const { lost } = sandbox.traffic.report();
-  await store.stop();
+  await prometheus.stop();
   await sandbox.stop();
   return { run, startedAt, endedAt, lost, beyondMs: endedAt - startedAt - WEIGHTS.length * STEP_SECONDS * 1000 };
 };

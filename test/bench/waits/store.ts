@@ -4,33 +4,39 @@ import { type Prometheus, startPrometheus } from '../../sandbox/prometheus/index
 import { append } from '../../sandbox/prometheus/samples.ts';
 
 /**
- * Prometheus takes new targets in rounds, and its scrapers hear of them in rounds of their own, as far apart as when it was
- * started (prometheus/prometheus: discovery/manager.go, `updatert`; scrape/manager.go, `DiscoveryReloadInterval`).
+ * Prometheus discovers targets at this interval. Its scrapers reload them on a separate timer, whose offset is fixed at
+ * startup (prometheus/prometheus: discovery/manager.go, `updatert`; scrape/manager.go, `DiscoveryReloadInterval`).
  */
-const ROUND_MS = 5_000;
-const LATER_MS = 2_500;
-/** It reads nothing by itself here. */
+const DISCOVERY_INTERVAL_MS = 5_000;
+const RELOAD_DELAY_MS = 2_500;
+/** This scrape interval stops the mock Prometheus from scraping by itself. */
 const NEVER_MS = 2_000_000_000;
 
-/** Where in an interval a target is read depends on its labels (scrape/target.go, `offset`). */
-const offsetOf = (name: string, intervalMs: number): number =>
-  [...name].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 1_000_003, 7) % intervalMs;
+/**
+ * Prometheus scrapes each target at an offset within the interval that depends on its labels (scrape/target.go,
+ * `offset`).
+ */
+const computeScrapeOffset = (name: string, intervalMs: number): number =>
+  [...name].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 1_000_003, 7) % intervalMs;
 
-/** What ends it. */
-type Scraped = () => void;
+/** Stops scraping a pod, and marks its series as stale. */
+type StopScraping = () => void;
 
-const scrape = ({ traffic }: Sandbox, store: Prometheus, pod: Pod, intervalMs: number): Scraped => {
-  let seen: readonly Exposed[] = [];
+const startScrapingPod = ({ traffic }: Sandbox, prometheus: Prometheus, pod: Pod, intervalMs: number): StopScraping => {
+  let lastSamples: readonly Exposed[] = [];
   let timer: NodeJS.Timeout;
-  const read = (): void => {
-    timer = setTimeout(read, intervalMs);
-    seen = expose(traffic.counters, pod.uid);
-    for (const { labels, value } of seen) append(store.samples, labels, Date.now(), value);
+  const scrapeOnce = (): void => {
+    timer = setTimeout(scrapeOnce, intervalMs);
+    lastSamples = expose(traffic.counters, pod.uid);
+    for (const { labels, value } of lastSamples) append(prometheus.samples, labels, Date.now(), value);
   };
-  timer = setTimeout(read, (offsetOf(pod.name, intervalMs) + intervalMs - (Date.now() % intervalMs)) % intervalMs);
+  timer = setTimeout(
+    scrapeOnce,
+    (computeScrapeOffset(pod.name, intervalMs) + intervalMs - (Date.now() % intervalMs)) % intervalMs,
+  );
   return () => {
     clearTimeout(timer);
-    for (const { labels } of seen) append(store.samples, labels, Date.now(), null);
+    for (const { labels } of lastSamples) append(prometheus.samples, labels, Date.now(), null);
   };
 };
 
@@ -39,28 +45,32 @@ interface Pod {
   readonly name: string;
 }
 
-/** A store that finds new pods late and reads each in a moment of its own, as a real one does and the sandbox's does not. */
+/**
+ * Starts a mock Prometheus that discovers new pods late and scrapes each at its own offset, like a real one. The
+ * sandbox's default mock does neither.
+ */
 export const startStore = async (sandbox: Sandbox, intervalMs: number): Promise<Prometheus> => {
-  const store = await startPrometheus(() => new Map(), { scrapeIntervalMs: NEVER_MS });
-  const scraped = new Map<string, Scraped>();
+  const prometheus = await startPrometheus(() => new Map(), { scrapeIntervalMs: NEVER_MS });
+  const scrapers = new Map<string, StopScraping>();
   const reload = (pods: readonly Pod[]): void => {
-    for (const [uid, end] of scraped) {
+    for (const [uid, stopScraping] of scrapers) {
       if (pods.some((pod) => pod.uid === uid)) continue;
-      end();
-      scraped.delete(uid);
+      stopScraping();
+      scrapers.delete(uid);
     }
-    for (const pod of pods) if (!scraped.has(pod.uid)) scraped.set(pod.uid, scrape(sandbox, store, pod, intervalMs));
+    for (const pod of pods)
+      if (!scrapers.has(pod.uid)) scrapers.set(pod.uid, startScrapingPod(sandbox, prometheus, pod, intervalMs));
   };
   const discover = (): void => {
     const pods = sandbox.cluster.list('v1', 'Pod', 'shop').map(({ metadata: { uid = '', name } }) => ({ uid, name }));
-    setTimeout(reload, LATER_MS, pods);
+    setTimeout(reload, RELOAD_DELAY_MS, pods);
   };
   discover();
-  const rounds = setInterval(discover, ROUND_MS);
+  const discoveryTimer = setInterval(discover, DISCOVERY_INTERVAL_MS);
   const stop = async (): Promise<void> => {
-    clearInterval(rounds);
+    clearInterval(discoveryTimer);
     reload([]);
-    await store.stop();
+    await prometheus.stop();
   };
-  return { ...store, stop };
+  return { ...prometheus, stop };
 };

@@ -2,7 +2,7 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import { findStageDefinition } from '../../../src/rollout/machine/stage.ts';
 import { plant } from '../../explore/plant.ts';
 
-/** A rollout as it was after an event. */
+/** The rollout's state after one iteration of the reconcile loop. */
 export interface Turn {
   readonly at: number;
   readonly rollout: Rollout;
@@ -12,49 +12,51 @@ export interface Spent {
   readonly stage: string;
   readonly at: number;
   readonly ms: number;
-  /** What was waited for, and how long. */
+  /** The milliseconds spent waiting, by reason. */
   readonly waits: ReadonlyMap<string, number>;
 }
 
-const HOOK = 'canary-rollout.turn';
-type Hooked = Record<symbol, ((rollout: Rollout) => void) | undefined>;
+const HOOK_NAME = 'canary-rollout.turn';
+type GlobalWithHook = Record<symbol, ((rollout: Rollout) => void) | undefined>;
 
-/** The sources, with a place in the loop that tells each turn. */
+/** Creates a copy of the sources whose reconcile loop calls a hook on every iteration. */
 export const plantHook = (): ReturnType<typeof plant> =>
   plant({
     name: 'turns',
     file: 'src/rollout/reconciler/reconcile.ts',
     find: '      yield rollout;',
-    put: `      (globalThis as Record<symbol, any>)[Symbol.for('${HOOK}')](rollout);\n      yield rollout;`,
+    put: `      (globalThis as Record<symbol, any>)[Symbol.for('${HOOK_NAME}')](rollout);\n      yield rollout;`,
   });
 
 export const recordTurns = (): readonly Turn[] => {
-  const turns: Turn[] = [];
-  (globalThis as Hooked)[Symbol.for(HOOK)] = (rollout) => void turns.push({ at: Date.now(), rollout });
-  return turns;
+  const snapshots: Turn[] = [];
+  (globalThis as GlobalWithHook)[Symbol.for(HOOK_NAME)] = (rollout) => void snapshots.push({ at: Date.now(), rollout });
+  return snapshots;
 };
 
-const nameOf = ({ phase, stage, step }: Rollout): string =>
+const formatStageName = ({ phase, stage, step }: Rollout): string =>
   `${phase}/${stage.name}${phase === 'progressing' ? ` ${step + 1}` : ''}`;
 
-/** Without what differs from pod to pod. */
-const waitOf = ({ at, rollout }: Turn): string =>
+/** Describes what the stage is waiting for, without pod names and counts, so that equal waits can be grouped. */
+const describeWaitReason = ({ at, rollout }: Turn): string =>
   (findStageDefinition(rollout)?.waitingFor(rollout, at) ?? 'nothing')
     .replace(/: pod .*/, '')
     .replaceAll(/\b\d+ /g, '');
 
-/** Where a release spent its time: a turn lasts until the next. */
-export const timelineOf = (turns: readonly Turn[], startedAt: number, endedAt: number): readonly Spent[] => {
-  const begun = turns[0]?.at ?? endedAt;
-  const spent: Spent[] = [{ stage: 'before the rollout', at: startedAt, ms: begun - startedAt, waits: new Map() }];
-  for (const [index, turn] of turns.entries()) {
-    const [stage, why] = [nameOf(turn.rollout), waitOf(turn)];
-    const ms = (turns[index + 1]?.at ?? endedAt) - turn.at;
-    const last = spent.at(-1);
-    const isSame = last !== undefined && last.stage === stage;
-    const before = isSame ? last : { stage, at: turn.at, ms: 0, waits: new Map<string, number>() };
-    const waits = new Map(before.waits).set(why, (before.waits.get(why) ?? 0) + ms);
-    spent.splice(isSame ? -1 : spent.length, 1, { ...before, ms: before.ms + ms, waits });
+/** Sums a release's time by stage. Each snapshot lasts until the next one. */
+export const timelineOf = (snapshots: readonly Turn[], startedAt: number, endedAt: number): readonly Spent[] => {
+  const rolloutStartedAt = snapshots[0]?.at ?? endedAt;
+  const timings: Spent[] = [
+    { stage: 'before the rollout', at: startedAt, ms: rolloutStartedAt - startedAt, waits: new Map() },
+  ];
+  for (const [index, snapshot] of snapshots.entries()) {
+    const [stage, waitReason] = [formatStageName(snapshot.rollout), describeWaitReason(snapshot)];
+    const ms = (snapshots[index + 1]?.at ?? endedAt) - snapshot.at;
+    const last = timings.at(-1);
+    const isSameStage = last !== undefined && last.stage === stage;
+    const timing = isSameStage ? last : { stage, at: snapshot.at, ms: 0, waits: new Map<string, number>() };
+    const waits = new Map(timing.waits).set(waitReason, (timing.waits.get(waitReason) ?? 0) + ms);
+    timings.splice(isSameStage ? -1 : timings.length, 1, { ...timing, ms: timing.ms + ms, waits });
   }
-  return spent;
+  return timings;
 };

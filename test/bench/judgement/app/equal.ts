@@ -1,4 +1,4 @@
-// Equal versions of the realistic application: every rollback is a false positive.
+// A/A releases of the realistic application. Both versions are the same, so every rollback is a false positive.
 import { availableParallelism } from 'node:os';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { markdownTable } from 'markdown-table';
@@ -7,67 +7,77 @@ import { STICKY_BOT } from '../../../sandbox/app/scenarios.ts';
 import { release } from './release.ts';
 
 const EXPORTERS: readonly Exporter[] = ['pods', 'express', 'traefik', 'istio'];
-const RPS = [5, 20, 50];
+const REQUEST_RATES = [5, 20, 50];
 
-/** The bot begins at any time of the rollout. */
-const botOf = (seed: number): Pick<Scenario, 'client'> => ({ client: { ...STICKY_BOT, from: (seed * 37) % 280 } });
+/** Adds a sticky bot whose start time within the rollout depends on the seed. */
+const buildStickyBotScenario = (seed: number): Pick<Scenario, 'client'> => ({
+  client: { ...STICKY_BOT, from: (seed * 37) % 280 },
+});
 
-const WORLDS: Readonly<Record<string, (seed: number) => Partial<Scenario>>> = {
+const TRAFFIC_PATTERNS: Readonly<Record<string, (seed: number) => Partial<Scenario>>> = {
   'users only': () => ({}),
-  'a sticky bot': botOf,
+  'a sticky bot': buildStickyBotScenario,
   '30 % bypass the route': () => ({ bypass: 0.3 }),
-  'bot and bypass': (seed) => ({ ...botOf(seed), bypass: 0.3 }),
+  'bot and bypass': (seed) => ({ ...buildStickyBotScenario(seed), bypass: 0.3 }),
 };
 
-interface Task {
+interface ReleaseTask {
   readonly world: string;
   readonly exporter: Exporter;
   readonly seed: number;
 }
 
-interface Done extends Task {
-  /** null: it passed its last step. */
+interface ReleaseTaskResult extends ReleaseTask {
+  /** The reason for the rollback, or null if the release passed its last step. */
   readonly why: string | null;
 }
 
-const play = async (task: Task): Promise<Done> => {
+const runReleaseTask = async (task: ReleaseTask): Promise<ReleaseTaskResult> => {
   const { world, exporter, seed } = task;
-  const rps = RPS[seed % RPS.length] ?? 0;
-  const { reason } = await release({ name: world, expect: 'promoted', exporter, rps, ...WORLDS[world]?.(seed) }, seed);
+  const rps = REQUEST_RATES[seed % REQUEST_RATES.length] ?? 0;
+  const { reason } = await release(
+    { name: world, expect: 'promoted', exporter, rps, ...TRAFFIC_PATTERNS[world]?.(seed) },
+    seed,
+  );
   return { ...task, why: reason === null ? null : `${rps} requests/s: ${reason.text}` };
 };
 
-const inThread = (tasks: readonly Task[]): Promise<readonly Done[]> =>
+const runTasksInWorker = (tasks: readonly ReleaseTask[]): Promise<readonly ReleaseTaskResult[]> =>
   new Promise((resolve, reject) => {
     new Worker(new URL(import.meta.url), { workerData: tasks }).on('message', resolve).on('error', reject);
   });
 
-/** `runs` releases for each world and exporter, each with a seed of its own. */
+/**
+ * Runs `runs` A/A releases for each traffic pattern and exporter, each with its own seed. Returns the rollbacks as a
+ * Markdown table.
+ */
 export const equalVersions = async (runs: number): Promise<string> => {
-  const tasks = Object.keys(WORLDS)
+  const tasks = Object.keys(TRAFFIC_PATTERNS)
     .flatMap((world) => EXPORTERS.flatMap((exporter) => Array.from({ length: runs }, () => ({ world, exporter }))))
-    .map((task, index): Task => ({ ...task, seed: index + 1 }));
+    .map((task, index): ReleaseTask => ({ ...task, seed: index + 1 }));
   const threads = availableParallelism();
-  const parts = Array.from({ length: threads }, (_, part) => tasks.filter((_, index) => index % threads === part));
-  const wrong = (await Promise.all(parts.map(inThread))).flat().filter(({ why }) => why !== null);
-  const share = (count: number, all: number): string =>
-    `${count} of ${all} (${Number(((100 * count) / all).toFixed(2))} %)`;
-  const rows = Object.keys(WORLDS).map((world) => {
-    const own = wrong.filter((one) => one.world === world);
-    const counts = EXPORTERS.map((exporter) => String(own.filter((one) => one.exporter === exporter).length));
-    return [world, ...counts, share(own.length, runs * EXPORTERS.length)];
+  const batches = Array.from({ length: threads }, (_, part) => tasks.filter((_, index) => index % threads === part));
+  const falsePositives = (await Promise.all(batches.map(runTasksInWorker))).flat().filter(({ why }) => why !== null);
+  const formatShare = (count: number, total: number): string =>
+    `${count} of ${total} (${Number(((100 * count) / total).toFixed(2))} %)`;
+  const rows = Object.keys(TRAFFIC_PATTERNS).map((world) => {
+    const patternRollbacks = falsePositives.filter((rollback) => rollback.world === world);
+    const counts = EXPORTERS.map((exporter) =>
+      String(patternRollbacks.filter((rollback) => rollback.exporter === exporter).length),
+    );
+    return [world, ...counts, formatShare(patternRollbacks.length, runs * EXPORTERS.length)];
   });
   return [
     `### Equal versions of the realistic application, rolled back\n`,
     `${markdownTable([['Traffic', ...EXPORTERS, 'All'], ...rows], { alignDelimiters: false })}\n`,
-    `In all: ${share(wrong.length, tasks.length)}.\n`,
-    ...wrong.map(({ world, exporter, seed, why }) => `- ${world}, ${exporter}, seed ${seed}, ${why}`),
+    `In all: ${formatShare(falsePositives.length, tasks.length)}.\n`,
+    ...falsePositives.map(({ world, exporter, seed, why }) => `- ${world}, ${exporter}, seed ${seed}, ${why}`),
     '',
   ].join('\n');
 };
 
 if (!isMainThread) {
-  const done: Done[] = [];
-  for (const task of workerData as readonly Task[]) done.push(await play(task));
-  parentPort?.postMessage(done);
+  const results: ReleaseTaskResult[] = [];
+  for (const task of workerData as readonly ReleaseTask[]) results.push(await runReleaseTask(task));
+  parentPort?.postMessage(results);
 }

@@ -1,4 +1,5 @@
-// The real pre-flight of `preset: auto` with the default inputs, on a Prometheus that is asked without HTTP.
+// Builds a rollout plan with the real pre-flight, `preset: auto` and the default inputs. Prometheus is queried in
+// process, without HTTP.
 
 import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/kube/objects/objects.ts';
 import type { Plan, Target } from '../../../../src/model/plan.ts';
@@ -72,19 +73,22 @@ export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds 
 };
 
 export const sourceOf = (samples: Samples, now: () => number): MetricsProvider => {
-  const ask: RunQuery = async (query, asked) => {
-    const at = asked ?? now();
+  const runQuery: RunQuery = async (query, queryTime) => {
+    const at = queryTime ?? now();
     const value = evaluate(query, samples, at);
     if (value.kind === 'matrix') return ok({ type: 'matrix', series: value.series });
-    const found = value.kind === 'vector' ? value.samples : [];
-    return ok({ type: 'vector', series: found.map(({ labels, value: one }) => ({ labels, points: [[at, one]] })) });
+    const vector = value.kind === 'vector' ? value.samples : [];
+    return ok({
+      type: 'vector',
+      series: vector.map(({ labels, value: sampleValue }) => ({ labels, points: [[at, sampleValue]] })),
+    });
   };
   return {
-    check: (queries, signal) => checkPrometheusQueries(ask, queries, signal),
+    check: (queries, signal) => checkPrometheusQueries(runQuery, queries, signal),
     sample: (queries, from, to, signal) =>
-      Promise.all(queries.map((one) => samplePrometheusQuery(ask, one, from, to, signal))),
+      Promise.all(queries.map((query) => samplePrometheusQuery(runQuery, query, from, to, signal))),
     history: async (queries, from, to, signal) =>
-      (await Promise.all(queries.map((one) => fetchQueryHistory(ask, one, from, to, signal)))).flat(),
+      (await Promise.all(queries.map((query) => fetchQueryHistory(runQuery, query, from, to, signal)))).flat(),
   };
 };
 
@@ -92,9 +96,9 @@ export const planOf = async (scenario: Scenario, source: MetricsProvider, now: n
   const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
   const isSticky = scenario.inputs?.['sticky'] === 'true';
   const target = isSticky ? { ...TARGET, sticky: buildStickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
-  const checked = await validateMetrics(input, target, SEEN);
-  const planned = buildRolloutPlan(SPEC, {
-    ...{ ...checked, target, settleMs: 0, revertMs: 0, readsPerPoll: 1, smoke: [], uids: {}, original: null },
+  const validated = await validateMetrics(input, target, SEEN);
+  const planResult = buildRolloutPlan(SPEC, {
+    ...{ ...validated, target, settleMs: 0, revertMs: 0, readsPerPoll: 1, smoke: [], uids: {}, original: null },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },
     run: { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null },
     abilities: {
@@ -102,6 +106,7 @@ export const planOf = async (scenario: Scenario, source: MetricsProvider, now: n
       ...{ header: false, cookie: false, mirror: false },
     },
   });
-  if (!planned.ok || checked.metrics.length === 0) throw new Error(`${scenario.name}: ${checked.findings[0]?.message}`);
-  return planned.value.plan;
+  if (!planResult.ok || validated.metrics.length === 0)
+    throw new Error(`${scenario.name}: ${validated.findings[0]?.message}`);
+  return planResult.value.plan;
 };

@@ -1,5 +1,6 @@
-// The steps of one release of the realistic application, through the real analysis but without a cluster. That is fast enough
-// for the thousands of releases that a false positive rate needs. `bench:releases` plays whole releases.
+// Runs the steps of one release of the realistic application through the real canary analysis, without a cluster. That
+// is fast enough for the thousands of releases needed to measure a false positive rate. `bench:releases` runs whole
+// releases.
 
 import { getMetricCalibration } from '../../../../src/analysis/verdict.ts';
 import type { Reason } from '../../../../src/model/reason.ts';
@@ -22,16 +23,16 @@ import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import type { Samples } from '../../../sandbox/prometheus/samples.ts';
 import { armStatus, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
 
-const START = Date.parse('2026-03-01T10:00:00Z');
+const START_TIME = Date.parse('2026-03-01T10:00:00Z');
 const HISTORY_MS = 15 * 60_000;
 const POLL_MS = 5_000;
-/** As in the state machine: the next step's pods start so long before this one ends. */
+/** The next step's pods start this long before the current step ends, as in the state machine. */
 const SCALE_AHEAD_MS = 30_000;
 
 export interface Ending {
-  /** null: the last step passed. */
+  /** The reason for the rollback, or null if the last step passed. */
   readonly reason: Reason | null;
-  /** In percent. */
+  /** The canary's weight when the release ended, in percent. */
   readonly weight: number;
   readonly seconds: number;
   readonly harmed: number;
@@ -39,24 +40,29 @@ export interface Ending {
   readonly phi: number;
 }
 
-const worldOf = (scenario: Scenario, seed: number) => {
+const createSimulatedCluster = (scenario: Scenario, seed: number) => {
   const { replicas = 3, startSeconds = 10 } = scenario;
   const samples: Samples = new Map();
-  const state = { now: START, weight: 0, readyAt: [] as number[] };
-  const stable = Array.from({ length: replicas }, (_, at) => ({
-    name: `checkout-old-${at}`,
+  const state = { now: START_TIME, weight: 0, readyAt: [] as number[] };
+  const stable = Array.from({ length: replicas }, (_, index) => ({
+    name: `checkout-old-${index}`,
     isNew: false,
     isReady: true,
   }));
-  const canary = (): readonly PodStatus[] =>
-    state.readyAt.map((at, index) => ({ name: `checkout-canary-${index}`, isNew: true, isReady: at <= state.now }));
-  const ready = (pods: readonly PodStatus[]): readonly string[] => pods.flatMap((pod) => (pod.isReady ? pod.name : []));
+  const listCanaryPods = (): readonly PodStatus[] =>
+    state.readyAt.map((readyAt, index) => ({
+      name: `checkout-canary-${index}`,
+      isNew: true,
+      isReady: readyAt <= state.now,
+    }));
+  const listReadyPodNames = (pods: readonly PodStatus[]): readonly string[] =>
+    pods.flatMap((pod) => (pod.isReady ? pod.name : []));
   const backends = () => [
-    { service: 'checkout', weight: 10_000 - state.weight, pods: ready(stable) },
-    { service: 'checkout-canary', weight: state.weight, pods: ready(canary()) },
+    { service: 'checkout', weight: 10_000 - state.weight, pods: listReadyPodNames(stable) },
+    { service: 'checkout-canary', weight: state.weight, pods: listReadyPodNames(listCanaryPods()) },
   ];
   const platform = {
-    pods: () => [...stable, ...canary()],
+    pods: () => [...stable, ...listCanaryPods()],
     backends,
     restart: () => {},
     samples,
@@ -67,7 +73,7 @@ const worldOf = (scenario: Scenario, seed: number) => {
     state,
     app,
     source: sourceOf(samples, () => state.now),
-    readyPods: (): number => ready(canary()).length,
+    readyPods: (): number => listReadyPodNames(listCanaryPods()).length,
     scale: (pods: number): void => {
       while (state.readyAt.length < pods) state.readyAt.push(state.now + startSeconds * 1000);
     },
@@ -77,11 +83,11 @@ const worldOf = (scenario: Scenario, seed: number) => {
   };
 };
 
-type World = ReturnType<typeof worldOf>;
+type SimulatedCluster = ReturnType<typeof createSimulatedCluster>;
 
-const observationOf = ({ plan }: Rollout, world: World): Observation => ({
+const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observation => ({
   ...{
-    at: world.state.now,
+    at: cluster.state.now,
     asked: toWeightOnlyTraffic(0),
     traffic: null,
     trafficProblem: null,
@@ -89,65 +95,70 @@ const observationOf = ({ plan }: Rollout, world: World): Observation => ({
     asWanted: true,
   },
   ...{ verification: null, progress: null, restored: false },
-  ...{ stable: armStatus(plan.stableReplicas), canary: armStatus(world.readyPods()) },
+  ...{ stable: armStatus(plan.stableReplicas), canary: armStatus(cluster.readyPods()) },
 });
 
-const atStep = (rollout: Rollout, step: number, now: number): Rollout => {
+const enterBakeStage = (rollout: Rollout, step: number, now: number): Rollout => {
   const traffic = { ...rollout.traffic, firstAt: rollout.traffic.firstAt ?? now };
-  const passed = updateStepRecord(rollout, now, 'passed');
+  const withPassedStep = updateStepRecord(rollout, now, 'passed');
   return enterStageByName(
-    enterStageByName({ ...passed, phase: 'progressing', step, traffic }, 'shift', now),
+    enterStageByName({ ...withPassedStep, phase: 'progressing', step, traffic }, 'shift', now),
     'bake',
     now,
   );
 };
 
-/** One poll, and the step's clock as core/machine/decide.ts keeps it. */
-const polled = async (rollout: Rollout, scenario: Scenario, world: World, intervalMs: number): Promise<Rollout> => {
+/** Samples the metrics once, and advances the step's clock as src/rollout/machine/decide.ts does. */
+const pollMetricsOnce = async (
+  rollout: Rollout,
+  scenario: Scenario,
+  cluster: SimulatedCluster,
+  intervalMs: number,
+): Promise<Rollout> => {
   const { plan, stage } = rollout;
-  const { now } = world.state;
-  const isUp = stage.heldMs >= intervalMs;
-  const clocked: Rollout = {
+  const { now } = cluster.state;
+  const isIntervalOver = stage.heldMs >= intervalMs;
+  const advancedRollout: Rollout = {
     ...rollout,
-    observation: observationOf(rollout, world),
-    suspectedMs: rollout.suspectedMs + (isUp && hasSuspectMetric(rollout) ? POLL_MS : 0),
-    stage: isUp
+    observation: buildObservation(rollout, cluster),
+    suspectedMs: rollout.suspectedMs + (isIntervalOver && hasSuspectMetric(rollout) ? POLL_MS : 0),
+    stage: isIntervalOver
       ? stage
       : { ...stage, heldMs: stage.heldMs + (isStepClockStopped(rollout) ? 0 : POLL_MS), countedUntil: now },
   };
   const queries = bindMetricQueries(plan.metrics, workloadOf(scenario), SEEN, plan.target, { windowMs: intervalMs });
   const from = Math.min(...rollout.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
-  const samples = await world.source.sample(queries, from, now, SIGNAL);
+  const samples = await cluster.source.sample(queries, from, now, SIGNAL);
   const names = plan.metrics.map(({ name }) => name);
-  return updateStepRecord(recordMetricSamples(clocked, names, samples, now), now);
+  return updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now);
 };
 
 export const release = async (scenario: Scenario, seed: number): Promise<Ending> => {
-  const world = worldOf(scenario, seed);
-  const { state } = world;
-  world.pass(HISTORY_MS + (seed % 60) * TICK_MS);
-  const plan = await planOf(scenario, world.source, state.now);
+  const cluster = createSimulatedCluster(scenario, seed);
+  const { state } = cluster;
+  cluster.pass(HISTORY_MS + (seed % 60) * TICK_MS);
+  const plan = await planOf(scenario, cluster.source, state.now);
   let rollout = createInitialRollout(plan, state.now);
-  const end = (reason: Reason | null): Ending => ({
+  const buildResult = (reason: Reason | null): Ending => ({
     reason,
     weight: state.weight / 100,
     seconds: (state.now - (rollout.traffic.firstAt ?? 0)) / 1000,
-    harmed: world.app.totals().harmed,
+    harmed: cluster.app.totals().harmed,
     phi: getMetricCalibration(plan.judgement, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '').phi,
   });
   for (const [step, { weight, intervalMs, canaryReplicas }] of plan.steps.entries()) {
-    world.scale(canaryReplicas);
-    while (world.readyPods() < canaryReplicas) world.pass(TICK_MS);
+    cluster.scale(canaryReplicas);
+    while (cluster.readyPods() < canaryReplicas) cluster.pass(TICK_MS);
     state.weight = weight;
-    rollout = atStep(rollout, step, state.now);
+    rollout = enterBakeStage(rollout, step, state.now);
     while (rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0) {
-      world.pass(POLL_MS);
-      rollout = await polled(rollout, scenario, world, intervalMs);
+      cluster.pass(POLL_MS);
+      rollout = await pollMetricsOnce(rollout, scenario, cluster, intervalMs);
       const reason = findMetricFailure(rollout, state.now);
-      if (reason !== null) return end(reason);
+      if (reason !== null) return buildResult(reason);
       if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
-        world.scale(plan.steps[step + 1]?.canaryReplicas ?? plan.stableReplicas);
+        cluster.scale(plan.steps[step + 1]?.canaryReplicas ?? plan.stableReplicas);
     }
   }
-  return end(null);
+  return buildResult(null);
 };
