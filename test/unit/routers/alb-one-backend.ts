@@ -34,10 +34,10 @@ const listTargetGroupServices = (ingress: KubeObject): readonly unknown[] =>
 /**
  * A Service's annotations apply only if the action has one target group (enhanced_backend_builder.go, buildAuthConfig).
  */
-const readAuthSettings = (world: World, service: string): unknown => {
-  const ingress = objectAt(world, ingressRef());
+const readAuthSettings = (snapshot: World, service: string): unknown => {
+  const ingress = objectAt(snapshot, ingressRef());
   const groups = listTargetGroupServices(ingress);
-  const serviceAnnotations = groups.length === 1 ? objectAt(world, SERVICE).metadata.annotations : {};
+  const serviceAnnotations = groups.length === 1 ? objectAt(snapshot, SERVICE).metadata.annotations : {};
   const annotations = { ...ingress.metadata.annotations, ...serviceAnnotations };
   return groups.includes(service)
     ? ['auth-type', 'auth-idp-oidc'].map((name) => annotations[`${PREFIX}${name}`])
@@ -85,8 +85,8 @@ export const albOneBackend: OneBackend = {
     how: 'with each backend',
     source: `${SOURCE}/model_build_target_group.go, buildTargetGroupTargetControlPort: the agent that limits requests, by the Service's name`,
     world: buildSingleBackendSnapshot({ [`${PREFIX}target-control-port.checkout.80`]: '3000' }),
-    read: (world, service) =>
-      objectAt(world, ingressRef()).metadata.annotations?.[`${PREFIX}target-control-port.${service}.80`],
+    read: (snapshot, service) =>
+      objectAt(snapshot, ingressRef()).metadata.annotations?.[`${PREFIX}target-control-port.${service}.80`],
   },
   'choice of a pod': perTargetGroupSetting,
 };

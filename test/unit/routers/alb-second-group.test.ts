@@ -12,9 +12,9 @@ import { targetOf } from './routes.ts';
 const target = targetOf([ingressRef()], { router: 'alb' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
-const readActionText = (world: World): string | undefined =>
-  objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
-const runCheck = (world: World) => albRouter.check(driver.read(world), target);
+const readActionText = (snapshot: World): string | undefined =>
+  objectAt(snapshot, ingressRef()).metadata.annotations?.[ACTION];
+const runCheck = (snapshot: World) => albRouter.check(driver.read(snapshot), target);
 
 describe('ALB settings that apply only while an action has one target group', () => {
   const PREFIX = 'alb.ingress.kubernetes.io/';
@@ -41,10 +41,10 @@ describe('ALB settings that apply only while an action has one target group', ()
     ...ingress,
     spec: { rules: [{ http: { paths: [pathTo('checkout', '/', 'use-annotation'), pathTo('search', '/search')] } }] },
   });
-  const readAnnotations = (world: World) => objectAt(world, ingressRef()).metadata.annotations ?? {};
+  const readAnnotations = (snapshot: World) => objectAt(snapshot, ingressRef()).metadata.annotations ?? {};
   const FENCING_TOKEN_KEYS = new Set([guard.holder.key, guard.wayBack.key]);
-  const readUserAnnotations = (world: World) =>
-    Object.fromEntries(Object.entries(readAnnotations(world)).filter(([key]) => !FENCING_TOKEN_KEYS.has(key)));
+  const readUserAnnotations = (snapshot: World) =>
+    Object.fromEntries(Object.entries(readAnnotations(snapshot)).filter(([key]) => !FENCING_TOKEN_KEYS.has(key)));
 
   test("copies the Service's auth annotations to the Ingress in the first patch, and removes them at the end", () => {
     const initial = worldWith(withAction(ALONE), {}, buildAuthAnnotations());

@@ -281,7 +281,7 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   worlds: ingressArbitrary.map(buildSnapshotWithService),
   weights: [100, 500, 2000, 5000, 8000, 9900, 10_000],
   faults: listControllerErrors,
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: null,
   splits: splitsBy([backendReader]),
   foreign: foreignBy([backendReader]),

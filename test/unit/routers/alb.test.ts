@@ -12,9 +12,9 @@ const target = targetOf([ingressRef()], { router: 'alb' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
 
-const readActionText = (world: World): string | undefined =>
-  objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
-const runCheck = (world: World, changes = {}) => albRouter.check(driver.read(world), { ...target, ...changes });
+const readActionText = (snapshot: World): string | undefined =>
+  objectAt(snapshot, ingressRef()).metadata.annotations?.[ACTION];
+const runCheck = (snapshot: World, changes = {}) => albRouter.check(driver.read(snapshot), { ...target, ...changes });
 
 describe('an ALB Ingress path without an action', () => {
   const getAdvice = (ingress: KubeObject): string => runCheck(worldWith(ingress))[0]?.advice ?? '';

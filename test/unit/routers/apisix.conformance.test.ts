@@ -225,9 +225,9 @@ const buildFixture = (title: string, http: readonly unknown[], condition = 'Acce
     getHttpRules(object).flatMap(({ backends, upstreams }) =>
       [backends, upstreams].flatMap((list) => weightFaults(asArray(list), { most: Number.MAX_SAFE_INTEGER })),
     ),
-  settle: (world) => mapWorld(world, (object) => withStatusCondition(object, {}, condition)),
+  settle: (snapshot) => mapWorld(snapshot, (object) => withStatusCondition(object, {}, condition)),
   refuse: {
-    world: (world) => mapWorld(world, (object) => withStatusCondition(object, { status: 'False' }, condition)),
+    world: (snapshot) => mapWorld(snapshot, (object) => withStatusCondition(object, { status: 'False' }, condition)),
     code: 'route-not-accepted',
   },
   splits: splitsBy([backendReader]),

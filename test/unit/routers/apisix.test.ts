@@ -63,17 +63,17 @@ describe("weight verification by the ApisixRoute's status", () => {
 });
 
 describe('APISIX pre-flight findings', () => {
-  const listAllFindings = (world: World, rolloutTarget = target) =>
-    apisixRouter.check(driver.read(world), rolloutTarget);
-  const listFindings = (world: World, rolloutTarget = target) =>
-    listAllFindings(world, rolloutTarget).filter(({ rule }) => rule !== 'apisix-transient-errors');
+  const listAllFindings = (snapshot: World, rolloutTarget = target) =>
+    apisixRouter.check(driver.read(snapshot), rolloutTarget);
+  const listFindings = (snapshot: World, rolloutTarget = target) =>
+    listAllFindings(snapshot, rolloutTarget).filter(({ rule }) => rule !== 'apisix-transient-errors');
 
   test('reports that adding the canary can cause transient errors, only before the rollout starts', () => {
-    const world = buildSnapshot(buildApisixRoute());
+    const snapshot = buildSnapshot(buildApisixRoute());
 
-    expect(listAllFindings(world)).toHaveLength(1);
-    expect(listFindings(world)).toEqual([]);
-    expect(listAllFindings(driver.start(world).world)).toEqual([]);
+    expect(listAllFindings(snapshot)).toHaveLength(1);
+    expect(listFindings(snapshot)).toEqual([]);
+    expect(listAllFindings(driver.start(snapshot).world)).toEqual([]);
   });
 
   test.each([

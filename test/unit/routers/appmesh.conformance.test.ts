@@ -179,11 +179,11 @@ const fixture: RouterFixture = {
   worlds: snapshotArbitrary,
   weights: [100, 500, 2000, 5000, 8000, 10_000],
   faults: schemaFaults(virtualRouter),
-  settle: (world) =>
-    new Map([...world].map(([key, object]) => [key, object === canaryNode ? object : withActiveStatus(object)])),
+  settle: (snapshot) =>
+    new Map([...snapshot].map(([key, object]) => [key, object === canaryNode ? object : withActiveStatus(object)])),
   refuse: null,
-  splits: (world) =>
-    [...world.values()]
+  splits: (snapshot) =>
+    [...snapshot.values()]
       .flatMap(getRoutes)
       .map(getWeightedTargets)
       .filter((targets) => targets.some((target) => getNodeName(target) === 'checkout'))

@@ -11,30 +11,40 @@ import { backendsOf, httpRoute, mapRoutes, routeOf, routesWorld, rulesOf, target
 export const ref = httpRoute();
 export const target = targetOf([ref]);
 export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-export const claimed = (world: World): World =>
-  mapRoutes(world, (route) => ({
+export const claimed = (snapshot: World): World =>
+  mapRoutes(snapshot, (route) => ({
     ...route,
     metadata: { ...route.metadata, annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } },
   }));
 export const worldOfRules = (rules: readonly unknown[]): World =>
   claimed(routesWorld({ ref, object: routeOf(ref, rules) }));
-export const read = (world: World, rolloutTarget: Target = target) =>
-  seenOf(world, gatewayApiRouter.reads(rolloutTarget));
-export const planned = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)) =>
-  gatewayApiRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
-export const requests = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)) => {
-  const result = planned(world, weight, original);
+export const read = (snapshot: World, rolloutTarget: Target = target) =>
+  seenOf(snapshot, gatewayApiRouter.reads(rolloutTarget));
+export const planned = (
+  snapshot: World,
+  weight: number,
+  original = gatewayApiRouter.original(read(snapshot), target),
+) => gatewayApiRouter.plan(read(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
+export const requests = (
+  snapshot: World,
+  weight: number,
+  original = gatewayApiRouter.original(read(snapshot), target),
+) => {
+  const result = planned(snapshot, weight, original);
   if (!result.ok) throw new Error(result.problem);
   return result.value;
 };
-export const set = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)): World =>
-  sendAll(world, requests(world, weight, original));
-export const entries = (world: World, ruleIndex = 0) => backendsOf(rulesOf(objectAt(world, ref))[ruleIndex]);
-export const change = (world: World, edit: (rules: unknown[]) => unknown): World => {
-  const route: KubeObject = structuredClone(objectAt(world, ref));
+export const set = (
+  snapshot: World,
+  weight: number,
+  original = gatewayApiRouter.original(read(snapshot), target),
+): World => sendAll(snapshot, requests(snapshot, weight, original));
+export const entries = (snapshot: World, ruleIndex = 0) => backendsOf(rulesOf(objectAt(snapshot, ref))[ruleIndex]);
+export const change = (snapshot: World, edit: (rules: unknown[]) => unknown): World => {
+  const route: KubeObject = structuredClone(objectAt(snapshot, ref));
   const rules = structuredClone(rulesOf(route)) as unknown[];
   edit(rules);
-  return write(world, ref, { ...route, spec: { ...(route['spec'] as object), rules } });
+  return write(snapshot, ref, { ...route, spec: { ...(route['spec'] as object), rules } });
 };
 export const simple = [
   { matches: [{ path: { type: 'PathPrefix', value: '/' } }], backendRefs: [{ name: 'checkout', port: 80 }] },

@@ -127,8 +127,8 @@ const oneBackend: OneBackend = {
     how: 'with each backend',
     source: `${CONSUL_K8S_SOURCE}/api/v1alpha1/servicesplitter_types.go (ServiceSplit)`,
     world: buildSnapshot([entry('checkout', 100, headers)]),
-    read: (world, service) =>
-      [...world.values()]
+    read: (snapshot, service) =>
+      [...snapshot.values()]
         .flatMap(splitsIn)
         .filter((split) => getSplitService(split) === service)
         .map(({ requestHeaders, responseHeaders }) => ({ requestHeaders, responseHeaders }))[0],
@@ -157,9 +157,9 @@ const buildFixture = (title: string, splits: readonly unknown[]): RouterFixture 
   worlds: splitsArbitrary.map(buildSnapshot),
   weights: [1, 7, 29, 57, 1234, 3333, 5000, 8001, 9999, 10_000],
   faults: listControllerErrors,
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: {
-    world: (world) => mapWorld(world, (object) => synced(object, 'False', 'ExternallyManagedConfigError')),
+    world: (snapshot) => mapWorld(snapshot, (object) => synced(object, 'False', 'ExternallyManagedConfigError')),
     code: 'route-not-accepted',
   },
   splits: splitsBy([backendReader]),

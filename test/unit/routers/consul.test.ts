@@ -45,8 +45,8 @@ test("warns that direct callers of stable are not split if the ServiceSplitter i
 describe("weight verification by Consul's Synced condition", () => {
   const target = targetOf([SPLITTER], { router: 'consul' });
   const verifyWithStatus = (status: string, reason?: string, message?: string) => {
-    const world = worldOfSplitters(synced(splitter(stableOnlySplits), status, reason, message));
-    return consulRouter.verify(seenOf(world, consulRouter.reads(target)), target, toWeightOnlyTraffic(0));
+    const snapshot = worldOfSplitters(synced(splitter(stableOnlySplits), status, reason, message));
+    return consulRouter.verify(seenOf(snapshot, consulRouter.reads(target)), target, toWeightOnlyTraffic(0));
   };
 
   test('does not take Synced=True as confirmation, because it may refer to the previous weight', () => {

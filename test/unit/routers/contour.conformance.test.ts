@@ -189,8 +189,8 @@ const buildPerServiceSetting = (field: string, entryFields: object): Fares => ({
   how: 'with each backend',
   source: `${CONTOUR_SOURCE}, internal/dag/httpproxy_processor.go (computeRoutes)`,
   world: buildAcceptedSnapshot([{ services: [{ ...buildServiceEntry('checkout'), ...entryFields }] }]),
-  read: (world, service) => {
-    const entries = [...world.values()].flatMap(getRoutes).flatMap(getServices).map(asRecord);
+  read: (snapshot, service) => {
+    const entries = [...snapshot.values()].flatMap(getRoutes).flatMap(getServices).map(asRecord);
     const value = entries.find(({ name }) => name === service)?.[field];
     return value && JSON.parse(JSON.stringify(value).replaceAll('%CONTOUR_SERVICE_NAME%', service));
   },
@@ -242,9 +242,9 @@ const buildFixture = (title: string, routes: readonly unknown[], changes: object
     listRoutesAndTcpProxy(object).flatMap((route) =>
       weightFaults(getServices(route), { most: Number.MAX_SAFE_INTEGER }),
     ),
-  settle: (world) => mapWorld(world, (object) => withValidStatus(object)),
+  settle: (snapshot) => mapWorld(snapshot, (object) => withValidStatus(object)),
   refuse: {
-    world: (world) => mapWorld(world, (object) => withValidStatus(object, { status: 'False', message: 'no' })),
+    world: (snapshot) => mapWorld(snapshot, (object) => withValidStatus(object, { status: 'False', message: 'no' })),
     code: 'route-not-accepted',
   },
   splits: splitsBy([backendReader]),

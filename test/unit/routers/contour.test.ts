@@ -21,10 +21,10 @@ const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = driverOf({ router: contourRouter, target, written: [ref] }, guard);
 
 const buildSnapshot = (spec: object): World => worldOf([{ ref, object: objectFor(ref, spec) }]);
-const getRouteServices = (world: World, route = 0): readonly unknown[] =>
-  asArray(asRecord(asArray(asRecord(objectAt(world, ref)['spec'])['routes'])[route])['services']);
-const withValidCondition = (world: World, changes: object = {}): World =>
-  mapWorld(world, (object) => ({
+const getRouteServices = (snapshot: World, route = 0): readonly unknown[] =>
+  asArray(asRecord(asArray(asRecord(objectAt(snapshot, ref)['spec'])['routes'])[route])['services']);
+const withValidCondition = (snapshot: World, changes: object = {}): World =>
+  mapWorld(snapshot, (object) => ({
     ...object,
     status: {
       conditions: [{ type: 'Valid', status: 'True', observedGeneration: object.metadata.generation, ...changes }],
@@ -85,11 +85,11 @@ describe('HTTPProxy weights', () => {
   });
 
   test('does not auto-detect an HTTPProxy that only mirrors to the Service', () => {
-    const world = buildSnapshot({
+    const snapshot = buildSnapshot({
       routes: [{ services: [buildServiceEntry('a'), { ...buildServiceEntry('checkout'), mirror: true }] }],
     });
 
-    expect(contourRouter.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(contourRouter.candidates([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 });
 

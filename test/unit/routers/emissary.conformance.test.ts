@@ -73,10 +73,10 @@ const buildMappingSetting = (field: string, value: unknown): Fares => ({
   how: 'with each backend',
   source: `${EMISSARY_SOURCE}/ir/irhttpmappinggroup.py (add_mapping, add_cluster_for_mapping), envoy/v3/v3route.py`,
   world: buildSnapshot({ [field]: value }),
-  read: (world, service) =>
-    [...world.values()].map((object) => asRecord(object['spec'])).find((spec) => spec['service'] === `${service}:80`)?.[
-      field
-    ],
+  read: (snapshot, service) =>
+    [...snapshot.values()]
+      .map((object) => asRecord(object['spec']))
+      .find((spec) => spec['service'] === `${service}:80`)?.[field],
 });
 const oneBackend: OneBackend = {
   authentication: buildMappingSetting('bypass_auth', true),
@@ -96,13 +96,13 @@ const oneBackend: OneBackend = {
   'choice of a pod': buildMappingSetting('load_balancer', { policy: 'least_request' }),
 };
 
-const buildFixture = (title: string, ref: ObjectRef, world: RouterFixture['world']): RouterFixture => ({
+const buildFixture = (title: string, ref: ObjectRef, snapshot: RouterFixture['world']): RouterFixture => ({
   title,
   router: emissaryRouter,
   target: targetOf([ref], { router: 'emissary' }),
   written: [{ ...ref, name: 'checkout-canary' }],
   kept: [ref],
-  world,
+  world: snapshot,
   worlds: specArbitrary.map((spec) => mappingWorld(mappingOf(ref, spec), ...otherMappings)),
   weights,
   // The weight limit is from github.com/emissary-ingress/emissary/v3 3.9.1, python/ambassador/ir/irbasemappinggroup.py

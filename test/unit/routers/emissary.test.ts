@@ -19,13 +19,14 @@ const createCanaryMapping = (spec: object, metadata: object = {}) => {
   const { world, original } = driver.start(mappingWorld(mappingOf(mapping(), spec, metadata)));
   return objectAt(driver.set(world, 0, original), canaryMappingRef);
 };
-const listFindings = (world: World, severity: 'error' | 'warning') =>
+const listFindings = (snapshot: World, severity: 'error' | 'warning') =>
   emissaryRouter
-    .check(driver.read(world), target)
+    .check(driver.read(snapshot), target)
     .filter((finding) => finding.severity === severity)
     .map(lineOf);
 
-const checkDuringRollout = (world: World, original: Json) => emissaryRouter.check(driver.read(world), target, original);
+const checkDuringRollout = (snapshot: World, original: Json) =>
+  emissaryRouter.check(driver.read(snapshot), target, original);
 
 describe("the canary's Mapping", () => {
   test.each([
@@ -78,10 +79,10 @@ describe('Emissary pre-flight findings', () => {
     [{ load_balancer: { policy: 'ring_hash', cookie: { name: 'a' } } }, /route-pod-affinity .*load_balancer ring_hash/],
     [{ load_balancer: { policy: 'maglev', header: 'x-user' } }, /route-pod-affinity .*load_balancer maglev/],
   ])('warns about a Mapping setting that behaves differently with a canary: %j', (spec, message) => {
-    const world = mappingWorld(mappingOf(mapping(), spec));
+    const snapshot = mappingWorld(mappingOf(mapping(), spec));
 
-    expect(listFindings(world, 'error')).toEqual([]);
-    expect(listFindings(world, 'warning')).toEqual([expect.stringMatching(message)]);
+    expect(listFindings(snapshot, 'error')).toEqual([]);
+    expect(listFindings(snapshot, 'warning')).toEqual([expect.stringMatching(message)]);
   });
 
   test('does not warn about Mapping settings that apply equally to both versions', () => {
@@ -98,10 +99,10 @@ describe('Emissary pre-flight findings', () => {
     ['a bracketed address', { service: 'http://[::1]:80' }],
     ['a path in the service', { service: 'http://checkout/a' }],
   ])('does not treat a Mapping with %s as a route to the Service', (_name, spec) => {
-    const world = mappingWorld(mappingOf(mapping(), spec));
+    const snapshot = mappingWorld(mappingOf(mapping(), spec));
 
-    expect(listFindings(world, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
-    expect(emissaryRouter.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(listFindings(snapshot, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
+    expect(emissaryRouter.candidates([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 
   test.each([

@@ -36,8 +36,10 @@ const buildUpstreamSetting = (settings: Readonly<Record<string, unknown>>): Fare
   how: 'with each backend',
   source: `${SOURCE}, generateUpstream and generateLocationForProxying`,
   world: buildSingleRouteSnapshot({ path: '/', action: pass('main') }, settings),
-  read: (world, service) => {
-    const serviceUpstream = upstreamsIn(objectAt(world, SERVER)).find((candidate) => candidate['service'] === service);
+  read: (snapshot, service) => {
+    const serviceUpstream = upstreamsIn(objectAt(snapshot, SERVER)).find(
+      (candidate) => candidate['service'] === service,
+    );
     return serviceUpstream === undefined ? null : Object.keys(settings).map((name) => serviceUpstream[name]);
   },
 });
@@ -241,8 +243,11 @@ const buildFixture = (
   worlds: routesArbitrary.map((random) => buildValidSnapshot(ref, random)),
   weights: [100, 500, 1200, 2000, 5000, 8000, 9900, 10_000],
   faults: faultsIn,
-  settle: (world) => world,
-  refuse: { world: (world) => mapWorld(world, (object) => withStatus(object, 'Invalid')), code: 'route-not-accepted' },
+  settle: (snapshot) => snapshot,
+  refuse: {
+    world: (snapshot) => mapWorld(snapshot, (object) => withStatus(object, 'Invalid')),
+    code: 'route-not-accepted',
+  },
   splits: splitsBy(readings),
   foreign: foreignBy(readings),
   inserts: [prependRoute, prependUpstream, prependSplit],

@@ -26,9 +26,9 @@ const target = targetOf([SERVER], { router: 'f5' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = driverOf({ router: f5Router, target, written: [SERVER] }, guard);
 const singleActionRoutes = [{ path: '/', action: pass('main') }];
-const getRoute = (world: World, index = 0) => routesIn(objectAt(world, SERVER))[index];
-const listControllerErrors = (world: World) => faultsIn(objectAt(world, SERVER));
-const listUpstreamNames = (world: World) => upstreamsIn(objectAt(world, SERVER)).map(({ name }) => name);
+const getRoute = (snapshot: World, index = 0) => routesIn(objectAt(snapshot, SERVER))[index];
+const listControllerErrors = (snapshot: World) => faultsIn(objectAt(snapshot, SERVER));
+const listUpstreamNames = (snapshot: World) => upstreamsIn(objectAt(snapshot, SERVER)).map(({ name }) => name);
 
 describe('a weight patch on an F5 VirtualServer', () => {
   const { world, original } = driver.start(worldWith(singleActionRoutes));

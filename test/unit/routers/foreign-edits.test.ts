@@ -143,8 +143,8 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
   const buildSpec = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
     [rules]: lists.map((list, index) => ({ ...match(index), [entries]: list })),
   });
-  const readBackendLists = (world: World): readonly (readonly UnknownRecord[])[] =>
-    asArray(asRecord(objectAt(world, ref)['spec'])[rules]).map((rule) =>
+  const readBackendLists = (snapshot: World): readonly (readonly UnknownRecord[])[] =>
+    asArray(asRecord(objectAt(snapshot, ref)['spec'])[rules]).map((rule) =>
       asArray(asRecord(rule)[entries]).map(asRecord),
     );
   const sumEffectiveWeights = (list: readonly UnknownRecord[]): number => {
@@ -155,14 +155,14 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
     );
     return totalWeight === 0 && format.isEven === true ? 1 : totalWeight;
   };
-  const listOtherBackends = (world: World) =>
-    readBackendLists(world).map((list) =>
+  const listOtherBackends = (snapshot: World) =>
+    readBackendLists(snapshot).map((list) =>
       list.map(name).filter((backendName) => backendName !== STABLE && backendName !== CANARY),
     );
   const hasCanary = (list: readonly UnknownRecord[]): boolean => list.some((entry) => name(entry) === CANARY);
 
-  const applyEdit = (world: World, { kind, rule, at: position, weight }: Edit): World => {
-    const lists = readBackendLists(world).map((list) => [...list]);
+  const applyEdit = (snapshot: World, { kind, rule, at: position, weight }: Edit): World => {
+    const lists = readBackendLists(snapshot).map((list) => [...list]);
     const list = lists[rule % lists.length] ?? [];
     const removeBackend = (backendName: string | undefined): void => {
       const index =
@@ -181,7 +181,7 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
       'copy-rule': () => lists.splice(rule, 0, structuredClone(list)),
     };
     change[kind]();
-    return write(world, ref, { ...objectAt(world, ref), spec: buildSpec(lists) });
+    return write(snapshot, ref, { ...objectAt(snapshot, ref), spec: buildSpec(lists) });
   };
 
   test('rollback and restore keep all other backends, and leave no rule with a total weight of 0', () => {

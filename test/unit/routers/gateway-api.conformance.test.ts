@@ -250,9 +250,9 @@ const commonFixtureFields = {
   // httproute_types.go (backendRefs).
   faults: (route: KubeObject) =>
     rulesOf(route).flatMap((rule) => weightFaults(backendsOf(rule), { most: 1_000_000, entries: 16 })),
-  settle: (world: World) => mapRoutes(world, (route) => accepted(route)),
+  settle: (snapshot: World) => mapRoutes(snapshot, (route) => accepted(route)),
   refuse: {
-    world: (world: World) => mapRoutes(world, (route) => accepted(route, { Accepted: 'False' })),
+    world: (snapshot: World) => mapRoutes(snapshot, (route) => accepted(route, { Accepted: 'False' })),
     code: 'route-not-accepted' as const,
   },
   splits: splitsOf,

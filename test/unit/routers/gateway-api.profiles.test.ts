@@ -35,8 +35,8 @@ const getControllerName = ({ controllers: [name = 'unheard.of'] }: GatewayProfil
   name.includes('/') ? name : `${name}/controller`;
 const buildSnapshot = (name: string, rules: readonly unknown[], routeRef: ObjectRef = ref, spec: object = {}): World =>
   mapRoutes(routesWorld({ ref: routeRef, object: routeOf(routeRef, rules, { ...spec }) }), acceptByController(name));
-const runCheck = (world: World, routes: readonly ObjectRef[] = [ref]) =>
-  gatewayApiRouter.check(read(world, targetOf(routes)), targetOf(routes));
+const runCheck = (snapshot: World, routes: readonly ObjectRef[] = [ref]) =>
+  gatewayApiRouter.check(read(snapshot, targetOf(routes)), targetOf(routes));
 
 describe('Gateway API implementation profiles', () => {
   test.each([
@@ -130,18 +130,18 @@ describe('limits of individual Gateway API implementations', () => {
       ],
     },
   ];
-  const readWeights = (world: World) =>
-    asArray(asRecord(asArray(asRecord(objectAt(world, ref)['spec'])['rules'])[0])['backendRefs']).map(
+  const readWeights = (snapshot: World) =>
+    asArray(asRecord(asArray(asRecord(objectAt(snapshot, ref)['spec'])['rules'])[0])['backendRefs']).map(
       (backend) => asRecord(backend)['weight'],
     );
 
   test('splits a shared rule in whole percentages on AWS, whose maximum weight is 999, and warns', () => {
-    const world = claimed(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2)));
-    const original = gatewayApiRouter.original(read(world), target);
+    const snapshot = claimed(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2)));
+    const original = gatewayApiRouter.original(read(snapshot), target);
     const plan = (weight: number) =>
-      gatewayApiRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
+      gatewayApiRouter.plan(read(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
 
-    expect(readWeights(set(world, 500, original))).toEqual([95, 5, 200]);
+    expect(readWeights(set(snapshot, 500, original))).toEqual([95, 5, 200]);
     expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('only whole percentages') });
     expect(runCheck(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2))).map(lineOf)).toEqual([
       expect.stringMatching(/route-weights-scaled .* 100\b/),
@@ -151,9 +151,9 @@ describe('limits of individual Gateway API implementations', () => {
   });
 
   test('splits a stable-only rule in tenths of a percent on AWS', () => {
-    const world = claimed(buildSnapshot('gateway.k8s.aws/alb', simple));
+    const snapshot = claimed(buildSnapshot('gateway.k8s.aws/alb', simple));
 
-    expect(readWeights(set(world, 10, gatewayApiRouter.original(read(world), target)))).toEqual([999, 1]);
+    expect(readWeights(set(snapshot, 10, gatewayApiRouter.original(read(snapshot), target)))).toEqual([999, 1]);
   });
 
   test('rejects weights that exceed the AWS limit even in whole percentages', () => {
@@ -228,7 +228,7 @@ describe('a mesh route whose parent is a Service', () => {
   });
 
   test("matches Linkerd's status parent with the group `core` to a parentRef with an empty group", () => {
-    const world = mapRoutes(
+    const snapshot = mapRoutes(
       buildSnapshot('linkerd.io/policy-controller', simple, ref, { parentRefs: [{ ...parentRefs[0], group: '' }] }),
       (route) => ({
         ...route,
@@ -247,7 +247,7 @@ describe('a mesh route whose parent is a Service', () => {
       }),
     );
 
-    expect(runCheck(world).filter(({ severity }) => severity === 'error')).toEqual([]);
+    expect(runCheck(snapshot).filter(({ severity }) => severity === 'error')).toEqual([]);
   });
 
   const LINKERD = 'linkerd.io/policy-controller';

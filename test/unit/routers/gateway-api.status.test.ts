@@ -99,9 +99,9 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
   });
 
   test('an unresolved backend rejects a new rollout, but not one that has started', () => {
-    const checkUnresolvedRoute = (world: typeof start) =>
+    const checkUnresolvedRoute = (snapshot: typeof start) =>
       gatewayApiRouter
-        .check(read(mapRoutes(world, (route) => accepted(route, { ResolvedRefs: 'False' }))), target, original)
+        .check(read(mapRoutes(snapshot, (route) => accepted(route, { ResolvedRefs: 'False' }))), target, original)
         .map(({ code }) => code);
 
     expect(checkUnresolvedRoute(routesWorld({ ref, object: routeOf(ref, simple) }))).toEqual(['route-not-accepted']);
@@ -202,9 +202,9 @@ describe('Gateway API route detection and findings', () => {
   });
 
   test('lists the backendRefs fields that it will write', () => {
-    const world = worldOfRules([...simple, { backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
+    const snapshot = worldOfRules([...simple, { backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
 
-    expect(gatewayApiRouter.fields(read(world), target)).toEqual({
+    expect(gatewayApiRouter.fields(read(snapshot), target)).toEqual({
       [toCacheKey(ref)]: [
         'spec.rules[0].backendRefs[checkout-canary]',
         'spec.rules[0].backendRefs[checkout].weight',

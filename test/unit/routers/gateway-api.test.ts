@@ -21,10 +21,10 @@ import { defaulted, weightOf } from './routes.ts';
 
 describe('a weight patch on an HTTPRoute', () => {
   test('tests the uid, generation, fencing token and backend names, and sets both weights at once', () => {
-    const world = worldOfRules([{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-    const ready = set(world, 0);
+    const snapshot = worldOfRules([{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+    const ready = set(snapshot, 0);
 
-    const [request] = requests(ready, 1000, gatewayApiRouter.original(read(world), target));
+    const [request] = requests(ready, 1000, gatewayApiRouter.original(read(snapshot), target));
 
     expect(request === undefined ? [] : operationsOf(request)).toEqual([
       { op: 'test', path: '/metadata/uid', value: 'uid-HTTPRoute-checkout' },
@@ -41,7 +41,7 @@ describe('a weight patch on an HTTPRoute', () => {
 
   test('inserts a canary backend after each stable backend, with the same port and filters', () => {
     const filters = [{ type: 'URLRewrite', urlRewrite: { hostname: 'x' } }];
-    const world = worldOfRules([
+    const snapshot = worldOfRules([
       {
         backendRefs: [
           { name: 'a' },
@@ -52,7 +52,7 @@ describe('a weight patch on an HTTPRoute', () => {
       },
     ]);
 
-    expect(entries(set(world, 2500))).toEqual([
+    expect(entries(set(snapshot, 2500))).toEqual([
       { name: 'a', weight: 1000 },
       { name: 'checkout', port: 80, filters, weight: 750 },
       { name: 'checkout-canary', port: 80, filters, weight: 250 },
@@ -63,10 +63,10 @@ describe('a weight patch on an HTTPRoute', () => {
   });
 
   test('scales a stable-only rule to 100 for whole percentages, and to 1000 for tenths', () => {
-    const world = worldOfRules(simple);
+    const snapshot = worldOfRules(simple);
 
-    expect(entries(set(world, 500)).map(weightOf)).toEqual([95, 5]);
-    expect(entries(set(world, 550)).map(weightOf)).toEqual([945, 55]);
+    expect(entries(set(snapshot, 500)).map(weightOf)).toEqual([95, 5]);
+    expect(entries(set(snapshot, 550)).map(weightOf)).toEqual([945, 55]);
   });
 
   test.each([
@@ -77,7 +77,7 @@ describe('a weight patch on an HTTPRoute', () => {
   ])(
     'multiplies the weights %i and %i by %i, the smallest factor that makes tenths exact',
     (stable, foreign, factor) => {
-      const world = worldOfRules([
+      const snapshot = worldOfRules([
         {
           backendRefs: [
             { name: 'checkout', weight: stable },
@@ -86,20 +86,20 @@ describe('a weight patch on an HTTPRoute', () => {
         },
       ]);
 
-      expect(entries(set(world, 0)).map(weightOf)).toEqual([stable * factor, 0, foreign * factor]);
+      expect(entries(set(snapshot, 0)).map(weightOf)).toEqual([stable * factor, 0, foreign * factor]);
     },
   );
 
   test("leaves another Service's backend with weight 0 unchanged", () => {
-    const world = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'off', weight: 0 }] }]);
+    const snapshot = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'off', weight: 0 }] }]);
 
-    expect(entries(set(world, 1000)).map(weightOf)).toEqual([90, 10, 0]);
+    expect(entries(set(snapshot, 1000)).map(weightOf)).toEqual([90, 10, 0]);
   });
 
   test('restores an omitted weight only once, although the API server defaults it to 1', () => {
-    const world = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'b', weight: 3 }] }]);
-    const original = gatewayApiRouter.original(read(world), target);
-    const canary = sendAll(world, requests(world, 1000, original), defaulted);
+    const snapshot = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'b', weight: 3 }] }]);
+    const original = gatewayApiRouter.original(read(snapshot), target);
+    const canary = sendAll(snapshot, requests(snapshot, 1000, original), defaulted);
 
     const restored = sendAll(canary, gatewayApiRouter.restore(read(canary), target, original, guard), defaulted);
 
@@ -111,7 +111,7 @@ describe('a weight patch on an HTTPRoute', () => {
 describe('an HTTPRoute that is edited during the rollout', () => {
   const start = worldOfRules(simple);
   const original = gatewayApiRouter.original(read(start), target);
-  const readCurrentTraffic = (world: World) => gatewayApiRouter.current(read(world), target, original);
+  const readCurrentTraffic = (snapshot: World) => gatewayApiRouter.current(read(snapshot), target, original);
 
   test('leaves a rule that was added during the rollout on stable, and warns about it', () => {
     const edited = change(set(start, 1000, original), (rules) =>
@@ -205,8 +205,8 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       ok: false,
       problem: expect.stringContaining('lost its backend for Service checkout'),
     });
-    for (const world of [rolledBack, restored])
-      expect(entries(world)).toEqual([{ name: 'checkout', port: 80, weight: 10 }]);
+    for (const snapshot of [rolledBack, restored])
+      expect(entries(snapshot)).toEqual([{ name: 'checkout', port: 80, weight: 10 }]);
   });
 
   test('a rollback turns a lone canary backend with weight 0 into stable with weight 1', () => {

@@ -191,13 +191,13 @@ const buildFixture = (title: string, routes: readonly unknown[], ref: ObjectRef 
     .map((randomRoutes) => worldWith([redirect, ...randomRoutes, single(kube('search'))], ref)),
   weights: [10, 50, 500, 1250, 5000, 9990, 10_000],
   faults: listControllerErrors,
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: {
-    world: (world) => new Map([...world].map(([key, object]) => [key, withStatus(object, 'Rejected', 'no')])),
+    world: (snapshot) => new Map([...snapshot].map(([key, object]) => [key, withStatus(object, 'Rejected', 'no')])),
     code: 'route-not-accepted',
   },
-  splits: (world) =>
-    [...world.values()]
+  splits: (snapshot) =>
+    [...snapshot.values()]
       .flatMap(routesOf)
       .map(entriesOf)
       .filter((entries) => filterByService(entries, 'checkout').length > 0)

@@ -24,27 +24,31 @@ import { targetOf } from './routes.ts';
 
 const target = targetOf([ref], { router: 'gloo' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const withFencingTokens = (world: World): World => {
-  const object = objectAt(world, ref);
+const withFencingTokens = (snapshot: World): World => {
+  const object = objectAt(snapshot, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
-  return new Map(world).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
+  return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const readCache = (world: World) => seenOf(world, glooRouter.reads(target));
+const readCache = (snapshot: World) => seenOf(snapshot, glooRouter.reads(target));
 const startRollout = (route: unknown) => {
-  const world = withFencingTokens(worldWith([route]));
-  return { world, original: glooRouter.original(readCache(world), target) };
+  const snapshot = withFencingTokens(worldWith([route]));
+  return { world: snapshot, original: glooRouter.original(readCache(snapshot), target) };
 };
-const setWeight = (world: World, weight: number, original = glooRouter.original(readCache(world), target)): World => {
-  const result = glooRouter.plan(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
+const setWeight = (
+  snapshot: World,
+  weight: number,
+  original = glooRouter.original(readCache(snapshot), target),
+): World => {
+  const result = glooRouter.plan(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
   if (!result.ok) throw new Error(result.problem);
-  return sendAll(world, result.value);
+  return sendAll(snapshot, result.value);
 };
-const getRouteAction = (world: World) => asRecord(routesOf(objectAt(world, ref))[0])['routeAction'];
-const editDestinations = (world: World, change: (destinations: unknown[]) => unknown): World => {
-  const object: KubeObject = structuredClone(objectAt(world, ref));
+const getRouteAction = (snapshot: World) => asRecord(routesOf(objectAt(snapshot, ref))[0])['routeAction'];
+const editDestinations = (snapshot: World, change: (destinations: unknown[]) => unknown): World => {
+  const object: KubeObject = structuredClone(objectAt(snapshot, ref));
   const [route] = routesOf(object) as { routeAction: { multi: { destinations: unknown[] } } }[];
   change(route?.routeAction.multi.destinations ?? []);
-  return write(world, ref, withRoutes(object, [route]));
+  return write(snapshot, ref, withRoutes(object, [route]));
 };
 const runCheck = (object: KubeObject, rolloutTarget = target) =>
   glooRouter.check(

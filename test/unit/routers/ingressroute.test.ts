@@ -26,8 +26,8 @@ const buildSpec = (...lists: readonly (readonly unknown[])[]) => ({
 });
 const buildSnapshot = (...lists: readonly (readonly unknown[])[]): World =>
   worldOf([{ ref, object: objectFor(ref, buildSpec(...lists)) }]);
-const getRouteServices = (world: World): readonly unknown[] =>
-  asArray(asRecord(objectAt(world, ref)['spec'])['routes']).map((route) => asRecord(route)['services']);
+const getRouteServices = (snapshot: World): readonly unknown[] =>
+  asArray(asRecord(objectAt(snapshot, ref)['spec'])['routes']).map((route) => asRecord(route)['services']);
 const stableEntry = { name: 'checkout', port: 80 };
 
 test("copies all of stable's IngressRoute settings for the canary, and removes the copy at the end", () => {

@@ -94,8 +94,8 @@ const specArbitrary = fc
 // VirtualServices that the router must reject
 
 const buildSingleRuleSnapshot = (...route: readonly unknown[]): World => worldWith({ http: [{ route }] });
-const withRouteAnnotations = (world: World, annotations: Record<string, string>): World =>
-  mapRoutes(world, (route) => ({ ...route, metadata: { ...route.metadata, annotations } }));
+const withRouteAnnotations = (snapshot: World, annotations: Record<string, string>): World =>
+  mapRoutes(snapshot, (route) => ({ ...route, metadata: { ...route.metadata, annotations } }));
 
 const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing', /VirtualService shop\/checkout/),
@@ -203,10 +203,10 @@ const buildFixture = (title: string, spec: UnknownRecord): RouterFixture => ({
   // validateRouteDestinations).
   faults: (object) =>
     rulesOf(object).flatMap((rule) => weightFaults(entriesOf(rule), { most: 2 ** 31 - 1, isPositive: true })),
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: {
-    world: (world) =>
-      mapRoutes(world, (route) => ({
+    world: (snapshot) =>
+      mapRoutes(snapshot, (route) => ({
         ...route,
         status: {
           observedGeneration: String(route.metadata.generation),

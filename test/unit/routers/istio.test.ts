@@ -21,21 +21,26 @@ const ref = virtualService();
 const target = targetOf([ref]);
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
-const withFencingTokens = (world: World): World => {
-  const object = objectAt(world, ref);
+const withFencingTokens = (snapshot: World): World => {
+  const object = objectAt(snapshot, ref);
   const annotations = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-  return write(world, ref, { ...object, metadata: { ...object.metadata, annotations } });
+  return write(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
-const readCache = (world: World, rolloutTarget: Target = target) => seenOf(world, istioRouter.reads(rolloutTarget));
-const recordOriginal = (world: World) => istioRouter.original(readCache(world), target);
-const planRequests = (world: World, weight: number, original = recordOriginal(world), rolloutTarget = target) => {
-  const planned = istioRouter.plan(readCache(world), rolloutTarget, toWeightOnlyTraffic(weight), guard, original);
+const readCache = (snapshot: World, rolloutTarget: Target = target) =>
+  seenOf(snapshot, istioRouter.reads(rolloutTarget));
+const recordOriginal = (snapshot: World) => istioRouter.original(readCache(snapshot), target);
+const planRequests = (snapshot: World, weight: number, original = recordOriginal(snapshot), rolloutTarget = target) => {
+  const planned = istioRouter.plan(readCache(snapshot), rolloutTarget, toWeightOnlyTraffic(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
-const setWeight = (world: World, weight: number, original = recordOriginal(world), rolloutTarget = target): World =>
-  sendAll(world, planRequests(world, weight, original, rolloutTarget));
-const getDestinations = (world: World) => entriesOf(rulesOf(objectAt(world, ref))[0]);
+const setWeight = (
+  snapshot: World,
+  weight: number,
+  original = recordOriginal(snapshot),
+  rolloutTarget = target,
+): World => sendAll(snapshot, planRequests(snapshot, weight, original, rolloutTarget));
+const getDestinations = (snapshot: World) => entriesOf(rulesOf(objectAt(snapshot, ref))[0]);
 const buildClaimedSnapshot = (...route: readonly unknown[]): World =>
   withFencingTokens(worldWith({ http: [{ route }] }));
 
@@ -52,18 +57,22 @@ describe("the canary's destination in a VirtualService", () => {
     ['checkout.shop.svc.k8s.example', 'checkout-canary.shop.svc.k8s.example'],
   ])("maps the host %s to %s for the canary, and copies stable's port and headers", (host, canary) => {
     const headers = { request: { set: { 'x-arm': 'a' } } };
-    const world = buildClaimedSnapshot({ ...to(host, undefined, { port: { number: 80 } }), headers });
+    const snapshot = buildClaimedSnapshot({ ...to(host, undefined, { port: { number: 80 } }), headers });
 
-    expect(getDestinations(setWeight(world, 500))).toEqual([
+    expect(getDestinations(setWeight(snapshot, 500))).toEqual([
       { destination: { host, port: { number: 80 } }, headers, weight: 95 },
       { destination: { host: canary, port: { number: 80 } }, headers, weight: 5 },
     ]);
   });
 
   test('does not mistake Services of the same name in another namespace for stable or the canary', () => {
-    const world = buildClaimedSnapshot(to('checkout', 50), to('checkout.other', 30), to('checkout-canary.other', 20));
+    const snapshot = buildClaimedSnapshot(
+      to('checkout', 50),
+      to('checkout.other', 30),
+      to('checkout-canary.other', 20),
+    );
 
-    expect(getDestinations(setWeight(world, 1000))).toEqual([
+    expect(getDestinations(setWeight(snapshot, 1000))).toEqual([
       to('checkout', 900),
       to('checkout-canary', 100),
       to('checkout.other', 600),
@@ -77,10 +86,10 @@ describe("the canary's destination in a VirtualService", () => {
     ['the copy is for another host', [buildDestinationRuleCopy('search', 'v1')], {}],
     ['the copy has it', [buildDestinationRuleCopy('checkout-canary.shop.svc.cluster.local', 'v1')], { subset: 'v1' }],
   ])("gives the canary stable's subset only if its DestinationRule defines it: %s", (_, companions, rest) => {
-    const world = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
+    const snapshot = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
     const rolloutTarget = { ...target, companions };
 
-    expect(getDestinations(setWeight(world, 1000, recordOriginal(world), rolloutTarget))).toEqual([
+    expect(getDestinations(setWeight(snapshot, 1000, recordOriginal(snapshot), rolloutTarget))).toEqual([
       to('checkout', 90, { subset: 'v1' }),
       to('checkout-canary', 10, rest),
     ]);
@@ -89,11 +98,11 @@ describe("the canary's destination in a VirtualService", () => {
   test("a rollback points the canary's destination at stable's host and subset if stable's was removed", () => {
     const rolloutTarget = { ...target, companions: [buildDestinationRuleCopy('checkout-canary', 'v1')] };
     const start = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
-    const world = setWeight(start, 1000, recordOriginal(start), rolloutTarget);
+    const snapshot = setWeight(start, 1000, recordOriginal(start), rolloutTarget);
     const lost = write(
-      world,
+      snapshot,
       ref,
-      mapEntries(objectAt(world, ref), (destinations) => destinations.slice(1)),
+      mapEntries(objectAt(snapshot, ref), (destinations) => destinations.slice(1)),
     );
 
     const rolledBack = sendAll(
@@ -107,10 +116,10 @@ describe("the canary's destination in a VirtualService", () => {
 
 describe('VirtualService weights', () => {
   test('scales weights to 100, or to 1000 for tenths of a percent', () => {
-    const world = buildClaimedSnapshot(to('checkout'));
+    const snapshot = buildClaimedSnapshot(to('checkout'));
 
-    expect(getDestinations(setWeight(world, 2000)).map(({ weight }) => weight)).toEqual([80, 20]);
-    expect(getDestinations(setWeight(world, 150)).map(({ weight }) => weight)).toEqual([985, 15]);
+    expect(getDestinations(setWeight(snapshot, 2000)).map(({ weight }) => weight)).toEqual([80, 20]);
+    expect(getDestinations(setWeight(snapshot, 150)).map(({ weight }) => weight)).toEqual([985, 15]);
   });
 
   // Next to the canary's destination, a missing weight counts as 0. The canary would get all traffic, or the total
@@ -136,11 +145,11 @@ describe('VirtualService weights', () => {
   test('keeps an explicit weight for stable at the end if another destination was added', () => {
     for (const start of [buildClaimedSnapshot(to('checkout')), buildClaimedSnapshot(to('checkout', 0))]) {
       const original = recordOriginal(start);
-      const world = setWeight(start, 2000, original);
+      const snapshot = setWeight(start, 2000, original);
       const edited = write(
-        world,
+        snapshot,
         ref,
-        mapEntries(objectAt(world, ref), (destinations) => [...destinations, to('search', 0)]),
+        mapEntries(objectAt(snapshot, ref), (destinations) => [...destinations, to('search', 0)]),
       );
 
       const restored = sendAll(edited, istioRouter.restore(readCache(edited), target, original, guard));
@@ -151,8 +160,8 @@ describe('VirtualService weights', () => {
   });
 
   test("a weight patch tests each destination's host, subset and port", () => {
-    const world = setWeight(buildClaimedSnapshot(to('checkout', 100, { subset: 'v1', port: { number: 80 } })), 500);
-    const tests = planRequests(world, 1000)
+    const snapshot = setWeight(buildClaimedSnapshot(to('checkout', 100, { subset: 'v1', port: { number: 80 } })), 500);
+    const tests = planRequests(snapshot, 1000)
       .flatMap(operationsOf)
       .filter(({ op }) => op === 'test');
 
@@ -169,11 +178,11 @@ describe('VirtualService weights', () => {
 
 describe('the VirtualService fields that a plan lists', () => {
   test('identifies the written destinations by their hosts, spelled as in the VirtualService', () => {
-    const world = worldWith({
+    const snapshot = worldWith({
       http: [{ route: [to('checkout.shop.svc.k8s.example')] }, { route: [to('checkout', 1), to('search', 1)] }],
     });
 
-    expect(Object.values(istioRouter.fields(readCache(world), target))).toEqual([
+    expect(Object.values(istioRouter.fields(readCache(snapshot), target))).toEqual([
       [
         'spec.http[0].route[destination.host=checkout-canary.shop.svc.k8s.example]',
         'spec.http[0].route[destination.host=checkout.shop.svc.k8s.example].weight',
@@ -194,32 +203,32 @@ describe("subsets of stable's host", () => {
   ])('treats the subset that had all traffic as stable throughout the rollout, if listed %s', (_, route) => {
     const start = buildClaimedSnapshot(...route);
     const original = recordOriginal(start);
-    const findV2Destination = (world: World) =>
-      getDestinations(world).find(({ destination }) => JSON.stringify(destination).includes('v2'));
-    let world = start;
+    const findV2Destination = (snapshot: World) =>
+      getDestinations(snapshot).find(({ destination }) => JSON.stringify(destination).includes('v2'));
+    let snapshot = start;
     for (const weight of [0, 5000, 10_000]) {
-      world = setWeight(world, weight, original);
-      expect(istioRouter.current(readCache(world), target, original)).toEqual({
+      snapshot = setWeight(snapshot, weight, original);
+      expect(istioRouter.current(readCache(snapshot), target, original)).toEqual({
         ok: true,
         value: toWeightOnlyTraffic(weight),
       });
-      expect(findV2Destination(world)).toEqual(v2(0));
+      expect(findV2Destination(snapshot)).toEqual(v2(0));
     }
-    world = sendAll(world, istioRouter.planRollback(readCache(world), target, guard, original));
+    snapshot = sendAll(snapshot, istioRouter.planRollback(readCache(snapshot), target, guard, original));
 
-    expect(getDestinations(world).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
-    expect(getDestinations(sendAll(world, istioRouter.restore(readCache(world), target, original, guard)))).toEqual(
-      route,
-    );
+    expect(getDestinations(snapshot).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
+    expect(
+      getDestinations(sendAll(snapshot, istioRouter.restore(readCache(snapshot), target, original, guard))),
+    ).toEqual(route);
   });
 
   test('a rollback keeps a weight that was given to another subset during the rollout', () => {
     const start = buildClaimedSnapshot(v1(100), v2(0));
-    const world = setWeight(start, 5000);
+    const snapshot = setWeight(start, 5000);
     const edited = write(
-      world,
+      snapshot,
       ref,
-      mapEntries(objectAt(world, ref), (destinations) => [...destinations.slice(0, 2), v2(30)]),
+      mapEntries(objectAt(snapshot, ref), (destinations) => [...destinations.slice(0, 2), v2(30)]),
     );
 
     const rolledBack = sendAll(
@@ -249,11 +258,11 @@ const runCheck = (
 ) => {
   const [deploymentRef] = istioRouter.reads(target).filter(({ kind }) => kind === 'Deployment');
   if (deploymentRef === undefined || !('name' in deploymentRef)) throw new Error('the Deployment is not read');
-  const world = worldOf([
+  const snapshot = worldOf([
     { ref, object: serviceOf(ref, spec) },
     { ref: deploymentRef, object: buildDeployment(labels) },
   ]);
-  const cache = { ...readCache(world), lists: new Map([['pods', pods]]) };
+  const cache = { ...readCache(snapshot), lists: new Map([['pods', pods]]) };
   return istioRouter.check(cache, target);
 };
 
@@ -299,8 +308,8 @@ describe('Istio pre-flight warnings', () => {
 describe("istiod's validation messages in the VirtualService's status", () => {
   const buildValidationMessage = (code: unknown, level = 'ERROR') => ({ type: { name: 'x', code }, level });
   const checkWithStatus = (status: unknown) => {
-    const world = worldOf([{ ref, object: { ...serviceOf(ref, { http: [{ route: [to('checkout')] }] }), status } }]);
-    return istioRouter.check(readCache(world), target).map(lineOf);
+    const snapshot = worldOf([{ ref, object: { ...serviceOf(ref, { http: [{ route: [to('checkout')] }] }), status } }]);
+    return istioRouter.check(readCache(snapshot), target).map(lineOf);
   };
 
   test("reports istiod's unknown-host message IST0101 as a warning with its code", () => {

@@ -128,11 +128,11 @@ const buildFixture = (title: string, traffic: readonly object[]): RouterFixture 
   worlds: snapshotArbitrary,
   weights: [100, 500, 1_000, 2_000, 5_000, 9_900, 10_000],
   faults: listWebhookErrors,
-  settle: (world) => mapWorld(world, (object) => settled(object)),
+  settle: (snapshot) => mapWorld(snapshot, (object) => settled(object)),
   // Knative reports that a route is not ready yet, but never that it is rejected.
   refuse: null,
-  splits: (world) =>
-    [...world.values()].map(entriesOf).map((entries) => ({
+  splits: (snapshot) =>
+    [...snapshot.values()].map(entriesOf).map((entries) => ({
       stable: sumPercents(entries.filter(isStableTarget)),
       canary: sumPercents(entries.filter(isCanaryTarget)),
     })),

@@ -37,11 +37,11 @@ const runRestore = (
   savedTraffic = original,
 ) => {
   const object = serviceOf(traffic, { ...serviceState, metadata: { annotations } });
-  const world = sendAll(
+  const snapshot = sendAll(
     worldOf([{ ref, object }]),
     knativeRouter.restore(toCache(object), target, savedTraffic, guard),
   );
-  return entriesOf(objectAt(world, ref));
+  return entriesOf(objectAt(snapshot, ref));
 };
 
 describe("restoring a Knative Service's spec.traffic", () => {
@@ -89,21 +89,21 @@ describe('traffic of a Knative Service', () => {
       ok: true,
       value: toWeightOnlyTraffic(10_000),
     });
-    const world = sendAll(
+    const snapshot = sendAll(
       worldOf([{ ref, object }]),
       knativeRouter.planRollback(toCache(object), target, guard, original),
     );
-    expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
+    expect(entriesOf(objectAt(snapshot, ref))).toEqual([pin(STABLE, 100)]);
   });
 
   test("a rollback removes the canary's target, because an unready revision would block the route", () => {
     const object = serviceOf([pin(STABLE, 95), pin(CANARY, 5)], { metadata: { annotations: FENCING_TOKENS } });
-    const world = sendAll(
+    const snapshot = sendAll(
       worldOf([{ ref, object }]),
       knativeRouter.planRollback(toCache(object), target, guard, original),
     );
 
-    expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
+    expect(entriesOf(objectAt(snapshot, ref))).toEqual([pin(STABLE, 100)]);
   });
 
   test('keeps a 0% target for stable at 100% canary, so that its revision is not garbage-collected', () => {

@@ -54,17 +54,17 @@ export const weightOf = (entry: unknown): number => Number(asRecord(entry)['weig
 export const total = (entries: readonly unknown[]): number =>
   entries.reduce<number>((sum, entry) => sum + weightOf(entry), 0);
 
-const getDestinationRules = (to: unknown): readonly UnknownRecord[] => asArray(asRecord(to)['rules']).map(asRecord);
+const getRulesForDestination = (to: unknown): readonly UnknownRecord[] => asArray(asRecord(to)['rules']).map(asRecord);
 export const refsOf = (rule: UnknownRecord): readonly unknown[] => asArray(asRecord(rule['default'])['backendRefs']);
 export const allRules = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])['to']).flatMap(getDestinationRules);
+  asArray(asRecord(object['spec'])['to']).flatMap(getRulesForDestination);
 
 /** Applies `edit` to the backendRefs of every rule in the route. */
 export const withRefs = (object: KubeObject, edit: (refs: readonly unknown[]) => readonly unknown[]): KubeObject => {
   const spec = asRecord(object['spec']);
   const to = asArray(spec['to']).map((destination) => ({
     ...asRecord(destination),
-    rules: getDestinationRules(destination).map((rule) => ({
+    rules: getRulesForDestination(destination).map((rule) => ({
       ...rule,
       default: { ...asRecord(rule['default']), backendRefs: edit(refsOf(rule)) },
     })),

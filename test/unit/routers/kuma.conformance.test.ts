@@ -151,10 +151,10 @@ const buildFixture = (title: string, to: readonly unknown[], ref = meshRoute()):
   ),
   weights: [10, 50, 500, 1250, 5000, 9990, 10_000],
   faults: schemaFaults(meshHttpRoute, meshTcpRoute),
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: null,
-  splits: (world: World) =>
-    [...world.values()]
+  splits: (snapshot: World) =>
+    [...snapshot.values()]
       .flatMap(allRules)
       .map(refsOf)
       .filter((refs) => refs.some(isStable))

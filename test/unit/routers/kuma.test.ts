@@ -22,22 +22,22 @@ import { targetOf } from './routes.ts';
 const ref = meshRoute();
 const target = targetOf([ref], { router: 'kuma' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const withFencingTokens = (world: World): World => {
-  const object = objectAt(world, ref);
+const withFencingTokens = (snapshot: World): World => {
+  const object = objectAt(snapshot, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
-  return new Map(world).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
+  return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const readCache = (world: World) => seenOf(world, kumaRouter.reads(target));
-const setWeight = (world: World, weight: number): World => {
+const readCache = (snapshot: World) => seenOf(snapshot, kumaRouter.reads(target));
+const setWeight = (snapshot: World, weight: number): World => {
   const result = kumaRouter.plan(
-    readCache(world),
+    readCache(snapshot),
     target,
     toWeightOnlyTraffic(weight),
     guard,
-    kumaRouter.original(readCache(world), target),
+    kumaRouter.original(readCache(snapshot), target),
   );
   if (!result.ok) throw new Error(result.problem);
-  return sendAll(world, result.value);
+  return sendAll(snapshot, result.value);
 };
 const getBackendsAfterSplit = (entry: unknown): readonly unknown[] =>
   allRules(objectAt(setWeight(withFencingTokens(worldWith([toOf([ruleOf([entry])])])), 1000), ref)).flatMap(refsOf);
@@ -99,9 +99,9 @@ describe('MeshHTTPRoute rules without backendRefs', () => {
   const ruleWithoutBackends = { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} };
 
   test('suggests the backendRefs to add to a rule for stable that has none', () => {
-    const world = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), ruleWithoutBackends])]) }]);
+    const snapshot = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), ruleWithoutBackends])]) }]);
 
-    expect(kumaRouter.check(readCache(world), target).map(({ advice }) => advice)).toEqual([
+    expect(kumaRouter.check(readCache(snapshot), target).map(({ advice }) => advice)).toEqual([
       'Add `backendRefs: [{ kind: MeshService, name: checkout, namespace: shop, port: PORT }]`.',
     ]);
   });
@@ -121,9 +121,9 @@ describe('MeshHTTPRoute rules without backendRefs', () => {
 test("reports that a MeshTCPRoute's open connections stay on their current version", () => {
   const tcp = meshRoute('MeshTCPRoute', 'meshtcproutes');
   const tcpTarget = targetOf([tcp], { router: 'kuma' });
-  const world = worldWith([toOf([{ default: { backendRefs: [byName('checkout')] } }])], tcp);
+  const snapshot = worldWith([toOf([{ default: { backendRefs: [byName('checkout')] } }])], tcp);
 
-  expect(kumaRouter.check(seenOf(world, kumaRouter.reads(tcpTarget)), tcpTarget).map(lineOf)).toEqual([
+  expect(kumaRouter.check(seenOf(snapshot, kumaRouter.reads(tcpTarget)), tcpTarget).map(lineOf)).toEqual([
     expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/),
   ]);
 });

@@ -31,8 +31,8 @@ const filterByName = (backends: readonly Item[], name: string): readonly Item[] 
   backends.filter((backend) => backend.name === name);
 
 /** Creates a function that returns stable's and the canary's weight for each backend list that contains stable. */
-export const splitsBy = (readers: readonly Reading[]) => (world: World) =>
-  [...world.values()]
+export const splitsBy = (readers: readonly Reading[]) => (snapshot: World) =>
+  [...snapshot.values()]
     .flatMap((object) => readers.filter(({ kind }) => kind === object.kind).flatMap(({ lists }) => lists(object)))
     .filter((backends) => filterByName(backends, STABLE).length > 0)
     .map((backends) => ({
@@ -120,8 +120,8 @@ export const worldWith =
     worldOf(objects.map((object) => place(object, plural)));
 
 /** Applies `change` to every object in the snapshot. */
-export const mapWorld = (world: World, change: (object: KubeObject) => KubeObject): World =>
-  new Map([...world].map(([key, object]) => [key, change(object)]));
+export const mapWorld = (snapshot: World, change: (object: KubeObject) => KubeObject): World =>
+  new Map([...snapshot].map(([key, object]) => [key, change(object)]));
 
 /** Returns the annotations without the given keys. A patch must not change the remaining ones. */
 export const without = (annotations: Readonly<Record<string, string>> | undefined, keys: readonly string[]): unknown =>

@@ -53,8 +53,8 @@ const computeMappingGroupKey = (object: KubeObject): string => {
  * Computes Emissary's traffic split for each group of Mappings. Stable's Mapping has no weight, so it gets the traffic
  * that the canary's does not.
  */
-export const splitsOf = (world: World): readonly { stable: number; canary: number }[] => {
-  const mappings = [...world.values()].filter(({ kind }) => kind === 'Mapping');
+export const splitsOf = (snapshot: World): readonly { stable: number; canary: number }[] => {
+  const mappings = [...snapshot.values()].filter(({ kind }) => kind === 'Mapping');
   const isCanary = (object: KubeObject): boolean => /checkout-canary/.test(String(getSpec(object)['service']));
   return mappings
     .filter((object) => getSpec(object)['shadow'] !== true && /checkout(?!-)/.test(String(getSpec(object)['service'])))

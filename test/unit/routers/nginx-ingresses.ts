@@ -99,8 +99,8 @@ export const faultsIn = (object: KubeObject): readonly string[] => {
  * Computes ingress-nginx's traffic split at each location that routes to stable. A weight total below 100 counts as 100
  * (balancer.lua).
  */
-export const splitsOf = (world: World): readonly { stable: number; canary: number }[] => {
-  const ingresses = [...world.values()].filter(({ kind }) => kind === 'Ingress');
+export const splitsOf = (snapshot: World): readonly { stable: number; canary: number }[] => {
+  const ingresses = [...snapshot.values()].filter(({ kind }) => kind === 'Ingress');
   const canaries = ingresses.filter((object) => getNginxAnnotation(object, 'canary') === 'true');
   const mainIngresses = ingresses.filter((object) => !canaries.includes(object));
   return mainIngresses.flatMap(listLocations).flatMap(({ key, service }) => {

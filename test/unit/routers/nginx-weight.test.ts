@@ -22,18 +22,18 @@ const startAtWeight = (weight: number) => {
   return { world: driver.set(world, weight, original), original };
 };
 /** Returns the canary-weight and canary-weight-total annotations of the canary's Ingress. */
-const readWeightAnnotations = (world: World): readonly (string | undefined)[] => {
-  const { annotations = {} } = objectAt(world, canaryIngressRef).metadata;
+const readWeightAnnotations = (snapshot: World): readonly (string | undefined)[] => {
+  const { annotations = {} } = objectAt(snapshot, canaryIngressRef).metadata;
   return [annotations[`${NGINX}canary-weight`], annotations[`${NGINX}canary-weight-total`]];
 };
-const withWeightAnnotations = (world: World, weight: string, total: string): World => {
-  const object = objectAt(world, canaryIngressRef);
+const withWeightAnnotations = (snapshot: World, weight: string, total: string): World => {
+  const object = objectAt(snapshot, canaryIngressRef);
   const annotations = {
     ...object.metadata.annotations,
     [`${NGINX}canary-weight`]: weight,
     [`${NGINX}canary-weight-total`]: total,
   };
-  return write(world, canaryIngressRef, { ...object, metadata: { ...object.metadata, annotations } });
+  return write(snapshot, canaryIngressRef, { ...object, metadata: { ...object.metadata, annotations } });
 };
 
 describe("the weight annotations of the canary's Ingress", () => {

@@ -138,8 +138,8 @@ const invalidRouteCases: RouterFixture['broken'] = [
  * Reads the annotations that configure an upstream from each Ingress that routes to the Service (controller.go,
  * createUpstreams).
  */
-const readUpstreamAnnotations = (world: World, service: string) =>
-  [...world.values()]
+const readUpstreamAnnotations = (snapshot: World, service: string) =>
+  [...snapshot.values()]
     .filter(({ spec }) => JSON.stringify(spec).includes(`"name":"${service}"`))
     .map(({ metadata }) =>
       ['load-balance', 'upstream-hash-by', 'service-upstream'].map((key) => metadata.annotations?.[`${NGINX}${key}`]),
@@ -185,7 +185,7 @@ const commonFixtureFields = {
   router: nginxRouter,
   weights,
   faults: faultsIn,
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: null,
   splits: splitsOf,
   foreign: untouched,

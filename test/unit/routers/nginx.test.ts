@@ -29,18 +29,18 @@ const startAtWeight = (object: KubeObject, weight = 0) => {
 };
 const createCanaryIngress = (object: KubeObject): KubeObject => objectAt(startAtWeight(object).world, canaryIngressRef);
 const getAnnotations = (object: KubeObject) => object.metadata.annotations ?? {};
-const runCheck = (world: World, original?: Parameters<typeof nginxRouter.check>[2]) =>
-  nginxRouter.check(createDriver().read(world), target, original);
-const listFindings = (world: World, severity: 'error' | 'warning') =>
-  runCheck(world)
+const runCheck = (snapshot: World, original?: Parameters<typeof nginxRouter.check>[2]) =>
+  nginxRouter.check(createDriver().read(snapshot), target, original);
+const listFindings = (snapshot: World, severity: 'error' | 'warning') =>
+  runCheck(snapshot)
     .filter((finding) => finding.severity === severity)
     .map(lineOf);
-const editCanaryAnnotations = (world: World, changes: Record<string, string | undefined>): World => {
-  const object = objectAt(world, canaryIngressRef);
+const editCanaryAnnotations = (snapshot: World, changes: Record<string, string | undefined>): World => {
+  const object = objectAt(snapshot, canaryIngressRef);
   const annotations = Object.entries({ ...getAnnotations(object), ...changes }).flatMap(([key, value]) =>
     value === undefined ? [] : [[key, value]],
   );
-  return write(world, canaryIngressRef, {
+  return write(snapshot, canaryIngressRef, {
     ...object,
     metadata: { ...object.metadata, annotations: Object.fromEntries(annotations) },
   });

@@ -31,8 +31,8 @@ const buildHttpRouteSnapshot = (rule: object, entry: object = {}): World =>
     ref: httpRef,
     object: routeOf(httpRef, [{ backendRefs: [{ name: 'checkout', port: 80, ...entry }], ...rule }]),
   });
-const getBackendRefs = (world: World): readonly unknown[] =>
-  asArray(asRecord(asArray(asRecord(objectAt(world, httpRef)['spec'])['rules'])[0])['backendRefs']);
+const getBackendRefs = (snapshot: World): readonly unknown[] =>
+  asArray(asRecord(asArray(asRecord(objectAt(snapshot, httpRef)['spec'])['rules'])[0])['backendRefs']);
 
 export const httpRouteSettings: OneBackend = {
   authentication: buildUnaffectedSetting(`${HTTP_ROUTE_SOURCE}, HTTPRouteRule.Filters (ExternalAuth)`),
@@ -43,8 +43,8 @@ export const httpRouteSettings: OneBackend = {
       {},
       { filters: [{ type: 'URLRewrite', urlRewrite: { hostname: 'checkout.internal' } }] },
     ),
-    read: (world, service) =>
-      findBackendField(getBackendRefs(world), (entry) => asRecord(entry)['name'], service, 'filters'),
+    read: (snapshot, service) =>
+      findBackendField(getBackendRefs(snapshot), (entry) => asRecord(entry)['name'], service, 'filters'),
   },
   stickiness: {
     how: 'warned of',
@@ -75,8 +75,8 @@ export const virtualServiceSettings: OneBackend = {
     how: 'with each backend',
     source: `${VIRTUAL_SERVICE_SOURCE}, HTTPRouteDestination.headers`,
     world: worldWith({ http: [{ route: [{ ...to('checkout'), headers: { request: { set: { 'x-team': 'a' } } } }] }] }),
-    read: (world, service) => {
-      const [rule] = rulesOf(objectAt(world, virtualService()));
+    read: (snapshot, service) => {
+      const [rule] = rulesOf(objectAt(snapshot, virtualService()));
       const getHost = (entry: unknown): unknown => asRecord(asRecord(entry)['destination'])['host'];
       return findBackendField(entriesOf(rule), getHost, service, 'headers');
     },

@@ -248,9 +248,9 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   onWrite: withServerDefaults,
   // The limits are from github.com/openshift/api 20260501, route/v1/types.go (weight, alternateBackends).
   faults: (object) => weightFaults(listBackends(object), { most: 256, entries: 4 }),
-  settle: (world) => world,
+  settle: (snapshot) => snapshot,
   refuse: {
-    world: (world) => mapWorld(world, (route) => withAdmittedStatus(route, 'False')),
+    world: (snapshot) => mapWorld(snapshot, (route) => withAdmittedStatus(route, 'False')),
     code: 'route-not-accepted',
   },
   splits: splitsBy([backendReader]),

@@ -88,10 +88,10 @@ describe('preview paths in an ALB Ingress', () => {
   });
 
   test('treats a preview path whose conditions were removed as closed, and rolls it back to stable', () => {
-    const world = openedWorld({ router: albRouter, ref, object: withAction(ALONE), cohort: HEADER });
-    const edited = withoutAnnotation(world, ref, `${PREFIX}conditions.${PREVIEW_ACTION_NAME}-0`);
+    const snapshot = openedWorld({ router: albRouter, ref, object: withAction(ALONE), cohort: HEADER });
+    const edited = withoutAnnotation(snapshot, ref, `${PREFIX}conditions.${PREVIEW_ACTION_NAME}-0`);
 
-    expect(isOpen(albRouter, ref, HEADER, world)).toBe(true);
+    expect(isOpen(albRouter, ref, HEADER, snapshot)).toBe(true);
     expect(isOpen(albRouter, ref, HEADER, edited)).toBe(false);
     expect(returned(albRouter, ref, HEADER, edited).metadata.annotations).toMatchObject({
       [`${PREFIX}actions.${PREVIEW_ACTION_NAME}-0`]: forward([{ serviceName: 'checkout', servicePort: 80, weight: 1 }]),

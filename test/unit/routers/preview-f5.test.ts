@@ -62,10 +62,10 @@ describe('preview matches in a VirtualServer', () => {
       [{ name: 'pay-preview', service: 'preview-pay' }],
     );
 
-    const world = openedWorld({ router: f5Router, ref, object: shared, cohort: HEADER });
-    const rolledBack = returned(f5Router, ref, HEADER, world);
+    const snapshot = openedWorld({ router: f5Router, ref, object: shared, cohort: HEADER });
+    const rolledBack = returned(f5Router, ref, HEADER, snapshot);
 
-    expect(isOpen(f5Router, ref, HEADER, world)).toBe(true);
+    expect(isOpen(f5Router, ref, HEADER, snapshot)).toBe(true);
     const { upstreams: defined, routes } = asRecord(rolledBack['spec']);
     expect(defined).toContainEqual({ name: 'pay-preview', service: 'preview-pay' });
     expect(routes).toContainEqual(pay);

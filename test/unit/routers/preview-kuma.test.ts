@@ -20,9 +20,9 @@ describe("the preview's MeshHTTPRoute", () => {
       toOf([ruleOf([byTag('checkout')])], 'shop'),
     ];
 
-    const world = openedWorld({ router: kumaRouter, ref, object: routeOf(to, ref, { labels }), cohort: HEADER });
+    const snapshot = openedWorld({ router: kumaRouter, ref, object: routeOf(to, ref, { labels }), cohort: HEADER });
 
-    const previewRoute = objectAt(world, { ...ref, name: 'preview-checkout' });
+    const previewRoute = objectAt(snapshot, { ...ref, name: 'preview-checkout' });
     const { weight: _weight, ...preview } = byLabels('preview-checkout');
     expect(previewRoute['spec']).toEqual({
       targetRef: { kind: 'Mesh' },
@@ -48,10 +48,10 @@ describe("the preview's MeshHTTPRoute", () => {
   test('matches the preview cookie with a RegularExpression header', () => {
     const object = routeOf([toOf([ruleOf([byName('checkout')])])]);
 
-    const world = openedWorld({ router: kumaRouter, ref, object, cohort: COOKIE });
+    const snapshot = openedWorld({ router: kumaRouter, ref, object, cohort: COOKIE });
 
     const cookie = { type: 'RegularExpression', name: 'cookie', value: PATTERN };
-    expect(objectAt(world, { ...ref, name: 'preview-checkout' })['spec']).toMatchObject({
+    expect(objectAt(snapshot, { ...ref, name: 'preview-checkout' })['spec']).toMatchObject({
       to: [{ rules: [{ matches: [{ headers: [cookie] }] }] }],
     });
   });

@@ -38,8 +38,8 @@ const createPreviewHarness = ({ router, object, ref, cohort, others }: Asked) =>
   const target = targetOf([ref], { router: router.name, preview: { cohort, own: PREVIEW_WORKLOAD } });
   const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = driverOf({ router, target, written: [ref] }, guard);
-  const world: World = new Map([...(others ?? []), ...worldOf([{ ref, object }])]);
-  return { target, guard, driver, world };
+  const snapshot: World = new Map([...(others ?? []), ...worldOf([{ ref, object }])]);
+  return { target, guard, driver, world: snapshot };
 };
 
 /** Opens the preview at canary weight 0, and returns the resulting cluster snapshot. */
@@ -52,13 +52,13 @@ export const openedWorld = (setup: Asked): World => {
   return sendAll(world, planned.value);
 };
 
-const readPreviewContext = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World) => {
-  const { target, guard, driver } = createPreviewHarness({ router, ref, cohort, object: objectAt(world, ref) });
-  return { target, guard, seen: driver.read(world) };
+const readPreviewContext = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, snapshot: World) => {
+  const { target, guard, driver } = createPreviewHarness({ router, ref, cohort, object: objectAt(snapshot, ref) });
+  return { target, guard, seen: driver.read(snapshot) };
 };
 
-export const isOpen = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World): boolean => {
-  const { target, seen: cache } = readPreviewContext(router, ref, cohort, world);
+export const isOpen = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, snapshot: World): boolean => {
+  const { target, seen: cache } = readPreviewContext(router, ref, cohort, snapshot);
   const traffic = router.current(cache, target);
   return traffic.ok && traffic.value.cohort !== null;
 };
@@ -68,17 +68,17 @@ export const returned = (
   router: TrafficRouter,
   ref: ObjectRef,
   cohort: Cohort,
-  world: World,
+  snapshot: World,
   resultRef = ref,
 ): KubeObject => {
-  const { target, guard, seen: cache } = readPreviewContext(router, ref, cohort, world);
-  return objectAt(sendAll(world, router.planRollback(cache, target, guard, null)), resultRef);
+  const { target, guard, seen: cache } = readPreviewContext(router, ref, cohort, snapshot);
+  return objectAt(sendAll(snapshot, router.planRollback(cache, target, guard, null)), resultRef);
 };
 
-export const withoutAnnotation = (world: World, ref: ObjectRef, key: string): World => {
-  const object = objectAt(world, ref);
+export const withoutAnnotation = (snapshot: World, ref: ObjectRef, key: string): World => {
+  const object = objectAt(snapshot, ref);
   const { [key]: _gone, ...annotations } = object.metadata.annotations ?? {};
-  return write(world, ref, { ...object, metadata: { ...object.metadata, annotations } });
+  return write(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
 
 /** Opens the preview, and returns the spec of the named route object. */

@@ -43,14 +43,14 @@ describe("the preview's Ingress for Skipper", () => {
   };
 
   test("copies Skipper's filters to the preview's Ingress, with predicates that outrank the canary's", () => {
-    const world = openedWorld({
+    const snapshot = openedWorld({
       router: skipperRouter,
       ref,
       object: objectFor(ref, spec, annotations),
       cohort: HEADER,
     });
 
-    const previewIngress = objectAt(world, { ...ref, name: 'preview-checkout' });
+    const previewIngress = objectAt(snapshot, { ...ref, name: 'preview-checkout' });
     expect(previewIngress['spec']).toEqual({
       ingressClassName: 'skipper',
       rules: [{ host: 'shop.example', http: { paths: [buildPath('preview-checkout')] } }],
@@ -66,15 +66,15 @@ describe("the preview's Ingress for Skipper", () => {
 
   test('treats a preview Ingress whose predicates were removed as closed, and rolls it back to stable', () => {
     const previewRef = { ...ref, name: 'preview-checkout' };
-    const world = openedWorld({
+    const snapshot = openedWorld({
       router: skipperRouter,
       ref,
       object: objectFor(ref, spec, annotations),
       cohort: HEADER,
     });
-    const edited = withoutAnnotation(world, previewRef, 'zalando.org/skipper-predicate');
+    const edited = withoutAnnotation(snapshot, previewRef, 'zalando.org/skipper-predicate');
 
-    expect(isOpen(skipperRouter, ref, HEADER, world)).toBe(true);
+    expect(isOpen(skipperRouter, ref, HEADER, snapshot)).toBe(true);
     expect(isOpen(skipperRouter, ref, HEADER, edited)).toBe(false);
     expect(returned(skipperRouter, ref, HEADER, edited, previewRef)['spec']).toMatchObject({
       rules: [{ http: { paths: [buildPath('checkout')] } }],
@@ -130,10 +130,10 @@ describe('preview routes in a RouteGroup', () => {
       routes: [{ path: '/' }, otherPreviewRoute],
     };
 
-    const world = openedWorld({ router: skipperRouter, ref, object: objectFor(ref, shared), cohort: HEADER });
-    const rolledBack = asRecord(returned(skipperRouter, ref, HEADER, world)['spec']);
+    const snapshot = openedWorld({ router: skipperRouter, ref, object: objectFor(ref, shared), cohort: HEADER });
+    const rolledBack = asRecord(returned(skipperRouter, ref, HEADER, snapshot)['spec']);
 
-    expect(isOpen(skipperRouter, ref, HEADER, world)).toBe(true);
+    expect(isOpen(skipperRouter, ref, HEADER, snapshot)).toBe(true);
     expect(rolledBack['backends']).toContainEqual(otherPreviewBackend);
     expect(rolledBack['routes']).toContainEqual(otherPreviewRoute);
   });

@@ -37,7 +37,7 @@ const buildEndpointSlice = (pods: readonly string[]): KubeObject => ({
 const STABLE_PODS = ['checkout-primary-5d8f9c7b6-x2x2x', 'checkout-primary-5d8f9c7b6-z4z4z'];
 
 const verifyWeight = (weight: number, count: number, pods: readonly string[]) => {
-  const world = worldOf([
+  const snapshot = worldOf([
     { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout-primary'), object: buildDeployment('checkout-primary', 2) },
     { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout'), object: buildDeployment('checkout', count) },
     {
@@ -46,7 +46,7 @@ const verifyWeight = (weight: number, count: number, pods: readonly string[]) =>
     },
     { ref: createObjectRef(ENDPOINT_SLICE, 'shop', 's'), object: buildEndpointSlice(pods) },
   ]);
-  return replicasRouter.verify(seenOf(world, replicasRouter.reads(target)), target, toWeightOnlyTraffic(weight), {
+  return replicasRouter.verify(seenOf(snapshot, replicasRouter.reads(target)), target, toWeightOnlyTraffic(weight), {
     stableReplicas: 2,
   });
 };

@@ -63,26 +63,26 @@ const buildSnapshot = (count: unknown, extra: object = {}): World =>
 /**
  * Marks all pods as ready and lists them in the EndpointSlice, along with one terminating and one unready canary pod.
  */
-const withReadyPods = (world: World): World => {
-  const next = new Map(world);
+const withReadyPods = (snapshot: World): World => {
+  const next = new Map(snapshot);
   for (const ref of [stableRef, canaryRef]) {
-    const object = objectAt(world, ref);
+    const object = objectAt(snapshot, ref);
     const count = getReplicas(object);
     next.set(toCacheKey(ref), {
       ...object,
       status: { observedGeneration: object.metadata.generation, replicas: count, readyReplicas: count },
     });
   }
-  const canaryEndpoints = Array.from({ length: getReplicas(objectAt(world, canaryRef)) }, (_, index) =>
+  const canaryEndpoints = Array.from({ length: getReplicas(objectAt(snapshot, canaryRef)) }, (_, index) =>
     buildEndpoint(`checkout-canary-7d9f6-aaaa${index}`, { ready: true }),
   );
-  const stableEndpoints = Array.from({ length: getReplicas(objectAt(world, stableRef)) }, (_, index) =>
+  const stableEndpoints = Array.from({ length: getReplicas(objectAt(snapshot, stableRef)) }, (_, index) =>
     buildEndpoint(`checkout-5c8d4-aaaa${index}`, { ready: true }),
   );
   const terminating = buildEndpoint('checkout-canary-7d9f6-zzzzz', { ready: true, terminating: true });
   const unready = buildEndpoint('checkout-canary-7d9f6-yyyyy', { ready: false });
   next.set(toCacheKey(sliceRef), {
-    ...objectAt(world, sliceRef),
+    ...objectAt(snapshot, sliceRef),
     endpoints: [...stableEndpoints, ...canaryEndpoints, terminating, unready],
   });
   return next;
@@ -135,8 +135,8 @@ const fixture: RouterFixture = {
   faults: (object) => weightFaults([{ weight: asRecord(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
   settle: withReadyPods,
   refuse: null,
-  splits: (world) => [
-    { stable: getReplicas(objectAt(world, stableRef)), canary: getReplicas(objectAt(world, canaryRef)) },
+  splits: (snapshot) => [
+    { stable: getReplicas(objectAt(snapshot, stableRef)), canary: getReplicas(objectAt(snapshot, canaryRef)) },
   ],
   foreign: (object) => {
     const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;

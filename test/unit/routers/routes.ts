@@ -102,8 +102,8 @@ export const accepted = (route: KubeObject, conditions: Readonly<Record<string, 
 export const isRoute = ({ apiVersion }: KubeObject): boolean =>
   [GROUP, 'policy.linkerd.io'].includes(apiVersion.split('/')[0] ?? '');
 
-export const mapRoutes = (world: World, change: (route: KubeObject) => KubeObject): World =>
-  new Map([...world].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
+export const mapRoutes = (snapshot: World, change: (route: KubeObject) => KubeObject): World =>
+  new Map([...snapshot].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
 
 export const routesWorld = (...placed: readonly Placed[]): World =>
   worldOf(placed.map(({ ref, object }) => ({ ref, object: accepted(object) })));
@@ -124,8 +124,8 @@ export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
 export const backendsOf = (rule: UnknownRecord | undefined): readonly unknown[] => asArray(rule?.['backendRefs']);
 
 /** Returns stable's and the canary's weight for each rule that routes to stable. */
-export const splitsOf = (world: World) =>
-  [...world.values()]
+export const splitsOf = (snapshot: World) =>
+  [...snapshot.values()]
     .filter(isRoute)
     .flatMap(rulesOf)
     .map(backendsOf)

@@ -32,16 +32,18 @@ const VALID_LABEL_VALUE = /^(?:[A-Za-z0-9](?:[-\w.]{0,61}[A-Za-z0-9])?)?$/;
 
 const buildFixture = (title: string, stable: Labels, canary: Labels): RouterFixture => {
   const switchedKeys = Object.keys({ ...stable, ...canary }).filter((key) => stable[key] !== canary[key]);
-  const selects = (world: World, pod: Labels): number =>
-    Number(switchedKeys.every((key) => [undefined, pod[key]].includes(getSelector(objectAt(world, serviceRef))[key])));
-  const settle = (world: World): World => {
+  const selects = (snapshot: World, pod: Labels): number =>
+    Number(
+      switchedKeys.every((key) => [undefined, pod[key]].includes(getSelector(objectAt(snapshot, serviceRef))[key])),
+    );
+  const settle = (snapshot: World): World => {
     const pods = [
-      ...(selects(world, stable) === 1 ? ['checkout-5c8d4-aaaaa'] : []),
-      ...(selects(world, canary) === 1 ? ['checkout-canary-7d9f6-aaaaa'] : []),
+      ...(selects(snapshot, stable) === 1 ? ['checkout-5c8d4-aaaaa'] : []),
+      ...(selects(snapshot, canary) === 1 ? ['checkout-canary-7d9f6-aaaaa'] : []),
     ];
     const metadata = { name: sliceRef.name, namespace: 'shop', labels: { 'kubernetes.io/service-name': 'checkout' } };
     const endpoints = pods.map((name) => ({ conditions: { ready: true }, targetRef: { kind: 'Pod', name } }));
-    return new Map(world).set(toCacheKey(sliceRef), {
+    return new Map(snapshot).set(toCacheKey(sliceRef), {
       apiVersion: sliceRef.apiVersion,
       kind: sliceRef.kind,
       metadata,
@@ -75,7 +77,7 @@ const buildFixture = (title: string, stable: Labels, canary: Labels): RouterFixt
     faults: (object) => Object.values(getSelector(object)).filter((value) => !VALID_LABEL_VALUE.test(value)),
     settle,
     refuse: null,
-    splits: (world) => [{ stable: selects(world, stable), canary: selects(world, canary) }],
+    splits: (snapshot) => [{ stable: selects(snapshot, stable), canary: selects(snapshot, canary) }],
     foreign: (object) => {
       const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
       const others = Object.entries(getSelector(object)).filter(([key]) => !switchedKeys.includes(key));

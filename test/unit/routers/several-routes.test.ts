@@ -15,20 +15,20 @@ const start = claimed(
     ...refs.map((ref) => ({ ref, object: routeOf(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]) })),
   ),
 );
-const readCache = (world: World) => seenOf(world, gatewayApiRouter.reads(target));
+const readCache = (snapshot: World) => seenOf(snapshot, gatewayApiRouter.reads(target));
 const original = gatewayApiRouter.original(readCache(start), target);
 
-const planRequests = (world: World, weight: number) => {
-  const planned = gatewayApiRouter.plan(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
+const planRequests = (snapshot: World, weight: number) => {
+  const planned = gatewayApiRouter.plan(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
 const buildSnapshotAtWeight = (weight: number): World =>
   sendAll(sendAll(start, planRequests(start, 0)), planRequests(sendAll(start, planRequests(start, 0)), weight));
 const atHalfWeight = buildSnapshotAtWeight(5_000);
-const withoutObject = (world: World, key: string): World => new Map([...world].filter(([name]) => name !== key));
-const listCanaryShares = (world: World): readonly number[] =>
-  splitsOf(world).map((split) => split.canary / (split.canary + split.stable));
+const withoutObject = (snapshot: World, key: string): World => new Map([...snapshot].filter(([name]) => name !== key));
+const listCanaryShares = (snapshot: World): readonly number[] =>
+  splitsOf(snapshot).map((split) => split.canary / (split.canary + split.stable));
 
 describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
   test('patches the routes in the order in which they are listed', () => {
@@ -74,8 +74,8 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
           ? accepted(route, { ResolvedRefs: 'False' })
           : editOtherRoute(route),
       );
-    const verify = (world: World) =>
-      gatewayApiRouter.verify(readCache(world), target, toWeightOnlyTraffic(5_000), original);
+    const verify = (snapshot: World) =>
+      gatewayApiRouter.verify(readCache(snapshot), target, toWeightOnlyTraffic(5_000), original);
 
     expect(verify(withUnresolvedFirstRoute((route) => accepted(route)))).toMatchObject({
       kind: 'pending',

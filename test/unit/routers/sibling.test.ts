@@ -107,20 +107,20 @@ describe('several canary Ingresses in one rollout', () => {
   const driver = driverOf({ router: nginxRouter, target, written, kept: routes } as never, guard);
   const [first = ingress(), second = ingress()] = written;
   const startAtWeight = (weight: number): { world: World; original: ReturnType<typeof nginxRouter.original> } => {
-    const { world, original } = driver.start(
+    const { world: snapshot, original } = driver.start(
       ingressWorld(
         ingressOf(ingress('checkout'), [rule('a.example', path('checkout'))]),
         ingressOf(ingress('shop'), [rule('b.example', path('checkout'))]),
       ),
     );
-    return { world: driver.set(world, weight, original), original };
+    return { world: driver.set(snapshot, weight, original), original };
   };
 
   test('reports canary Ingresses with different weights, and patches only the wrong one', () => {
-    const { world, original } = startAtWeight(500);
-    const object = objectAt(world, second);
+    const { world: snapshot, original } = startAtWeight(500);
+    const object = objectAt(snapshot, second);
     const annotations = { ...object.metadata.annotations, [`${NGINX}canary-weight`]: '10' };
-    const diverged = write(world, second, { ...object, metadata: { ...object.metadata, annotations } });
+    const diverged = write(snapshot, second, { ...object, metadata: { ...object.metadata, annotations } });
 
     expect(driver.share(diverged, original)).toBe(
       'Ingress shop/checkout-canary gives the canary 5%, Ingress shop/shop-checkout-canary 10%',
@@ -130,8 +130,8 @@ describe('several canary Ingresses in one rollout', () => {
   });
 
   test('recreates a deleted canary Ingress at weight 0 first, and can roll back without it', () => {
-    const { world, original } = startAtWeight(500);
-    const withOneDeleted = without(world, [first]);
+    const { world: snapshot, original } = startAtWeight(500);
+    const withOneDeleted = without(snapshot, [first]);
     const [creation, weight, ...rest] = driver.planned(withOneDeleted, 500, original);
 
     expect(rest).toEqual([]);
@@ -147,10 +147,10 @@ describe('several canary Ingresses in one rollout', () => {
   });
 
   test('does not delete a canary Ingress again that is already terminating', () => {
-    const { world, original } = startAtWeight(0);
-    const object = objectAt(world, first);
+    const { world: snapshot, original } = startAtWeight(0);
+    const object = objectAt(snapshot, first);
     const metadata = { ...object.metadata, deletionTimestamp: '2026-11-22T00:00:00Z' };
-    const terminating = write(world, first, { ...object, metadata });
+    const terminating = write(snapshot, first, { ...object, metadata });
 
     const requests = nginxRouter.restore(driver.read(terminating), target, original, guard);
 
@@ -170,9 +170,9 @@ describe('a canary route that was reassigned to another controller', () => {
       const target = targetOf([ref]);
       const written = router.creates?.(target) ?? [];
       const driver = driverOf({ router, target, written, kept: [ref] } as never, guard);
-      const { world, original } = driver.start(worldOf([{ ref, object }]));
+      const { world: snapshot, original } = driver.start(worldOf([{ ref, object }]));
       const [canaryRef = ref] = written;
-      const shifted = driver.set(world, 500, original);
+      const shifted = driver.set(snapshot, 500, original);
       const withOtherController = write(shifted, canaryRef, {
         ...objectAt(shifted, canaryRef),
         spec: { ...asRecord(objectAt(shifted, canaryRef)['spec']), [field]: 'other' },

@@ -19,34 +19,34 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 
-const specOf = (object: KubeObject) => asRecord(object['spec']);
-const definedAs = (object: KubeObject, name: unknown): string => {
-  const found = asArray(specOf(object)['backends'])
+const getSpec = (object: KubeObject) => asRecord(object['spec']);
+const resolveBackendService = (object: KubeObject, name: unknown): string => {
+  const definition = asArray(getSpec(object)['backends'])
     .map(asRecord)
     .find((backend) => backend['name'] === name);
-  return String(found?.['serviceName'] ?? name);
+  return String(definition?.['serviceName'] ?? name);
 };
-const split = (object: KubeObject, list: unknown) => {
+const readWeightedBackends = (object: KubeObject, list: unknown) => {
   const entries = asArray(list).map(asRecord);
   const isEven = entries.every(({ weight }) => Number(weight ?? 0) === 0);
   return entries.map(({ weight, backendName, ...rest }) => ({
-    name: definedAs(object, backendName),
+    name: resolveBackendService(object, backendName),
     weight: isEven ? 1 : Number(weight ?? 0),
-    rest: definedAs(object, backendName).startsWith('checkout') ? rest : { backendName, ...rest },
+    rest: resolveBackendService(object, backendName).startsWith('checkout') ? rest : { backendName, ...rest },
     pair: String(backendName).replace(/-canary$/, ''),
   }));
 };
 
-const reading: Reading = {
+const backendReader: Reading = {
   kind: 'RouteGroup',
   lists: (object) => {
-    const { defaultBackends, routes } = specOf(object);
+    const { defaultBackends, routes } = getSpec(object);
     return [defaultBackends, ...asArray(routes).map((route) => asRecord(route)['backends'])]
       .filter((list) => asArray(list).length > 0)
-      .map((list) => split(object, list));
+      .map((list) => readWeightedBackends(object, list));
   },
   blank: (object) => {
-    const { backends, defaultBackends: _default, routes, ...rest } = specOf(object);
+    const { backends, defaultBackends: _default, routes, ...rest } = getSpec(object);
     return {
       ...object,
       spec: {
@@ -58,24 +58,27 @@ const reading: Reading = {
   },
 };
 
-const service = (name: string, serviceName: string, servicePort = 80) => ({
+const buildServiceBackend = (name: string, serviceName: string, servicePort = 80) => ({
   name,
   type: 'service',
   serviceName,
   servicePort,
 });
-const to = (backendName: string, weight?: number) => ({ backendName, ...(weight === undefined ? {} : { weight }) });
+const buildBackendRef = (backendName: string, weight?: number) => ({
+  backendName,
+  ...(weight === undefined ? {} : { weight }),
+});
 const BACKENDS = [
-  service('search', 'search'),
-  service('app', 'checkout'),
-  service('admin', 'checkout', 8080),
+  buildServiceBackend('search', 'search'),
+  buildServiceBackend('app', 'checkout'),
+  buildServiceBackend('admin', 'checkout', 8080),
   { name: 'gone', type: 'shunt' },
 ];
-const group = (spec: Readonly<Record<string, unknown>>): KubeObject =>
+const buildRouteGroup = (spec: Readonly<Record<string, unknown>>): KubeObject =>
   objectFor(ref, { hosts: ['shop.example'], backends: BACKENDS, ...spec });
-const worldOfGroups = worldWith('routegroups');
+const buildSnapshot = worldWith('routegroups');
 
-const listArbitrary = fc
+const backendRefsArbitrary = fc
   .tuple(
     fc.constantFrom(['app'], ['admin'], ['app', 'admin']),
     fc.uniqueArray(fc.constantFrom('search', 'gone'), { maxLength: 2 }),
@@ -84,61 +87,63 @@ const listArbitrary = fc
     fc.nat({ max: 2 }),
     fc.boolean(),
   )
-  .map(([own, names, weights, ours, at, isEven]) => {
-    const foreign = names.map((name, index) => to(name, isEven ? undefined : weights[index]));
-    const stable = own.map((name, index) => to(name, isEven ? undefined : ours[index]));
-    return [...foreign.slice(0, at), ...stable, ...foreign.slice(at)];
+  .map(([stableNames, names, weights, stableWeights, stableIndex, isEven]) => {
+    const foreign = names.map((name, index) => buildBackendRef(name, isEven ? undefined : weights[index]));
+    const stable = stableNames.map((name, index) => buildBackendRef(name, isEven ? undefined : stableWeights[index]));
+    return [...foreign.slice(0, stableIndex), ...stable, ...foreign.slice(stableIndex)];
   });
 const groupArbitrary = fc
-  .tuple(listArbitrary, fc.array(fc.option(listArbitrary, { nil: null }), { maxLength: 3 }))
+  .tuple(backendRefsArbitrary, fc.array(fc.option(backendRefsArbitrary, { nil: null }), { maxLength: 3 }))
   .map(([defaultBackends, routes]) =>
-    group({
+    buildRouteGroup({
       defaultBackends,
       routes: [
         ...routes.map((backends, index) => ({ pathSubtree: `/${index}`, ...(backends === null ? {} : { backends }) })),
-        { path: '/gone', backends: [to('gone')] },
+        { path: '/gone', backends: [buildBackendRef('gone')] },
       ],
     }),
   );
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a group that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'a group that leads elsewhere',
-    worldOfGroups(group({ defaultBackends: [to('search')] })),
+    buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('search')] })),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'definitions that are no list',
-    worldOfGroups(group({ backends: { app: 1 }, defaultBackends: [to('app')] })),
+    buildSnapshot(buildRouteGroup({ backends: { app: 1 }, defaultBackends: [buildBackendRef('app')] })),
     'route-unreadable',
     /spec\.backends/,
   ),
   wrong(
     'routes that are no list',
-    worldOfGroups(group({ defaultBackends: [to('app')], routes: 'x' })),
+    buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('app')], routes: 'x' })),
     'route-unreadable',
     /spec\.routes is/,
   ),
   wrong(
     'a weight that is no whole number',
-    worldOfGroups(group({ routes: [{ backends: [to('app', 0.5), to('search', 1)] }] })),
+    buildSnapshot(
+      buildRouteGroup({ routes: [{ backends: [buildBackendRef('app', 0.5), buildBackendRef('search', 1)] }] }),
+    ),
     'route-unreadable',
     /spec\.routes\[0\]\.backends/,
   ),
   wrong(
     'a stable Service of weight 0',
-    worldOfGroups(group({ defaultBackends: [to('app', 0), to('search', 1)] })),
+    buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('app', 0), buildBackendRef('search', 1)] })),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a group that names the canary already',
-    worldOfGroups(
-      group({
-        backends: [...BACKENDS, service('next', 'checkout-canary')],
-        defaultBackends: [to('app', 9), to('next', 1)],
+    buildSnapshot(
+      buildRouteGroup({
+        backends: [...BACKENDS, buildServiceBackend('next', 'checkout-canary')],
+        defaultBackends: [buildBackendRef('app', 9), buildBackendRef('next', 1)],
       }),
     ),
     'route-canary-backend-exists',
@@ -146,81 +151,104 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a definition of the canary that nothing leads to',
-    worldOfGroups(group({ backends: [...BACKENDS, service('next', 'checkout-canary')], defaultBackends: [to('app')] })),
+    buildSnapshot(
+      buildRouteGroup({
+        backends: [...BACKENDS, buildServiceBackend('next', 'checkout-canary')],
+        defaultBackends: [buildBackendRef('app')],
+      }),
+    ),
     'route-name-conflict',
     /spec\.backends.*next/,
   ),
   wrong(
     'a foreign definition with the name of the canary',
-    worldOfGroups(group({ backends: [...BACKENDS, service('app-canary', 'search')], defaultBackends: [to('app')] })),
+    buildSnapshot(
+      buildRouteGroup({
+        backends: [...BACKENDS, buildServiceBackend('app-canary', 'search')],
+        defaultBackends: [buildBackendRef('app')],
+      }),
+    ),
     'route-name-conflict',
     /spec\.backends.*app-canary/,
   ),
   wrong(
     'a route with a Traffic predicate',
-    worldOfGroups(group({ routes: [{ path: '/', predicates: ['Traffic(0.2)'], backends: [to('app')] }] })),
+    buildSnapshot(
+      buildRouteGroup({ routes: [{ path: '/', predicates: ['Traffic(0.2)'], backends: [buildBackendRef('app')] }] }),
+    ),
     'skipper-traffic-predicate',
     /spec\.routes\[0\].*Traffic\(\)/,
   ),
   wrong(
     'a route with a Traffic predicate and the default backends',
-    worldOfGroups(
-      group({ defaultBackends: [to('app')], routes: [{ path: '/', predicates: ['Traffic(0.2, "c", "A")'] }] }),
+    buildSnapshot(
+      buildRouteGroup({
+        defaultBackends: [buildBackendRef('app')],
+        routes: [{ path: '/', predicates: ['Traffic(0.2, "c", "A")'] }],
+      }),
     ),
     'skipper-traffic-predicate',
     /Traffic\(\)/,
   ),
 ];
 
-const insertEntries = (object: KubeObject): KubeObject => {
-  const { defaultBackends, routes } = specOf(object);
+const prependBackendRefs = (object: KubeObject): KubeObject => {
+  const { defaultBackends, routes } = getSpec(object);
   return withSpec(object, {
-    ...(defaultBackends === undefined ? {} : { defaultBackends: [to('gone', 0), ...asArray(defaultBackends)] }),
+    ...(defaultBackends === undefined
+      ? {}
+      : { defaultBackends: [buildBackendRef('gone', 0), ...asArray(defaultBackends)] }),
     routes: asArray(routes).map((route) => {
       const { backends, ...rest } = asRecord(route);
-      return backends === undefined ? rest : { ...rest, backends: [to('gone', 0), ...asArray(backends)] };
+      return backends === undefined ? rest : { ...rest, backends: [buildBackendRef('gone', 0), ...asArray(backends)] };
     }),
   });
 };
 
-const SKIPPER = 'github.com/zalando/skipper at v0.27.65';
-const ofGroup: Fares = {
+const SKIPPER_SOURCE = 'github.com/zalando/skipper at v0.27.65';
+const groupLevelSetting: Fares = {
   how: 'not touched',
-  source: `${SKIPPER}, dataclients/kubernetes/routegroup.go (transformExplicitGroupRoute): filters and annotations of the group`,
+  source: `${SKIPPER_SOURCE}, dataclients/kubernetes/routegroup.go (transformExplicitGroupRoute): filters and annotations of the group`,
 };
-const withAlgorithm = (algorithm: string) =>
-  worldOfGroups(
-    group({ backends: [{ ...service('app', 'checkout'), algorithm }], defaultBackends: [{ backendName: 'app' }] }),
+const buildSnapshotWithAlgorithm = (algorithm: string) =>
+  buildSnapshot(
+    buildRouteGroup({
+      backends: [{ ...buildServiceBackend('app', 'checkout'), algorithm }],
+      defaultBackends: [{ backendName: 'app' }],
+    }),
   );
 const oneBackend: OneBackend = {
-  authentication: ofGroup,
-  rewrites: ofGroup,
+  authentication: groupLevelSetting,
+  rewrites: groupLevelSetting,
   stickiness: {
     how: 'warned of',
-    source: `${SKIPPER}, dataclients/kubernetes/traffic.go: a route is drawn for each request`,
-    world: withAlgorithm('consistentHash'),
+    source: `${SKIPPER_SOURCE}, dataclients/kubernetes/traffic.go: a route is drawn for each request`,
+    world: buildSnapshotWithAlgorithm('consistentHash'),
     rule: 'route-pod-affinity',
     data: /consistentHash.*app/,
   },
-  'health checks': ofGroup,
-  'TLS to the pods': ofGroup,
-  'timeouts and buffers': ofGroup,
-  retries: ofGroup,
-  'rate limits': ofGroup,
+  'health checks': groupLevelSetting,
+  'TLS to the pods': groupLevelSetting,
+  'timeouts and buffers': groupLevelSetting,
+  retries: groupLevelSetting,
+  'rate limits': groupLevelSetting,
   'choice of a pod': {
     how: 'with each backend',
-    source: `${SKIPPER}, dataclients/kubernetes/routegroup.go (applyServiceBackend)`,
-    world: withAlgorithm('powerOfRandomNChoices'),
-    read: (world, name) =>
-      [...world.values()]
-        .flatMap((object) => asArray(specOf(object)['backends']).map(asRecord))
+    source: `${SKIPPER_SOURCE}, dataclients/kubernetes/routegroup.go (applyServiceBackend)`,
+    world: buildSnapshotWithAlgorithm('powerOfRandomNChoices'),
+    read: (snapshot, name) =>
+      [...snapshot.values()]
+        .flatMap((object) => asArray(getSpec(object)['backends']).map(asRecord))
         .find(({ serviceName }) => serviceName === name)?.['algorithm'],
   },
 };
 
-/** github.com/zalando/skipper 0.16.0, dataclients/kubernetes/definitions/routegroups.go (validate). */
-const faultsIn = (object: KubeObject): readonly string[] => {
-  const { backends, defaultBackends, routes } = specOf(object);
+/**
+ * Lists the errors that Skipper reports for a RouteGroup: github.com/zalando/skipper 0.16.0,
+ * dataclients/kubernetes/definitions/routegroups.go (validate).
+ */
+const listControllerErrors = (object: KubeObject): readonly string[] => {
+  const { backends, defaultBackends, routes } = getSpec(object);
   const names = asArray(backends).map((backend) => asRecord(backend)['name']);
   const lists = [defaultBackends, ...asArray(routes).map((route) => asRecord(route)['backends'])].map(asArray);
   return [
@@ -234,44 +262,56 @@ const faultsIn = (object: KubeObject): readonly string[] => {
   ];
 };
 
-const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
+const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `skipper, ${title}`,
   router: skipperRouter,
   target: targetOf([ref], { router: 'skipper' }),
   written: [ref],
-  world: worldOfGroups(object),
-  worlds: groupArbitrary.map((random) => worldOfGroups(random)),
+  world: buildSnapshot(object),
+  worlds: groupArbitrary.map((random) => buildSnapshot(random)),
   weights: [10, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
-  faults: faultsIn,
-  settle: (world) => world,
+  faults: listControllerErrors,
+  settle: (snapshot) => snapshot,
   refuse: null,
-  splits: splitsBy([reading]),
-  foreign: foreignBy([reading]),
+  splits: splitsBy([backendReader]),
+  foreign: foreignBy([backendReader]),
   inserts: [
-    insertEntries,
-    (one) => withSpec(one, { backends: [service('new', 'new'), ...asArray(specOf(one)['backends'])] }),
-    (one) => withSpec(one, { routes: [{ path: '/new', backends: [to('search')] }, ...asArray(specOf(one)['routes'])] }),
+    prependBackendRefs,
+    (routeGroup) =>
+      withSpec(routeGroup, {
+        backends: [buildServiceBackend('new', 'new'), ...asArray(getSpec(routeGroup)['backends'])],
+      }),
+    (routeGroup) =>
+      withSpec(routeGroup, {
+        routes: [{ path: '/new', backends: [buildBackendRef('search')] }, ...asArray(getSpec(routeGroup)['routes'])],
+      }),
   ],
   revert: (_object, start) => start,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
 });
 
 routerConformance({
-  ...fixtureOf('RouteGroup with one default backend', group({ defaultBackends: [to('app')] })),
+  ...buildFixture(
+    'RouteGroup with one default backend',
+    buildRouteGroup({ defaultBackends: [buildBackendRef('app')] }),
+  ),
   oneBackend,
 });
 routerConformance(
-  fixtureOf(
+  buildFixture(
     'RouteGroup with routes of their own',
-    group({
-      defaultBackends: [to('app', 4), to('search', 1)],
+    buildRouteGroup({
+      defaultBackends: [buildBackendRef('app', 4), buildBackendRef('search', 1)],
       routes: [
         { pathSubtree: '/', filters: ['setRequestHeader("x", "y")'] },
-        { pathSubtree: '/admin', methods: ['GET'], backends: [to('admin')] },
-        { pathSubtree: '/both', backends: [to('app'), to('admin'), to('search')] },
-        { path: '/gone', backends: [to('gone')] },
+        { pathSubtree: '/admin', methods: ['GET'], backends: [buildBackendRef('admin')] },
+        {
+          pathSubtree: '/both',
+          backends: [buildBackendRef('app'), buildBackendRef('admin'), buildBackendRef('search')],
+        },
+        { path: '/gone', backends: [buildBackendRef('gone')] },
       ],
     }),
   ),

@@ -22,11 +22,11 @@ import {
 import { foreignBy, type Reading, splitsBy, without, withSpec, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-const WEIGHTS = 'zalando.org/backend-weights';
+const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 
-/** Skipper's own arithmetic: an absent weight is 0, and where all are 0 each gets the same. */
-const split = (object: KubeObject, paths: readonly unknown[]) => {
-  const weights = jsonIn(object, WEIGHTS);
+/** Reads the weights as Skipper does. A missing weight is 0, and traffic is split evenly if all weights are 0. */
+const readWeightedBackends = (object: KubeObject, paths: readonly unknown[]) => {
+  const weights = jsonIn(object, WEIGHTS_ANNOTATION);
   const counts = paths.map((path) => Number(weights[serviceOf(path)] ?? 0));
   const isEven = counts.every((count) => count === 0);
   return paths.map((path, index) => ({
@@ -36,21 +36,24 @@ const split = (object: KubeObject, paths: readonly unknown[]) => {
   }));
 };
 
-const groupsOf = (rule: unknown): readonly (readonly unknown[])[] => {
+const groupEntriesByPath = (rule: unknown): readonly (readonly unknown[])[] => {
   const paths = pathsOf(rule);
   const texts = [...new Set(paths.map((path) => asRecord(path)['path']))];
   return texts.map((text) => paths.filter((path) => asRecord(path)['path'] === text));
 };
 
-const reading: Reading = {
+const backendReader: Reading = {
   kind: 'Ingress',
-  lists: (object) => ingressRules(object).flatMap((rule) => groupsOf(rule).map((group) => split(object, group))),
+  lists: (object) =>
+    ingressRules(object).flatMap((rule) =>
+      groupEntriesByPath(rule).map((group) => readWeightedBackends(object, group)),
+    ),
   blank: (object) => ({
     ...object,
-    metadata: { ...object.metadata, annotations: without(object.metadata.annotations, [WEIGHTS]) },
+    metadata: { ...object.metadata, annotations: without(object.metadata.annotations, [WEIGHTS_ANNOTATION]) },
     spec: {
       ...asRecord(object['spec']),
-      // Others stay in their order, whatever is between them.
+      // The other Services' paths must keep their order, wherever the canary's paths are inserted.
       rules: ingressRules(object).map((rule) => ({
         ...asRecord(rule),
         http: pathsOf(rule).filter((path) => serviceOf(path) !== 'checkout-canary'),
@@ -59,18 +62,21 @@ const reading: Reading = {
   }),
 };
 
-const weighted = (object: KubeObject, weights: Readonly<Record<string, unknown>>, indent?: number): KubeObject =>
-  annotated(object, { [WEIGHTS]: JSON.stringify(weights, null, indent) });
-const worldOfIngresses = worldWith('ingresses');
-const alone = ingressOf([{ host: 'shop.example', paths: [pathTo('checkout')] }]);
+const withBackendWeights = (
+  object: KubeObject,
+  weights: Readonly<Record<string, unknown>>,
+  indent?: number,
+): KubeObject => annotated(object, { [WEIGHTS_ANNOTATION]: JSON.stringify(weights, null, indent) });
+const buildSnapshot = worldWith('ingresses');
+const stableOnlyIngress = ingressOf([{ host: 'shop.example', paths: [pathTo('checkout')] }]);
 
 const namesArbitrary = fc.uniqueArray(fc.constantFrom('search', 'legacy', 'checkout-v2'), { maxLength: 3 });
-/** Some paths, each with stable or without, and others beside it. */
+/** Generates Ingress paths that route to other Services, to stable, or to both. */
 const pathsArbitrary = fc
   .array(fc.tuple(fc.boolean(), namesArbitrary, fc.nat({ max: 3 })), { maxLength: 3 })
   .map((groups) =>
-    groups.flatMap(([isOurs, names, at], index) => {
-      const entries = isOurs ? [...names.slice(0, at), 'checkout', ...names.slice(at)] : names;
+    groups.flatMap(([hasStable, names, stableIndex], index) => {
+      const entries = hasStable ? [...names.slice(0, stableIndex), 'checkout', ...names.slice(stableIndex)] : names;
       return entries.map((name) => pathTo(name, `/${index}`));
     }),
   );
@@ -86,131 +92,141 @@ const ingressArbitrary = fc
       { host: 'shop.example', paths: [pathTo('checkout')] },
       ...rules.map((paths) => ({ paths })),
     ]);
-    return weights === null ? object : weighted(object, weights, indent);
+    return weights === null ? object : withBackendWeights(object, weights, indent);
   });
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('an Ingress that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'an Ingress that leads elsewhere',
-    worldOfIngresses(ingressOf([{ paths: [pathTo('search')] }])),
+    buildSnapshot(ingressOf([{ paths: [pathTo('search')] }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'weights that are no JSON',
-    worldOfIngresses(annotated(alone, { [WEIGHTS]: 'checkout=1' })),
+    buildSnapshot(annotated(stableOnlyIngress, { [WEIGHTS_ANNOTATION]: 'checkout=1' })),
     'route-unreadable',
     /zalando\.org\/backend-weights.*JSON/,
   ),
   wrong(
     'a weight that is no whole number',
-    worldOfIngresses(weighted(alone, { checkout: 99.5 })),
+    buildSnapshot(withBackendWeights(stableOnlyIngress, { checkout: 99.5 })),
     'route-unreadable',
     /weight.*checkout/,
   ),
   wrong(
     'weights of a monstrous length',
-    worldOfIngresses(annotated(alone, { [WEIGHTS]: `{"checkout": 1${' '.repeat(4000)}}` })),
+    buildSnapshot(annotated(stableOnlyIngress, { [WEIGHTS_ANNOTATION]: `{"checkout": 1${' '.repeat(4000)}}` })),
     'route-unreadable',
     /4000/,
   ),
   wrong(
     'a Traffic predicate',
-    worldOfIngresses(
-      annotated(alone, { 'zalando.org/skipper-predicate': 'Header("x", "y") && Traffic(0.5, "group", "a")' }),
+    buildSnapshot(
+      annotated(stableOnlyIngress, {
+        'zalando.org/skipper-predicate': 'Header("x", "y") && Traffic(0.5, "group", "a")',
+      }),
     ),
     'skipper-traffic-predicate',
     /zalando\.org\/skipper-predicate.*Traffic\(\)/,
   ),
   wrong(
     'a path that names a Service twice',
-    worldOfIngresses(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout', '/', 81)] }])),
+    buildSnapshot(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout', '/', 81)] }])),
     'route-unreadable',
     /spec\.rules\[0\]\.http\.paths\[\/\].*Service checkout/,
   ),
   wrong(
     'a stable Service of weight 0',
-    worldOfIngresses(weighted(ingressOf([{ paths: [pathTo('checkout'), pathTo('search')] }]), { search: 1 })),
+    buildSnapshot(withBackendWeights(ingressOf([{ paths: [pathTo('checkout'), pathTo('search')] }]), { search: 1 })),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'an Ingress that names the canary already',
-    worldOfIngresses(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout-canary')] }])),
+    buildSnapshot(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout-canary')] }])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'stable as the default backend',
-    worldOfIngresses(ingressOf([{ paths: [pathTo('checkout')] }], { defaultBackend: backendOf('checkout') })),
+    buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }], { defaultBackend: backendOf('checkout') })),
     'route-default-backend',
     /spec\.defaultBackend.*Service checkout/,
   ),
 ];
 
-const withFirst = (object: KubeObject, path: unknown): KubeObject =>
+const withPrependedPath = (object: KubeObject, path: unknown): KubeObject =>
   withSpec(object, {
     rules: ingressRules(object).map((rule) => ({ ...asRecord(rule), http: { paths: [path, ...pathsOf(rule)] } })),
   });
 
-const SKIPPER = 'github.com/zalando/skipper at v0.27.65';
-/** But for filters that Skipper itself has for a Service by its name: no object shows them. */
-const ofIngress: Fares = {
+const SKIPPER_SOURCE = 'github.com/zalando/skipper at v0.27.65';
+/**
+ * Ingress annotations apply to all paths. Filters that Skipper itself configures per Service name are the exception,
+ * but no object shows them.
+ */
+const ingressLevelSetting: Fares = {
   how: 'not touched',
-  source: `${SKIPPER}, dataclients/kubernetes/ingressv1.go (addEndpointsRuleV1): annotations, for all paths of the Ingress`,
+  source: `${SKIPPER_SOURCE}, dataclients/kubernetes/ingressv1.go (addEndpointsRuleV1): annotations, for all paths of the Ingress`,
 };
 const oneBackend: OneBackend = {
-  authentication: ofIngress,
-  rewrites: ofIngress,
+  authentication: ingressLevelSetting,
+  rewrites: ingressLevelSetting,
   stickiness: {
     how: 'warned of',
-    source: `${SKIPPER}, dataclients/kubernetes/traffic.go: a route is drawn for each request`,
-    world: worldOfIngresses(annotated(alone, { 'zalando.org/skipper-loadbalancer': 'consistentHash' })),
+    source: `${SKIPPER_SOURCE}, dataclients/kubernetes/traffic.go: a route is drawn for each request`,
+    world: buildSnapshot(annotated(stableOnlyIngress, { 'zalando.org/skipper-loadbalancer': 'consistentHash' })),
     rule: 'route-pod-affinity',
     data: /consistentHash/,
   },
-  'health checks': ofIngress,
-  'TLS to the pods': ofIngress,
-  'timeouts and buffers': ofIngress,
-  retries: ofIngress,
-  'rate limits': ofIngress,
-  'choice of a pod': ofIngress,
+  'health checks': ingressLevelSetting,
+  'TLS to the pods': ingressLevelSetting,
+  'timeouts and buffers': ingressLevelSetting,
+  retries: ingressLevelSetting,
+  'rate limits': ingressLevelSetting,
+  'choice of a pod': ingressLevelSetting,
 };
 
-const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
+const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `skipper, ${title}`,
   router: skipperRouter,
   target: targetOf([ingressRef()], { router: 'skipper' }),
   written: [ingressRef()],
-  world: worldOfIngresses(object),
-  worlds: ingressArbitrary.map((random) => worldOfIngresses(random)),
+  world: buildSnapshot(object),
+  worlds: ingressArbitrary.map((random) => buildSnapshot(random)),
   weights: [10, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
-  // A text that is no object of numbers is left out: github.com/zalando/skipper 0.16.0, dataclients/kubernetes/ingress.go.
-  faults: (one) =>
-    Object.entries(parsed(one.metadata.annotations?.[WEIGHTS] ?? '{}'))
+  // Skipper ignores an annotation that is not an object of numbers: github.com/zalando/skipper 0.16.0,
+  // dataclients/kubernetes/ingress.go.
+  faults: (ingress) =>
+    Object.entries(parsed(ingress.metadata.annotations?.[WEIGHTS_ANNOTATION] ?? '{}'))
       .filter(([, weight]) => typeof weight !== 'number')
       .map(([name]) => `the weight of ${name} is no number`),
-  settle: (world: World) => world,
+  settle: (snapshot: World) => snapshot,
   refuse: null,
-  splits: splitsBy([reading]),
-  foreign: foreignBy([reading]),
+  splits: splitsBy([backendReader]),
+  foreign: foreignBy([backendReader]),
   inserts: [
-    (one) => withFirst(one, pathTo('new', '/new')),
-    (one) => weighted(withFirst(one, pathTo('new', '/new')), { ...jsonIn(one, WEIGHTS), new: 1 }),
+    (ingress) => withPrependedPath(ingress, pathTo('new', '/new')),
+    (ingress) =>
+      withBackendWeights(withPrependedPath(ingress, pathTo('new', '/new')), {
+        ...jsonIn(ingress, WEIGHTS_ANNOTATION),
+        new: 1,
+      }),
   ],
   revert: (_object, start) => start,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
   wholeText: true,
 });
 
-routerConformance({ ...fixtureOf('Ingress with one path', alone), oneBackend });
+routerConformance({ ...buildFixture('Ingress with one path', stableOnlyIngress), oneBackend });
 routerConformance(
-  fixtureOf(
+  buildFixture(
     'Ingress with weights over several lines, and several paths',
-    weighted(
+    withBackendWeights(
       ingressOf([
         {
           host: 'shop.example',
@@ -224,5 +240,5 @@ routerConformance(
   ),
 );
 routerConformance(
-  fixtureOf('Ingress with an even split', ingressOf([{ paths: [pathTo('checkout'), pathTo('search')] }])),
+  buildFixture('Ingress with an even split', ingressOf([{ paths: [pathTo('checkout'), pathTo('search')] }])),
 );

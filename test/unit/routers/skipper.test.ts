@@ -9,14 +9,15 @@ import { annotated, ingressOf, ingressRef, ingressRules, jsonIn, pathsOf, pathTo
 import { objectFor, withSpec, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-const WEIGHTS = 'zalando.org/backend-weights';
+const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 
 /**
- * How many predicates Skipper gives the route of each entry of a list to split it. They decide which of several routes with
- * one path gets a request. https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/traffic.go)
+ * Counts the predicates that Skipper adds to each backend's route to split traffic. The count decides which of several
+ * routes with the same path gets a request. Source: https://github.com/zalando/skipper at v0.27.65
+ * (dataclients/kubernetes/traffic.go).
  */
-const predicatesOf = <Entry>(entries: readonly Entry[], weigh: (entry: Entry) => number) => {
-  const weights = entries.map(weigh);
+const countTrafficPredicates = <Entry>(entries: readonly Entry[], getWeight: (entry: Entry) => number) => {
+  const weights = entries.map(getWeight);
   const isEven = weights.every((weight) => weight === 0);
   const last = isEven ? entries.length - 1 : weights.findLastIndex((weight) => weight > 0);
   return entries.map((entry, index) => ({
@@ -25,147 +26,171 @@ const predicatesOf = <Entry>(entries: readonly Entry[], weigh: (entry: Entry) =>
   }));
 };
 
-const driverFor = (ref: ObjectRef) => {
+const createSkipperDriver = (ref: ObjectRef) => {
   const target = targetOf([ref], { router: 'skipper' });
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf({ router: skipperRouter, target, written: [ref] } as never, guard);
-  const errors = (world: World): readonly string[] =>
+  const errors = (snapshot: World): readonly string[] =>
     skipperRouter
-      .check(driver.read(world), target)
+      .check(driver.read(snapshot), target)
       .filter(({ severity }) => severity === 'error')
       .map(lineOf);
   return { target, guard, errors, ...driver };
 };
 
-describe('an Ingress', () => {
-  const driver = driverFor(ingressRef());
-  const ingresses = worldWith('ingresses');
-  const now = (world: World): KubeObject => objectAt(world, ingressRef());
-  const annotatedWith = (world: World, more: Readonly<Record<string, string>>): World =>
-    write(world, ingressRef(), {
-      ...now(world),
-      metadata: { ...now(world).metadata, annotations: { ...now(world).metadata.annotations, ...more } },
+describe('a Skipper Ingress', () => {
+  const driver = createSkipperDriver(ingressRef());
+  const buildSnapshot = worldWith('ingresses');
+  const getIngress = (snapshot: World): KubeObject => objectAt(snapshot, ingressRef());
+  const withAddedAnnotations = (snapshot: World, extraAnnotations: Readonly<Record<string, string>>): World =>
+    write(snapshot, ingressRef(), {
+      ...getIngress(snapshot),
+      metadata: {
+        ...getIngress(snapshot).metadata,
+        annotations: { ...getIngress(snapshot).metadata.annotations, ...extraAnnotations },
+      },
     });
-  const services = (world: World): readonly string[] => ingressRules(now(world)).flatMap(pathsOf).map(serviceOf);
-  const several = ingressOf([
+  const listPathServices = (snapshot: World): readonly string[] =>
+    ingressRules(getIngress(snapshot)).flatMap(pathsOf).map(serviceOf);
+  const multiPathIngress = ingressOf([
     { host: 'a.example', paths: [pathTo('checkout', '/pay'), pathTo('search', '/'), pathTo('checkout', '/')] },
     { host: 'b.example', paths: [pathTo('checkout', '/')] },
   ]);
 
-  test('the canary stands before all others of its path, everywhere, in one patch with the weights', () => {
+  test("inserts the canary first in each of stable's paths, in the same patch as the weights", () => {
     const shared = ingressOf([
       { host: 'a.example', paths: [pathTo('checkout', '/pay'), pathTo('search', '/'), pathTo('checkout', '/')] },
       { host: 'b.example', paths: [pathTo('checkout', '/')] },
     ]);
-    const { world, original } = driver.start(ingresses(shared));
+    const { world, original } = driver.start(buildSnapshot(shared));
     const first = driver.set(world, 0, original);
 
     expect(driver.planned(world, 0, original)).toHaveLength(1);
-    expect(services(first)).toEqual([
+    expect(listPathServices(first)).toEqual([
       ...['checkout-canary', 'checkout', 'checkout-canary', 'search', 'checkout'],
       ...['checkout-canary', 'checkout'],
     ]);
   });
 
-  test.each([100, 5000, 9990])('at %i, the routes of others have as many predicates as they had', (weight) => {
-    const { world, original } = driver.start(ingresses(several));
-    const weigh = (one: World) => (path: unknown) => Number(jsonIn(now(one), WEIGHTS)[serviceOf(path)] ?? 0);
-    const predicates = (one: World) =>
-      ingressRules(now(one))
-        .flatMap((rule) => Object.values(Object.groupBy(pathsOf(rule), (path) => String(asRecord(path)['path']))))
-        .flatMap((group) => predicatesOf(group ?? [], weigh(one)))
-        .filter(({ entry }) => serviceOf(entry) !== 'checkout-canary');
+  test.each([100, 5000, 9990])(
+    'keeps the predicate count of the other Ingress backends at %i basis points',
+    (weight) => {
+      const { world, original } = driver.start(buildSnapshot(multiPathIngress));
+      const createWeightReader = (snapshot: World) => (path: unknown) =>
+        Number(jsonIn(getIngress(snapshot), WEIGHTS_ANNOTATION)[serviceOf(path)] ?? 0);
+      const predicates = (snapshot: World) =>
+        ingressRules(getIngress(snapshot))
+          .flatMap((rule) => Object.values(Object.groupBy(pathsOf(rule), (path) => String(asRecord(path)['path']))))
+          .flatMap((group) => countTrafficPredicates(group ?? [], createWeightReader(snapshot)))
+          .filter(({ entry }) => serviceOf(entry) !== 'checkout-canary');
 
-    expect(predicates(driver.set(world, weight, original))).toEqual(predicates(world));
+      expect(predicates(driver.set(world, weight, original))).toEqual(predicates(world));
+    },
+  );
+
+  test("removes the canary's paths at the end, and the weights annotation if the rollout added it", () => {
+    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const shifted = driver.set(world, 500, original);
+    const restored = driver.restore(shifted, original);
+
+    expect(jsonIn(getIngress(shifted), WEIGHTS_ANNOTATION)).toEqual({ checkout: 95, 'checkout-canary': 5 });
+    expect(getIngress(restored).metadata.annotations).not.toHaveProperty([WEIGHTS_ANNOTATION]);
+    expect(listPathServices(restored)).toEqual(['checkout']);
   });
 
-  test('an annotation that was not there is not there at the end, and the paths are gone', () => {
-    const { world, original } = driver.start(ingresses(ingressOf([{ paths: [pathTo('checkout')] }])));
-    const moved = driver.set(world, 500, original);
-    const restored = driver.restore(moved, original);
+  test.each(['{"search":1}', '', 'null'])(
+    'does not overwrite a weights annotation %j that another writer added first',
+    (text) => {
+      const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+      const [request] = driver.planned(world, 500, original);
+      const raced = withAddedAnnotations(world, { [WEIGHTS_ANNOTATION]: text });
 
-    expect(jsonIn(now(moved), WEIGHTS)).toEqual({ checkout: 95, 'checkout-canary': 5 });
-    expect(now(restored).metadata.annotations).not.toHaveProperty([WEIGHTS]);
-    expect(services(restored)).toEqual(['checkout']);
-  });
+      expect(request && send(raced, request)).toBeNull();
+      expect(request && send(withAddedAnnotations(world, { other: '1' }), request)).not.toBeNull();
+    },
+  );
 
-  test.each(['{"search":1}', '', 'null'])('a first annotation %j of somebody else is not written over', (text) => {
-    const { world, original } = driver.start(ingresses(ingressOf([{ paths: [pathTo('checkout')] }])));
-    const [request] = driver.planned(world, 500, original);
-    const raced = annotatedWith(world, { [WEIGHTS]: text });
-
-    expect(request && send(raced, request)).toBeNull();
-    expect(request && send(annotatedWith(world, { other: '1' }), request)).not.toBeNull();
-  });
-
-  test('who removes the annotation gives the canary half, which is what is read', () => {
-    const { world, original } = driver.start(ingresses(ingressOf([{ paths: [pathTo('checkout')] }])));
-    const moved = driver.set(world, 500, original);
-    const { [WEIGHTS]: _gone, ...annotations } = now(moved).metadata.annotations ?? {};
-    const even = write(moved, ingressRef(), { ...now(moved), metadata: { ...now(moved).metadata, annotations } });
+  test('reads a removed weights annotation as 50% canary, and can still roll back', () => {
+    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const shifted = driver.set(world, 500, original);
+    const { [WEIGHTS_ANNOTATION]: _gone, ...annotations } = getIngress(shifted).metadata.annotations ?? {};
+    const even = write(shifted, ingressRef(), {
+      ...getIngress(shifted),
+      metadata: { ...getIngress(shifted).metadata, annotations },
+    });
 
     expect(driver.share(even, original)).toBe(5000);
     expect(driver.share(driver.back(even, original), original)).toBe(0);
   });
 
-  test('an annotation that somebody took away meanwhile is not there at the end, after one write', () => {
-    const { world, original } = driver.start(ingresses(ingressOf([{ paths: [pathTo('checkout')] }])));
-    const moved = driver.set(world, 500, original);
-    const { [WEIGHTS]: _gone, ...annotations } = now(moved).metadata.annotations ?? {};
-    const without = write(moved, ingressRef(), { ...now(moved), metadata: { ...now(moved).metadata, annotations } });
-    const [request] = skipperRouter.restore(driver.read(without), driver.target, original, driver.guard);
-    const restored = driver.restore(without, original);
+  test('restores the Ingress in one patch if the weights annotation was removed externally', () => {
+    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const shifted = driver.set(world, 500, original);
+    const { [WEIGHTS_ANNOTATION]: _gone, ...annotations } = getIngress(shifted).metadata.annotations ?? {};
+    const withoutWeights = write(shifted, ingressRef(), {
+      ...getIngress(shifted),
+      metadata: { ...getIngress(shifted).metadata, annotations },
+    });
+    const [request] = skipperRouter.restore(driver.read(withoutWeights), driver.target, original, driver.guard);
+    const restored = driver.restore(withoutWeights, original);
 
-    expect(now(restored).metadata.annotations).not.toHaveProperty([WEIGHTS]);
-    expect(services(restored)).toEqual(['checkout']);
+    expect(getIngress(restored).metadata.annotations).not.toHaveProperty([WEIGHTS_ANNOTATION]);
+    expect(listPathServices(restored)).toEqual(['checkout']);
     expect(skipperRouter.restore(driver.read(restored), driver.target, original, driver.guard)).toEqual([]);
-    expect(request && send(moved, request)).toBeNull();
+    expect(request && send(shifted, request)).toBeNull();
   });
 
-  test('one path that lost its entry is put right again', () => {
-    const { world, original } = driver.start(ingresses(several));
-    const moved = driver.set(world, 500, original);
-    const [first, second] = ingressRules(now(moved));
+  test('reports and re-adds a canary backend that was removed from one path', () => {
+    const { world, original } = driver.start(buildSnapshot(multiPathIngress));
+    const shifted = driver.set(world, 500, original);
+    const [first, second] = ingressRules(getIngress(shifted));
     const paths = pathsOf(first).filter((_path, index) => index !== 0);
     const lost = write(
-      moved,
+      shifted,
       ingressRef(),
-      withSpec(now(moved), { rules: [{ ...asRecord(first), http: { paths } }, second] }),
+      withSpec(getIngress(shifted), { rules: [{ ...asRecord(first), http: { paths } }, second] }),
     );
 
     expect(driver.share(lost, original)).toMatch(/has no canary backend/);
-    expect(services(driver.set(lost, 500, original))).toEqual(services(moved));
-    expect(now(driver.restore(lost, original))['spec']).toEqual(several['spec']);
+    expect(listPathServices(driver.set(lost, 500, original))).toEqual(listPathServices(shifted));
+    expect(getIngress(driver.restore(lost, original))['spec']).toEqual(multiPathIngress['spec']);
   });
 
-  test('entries that somebody put in another order all go', () => {
-    const { world, original } = driver.start(ingresses(several));
-    const moved = driver.set(world, 500, original);
-    const rules = ingressRules(now(moved)).map((rule) => ({
+  test('removes all canary paths at the end, even if they were reordered', () => {
+    const { world, original } = driver.start(buildSnapshot(multiPathIngress));
+    const shifted = driver.set(world, 500, original);
+    const rules = ingressRules(getIngress(shifted)).map((rule) => ({
       ...asRecord(rule),
       http: { paths: [...pathsOf(rule)].reverse() },
     }));
-    const reversed = write(moved, ingressRef(), withSpec(now(moved), { rules }));
+    const reversed = write(shifted, ingressRef(), withSpec(getIngress(shifted), { rules }));
 
-    expect(services(driver.restore(reversed, original))).toEqual(['checkout', 'search', 'checkout', 'checkout']);
+    expect(listPathServices(driver.restore(reversed, original))).toEqual([
+      'checkout',
+      'search',
+      'checkout',
+      'checkout',
+    ]);
   });
 
-  test('a weight of a Service that shares no path with stable may be anything, and stays', () => {
+  test('accepts and keeps a fractional weight of a Service that shares no path with stable', () => {
     const weights = '{"elsewhere": 0.25}';
-    const { world, original } = driver.start(ingresses(annotated(several, { [WEIGHTS]: weights })));
-    const moved = driver.set(world, 500, original);
+    const { world, original } = driver.start(
+      buildSnapshot(annotated(multiPathIngress, { [WEIGHTS_ANNOTATION]: weights })),
+    );
+    const shifted = driver.set(world, 500, original);
 
-    expect(jsonIn(now(moved), WEIGHTS)).toMatchObject({ elsewhere: 0.25 });
-    expect(now(driver.restore(moved, original)).metadata.annotations?.[WEIGHTS]).toBe(weights);
+    expect(jsonIn(getIngress(shifted), WEIGHTS_ANNOTATION)).toMatchObject({ elsewhere: 0.25 });
+    expect(getIngress(driver.restore(shifted, original)).metadata.annotations?.[WEIGHTS_ANNOTATION]).toBe(weights);
   });
 
-  test('a path of the canary that lost stable beside it leads to stable again', () => {
-    const { world, original } = driver.start(ingresses(ingressOf([{ paths: [pathTo('checkout')] }])));
-    const moved = driver.set(world, 500, original);
+  test("a rollback points the canary's path at stable if stable's path was removed", () => {
+    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const shifted = driver.set(world, 500, original);
     const alone = [{ http: { paths: [pathTo('checkout-canary')] } }];
-    const lost = write(moved, ingressRef(), withSpec(now(moved), { rules: alone }));
+    const lost = write(shifted, ingressRef(), withSpec(getIngress(shifted), { rules: alone }));
 
-    expect(services(driver.back(lost, original))).toEqual(['checkout']);
+    expect(listPathServices(driver.back(lost, original))).toEqual(['checkout']);
   });
 
   test.each([
@@ -179,27 +204,33 @@ describe('an Ingress', () => {
       0,
     ],
     ['one that has none', '* -> <shunt>', {}, 0],
-  ])('a route of an annotation that the canary could take requests from is refused: %s', (_name, text, more, count) => {
-    const one = ingressOf([{ paths: [pathTo('checkout')] }]);
-    const found = driver.errors(ingresses(annotated(one, { 'zalando.org/skipper-routes': text, ...more })));
+  ])(
+    'rejects a skipper-routes route only if the canary could take its requests: %s',
+    (_name, text, extraAnnotations, count) => {
+      const ingress = ingressOf([{ paths: [pathTo('checkout')] }]);
+      const errors = driver.errors(
+        buildSnapshot(annotated(ingress, { 'zalando.org/skipper-routes': text, ...extraAnnotations })),
+      );
 
-    expect(found.filter((message) => /skipper-route-priority .*skipper-routes/.test(message))).toHaveLength(count);
-    expect(found).toHaveLength(count);
-  });
+      expect(errors.filter((message) => /skipper-route-priority .*skipper-routes/.test(message))).toHaveLength(count);
+      expect(errors).toHaveLength(count);
+    },
+  );
 
-  test('is found by the class or by the annotation', () => {
-    const one = (spec: Readonly<Record<string, unknown>>) => ingressOf([{ paths: [pathTo('checkout')] }], spec);
-    const found = (object: KubeObject) =>
+  test('auto-detects a Skipper Ingress by its class or its weights annotation', () => {
+    const buildIngress = (spec: Readonly<Record<string, unknown>>) =>
+      ingressOf([{ paths: [pathTo('checkout')] }], spec);
+    const countCandidates = (object: KubeObject) =>
       skipperRouter.candidates([object], { namespace: 'shop', name: 'checkout' }).length;
 
-    expect(found(one({ ingressClassName: 'skipper' }))).toBe(1);
-    expect(found(annotated(one({}), { 'kubernetes.io/ingress.class': 'skipper' }))).toBe(1);
-    expect(found(annotated(one({}), { [WEIGHTS]: '{}' }))).toBe(1);
-    expect(found(one({ ingressClassName: 'nginx' }))).toBe(0);
+    expect(countCandidates(buildIngress({ ingressClassName: 'skipper' }))).toBe(1);
+    expect(countCandidates(annotated(buildIngress({}), { 'kubernetes.io/ingress.class': 'skipper' }))).toBe(1);
+    expect(countCandidates(annotated(buildIngress({}), { [WEIGHTS_ANNOTATION]: '{}' }))).toBe(1);
+    expect(countCandidates(buildIngress({ ingressClassName: 'nginx' }))).toBe(0);
   });
 });
 
-describe('a RouteGroup', () => {
+describe('a Skipper RouteGroup', () => {
   const ref: ObjectRef = {
     apiVersion: 'zalando.org/v1',
     kind: 'RouteGroup',
@@ -207,35 +238,40 @@ describe('a RouteGroup', () => {
     namespace: 'shop',
     name: 'checkout',
   };
-  const driver = driverFor(ref);
+  const driver = createSkipperDriver(ref);
   const app = { name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80, algorithm: 'random' };
   const group = objectFor(ref, { backends: [app], defaultBackends: [{ backendName: 'app' }] });
-  const specOf = (world: World) => asRecord(objectAt(world, ref)['spec']);
+  const getSpec = (snapshot: World) => asRecord(objectAt(snapshot, ref)['spec']);
   const copy = { ...app, name: 'app-canary', serviceName: 'checkout-canary' };
 
-  test('the backend of the canary is defined as a copy with the first entry, and goes with the last', () => {
+  test("defines the canary's backend as a copy of stable's, and removes it at the end", () => {
     const { world, original } = driver.start(worldWith('routegroups')(group));
     const first = driver.set(world, 0, original);
 
-    expect(specOf(first)['backends']).toEqual([app, copy]);
-    expect(specOf(first)['defaultBackends']).toEqual([
+    expect(getSpec(first)['backends']).toEqual([app, copy]);
+    expect(getSpec(first)['defaultBackends']).toEqual([
       { backendName: 'app-canary', weight: 0 },
       { backendName: 'app', weight: 100 },
     ]);
-    expect(specOf(driver.restore(first, original))).toEqual(group['spec']);
+    expect(getSpec(driver.restore(first, original))).toEqual(group['spec']);
   });
 
-  test.each([100, 5000, 9990])('at %i, the routes of others have as many predicates as they had', (weight) => {
-    const search = { backendName: 'search', weight: 1 };
-    const shared = withSpec(group, { defaultBackends: [search, { backendName: 'app', weight: 3 }] });
-    const { world, original } = driver.start(worldWith('routegroups')(shared));
-    const predicates = (one: World) =>
-      predicatesOf(asArray(specOf(one)['defaultBackends']).map(asRecord), (entry) => Number(entry['weight'] ?? 0))
-        .filter(({ entry }) => entry['backendName'] !== 'app-canary')
-        .map((one) => ({ name: one.entry['backendName'], predicates: one.predicates }));
+  test.each([100, 5000, 9990])(
+    'keeps the predicate count of the other RouteGroup backends at %i basis points',
+    (weight) => {
+      const search = { backendName: 'search', weight: 1 };
+      const shared = withSpec(group, { defaultBackends: [search, { backendName: 'app', weight: 3 }] });
+      const { world, original } = driver.start(worldWith('routegroups')(shared));
+      const predicates = (snapshot: World) =>
+        countTrafficPredicates(asArray(getSpec(snapshot)['defaultBackends']).map(asRecord), (entry) =>
+          Number(entry['weight'] ?? 0),
+        )
+          .filter(({ entry }) => entry['backendName'] !== 'app-canary')
+          .map((counted) => ({ name: counted.entry['backendName'], predicates: counted.predicates }));
 
-    expect(predicates(driver.set(world, weight, original))).toEqual(predicates(world));
-  });
+      expect(predicates(driver.set(world, weight, original))).toEqual(predicates(world));
+    },
+  );
 
   const methods = (...names: readonly string[]) => ({ methods: names });
   test.each([
@@ -245,35 +281,38 @@ describe('a RouteGroup', () => {
     ['other methods and a predicate more', methods('GET'), { ...methods('POST'), predicates: ['True()'] }, 0],
     ['another path', {}, { ...methods('POST'), pathSubtree: '/pay' }, 0],
     ['an expression for the path', {}, { pathRegexp: '^/a' }, 1],
-  ])('a route that the canary could take requests from is refused: %s', (_name, own, other, count) => {
-    const search = [{ backendName: 'search' }];
-    const routes = [
-      { pathSubtree: '/', ...own },
-      { pathSubtree: '/', backends: search, ...other },
-    ];
-    const found = driver.errors(worldWith('routegroups')(withSpec(group, { routes })));
+  ])(
+    "rejects another Service's route only if the canary could take its requests: a route with %s",
+    (_name, stableFields, otherFields, count) => {
+      const search = [{ backendName: 'search' }];
+      const routes = [
+        { pathSubtree: '/', ...stableFields },
+        { pathSubtree: '/', backends: search, ...otherFields },
+      ];
+      const errors = driver.errors(worldWith('routegroups')(withSpec(group, { routes })));
 
-    expect(
-      found.filter((message) => /skipper-route-priority .*spec\.routes\[1\].*spec\.routes\[0\]/.test(message)),
-    ).toHaveLength(count);
-    expect(found).toHaveLength(count);
+      expect(
+        errors.filter((message) => /skipper-route-priority .*spec\.routes\[1\].*spec\.routes\[0\]/.test(message)),
+      ).toHaveLength(count);
+      expect(errors).toHaveLength(count);
+    },
+  );
+
+  test("re-adds the canary's removed backend definition with the next weight", () => {
+    const { world, original } = driver.start(worldWith('routegroups')(group));
+    const shifted = driver.set(world, 500, original);
+    const lost = write(shifted, ref, withSpec(objectAt(shifted, ref), { backends: [app] }));
+
+    expect(asArray(getSpec(driver.set(lost, 2000, original))['backends'])).toEqual([app, copy]);
+    expect(getSpec(driver.restore(lost, original))).toEqual(group['spec']);
   });
 
-  test('a definition that somebody took away is put back with the next weight', () => {
+  test("a rollback points the canary's backend reference at stable if stable's was removed", () => {
     const { world, original } = driver.start(worldWith('routegroups')(group));
-    const moved = driver.set(world, 500, original);
-    const lost = write(moved, ref, withSpec(objectAt(moved, ref), { backends: [app] }));
-
-    expect(asArray(specOf(driver.set(lost, 2000, original))['backends'])).toEqual([app, copy]);
-    expect(specOf(driver.restore(lost, original))).toEqual(group['spec']);
-  });
-
-  test('an entry of the canary that lost stable beside it leads to stable again', () => {
-    const { world, original } = driver.start(worldWith('routegroups')(group));
-    const moved = driver.set(world, 500, original);
+    const shifted = driver.set(world, 500, original);
     const alone = [{ backendName: 'app-canary', weight: 5 }];
-    const lost = write(moved, ref, withSpec(objectAt(moved, ref), { defaultBackends: alone }));
+    const lost = write(shifted, ref, withSpec(objectAt(shifted, ref), { defaultBackends: alone }));
 
-    expect(specOf(driver.back(lost, original))['defaultBackends']).toEqual([{ backendName: 'app', weight: 5 }]);
+    expect(getSpec(driver.back(lost, original))['defaultBackends']).toEqual([{ backendName: 'app', weight: 5 }]);
   });
 });

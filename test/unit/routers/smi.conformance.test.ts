@@ -11,20 +11,20 @@ import { weightFaults } from './faults.ts';
 import { foreignBy, mapWorld, objectFor, type Reading, splitsBy, withSpec, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-const ref = (version: string, name = 'checkout'): ObjectRef => ({
+const buildTrafficSplitRef = (version: string, name = 'checkout'): ObjectRef => ({
   apiVersion: `split.smi-spec.io/${version}`,
   kind: 'TrafficSplit',
   plural: 'trafficsplits',
   namespace: 'shop',
   name,
 });
-const V4 = ref('v1alpha4');
-const backendsOf = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['backends']);
+const V1ALPHA4_REF = buildTrafficSplitRef('v1alpha4');
+const getBackends = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['backends']);
 
-const reading: Reading = {
+const backendReader: Reading = {
   kind: 'TrafficSplit',
   lists: (object) => [
-    backendsOf(object).map((entry) => {
+    getBackends(object).map((entry) => {
       const { service, weight, ...rest } = asRecord(entry);
       return { name: String(service), weight: Number(weight), rest };
     }),
@@ -32,10 +32,13 @@ const reading: Reading = {
   blank: (object) => withSpec(object, { backends: null }),
 };
 
-const split = (at: ObjectRef, backends: unknown, changes: Readonly<Record<string, unknown>> = {}): KubeObject =>
-  objectFor(at, { service: 'checkout-all', backends, ...changes });
-const worldOfSplits = worldWith('trafficsplits');
-const entry = (service: string, weight: number) => ({ service, weight });
+const buildTrafficSplit = (
+  ref: ObjectRef,
+  backends: unknown,
+  changes: Readonly<Record<string, unknown>> = {},
+): KubeObject => objectFor(ref, { service: 'checkout-all', backends, ...changes });
+const buildSnapshot = worldWith('trafficsplits');
+const buildBackend = (service: string, weight: number) => ({ service, weight });
 
 const backendsArbitrary = fc
   .tuple(
@@ -44,58 +47,58 @@ const backendsArbitrary = fc
     fc.array(fc.integer({ min: 0, max: 900 }), { minLength: 3, maxLength: 3 }),
     fc.nat({ max: 3 }),
   )
-  .map(([own, names, weights, at]) => {
-    const foreign = names.map((name, index) => entry(name, weights[index] ?? 0));
-    return [...foreign.slice(0, at), entry('checkout', own), ...foreign.slice(at)];
+  .map(([stableWeight, names, weights, stableIndex]) => {
+    const foreign = names.map((name, index) => buildBackend(name, weights[index] ?? 0));
+    return [...foreign.slice(0, stableIndex), buildBackend('checkout', stableWeight), ...foreign.slice(stableIndex)];
   });
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a split that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'a split that leads elsewhere',
-    worldOfSplits(split(V4, [entry('search', 1)])),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('search', 1)])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'a split whose backends are no list',
-    worldOfSplits(split(V4, { service: 'checkout' })),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, { service: 'checkout' })),
     'route-unreadable',
     /spec\.backends.*Services/,
   ),
   wrong(
     'a weight that is no whole number',
-    worldOfSplits(split(V4, [{ service: 'checkout', weight: 0.5 }, entry('b', 1)])),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [{ service: 'checkout', weight: 0.5 }, buildBackend('b', 1)])),
     'route-unreadable',
     /weights/,
   ),
   wrong(
     'a weight that is a quantity',
-    worldOfSplits(split(V4, [{ service: 'checkout', weight: '500m' }])),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [{ service: 'checkout', weight: '500m' }])),
     'route-unreadable',
     /weights/,
   ),
   wrong(
     'a split that names stable twice',
-    worldOfSplits(split(V4, [entry('checkout', 1), entry('checkout', 2)])),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 1), buildBackend('checkout', 2)])),
     'route-unreadable',
     /Service checkout/,
   ),
   wrong(
     'a split whose stable Service has weight 0',
-    worldOfSplits(split(V4, [entry('checkout', 0), entry('b', 1)])),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 0), buildBackend('b', 1)])),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a split that names the canary already',
-    worldOfSplits(split(V4, [entry('checkout', 90), entry('checkout-canary', 10)])),
+    buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 90), buildBackend('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'a split that Flagger made',
-    mapWorld(worldOfSplits(split(V4, [entry('checkout', 1)])), (object) => ({
+    mapWorld(buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 1)])), (object) => ({
       ...object,
       metadata: {
         ...object.metadata,
@@ -107,51 +110,55 @@ const broken: RouterFixture['broken'] = [
   ),
 ];
 
-const insertFirst = (object: KubeObject): KubeObject =>
-  withSpec(object, { backends: [entry('new', 0), ...backendsOf(object)] });
+const prependBackend = (object: KubeObject): KubeObject =>
+  withSpec(object, { backends: [buildBackend('new', 0), ...getBackends(object)] });
 
-/** Which other settings a mesh has, and what they go by, is each mesh's own. */
-const ofMesh: Fares = {
+/** A TrafficSplit has only backends and weights. All other settings are specific to each mesh. */
+const meshLevelSetting: Fares = {
   how: 'not touched',
   source:
     'github.com/servicemeshinterface/smi-spec at 11fbee2, apis/traffic-split/v1alpha4/traffic-split.md: a split has backends and weights alone',
 };
 const oneBackend: OneBackend = {
-  authentication: ofMesh,
-  rewrites: ofMesh,
-  stickiness: ofMesh,
-  'health checks': ofMesh,
-  'TLS to the pods': ofMesh,
-  'timeouts and buffers': ofMesh,
-  retries: ofMesh,
-  'rate limits': ofMesh,
-  'choice of a pod': ofMesh,
+  authentication: meshLevelSetting,
+  rewrites: meshLevelSetting,
+  stickiness: meshLevelSetting,
+  'health checks': meshLevelSetting,
+  'TLS to the pods': meshLevelSetting,
+  'timeouts and buffers': meshLevelSetting,
+  retries: meshLevelSetting,
+  'rate limits': meshLevelSetting,
+  'choice of a pod': meshLevelSetting,
 };
 
-const fixtureOf = (title: string, at: ObjectRef, backends: readonly unknown[]): RouterFixture => ({
+const buildFixture = (title: string, ref: ObjectRef, backends: readonly unknown[]): RouterFixture => ({
   title: `smi, ${title}`,
   router: smiRouter,
-  target: targetOf([at], { router: 'smi' }),
-  written: [at],
-  world: worldOfSplits(split(at, backends)),
-  worlds: backendsArbitrary.map((random) => worldOfSplits(split(at, random, { matches: [] }))),
+  target: targetOf([ref], { router: 'smi' }),
+  written: [ref],
+  world: buildSnapshot(buildTrafficSplit(ref, backends)),
+  worlds: backendsArbitrary.map((random) => buildSnapshot(buildTrafficSplit(ref, random, { matches: [] }))),
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
-  // weight: required, a number: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/split.yaml.
-  faults: (object) => weightFaults(backendsOf(object), { most: Number.MAX_SAFE_INTEGER, isRequired: true }),
-  settle: (world: World) => world,
+  // The CRD requires a numeric weight: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/split.yaml.
+  faults: (object) => weightFaults(getBackends(object), { most: Number.MAX_SAFE_INTEGER, isRequired: true }),
+  settle: (snapshot: World) => snapshot,
   refuse: null,
-  splits: splitsBy([reading]),
-  foreign: foreignBy([reading]),
-  inserts: [insertFirst],
+  splits: splitsBy([backendReader]),
+  foreign: foreignBy([backendReader]),
+  inserts: [prependBackend],
   revert: (_object, start) => start,
-  broken: at.apiVersion === V4.apiVersion ? broken : [],
+  broken: ref.apiVersion === V1ALPHA4_REF.apiVersion ? invalidRouteCases : [],
   restores: true,
   testsGeneration: true,
 });
 
-routerConformance({ ...fixtureOf('one backend', V4, [entry('checkout', 100)]), oneBackend });
+routerConformance({ ...buildFixture('one backend', V1ALPHA4_REF, [buildBackend('checkout', 100)]), oneBackend });
 routerConformance(
-  fixtureOf('foreign backends around stable', V4, [entry('search', 3), entry('checkout', 7), entry('legacy', 0)]),
+  buildFixture('foreign backends around stable', V1ALPHA4_REF, [
+    buildBackend('search', 3),
+    buildBackend('checkout', 7),
+    buildBackend('legacy', 0),
+  ]),
 );
 for (const version of smiRouter.kinds.flatMap(({ versions }) => versions).slice(1))
-  routerConformance(fixtureOf(version, ref(version), [entry('checkout', 1)]));
+  routerConformance(buildFixture(version, buildTrafficSplitRef(version), [buildBackend('checkout', 1)]));

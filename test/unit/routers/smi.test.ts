@@ -14,13 +14,13 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = targetOf([ref], { router: 'smi' });
-const split = (spec: Readonly<Record<string, unknown>>) =>
+const buildTrafficSplit = (spec: Readonly<Record<string, unknown>>) =>
   objectFor(ref, { service: 'all', backends: [{ service: 'checkout', weight: 1 }], ...spec });
-const found = (spec: Readonly<Record<string, unknown>>) =>
-  smiRouter.check(seenOf(worldWith('trafficsplits')(split(spec)), smiRouter.reads(target)), target);
+const runCheck = (spec: Readonly<Record<string, unknown>>) =>
+  smiRouter.check(seenOf(worldWith('trafficsplits')(buildTrafficSplit(spec)), smiRouter.reads(target)), target);
 
-test('every rollout is warned that SMI is archived, with the way out', () => {
-  const [finding, ...others] = found({});
+test('warns that SMI is archived, and suggests an HTTPRoute', () => {
+  const [finding, ...others] = runCheck({});
 
   expect(others).toEqual([]);
   expect(finding).toMatchObject({ severity: 'warning', code: 'route-unsupported' });
@@ -28,23 +28,23 @@ test('every rollout is warned that SMI is archived, with the way out', () => {
   expect(finding?.advice).toMatch(/HTTPRoute/);
 });
 
-test('a split whose own service is stable is warned of', () => {
-  expect(found({ service: 'checkout' }).map(lineOf).join('\n')).toMatch(/smi-root-is-backend .*Service checkout/);
+test('warns about a TrafficSplit whose root Service is stable itself', () => {
+  expect(runCheck({ service: 'checkout' }).map(lineOf).join('\n')).toMatch(/smi-root-is-backend .*Service checkout/);
 });
 
-test('a split of some requests only is warned of', () => {
+test('warns that a TrafficSplit with `matches` splits only some requests', () => {
   expect(
-    found({ matches: [{ kind: 'HTTPRouteGroup', name: 'api' }] })
+    runCheck({ matches: [{ kind: 'HTTPRouteGroup', name: 'api' }] })
       .map(lineOf)
       .join('\n'),
   ).toMatch(/route-partial-split .*`matches`/);
 });
 
-test('the quantities of v1alpha1 are not among the versions', () => {
+test('supports TrafficSplit v1alpha2 to v1alpha4, but not v1alpha1, whose weights are quantities', () => {
   expect(smiRouter.kinds.flatMap(({ versions }) => versions)).toEqual(['v1alpha4', 'v1alpha3', 'v1alpha2']);
 });
 
-test('a split of another namespace is somebody else', () => {
-  expect(smiRouter.candidates([split({})], { namespace: 'shop', name: 'checkout' })).toHaveLength(1);
-  expect(smiRouter.candidates([split({})], { namespace: 'other', name: 'checkout' })).toEqual([]);
+test('does not auto-detect a TrafficSplit in another namespace', () => {
+  expect(smiRouter.candidates([buildTrafficSplit({})], { namespace: 'shop', name: 'checkout' })).toHaveLength(1);
+  expect(smiRouter.candidates([buildTrafficSplit({})], { namespace: 'other', name: 'checkout' })).toEqual([]);
 });

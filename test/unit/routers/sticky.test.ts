@@ -17,31 +17,36 @@ import { defaulted, grpcRoute, httpRoute, routeOf, targetOf } from './routes.ts'
 import { serviceOf, to, virtualService } from './virtual-services.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const setCookie = (version: string): string => `${COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
-const pattern = (value: string): string => `^(.*; *)?${COOKIE.name}=${value}(;.*)?$`;
+const buildSetCookieValue = (version: string): string => `${COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
+const buildCookiePattern = (value: string): string => `^(.*; *)?${COOKIE.name}=${value}(;.*)?$`;
 const PREVIEW = { cohort: HEADER, own: { deployment: 'preview-checkout', service: 'preview-checkout', relabel: {} } };
 
-const rolloutOn = (router: TrafficRouter, ref: ObjectRef, object: KubeObject, changes: Partial<Target> = {}) => {
+const startStickyRollout = (
+  router: TrafficRouter,
+  ref: ObjectRef,
+  object: KubeObject,
+  changes: Partial<Target> = {},
+) => {
   const target = targetOf([ref], { router: router.name, sticky: COOKIE, ...changes });
   const driver = driverOf({ router, target, written: [ref] }, guard);
-  const found = worldOf([{ ref, object }]);
-  const { world, original } = driver.start(found);
-  const set = (now: World, traffic: Traffic): World => {
-    const planned = router.plan(driver.read(now), target, traffic, guard, original);
+  const initial = worldOf([{ ref, object }]);
+  const { world, original } = driver.start(initial);
+  const set = (snapshot: World, traffic: Traffic): World => {
+    const planned = router.plan(driver.read(snapshot), target, traffic, guard, original);
     if (!planned.ok) throw new Error(planned.problem);
-    return sendAll(now, planned.value);
+    return sendAll(snapshot, planned.value);
   };
   return {
-    errors: () => router.check(driver.read(found), target).filter(({ rule }) => rule.startsWith('sticky-')),
+    errors: () => router.check(driver.read(initial), target).filter(({ rule }) => rule.startsWith('sticky-')),
     at: (...steps: readonly Traffic[]): World => steps.reduce(set, world),
-    current: (now: World) => router.current(driver.read(now), target, original),
-    back: (now: World): World => driver.back(now, original),
-    restore: (now: World): World => driver.restore(now, original),
-    spec: (now: World): UnknownRecord => asRecord(objectAt(now, ref)['spec']),
+    current: (snapshot: World) => router.current(driver.read(snapshot), target, original),
+    back: (snapshot: World): World => driver.back(snapshot, original),
+    restore: (snapshot: World): World => driver.restore(snapshot, original),
+    spec: (snapshot: World): UnknownRecord => asRecord(objectAt(snapshot, ref)['spec']),
   };
 };
 
-test('each rollout and each Deployment has its own cookie, which outlives the rollout', () => {
+test('gives each rollout and Deployment its own sticky cookie, which outlives the rollout', () => {
   const cookies = [
     { rolloutId: 'a', deployment: 'checkout' },
     { rolloutId: 'b', deployment: 'checkout' },
@@ -52,156 +57,200 @@ test('each rollout and each Deployment has its own cookie, which outlives the ro
   expect(cookies[0]?.maxAge).toBe(25 * 3_600);
 });
 
-describe('an HTTPRoute', () => {
+describe('sticky sessions on an HTTPRoute', () => {
   const stable = { name: 'checkout', port: 80 };
-  const on = (
+  const startOnHttpRoute = (
     rules: readonly UnknownRecord[],
     controller = 'istio.io',
     changes: Partial<Target> = {},
     ref = httpRoute(),
   ) => {
     const status = { parents: [{ controllerName: `${controller}/gateway-controller`, conditions: [] }] };
-    return rolloutOn(gatewayApiRouter, ref, { ...defaulted(routeOf(ref, rules)), status }, changes);
+    return startStickyRollout(gatewayApiRouter, ref, { ...defaulted(routeOf(ref, rules)), status }, changes);
   };
-  const filter = (version: string, others: readonly UnknownRecord[] = []): UnknownRecord => ({
+  const buildSetCookieFilter = (version: string, others: readonly UnknownRecord[] = []): UnknownRecord => ({
     type: 'ResponseHeaderModifier',
-    responseHeaderModifier: { add: [...others, { name: 'Set-Cookie', value: setCookie(version) }] },
+    responseHeaderModifier: { add: [...others, { name: 'Set-Cookie', value: buildSetCookieValue(version) }] },
   });
-  const copy = (value: string, name: string): UnknownRecord => ({
-    matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: pattern(value) }] }],
+  const buildCookieRule = (value: string, name: string): UnknownRecord => ({
+    matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: buildCookiePattern(value) }] }],
     backendRefs: [{ name, weight: 1 }],
   });
 
-  test('sets a cookie on both backends, and follows it in copies that keep the filters and timeouts', () => {
+  test('sets a cookie on both backends, and routes by it in rules that keep the filters and timeouts', () => {
     const kept = { filters: [{ type: 'ExtensionRef', extensionRef: { name: 'auth' } }], timeouts: { request: '5s' } };
-    const { at, spec, back } = on([{ ...kept, backendRefs: [stable] }]);
+    const { at, spec, back } = startOnHttpRoute([{ ...kept, backendRefs: [stable] }]);
 
     expect(spec(at(pinned(500)))['rules']).toMatchObject([
-      { backendRefs: [{ filters: [filter('stable')] }, { filters: [filter('canary')] }] },
-      { ...kept, ...copy('canary', 'checkout-canary') },
-      { ...kept, ...copy('stable', 'checkout') },
+      { backendRefs: [{ filters: [buildSetCookieFilter('stable')] }, { filters: [buildSetCookieFilter('canary')] }] },
+      { ...kept, ...buildCookieRule('canary', 'checkout-canary') },
+      { ...kept, ...buildCookieRule('stable', 'checkout') },
     ]);
-    expect(asArray(spec(back(at(pinned(500))))['rules'])[1]).toMatchObject(copy('canary-released', 'checkout-canary'));
+    expect(asArray(spec(back(at(pinned(500))))['rules'])[1]).toMatchObject(
+      buildCookieRule('canary-released', 'checkout-canary'),
+    );
   });
 
-  test('sets no cookie before the first weight, which would keep everybody on stable', () => {
-    const { at, spec } = on([{ backendRefs: [stable] }]);
+  test('sets no sticky cookie at weight 0, which would keep all users on stable', () => {
+    const { at, spec } = startOnHttpRoute([{ backendRefs: [stable] }]);
 
     expect(JSON.stringify(spec(at(toWeightOnlyTraffic(0))))).not.toContain('Set-Cookie');
   });
 
-  test('repeats the cookie in the copies only on Traefik', () => {
-    const filtersOn = (controller: string): unknown => {
-      const { at, spec } = on([{ backendRefs: [stable] }], controller);
+  test('sets the cookie again in the cookie-matching rules only on Traefik', () => {
+    const getCookieRuleFilters = (controller: string): unknown => {
+      const { at, spec } = startOnHttpRoute([{ backendRefs: [stable] }], controller);
       return asRecord(asArray(asRecord(asArray(spec(at(pinned(500)))['rules'])[1])['backendRefs'])[0])['filters'];
     };
 
-    expect([filtersOn('traefik.io'), filtersOn('istio.io')]).toEqual([[filter('canary')], undefined]);
+    expect([getCookieRuleFilters('traefik.io'), getCookieRuleFilters('istio.io')]).toEqual([
+      [buildSetCookieFilter('canary')],
+      undefined,
+    ]);
   });
 
-  test("shares the backend's own ResponseHeaderModifier, which must not be repeated", () => {
+  test("adds the cookie to a backend's existing ResponseHeaderModifier, which cannot be repeated", () => {
     const header = { name: 'x-shop', value: '1' };
     const filters = [{ type: 'ResponseHeaderModifier', responseHeaderModifier: { add: [header] } }];
-    const { at, spec, restore } = on([{ backendRefs: [{ ...stable, filters }] }]);
+    const { at, spec, restore } = startOnHttpRoute([{ backendRefs: [{ ...stable, filters }] }]);
 
     expect(asArray(spec(at(pinned(500)))['rules'])[0]).toMatchObject({
-      backendRefs: [{ filters: [filter('stable', [header])] }, { filters: [filter('canary', [header])] }],
+      backendRefs: [
+        { filters: [buildSetCookieFilter('stable', [header])] },
+        { filters: [buildSetCookieFilter('canary', [header])] },
+      ],
     });
     expect(spec(restore(at(pinned(500))))).toEqual(spec(at()));
   });
 
-  test("reports it when stable's copy is removed, because all clients would drift to the canary", () => {
-    const { at, spec, current } = on([{ backendRefs: [stable] }]);
-    const now = at(pinned(500));
-    const object = { ...objectAt(now, httpRoute()), spec: { rules: asArray(spec(now)['rules']).slice(0, 2) } };
+  test("reports the removal of stable's cookie rule, because all clients would drift to the canary", () => {
+    const { at, spec, current } = startOnHttpRoute([{ backendRefs: [stable] }]);
+    const snapshot = at(pinned(500));
+    const object = {
+      ...objectAt(snapshot, httpRoute()),
+      spec: { rules: asArray(spec(snapshot)['rules']).slice(0, 2) },
+    };
 
     expect(current(worldOf([{ ref: httpRoute(), object: object as KubeObject }])).ok).toBe(false);
   });
 
-  const plain = { backendRefs: [stable] };
-  const REFUSED = 'sticky-route-unsupported';
+  const stableRule = { backendRefs: [stable] };
+  const UNSUPPORTED_RULE_ID = 'sticky-route-unsupported';
   test.each([
-    ['a second weighted backend', on([{ backendRefs: [stable, { name: 'legacy', port: 80 }] }]), REFUSED],
-    ['a cookie match', on([{ ...plain, matches: [{ headers: [{ name: 'cookie', value: 'a=b' }] }] }]), REFUSED],
-    ['its own Set-Cookie', on([{ ...plain, filters: [filter('other')] }]), REFUSED],
-    ['sessionPersistence', on([{ ...plain, sessionPersistence: { type: 'Cookie' } }]), REFUSED],
-    ['six rules for the Service', on(Array.from({ length: 6 }, () => plain)), REFUSED],
+    [
+      'a second weighted backend',
+      startOnHttpRoute([{ backendRefs: [stable, { name: 'legacy', port: 80 }] }]),
+      UNSUPPORTED_RULE_ID,
+    ],
+    [
+      'a cookie match',
+      startOnHttpRoute([{ ...stableRule, matches: [{ headers: [{ name: 'cookie', value: 'a=b' }] }] }]),
+      UNSUPPORTED_RULE_ID,
+    ],
+    [
+      'its own Set-Cookie',
+      startOnHttpRoute([{ ...stableRule, filters: [buildSetCookieFilter('other')] }]),
+      UNSUPPORTED_RULE_ID,
+    ],
+    [
+      'sessionPersistence',
+      startOnHttpRoute([{ ...stableRule, sessionPersistence: { type: 'Cookie' } }]),
+      UNSUPPORTED_RULE_ID,
+    ],
+    ['six rules for the Service', startOnHttpRoute(Array.from({ length: 6 }, () => stableRule)), UNSUPPORTED_RULE_ID],
     [
       'a rule that a copy would outrank',
-      on([plain, { matches: [{ queryParams: [{ name: 'v', value: '2' }] }], backendRefs: [{ name: 'other' }] }]),
-      REFUSED,
+      startOnHttpRoute([
+        stableRule,
+        { matches: [{ queryParams: [{ name: 'v', value: '2' }] }], backendRefs: [{ name: 'other' }] },
+      ]),
+      UNSUPPORTED_RULE_ID,
     ],
-    ['a preview', on([plain], 'istio.io', { preview: PREVIEW }), REFUSED],
-    ['another kind', on([plain], 'istio.io', {}, grpcRoute()), REFUSED],
-    ['a named rule', on([{ ...plain, name: 'pay' }]), 'sticky-named-rule'],
-    ['an untested controller', on([plain], 'konghq.com'), 'sticky-untested-controller'],
-  ])('is refused with %s', (_, { errors }, rule) => {
+    ['a preview', startOnHttpRoute([stableRule], 'istio.io', { preview: PREVIEW }), UNSUPPORTED_RULE_ID],
+    ['another kind', startOnHttpRoute([stableRule], 'istio.io', {}, grpcRoute()), UNSUPPORTED_RULE_ID],
+    ['a named rule', startOnHttpRoute([{ ...stableRule, name: 'pay' }]), 'sticky-named-rule'],
+    ['an untested controller', startOnHttpRoute([stableRule], 'konghq.com'), 'sticky-untested-controller'],
+  ])('rejects `sticky` on an HTTPRoute with %s', (_, { errors }, rule) => {
     expect(errors()).toMatchObject([{ rule, severity: 'error' }]);
   });
 
-  test('is accepted with five rules for the Service', () => {
-    expect(on(Array.from({ length: 5 }, () => plain)).errors()).toEqual([]);
+  test('accepts `sticky` on an HTTPRoute with five rules for the Service', () => {
+    expect(startOnHttpRoute(Array.from({ length: 5 }, () => stableRule)).errors()).toEqual([]);
   });
 });
 
-describe('a VirtualService', () => {
-  const on = (spec: UnknownRecord, changes: Partial<Target> = {}) =>
-    rolloutOn(istioRouter, virtualService(), serviceOf(virtualService(), spec), changes);
+describe('sticky sessions on a VirtualService', () => {
+  const startOnVirtualService = (spec: UnknownRecord, changes: Partial<Target> = {}) =>
+    startStickyRollout(istioRouter, virtualService(), serviceOf(virtualService(), spec), changes);
   const http = [
     { match: [{ uri: { prefix: '/search' } }], route: [to('search')] },
     { match: [{ uri: { prefix: '/pay' } }], timeout: '5s', route: [to('checkout')] },
     { route: [to('checkout')] },
   ];
-  const hostsIn = (spec: UnknownRecord): readonly string[] =>
+  const listRuleHosts = (spec: UnknownRecord): readonly string[] =>
     asArray(spec['http']).map((rule) =>
       asArray(asRecord(rule)['route'])
         .map((entry) => asRecord(asRecord(entry)['destination'])['host'])
         .join('+'),
     );
-  const SPLIT = ['checkout-canary', 'checkout', 'checkout+checkout-canary'];
+  const STICKY_RULE_HOSTS = ['checkout-canary', 'checkout', 'checkout+checkout-canary'];
 
-  test('gets its copies directly before each rule, because the first match wins', () => {
-    const { at, spec } = on({ http });
-    const now = spec(at(pinned(500)));
+  test('inserts the cookie rules directly before each split rule, because the first match wins', () => {
+    const { at, spec } = startOnVirtualService({ http });
+    const stickySpec = spec(at(pinned(500)));
     const headers = (version: string): UnknownRecord => ({
-      headers: { response: { add: { 'set-cookie': setCookie(version) } } },
+      headers: { response: { add: { 'set-cookie': buildSetCookieValue(version) } } },
     });
 
-    expect(hostsIn(now)).toEqual(['search', ...SPLIT, ...SPLIT]);
-    expect(asArray(now['http']).slice(1, 4)).toMatchObject([
-      { timeout: '5s', match: [{ uri: { prefix: '/pay' }, headers: { cookie: { regex: pattern('canary') } } }] },
-      { timeout: '5s', match: [{ uri: { prefix: '/pay' }, headers: { cookie: { regex: pattern('stable') } } }] },
+    expect(listRuleHosts(stickySpec)).toEqual(['search', ...STICKY_RULE_HOSTS, ...STICKY_RULE_HOSTS]);
+    expect(asArray(stickySpec['http']).slice(1, 4)).toMatchObject([
+      {
+        timeout: '5s',
+        match: [{ uri: { prefix: '/pay' }, headers: { cookie: { regex: buildCookiePattern('canary') } } }],
+      },
+      {
+        timeout: '5s',
+        match: [{ uri: { prefix: '/pay' }, headers: { cookie: { regex: buildCookiePattern('stable') } } }],
+      },
       { route: [headers('stable'), headers('canary')] },
     ]);
   });
 
-  test('sends testers to the preview whatever cookie they have', () => {
-    const { at, spec, restore, back } = on({ http }, { preview: PREVIEW });
-    const now = at(
+  test('puts the preview rule before the cookie rules, so that testers always reach the preview', () => {
+    const { at, spec, restore, back } = startOnVirtualService({ http }, { preview: PREVIEW });
+    const snapshot = at(
       toWeightOnlyTraffic(0),
       { ...toWeightOnlyTraffic(0), cohort: HEADER },
       { ...pinned(500), cohort: HEADER },
     );
 
-    expect(hostsIn(spec(now))).toEqual(['search', 'preview-checkout', ...SPLIT, 'preview-checkout', ...SPLIT]);
-    expect(spec(restore(back(now)))).toEqual(spec(at()));
+    expect(listRuleHosts(spec(snapshot))).toEqual([
+      'search',
+      'preview-checkout',
+      ...STICKY_RULE_HOSTS,
+      'preview-checkout',
+      ...STICKY_RULE_HOSTS,
+    ]);
+    expect(spec(restore(back(snapshot)))).toEqual(spec(at()));
   });
 
-  test('is refused without an HTTP rule', () => {
-    expect(on({ tcp: [{ route: [to('checkout')] }] }).errors()).toMatchObject([{ rule: 'sticky-route-unsupported' }]);
+  test('rejects `sticky` on a VirtualService without an HTTP rule', () => {
+    expect(startOnVirtualService({ tcp: [{ route: [to('checkout')] }] }).errors()).toMatchObject([
+      { rule: 'sticky-route-unsupported' },
+    ]);
   });
 });
 
-describe('Traefik', () => {
+describe('sticky sessions on Traefik', () => {
   const services = [{ name: 'checkout', port: 80 }];
-  const on = (kind: string, spec: UnknownRecord) => {
+  const startOnTraefik = (kind: string, spec: UnknownRecord) => {
     const ref = refOf('traefik.io/v1alpha1', kind);
-    return rolloutOn(traefikRouter, ref, { ...routeOf(ref, []), spec } as KubeObject);
+    return startStickyRollout(traefikRouter, ref, { ...routeOf(ref, []), spec } as KubeObject);
   };
 
-  test("renames the user's own cookie for the rollout, and restores it", () => {
+  test("renames a TraefikService's existing sticky cookie for the rollout, and restores it", () => {
     const weighted = { services, sticky: { cookie: { name: 'version', secure: true } } };
-    const { at, spec, restore, back } = on('TraefikService', { weighted });
+    const { at, spec, restore, back } = startOnTraefik('TraefikService', { weighted });
 
     expect(asRecord(spec(at(pinned(500)))['weighted'])['sticky']).toEqual({
       cookie: { name: `${COOKIE.name}-80`, secure: true, httpOnly: true, maxAge: COOKIE.maxAge },
@@ -209,8 +258,8 @@ describe('Traefik', () => {
     expect(spec(restore(back(at(pinned(500)))))).toEqual({ weighted });
   });
 
-  test('refuses an IngressRoute', () => {
-    const { errors } = on('IngressRoute', { routes: [{ match: 'Host(`shop.example`)', services }] });
+  test('rejects `sticky` on an IngressRoute', () => {
+    const { errors } = startOnTraefik('IngressRoute', { routes: [{ match: 'Host(`shop.example`)', services }] });
 
     expect(errors()).toMatchObject([{ rule: 'sticky-route-unsupported' }]);
   });

@@ -11,85 +11,101 @@ import { weightFaults } from './faults.ts';
 import { foreignBy, type Item, mapWorld, objectFor, place, type Reading, splitsBy, withSpec } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-// What Traefik's objects say of a Service that is served alone, and where that goes when the canary comes beside it.
+// Describes how adding the canary as a second Service affects the settings in Traefik's objects.
 
-const CRD = 'github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go';
+const TRAEFIK_SOURCE = 'github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go';
 
-interface Form {
+interface RouteFormat {
   readonly ref: ObjectRef;
   readonly spec: (services: readonly unknown[]) => object;
   readonly services: (spec: unknown) => readonly unknown[];
 }
 
-const INGRESS_ROUTE: Omit<Form, 'ref'> = {
+const INGRESS_ROUTE_FORMAT: Omit<RouteFormat, 'ref'> = {
   spec: (services) => ({ routes: [{ kind: 'Rule', match: 'Host(`shop.example`)', services }] }),
   services: (spec) => asArray(asRecord(asArray(asRecord(spec)['routes'])[0])['services']),
 };
-const TRAEFIK_SERVICE: Omit<Form, 'ref'> = {
+const TRAEFIK_SERVICE_FORMAT: Omit<RouteFormat, 'ref'> = {
   spec: (services) => ({ weighted: { services } }),
   services: (spec) => asArray(asRecord(asRecord(spec)['weighted'])['services']),
 };
 
-const worldWith = ({ ref, spec }: Form, settings: object): World =>
+const buildSnapshotWithSettings = ({ ref, spec }: RouteFormat, settings: object): World =>
   worldOf([{ ref, object: objectFor(ref, spec([{ name: 'checkout', port: 80, ...settings }])) }]);
 
-/** Fields of a service's entry, which the canary's is a copy of (buildServersLB reads them of each). */
-const withEach = (form: Form, settings: object): Fares => ({
+/**
+ * Describes fields of stable's service entry, which is copied for the canary. Traefik's buildServersLB reads them from
+ * each entry.
+ */
+const buildPerServiceSetting = (format: RouteFormat, settings: object): Fares => ({
   how: 'with each backend',
-  source: `${CRD}, buildServersLB`,
-  world: worldWith(form, settings),
-  read: (world, service) => {
-    const entries = form.services(objectAt(world, form.ref)['spec']).map(asRecord);
+  source: `${TRAEFIK_SOURCE}, buildServersLB`,
+  world: buildSnapshotWithSettings(format, settings),
+  read: (snapshot, service) => {
+    const entries = format.services(objectAt(snapshot, format.ref)['spec']).map(asRecord);
     const entry = entries.find(({ name }) => name === service);
     return entry === undefined ? null : Object.keys(settings).map((key) => entry[key]);
   },
 });
 
-/** Middlewares stand on the router, before whatever balances (loadIngressRouteConfiguration). */
-const OF_THE_ROUTE: Fares = { how: 'not touched', source: `${CRD}, loadIngressRouteConfiguration` };
+/**
+ * Middlewares are attached to Traefik's router, so they run before any load balancing (loadIngressRouteConfiguration).
+ */
+const ROUTE_LEVEL_SETTING: Fares = { how: 'not touched', source: `${TRAEFIK_SOURCE}, loadIngressRouteConfiguration` };
 
-const settingsOf = (form: Form, stickiness: Fares): OneBackend => ({
-  authentication: OF_THE_ROUTE,
-  rewrites: withEach(form, { passHostHeader: false, middlewares: [{ name: 'strip' }] }),
+const buildSecondBackendEffects = (format: RouteFormat, stickiness: Fares): OneBackend => ({
+  authentication: ROUTE_LEVEL_SETTING,
+  rewrites: buildPerServiceSetting(format, { passHostHeader: false, middlewares: [{ name: 'strip' }] }),
   stickiness,
-  'health checks': withEach(form, { passiveHealthCheck: { maxFailedAttempts: 3 } }),
-  'TLS to the pods': withEach(form, { scheme: 'https', serversTransport: 'mutual' }),
-  'timeouts and buffers': withEach(form, { responseForwarding: { flushInterval: '1ms' }, serversTransport: 'slow' }),
-  retries: OF_THE_ROUTE,
-  'rate limits': OF_THE_ROUTE,
-  'choice of a pod': withEach(form, { strategy: 'p2c', nativeLB: true }),
+  'health checks': buildPerServiceSetting(format, { passiveHealthCheck: { maxFailedAttempts: 3 } }),
+  'TLS to the pods': buildPerServiceSetting(format, { scheme: 'https', serversTransport: 'mutual' }),
+  'timeouts and buffers': buildPerServiceSetting(format, {
+    responseForwarding: { flushInterval: '1ms' },
+    serversTransport: 'slow',
+  }),
+  retries: ROUTE_LEVEL_SETTING,
+  'rate limits': ROUTE_LEVEL_SETTING,
+  'choice of a pod': buildPerServiceSetting(format, { strategy: 'p2c', nativeLB: true }),
 });
 
-const STICKY = {
+const STICKY_COOKIE_FINDING = {
   source:
     'github.com/traefik/traefik v3.7.10, pkg/server/cookie/cookie.go and pkg/server/service/loadbalancer/sticky.go',
   rule: 'traefik-pod-affinity' as const,
   data: /sticky\.cookie/,
 };
 
-const ingressRouteSettings = (ref: ObjectRef): OneBackend => {
-  const form = { ...INGRESS_ROUTE, ref };
-  return settingsOf(form, { how: 'refused', ...STICKY, world: worldWith(form, { sticky: { cookie: {} } }) });
+const buildIngressRouteEffects = (ref: ObjectRef): OneBackend => {
+  const format = { ...INGRESS_ROUTE_FORMAT, ref };
+  return buildSecondBackendEffects(format, {
+    how: 'refused',
+    ...STICKY_COOKIE_FINDING,
+    world: buildSnapshotWithSettings(format, { sticky: { cookie: {} } }),
+  });
 };
 
-const traefikServiceSettings = (ref: ObjectRef): OneBackend => {
-  const form = { ...TRAEFIK_SERVICE, ref };
-  return settingsOf(form, { how: 'warned of', ...STICKY, world: worldWith(form, { sticky: { cookie: {} } }) });
+const buildTraefikServiceEffects = (ref: ObjectRef): OneBackend => {
+  const format = { ...TRAEFIK_SERVICE_FORMAT, ref };
+  return buildSecondBackendEffects(format, {
+    how: 'warned of',
+    ...STICKY_COOKIE_FINDING,
+    world: buildSnapshotWithSettings(format, { sticky: { cookie: {} } }),
+  });
 };
 
-const ref = (kind: string, plural: string, name = 'checkout'): ObjectRef => ({
+const buildTraefikRef = (kind: string, plural: string, name = 'checkout'): ObjectRef => ({
   apiVersion: 'traefik.io/v1alpha1',
   kind,
   plural,
   namespace: 'shop',
   name,
 });
-const HTTP = ref('TraefikService', 'traefikservices');
-const ROUTE = ref('IngressRoute', 'ingressroutes');
-const TCP = ref('IngressRouteTCP', 'ingressroutetcps', 'database');
-const REFS = [HTTP, ROUTE, TCP];
+const TRAEFIK_SERVICE_REF = buildTraefikRef('TraefikService', 'traefikservices');
+const INGRESS_ROUTE_REF = buildTraefikRef('IngressRoute', 'ingressroutes');
+const TCP_ROUTE_REF = buildTraefikRef('IngressRouteTCP', 'ingressroutetcps', 'database');
+const REFS = [TRAEFIK_SERVICE_REF, INGRESS_ROUTE_REF, TCP_ROUTE_REF];
 
-const itemOf = (entry: unknown): Item => {
+const readWeightedBackend = (entry: unknown): Item => {
   const { name, weight, ...rest } = asRecord(entry);
   const prefix = rest['kind'] === 'TraefikService' ? 'TraefikService ' : '';
   return {
@@ -99,37 +115,37 @@ const itemOf = (entry: unknown): Item => {
     pair: String(rest['port']),
   };
 };
-const weightedOf = (object: KubeObject) => asRecord(asRecord(object['spec'])['weighted']);
-const servicesOf = (place: unknown): readonly unknown[] => asArray(asRecord(place)['services']);
-const routesOf = (object: KubeObject) => asArray(asRecord(object['spec'])['routes']);
+const getWeightedSpec = (object: KubeObject) => asRecord(asRecord(object['spec'])['weighted']);
+const getServices = (place: unknown): readonly unknown[] => asArray(asRecord(place)['services']);
+const getRoutes = (object: KubeObject) => asArray(asRecord(object['spec'])['routes']);
 
-const readingOfRoutes = (kind: string): Reading => ({
+const createRoutesReader = (kind: string): Reading => ({
   kind,
-  lists: (object) => routesOf(object).map((route) => servicesOf(route).map(itemOf)),
+  lists: (object) => getRoutes(object).map((route) => getServices(route).map(readWeightedBackend)),
   blank: (object) =>
-    withSpec(object, { routes: routesOf(object).map((route) => ({ ...asRecord(route), services: null })) }),
+    withSpec(object, { routes: getRoutes(object).map((route) => ({ ...asRecord(route), services: null })) }),
 });
 
-const readings: readonly Reading[] = [
+const backendReaders: readonly Reading[] = [
   {
     kind: 'TraefikService',
-    lists: (object) => [servicesOf(weightedOf(object)).map(itemOf)],
-    blank: (object) => withSpec(object, { weighted: { ...weightedOf(object), services: null } }),
+    lists: (object) => [getServices(getWeightedSpec(object)).map(readWeightedBackend)],
+    blank: (object) => withSpec(object, { weighted: { ...getWeightedSpec(object), services: null } }),
   },
-  readingOfRoutes('IngressRoute'),
-  readingOfRoutes('IngressRouteTCP'),
+  createRoutesReader('IngressRoute'),
+  createRoutesReader('IngressRouteTCP'),
 ];
 
-const weighted = (services: unknown, changes: object = {}): KubeObject =>
-  objectFor(HTTP, { weighted: { services, ...changes } });
-const tcp = (lists: readonly unknown[]): KubeObject =>
-  objectFor(TCP, {
+const buildTraefikService = (services: unknown, changes: object = {}): KubeObject =>
+  objectFor(TRAEFIK_SERVICE_REF, { weighted: { services, ...changes } });
+const buildIngressRouteTcp = (lists: readonly unknown[]): KubeObject =>
+  objectFor(TCP_ROUTE_REF, {
     entryPoints: ['database'],
     routes: lists.map((services, index) => ({ match: `HostSNI(\`${index}\`)`, services })),
     tls: { passthrough: true },
   });
-const ingress = (lists: readonly unknown[]): KubeObject =>
-  objectFor(ROUTE, {
+const buildIngressRoute = (lists: readonly unknown[]): KubeObject =>
+  objectFor(INGRESS_ROUTE_REF, {
     entryPoints: ['websecure'],
     routes: lists.map((services, index) => ({
       kind: 'Rule',
@@ -139,202 +155,252 @@ const ingress = (lists: readonly unknown[]): KubeObject =>
     })),
     tls: { secretName: 'shop' },
   });
-const worldFor = (...objects: readonly KubeObject[]): World =>
+const buildSnapshot = (...objects: readonly KubeObject[]): World =>
   worldOf(objects.map((object) => place(object, REFS.find(({ kind }) => kind === object.kind)?.plural ?? '')));
-const entry = (name: string, weight?: number, port: number | string = 80) => ({
+const buildServiceEntry = (name: string, weight?: number, port: number | string = 80) => ({
   name,
   port,
   ...(weight === undefined ? {} : { weight }),
 });
 
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
-const foreignArbitrary = fc
+const otherServiceArbitrary = fc
   .tuple(fc.constantFrom('search', 'legacy', 'chained'), fc.constantFrom(80, 'http'), weightArbitrary)
   .map(([name, port, weight]) =>
     name === 'chained'
       ? { name, kind: 'TraefikService', ...(weight === undefined ? {} : { weight }) }
-      : { ...entry(name, weight, port), passHostHeader: true },
+      : { ...buildServiceEntry(name, weight, port), passHostHeader: true },
   );
 const servicesArbitrary = fc
   .tuple(
     fc.constantFrom([80], [80, 'metrics']),
     fc.array(fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }), { minLength: 2, maxLength: 2 }),
-    fc.array(foreignArbitrary, { maxLength: 3 }),
+    fc.array(otherServiceArbitrary, { maxLength: 3 }),
     fc.nat({ max: 3 }),
   )
-  .map(([ports, sizes, foreign, at]) => [
-    ...foreign.slice(0, at),
-    ...ports.map((port, index) => ({ ...entry('checkout', sizes[index], port), scheme: 'http' })),
-    ...foreign.slice(at),
+  .map(([ports, weights, foreign, stableIndex]) => [
+    ...foreign.slice(0, stableIndex),
+    ...ports.map((port, index) => ({ ...buildServiceEntry('checkout', weights[index], port), scheme: 'http' })),
+    ...foreign.slice(stableIndex),
   ]);
 
-const owned = (object: KubeObject): KubeObject => ({
+const withFlaggerOwner = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: {
     ...object.metadata,
     ownerReferences: [{ apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: 'u' }],
   },
 });
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a service that does not exist', worldOf([]), 'route-missing'),
-  wrong('a service that leads elsewhere', worldFor(weighted([entry('search')])), 'route-no-stable-backend'),
+  wrong(
+    'a service that leads elsewhere',
+    buildSnapshot(buildTraefikService([buildServiceEntry('search')])),
+    'route-no-stable-backend',
+  ),
   wrong(
     'one that leads to a TraefikService of the same name',
-    worldFor(weighted([{ name: 'checkout', kind: 'TraefikService' }])),
+    buildSnapshot(buildTraefikService([{ name: 'checkout', kind: 'TraefikService' }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'one that leads to a Service of the same name elsewhere',
-    worldFor(weighted([{ ...entry('checkout'), namespace: 'other' }])),
+    buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout'), namespace: 'other' }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'a service of another provider',
-    worldFor(weighted([{ ...entry('checkout@file') }])),
+    buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout@file') }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong('services that are no list', worldFor(weighted({})), 'route-unreadable', /spec\.weighted\.services/),
-  wrong('an entry without a name', worldFor(weighted([{ port: 80 }])), 'route-unreadable', /weights/),
+  wrong(
+    'services that are no list',
+    buildSnapshot(buildTraefikService({})),
+    'route-unreadable',
+    /spec\.weighted\.services/,
+  ),
+  wrong('an entry without a name', buildSnapshot(buildTraefikService([{ port: 80 }])), 'route-unreadable', /weights/),
   wrong(
     'a weight that is no whole number',
-    worldFor(weighted([{ ...entry('checkout'), weight: 0.5 }])),
+    buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout'), weight: 0.5 }])),
     'route-unreadable',
     /weights/,
   ),
   wrong(
     'a mirroring service',
-    worldFor(objectFor(HTTP, { mirroring: { name: 'checkout', port: 80, mirrors: [] } })),
+    buildSnapshot(objectFor(TRAEFIK_SERVICE_REF, { mirroring: { name: 'checkout', port: 80, mirrors: [] } })),
     'route-unreadable',
     /TraefikService shop\/checkout.*spec\.mirroring.*`name`.*TraefikService/,
   ),
   wrong(
     'a failover service',
-    worldFor(objectFor(HTTP, { failover: { service: {}, fallback: {} } })),
+    buildSnapshot(objectFor(TRAEFIK_SERVICE_REF, { failover: { service: {}, fallback: {} } })),
     'route-unreadable',
     /spec\.failover/,
   ),
-  wrong('no service at all', worldFor(objectFor(HTTP, null)), 'route-unreadable', /spec\.weighted is missing/),
+  wrong(
+    'no service at all',
+    buildSnapshot(objectFor(TRAEFIK_SERVICE_REF, null)),
+    'route-unreadable',
+    /spec\.weighted is missing/,
+  ),
   wrong(
     'a service whose stable Service has weight 0',
-    worldFor(weighted([entry('checkout', 0), entry('b', 1)])),
+    buildSnapshot(buildTraefikService([buildServiceEntry('checkout', 0), buildServiceEntry('b', 1)])),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a service that names the canary already',
-    worldFor(weighted([entry('checkout', 90), entry('checkout-canary', 10)])),
+    buildSnapshot(buildTraefikService([buildServiceEntry('checkout', 90), buildServiceEntry('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'one that Flagger made',
-    mapWorld(worldFor(weighted([entry('checkout')])), owned),
+    mapWorld(buildSnapshot(buildTraefikService([buildServiceEntry('checkout')])), withFlaggerOwner),
     'route-owned-by-controller',
     /Canary checkout/,
   ),
 ];
-const brokenRoutes = (of: ObjectRef, write: (lists: readonly unknown[]) => KubeObject): RouterFixture['broken'] => [
-  wrong('routes that are no list', worldFor(objectFor(of, { routes: 'x' })), 'route-unreadable', /spec\.routes is/),
-  wrong('services that are no list', worldFor(write(['x'])), 'route-unreadable', /spec\.routes\[0\]\.services/),
+const buildInvalidIngressRouteCases = (
+  routeRef: ObjectRef,
+  buildRoute: (lists: readonly unknown[]) => KubeObject,
+): RouterFixture['broken'] => [
+  wrong(
+    'routes that are no list',
+    buildSnapshot(objectFor(routeRef, { routes: 'x' })),
+    'route-unreadable',
+    /spec\.routes is/,
+  ),
+  wrong(
+    'services that are no list',
+    buildSnapshot(buildRoute(['x'])),
+    'route-unreadable',
+    /spec\.routes\[0\]\.services/,
+  ),
   wrong(
     'one that leads to a TraefikService, which has the weights',
-    worldFor(write([[{ name: 'checkout', kind: 'TraefikService' }]])),
+    buildSnapshot(buildRoute([[{ name: 'checkout', kind: 'TraefikService' }]])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
 ];
 
-const first = entry('new', 0);
-const insertEntry = (object: KubeObject): KubeObject =>
-  object.kind === HTTP.kind
-    ? withSpec(object, { weighted: { ...weightedOf(object), services: [first, ...servicesOf(weightedOf(object))] } })
+const addedService = buildServiceEntry('new', 0);
+const prependService = (object: KubeObject): KubeObject =>
+  object.kind === TRAEFIK_SERVICE_REF.kind
+    ? withSpec(object, {
+        weighted: { ...getWeightedSpec(object), services: [addedService, ...getServices(getWeightedSpec(object))] },
+      })
     : withSpec(object, {
-        routes: routesOf(object).map((route) => ({ ...asRecord(route), services: [first, ...servicesOf(route)] })),
+        routes: getRoutes(object).map((route) => ({
+          ...asRecord(route),
+          services: [addedService, ...getServices(route)],
+        })),
       });
-const insertRoute = (object: KubeObject): KubeObject =>
-  withSpec(object, { routes: [{ match: 'HostSNI(`new`)', services: [entry('search', 2)] }, ...routesOf(object)] });
+const prependRoute = (object: KubeObject): KubeObject =>
+  withSpec(object, {
+    routes: [{ match: 'HostSNI(`new`)', services: [buildServiceEntry('search', 2)] }, ...getRoutes(object)],
+  });
 
-const common = {
+const commonFixtureFields = {
   router: traefikRouter,
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
-  // github.com/traefik/traefik/v3 3.7.10, pkg/provider/kubernetes/crd/traefikio/v1alpha1 (ingressroute.go, ingressroutetcp.go).
+  // The weight limits are from github.com/traefik/traefik/v3 3.7.10, pkg/provider/kubernetes/crd/traefikio/v1alpha1
+  // (ingressroute.go, ingressroutetcp.go).
   faults: (object: KubeObject) =>
-    [weightedOf(object), ...routesOf(object)].flatMap((one) =>
-      weightFaults(servicesOf(one), { most: Number.MAX_SAFE_INTEGER }),
+    [getWeightedSpec(object), ...getRoutes(object)].flatMap((serviceList) =>
+      weightFaults(getServices(serviceList), { most: Number.MAX_SAFE_INTEGER }),
     ),
-  settle: (world: World) => world,
+  settle: (snapshot: World) => snapshot,
   refuse: null,
-  splits: splitsBy(readings),
-  foreign: foreignBy(readings),
+  splits: splitsBy(backendReaders),
+  foreign: foreignBy(backendReaders),
   revert: (_object: KubeObject, start: KubeObject) => start,
   restores: true,
   testsGeneration: true,
 };
 
-const httpFixture = (title: string, services: readonly unknown[]): RouterFixture => ({
-  ...common,
+const buildTraefikServiceFixture = (title: string, services: readonly unknown[]): RouterFixture => ({
+  ...commonFixtureFields,
   title: `traefik, ${title}`,
-  target: targetOf([HTTP], { router: 'traefik' }),
-  written: [HTTP],
-  world: worldFor(weighted(services, { sticky: { cookie: { name: 'shop' } } })),
-  worlds: servicesArbitrary.map((random) => worldFor(weighted(random))),
-  inserts: [insertEntry],
-  broken,
+  target: targetOf([TRAEFIK_SERVICE_REF], { router: 'traefik' }),
+  written: [TRAEFIK_SERVICE_REF],
+  world: buildSnapshot(buildTraefikService(services, { sticky: { cookie: { name: 'shop' } } })),
+  worlds: servicesArbitrary.map((random) => buildSnapshot(buildTraefikService(random))),
+  inserts: [prependService],
+  broken: invalidRouteCases,
 });
 
-const routesFixture = (
+const buildIngressRouteFixture = (
   title: string,
-  of: ObjectRef,
-  write: (lists: readonly unknown[]) => KubeObject,
+  routeRef: ObjectRef,
+  buildRoute: (lists: readonly unknown[]) => KubeObject,
   lists: readonly (readonly unknown[])[],
 ): RouterFixture => ({
-  ...common,
+  ...commonFixtureFields,
   title: `traefik, ${title}`,
-  target: targetOf([of], { router: 'traefik' }),
-  written: [of],
-  world: worldFor(write(lists)),
-  worlds: fc.array(servicesArbitrary, { minLength: 1, maxLength: 3 }).map((random) => worldFor(write(random))),
-  inserts: [insertEntry, insertRoute],
-  broken: brokenRoutes(of, write),
+  target: targetOf([routeRef], { router: 'traefik' }),
+  written: [routeRef],
+  world: buildSnapshot(buildRoute(lists)),
+  worlds: fc
+    .array(servicesArbitrary, { minLength: 1, maxLength: 3 })
+    .map((random) => buildSnapshot(buildRoute(random))),
+  inserts: [prependService, prependRoute],
+  broken: buildInvalidIngressRouteCases(routeRef, buildRoute),
 });
 
 routerConformance({
-  ...httpFixture('a TraefikService with one entry', [entry('checkout')]),
-  oneBackend: traefikServiceSettings(HTTP),
+  ...buildTraefikServiceFixture('a TraefikService with one entry', [buildServiceEntry('checkout')]),
+  oneBackend: buildTraefikServiceEffects(TRAEFIK_SERVICE_REF),
 });
 routerConformance(
-  httpFixture('a TraefikService with others', [
+  buildTraefikServiceFixture('a TraefikService with others', [
     { name: 'chained', kind: 'TraefikService', weight: 3 },
-    { ...entry('checkout', 7), passHostHeader: false },
-    entry('legacy', 0),
+    { ...buildServiceEntry('checkout', 7), passHostHeader: false },
+    buildServiceEntry('legacy', 0),
   ]),
 );
 routerConformance({
-  ...routesFixture('an IngressRoute with one Service', ROUTE, ingress, [[entry('checkout')]]),
-  oneBackend: ingressRouteSettings(ROUTE),
+  ...buildIngressRouteFixture('an IngressRoute with one Service', INGRESS_ROUTE_REF, buildIngressRoute, [
+    [buildServiceEntry('checkout')],
+  ]),
+  oneBackend: buildIngressRouteEffects(INGRESS_ROUTE_REF),
 });
 routerConformance(
-  routesFixture('an IngressRoute with others', ROUTE, ingress, [
+  buildIngressRouteFixture('an IngressRoute with others', INGRESS_ROUTE_REF, buildIngressRoute, [
     [{ name: 'chained', kind: 'TraefikService' }],
-    [entry('legacy', 20), entry('checkout', 80), { name: 'chained', kind: 'TraefikService', weight: 5 }],
-    [entry('checkout', undefined, 'http')],
+    [
+      buildServiceEntry('legacy', 20),
+      buildServiceEntry('checkout', 80),
+      { name: 'chained', kind: 'TraefikService', weight: 5 },
+    ],
+    [buildServiceEntry('checkout', undefined, 'http')],
   ]),
 );
 routerConformance(
-  routesFixture('an IngressRouteTCP', TCP, tcp, [
-    [entry('search')],
-    [entry('legacy', 20), entry('checkout', 80)],
-    [entry('checkout', undefined, 'tls')],
+  buildIngressRouteFixture('an IngressRouteTCP', TCP_ROUTE_REF, buildIngressRouteTcp, [
+    [buildServiceEntry('search')],
+    [buildServiceEntry('legacy', 20), buildServiceEntry('checkout', 80)],
+    [buildServiceEntry('checkout', undefined, 'tls')],
   ]),
 );
 routerConformance({
-  ...httpFixture('both kinds', [entry('checkout')]),
-  target: targetOf([HTTP, TCP], { router: 'traefik' }),
-  written: [HTTP, TCP],
-  world: worldFor(weighted([entry('checkout')]), tcp([[entry('checkout')]])),
-  worlds: fc.tuple(servicesArbitrary, servicesArbitrary).map(([one, other]) => worldFor(weighted(one), tcp([other]))),
+  ...buildTraefikServiceFixture('both kinds', [buildServiceEntry('checkout')]),
+  target: targetOf([TRAEFIK_SERVICE_REF, TCP_ROUTE_REF], { router: 'traefik' }),
+  written: [TRAEFIK_SERVICE_REF, TCP_ROUTE_REF],
+  world: buildSnapshot(
+    buildTraefikService([buildServiceEntry('checkout')]),
+    buildIngressRouteTcp([[buildServiceEntry('checkout')]]),
+  ),
+  worlds: fc
+    .tuple(servicesArbitrary, servicesArbitrary)
+    .map(([httpServices, tcpServices]) =>
+      buildSnapshot(buildTraefikService(httpServices), buildIngressRouteTcp([tcpServices])),
+    ),
   broken: [],
 });

@@ -19,68 +19,68 @@ const target = targetOf([ref], { router: 'traefik' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = driverOf({ router: traefikRouter, target, written: [ref] }, guard);
 
-const worldWith = (services: readonly unknown[], weighted: object = {}): World =>
+const buildSnapshot = (services: readonly unknown[], weighted: object = {}): World =>
   worldOf([{ ref, object: objectFor(ref, { weighted: { services, ...weighted } }) }]);
-const servicesIn = (object: KubeObject): readonly unknown[] =>
+const getWeightedServices = (object: KubeObject): readonly unknown[] =>
   asArray(asRecord(asRecord(object['spec'])['weighted'])['services']);
-const services = (world: World): readonly unknown[] => servicesIn(objectAt(world, ref));
-const shared = [
+const readServices = (snapshot: World): readonly unknown[] => getWeightedServices(objectAt(snapshot, ref));
+const sharedServices = [
   { name: 'search', port: 80, weight: 1 },
   { name: 'checkout', port: 'http', weight: 3 },
   { name: 'old' },
 ];
 
-describe('the entry of the canary', () => {
-  test('is there only while it gets something: an empty Service would take the whole TraefikService down', () => {
-    const { world, original } = driver.start(worldWith([{ name: 'checkout', port: 80 }]));
+describe("the canary's entry in a TraefikService", () => {
+  test('lists the canary only above weight 0, because an empty Service breaks the whole TraefikService', () => {
+    const { world, original } = driver.start(buildSnapshot([{ name: 'checkout', port: 80 }]));
 
-    expect(services(driver.set(world, 0, original))).toEqual([{ name: 'checkout', port: 80 }]);
-    expect(services(driver.set(world, 1000, original))).toEqual([
+    expect(readServices(driver.set(world, 0, original))).toEqual([{ name: 'checkout', port: 80 }]);
+    expect(readServices(driver.set(world, 1000, original))).toEqual([
       { name: 'checkout', port: 80, weight: 90 },
       { name: 'checkout-canary', port: 80, weight: 10 },
     ]);
-    expect(services(driver.set(driver.set(world, 1000, original), 0, original))).toEqual([
+    expect(readServices(driver.set(driver.set(world, 1000, original), 0, original))).toEqual([
       { name: 'checkout', port: 80, weight: 100 },
     ]);
   });
 
-  test('goes with the one request that returns the traffic', () => {
-    const { world, original } = driver.start(worldWith(shared));
-    const now = driver.set(world, 5000, original);
+  test("a rollback removes the canary's entry in the same patch that returns the traffic", () => {
+    const { world, original } = driver.start(buildSnapshot(sharedServices));
+    const shifted = driver.set(world, 5000, original);
 
-    const requests = traefikRouter.planRollback(driver.read(now), target, guard, original);
+    const requests = traefikRouter.planRollback(driver.read(shifted), target, guard, original);
 
     expect(requests).toHaveLength(1);
-    expect(operationsOf(requests[0] ?? never()).slice(-2)).toEqual([
+    expect(operationsOf(requests[0] ?? throwMissingRequest()).slice(-2)).toEqual([
       { op: 'add', path: '/spec/weighted/services/1/weight', value: 3000 },
       { op: 'remove', path: '/spec/weighted/services/2' },
     ]);
   });
 
-  test('goes alone at weight 0, in whatever order somebody has put the entries', () => {
+  test("removes only the canary's entries at weight 0, even if the entries were reordered", () => {
     const { world, original } = driver.start(
-      worldWith([
+      buildSnapshot([
         { name: 'checkout', port: 80 },
         { name: 'checkout', port: 81 },
       ]),
     );
-    const now = driver.set(world, 1000, original);
-    const [first, firstCanary, second, secondCanary] = services(now);
+    const shifted = driver.set(world, 1000, original);
+    const [first, firstCanary, second, secondCanary] = readServices(shifted);
     const search = { name: 'search', port: 80 };
     const weighted = { services: [first, second, secondCanary, firstCanary, search] };
-    const moved = worldOf([{ ref, object: withSpec(objectAt(now, ref), { weighted }) }]);
+    const edited = worldOf([{ ref, object: withSpec(objectAt(shifted, ref), { weighted }) }]);
 
-    expect(services(driver.set(moved, 0, original))).toEqual([
+    expect(readServices(driver.set(edited, 0, original))).toEqual([
       { name: 'checkout', port: 80, weight: 100 },
       { name: 'checkout', port: 81, weight: 100 },
       search,
     ]);
   });
 
-  test('is added beside the entry that it copies, whatever kind of port that has', () => {
-    const { world, original } = driver.start(worldWith(shared));
+  test("inserts the canary right after stable's entry, and keeps its named port", () => {
+    const { world, original } = driver.start(buildSnapshot(sharedServices));
 
-    expect(services(driver.set(world, 5000, original))).toEqual([
+    expect(readServices(driver.set(world, 5000, original))).toEqual([
       { name: 'search', port: 80, weight: 1000 },
       { name: 'checkout', port: 'http', weight: 1500 },
       { name: 'checkout-canary', port: 'http', weight: 1500 },
@@ -89,89 +89,91 @@ describe('the entry of the canary', () => {
   });
 });
 
-const never = (): never => {
+const throwMissingRequest = (): never => {
   throw new Error('there is no request');
 };
 
-describe('the way back that the watchdog is given before the first weight', () => {
+describe("the watchdog's rollback patch, planned before the first weight", () => {
   test.each([
     ['alone', [{ name: 'checkout', port: 80 }]],
-    ['beside others', shared],
-  ])('returns the traffic from every weight: %s', (_name, entries) => {
-    const { world, original } = driver.start(worldWith(entries));
+    ['beside others', sharedServices],
+  ])("the watchdog's patch returns all traffic from any weight if stable is %s", (_name, entries) => {
+    const { world, original } = driver.start(buildSnapshot(entries));
     const requests = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
 
     expect(requests).toHaveLength(1);
     for (const weight of [50, 1000, 5000, 10_000]) {
-      const now = driver.set(world, weight, original);
-      const home = sendAll(now, requests);
-      expect(driver.share(home, original)).toBe(0);
-      expect(services(home)).toHaveLength(entries.length);
-      expect(services(driver.restore(home, original))).toEqual(entries);
+      const shifted = driver.set(world, weight, original);
+      const rolledBack = sendAll(shifted, requests);
+      expect(driver.share(rolledBack, original)).toBe(0);
+      expect(readServices(rolledBack)).toHaveLength(entries.length);
+      expect(readServices(driver.restore(rolledBack, original))).toEqual(entries);
     }
   });
 
-  test('is refused while there is nothing to return, and when the rollout may not go back', () => {
-    const { world, original } = driver.start(worldWith(shared));
+  test("the watchdog's patch fails before the canary is added, or without the rollback token", () => {
+    const { world, original } = driver.start(buildSnapshot(sharedServices));
     const [request] = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
-    const unmarked = worldOf([
+    const withoutTokens = worldOf([
       { ref, object: objectFor(ref, asRecord(objectAt(driver.set(world, 1000, original), ref)['spec'])) },
     ]);
 
-    expect(send(world, request ?? never())).toBeNull();
-    expect(send(unmarked, request ?? never())).toBeNull();
+    expect(send(world, request ?? throwMissingRequest())).toBeNull();
+    expect(send(withoutTokens, request ?? throwMissingRequest())).toBeNull();
   });
 
-  test('is refused where somebody put an entry before ours', () => {
-    const { world, original } = driver.start(worldWith([{ name: 'checkout', port: 80 }]));
+  test("the watchdog's patch fails if another entry was inserted before stable's", () => {
+    const { world, original } = driver.start(buildSnapshot([{ name: 'checkout', port: 80 }]));
     const [request] = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
-    const now = driver.set(world, 1000, original);
-    const object = objectAt(now, ref);
-    const moved = withSpec(object, { weighted: { services: [{ name: 'new', port: 80 }, ...servicesIn(object)] } });
+    const shifted = driver.set(world, 1000, original);
+    const object = objectAt(shifted, ref);
+    const edited = withSpec(object, {
+      weighted: { services: [{ name: 'new', port: 80 }, ...getWeightedServices(object)] },
+    });
 
-    expect(send(worldOf([{ ref, object: moved }]), request ?? never())).toBeNull();
+    expect(send(worldOf([{ ref, object: edited }]), request ?? throwMissingRequest())).toBeNull();
   });
 });
 
-describe('what it says', () => {
-  const messages = (world: World) => traefikRouter.check(driver.read(world), target).map(lineOf);
+describe('Traefik findings and auto-detection', () => {
+  const listFindings = (snapshot: World) => traefikRouter.check(driver.read(snapshot), target).map(lineOf);
 
-  test('a cookie that holds users is a warning, before the first write only', () => {
-    const sticky = worldWith([{ name: 'checkout' }], { sticky: { cookie: {} } });
+  test('warns about a sticky cookie, only before the rollout starts', () => {
+    const sticky = buildSnapshot([{ name: 'checkout' }], { sticky: { cookie: {} } });
 
-    expect(messages(sticky).join()).toMatch(/route-version-affinity .*sticky\.cookie/);
-    expect(messages(driver.start(sticky).world)).toEqual([]);
+    expect(listFindings(sticky).join()).toMatch(/route-version-affinity .*sticky\.cookie/);
+    expect(listFindings(driver.start(sticky).world)).toEqual([]);
   });
 
-  test('that an empty canary may take everybody down is a warning, where its pods are servers themselves', () => {
+  test('warns that a canary without endpoints can cause 404s for all users, unless nativeLB is set', () => {
     const native = { name: 'checkout', nativeLB: true };
 
-    expect(messages(worldWith([{ name: 'checkout' }]))).toEqual([
+    expect(listFindings(buildSnapshot([{ name: 'checkout' }]))).toEqual([
       expect.stringMatching(/traefik-empty-services .*404.*allowEmpty/),
     ]);
-    expect(messages(worldWith([native]))).toEqual([]);
-    expect(messages(driver.start(worldWith([{ name: 'checkout' }])).world)).toEqual([]);
+    expect(listFindings(buildSnapshot([native]))).toEqual([]);
+    expect(listFindings(driver.start(buildSnapshot([{ name: 'checkout' }])).world)).toEqual([]);
   });
 
-  test('nothing is claimed beyond what was written', () => {
+  test('the Traefik router verifies only to V0, and keeps no canary entry at weight 0', () => {
     expect(traefikRouter.abilities).toMatchObject({ rung: 'V0', zeroWeightEntry: false });
   });
 
-  test('the TraefikService that leads to the Service is found, and no other', () => {
-    const named = (name: string, spec: unknown): KubeObject => objectFor({ ...ref, name }, spec);
-    const found = traefikRouter.candidates(
+  test('auto-detects only a traefik.io TraefikService that splits to the Service directly', () => {
+    const buildTraefikService = (name: string, spec: unknown): KubeObject => objectFor({ ...ref, name }, spec);
+    const candidates = traefikRouter.candidates(
       [
-        named('direct', { weighted: { services: [{ name: 'checkout' }] } }),
-        named('outer', { weighted: { services: [{ name: 'direct', kind: 'TraefikService' }] } }),
-        named('copies', { mirroring: { name: 'checkout' } }),
+        buildTraefikService('direct', { weighted: { services: [{ name: 'checkout' }] } }),
+        buildTraefikService('outer', { weighted: { services: [{ name: 'direct', kind: 'TraefikService' }] } }),
+        buildTraefikService('copies', { mirroring: { name: 'checkout' } }),
         {
-          ...named('old', { weighted: { services: [{ name: 'checkout' }] } }),
+          ...buildTraefikService('old', { weighted: { services: [{ name: 'checkout' }] } }),
           apiVersion: 'traefik.containo.us/v1alpha1',
         },
       ],
       { namespace: 'shop', name: 'checkout' },
     );
 
-    expect(found.map(({ name }) => name)).toEqual(['direct']);
+    expect(candidates.map(({ name }) => name)).toEqual(['direct']);
   });
 });

@@ -4,15 +4,15 @@ import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.t
 import { sendAll, type World } from '../../conformance/world.ts';
 import { change, entries, guard, read, requests, set, target, worldOfRules } from './claimed-route.ts';
 
-describe('two ports of stable with weights of their own', () => {
-  const at = (port: number, weight: number, name = 'checkout') => ({ name, port, weight });
-  const start = worldOfRules([{ backendRefs: [at(80, 1), at(81, 3)] }]);
+describe('two ports of stable with different weights', () => {
+  const buildBackendRef = (port: number, weight: number, name = 'checkout') => ({ name, port, weight });
+  const start = worldOfRules([{ backendRefs: [buildBackendRef(80, 1), buildBackendRef(81, 3)] }]);
   const original = gatewayApiRouter.original(read(start), target);
   const shifted = set(start, 1000, original);
-  const restored = (world: World) =>
-    entries(sendAll(world, gatewayApiRouter.restore(read(world), target, original, guard)));
+  const restoreBackends = (snapshot: World) =>
+    entries(sendAll(snapshot, gatewayApiRouter.restore(read(snapshot), target, original, guard)));
 
-  test('keep them when somebody puts them in another order', () => {
+  test("restores each port's own weight after the backends were reordered", () => {
     const swapped = change(shifted, ([rule]) => {
       (rule as { backendRefs: unknown[] }).backendRefs.reverse();
     });
@@ -22,14 +22,16 @@ describe('two ports of stable with weights of their own', () => {
       value: toWeightOnlyTraffic(1000),
     });
     expect(requests(swapped, 1000, original)).toEqual([]);
-    expect(restored(swapped)).toEqual([at(81, 3), at(80, 1)]);
+    expect(restoreBackends(swapped)).toEqual([buildBackendRef(81, 3), buildBackendRef(80, 1)]);
   });
 
-  test('are not given to another: a port that had nothing and is all that somebody has left keeps the rule', () => {
-    const idle = worldOfRules([{ backendRefs: [at(80, 0), at(81, 100)] }]);
-    const before = gatewayApiRouter.original(read(idle), target);
-    const left = change(set(idle, 1000, before), (rules) => rules.splice(0, 1, { backendRefs: [at(80, 100)] }));
+  test("does not restore weight 0 to a port that has become the rule's only backend", () => {
+    const idle = worldOfRules([{ backendRefs: [buildBackendRef(80, 0), buildBackendRef(81, 100)] }]);
+    const idleOriginal = gatewayApiRouter.original(read(idle), target);
+    const onlyIdlePortLeft = change(set(idle, 1000, idleOriginal), (rules) =>
+      rules.splice(0, 1, { backendRefs: [buildBackendRef(80, 100)] }),
+    );
 
-    expect(gatewayApiRouter.restore(read(left), target, before, guard)).toEqual([]);
+    expect(gatewayApiRouter.restore(read(onlyIdlePortLeft), target, idleOriginal, guard)).toEqual([]);
   });
 });

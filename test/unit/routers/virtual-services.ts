@@ -3,7 +3,7 @@ import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.t
 import { type World, worldOf } from '../../conformance/world.ts';
 import { targetOf as target } from './routes.ts';
 
-// VirtualServices as users write them, for tests. Nothing here asks the adapter anything.
+// Builders and readers of Istio VirtualServices for tests. They are independent of the adapter under test.
 
 export const SECTIONS = ['http', 'tls', 'tcp'] as const;
 
@@ -30,7 +30,7 @@ export const serviceOf = (ref: ObjectRef, spec: UnknownRecord): KubeObject => ({
   spec: { hosts: ['shop.example'], gateways: ['istio-system/public'], exportTo: ['.'], ...spec },
 });
 
-/** One destination; no weight where it is undefined. */
+/** Builds a route destination, and omits `weight` if it is undefined. */
 export const to = (host: string, weight?: number, rest: UnknownRecord = {}): UnknownRecord => ({
   destination: { host, ...rest },
   ...(weight === undefined ? {} : { weight }),
@@ -40,52 +40,55 @@ export const worldWith = (spec: UnknownRecord): World =>
   worldOf([{ ref: virtualService(), object: serviceOf(virtualService(), spec) }]);
 
 export const isRoute = ({ kind }: KubeObject): boolean => kind === 'VirtualService';
-export const mapRoutes = (world: World, change: (route: KubeObject) => KubeObject): World =>
-  new Map([...world].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
+export const mapRoutes = (snapshot: World, change: (route: KubeObject) => KubeObject): World =>
+  new Map([...snapshot].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
 
 export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
   SECTIONS.flatMap((section) => asArray(asRecord(route['spec'])[section]).map(asRecord));
 export const entriesOf = (rule: UnknownRecord | undefined): readonly UnknownRecord[] =>
   asArray(rule?.['route']).map(asRecord);
 
-const destination = (entry: UnknownRecord): UnknownRecord => asRecord(entry['destination']);
-const hostOf = (entry: UnknownRecord): string => String(destination(entry)['host']);
-const isHost = (entry: UnknownRecord, name: string): boolean =>
-  [name, `${name}.shop`, `${name}.shop.svc`, `${name}.shop.svc.cluster.local`].includes(hostOf(entry));
-/** Subset `v0` stands for other pods of stable's Service, without weight. */
+const getDestination = (entry: UnknownRecord): UnknownRecord => asRecord(entry['destination']);
+const getDestinationHost = (entry: UnknownRecord): string => String(getDestination(entry)['host']);
+const hasServiceHost = (entry: UnknownRecord, name: string): boolean =>
+  [name, `${name}.shop`, `${name}.shop.svc`, `${name}.shop.svc.cluster.local`].includes(getDestinationHost(entry));
+/** The subset `v0` is not stable. It represents other pods of stable's Service that get no traffic. */
 export const isStable = (entry: UnknownRecord): boolean =>
-  isHost(entry, 'checkout') && destination(entry)['subset'] !== 'v0';
-export const isCanary = (entry: UnknownRecord): boolean => isHost(entry, 'checkout-canary');
+  hasServiceHost(entry, 'checkout') && getDestination(entry)['subset'] !== 'v0';
+export const isCanary = (entry: UnknownRecord): boolean => hasServiceHost(entry, 'checkout-canary');
 
-/** What a destination gets: one alone gets everything. */
-const counts = (entries: readonly UnknownRecord[]): ReadonlyMap<UnknownRecord, number> =>
+/** Maps each destination to its effective weight. A rule's only destination gets all traffic. */
+const computeEffectiveWeights = (entries: readonly UnknownRecord[]): ReadonlyMap<UnknownRecord, number> =>
   new Map(entries.map((entry) => [entry, entries.length === 1 ? 1 : Number(entry['weight'] ?? 0)]));
-const sum = (entries: readonly UnknownRecord[], of: ReadonlyMap<UnknownRecord, number>): number =>
-  entries.reduce((all, entry) => all + (of.get(entry) ?? 0), 0);
+const sumWeights = (entries: readonly UnknownRecord[], weights: ReadonlyMap<UnknownRecord, number>): number =>
+  entries.reduce((total, entry) => total + (weights.get(entry) ?? 0), 0);
 
-export const splitsOf = (world: World) =>
-  [...world.values()]
+export const splitsOf = (snapshot: World) =>
+  [...snapshot.values()]
     .filter(isRoute)
     .flatMap(rulesOf)
     .map(entriesOf)
     .filter((entries) => entries.some(isStable))
     .map((entries) => {
-      const of = counts(entries);
-      return { stable: sum(entries.filter(isStable), of), canary: sum(entries.filter(isCanary), of) };
+      const weights = computeEffectiveWeights(entries);
+      return {
+        stable: sumWeights(entries.filter(isStable), weights),
+        canary: sumWeights(entries.filter(isCanary), weights),
+      };
     });
 
-const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
-const fraction = (part: number, whole: number): string => {
-  const common = divisor(part, whole) || 1;
+const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
+const formatReducedFraction = (part: number, whole: number): string => {
+  const common = greatestCommonDivisor(part, whole) || 1;
   return `${part / common}/${whole / common}`;
 };
 
-const withRoutes = (
+const withEditedDestinations = (
   rule: UnknownRecord,
   edit: (entries: readonly UnknownRecord[]) => readonly unknown[],
 ): UnknownRecord => (rule['route'] === undefined ? rule : { ...rule, route: edit(entriesOf(rule)) });
 
-/** The same with each rule changed. */
+/** Applies `edit` to every HTTP, TLS and TCP rule of the VirtualService. */
 export const mapRules = (route: KubeObject, edit: (rule: UnknownRecord) => UnknownRecord): KubeObject => {
   const spec = asRecord(route['spec']);
   const sections = SECTIONS.filter((section) => spec[section] !== undefined).map((section) => [
@@ -98,23 +101,28 @@ export const mapRules = (route: KubeObject, edit: (rule: UnknownRecord) => Unkno
 export const mapEntries = (
   route: KubeObject,
   edit: (entries: readonly UnknownRecord[]) => readonly unknown[],
-): KubeObject => mapRules(route, (rule) => withRoutes(rule, edit));
+): KubeObject => mapRules(route, (rule) => withEditedDestinations(rule, edit));
 
-const port = (entry: UnknownRecord): unknown => asRecord(destination(entry)['port'])['number'];
+const getDestinationPort = (entry: UnknownRecord): unknown => asRecord(getDestination(entry)['port'])['number'];
 
-/** Without our entries, each destination as its part of the rule. */
+/**
+ * Returns the VirtualService with the canary's destinations merged into stable's, and each weight as a fraction of its
+ * rule's total.
+ */
 export const foreignOf = (route: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = route.metadata;
-  const parts = mapEntries(route, (entries) => {
+  const normalized = mapEntries(route, (entries) => {
     if (!entries.some(isStable)) return entries;
-    const of = counts(entries);
-    const whole = sum(entries, of);
+    const weights = computeEffectiveWeights(entries);
+    const whole = sumWeights(entries, weights);
     return entries
       .filter((entry) => !isCanary(entry))
       .map((entry) => {
-        const copies = isStable(entry) ? entries.filter((one) => isCanary(one) && port(one) === port(entry)) : [];
-        return { ...entry, weight: fraction(sum([entry, ...copies], of), whole) };
+        const copies = isStable(entry)
+          ? entries.filter((other) => isCanary(other) && getDestinationPort(other) === getDestinationPort(entry))
+          : [];
+        return { ...entry, weight: formatReducedFraction(sumWeights([entry, ...copies], weights), whole) };
       });
   });
-  return { ...parts, metadata, status: null };
+  return { ...normalized, metadata, status: null };
 };

@@ -20,35 +20,39 @@ import { type Changes, deployment, pod, replicaSet, seeFor, service, targetIn } 
 
 export interface Around {
   readonly stable?: KubeObject;
-  /** Everything else in the cluster: quotas, claims, nodes, pods. */
+  /** The other objects in the cluster, such as ResourceQuotas, PersistentVolumeClaims, nodes and pods. */
   readonly others?: readonly KubeObject[];
-  /** Kinds that the runner may not list. */
+  /** The kinds that the runner has no RBAC permission to list. */
   readonly unread?: readonly string[];
   readonly spec?: Partial<Spec>;
   readonly plan?: Partial<Plan>;
   readonly changes?: Changes;
-  /** Those that are written. */
+  /** The routes that the rollout writes. */
   readonly routes?: readonly ObjectRef[];
-  /** Theirs. */
+  /** The name of the router that manages `routes`. */
   readonly router?: string;
-  /** What the API server makes of the sample pod; null: it refuses it. */
+  /** Simulates admission of the sample canary pod. Null means that the API server rejects the pod. */
   readonly admit?: ((sent: KubeObject) => KubeObject) | null;
-  /** What it made of stable's pod. */
+  /** Simulates the changes that admission made to stable's running pod. */
   readonly stablePod?: (pod: KubeObject) => KubeObject;
 }
 
-const podOf = (stable: KubeObject): readonly KubeObject[] => {
+const buildReplicaSetAndPod = (stable: KubeObject): readonly KubeObject[] => {
   const owner = replicaSet(stable, '1a2b');
   const { template } = stable['spec'] as { template: { spec: object } };
-  const one = pod(owner, 'x1y2z', { labels: { app: 'checkout' } });
-  return [owner, { ...one, spec: { ...template.spec, nodeName: 'node-1' } }];
+  const stablePod = pod(owner, 'x1y2z', { labels: { app: 'checkout' } });
+  return [owner, { ...stablePod, spec: { ...template.spec, nodeName: 'node-1' } }];
 };
 
-const listed = (refs: readonly ListRef[], objects: readonly KubeObject[], unread: readonly string[]): ObjectCache => ({
+const buildListCache = (
+  refs: readonly ListRef[],
+  objects: readonly KubeObject[],
+  forbiddenKinds: readonly string[],
+): ObjectCache => ({
   objects: new Map(),
   lists: new Map(
     refs
-      .filter(({ kind }) => !unread.includes(kind))
+      .filter(({ kind }) => !forbiddenKinds.includes(kind))
       .map((ref) => [
         toCacheKey(ref),
         objects.filter((object) => object.kind === ref.kind && getApiGroup(object) === getApiGroup(ref)),
@@ -56,30 +60,33 @@ const listed = (refs: readonly ListRef[], objects: readonly KubeObject[], unread
   ),
 });
 
-/** What a check finds in a shop with these things around it: three healthy pods of stable, a Service and a route. */
-export const findAround = (check: ClusterCheck, around: Around = {}): readonly Finding[] => {
-  const { stable = deployment(), others = [], unread = [], changes = {}, admit = (sent) => sent } = around;
-  const [owner, bare] = podOf(stable);
-  if (owner === undefined || bare === undefined) throw new Error('stable has no pod');
+/**
+ * Runs a pre-flight check against a cluster with a healthy stable Deployment, one of its pods, its Service and the
+ * setup's other objects.
+ */
+export const findAround = (check: ClusterCheck, setup: Around = {}): readonly Finding[] => {
+  const { stable = deployment(), others = [], unread = [], changes = {}, admit = (sent) => sent } = setup;
+  const [owner, basePod] = buildReplicaSetAndPod(stable);
+  if (owner === undefined || basePod === undefined) throw new Error('stable has no pod');
   const objects = [
     stable,
     service('checkout', { app: 'checkout' }),
     owner,
-    around.stablePod?.(bare) ?? bare,
+    setup.stablePod?.(basePod) ?? basePod,
     ...others,
   ];
-  const target = { ...targetIn(objects, changes), router: around.router ?? 'gateway-api', routes: around.routes ?? [] };
+  const target = { ...targetIn(objects, changes), router: setup.router ?? 'gateway-api', routes: setup.routes ?? [] };
   const { replicas } = stable['spec'] as { replicas: number };
-  const plan = aPlan({ target, stableReplicas: replicas, ...around.plan });
+  const plan = aPlan({ target, stableReplicas: replicas, ...setup.plan });
   const cache = seeFor(target, objects);
   const { ref, body } = deploymentWorkload.samplePod(cache, target);
   const admitted = admit === null ? null : admit(JSON.parse(JSON.stringify(body)) as KubeObject);
-  const known = mergeCaches(cache, { objects: new Map([[toCacheKey(ref), admitted]]), lists: new Map() });
-  const situation = { spec: aSpec(around.spec), target, plan, fields: {}, paths: selectServedPathKinds(routers, null) };
-  const refs = [...check.reads(situation, known), ...(check.optional?.(situation, known) ?? [])];
-  return check.find(situation, mergeCaches(known, listed(refs, objects, unread)));
+  const cacheWithSamplePod = mergeCaches(cache, { objects: new Map([[toCacheKey(ref), admitted]]), lists: new Map() });
+  const context = { spec: aSpec(setup.spec), target, plan, fields: {}, paths: selectServedPathKinds(routers, null) };
+  const refs = [...check.reads(context, cacheWithSamplePod), ...(check.optional?.(context, cacheWithSamplePod) ?? [])];
+  return check.find(context, mergeCaches(cacheWithSamplePod, buildListCache(refs, objects, unread)));
 };
 
-/** Severity and what would allow it, one a finding. */
+/** Formats each finding as its severity, its reason code and the `allow` value that overrides it, if any. */
 export const marksOf = (findings: readonly Finding[]): readonly string[] =>
   findings.map(({ severity, code, allow }) => `${severity} ${code}${allow === undefined ? '' : ` ${allow}`}`);

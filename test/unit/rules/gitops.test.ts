@@ -21,22 +21,22 @@ import {
   situation,
 } from './owned.ts';
 
-type Marked = Parameters<typeof aDeployment>[0];
+type OwnerMetadata = Parameters<typeof aDeployment>[0];
 
-const ofStable = (metadata: Marked, changes: Changes = {}) =>
+const checkStableOwner = (metadata: OwnerMetadata, changes: Changes = {}) =>
   gitopsCheck.find(situation(changes), seeing(aDeployment(metadata), aRoute({})));
-const ofRoute = (metadata: Marked, changes: Changes = {}) =>
+const checkRouteOwner = (metadata: OwnerMetadata, changes: Changes = {}) =>
   gitopsCheck.find(situation(changes), seeing(aDeployment({}), aRoute(metadata)));
 
-describe("stable's Deployment that somebody owns", () => {
+describe('a stable Deployment that a GitOps tool manages', () => {
   test.each([
     ['Argo CD', ARGO_DEPLOYMENT, 'Argo CD Application shop-prod'],
     ['a Kustomization', KUSTOMIZATION, 'Flux Kustomization flux-system/apps'],
     ['a HelmRelease', HELM_RELEASE, 'Flux HelmRelease shop/checkout'],
     ['Config Sync', { annotations: { 'configmanagement.gke.io/managed': 'enabled' } }, 'Config Sync'],
     ['a controller without marks', { managedFields: [managed('argocd-controller', IMAGE)] }, 'Argo CD'],
-  ])('%s: refused, with both ways on', (_, metadata, text) => {
-    const findings = ofStable(metadata);
+  ])('rejects a stable Deployment managed by %s, and suggests `until` or `allow`', (_, metadata, text) => {
+    const findings = checkStableOwner(metadata);
 
     expect(findings).toMatchObject([
       { severity: 'error', code: 'owned-by-controller', where: 'Deployment shop/checkout', allow: 'drift' },
@@ -46,23 +46,23 @@ describe("stable's Deployment that somebody owns", () => {
     expect(downgradeAllowedErrors(findings, ['drift'])[0]?.severity).toBe('warning');
   });
 
-  test('is no hindrance where the owner itself updates stable', () => {
+  test('accepts a GitOps-managed stable with `until: promotion`, but not with an `until` weight', () => {
     const conduct = { ...CONDUCT, until: { kind: 'promotion' } as const };
 
-    expect(ofStable(ARGO_DEPLOYMENT, { spec: { conduct } })).toEqual([]);
+    expect(checkStableOwner(ARGO_DEPLOYMENT, { spec: { conduct } })).toEqual([]);
     expect(
-      ofStable(ARGO_DEPLOYMENT, { spec: { conduct: { ...CONDUCT, until: { kind: 'weight', weight: 500 } } } }),
+      checkStableOwner(ARGO_DEPLOYMENT, { spec: { conduct: { ...CONDUCT, until: { kind: 'weight', weight: 500 } } } }),
     ).toHaveLength(1);
   });
 
-  test('is not sent to a way that the plan does not have', () => {
-    const [inPlace] = ofStable(ARGO_DEPLOYMENT, { plan: { promoteAt: 'last-step' } });
+  test('does not suggest `until` if the plan promotes at the last step', () => {
+    const [finding] = checkStableOwner(ARGO_DEPLOYMENT, { plan: { promoteAt: 'last-step' } });
 
-    expect(inPlace?.advice).not.toContain('until');
+    expect(finding?.advice).not.toContain('until');
   });
 
-  test('of Helm: a warning that does not name the new tag, which may be rolled back', () => {
-    const findings = ofStable(HELM_CLI);
+  test('warns about a Helm-managed stable, without naming the new tag that may be rolled back', () => {
+    const findings = checkStableOwner(HELM_CLI);
 
     expect(findings).toMatchObject([
       { severity: 'warning', code: 'owned-by-controller', where: 'Deployment shop/checkout' },
@@ -70,31 +70,33 @@ describe("stable's Deployment that somebody owns", () => {
     expect(JSON.stringify(findings)).not.toContain('1.4.2');
   });
 
-  test('with a manifest, the whole template counts', () => {
+  test('counts a manager of any pod template field as an owner if the release has a manifest', () => {
     const labels = { 'f:spec': { 'f:template': { 'f:metadata': { 'f:labels': {} } } } };
     const managedFields = [managed('kustomize-controller', labels)];
 
-    expect(ofStable({ managedFields })).toEqual([]);
-    expect(ofStable({ managedFields }, { target: { template: {} } })[0]).toMatchObject(
+    expect(checkStableOwner({ managedFields })).toEqual([]);
+    expect(checkStableOwner({ managedFields }, { target: { template: {} } })[0]).toMatchObject(
       ofRule('gitops-owns-stable', 'pod template'),
     );
   });
 
-  test('by another container than those released, it does not count', () => {
+  test('ignores a GitOps tool that only manages the image of a container that is not released', () => {
     const images = [{ container: 'sidecar', image: 'sidecar:2' }];
 
-    expect(ofStable({ managedFields: [managed('argocd-controller', IMAGE)] }, { target: { images } })).toEqual([]);
+    expect(checkStableOwner({ managedFields: [managed('argocd-controller', IMAGE)] }, { target: { images } })).toEqual(
+      [],
+    );
   });
 });
 
 describe('an owner reference without `controller: true`', () => {
-  const ownedBy = (apiVersion: string, kind: string) => ({
+  const buildOwnerReferences = (apiVersion: string, kind: string) => ({
     ownerReferences: [{ apiVersion, kind, name: 'benefits', uid: 'o' }],
   });
-  const APP = ownedBy('platform.example/v1', 'App');
+  const OWNED_BY_APP = buildOwnerReferences('platform.example/v1', 'App');
 
-  test('on stable is refused with the name of the owner, unless drift is allowed', () => {
-    const findings = ofStable(APP);
+  test('rejects a stable Deployment with an owner reference, and names it, unless drift is allowed', () => {
+    const findings = checkStableOwner(OWNED_BY_APP);
 
     expect(findings).toMatchObject([
       { severity: 'error', code: 'owned-by-controller', rule: 'owner-reference', message: naming('App benefits') },
@@ -102,34 +104,36 @@ describe('an owner reference without `controller: true`', () => {
     expect(downgradeAllowedErrors(findings, ['drift'])).toMatchObject([{ severity: 'warning' }]);
   });
 
-  test('is accepted with `until: promotion`, where the owner updates stable', () => {
-    expect(ofStable(APP, { spec: { conduct: { ...CONDUCT, until: { kind: 'promotion' } } } })).toEqual([]);
+  test('accepts an owner reference with `until: promotion`, because the owner updates stable', () => {
+    expect(checkStableOwner(OWNED_BY_APP, { spec: { conduct: { ...CONDUCT, until: { kind: 'promotion' } } } })).toEqual(
+      [],
+    );
   });
 
   test.each([
     ['v1', 'ConfigMap'],
     ['app.k8s.io/v1beta1', 'Application'],
-  ])('to %s %s is a warning', (apiVersion, kind) => {
-    expect(ofStable(ownedBy(apiVersion, kind))).toMatchObject([{ severity: 'warning' }]);
+  ])('only warns about an owner reference to a %s %s', (apiVersion, kind) => {
+    expect(checkStableOwner(buildOwnerReferences(apiVersion, kind))).toMatchObject([{ severity: 'warning' }]);
   });
 
-  test('on a route is a warning', () => {
-    expect(ofRoute(APP)).toMatchObject([{ severity: 'warning', where: 'HTTPRoute shop/checkout' }]);
+  test('only warns about an owner reference on a route', () => {
+    expect(checkRouteOwner(OWNED_BY_APP)).toMatchObject([{ severity: 'warning', where: 'HTTPRoute shop/checkout' }]);
   });
 });
 
-describe('an image trigger of OpenShift', () => {
-  const trigger = (container: string, more = {}) => ({
+describe('an OpenShift image trigger on stable', () => {
+  const buildTrigger = (container: string, more = {}) => ({
     from: { kind: 'ImageStreamTag', name: 'checkout:latest' },
     fieldPath: `spec.template.spec.containers[?(@.name=="${container}")].image`,
     ...more,
   });
-  const marked = (triggers: unknown) => ({
+  const buildTriggerMetadata = (triggers: unknown) => ({
     annotations: { 'image.openshift.io/triggers': typeof triggers === 'string' ? triggers : JSON.stringify(triggers) },
   });
 
-  test('is refused with the command that pauses it', () => {
-    const [finding, ...others] = ofStable(marked([trigger('app')]));
+  test('rejects an OpenShift image trigger, and suggests the command that pauses it', () => {
+    const [finding, ...others] = checkStableOwner(buildTriggerMetadata([buildTrigger('app')]));
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'owned-by-controller' });
@@ -138,50 +142,54 @@ describe('an image trigger of OpenShift', () => {
   });
 
   test.each([
-    ['is paused', [trigger('app', { paused: true })]],
-    ['is paused in quotes', [trigger('app', { paused: 'true' })]],
-    ['is for another container', [trigger('sidecar')]],
+    ['is paused', [buildTrigger('app', { paused: true })]],
+    ['is paused in quotes', [buildTrigger('app', { paused: 'true' })]],
+    ['is for another container', [buildTrigger('sidecar')]],
     ['says nothing', []],
     ['cannot be read', '[{'],
-  ])('is in nobody’s way where it %s', (_, triggers) => {
-    expect(ofStable(marked(triggers))).toEqual([]);
+  ])('accepts an image trigger annotation that %s', (_, triggers) => {
+    expect(checkStableOwner(buildTriggerMetadata(triggers))).toEqual([]);
   });
 });
 
-describe('a canary Deployment of the user that somebody owns', () => {
+describe('a user-owned canary Deployment that a GitOps tool manages', () => {
   const pair = { replicas: 0, images: [], arms: '' };
-  const found = (metadata: Marked, target = {}) =>
+  const checkCanaryOwner = (metadata: OwnerMetadata, target = {}) =>
     gitopsCheck.find(situation({ target }), seeing(aDeployment(metadata, 'checkout-canary')));
 
-  test('is refused: its image and replicas are written', () => {
+  test("rejects a user's canary Deployment that Argo CD manages, but not one installed by Helm", () => {
     const tracking = { labels: { 'argocd.argoproj.io/instance': 'shop' } };
 
-    expect(found(tracking, { pair })).toMatchObject([
+    expect(checkCanaryOwner(tracking, { pair })).toMatchObject([
       { severity: 'error', where: 'Deployment shop/checkout-canary', allow: 'drift' },
     ]);
-    expect(found(HELM_CLI, { pair })).toEqual([]);
-    expect(found(tracking)).toEqual([]);
+    expect(checkCanaryOwner(HELM_CLI, { pair })).toEqual([]);
+    expect(checkCanaryOwner(tracking)).toEqual([]);
   });
 });
 
-describe('a route that somebody owns', () => {
-  const snippet = (metadata: Marked, changes: Changes = {}) => {
-    const [only, ...others] = ofRoute(metadata, changes);
+describe('a route that a GitOps tool manages', () => {
+  const getAdviceSnippet = (metadata: OwnerMetadata, changes: Changes = {}) => {
+    const [finding, ...others] = checkRouteOwner(metadata, changes);
 
     expect(others).toEqual([]);
-    expect(only).toMatchObject({ severity: 'warning', code: 'owned-by-controller', where: 'HTTPRoute shop/checkout' });
-    return { message: only?.message, yaml: parse(only?.advice ?? '') as unknown };
+    expect(finding).toMatchObject({
+      severity: 'warning',
+      code: 'owned-by-controller',
+      where: 'HTTPRoute shop/checkout',
+    });
+    return { message: finding?.message, yaml: parse(finding?.advice ?? '') as unknown };
   };
 
-  test('without an entry of weight 0, is told to be found at the first weight', () => {
+  test('omits the 2s wait for a GitOps revert if the router adds no canary backend at weight 0', () => {
     const { abilities } = aPlan();
-    const { message } = snippet(ARGO_ROUTE, { plan: { abilities: { ...abilities, zeroWeightEntry: false } } });
+    const { message } = getAdviceSnippet(ARGO_ROUTE, { plan: { abilities: { ...abilities, zeroWeightEntry: false } } });
 
     expect(message).not.toContain('2s');
   });
 
-  test('Argo CD: ignores exactly what is written, and respects that when it syncs', () => {
-    const { message, yaml } = snippet(ARGO_ROUTE, { plan: {} });
+  test('suggests Argo CD ignoreDifferences for the written fields, with RespectIgnoreDifferences', () => {
+    const { message, yaml } = getAdviceSnippet(ARGO_ROUTE, { plan: {} });
 
     expect(message).toContain('2s');
     expect(yaml).toEqual({
@@ -206,10 +214,10 @@ describe('a route that somebody owns', () => {
     });
   });
 
-  test('Argo CD: an entry that is told by another member than its name is found by it', () => {
+  test('selects an Istio destination by its host in the suggested jqPathExpressions', () => {
     const entry = 'spec.http[0].route[destination.host=checkout.shop.svc.cluster.local]';
 
-    expect(snippet(ARGO_ROUTE, { fields: [`${entry}.weight`] }).yaml).toMatchObject({
+    expect(getAdviceSnippet(ARGO_ROUTE, { fields: [`${entry}.weight`] }).yaml).toMatchObject({
       spec: {
         ignoreDifferences: [
           {
@@ -222,13 +230,13 @@ describe('a route that somebody owns', () => {
     });
   });
 
-  test('Argo CD: one path serves all rules, and all weights where all of them are multiplied', () => {
+  test('suggests one jq path for all rules, and covers all weights if they are rescaled', () => {
     const fields = [0, 1].flatMap((rule) => [
       `spec.rules[${rule}].backendRefs[checkout-canary]`,
       `spec.rules[${rule}].backendRefs[].weight`,
     ]);
 
-    expect(snippet(ARGO_ROUTE, { fields }).yaml).toMatchObject({
+    expect(getAdviceSnippet(ARGO_ROUTE, { fields }).yaml).toMatchObject({
       spec: {
         ignoreDifferences: [
           {
@@ -242,8 +250,8 @@ describe('a route that somebody owns', () => {
     });
   });
 
-  test('a Kustomization: ignores the lists by their place', () => {
-    const { message, yaml } = snippet(KUSTOMIZATION);
+  test("suggests that a Flux Kustomization ignores the route's backendRefs by JSON pointer", () => {
+    const { message, yaml } = getAdviceSnippet(KUSTOMIZATION);
 
     expect(message).toEqual(naming('Flux Kustomization', 'Flux'));
     expect(yaml).toEqual({
@@ -261,8 +269,8 @@ describe('a route that somebody owns', () => {
     });
   });
 
-  test('a HelmRelease: its drift detection ignores them', () => {
-    expect(snippet(HELM_RELEASE).yaml).toEqual({
+  test('suggests driftDetection.ignore for a route that a Flux HelmRelease manages', () => {
+    expect(getAdviceSnippet(HELM_RELEASE).yaml).toEqual({
       apiVersion: 'helm.toolkit.fluxcd.io/v2',
       kind: 'HelmRelease',
       metadata: { name: 'checkout', namespace: 'shop' },
@@ -279,24 +287,24 @@ describe('a route that somebody owns', () => {
     });
   });
 
-  test('Helm, which does nothing before its next upgrade: nothing is said', () => {
-    expect(ofRoute(HELM_CLI)).toEqual([]);
+  test('does not warn about a route installed by Helm, which reverts nothing until an upgrade', () => {
+    expect(checkRouteOwner(HELM_CLI)).toEqual([]);
   });
 });
 
-describe('an autoscaler that is held and that somebody owns', () => {
+describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool manages', () => {
   const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
   const fields = [{ path: '/spec/minReplicas', was: 2, held: 3 }];
-  const hpa = (metadata: Marked) => ({
+  const buildHpa = (metadata: OwnerMetadata) => ({
     apiVersion: ref.apiVersion,
     kind: ref.kind,
     metadata: { name: 'checkout', namespace: 'shop', ...metadata },
   });
-  const found = (metadata: Marked) =>
-    gitopsCheck.find(situation({ target: { autoscaler: { ref, fields } } }), seeing(hpa(metadata)));
+  const checkAutoscalerOwner = (metadata: OwnerMetadata) =>
+    gitopsCheck.find(situation({ target: { autoscaler: { ref, fields } } }), seeing(buildHpa(metadata)));
 
-  test('is warned of, with its bound to be left alone', () => {
-    const [finding] = found({ labels: { 'argocd.argoproj.io/instance': 'shop' } });
+  test('warns about an HPA that Argo CD manages, and suggests ignoring minReplicas', () => {
+    const [finding] = checkAutoscalerOwner({ labels: { 'argocd.argoproj.io/instance': 'shop' } });
 
     expect(finding).toMatchObject({ severity: 'warning', where: 'HorizontalPodAutoscaler shop/checkout' });
     expect(parse(finding?.advice ?? '')).toMatchObject({
@@ -304,7 +312,7 @@ describe('an autoscaler that is held and that somebody owns', () => {
     });
   });
 
-  test("is nobody's where its controller writes only the replicas", () => {
-    expect(found({})).toEqual([]);
+  test('does not warn about an HPA without GitOps metadata', () => {
+    expect(checkAutoscalerOwner({})).toEqual([]);
   });
 });

@@ -7,7 +7,10 @@ import type { Json } from '../../../src/util/units.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { aPlan } from '../rollout/plan.ts';
 
-/** Objects as delivery tools leave them behind: marks and managedFields in the shapes that the API server shows. */
+/**
+ * Fixtures of objects that GitOps tools and Helm manage, with labels, annotations and managedFields as the API server
+ * returns them.
+ */
 
 export const ROUTE = createObjectRef(
   { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' },
@@ -18,7 +21,7 @@ export const STABLE = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 
 type ManagedEntry = NonNullable<Metadata['managedFields']>[number];
 
-/** A server-side apply of a Deployment with one container. */
+/** The managed fields of a server-side apply of a Deployment with one container. */
 export const IMAGE: Json = {
   'f:metadata': { 'f:labels': { 'f:app': {} } },
   'f:spec': {
@@ -30,9 +33,9 @@ export const IMAGE: Json = {
     },
   },
 };
-/** Lists of custom resources are replaced whole, so the list itself is owned. */
+/** Lists in custom resources are replaced as a whole, so the field manager owns the list itself. */
 export const RULES: Json = { 'f:spec': { 'f:parentRefs': {}, 'f:hostnames': {}, 'f:rules': {} } };
-/** What an autoscaler owns. */
+/** The only field of a Deployment that an autoscaler manages. */
 export const REPLICAS: Json = { 'f:spec': { 'f:replicas': {} } };
 
 export const managed = (manager: string, fieldsV1: Json, second = 1): ManagedEntry => ({
@@ -42,34 +45,35 @@ export const managed = (manager: string, fieldsV1: Json, second = 1): ManagedEnt
   fieldsV1,
 });
 
-type Marked = Pick<Metadata, 'labels' | 'annotations' | 'managedFields' | 'ownerReferences'>;
+type OwnerMetadata = Pick<Metadata, 'labels' | 'annotations' | 'managedFields' | 'ownerReferences'>;
 
-const object = ({ apiVersion, kind, name, namespace }: typeof ROUTE, metadata: Marked): KubeObject => ({
+const buildObject = ({ apiVersion, kind, name, namespace }: typeof ROUTE, metadata: OwnerMetadata): KubeObject => ({
   apiVersion,
   kind,
   metadata: { name, namespace, ...metadata },
 });
 
-export const aDeployment = (metadata: Marked, name = 'checkout'): KubeObject => object({ ...STABLE, name }, metadata);
-export const aRoute = (metadata: Marked): KubeObject => object(ROUTE, metadata);
+export const aDeployment = (metadata: OwnerMetadata, name = 'checkout'): KubeObject =>
+  buildObject({ ...STABLE, name }, metadata);
+export const aRoute = (metadata: OwnerMetadata): KubeObject => buildObject(ROUTE, metadata);
 
-export const tracked = (type: string, application = 'shop-prod', name = 'checkout'): Marked => ({
+export const tracked = (type: string, application = 'shop-prod', name = 'checkout'): OwnerMetadata => ({
   annotations: { 'argocd.argoproj.io/tracking-id': `${application}:${type}:shop/${name}` },
 });
 export const ARGO_DEPLOYMENT = tracked('apps/Deployment');
 export const ARGO_ROUTE = tracked('gateway.networking.k8s.io/HTTPRoute');
-export const KUSTOMIZATION: Marked = {
+export const KUSTOMIZATION: OwnerMetadata = {
   labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps', 'kustomize.toolkit.fluxcd.io/namespace': 'flux-system' },
 };
-const HELM = {
+const HELM_METADATA = {
   annotations: { 'meta.helm.sh/release-name': 'checkout', 'meta.helm.sh/release-namespace': 'shop' },
   labels: { 'app.kubernetes.io/managed-by': 'Helm', 'app.kubernetes.io/instance': 'checkout' },
 };
-export const HELM_CLI: Marked = HELM;
-export const HELM_RELEASE: Marked = {
-  ...HELM,
+export const HELM_CLI: OwnerMetadata = HELM_METADATA;
+export const HELM_RELEASE: OwnerMetadata = {
+  ...HELM_METADATA,
   labels: {
-    ...HELM.labels,
+    ...HELM_METADATA.labels,
     'helm.toolkit.fluxcd.io/name': 'checkout',
     'helm.toolkit.fluxcd.io/namespace': 'shop',
   },
@@ -77,15 +81,15 @@ export const HELM_RELEASE: Marked = {
 
 export const seeing = (...objects: readonly KubeObject[]): ObjectCache => ({
   objects: new Map(
-    objects.map((one) => {
+    objects.map((item) => {
       const ref = {
-        apiVersion: one.apiVersion,
-        kind: one.kind,
+        apiVersion: item.apiVersion,
+        kind: item.kind,
         plural: '',
         namespace: 'shop',
-        name: one.metadata.name,
+        name: item.metadata.name,
       };
-      return [toCacheKey(ref), one];
+      return [toCacheKey(ref), item];
     }),
   ),
   lists: new Map(),
@@ -101,13 +105,13 @@ export interface Changes {
 }
 
 export const situation = ({ spec = {}, plan = {}, target = {}, fields = FIELDS }: Changes = {}): RuleContext => {
-  const made = aPlan(plan);
+  const basePlan = aPlan(plan);
   const images = [{ container: 'app', image: 'registry.example:5000/checkout:1.4.2' }];
-  const whole = { ...made.target, routes: [ROUTE], images, ...target } as Target;
+  const fullTarget = { ...basePlan.target, routes: [ROUTE], images, ...target } as Target;
   return {
     spec: aSpec(spec),
-    target: whole,
-    plan: { ...made, target: whole },
+    target: fullTarget,
+    plan: { ...basePlan, target: fullTarget },
     fields: { [toCacheKey(ROUTE)]: fields },
     paths: [],
   };

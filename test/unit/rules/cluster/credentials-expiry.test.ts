@@ -8,40 +8,43 @@ import { aPlan } from '../../rollout/reconciler/adapters.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const MINUTE = 60_000;
-/** Three steps of 30 s, 2 s to settle, two returns of 5 s, and 2 min in which pods may become ready. */
-const NEEDED = 90_000 + 2_000 + 10_000 + 120_000;
+/**
+ * The shortest rollout takes three steps of 30 s, 2 s to settle, two traffic returns of 5 s, and 2 min for pods to
+ * become ready.
+ */
+const SHORTEST_ROLLOUT_MS = 90_000 + 2_000 + 10_000 + 120_000;
 
-const found = (left: number) =>
-  checkClusterCredentialsExpiry(NOW + left, NOW, aPlan()).map(({ rule, severity, message }) => [
+const checkWithTimeLeft = (remainingMs: number) =>
+  checkClusterCredentialsExpiry(NOW + remainingMs, NOW, aPlan()).map(({ rule, severity, message }) => [
     rule,
     severity,
     message,
   ]);
 
-describe('credentials', () => {
-  test('that end before the shortest rollout does are refused, with both times', () => {
-    expect(found(3 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming('3m', '3m42s')]]);
+describe('expiry of the cluster credentials', () => {
+  test('rejects credentials that expire before the shortest rollout ends, and shows both durations', () => {
+    expect(checkWithTimeLeft(3 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming('3m', '3m42s')]]);
   });
 
-  test('that have ended already are refused', () => {
-    expect(found(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming(' 0s')]]);
+  test('rejects credentials that have already expired', () => {
+    expect(checkWithTimeLeft(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming(' 0s')]]);
   });
 
-  test('are refused by the last millisecond, and not after it', () => {
-    expect(found(NEEDED - 1).map(([, severity]) => severity)).toEqual(['error']);
-    expect(found(NEEDED).map(([, severity]) => severity)).toEqual(['warning']);
+  test('rejects credentials that expire 1 ms too early, and only warns at the exact limit', () => {
+    expect(checkWithTimeLeft(SHORTEST_ROLLOUT_MS - 1).map(([, severity]) => severity)).toEqual(['error']);
+    expect(checkWithTimeLeft(SHORTEST_ROLLOUT_MS).map(([, severity]) => severity)).toEqual(['warning']);
   });
 
-  test('that end after the shortest rollout but before its timeout are a warning', () => {
-    expect(found(31 * MINUTE)).toEqual([['kubeconfig-expiry', 'warning', naming('31m', '1h')]]);
+  test('warns about credentials that outlast the shortest rollout but not its timeout', () => {
+    expect(checkWithTimeLeft(31 * MINUTE)).toEqual([['kubeconfig-expiry', 'warning', naming('31m', '1h')]]);
   });
 
-  test('that outlive the timeout, or do not tell when they end, are fine', () => {
-    expect(found(60 * MINUTE)).toEqual([]);
+  test('accepts credentials that outlast the timeout or have no known expiry', () => {
+    expect(checkWithTimeLeft(60 * MINUTE)).toEqual([]);
     expect(checkClusterCredentialsExpiry(null, NOW, aPlan())).toEqual([]);
   });
 
-  test('come with the ways to longer ones', () => {
+  test('suggests ways to get longer-lived credentials', () => {
     const [finding] = checkClusterCredentialsExpiry(NOW, NOW, aPlan());
 
     expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile/);
@@ -51,9 +54,9 @@ describe('credentials', () => {
 test.each([
   [true, 'error'],
   [false, 'warning'],
-])('a login that ends before the rollout, with its end known: %s, is reported as %s', (isKnown, severity) => {
-  const end = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
-  const source = { credentialEnds: () => [end] };
+])('reports metrics provider credentials that expire mid-rollout (expiry known: %s) as %s', (isKnown, severity) => {
+  const expiry = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
+  const source = { credentialEnds: () => [expiry] };
 
   expect(checkMetricsCredentialsExpiry({ source, now: NOW }, aPlan(), false)).toMatchObject([
     { rule: 'provider-credentials-expiry', code: 'credentials-expire', severity },

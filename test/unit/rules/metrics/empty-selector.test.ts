@@ -6,42 +6,44 @@ import { naming } from '../../providers/findings.ts';
 import { counted, measured, podNamed, podWorld, signal } from '../../providers/pods.ts';
 import { samplesOf, storeWith } from '../../providers/stores.ts';
 
-const POD = 'namespace="shop",pod="s-1",container="app"';
-const series = (name: string, labels: string, value = 100): string => `${name}{${labels}} ${value}\n`;
+const POD_LABELS = 'namespace="shop",pod="s-1",container="app"';
+const buildSeriesLine = (name: string, labels: string, value = 100): string => `${name}{${labels}} ${value}\n`;
 
-/** What a store has of one pod: with the labels of the target. */
-const store = (page: string, past = ''): MetricsProvider => storeWith(samplesOf(page, past)).source;
-const inStore = (page: string): MetricsProvider => store(page.replaceAll('{', `{${POD},`));
-const onPods = (page: string): MetricsProvider => {
-  const world = podWorld([podNamed('s-1')]);
-  world.pages.set('s-1', page);
-  return createAppPodScraper({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
+/** Creates an in-memory Prometheus from exposition text for its current series and, optionally, its history. */
+const createPrometheus = (page: string, history = ''): MetricsProvider => storeWith(samplesOf(page, history)).source;
+const createPrometheusForPod = (page: string): MetricsProvider =>
+  createPrometheus(page.replaceAll('{', `{${POD_LABELS},`));
+const createPodScraper = (page: string): MetricsProvider => {
+  const fixture = podWorld([podNamed('s-1')]);
+  fixture.pages.set('s-1', page);
+  return createAppPodScraper({ ...fixture, spec: { kind: 'port', port: '9102', path: '/metrics' } });
 };
 
-const REQUESTS = `${series('http_requests_total', 'code="200"')}${series('http_requests_total', 'code="404"', 3)}`;
-const failing = (failures: string): BoundQuery => counted({ failures });
-const of = (matcher: string): BoundQuery => failing(`http_requests_total{pod=~"s-.*", ${matcher}}`);
+const REQUEST_SERIES = `${buildSeriesLine('http_requests_total', 'code="200"')}${buildSeriesLine('http_requests_total', 'code="404"', 3)}`;
+const buildFailuresQuery = (failures: string): BoundQuery => counted({ failures });
+const buildQueryWithMatcher = (matcher: string): BoundQuery =>
+  buildFailuresQuery(`http_requests_total{pod=~"s-.*", ${matcher}}`);
 
-const NO_LABEL = 'error selector-unknown-label unseen-series:';
-const NO_VALUE = 'error selector-unknown-value unseen-series:';
-const warned = (kind: string): string => `warning selector-unknown-${kind} -:`;
-const NOTICE = 'notice selector-unknown-value:';
+const UNKNOWN_LABEL_ERROR = 'error selector-unknown-label unseen-series:';
+const UNKNOWN_VALUE_ERROR = 'error selector-unknown-value unseen-series:';
+const buildWarningPrefix = (kind: string): string => `warning selector-unknown-${kind} -:`;
+const UNKNOWN_VALUE_NOTICE = 'notice selector-unknown-value:';
 
-const told = async (source: MetricsProvider, query: BoundQuery) => {
+const runQueryCheck = async (source: MetricsProvider, query: BoundQuery) => {
   const { findings, notices = [] } = await source.check([query], signal);
   const lines = findings.map(
-    (one) => `${one.severity} ${one.rule} ${one.allow ?? '-'}: ${one.message} → ${one.advice}`,
+    (finding) => `${finding.severity} ${finding.rule} ${finding.allow ?? '-'}: ${finding.message} → ${finding.advice}`,
   );
   return [...lines, ...notices.map(({ rule, message }) => `notice ${rule}: ${message}`)];
 };
 
 describe.each([
-  ['a store', inStore],
-  ['the pods themselves', onPods],
-])('failures that %s has no series of', (_, sourceOf) => {
-  test('are refused where no series has the label, with those that there are', async () => {
-    expect(await told(sourceOf(REQUESTS), of('status_code=~"5.."'))).toEqual([
-      naming(NO_LABEL, '`failures`', 'http_requests_total', 'status_code', 'code (200, 404)'),
+  ['a store', createPrometheusForPod],
+  ['the pods themselves', createPodScraper],
+])('a `failures` selector that matches no series in %s', (_, createProvider) => {
+  test('rejects a selector whose label no series has, and lists the existing labels', async () => {
+    expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher('status_code=~"5.."'))).toEqual([
+      naming(UNKNOWN_LABEL_ERROR, '`failures`', 'http_requests_total', 'status_code', 'code (200, 404)'),
     ]);
   });
 
@@ -49,24 +51,30 @@ describe.each([
     ['code="5xx"', '`code=~"5.."`'],
     ['code=~"4xx|5xx"', '`code=~"4..|5.."`'],
     ['code="5"', ''],
-  ])('are refused where %s asks a label of statuses for what is none', async (matcher, advice) => {
-    expect(await told(sourceOf(REQUESTS), of(matcher))).toEqual([
-      naming(NO_VALUE, 'http_requests_total', '200, 404', `\`${matcher}\``, '→', advice),
+  ])('rejects the matcher %s, which cannot match a numeric status code', async (matcher, advice) => {
+    expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher(matcher))).toEqual([
+      naming(UNKNOWN_VALUE_ERROR, 'http_requests_total', '200, 404', `\`${matcher}\``, '→', advice),
     ]);
   });
 
-  test('are refused where a status is asked for and the label has classes, or words', async () => {
-    const classes = series('http_requests_total', 'code="2xx"');
-    const words = series('http_requests_total', 'code="success"');
+  test('rejects a status code matcher if the label holds words, or classes that it cannot match', async () => {
+    const classes = buildSeriesLine('http_requests_total', 'code="2xx"');
+    const words = buildSeriesLine('http_requests_total', 'code="success"');
 
-    expect(await told(sourceOf(classes), of('code=~"500|503"'))).toEqual([naming(NO_VALUE, '→', '`code=~"5xx"`')]);
-    expect(await told(sourceOf(words), of('code=~"5.."'))).toEqual([naming(NO_VALUE)]);
-    expect(await told(sourceOf(classes), of('code=~"5.."'))).toEqual([naming(NOTICE)]);
+    expect(await runQueryCheck(createProvider(classes), buildQueryWithMatcher('code=~"500|503"'))).toEqual([
+      naming(UNKNOWN_VALUE_ERROR, '→', '`code=~"5xx"`'),
+    ]);
+    expect(await runQueryCheck(createProvider(words), buildQueryWithMatcher('code=~"5.."'))).toEqual([
+      naming(UNKNOWN_VALUE_ERROR),
+    ]);
+    expect(await runQueryCheck(createProvider(classes), buildQueryWithMatcher('code=~"5.."'))).toEqual([
+      naming(UNKNOWN_VALUE_NOTICE),
+    ]);
   });
 
-  test('are no trouble where they would come: a plan says so', async () => {
-    expect(await told(sourceOf(REQUESTS), of('code=~"5.."'))).toEqual([
-      naming(NOTICE, 'http_requests_total', '`code=~"5.."`', '200, 404'),
+  test('gives only a notice for a 5xx matcher that has not matched any series yet', async () => {
+    expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher('code=~"5.."'))).toEqual([
+      naming(UNKNOWN_VALUE_NOTICE, 'http_requests_total', '`code=~"5.."`', '200, 404'),
     ]);
   });
 
@@ -75,8 +83,13 @@ describe.each([
     ['grpc_status=~"13|14"', 'grpc_status="0"'],
     ['outcome="SERVER_ERROR"', 'outcome="SUCCESS"'],
     ['code=~"5.."', 'code="0"} 1\nhttp_requests_total{code="200"'],
-  ])('are no trouble where %s belongs to the same list as %s', async (matcher, labels) => {
-    expect(await told(sourceOf(series('http_requests_total', labels)), of(matcher))).toEqual([naming(NOTICE)]);
+  ])('gives only a notice if %s uses the same status convention as %s', async (matcher, labels) => {
+    expect(
+      await runQueryCheck(
+        createProvider(buildSeriesLine('http_requests_total', labels)),
+        buildQueryWithMatcher(matcher),
+      ),
+    ).toEqual([naming(UNKNOWN_VALUE_NOTICE)]);
   });
 
   test.each([
@@ -86,173 +99,215 @@ describe.each([
     ['code="INTERNAL"', 'code="OK"} 9\nhttp_requests_total{code="NotFound"'],
     ['code=~"5.."', 'code="0"'],
     ['code=~"5.."', 'code="served"'],
-  ])('are only warned of where %s may come beside %s, in words of the app', async (matcher, labels) => {
-    expect(await told(sourceOf(series('http_requests_total', labels)), of(matcher))).toEqual([naming(warned('value'))]);
+  ])('only warns if %s may be an app-specific value next to %s', async (matcher, labels) => {
+    expect(
+      await runQueryCheck(
+        createProvider(buildSeriesLine('http_requests_total', labels)),
+        buildQueryWithMatcher(matcher),
+      ),
+    ).toEqual([naming(buildWarningPrefix('value'))]);
   });
 
-  test('are only warned of where a convention gives the label to failures alone', async () => {
+  test('only warns about a missing label that a convention sets on failures only', async () => {
     const name = 'http_server_request_duration_seconds_count';
-    const page = series(name, 'http_response_status_code="200"');
+    const page = buildSeriesLine(name, 'http_response_status_code="200"');
     const query = counted({ requests: `${name}{pod=~"s-.*"}`, failures: `${name}{pod=~"s-.*", error_type!=""}` });
 
-    expect(await told(sourceOf(page), query)).toEqual([naming(warned('label'), 'error_type', '→ null')]);
+    expect(await runQueryCheck(createProvider(page), query)).toEqual([
+      naming(buildWarningPrefix('label'), 'error_type', '→ null'),
+    ]);
   });
 
   test.each(['error!=""', 'error=~".+"'])(
-    'are only warned of where %s asks for the label alone, which nothing that went well can have',
+    'only warns if %s just requires a label that successful requests lack',
     async (matcher) => {
-      expect(await told(sourceOf(REQUESTS), of(matcher))).toEqual([naming(warned('label'), 'error', '→ null')]);
+      expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher(matcher))).toEqual([
+        naming(buildWarningPrefix('label'), 'error', '→ null'),
+      ]);
     },
   );
 
-  test('are warned of where it is not known whether they can come', async () => {
-    const page = series('http_requests_total', 'result="good"');
+  test('warns about an unknown label value or metric that may still appear', async () => {
+    const page = buildSeriesLine('http_requests_total', 'result="good"');
 
-    expect(await told(sourceOf(page), of('result="bda"'))).toEqual([naming(warned('value'), '`result="bda"`', 'good')]);
-    expect(await told(sourceOf(REQUESTS), failing('http_errors_total{pod=~"s-.*"}'))).toEqual([
-      naming(warned('metric'), 'http_errors_total'),
+    expect(await runQueryCheck(createProvider(page), buildQueryWithMatcher('result="bda"'))).toEqual([
+      naming(buildWarningPrefix('value'), '`result="bda"`', 'good'),
+    ]);
+    expect(
+      await runQueryCheck(createProvider(REQUEST_SERIES), buildFailuresQuery('http_errors_total{pod=~"s-.*"}')),
+    ).toEqual([naming(buildWarningPrefix('metric'), 'http_errors_total')]);
+  });
+
+  test('suggests the existing metric name if only the `_total` suffix differs', async () => {
+    const page = `${REQUEST_SERIES}${buildSeriesLine('http_errors_total', 'pod="other"')}`;
+
+    expect(await runQueryCheck(createProvider(page), buildFailuresQuery('http_errors{pod=~"s-.*"}'))).toEqual([
+      naming(buildWarningPrefix('metric'), '→', 'http_errors_total'),
     ]);
   });
 
-  test('are warned of with the name that there is, where only `_total` differs', async () => {
-    const page = `${REQUESTS}${series('http_errors_total', 'pod="other"')}`;
-
-    expect(await told(sourceOf(page), failing('http_errors{pod=~"s-.*"}'))).toEqual([
-      naming(warned('metric'), '→', 'http_errors_total'),
-    ]);
-  });
-
-  test('are shown bounded, and end no code', async () => {
+  test('truncates long label values, and keeps their backticks out of the message', async () => {
     const many = Array.from({ length: 12 }, (_unused, index) => `l${index}="${'`x'.repeat(500)}"`).join(',');
-    const [line = ''] = await told(sourceOf(series('http_requests_total', many)), of('status_code=~"5.."'));
+    const [line = ''] = await runQueryCheck(
+      createProvider(buildSeriesLine('http_requests_total', many)),
+      buildQueryWithMatcher('status_code=~"5.."'),
+    );
 
-    expect(line).toEqual(naming(NO_LABEL, 'status_code'));
+    expect(line).toEqual(naming(UNKNOWN_LABEL_ERROR, 'status_code'));
     expect(line.length).toBeLessThan(1_000);
     expect(line.match(/`/g)?.length).toBe(2);
   });
 });
 
-describe('failures in a store', () => {
-  const ofPod = (pod: string, labels: string): string => `namespace="shop",pod="${pod}",${labels}`;
-  const page = series('http_requests_total', ofPod('s-1', 'code="200"'));
+describe('a `failures` selector checked against other series in the metrics provider', () => {
+  const buildPodLabels = (pod: string, labels: string): string => `namespace="shop",pod="${pod}",${labels}`;
+  const page = buildSeriesLine('http_requests_total', buildPodLabels('s-1', 'code="200"'));
 
-  test('are no trouble where other pods have such series', async () => {
-    const others = series('http_requests_total', ofPod('other', 'code="200",error="timeout"'));
+  test('accepts a selector that matches the series of other pods', async () => {
+    const others = buildSeriesLine('http_requests_total', buildPodLabels('other', 'code="200",error="timeout"'));
 
-    expect(await told(store(page + others), of('error!=""'))).toEqual([]);
+    expect(await runQueryCheck(createPrometheus(page + others), buildQueryWithMatcher('error!=""'))).toEqual([]);
   });
 
   test.each([
     ['fails now', ['200', '500'], []],
     ['failed in the last day', ['200'], ['500']],
     ['never failed', ['200'], []],
-  ])('are refused where only another app has the label, which %s', async (_, now, before) => {
-    const own = series('http_requests_total', ofPod('s-1', 'status="200"'));
-    const ofOther = (codes: readonly string[]): string =>
-      codes.map((code) => series('http_requests_total', ofPod('other', `code="${code}"`))).join('');
-    const [others, past] = [ofOther(now), ofOther(before)];
+  ])('rejects a label that only another app has, whether that app %s', async (_, currentCodes, pastCodes) => {
+    const stableSeries = buildSeriesLine('http_requests_total', buildPodLabels('s-1', 'status="200"'));
+    const buildOtherAppSeries = (codes: readonly string[]): string =>
+      codes.map((code) => buildSeriesLine('http_requests_total', buildPodLabels('other', `code="${code}"`))).join('');
+    const [others, history] = [buildOtherAppSeries(currentCodes), buildOtherAppSeries(pastCodes)];
 
-    expect(await told(store(own + others, past), of('code=~"5.."'))).toEqual([
-      naming(NO_LABEL, 'http_requests_total', 'code', 'status (200)'),
-    ]);
+    expect(
+      await runQueryCheck(createPrometheus(stableSeries + others, history), buildQueryWithMatcher('code=~"5.."')),
+    ).toEqual([naming(UNKNOWN_LABEL_ERROR, 'http_requests_total', 'code', 'status (200)')]);
   });
 
-  test('are refused where only another app writes statuses in such a way', async () => {
-    const others = series('http_requests_total', ofPod('other', 'code="5xx"'));
+  test('rejects a status class such as 5xx if only another app uses that format', async () => {
+    const others = buildSeriesLine('http_requests_total', buildPodLabels('other', 'code="5xx"'));
 
-    expect(await told(store(page + others), of('code="5xx"'))).toEqual([
-      naming(NO_VALUE, '200', '`code="5xx"`', '→', '`code=~"5.."`'),
+    expect(await runQueryCheck(createPrometheus(page + others), buildQueryWithMatcher('code="5xx"'))).toEqual([
+      naming(UNKNOWN_VALUE_ERROR, '200', '`code="5xx"`', '→', '`code=~"5.."`'),
     ]);
-    expect(await told(store(page + others.replace('5xx', 'E42')), of('code="E42"'))).toEqual([]);
+    expect(
+      await runQueryCheck(createPrometheus(page + others.replace('5xx', 'E42')), buildQueryWithMatcher('code="E42"')),
+    ).toEqual([]);
   });
 
-  test('are no trouble where there were some in the last day', async () => {
-    const past = series('http_requests_total', ofPod('s-0', 'code="500",error="timeout"'));
+  test('accepts a selector that matched series within the last day', async () => {
+    const history = buildSeriesLine('http_requests_total', buildPodLabels('s-0', 'code="500",error="timeout"'));
 
-    expect(await told(store(page, past), of('error!=""'))).toEqual([]);
-    expect(await told(store(page, past), of('code=~"5.."'))).toEqual([]);
-    expect(await told(store(page, series('errors_total', 'pod="s-0"')), failing('errors_total{pod=~"s-.*"}'))).toEqual(
-      [],
+    expect(await runQueryCheck(createPrometheus(page, history), buildQueryWithMatcher('error!=""'))).toEqual([]);
+    expect(await runQueryCheck(createPrometheus(page, history), buildQueryWithMatcher('code=~"5.."'))).toEqual([]);
+    expect(
+      await runQueryCheck(
+        createPrometheus(page, buildSeriesLine('errors_total', 'pod="s-0"')),
+        buildFailuresQuery('errors_total{pod=~"s-.*"}'),
+      ),
+    ).toEqual([]);
+  });
+
+  test('warns about a label that the series had until recently', async () => {
+    const history = ['200', '500'].map((code) =>
+      buildSeriesLine('http_requests_total', buildPodLabels('s-0', `status_code="${code}"`)),
     );
+
+    expect(
+      await runQueryCheck(createPrometheus(page, history.join('')), buildQueryWithMatcher('status_code=~"5.."')),
+    ).toEqual([naming(buildWarningPrefix('label'), 'status_code', 'code (200)')]);
   });
 
-  test('are warned of where all series had the label until not long ago', async () => {
-    const past = ['200', '500'].map((code) => series('http_requests_total', ofPod('s-0', `status_code="${code}"`)));
+  test('accepts a counter that only other pods have, under a different pod label', async () => {
+    const errors = buildSeriesLine('errors_total', 'kubernetes_pod="other"');
 
-    expect(await told(store(page, past.join('')), of('status_code=~"5.."'))).toEqual([
-      naming(warned('label'), 'status_code', 'code (200)'),
-    ]);
-  });
-
-  test('of a counter that other pods have, by another label for pods, are no trouble', async () => {
-    const errors = series('errors_total', 'kubernetes_pod="other"');
-
-    expect(await told(store(page + errors), failing('errors_total{kubernetes_pod=~"s-.*"}'))).toEqual([]);
+    expect(
+      await runQueryCheck(createPrometheus(page + errors), buildFailuresQuery('errors_total{kubernetes_pod=~"s-.*"}')),
+    ).toEqual([]);
   });
 
   test.each([
     ['reason="db"', 'type="db"'],
     ['code="E42"', 'code="500"'],
-  ])('by a counter of their own are only warned of: %s where another app has %s', async (matcher, labels) => {
-    const query = failing(`errors_total{pod=~"s-.*", ${matcher}}`);
+  ])('only warns about %s on an error counter if just another app has it, with %s', async (matcher, labels) => {
+    const query = buildFailuresQuery(`errors_total{pod=~"s-.*", ${matcher}}`);
 
-    expect(await told(store(page + series('errors_total', ofPod('other', labels))), query)).toEqual([
-      naming('warning selector-unknown-', 'errors_total'),
-    ]);
-    expect(await told(store(page + series('errors_total', ofPod('s-1', labels))), query)).toEqual([
-      naming('error selector-unknown-', 'unseen-series'),
-    ]);
+    expect(
+      await runQueryCheck(
+        createPrometheus(page + buildSeriesLine('errors_total', buildPodLabels('other', labels))),
+        query,
+      ),
+    ).toEqual([naming('warning selector-unknown-', 'errors_total')]);
+    expect(
+      await runQueryCheck(
+        createPrometheus(page + buildSeriesLine('errors_total', buildPodLabels('s-1', labels))),
+        query,
+      ),
+    ).toEqual([naming('error selector-unknown-', 'unseen-series')]);
   });
 
-  test('that ask for a bound which the histogram does not have are refused', async () => {
-    const buckets = series('slow_bucket', ofPod('s-1', 'le="0.5"')) + series('slow_bucket', ofPod('s-1', 'le="+Inf"'));
+  test('rejects an `le` bound that the histogram does not have', async () => {
+    const buckets =
+      buildSeriesLine('slow_bucket', buildPodLabels('s-1', 'le="0.5"')) +
+      buildSeriesLine('slow_bucket', buildPodLabels('s-1', 'le="+Inf"'));
 
-    expect(await told(store(page + buckets), failing('slow_bucket{pod=~"s-.*", le="0.50"}'))).toEqual([
-      naming(NO_VALUE, 'slow_bucket', '0.5, "+Inf"'),
-    ]);
+    expect(
+      await runQueryCheck(createPrometheus(page + buckets), buildFailuresQuery('slow_bucket{pod=~"s-.*", le="0.50"}')),
+    ).toEqual([naming(UNKNOWN_VALUE_ERROR, 'slow_bucket', '0.5, "+Inf"')]);
   });
 
-  test('are only warned of while the past is not known', async () => {
+  test('only warns about an unknown label if the history query fails', async () => {
     const { source } = storeWith(samplesOf(page), (query) =>
       query.includes('last_over_time') ? Promise.resolve({ kind: 'unreachable', message: 'too slow' }) : null,
     );
 
-    expect(await told(source, of('status_code=~"5.."'))).toEqual([naming(warned('label'), 'status_code')]);
+    expect(await runQueryCheck(source, buildQueryWithMatcher('status_code=~"5.."'))).toEqual([
+      naming(buildWarningPrefix('label'), 'status_code'),
+    ]);
   });
 
-  test.each(['count(', 'last_over_time'])('are not refused where %s is more than the store answers', async (part) => {
-    const tooMany = { status: 'error', errorType: 'execution', error: 'the query would load too many samples' };
-    const { source } = storeWith(samplesOf(page), (query) =>
-      query.includes(part)
-        ? Promise.resolve({ kind: 'answer', status: 422, body: JSON.stringify(tooMany), retryAfterMs: null })
-        : null,
-    );
+  test.each(['count(', 'last_over_time'])(
+    'does not reject a selector if the provider finds the %s query too large',
+    async (part) => {
+      const tooMany = { status: 'error', errorType: 'execution', error: 'the query would load too many samples' };
+      const { source } = storeWith(samplesOf(page), (query) =>
+        query.includes(part)
+          ? Promise.resolve({ kind: 'answer', status: 422, body: JSON.stringify(tooMany), retryAfterMs: null })
+          : null,
+      );
 
-    expect((await told(source, of('status_code=~"5.."'))).filter((line) => line.startsWith('error'))).toEqual([]);
-  });
+      expect(
+        (await runQueryCheck(source, buildQueryWithMatcher('status_code=~"5.."'))).filter((line) =>
+          line.startsWith('error'),
+        ),
+      ).toEqual([]);
+    },
+  );
 
-  test('are looked for by counts and a few examples, never by all series', async () => {
+  test('investigates an empty selector with a few count and topk queries, never all series', async () => {
     const { source, asked } = storeWith(samplesOf(page));
 
-    await source.check([of('status_code=~"5.."')], signal);
+    await source.check([buildQueryWithMatcher('status_code=~"5.."')], signal);
 
-    const more = asked.filter((query) => !query.endsWith('[5m]'));
-    expect(more.length).toBeGreaterThan(0);
-    expect(more.length).toBeLessThan(10);
-    expect(more.filter((query) => !/^(count\(|topk\(\d+, )/.test(query))).toEqual([]);
+    const followUpQueries = asked.filter((query) => !query.endsWith('[5m]'));
+    expect(followUpQueries.length).toBeGreaterThan(0);
+    expect(followUpQueries.length).toBeLessThan(10);
+    expect(followUpQueries.filter((query) => !/^(count\(|topk\(\d+, )/.test(query))).toEqual([]);
   });
 
-  test('that are there cost no question more', async () => {
-    const { source, asked } = storeWith(samplesOf(page + series('http_requests_total', ofPod('s-1', 'code="500"'))));
+  test('sends no extra queries if the `failures` selector matches a series', async () => {
+    const { source, asked } = storeWith(
+      samplesOf(page + buildSeriesLine('http_requests_total', buildPodLabels('s-1', 'code="500"'))),
+    );
 
-    expect(await told(source, of('code=~"5.."'))).toEqual([]);
+    expect(await runQueryCheck(source, buildQueryWithMatcher('code=~"5.."'))).toEqual([]);
     expect(asked).toHaveLength(2);
   });
 });
 
-describe('a query that has a value although a selector of it finds nothing', () => {
-  const page = series('r', 'pod="s-1",code="200"');
-  const findingsOf = (query: string) => told(store(page), { ...measured, query } as BoundQuery);
+describe('a query that returns a value although one of its selectors matches nothing', () => {
+  const page = buildSeriesLine('r', 'pod="s-1",code="200"');
+  const checkQuery = (query: string) => runQueryCheck(createPrometheus(page), { ...measured, query } as BoundQuery);
 
   test.each([
     'sum(r{pod="s-1", status=~"5.."}) / sum(r{pod="s-1"}) or vector(0)',
@@ -261,8 +316,8 @@ describe('a query that has a value although a selector of it finds nothing', () 
     'sum(r{status=~"5.."}) or sum(r{state=~"5.."}) or vector(0)',
     '(sum(r{status=~"5.."}) or 0 * sum(r)) / sum(r)',
     '(sum(r{status=~"5.."}) or (sum(r) * 0)) / sum(r)',
-  ])('is refused where nothing has the label: %s', async (query) => {
-    expect((await findingsOf(query))[0]).toEqual(naming(NO_LABEL, '`r{…}`'));
+  ])('rejects a query whose fallback hides a label that no series has: %s', async (query) => {
+    expect((await checkQuery(query))[0]).toEqual(naming(UNKNOWN_LABEL_ERROR, '`r{…}`'));
   });
 
   test.each([
@@ -272,39 +327,43 @@ describe('a query that has a value although a selector of it finds nothing', () 
     'sum(r unless on (pod) r{draining="true"})',
     'absent(r{status="stuck"})',
     'sum(r{pod="s-2"}) or vector(0)',
-  ])('is no trouble where it is made for that: %s', async (query) => {
-    expect((await findingsOf(query)).filter((line) => !line.startsWith('notice'))).toEqual([]);
+  ])('accepts a query that is designed for an empty selector: %s', async (query) => {
+    expect((await checkQuery(query)).filter((line) => !line.startsWith('notice'))).toEqual([]);
   });
 
-  test('is no trouble where only other apps have the metric, with labels of their own', async () => {
-    const errors = series('errors_total', 'pod="other",type="db"');
+  test('accepts an empty selector on a metric that only other apps have, with other labels', async () => {
+    const errors = buildSeriesLine('errors_total', 'pod="other",type="db"');
     const query = 'sum(errors_total{pod="s-1", reason="db"}) or vector(0)';
 
-    expect(await told(store(page + errors), { ...measured, query } as BoundQuery)).toEqual([]);
+    expect(await runQueryCheck(createPrometheus(page + errors), { ...measured, query } as BoundQuery)).toEqual([]);
   });
 
   test.each([
     ['none is active', ''],
-    ['others are', series('ALERTS', 'alertname="Watchdog",alertstate="firing"')],
-  ])('is no trouble where it counts alerts and %s', async (_, alerts) => {
+    ['others are', buildSeriesLine('ALERTS', 'alertname="Watchdog",alertstate="firing"')],
+  ])('accepts a query that counts alerts if %s', async (_, alerts) => {
     const query = 'count(ALERTS{alertname="Slow", alertstate="firing", deployment="checkout"}) or vector(0)';
 
-    expect(await told(store(page + alerts), { ...measured, query } as BoundQuery)).toEqual([]);
+    expect(await runQueryCheck(createPrometheus(page + alerts), { ...measured, query } as BoundQuery)).toEqual([]);
   });
 
-  test('is warned of where the metric is not there', async () => {
-    expect(await findingsOf('sum(errors) / sum(r) or vector(0)')).toEqual([naming(warned('metric'), '`errors{…}`')]);
+  test('warns about a query whose fallback hides a metric that does not exist', async () => {
+    expect(await checkQuery('sum(errors) / sum(r) or vector(0)')).toEqual([
+      naming(buildWarningPrefix('metric'), '`errors{…}`'),
+    ]);
   });
 });
 
-describe('a query of failures that stable has had', () => {
-  const page = (failed: number) =>
-    series('r', 'pod="s-1",code="200"', 90) + series('r', 'pod="s-1",code="500"', failed);
-  const findingsOf = (query: string, failed = 3) => told(store(page(failed)), { ...measured, query } as BoundQuery);
-  const buckets = series('t_bucket', 'pod="s-1",le="500"', 90) + series('t_bucket', 'pod="s-1",le="+Inf"');
+describe('a query over failure series that stable already has', () => {
+  const buildExposition = (failed: number) =>
+    buildSeriesLine('r', 'pod="s-1",code="200"', 90) + buildSeriesLine('r', 'pod="s-1",code="500"', failed);
+  const checkQuery = (query: string, failed = 3) =>
+    runQueryCheck(createPrometheus(buildExposition(failed)), { ...measured, query } as BoundQuery);
+  const buckets =
+    buildSeriesLine('t_bucket', 'pod="s-1",le="500"', 90) + buildSeriesLine('t_bucket', 'pod="s-1",le="+Inf"');
 
-  test('is warned of where a version that never fails would give no value', async () => {
-    expect(await findingsOf('sum(r{code=~"5.."}) >= 0')).toEqual([
+  test('warns if a query would return no value for a version that never fails', async () => {
+    expect(await checkQuery('sum(r{code=~"5.."}) >= 0')).toEqual([
       naming('warning query-failures-only', '`r{…}`', 'or vector(0)'),
     ]);
   });
@@ -314,13 +373,13 @@ describe('a query of failures that stable has had', () => {
     ['it is filled in', '(sum(r{code=~"5.."}) or vector(0)) / sum(r)', 3],
     ['its series are there before the first failure', 'sum(r{code=~"5.."}) / sum(r)', 0],
     ['it asks for what went well', 'sum(r{code!~"5.."}) / sum(r)', 3],
-  ])('is no trouble where %s', async (_, query, failed) => {
-    expect(await findingsOf(query, failed)).toEqual([]);
+  ])('does not warn about a failure query if %s', async (_, query, failed) => {
+    expect(await checkQuery(query, failed)).toEqual([]);
   });
 
-  test('is not seen in a bucket that is called like a status', async () => {
+  test('does not mistake the histogram bound le="500" for a status code', async () => {
     const query = 'sum(t_bucket{le="500"}) / sum(t_bucket{le="+Inf"})';
 
-    expect(await told(store(buckets), { ...measured, query } as BoundQuery)).toEqual([]);
+    expect(await runQueryCheck(createPrometheus(buckets), { ...measured, query } as BoundQuery)).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { naming } from '../../providers/findings.ts';
 import { counted, latency, podNamed, podWorld, signal } from '../../providers/pods.ts';
 import { samplesOf, storeWith } from '../../providers/stores.ts';
 
-describe('the name of a recorded series', () => {
+describe('isRecordedRate', () => {
   test.each([
     'namespace_pod:http_requests:rate5m',
     'job:http_requests:sum_irate',
@@ -14,7 +14,7 @@ describe('the name of a recorded series', () => {
     'instance_path:request_failures_per_requests:ratio',
     'job:http_requests_rate5m',
     'job:http_request_duration_seconds_bucket:rate1m30s',
-  ])('tells that it is a rate: %s', (name) => {
+  ])('recognises the recording rule name %s as a rate', (name) => {
     expect(isRecordedRate(name)).toBe(true);
   });
 
@@ -25,13 +25,13 @@ describe('the name of a recorded series', () => {
     'http_requests_total',
     'rate5m',
     'job:operations:sum_without_instance',
-  ])('does not tell it: %s', (name) => {
+  ])('does not take the metric name %s for a recorded rate', (name) => {
     expect(isRecordedRate(name)).toBe(false);
   });
 });
 
-describe('a check', () => {
-  test('warns of names of recorded rates in a store as requests, failures and histogram', async () => {
+describe('the check for gauges that are used as counters', () => {
+  test('warns about recorded rates used as `requests`, `failures` or `histogram`', async () => {
     const { source } = storeWith(
       samplesOf('a:r:rate5m{code="500"} 3\na:b:rate5m{le="0.5"} 1\na:b:rate5m{le="+Inf"} 1'),
     );
@@ -42,25 +42,25 @@ describe('a check', () => {
 
     const { findings } = await source.check(queries, signal);
 
-    const found = { rule: 'counter-is-gauge', severity: 'warning', allow: 'not-a-counter' };
-    const data = [
+    const expectedFields = { rule: 'counter-is-gauge', severity: 'warning', allow: 'not-a-counter' };
+    const expectedMessages = [
       naming('`requests`', 'a:r:rate5m'),
       naming('`failures`', 'a:r:rate5m'),
       naming('`histogram`', 'a:b:rate5m'),
     ];
-    expect(findings).toMatchObject(data.map((message) => ({ ...found, message })));
+    expect(findings).toMatchObject(expectedMessages.map((message) => ({ ...expectedFields, message })));
   });
 
-  const onPod = async (page: string, name: string) => {
-    const world = podWorld([podNamed('s-1')]);
-    world.pages.set('s-1', page);
-    const source = createAppPodScraper({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
+  const checkScrapedMetric = async (page: string, name: string) => {
+    const fixture = podWorld([podNamed('s-1')]);
+    fixture.pages.set('s-1', page);
+    const source = createAppPodScraper({ ...fixture, spec: { kind: 'port', port: '9102', path: '/metrics' } });
     const { findings } = await source.check([counted({ requests: name, failures: name })], signal);
     return findings.map(({ severity, rule, message }) => `${severity} ${rule} ${message}`);
   };
 
-  test("refuses what the pods' own pages call a gauge", async () => {
-    expect(await onPod('# TYPE in_flight gauge\nin_flight 3\n', 'in_flight')).toEqual([
+  test("rejects a counter that the pod's metrics endpoint declares as a gauge", async () => {
+    expect(await checkScrapedMetric('# TYPE in_flight gauge\nin_flight 3\n', 'in_flight')).toEqual([
       naming('error counter-is-gauge', '`requests`', 'in_flight', '# TYPE'),
       naming('error counter-is-gauge', '`failures`', 'in_flight', '# TYPE'),
     ]);
@@ -70,7 +70,7 @@ describe('a check', () => {
     ['counters', '# TYPE handled counter\nhandled 3\n', 'handled'],
     ['what has no type', 'handled 3\n', 'handled'],
     ['a total that an exporter calls a gauge', '# TYPE handled_total gauge\nhandled_total 3\n', 'handled_total'],
-  ])('takes %s', async (_, page, name) => {
-    expect(await onPod(page, name)).toEqual([]);
+  ])('accepts %s as a request counter', async (_, page, name) => {
+    expect(await checkScrapedMetric(page, name)).toEqual([]);
   });
 });

@@ -8,11 +8,11 @@ import { policy } from '../../workloads/deployment/policies.ts';
 import { deployment, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
 
 const LABELS = { app: 'checkout', version: 'v1' };
-const WORLD = [
+const CLUSTER_OBJECTS = [
   deployment({ labels: LABELS, selector: { matchLabels: { app: 'checkout' } } }),
   service('checkout', { app: 'checkout' }),
 ];
-const RULE = policy('DestinationRule', 'subsets', {
+const SUBSET_RULE = policy('DestinationRule', 'subsets', {
   host: '*.shop.svc.cluster.local',
   subsets: [
     { name: 'v1', labels: { version: 'v1' } },
@@ -20,18 +20,21 @@ const RULE = policy('DestinationRule', 'subsets', {
   ],
 });
 
-/** What is found when a whole template with these labels is released; null: only images are. */
-const found = (labels: Readonly<Record<string, string>> | null) => {
+/** Returns the findings for a release of a pod template with these labels. Null means that only images are released. */
+const checkWithPodLabels = (labels: Readonly<Record<string, string>> | null) => {
   const template: Json = labels === null ? null : { metadata: { labels }, spec: { containers: [] } };
-  const target = { ...targetIn(WORLD), template };
-  const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [RULE]] as const;
-  const seen = seeFor(target, WORLD);
-  return checkDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target);
+  const target = { ...targetIn(CLUSTER_OBJECTS), template };
+  const rules = [
+    toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)),
+    [SUBSET_RULE],
+  ] as const;
+  const cache = seeFor(target, CLUSTER_OBJECTS);
+  return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target);
 };
 
-describe('a subset that stable’s pods are in', () => {
-  test('is refused when the new version’s pods would leave it', () => {
-    expect(found({ app: 'checkout', version: 'v2' })).toMatchObject([
+describe("a DestinationRule subset that selects stable's pods", () => {
+  test("rejects a release whose new pod labels would no longer match stable's subset", () => {
+    expect(checkWithPodLabels({ app: 'checkout', version: 'v2' })).toMatchObject([
       {
         severity: 'error',
         code: 'policy-mismatch',
@@ -46,19 +49,19 @@ describe('a subset that stable’s pods are in', () => {
     ['only images are released', null],
     ['the labels stay', LABELS],
     ['others are added', { ...LABELS, team: 'a' }],
-  ])('is in nobody’s way where %s', (_, labels) => {
-    expect(found(labels)).toEqual([]);
+  ])('accepts a DestinationRule subset if %s', (_, labels) => {
+    expect(checkWithPodLabels(labels)).toEqual([]);
   });
 });
 
-describe('a hash that holds callers on one pod', () => {
+describe('consistentHash in a DestinationRule', () => {
   const hash = { loadBalancer: { consistentHash: { httpHeaderName: 'x-user' } } };
-  const said = (spec: object, router = 'istio') => {
-    const target = { ...targetIn(WORLD), router };
+  const listWarnings = (spec: object, router = 'istio') => {
+    const target = { ...targetIn(CLUSTER_OBJECTS), router };
     const rule = policy('DestinationRule', 'held', { host: 'checkout', ...spec });
     const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [rule]] as const;
-    const seen = seeFor(target, WORLD);
-    return checkDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target)
+    const cache = seeFor(target, CLUSTER_OBJECTS);
+    return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target)
       .filter(({ severity }) => severity === 'warning')
       .map(lineOf);
   };
@@ -67,13 +70,13 @@ describe('a hash that holds callers on one pod', () => {
     ['the host', { trafficPolicy: hash }],
     ['one port', { trafficPolicy: { portLevelSettings: [{ port: { number: 80 }, ...hash }] } }],
     ['a subset', { subsets: [{ name: 'v1', trafficPolicy: hash }] }],
-  ])('is told for %s, because weights choose the version before it', (_, spec) => {
-    expect(said(spec)).toEqual([expect.stringMatching(/mesh-consistent-hash .*DestinationRule shop\/held/)]);
+  ])('warns about consistentHash on %s, because the weights choose the version first', (_, spec) => {
+    expect(listWarnings(spec)).toEqual([expect.stringMatching(/mesh-consistent-hash .*DestinationRule shop\/held/)]);
   });
 
-  test('is not told where it holds nobody, or where no VirtualService splits', () => {
-    expect(said({ trafficPolicy: { loadBalancer: { simple: 'LEAST_REQUEST' } } })).toEqual([]);
-    expect(said({ host: 'search', trafficPolicy: hash })).toEqual([]);
-    expect(said({ trafficPolicy: hash }, 'gateway-api')).toEqual([]);
+  test('does not warn about other load balancers, other hosts or routers other than Istio', () => {
+    expect(listWarnings({ trafficPolicy: { loadBalancer: { simple: 'LEAST_REQUEST' } } })).toEqual([]);
+    expect(listWarnings({ host: 'search', trafficPolicy: hash })).toEqual([]);
+    expect(listWarnings({ trafficPolicy: hash }, 'gateway-api')).toEqual([]);
   });
 });

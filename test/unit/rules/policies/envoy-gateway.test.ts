@@ -6,44 +6,52 @@ import { GROUP, httpRoute, routeOf, targetOf } from '../../routers/routes.ts';
 
 const ref = httpRoute();
 const target = targetOf([ref]);
-const POLICIES = createListRef(
+const POLICY_LIST_REF = createListRef(
   { apiVersion: 'gateway.envoyproxy.io/v1alpha1', kind: 'BackendTrafficPolicy', plural: 'backendtrafficpolicies' },
   'shop',
 );
 
-const HASHED = { type: 'ConsistentHash', consistentHash: { type: 'SourceIP' } };
-const policy = (kind: string, name: string, loadBalancer: object = HASHED): KubeObject => ({
-  apiVersion: POLICIES.apiVersion,
-  kind: POLICIES.kind,
+const CONSISTENT_HASH = { type: 'ConsistentHash', consistentHash: { type: 'SourceIP' } };
+const buildTrafficPolicy = (kind: string, name: string, loadBalancer: object = CONSISTENT_HASH): KubeObject => ({
+  apiVersion: POLICY_LIST_REF.apiVersion,
+  kind: POLICY_LIST_REF.kind,
   metadata: { name: `for-${kind.toLowerCase()}`, namespace: 'shop' },
   spec: { targetRefs: [{ group: GROUP, kind, name }], loadBalancer },
 });
-/** For one listener of a Gateway, or one rule of a route. */
-const policyFor = (kind: string, name: string, sectionName: string, loadBalancer: object = HASHED): KubeObject => ({
-  ...policy(kind, name),
+/** Builds a BackendTrafficPolicy for one listener of a Gateway or one rule of a route. */
+const buildSectionPolicy = (
+  kind: string,
+  name: string,
+  sectionName: string,
+  loadBalancer: object = CONSISTENT_HASH,
+): KubeObject => ({
+  ...buildTrafficPolicy(kind, name),
   spec: { targetRefs: [{ group: GROUP, kind, name, sectionName }], loadBalancer },
 });
-const backend = (name: string, more: object = {}) => ({ name, port: 80, ...more });
+const buildBackendRef = (name: string, more: object = {}) => ({ name, port: 80, ...more });
 const FILTER = { type: 'RequestHeaderModifier', requestHeaderModifier: { remove: ['x-none'] } };
 
-/** `parent`: of the Gateway. */
-const found = (
+/** Runs the check with these policies. `parent` overrides fields of the route's parentRef to its Gateway. */
+const runCheck = (
   policies: readonly KubeObject[],
-  backendRefs: readonly object[] = [backend('checkout')],
+  backendRefs: readonly object[] = [buildBackendRef('checkout')],
   parent: object = {},
 ) => {
   const rules = [
     { name: 'pay', backendRefs },
-    { name: 'search', backendRefs: [backend('search')] },
+    { name: 'search', backendRefs: [buildBackendRef('search')] },
   ];
   const route = routeOf(ref, rules, { parentRefs: [{ name: 'public', namespace: 'shop', ...parent }] });
-  const seen = { objects: new Map([[toCacheKey(ref), route]]), lists: new Map([[toCacheKey(POLICIES), policies]]) };
-  return gatewayPoliciesCheck.find({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, seen);
+  const cache = {
+    objects: new Map([[toCacheKey(ref), route]]),
+    lists: new Map([[toCacheKey(POLICY_LIST_REF), policies]]),
+  };
+  return gatewayPoliciesCheck.find({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, cache);
 };
 
-describe('weights that Envoy Gateway does not read beside ConsistentHash', () => {
-  test('are refused for a policy on the route, with what makes them count', () => {
-    expect(found([policy('HTTPRoute', 'checkout')])).toEqual([
+describe('ConsistentHash in Envoy Gateway, which ignores backend weights', () => {
+  test('rejects a ConsistentHash policy on the route, and suggests a backend filter as a workaround', () => {
+    expect(runCheck([buildTrafficPolicy('HTTPRoute', 'checkout')])).toEqual([
       {
         rule: 'envoy-gateway-consistent-hash',
         severity: 'error',
@@ -56,54 +64,73 @@ describe('weights that Envoy Gateway does not read beside ConsistentHash', () =>
     ]);
   });
 
-  test('are refused for a policy on its Gateway, unless the route has its own', () => {
-    const ofGateway = policy('Gateway', 'public');
+  test('rejects a ConsistentHash policy on the Gateway, unless a route policy overrides it', () => {
+    const gatewayPolicy = buildTrafficPolicy('Gateway', 'public');
 
-    expect(found([ofGateway]).map(({ allow }) => allow)).toEqual(['BackendTrafficPolicy/for-gateway']);
-    expect(found([ofGateway, policy('HTTPRoute', 'checkout', { type: 'RoundRobin' })])).toEqual([]);
+    expect(runCheck([gatewayPolicy]).map(({ allow }) => allow)).toEqual(['BackendTrafficPolicy/for-gateway']);
+    expect(runCheck([gatewayPolicy, buildTrafficPolicy('HTTPRoute', 'checkout', { type: 'RoundRobin' })])).toEqual([]);
   });
 
-  test('are refused for a policy on the rule, or on the listener that the route is for', () => {
-    const allowed = (policies: readonly KubeObject[], parent?: object) =>
-      found(policies, undefined, parent).map(({ allow }) => allow);
+  test("rejects a ConsistentHash policy on stable's rule or on the route's listener", () => {
+    const listAllowValues = (policies: readonly KubeObject[], parent?: object) =>
+      runCheck(policies, undefined, parent).map(({ allow }) => allow);
 
-    expect(allowed([policyFor('HTTPRoute', 'checkout', 'pay')])).toEqual(['BackendTrafficPolicy/for-httproute']);
+    expect(listAllowValues([buildSectionPolicy('HTTPRoute', 'checkout', 'pay')])).toEqual([
+      'BackendTrafficPolicy/for-httproute',
+    ]);
     for (const parent of [{}, { sectionName: 'https' }])
-      expect(allowed([policyFor('Gateway', 'public', 'https')], parent)).toEqual(['BackendTrafficPolicy/for-gateway']);
+      expect(listAllowValues([buildSectionPolicy('Gateway', 'public', 'https')], parent)).toEqual([
+        'BackendTrafficPolicy/for-gateway',
+      ]);
   });
 
   test.each<[string, readonly KubeObject[], (readonly object[])?, object?]>([
-    ['a policy on another rule of the route', [policyFor('HTTPRoute', 'checkout', 'search')]],
+    ['a policy on another rule of the route', [buildSectionPolicy('HTTPRoute', 'checkout', 'search')]],
     [
       'a policy on another listener of the Gateway',
-      [policyFor('Gateway', 'public', 'internal')],
-      [backend('checkout')],
+      [buildSectionPolicy('Gateway', 'public', 'internal')],
+      [buildBackendRef('checkout')],
       { sectionName: 'https' },
     ],
     [
       'another type on the rule',
-      [policy('HTTPRoute', 'checkout'), policyFor('HTTPRoute', 'checkout', 'pay', { type: 'RoundRobin' })],
+      [
+        buildTrafficPolicy('HTTPRoute', 'checkout'),
+        buildSectionPolicy('HTTPRoute', 'checkout', 'pay', { type: 'RoundRobin' }),
+      ],
     ],
     [
       'another type on the listener',
-      [policy('Gateway', 'public'), policyFor('Gateway', 'public', 'https', { type: 'RoundRobin' })],
-      [backend('checkout')],
+      [
+        buildTrafficPolicy('Gateway', 'public'),
+        buildSectionPolicy('Gateway', 'public', 'https', { type: 'RoundRobin' }),
+      ],
+      [buildBackendRef('checkout')],
       { sectionName: 'https' },
     ],
-    ['another type', [policy('HTTPRoute', 'checkout', { type: 'LeastRequest' })]],
-    ['another route', [policy('HTTPRoute', 'search')]],
+    ['another type', [buildTrafficPolicy('HTTPRoute', 'checkout', { type: 'LeastRequest' })]],
+    ['another route', [buildTrafficPolicy('HTTPRoute', 'search')]],
     [
       'a Gateway of that name in another namespace',
-      [policy('Gateway', 'public')],
-      [backend('checkout')],
+      [buildTrafficPolicy('Gateway', 'public')],
+      [buildBackendRef('checkout')],
       { namespace: 'infra' },
     ],
-    ['a backend with a filter', [policy('HTTPRoute', 'checkout')], [backend('checkout', { filters: [FILTER] })]],
+    [
+      'a backend with a filter',
+      [buildTrafficPolicy('HTTPRoute', 'checkout')],
+      [buildBackendRef('checkout', { filters: [FILTER] })],
+    ],
     [
       'zones with weights, which make a cluster of each backend',
-      [policy('HTTPRoute', 'checkout', { ...HASHED, zoneAware: { weightedZones: [{ zone: 'a', weight: 1 }] } })],
+      [
+        buildTrafficPolicy('HTTPRoute', 'checkout', {
+          ...CONSISTENT_HASH,
+          zoneAware: { weightedZones: [{ zone: 'a', weight: 1 }] },
+        }),
+      ],
     ],
-  ])('count with %s', (_name, policies, backends, parent) => {
-    expect(found(policies, backends, parent)).toEqual([]);
+  ])('reports no ConsistentHash conflict with %s', (_name, policies, backends, parent) => {
+    expect(runCheck(policies, backends, parent)).toEqual([]);
   });
 });

@@ -13,21 +13,24 @@ import { kube, routeOf, routeTable, single, upstream } from '../../routers/gloo-
 import { targetOf } from '../../routers/routes.ts';
 
 const target = targetOf([routeTable], { router: 'gloo' });
-const serviceWith = (annotations: Readonly<Record<string, string>>, port: object): KubeObject => ({
+const buildService = (annotations: Readonly<Record<string, string>>, port: object): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'checkout', namespace: 'shop', annotations },
   spec: { ports: [port] },
 });
-const plain = serviceWith({}, { name: 'http', port: 80 });
+const plainService = buildService({}, { name: 'http', port: 80 });
 
-const readsOf = (destination: Parameters<typeof single>[0], to: Target = target): readonly ListRef[] => {
-  const seen = seenOf(destination, plain, []);
+const listUpstreamReads = (
+  destination: Parameters<typeof single>[0],
+  rolloutTarget: Target = target,
+): readonly ListRef[] => {
+  const cache = buildCache(destination, plainService, []);
   return gatewayPoliciesCheck
-    .reads({ spec: aSpec(), target: to, plan: null, fields: {}, paths: [] }, seen)
+    .reads({ spec: aSpec(), target: rolloutTarget, plan: null, fields: {}, paths: [] }, cache)
     .filter(({ kind }) => kind === 'Upstream');
 };
-const seenOf = (
+const buildCache = (
   destination: Parameters<typeof single>[0],
   service: KubeObject,
   lists: ObjectCache['lists'] | [],
@@ -38,18 +41,18 @@ const seenOf = (
   ]),
   lists: new Map(lists),
 });
-const found = (spec: object, service = plain) => {
+const checkUpstream = (spec: object, service = plainService) => {
   const object = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', metadata: { name: 'shop-checkout-80' }, spec };
-  const lists = new Map(readsOf(upstream('checkout')).map((ref) => [toCacheKey(ref), [object]]));
-  const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return gatewayPoliciesCheck.find(situation, seenOf(upstream('checkout'), service, lists));
+  const lists = new Map(listUpstreamReads(upstream('checkout')).map((ref) => [toCacheKey(ref), [object]]));
+  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  return gatewayPoliciesCheck.find(context, buildCache(upstream('checkout'), service, lists));
 };
 
 const kubeSpec = { kube: { serviceName: 'checkout', serviceNamespace: 'shop', servicePort: 80 } };
 
-describe('an Upstream that Gloo discovered of the Service', () => {
-  test('is refused where somebody wrote how its pods are spoken to: that of the canary would lack it', () => {
-    expect(found({ ...kubeSpec, sslConfig: {}, healthChecks: [{}], preconnectPolicy: null })).toEqual([
+describe("the Upstream that Gloo discovered for stable's Service", () => {
+  test("rejects TLS or health check settings on stable's Upstream, which the canary's would lack", () => {
+    expect(checkUpstream({ ...kubeSpec, sslConfig: {}, healthChecks: [{}], preconnectPolicy: null })).toEqual([
       expect.objectContaining({
         severity: 'error',
         code: 'policy-mismatch',
@@ -61,10 +64,10 @@ describe('an Upstream that Gloo discovered of the Service', () => {
     ]);
   });
 
-  test('is warned of where somebody wrote anything else, and as it was made it is in nobody’s way', () => {
+  test("warns about other settings on stable's Upstream, and accepts an unmodified one", () => {
     for (const spec of [{ circuitBreakers: { maxRequests: 9 } }, { useHttp2: true }])
-      expect(found({ ...kubeSpec, ...spec })).toMatchObject([{ severity: 'warning' }]);
-    expect(found(kubeSpec)).toEqual([]);
+      expect(checkUpstream({ ...kubeSpec, ...spec })).toMatchObject([{ severity: 'warning' }]);
+    expect(checkUpstream(kubeSpec)).toEqual([]);
   });
 
   test.each([
@@ -73,17 +76,19 @@ describe('an Upstream that Gloo discovered of the Service', () => {
     ['the annotation for HTTP/2', { useHttp2: true }, { 'gloo.solo.io/h2_service': 'true' }, {}],
     ['the name of the port', { useHttp2: true }, {}, { name: 'grpc-api' }],
     ['the protocol of the port', { useHttp2: true }, {}, { appProtocol: 'kubernetes.io/h2c' }],
-  ])('may have what the canary gets too, by %s', (_name, spec, annotations, port) => {
-    expect(found({ ...kubeSpec, ...spec }, serviceWith(annotations as Record<string, string>, port))).toEqual([]);
-    expect(found({ ...kubeSpec, ...spec })).toHaveLength(1);
+  ])('accepts an Upstream setting that the canary also gets from %s', (_name, spec, annotations, port) => {
+    expect(checkUpstream({ ...kubeSpec, ...spec }, buildService(annotations as Record<string, string>, port))).toEqual(
+      [],
+    );
+    expect(checkUpstream({ ...kubeSpec, ...spec })).toHaveLength(1);
   });
 
-  test('is read only where a route of Gloo names it, by its name alone', () => {
-    expect(readsOf(upstream('checkout'))).toMatchObject([
+  test('reads the Upstream by name, and only if a Gloo route refers to it', () => {
+    expect(listUpstreamReads(upstream('checkout'))).toMatchObject([
       { namespace: 'gloo-system', fieldSelector: 'metadata.name=shop-checkout-80' },
     ]);
-    expect(readsOf(kube('checkout'))).toEqual([]);
-    expect(readsOf(upstream('search'))).toEqual([]);
-    expect(readsOf(upstream('checkout'), { ...target, router: 'istio' })).toEqual([]);
+    expect(listUpstreamReads(kube('checkout'))).toEqual([]);
+    expect(listUpstreamReads(upstream('search'))).toEqual([]);
+    expect(listUpstreamReads(upstream('checkout'), { ...target, router: 'istio' })).toEqual([]);
   });
 });

@@ -5,25 +5,25 @@ import { lineOf } from '../../../conformance/router-fixture.ts';
 import { object } from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
 
-const policy = (kind: string, plural: string, spec: unknown): KubeObject =>
+const buildKumaPolicy = (kind: string, plural: string, spec: unknown): KubeObject =>
   object({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'one', { spec });
-const found = (others: readonly KubeObject[], router = 'kuma') =>
+const listFindings = (others: readonly KubeObject[], router = 'kuma') =>
   findAround(meshPoliciesCheck, { others, router }).map(lineOf);
 
-const timeouts = (...refs: readonly object[]) =>
-  policy('MeshTimeout', 'meshtimeouts', {
+const buildMeshTimeout = (...refs: readonly object[]) =>
+  buildKumaPolicy('MeshTimeout', 'meshtimeouts', {
     to: refs.map((ref) => ({ targetRef: { kind: 'MeshService', ...ref }, default: { connectionTimeout: '1s' } })),
   });
-const permission = (targetRef: object) =>
-  policy('MeshTrafficPermission', 'meshtrafficpermissions', { targetRef, from: [] });
+const buildTrafficPermission = (targetRef: object) =>
+  buildKumaPolicy('MeshTrafficPermission', 'meshtrafficpermissions', { targetRef, from: [] });
 
-describe('settings of Kuma for one destination', () => {
+describe('Kuma policies for one destination', () => {
   test.each([
     ['its name', { name: 'checkout' }],
     ['its tag', { name: 'checkout_shop_svc_80' }],
     ['the label of its MeshService', { labels: { 'kuma.io/display-name': 'checkout' } }],
-  ])('are told where they name stable by %s and not the canary', (_name, ref) => {
-    expect(found([timeouts(ref)])).toEqual([
+  ])('warns about a MeshTimeout that targets only stable by %s', (_name, ref) => {
+    expect(listFindings([buildMeshTimeout(ref)])).toEqual([
       expect.stringMatching(/warning kuma-policy-mismatch .*MeshTimeout shop\/one.*MeshService checkout/),
     ]);
   });
@@ -33,12 +33,12 @@ describe('settings of Kuma for one destination', () => {
     ['the Service of another namespace', [{ name: 'checkout', namespace: 'edge' }]],
     ['another Service', [{ name: 'checkout-v2' }]],
     ['the whole mesh', [{ kind: 'Mesh' }]],
-  ])('are nobody’s business for %s', (_name, refs) => {
-    expect(found([timeouts(...refs)])).toEqual([]);
+  ])('accepts a MeshTimeout for %s', (_name, refs) => {
+    expect(listFindings([buildMeshTimeout(...refs)])).toEqual([]);
   });
 });
 
-describe('settings of Kuma for the proxies of pods', () => {
+describe('Kuma policies that select data plane proxies', () => {
   test.each([
     ['labels that stable’s pods alone have', { kind: 'Dataplane', labels: { app: 'checkout' } }, 1],
     ['such labels beside Kuma’s own', { kind: 'Dataplane', labels: { app: 'checkout', 'kuma.io/mesh': 'a' } }, 1],
@@ -47,14 +47,17 @@ describe('settings of Kuma for the proxies of pods', () => {
     ['labels of other pods', { kind: 'Dataplane', labels: { app: 'cart' } }, 0],
     ['Kuma’s own labels', { kind: 'Dataplane', labels: { 'k8s.kuma.io/namespace': 'shop' } }, 0],
     ['nothing', { kind: 'Mesh' }, 0],
-  ])('are told where they select by %s: %j, %i', (_name, targetRef, count) => {
-    expect(found([permission(targetRef)])).toHaveLength(count);
-  });
+  ])(
+    "warns only if a policy selects stable's pods but not the canary's: by %s, %j, %i warnings",
+    (_name, targetRef, count) => {
+      expect(listFindings([buildTrafficPermission(targetRef)])).toHaveLength(count);
+    },
+  );
 });
 
-test('no other router asks for them', () => {
-  const situation = (router: string) =>
-    findAround(meshPoliciesCheck, { others: [timeouts({ name: 'checkout' })], router });
+test('ignores Kuma policies if the router is not Kuma', () => {
+  const checkWithRouter = (router: string) =>
+    findAround(meshPoliciesCheck, { others: [buildMeshTimeout({ name: 'checkout' })], router });
 
-  expect(situation('istio')).toEqual([]);
+  expect(checkWithRouter('istio')).toEqual([]);
 });

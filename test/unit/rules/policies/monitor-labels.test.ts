@@ -9,41 +9,48 @@ import { LATENCY } from '../../rollout/plan.ts';
 import { deployment, see, service, targetIn } from '../../workloads/deployment/world.ts';
 
 const LABELS = { app: 'checkout', team: 'shop' };
-const WORLD = [deployment(), service('checkout', { app: 'checkout' }, { metadata: { labels: LABELS } })];
+const CLUSTER_OBJECTS = [deployment(), service('checkout', { app: 'checkout' }, { metadata: { labels: LABELS } })];
 const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
 
-const severities = (query: string, ofMonitor: object = {}, ofMetric: Partial<MeasuredSpec> = {}): readonly string[] => {
-  const target = targetIn(WORLD);
-  const own = see(deploymentWorkload.reads(target, true), WORLD);
+const listSeverities = (
+  query: string,
+  monitorSpec: object = {},
+  metricOverrides: Partial<MeasuredSpec> = {},
+): readonly string[] => {
+  const target = targetIn(CLUSTER_OBJECTS);
+  const workloadCache = see(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
   const monitor = {
     apiVersion: COPIED_RESOURCE_KINDS.ServiceMonitor.apiVersion,
     kind: 'ServiceMonitor',
     metadata: { namespace: 'shop', name: 'all' },
-    spec: { selector: { matchLabels: { team: 'shop' } }, endpoints: [{ port: 'http' }], ...ofMonitor },
+    spec: { selector: { matchLabels: { team: 'shop' } }, endpoints: [{ port: 'http' }], ...monitorSpec },
   };
   const lists = new Map([
-    ...own.lists,
+    ...workloadCache.lists,
     [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, 'shop')), [monitor]],
   ]);
-  const spec = { ...aSpec(), metrics: [{ ...METRIC, query, ...ofMetric }] };
+  const spec = { ...aSpec(), metrics: [{ ...METRIC, query, ...metricOverrides }] };
   return monitorsCheck
-    .find({ spec, target, plan: null, fields: {}, paths: [] }, { objects: own.objects, lists })
+    .find({ spec, target, plan: null, fields: {}, paths: [] }, { objects: workloadCache.objects, lists })
     .map(({ severity }) => severity);
 };
 
-const BY_JOB = 'max(queue{job="checkout", pod=~"{{pods}}"})';
+const QUERY_BY_JOB = 'max(queue{job="checkout", pod=~"{{pods}}"})';
 
-test.each([BY_JOB, 'max(queue{pod=~"{{ pods }}",service=~"checkout"})'])('%s is refused', (query) => {
-  expect(severities(query)).toEqual(['error']);
-});
+test.each([QUERY_BY_JOB, 'max(queue{pod=~"{{ pods }}",service=~"checkout"})'])(
+  "rejects a query whose job or service label matches only stable's Service: %s",
+  (query) => {
+    expect(listSeverities(query)).toEqual(['error']);
+  },
+);
 
 test.each([
   'max(queue{job="{{service}}", pod=~"{{pods}}"})',
   'max(queue{job=~"checkout.*", pod=~"{{pods}}"})',
   'max(queue{job="kubelet", exported_job="checkout", pod=~"{{pods}}"})',
   'max(queue{pod=~"{{pods}}"}) / max(queue{job="checkout"})',
-])('%s is not', (query) => {
-  expect(severities(query)).toEqual([]);
+])("accepts a query whose job label does not exclude the canary's pods: %s", (query) => {
+  expect(listSeverities(query)).toEqual([]);
 });
 
 test.each([
@@ -51,10 +58,10 @@ test.each([
   { endpoints: [{ port: 'http', honorLabels: true }] },
   { endpoints: [{ port: 'http', relabelings: [{ targetLabel: 'job', replacement: 'checkout' }] }] },
   { selector: { matchLabels: { team: 'other' } } },
-])('nothing is said where the job may have its name from elsewhere: %j', (ofMonitor) => {
-  expect(severities(BY_JOB, ofMonitor)).toEqual([]);
+])('accepts a query by job if the ServiceMonitor may not name the job after the Service: %j', (monitorSpec) => {
+  expect(listSeverities(QUERY_BY_JOB, monitorSpec)).toEqual([]);
 });
 
-test('a metric that never decides is only warned of', () => {
-  expect(severities(BY_JOB, {}, { dryRun: true })).toEqual(['warning']);
+test('only warns about a stable-only job label in a dry-run metric', () => {
+  expect(listSeverities(QUERY_BY_JOB, {}, { dryRun: true })).toEqual(['warning']);
 });

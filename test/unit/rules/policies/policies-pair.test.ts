@@ -6,37 +6,37 @@ import { aSpec } from '../../../fakes/spec.ts';
 import { policy, selecting } from '../../workloads/deployment/policies.ts';
 import { type Changes, deployment, see, service, targetIn } from '../../workloads/deployment/world.ts';
 
-const PAIR = [
+const DEPLOYMENT_PAIR = [
   deployment({ labels: { app: 'shop', track: 'stable' } }),
   deployment({ name: 'shop-canary', replicas: 1, labels: { app: 'shop', track: 'canary' } }),
   service('checkout', { app: 'shop' }),
 ];
-const budget = (labels: Record<string, string>) =>
+const buildPdb = (labels: Record<string, string>) =>
   policy('PodDisruptionBudget', 'guard', { selector: selecting(labels), maxUnavailable: 1 });
-const targetOf = (changes: Changes, ...policies: readonly KubeObject[]) =>
-  targetIn([...PAIR, ...policies], { canaryDeployment: 'shop-canary', unit: 'pods', ...changes });
+const resolvePairTarget = (changes: Changes, ...policies: readonly KubeObject[]) =>
+  targetIn([...DEPLOYMENT_PAIR, ...policies], { canaryDeployment: 'shop-canary', unit: 'pods', ...changes });
 
-const found = (guard: KubeObject): readonly string[] => {
-  const target = targetOf({});
-  const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  const own = see(deploymentWorkload.reads(target, true), PAIR);
-  const [list] = disruptionBudgetsCheck.reads(situation, own);
-  const lists = new Map([...own.lists, [list === undefined ? '' : toCacheKey(list), [guard]]]);
-  const seen: ObjectCache = { objects: own.objects, lists };
-  return disruptionBudgetsCheck.find(situation, seen).map(({ allow }) => allow ?? '');
+const listAllowValues = (pdb: KubeObject): readonly string[] => {
+  const target = resolvePairTarget({});
+  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  const workloadCache = see(deploymentWorkload.reads(target, true), DEPLOYMENT_PAIR);
+  const [list] = disruptionBudgetsCheck.reads(context, workloadCache);
+  const lists = new Map([...workloadCache.lists, [list === undefined ? '' : toCacheKey(list), [pdb]]]);
+  const cache: ObjectCache = { objects: workloadCache.objects, lists };
+  return disruptionBudgetsCheck.find(context, cache).map(({ allow }) => allow ?? '');
 };
 
-describe('a pair of Deployments that the user keeps', () => {
-  test('is covered by what selects the label that both have', () => {
-    expect(found(budget({ app: 'shop' }))).toEqual([]);
+describe('PodDisruptionBudgets for a user-owned pair of stable and canary Deployments', () => {
+  test('accepts a PodDisruptionBudget that selects a label of both Deployments', () => {
+    expect(listAllowValues(buildPdb({ app: 'shop' }))).toEqual([]);
   });
 
-  test('is told of what selects stable’s track alone', () => {
-    expect(found(budget({ track: 'stable' }))).toEqual(['PodDisruptionBudget/guard']);
+  test("reports a PodDisruptionBudget that selects only stable's track label", () => {
+    expect(listAllowValues(buildPdb({ track: 'stable' }))).toEqual(['PodDisruptionBudget/guard']);
   });
 
-  test('gets copies for the pods that its own canary selects', () => {
-    const [copy] = targetOf({ copy: ['PodDisruptionBudget'] }, budget({ track: 'stable' })).companions;
+  test("copies a PodDisruptionBudget with the selector of the user's canary Deployment", () => {
+    const [copy] = resolvePairTarget({ copy: ['PodDisruptionBudget'] }, buildPdb({ track: 'stable' })).companions;
 
     expect(copy?.body).toMatchObject({ spec: { selector: selecting({ app: 'shop', track: 'canary' }) } });
   });

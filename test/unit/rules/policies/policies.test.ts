@@ -20,7 +20,7 @@ import { aSpec } from '../../../fakes/spec.ts';
 import { CHECKOUT, policy, selecting } from '../../workloads/deployment/policies.ts';
 import { deployment, object, type Strings, see, service, targetIn } from '../../workloads/deployment/world.ts';
 
-const CLUSTER_RULES = [
+const POLICY_CHECKS = [
   networkPoliciesCheck,
   disruptionBudgetsCheck,
   monitorsCheck,
@@ -28,39 +28,40 @@ const CLUSTER_RULES = [
   meshPoliciesCheck,
   networkPluginsCheck,
 ];
-const WORLD = [
+const CLUSTER_OBJECTS = [
   deployment(),
   service('checkout', { app: 'checkout' }, { metadata: { labels: { app: 'checkout', 'helm.sh/chart': 'c-1' } } }),
 ];
-const TARGET: Target = targetIn(WORLD);
+const TARGET: Target = targetIn(CLUSTER_OBJECTS);
 
-/** Everything that the checks may read, with these objects in it. */
-const seeing = (target: Target, policies: readonly KubeObject[]): ObjectCache => {
-  const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  const own = see(deploymentWorkload.reads(target, true), WORLD);
-  const wanted: readonly ReadRef[] = CLUSTER_RULES.flatMap(({ reads }) => reads(situation, own));
-  const group = (apiVersion: string) => apiVersion.split('/')[0];
-  const lists = wanted.map((ref) => {
-    const isOfKind = (one: KubeObject) => one.kind === ref.kind && group(one.apiVersion) === group(ref.apiVersion);
+/** Builds a cache with every list that the policy checks read, filled from the given policies. */
+const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCache => {
+  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  const workloadCache = see(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
+  const readRefs: readonly ReadRef[] = POLICY_CHECKS.flatMap(({ reads }) => reads(context, workloadCache));
+  const getGroup = (apiVersion: string) => apiVersion.split('/')[0];
+  const lists = readRefs.map((ref) => {
+    const isOfKind = (candidate: KubeObject) =>
+      candidate.kind === ref.kind && getGroup(candidate.apiVersion) === getGroup(ref.apiVersion);
     return [toCacheKey(ref), policies.filter(isOfKind)] as const;
   });
-  return { objects: own.objects, lists: new Map([...own.lists, ...lists]) };
+  return { objects: workloadCache.objects, lists: new Map([...workloadCache.lists, ...lists]) };
 };
-const found = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
-  const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return CLUSTER_RULES.flatMap((check) => check.find(situation, seeing(target, policies)));
+const runPolicyChecks = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
+  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  return POLICY_CHECKS.flatMap((check) => check.find(context, buildCache(target, policies)));
 };
-const texts = (...policies: readonly KubeObject[]) => found(policies).map(lineOf);
-const kind = (apiVersion: string, name: string): ResourceKind => ({
+const listFindingLines = (...policies: readonly KubeObject[]) => runPolicyChecks(policies).map(lineOf);
+const buildResourceKind = (apiVersion: string, name: string): ResourceKind => ({
   apiVersion,
   kind: name,
   plural: `${name.toLowerCase()}s`,
 });
-const of = (apiVersion: string, name: string, spec: object, called = 'one'): KubeObject =>
-  object(kind(apiVersion, name), called, { spec });
-const ISTIO = 'security.istio.io/v1';
+const buildCustomPolicy = (apiVersion: string, name: string, spec: object, objectName = 'one'): KubeObject =>
+  object(buildResourceKind(apiVersion, name), objectName, { spec });
+const ISTIO_SECURITY_API = 'security.istio.io/v1';
 
-describe('a policy for stable’s pods alone', () => {
+describe("a policy that selects only stable's pods", () => {
   test.each<[CopiedKind, object, RegExp]>([
     [
       'NetworkPolicy',
@@ -69,8 +70,8 @@ describe('a policy for stable’s pods alone', () => {
     ],
     ['PodDisruptionBudget', { selector: CHECKOUT }, /pdb-misses-canary/],
     ['PodMonitor', { selector: CHECKOUT }, /monitor-misses-canary/],
-  ])('is refused by name, with what would come of it: %s', (name, spec, consequence) => {
-    const [finding, ...others] = found([policy(name, 'guard', spec as Record<string, unknown>)]);
+  ])('rejects a %s that selects only stable, and explains the consequence', (name, spec, consequence) => {
+    const [finding, ...others] = runPolicyChecks([policy(name, 'guard', spec as Record<string, unknown>)]);
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({
@@ -92,42 +93,46 @@ describe('a policy for stable’s pods alone', () => {
     ['DestinationRule', { host: 'checkout.shop' }],
     ['DestinationRule', { host: 'checkout.shop.svc.cluster.local' }],
     ['ServiceMonitor', { selector: selecting({ 'helm.sh/chart': 'c-1' }) }],
-  ])('is in nobody’s way once it is copied: %s', (name, spec) => {
-    const guard = policy(name, 'guard', spec as Record<string, unknown>);
-    const target = targetIn([...WORLD, guard], { copy: COPIED_KINDS });
+  ])('accepts a stable-only %s once it is copied for the canary', (name, spec) => {
+    const stablePolicy = policy(name, 'guard', spec as Record<string, unknown>);
+    const target = targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
 
-    expect(found([guard])).toHaveLength(1);
-    expect(found([guard], target)).toEqual([]);
+    expect(runPolicyChecks([stablePolicy])).toHaveLength(1);
+    expect(runPolicyChecks([stablePolicy], target)).toEqual([]);
   });
 
-  test('is only warned of where it is a PodMonitoring, and not once that is copied', () => {
-    const guard = policy('PodMonitoring', 'guard', { selector: CHECKOUT });
+  test('only warns about a stable-only PodMonitoring, and accepts it once it is copied', () => {
+    const stablePolicy = policy('PodMonitoring', 'guard', { selector: CHECKOUT });
 
-    expect(found([guard])).toMatchObject([{ severity: 'warning', where: 'PodMonitoring shop/guard' }]);
-    expect(found([guard], targetIn([...WORLD, guard], { copy: COPIED_KINDS }))).toEqual([]);
+    expect(runPolicyChecks([stablePolicy])).toMatchObject([{ severity: 'warning', where: 'PodMonitoring shop/guard' }]);
+    expect(
+      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+    ).toEqual([]);
   });
 
   test.each([
     ['VMPodScrape', CHECKOUT],
     ['VMServiceScrape', selecting({ 'helm.sh/chart': 'c-1' })],
-  ] as const)('is only warned of where it is a %s, and not once that is copied', (kind, selector) => {
-    const guard = policy(kind, 'guard', { selector });
+  ] as const)('only warns about a stable-only %s, and accepts it once it is copied', (kind, selector) => {
+    const stablePolicy = policy(kind, 'guard', { selector });
 
-    expect(found([guard])).toMatchObject([{ severity: 'warning', where: `${kind} shop/guard` }]);
-    expect(found([guard], targetIn([...WORLD, guard], { copy: COPIED_KINDS }))).toEqual([]);
+    expect(runPolicyChecks([stablePolicy])).toMatchObject([{ severity: 'warning', where: `${kind} shop/guard` }]);
+    expect(
+      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+    ).toEqual([]);
   });
 
-  test('of the Service is named as such', () => {
-    expect(texts(policy('ServiceMonitor', 'guard', { selector: selecting({ 'helm.sh/chart': 'c-1' }) }))).toEqual([
-      expect.stringMatching(/monitor-misses-canary .*ServiceMonitor shop\/guard.*Service checkout/),
-    ]);
-    expect(texts(policy('DestinationRule', 'guard', { host: 'checkout.shop.svc.k8s.example' }))).toEqual([
+  test("names stable's Service in the finding for a ServiceMonitor or DestinationRule", () => {
+    expect(
+      listFindingLines(policy('ServiceMonitor', 'guard', { selector: selecting({ 'helm.sh/chart': 'c-1' }) })),
+    ).toEqual([expect.stringMatching(/monitor-misses-canary .*ServiceMonitor shop\/guard.*Service checkout/)]);
+    expect(listFindingLines(policy('DestinationRule', 'guard', { host: 'checkout.shop.svc.k8s.example' }))).toEqual([
       expect.stringMatching(/istio-destination-rule-mismatch .*DestinationRule shop\/guard.*Service checkout.*TLS/),
     ]);
   });
 
-  test('becomes a warning where it is allowed by its own name, and not by another', () => {
-    const findings = found([policy('PodDisruptionBudget', 'guard', { selector: CHECKOUT })]);
+  test('downgrades a policy error to a warning only if `allow` names that policy', () => {
+    const findings = runPolicyChecks([policy('PodDisruptionBudget', 'guard', { selector: CHECKOUT })]);
 
     expect(downgradeAllowedErrors(findings, ['PodDisruptionBudget/guard'])).toMatchObject([{ severity: 'warning' }]);
     expect(downgradeAllowedErrors(findings, ['PodDisruptionBudget/other'])).toMatchObject([
@@ -151,15 +156,18 @@ describe('a policy for stable’s pods alone', () => {
       'PodMonitor',
       { selector: CHECKOUT, namespaceSelector: { matchNames: ['cart'] } },
     ],
-  ])('is not one that selects %s: %s', (_, name, spec) => {
-    expect(found([policy(name, 'guard', spec as Record<string, unknown>)])).toEqual([]);
+  ])('accepts a policy that selects %s: %s', (_, name, spec) => {
+    expect(runPolicyChecks([policy(name, 'guard', spec as Record<string, unknown>)])).toEqual([]);
   });
 
-  test('says what stays closed where another policy closes everything', () => {
+  test('reports a stable-only NetworkPolicy next to a deny-all policy', () => {
     const denyAll = policy('NetworkPolicy', 'deny-all', { podSelector: {}, policyTypes: ['Ingress', 'Egress'] });
-    const guard = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT, policyTypes: ['Ingress', 'Egress'] });
+    const stablePolicy = policy('NetworkPolicy', 'guard', {
+      podSelector: CHECKOUT,
+      policyTypes: ['Ingress', 'Egress'],
+    });
 
-    expect(texts(denyAll, guard)).toEqual([
+    expect(listFindingLines(denyAll, stablePolicy)).toEqual([
       expect.stringMatching(
         /network-policy-mismatch .*NetworkPolicy shop\/guard.*Deployment checkout.*checkout.*checkout/,
       ),
@@ -167,34 +175,36 @@ describe('a policy for stable’s pods alone', () => {
   });
 });
 
-describe('a policy for the canary’s pods alone', () => {
+describe("a policy that selects only the canary's pods", () => {
   const canary = selecting({ app: 'checkout-canary' });
 
-  test('is refused where stable has none that says the same', () => {
-    const ahead = policy('NetworkPolicy', 'ahead', { podSelector: canary, ingress: [] });
+  test('rejects a canary-only NetworkPolicy unless stable has an equivalent one', () => {
+    const canaryPolicy = policy('NetworkPolicy', 'ahead', { podSelector: canary, ingress: [] });
 
-    expect(found([ahead])).toMatchObject([{ code: 'policy-mismatch', allow: 'NetworkPolicy/ahead' }]);
-    expect(found([ahead, policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT, ingress: [] })])).toEqual([]);
+    expect(runPolicyChecks([canaryPolicy])).toMatchObject([{ code: 'policy-mismatch', allow: 'NetworkPolicy/ahead' }]);
+    expect(
+      runPolicyChecks([canaryPolicy, policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT, ingress: [] })]),
+    ).toEqual([]);
   });
 
-  test('is what a budget of stable’s needs', () => {
+  test("accepts stable's PodDisruptionBudget if the canary has its own", () => {
     const budgets = [CHECKOUT, canary].map((selector, index) =>
       policy('PodDisruptionBudget', `b${index}`, { selector, maxUnavailable: index }),
     );
 
-    expect(found(budgets)).toEqual([]);
+    expect(runPolicyChecks(budgets)).toEqual([]);
   });
 });
 
-describe('a NetworkPolicy of other pods', () => {
+describe('a NetworkPolicy of other pods that lists stable as a peer', () => {
   const database = policy('NetworkPolicy', 'database', {
     podSelector: selecting({ app: 'database' }),
     ingress: [{ from: [{ podSelector: CHECKOUT }] }],
     egress: [{ to: [{ podSelector: CHECKOUT }] }],
   });
 
-  test('that lets stable through is refused with what the canary could not do', () => {
-    const [finding] = found([database]);
+  test('rejects a NetworkPolicy that allows stable as a peer but not the canary', () => {
+    const [finding] = runPolicyChecks([database]);
 
     expect(finding).toMatchObject({ severity: 'error', allow: 'NetworkPolicy/database' });
     expect(lineOf(finding)).toMatch(
@@ -202,17 +212,23 @@ describe('a NetworkPolicy of other pods', () => {
     );
   });
 
-  test('is in nobody’s way once what it lets through is copied', () => {
-    expect(found([database], targetIn([...WORLD, database], { copy: ['NetworkPolicy'] }))).toEqual([]);
+  test('accepts a NetworkPolicy with stable as a peer once it is copied for the canary', () => {
+    expect(runPolicyChecks([database], targetIn([...CLUSTER_OBJECTS, database], { copy: ['NetworkPolicy'] }))).toEqual(
+      [],
+    );
   });
 });
 
-describe('a policy on stable’s Service', () => {
-  const TLS = 'gateway.networking.k8s.io/v1';
-  const on = (name: string, more: object = {}) => ({ targetRefs: [{ group: '', kind: 'Service', name, ...more }] });
+describe("a policy attached to stable's Service", () => {
+  const GATEWAY_API = 'gateway.networking.k8s.io/v1';
+  const buildServiceTargetRefs = (name: string, more: object = {}) => ({
+    targetRefs: [{ group: '', kind: 'Service', name, ...more }],
+  });
 
-  test('is refused where none is on the canary’s', () => {
-    const [finding] = found([of(TLS, 'BackendTLSPolicy', on('checkout'))]);
+  test("rejects a BackendTLSPolicy on stable's Service if the canary's Service has none", () => {
+    const [finding] = runPolicyChecks([
+      buildCustomPolicy(GATEWAY_API, 'BackendTLSPolicy', buildServiceTargetRefs('checkout')),
+    ]);
 
     expect(finding).toMatchObject({ code: 'policy-mismatch', allow: 'BackendTLSPolicy/one' });
     expect(lineOf(finding)).toMatch(/service-policy-mismatch .*Service checkout.*gateway/);
@@ -220,110 +236,150 @@ describe('a policy on stable’s Service', () => {
   });
 
   test.each<[string, readonly object[]]>([
-    ['the canary’s Service has one too', [on('checkout'), on('checkout-canary')]],
-    ['it is on another Service', [on('cart')]],
-    ['it is on a route of that name', [{ targetRefs: [{ group: TLS, kind: 'HTTPRoute', name: 'checkout' }] }]],
-    ['it is on a Service of another namespace', [on('checkout', { namespace: 'cart' })]],
-  ])('is in nobody’s way where %s', (_, specs) => {
-    expect(found(specs.map((spec, index) => of(TLS, 'BackendTLSPolicy', spec, `p${index}`)))).toEqual([]);
+    [
+      'the canary’s Service has one too',
+      [buildServiceTargetRefs('checkout'), buildServiceTargetRefs('checkout-canary')],
+    ],
+    ['it is on another Service', [buildServiceTargetRefs('cart')]],
+    ['it is on a route of that name', [{ targetRefs: [{ group: GATEWAY_API, kind: 'HTTPRoute', name: 'checkout' }] }]],
+    ['it is on a Service of another namespace', [buildServiceTargetRefs('checkout', { namespace: 'cart' })]],
+  ])('accepts a BackendTLSPolicy if %s', (_, specs) => {
+    expect(
+      runPolicyChecks(
+        specs.map((spec, index) => buildCustomPolicy(GATEWAY_API, 'BackendTLSPolicy', spec, `p${index}`)),
+      ),
+    ).toEqual([]);
   });
 
-  test('is found with one target, in the words of each controller', () => {
+  test('finds Service policies by targetRef, targetReference or targetRefs', () => {
     const target = { group: '', kind: 'Service', name: 'checkout' };
 
     expect(
-      found([
-        of('networking.gke.io/v1', 'HealthCheckPolicy', { targetRef: target }),
-        of('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', {
+      runPolicyChecks([
+        buildCustomPolicy('networking.gke.io/v1', 'HealthCheckPolicy', { targetRef: target }),
+        buildCustomPolicy('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', {
           targetReference: { kind: 'Service', name: 'checkout' },
         }),
-        of(ISTIO, 'AuthorizationPolicy', { targetRefs: [target] }),
+        buildCustomPolicy(ISTIO_SECURITY_API, 'AuthorizationPolicy', { targetRefs: [target] }),
       ]).map(({ allow }) => allow),
     ).toEqual(['HealthCheckPolicy/one', 'TargetGroupConfiguration/one', 'AuthorizationPolicy/one']);
   });
 
-  test('is in nobody’s way once it is copied', () => {
-    const guard = of('networking.gke.io/v1', 'HealthCheckPolicy', {
+  test("accepts a HealthCheckPolicy on stable's Service once it is copied for the canary", () => {
+    const stablePolicy = buildCustomPolicy('networking.gke.io/v1', 'HealthCheckPolicy', {
       targetRef: { group: '', kind: 'Service', name: 'checkout' },
     });
 
-    expect(found([guard], targetIn([...WORLD, guard], { copy: COPIED_KINDS }))).toEqual([]);
+    expect(
+      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+    ).toEqual([]);
   });
 
-  test('of Azure is told from that of GKE, which has its name', () => {
+  test("distinguishes Azure's HealthCheckPolicy from GKE's kind of the same name", () => {
     const type = 'alb.networking.azure.io/v1';
-    const guard = of(type, 'HealthCheckPolicy', { targetRef: { group: '', kind: 'Service', name: 'checkout' } });
-    const target = targetIn([...WORLD, guard], { copy: COPIED_KINDS });
+    const stablePolicy = buildCustomPolicy(type, 'HealthCheckPolicy', {
+      targetRef: { group: '', kind: 'Service', name: 'checkout' },
+    });
+    const target = targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
 
-    expect(found([guard])).toMatchObject([{ advice: expect.stringContaining('delete on AzureHealthCheckPolicy') }]);
+    expect(runPolicyChecks([stablePolicy])).toMatchObject([
+      { advice: expect.stringContaining('delete on AzureHealthCheckPolicy') },
+    ]);
     expect(target.companions).toMatchObject([{ ref: { apiVersion: type, name: 'one-canary' } }]);
-    expect(found([guard], target)).toEqual([]);
+    expect(runPolicyChecks([stablePolicy], target)).toEqual([]);
   });
 
-  test('covers both arms where they share the Service', () => {
-    expect(found([of(TLS, 'BackendTLSPolicy', on('checkout'))], { ...TARGET, canaryService: null })).toEqual([]);
+  test('accepts a Service policy if stable and the canary share the Service', () => {
+    expect(
+      runPolicyChecks([buildCustomPolicy(GATEWAY_API, 'BackendTLSPolicy', buildServiceTargetRefs('checkout'))], {
+        ...TARGET,
+        canaryService: null,
+      }),
+    ).toEqual([]);
   });
 });
 
-describe('a policy of a mesh', () => {
+describe('a service mesh policy', () => {
   test.each<[string, string, object, string]>([
-    [ISTIO, 'AuthorizationPolicy', { selector: CHECKOUT }, 'AuthorizationPolicy/one'],
-    [ISTIO, 'PeerAuthentication', { selector: CHECKOUT }, 'PeerAuthentication/one'],
-    [ISTIO, 'RequestAuthentication', { selector: CHECKOUT }, 'RequestAuthentication/one'],
+    [ISTIO_SECURITY_API, 'AuthorizationPolicy', { selector: CHECKOUT }, 'AuthorizationPolicy/one'],
+    [ISTIO_SECURITY_API, 'PeerAuthentication', { selector: CHECKOUT }, 'PeerAuthentication/one'],
+    [ISTIO_SECURITY_API, 'RequestAuthentication', { selector: CHECKOUT }, 'RequestAuthentication/one'],
     ['networking.istio.io/v1', 'Sidecar', { workloadSelector: { labels: { app: 'checkout' } } }, 'Sidecar/one'],
     ['policy.linkerd.io/v1beta3', 'Server', { podSelector: CHECKOUT }, 'Server/one'],
-  ])('is refused: %s %s %j', (apiVersion, name, spec, allow) => {
-    const [finding, ...others] = found([of(apiVersion, name, spec)]);
+  ])('rejects a mesh policy that selects only stable: %s %s %j', (apiVersion, name, spec, allow) => {
+    const [finding, ...others] = runPolicyChecks([buildCustomPolicy(apiVersion, name, spec)]);
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'policy-mismatch', allow });
     expect(finding?.advice?.includes(`delete on ${name} `)).toBe(name !== 'Server');
   });
 
-  test('is in nobody’s way once it is copied, or where the canary has one too', () => {
-    const guard = of(ISTIO, 'AuthorizationPolicy', { selector: CHECKOUT });
-    const own = of(ISTIO, 'AuthorizationPolicy', { selector: selecting({ app: 'checkout-canary' }) }, 'own');
+  test('accepts a stable-only AuthorizationPolicy if it is copied or the canary has its own', () => {
+    const stablePolicy = buildCustomPolicy(ISTIO_SECURITY_API, 'AuthorizationPolicy', { selector: CHECKOUT });
+    const canaryPolicy = buildCustomPolicy(
+      ISTIO_SECURITY_API,
+      'AuthorizationPolicy',
+      { selector: selecting({ app: 'checkout-canary' }) },
+      'own',
+    );
 
-    expect(found([guard], targetIn([...WORLD, guard], { copy: COPIED_KINDS }))).toEqual([]);
-    expect(found([guard, own])).toEqual([]);
-    expect(found([own])).toHaveLength(1);
+    expect(
+      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+    ).toEqual([]);
+    expect(runPolicyChecks([stablePolicy, canaryPolicy])).toEqual([]);
+    expect(runPolicyChecks([canaryPolicy])).toHaveLength(1);
   });
 
   test.each<[string, string, readonly object[]]>([
-    [ISTIO, 'AuthorizationPolicy', [{ action: 'ALLOW' }]],
-    [ISTIO, 'PeerAuthentication', [{ mtls: { mode: 'STRICT' } }]],
-    [ISTIO, 'AuthorizationPolicy', [{ selector: selecting({ app: 'cart' }) }]],
+    [ISTIO_SECURITY_API, 'AuthorizationPolicy', [{ action: 'ALLOW' }]],
+    [ISTIO_SECURITY_API, 'PeerAuthentication', [{ mtls: { mode: 'STRICT' } }]],
+    [ISTIO_SECURITY_API, 'AuthorizationPolicy', [{ selector: selecting({ app: 'cart' }) }]],
     ['networking.istio.io/v1', 'DestinationRule', [{ host: '*.shop.svc.cluster.local' }]],
     ['networking.istio.io/v1', 'DestinationRule', [{ host: 'checkout' }, { host: 'checkout-canary.shop' }]],
     ['networking.istio.io/v1', 'DestinationRule', [{ host: 'checkout.cart.svc.cluster.local' }]],
-  ])('is in nobody’s way where it is for both or for others: %s %s %j', (apiVersion, name, specs) => {
-    expect(found(specs.map((spec, index) => of(apiVersion, name, spec, `p${index}`)))).toEqual([]);
+  ])('accepts mesh policies that cover both versions or neither: %s %s %j', (apiVersion, name, specs) => {
+    expect(runPolicyChecks(specs.map((spec, index) => buildCustomPolicy(apiVersion, name, spec, `p${index}`)))).toEqual(
+      [],
+    );
   });
 });
 
-describe('a policy of a network plugin', () => {
-  const cilium = (matchLabels: Strings) =>
-    of('cilium.io/v2', 'CiliumNetworkPolicy', { endpointSelector: { matchLabels } });
-  const calico = (selector: string) => of('projectcalico.org/v3', 'NetworkPolicy', { selector });
+describe('a Cilium or Calico network policy', () => {
+  const buildCiliumPolicy = (matchLabels: Strings) =>
+    buildCustomPolicy('cilium.io/v2', 'CiliumNetworkPolicy', { endpointSelector: { matchLabels } });
+  const buildCalicoPolicy = (selector: string) =>
+    buildCustomPolicy('projectcalico.org/v3', 'NetworkPolicy', { selector });
 
-  test('is refused where it selects stable’s pods alone', () => {
-    const rules = { ...of('cilium.io/v2', 'CiliumNetworkPolicy', {}, 'many'), specs: [{ endpointSelector: CHECKOUT }] };
+  test("rejects a Cilium or Calico policy that selects only stable's pods", () => {
+    const rules = {
+      ...buildCustomPolicy('cilium.io/v2', 'CiliumNetworkPolicy', {}, 'many'),
+      specs: [{ endpointSelector: CHECKOUT }],
+    };
     const labels = { 'k8s:app': 'checkout', 'k8s:io.kubernetes.pod.namespace': 'shop' };
 
-    expect(found([cilium(labels), rules]).map(({ allow }) => allow)).toEqual([
+    expect(runPolicyChecks([buildCiliumPolicy(labels), rules]).map(({ allow }) => allow)).toEqual([
       'CiliumNetworkPolicy/one',
       'CiliumNetworkPolicy/many',
     ]);
-    expect(found([calico("app == 'checkout'")]).map(({ allow }) => allow)).toEqual(['CalicoNetworkPolicy/one']);
+    expect(runPolicyChecks([buildCalicoPolicy("app == 'checkout'")]).map(({ allow }) => allow)).toEqual([
+      'CalicoNetworkPolicy/one',
+    ]);
   });
 
-  test('is in nobody’s way where it selects both, or others', () => {
-    expect(found([cilium({}), cilium({ app: 'cart' }), calico('all()'), calico("app != 'cart'")])).toEqual([]);
-    expect(found([calico("projectcalico.org/namespace == 'shop'")])).toEqual([]);
+  test('accepts a Cilium or Calico policy that selects both versions or neither', () => {
+    expect(
+      runPolicyChecks([
+        buildCiliumPolicy({}),
+        buildCiliumPolicy({ app: 'cart' }),
+        buildCalicoPolicy('all()'),
+        buildCalicoPolicy("app != 'cart'"),
+      ]),
+    ).toEqual([]);
+    expect(runPolicyChecks([buildCalicoPolicy("projectcalico.org/namespace == 'shop'")])).toEqual([]);
   });
 
-  test('is told as not checked where its selector is not understood', () => {
-    expect(found([calico('app ~ /checkout/')])).toMatchObject([{ severity: 'warning' }]);
+  test('warns about a Calico selector that it cannot parse', () => {
+    expect(runPolicyChecks([buildCalicoPolicy('app ~ /checkout/')])).toMatchObject([{ severity: 'warning' }]);
   });
 
   test.each<[string, boolean | null]>([
@@ -337,15 +393,15 @@ describe('a policy of a network plugin', () => {
     ["app == 'checkout' &&", null],
     ['('.repeat(200), null],
     ["app == 'checkout' trailing", null],
-  ])('reads the selector %j', (text, expected) => {
+  ])('evaluates the Calico selector %j', (text, expected) => {
     expect(parseCalicoSelector(text)?.({ app: 'checkout', tier: 'web' }) ?? null).toBe(expected);
   });
 });
 
-test('nothing is said of policies while there is no stable', () => {
-  const situation = { spec: aSpec(), target: TARGET, plan: null, fields: {}, paths: [] };
-  const guard = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT });
-  const seen = { objects: new Map(), lists: seeing(TARGET, [guard]).lists };
+test('reports no policy findings if the stable Deployment does not exist', () => {
+  const context = { spec: aSpec(), target: TARGET, plan: null, fields: {}, paths: [] };
+  const stablePolicy = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT });
+  const cache = { objects: new Map(), lists: buildCache(TARGET, [stablePolicy]).lists };
 
-  expect(CLUSTER_RULES.flatMap((check) => check.find(situation, seen))).toEqual([]);
+  expect(POLICY_CHECKS.flatMap((check) => check.find(context, cache))).toEqual([]);
 });

@@ -10,52 +10,58 @@ import { deployment, see, service, targetIn } from '../../workloads/deployment/w
 
 const APP = { app: 'checkout' };
 const LABELS = { ...APP, component: 'metrics' };
-const WORLD = [deployment(), service('checkout', APP)];
-const COPY = { ref: createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
+const CLUSTER_OBJECTS = [deployment(), service('checkout', APP)];
+const METRICS_SERVICE_COPY = { ref: createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
 const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
 
-const found = (selector: string, objects: readonly KubeObject[], companions = [COPY]): readonly Finding[] => {
-  const target = { ...targetIn(WORLD), companions };
+const runMonitorsCheck = (
+  selector: string,
+  objects: readonly KubeObject[],
+  companions = [METRICS_SERVICE_COPY],
+): readonly Finding[] => {
+  const target = { ...targetIn(CLUSTER_OBJECTS), companions };
   const spec = { ...aSpec(), metrics: [{ ...METRIC, query: `max(queue{${selector}})` }] };
-  const situation = { spec, target, plan: null, fields: {}, paths: [] };
-  const own = see(deploymentWorkload.reads(target, true), WORLD);
-  const refs = [...deploymentWorkload.reads(target, true), ...monitorsCheck.reads(situation, own)];
-  return monitorsCheck.find(situation, see(refs, [...WORLD, ...objects]));
+  const context = { spec, target, plan: null, fields: {}, paths: [] };
+  const workloadCache = see(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
+  const refs = [...deploymentWorkload.reads(target, true), ...monitorsCheck.reads(context, workloadCache)];
+  return monitorsCheck.find(context, see(refs, [...CLUSTER_OBJECTS, ...objects]));
 };
 
-const monitored = (more: object = {}): readonly KubeObject[] => [
+const buildMonitoredService = (monitorSpec: object = {}): readonly KubeObject[] => [
   service('checkout-metrics', APP, { metadata: { labels: LABELS } }),
-  policy('ServiceMonitor', 'all', { selector: selecting(LABELS), endpoints: [{ port: 'http' }], ...more }),
+  policy('ServiceMonitor', 'all', { selector: selecting(LABELS), endpoints: [{ port: 'http' }], ...monitorSpec }),
 ];
 
-const PODS = 'pod=~"{{pods}}"';
+const PODS_MATCHER = 'pod=~"{{pods}}"';
 
-test('a second Service that is scraped by its annotation is warned of until it has a copy', () => {
+test('warns about a second Service with a scrape annotation unless it is copied for the canary', () => {
   const objects = [service('checkout-metrics', APP, { metadata: { annotations: { 'prometheus.io/scrape': 'true' } } })];
 
-  expect(found(PODS, objects, [])).toMatchObject([{ severity: 'warning', where: 'Service shop/checkout-metrics' }]);
-  expect(found(PODS, objects)).toEqual([]);
-});
-
-test('a query by the job of the second Service is refused, and what the advice says is not', () => {
-  const both = 'job=~"checkout-metrics|checkout-metrics-canary"';
-
-  expect(found(`job="checkout-metrics", ${PODS}`, monitored())).toMatchObject([
-    { severity: 'error', advice: expect.stringContaining(both) },
+  expect(runMonitorsCheck(PODS_MATCHER, objects, [])).toMatchObject([
+    { severity: 'warning', where: 'Service shop/checkout-metrics' },
   ]);
-  expect(found(`${both}, ${PODS}`, monitored())).toEqual([]);
+  expect(runMonitorsCheck(PODS_MATCHER, objects)).toEqual([]);
 });
 
-test('a job that `jobLabel` names is that of both versions', () => {
-  expect(found(`job="checkout", ${PODS}`, monitored({ jobLabel: 'app' }))).toEqual([]);
+test("rejects a query by the second Service's job, and accepts the suggested matcher", () => {
+  const bothJobsMatcher = 'job=~"checkout-metrics|checkout-metrics-canary"';
+
+  expect(runMonitorsCheck(`job="checkout-metrics", ${PODS_MATCHER}`, buildMonitoredService())).toMatchObject([
+    { severity: 'error', advice: expect.stringContaining(bothJobsMatcher) },
+  ]);
+  expect(runMonitorsCheck(`${bothJobsMatcher}, ${PODS_MATCHER}`, buildMonitoredService())).toEqual([]);
+});
+
+test('accepts a query by a job that `jobLabel` makes the same for both versions', () => {
+  expect(runMonitorsCheck(`job="checkout", ${PODS_MATCHER}`, buildMonitoredService({ jobLabel: 'app' }))).toEqual([]);
 });
 
 test.each([
   ['job="{{service}}"', { jobLabel: 'app' }],
   ['app="{{deployment}}"', { targetLabels: ['app'] }],
-])('%s is warned of where the canary’s series have stable’s value by %j', (selector, ofMonitor) => {
-  expect(found(selector, monitored(ofMonitor))).toMatchObject([
+])("warns about %s if the ServiceMonitor's %j gives the canary's series stable's value", (selector, monitorSpec) => {
+  expect(runMonitorsCheck(selector, buildMonitoredService(monitorSpec))).toMatchObject([
     { severity: 'warning', rule: 'monitor-label-shared', message: expect.stringContaining(selector) },
   ]);
-  expect(found(selector, monitored())).toEqual([]);
+  expect(runMonitorsCheck(selector, buildMonitoredService())).toEqual([]);
 });

@@ -10,68 +10,92 @@ import { checkTraefikSharedBalancers } from '../../../../src/rules/policies/serv
 import { objectFor } from '../../routers/lists.ts';
 import { targetOf } from '../../routers/routes.ts';
 
-const ROUTE = { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes' };
-const SERVICE = { ...ROUTE, kind: 'TraefikService', plural: 'traefikservices' };
-const routeRef = (name: string): ObjectRef => createObjectRef(ROUTE, 'shop', name);
+const INGRESS_ROUTE_KIND = { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes' };
+const TRAEFIK_SERVICE_KIND = { ...INGRESS_ROUTE_KIND, kind: 'TraefikService', plural: 'traefikservices' };
+const buildRouteRef = (name: string): ObjectRef => createObjectRef(INGRESS_ROUTE_KIND, 'shop', name);
 
-const checkout = { name: 'checkout', port: 80 };
-const other = { name: 'search', port: 80 };
-const route = (name: string, ...services: readonly object[]): KubeObject =>
-  objectFor(routeRef(name), { routes: [{ match: 'Host(`shop.example`)', services }] });
-const service = (spec: object): KubeObject => objectFor(createObjectRef(SERVICE, 'shop', 'inner'), spec);
+const stableEntry = { name: 'checkout', port: 80 };
+const searchEntry = { name: 'search', port: 80 };
+const buildIngressRoute = (name: string, ...services: readonly object[]): KubeObject =>
+  objectFor(buildRouteRef(name), { routes: [{ match: 'Host(`shop.example`)', services }] });
+const buildTraefikService = (spec: object): KubeObject =>
+  objectFor(createObjectRef(TRAEFIK_SERVICE_KIND, 'shop', 'inner'), spec);
 
-/** Beside the IngressRoute `public`, where the Service is alone. */
-const found = (beside: readonly KubeObject[], named: readonly string[] = ['public']) => {
-  const routes = [route('public', checkout), ...beside.filter(({ kind }) => kind === ROUTE.kind)];
-  const target = targetOf(named.map(routeRef), { router: 'traefik' });
-  const seen = {
-    objects: new Map(routes.map((one) => [toCacheKey(routeRef(one.metadata.name)), one])),
+/** Runs the check on the given objects plus the IngressRoute `public`, whose only backend is stable's Service. */
+const runCheck = (otherObjects: readonly KubeObject[], releasedRouteNames: readonly string[] = ['public']) => {
+  const routes = [
+    buildIngressRoute('public', stableEntry),
+    ...otherObjects.filter(({ kind }) => kind === INGRESS_ROUTE_KIND.kind),
+  ];
+  const target = targetOf(releasedRouteNames.map(buildRouteRef), { router: 'traefik' });
+  const cache = {
+    objects: new Map(
+      routes.map((ingressRoute) => [toCacheKey(buildRouteRef(ingressRoute.metadata.name)), ingressRoute]),
+    ),
     lists: new Map([
-      [toCacheKey(createListRef(ROUTE, 'shop')), routes],
-      [toCacheKey(createListRef(SERVICE, 'shop')), beside.filter(({ kind }) => kind === SERVICE.kind)],
+      [toCacheKey(createListRef(INGRESS_ROUTE_KIND, 'shop')), routes],
+      [
+        toCacheKey(createListRef(TRAEFIK_SERVICE_KIND, 'shop')),
+        otherObjects.filter(({ kind }) => kind === TRAEFIK_SERVICE_KIND.kind),
+      ],
     ]),
   };
-  return checkTraefikSharedBalancers(seen, target);
+  return checkTraefikSharedBalancers(cache, target);
 };
 
-describe('a balancer that Traefik would make one of two', () => {
+describe('load balancers that Traefik would merge into one', () => {
   test.each([
-    ['a TraefikService', service({ weighted: { services: [{ ...checkout, passHostHeader: false }] } }), 'inner'],
-    ['a mirroring one', service({ mirroring: { ...checkout, passHostHeader: false, mirrors: [] } }), 'inner'],
-    ['an IngressRoute with several', route('office', { ...checkout, passHostHeader: false }, other), 'office'],
-  ])('is refused where %s reaches the Service with other settings', (_, beside, name) => {
-    expect(found([beside])).toMatchObject([
+    [
+      'a TraefikService',
+      buildTraefikService({ weighted: { services: [{ ...stableEntry, passHostHeader: false }] } }),
+      'inner',
+    ],
+    [
+      'a mirroring one',
+      buildTraefikService({ mirroring: { ...stableEntry, passHostHeader: false, mirrors: [] } }),
+      'inner',
+    ],
+    [
+      'an IngressRoute with several',
+      buildIngressRoute('office', { ...stableEntry, passHostHeader: false }, searchEntry),
+      'office',
+    ],
+  ])("rejects %s that reaches stable's Service with different settings", (_, otherObject, name) => {
+    expect(runCheck([otherObject])).toMatchObject([
       {
         severity: 'error',
         code: 'policy-mismatch',
-        allow: `${beside.kind}/${name}`,
+        allow: `${otherObject.kind}/${name}`,
         rule: 'traefik-shared-balancer',
         message: expect.stringMatching(
-          `${beside.kind} shop/${name} .*Service checkout.*passHostHeader.*IngressRoute public`,
+          `${otherObject.kind} shop/${name} .*Service checkout.*passHostHeader.*IngressRoute public`,
         ),
       },
     ]);
   });
 
-  test('is refused where two IngressRoutes are released together', () => {
-    const office = route('office', { ...checkout, scheme: 'h2c' });
+  test('rejects two released IngressRoutes that reach the Service with different settings', () => {
+    const office = buildIngressRoute('office', { ...stableEntry, scheme: 'h2c' });
 
-    expect(found([office], ['public', 'office']).map(({ allow }) => allow)).toEqual([
+    expect(runCheck([office], ['public', 'office']).map(({ allow }) => allow)).toEqual([
       'IngressRoute/office',
       'IngressRoute/public',
     ]);
   });
 
   test.each([
-    ['the settings are the same', service({ weighted: { services: [{ ...checkout, weight: 3 }] } })],
-    ['it mirrors with the same', service({ mirroring: { ...checkout, mirrors: [{ ...other, percent: 10 }] } })],
+    ['the settings are the same', buildTraefikService({ weighted: { services: [{ ...stableEntry, weight: 3 }] } })],
+    [
+      'it mirrors with the same',
+      buildTraefikService({ mirroring: { ...stableEntry, mirrors: [{ ...searchEntry, percent: 10 }] } }),
+    ],
     [
       'the port is named otherwise',
-      service({ weighted: { services: [{ ...checkout, port: 'http', scheme: 'h2c' }] } }),
+      buildTraefikService({ weighted: { services: [{ ...stableEntry, port: 'http', scheme: 'h2c' }] } }),
     ],
-    ['it is another Service', service({ weighted: { services: [{ ...other, scheme: 'h2c' }] } })],
-    ['it is alone in a route that is not released', route('office', { ...checkout, scheme: 'h2c' })],
-  ])('is nothing where %s', (_, beside) => {
-    expect(found([beside])).toEqual([]);
+    ['it is another Service', buildTraefikService({ weighted: { services: [{ ...searchEntry, scheme: 'h2c' }] } })],
+    ['it is alone in a route that is not released', buildIngressRoute('office', { ...stableEntry, scheme: 'h2c' })],
+  ])('reports no shared Traefik load balancer if %s', (_, otherObject) => {
+    expect(runCheck([otherObject])).toEqual([]);
   });
 });

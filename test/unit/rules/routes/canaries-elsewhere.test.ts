@@ -5,9 +5,12 @@ import { aPlan } from '../../rollout/plan.ts';
 import { marksOf } from '../around.ts';
 
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
-const ROUTE = createObjectRef(INGRESS, 'shop', 'checkout');
+const STABLE_INGRESS_REF = createObjectRef(INGRESS, 'shop', 'checkout');
 
-const ingress = (namespace: string, { canary = 'true', host = 'shop.example', className = 'nginx' }): KubeObject => ({
+const buildIngress = (
+  namespace: string,
+  { canary = 'true', host = 'shop.example', className = 'nginx' },
+): KubeObject => ({
   apiVersion: INGRESS.apiVersion,
   kind: INGRESS.kind,
   metadata: { name: 'checkout', namespace, annotations: { 'nginx.ingress.kubernetes.io/canary': canary } },
@@ -17,28 +20,28 @@ const ingress = (namespace: string, { canary = 'true', host = 'shop.example', cl
   },
 });
 
-const found = (everywhere: readonly KubeObject[] | null) =>
+const runCheck = (clusterIngresses: readonly KubeObject[] | null) =>
   marksOf(
     checkCanaryIngressesInOtherNamespaces(
-      { ...aPlan().target, router: 'nginx', routes: [ROUTE] },
+      { ...aPlan().target, router: 'nginx', routes: [STABLE_INGRESS_REF] },
       {
-        objects: new Map([[toCacheKey(ROUTE), ingress('shop', { canary: 'false' })]]),
-        lists: new Map(everywhere === null ? [] : [[toCacheKey(createListRef(INGRESS, '')), everywhere]]),
+        objects: new Map([[toCacheKey(STABLE_INGRESS_REF), buildIngress('shop', { canary: 'false' })]]),
+        lists: new Map(clusterIngresses === null ? [] : [[toCacheKey(createListRef(INGRESS, '')), clusterIngresses]]),
       },
     ),
   );
 
-describe('an Ingress in another namespace', () => {
-  test('is refused where it is a canary of the same host and path', () => {
-    expect(found([ingress('next', {})])).toEqual(['error route-unsupported canary-elsewhere']);
+describe('canary Ingresses in other namespaces', () => {
+  test('rejects a canary Ingress in another namespace with the same host and path', () => {
+    expect(runCheck([buildIngress('next', {})])).toEqual(['error route-unsupported canary-elsewhere']);
   });
 
   test.each([{ canary: 'false' }, { host: 'other.example' }, { className: 'inner' }])(
-    'is no obstacle with %o',
-    (other) => expect(found([ingress('next', other)])).toEqual([]),
+    'accepts an Ingress in another namespace with %o',
+    (other) => expect(runCheck([buildIngress('next', other)])).toEqual([]),
   );
 
-  test('refuses nothing where other namespaces cannot be read', () => {
-    expect(found(null)).toEqual([]);
+  test('reports no canary Ingress conflict if other namespaces cannot be listed', () => {
+    expect(runCheck(null)).toEqual([]);
   });
 });

@@ -6,106 +6,126 @@ import { lineOf } from '../../../conformance/router-fixture.ts';
 import { deployment, object, type Strings } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
-const consul = (kind: string, name: string, spec: object = {}): KubeObject =>
+const buildConsulObject = (kind: string, name: string, spec: object = {}): KubeObject =>
   object({ apiVersion: 'consul.hashicorp.com/v1alpha1', kind, plural: `${kind.toLowerCase()}s` }, name, { spec });
-const defaults = (name: string, spec: object = { protocol: 'http' }) => consul('ServiceDefaults', name, spec);
-const intentions = (destination: string, ...sources: readonly string[]) =>
-  consul('ServiceIntentions', `to-${destination}`, {
+const buildServiceDefaults = (name: string, spec: object = { protocol: 'http' }) =>
+  buildConsulObject('ServiceDefaults', name, spec);
+const buildServiceIntentions = (destination: string, ...sources: readonly string[]) =>
+  buildConsulObject('ServiceIntentions', `to-${destination}`, {
     destination: { name: destination },
     sources: sources.map((name) => ({ name, action: 'allow' })),
   });
 
-const find = (around: Around) => findAround(meshPoliciesCheck, { router: 'consul', ...around });
-const messages = (around: Around) => find(around).map(lineOf);
+const runMeshCheck = (setup: Around) => findAround(meshPoliciesCheck, { router: 'consul', ...setup });
+const listFindingLines = (setup: Around) => runMeshCheck(setup).map(lineOf);
 
-describe('settings of Consul for stable’s service', () => {
+describe("Consul config entries for stable's service", () => {
   test.each([
-    [defaults('checkout'), 'ServiceDefaults/checkout', /consul-config-mismatch .*protocol/],
-    [intentions('checkout', 'web'), 'ServiceIntentions/to-checkout', /consul-config-mismatch .*rules/],
-    [consul('ServiceResolver', 'checkout'), 'ServiceResolver/checkout', /consul-config-mismatch .*timeout, failover/],
-  ])('are refused where the canary’s has none, unless it is allowed: %#', (one, allow, consequence) => {
-    const found = find({ others: [one] });
+    [buildServiceDefaults('checkout'), 'ServiceDefaults/checkout', /consul-config-mismatch .*protocol/],
+    [buildServiceIntentions('checkout', 'web'), 'ServiceIntentions/to-checkout', /consul-config-mismatch .*rules/],
+    [
+      buildConsulObject('ServiceResolver', 'checkout'),
+      'ServiceResolver/checkout',
+      /consul-config-mismatch .*timeout, failover/,
+    ],
+  ])(
+    "rejects a Consul config entry that only stable's service has, and offers `allow`: case %#",
+    (configEntry, allow, consequence) => {
+      const findings = runMeshCheck({ others: [configEntry] });
 
-    expect(marksOf(found)).toEqual([`error policy-mismatch ${allow}`]);
-    expect(lineOf(found[0])).toMatch(consequence);
-  });
+      expect(marksOf(findings)).toEqual([`error policy-mismatch ${allow}`]);
+      expect(lineOf(findings[0])).toMatch(consequence);
+    },
+  );
 
-  test('are nobody’s business where both services have them, or neither, or Consul does not split', () => {
+  test('accepts config entries for both services or neither, or if the router is not Consul', () => {
     const both = ['checkout', 'checkout-canary'];
-    const all = both.flatMap((name) => [defaults(name), intentions(name, 'web'), consul('ServiceResolver', name)]);
+    const configEntries = both.flatMap((name) => [
+      buildServiceDefaults(name),
+      buildServiceIntentions(name, 'web'),
+      buildConsulObject('ServiceResolver', name),
+    ]);
 
-    expect(find({ others: all })).toEqual([]);
-    expect(find({ others: [defaults('search'), intentions('*', 'web')] })).toEqual([]);
-    expect(find({ others: [defaults('checkout')], router: 'istio' })).toEqual([]);
+    expect(runMeshCheck({ others: configEntries })).toEqual([]);
+    expect(runMeshCheck({ others: [buildServiceDefaults('search'), buildServiceIntentions('*', 'web')] })).toEqual([]);
+    expect(runMeshCheck({ others: [buildServiceDefaults('checkout')], router: 'istio' })).toEqual([]);
   });
 
-  test('are refused where the protocols differ; without a word it is tcp', () => {
-    const others = [defaults('checkout'), defaults('checkout-canary', {})];
+  test('rejects ServiceDefaults with different protocols, where the default is tcp', () => {
+    const others = [buildServiceDefaults('checkout'), buildServiceDefaults('checkout-canary', {})];
 
-    expect(marksOf(find({ others }))).toEqual(['error policy-mismatch ServiceDefaults/checkout-canary']);
-    expect(messages({ others })[0]).toMatch(/consul-protocol-mismatch .*checkout-canary.*tcp/);
+    expect(marksOf(runMeshCheck({ others }))).toEqual(['error policy-mismatch ServiceDefaults/checkout-canary']);
+    expect(listFindingLines({ others })[0]).toMatch(/consul-protocol-mismatch .*checkout-canary.*tcp/);
   });
 
-  test('are refused where stable may call somebody, and the canary may not', () => {
-    expect(messages({ others: [intentions('payments', 'checkout', 'web')] })).toEqual([
+  test('rejects ServiceIntentions that allow calls from stable but not from the canary', () => {
+    expect(listFindingLines({ others: [buildServiceIntentions('payments', 'checkout', 'web')] })).toEqual([
       expect.stringMatching(/consul-config-mismatch .*ServiceIntentions shop\/to-payments.*checkout/),
     ]);
-    expect(messages({ others: [intentions('payments', 'checkout', 'checkout-canary')] })).toEqual([]);
+    expect(listFindingLines({ others: [buildServiceIntentions('payments', 'checkout', 'checkout-canary')] })).toEqual(
+      [],
+    );
   });
 
-  test('hold callers on a pod, but not on a version, which is said', () => {
+  test('warns that a maglev ServiceResolver keeps callers on a pod, but not on a version', () => {
     const resolvers = ['checkout', 'checkout-canary'].map((name) =>
-      consul('ServiceResolver', name, { loadBalancer: { policy: 'maglev' } }),
+      buildConsulObject('ServiceResolver', name, { loadBalancer: { policy: 'maglev' } }),
     );
 
-    expect(marksOf(find({ others: resolvers }))).toEqual(['warning policy-mismatch']);
+    expect(marksOf(runMeshCheck({ others: resolvers }))).toEqual(['warning policy-mismatch']);
   });
 });
 
-describe('pods that Consul would not register as the canary’s', () => {
-  const refused = (around: Around) => findAround(consulRegistrationCheck, { router: 'consul', ...around }).map(lineOf);
-  const annotated = (templateAnnotations: Strings) => refused({ stable: deployment({ templateAnnotations }) });
+describe("registration of the canary's pods in Consul", () => {
+  const checkRegistration = (setup: Around) =>
+    findAround(consulRegistrationCheck, { router: 'consul', ...setup }).map(lineOf);
+  const checkWithAnnotations = (templateAnnotations: Strings) =>
+    checkRegistration({ stable: deployment({ templateAnnotations }) });
 
-  test('are refused with an annotation that names another service', () => {
-    expect(annotated({ 'consul.hashicorp.com/connect-inject': 'true' })).toEqual([]);
-    expect(annotated({ 'consul.hashicorp.com/connect-service': 'checkout' })).toEqual([
+  test("rejects pod annotations that would register the canary as stable's service", () => {
+    expect(checkWithAnnotations({ 'consul.hashicorp.com/connect-inject': 'true' })).toEqual([]);
+    expect(checkWithAnnotations({ 'consul.hashicorp.com/connect-service': 'checkout' })).toEqual([
       expect.stringMatching(
         /consul-service-annotation .*Deployment shop\/checkout.*consul\.hashicorp\.com\/connect-service.*checkout.*checkout/,
       ),
     ]);
-    expect(annotated({ 'consul.hashicorp.com/kubernetes-service': 'checkout' })[0]).toMatch(
+    expect(checkWithAnnotations({ 'consul.hashicorp.com/kubernetes-service': 'checkout' })[0]).toMatch(
       /consul-service-annotation .*Service checkout-canary/,
     );
   });
 
-  test('are refused with the ServiceAccount of stable, where Consul has ACLs', () => {
+  test("rejects stable's ServiceAccount for the canary if Consul has ACLs", () => {
     const env = [{ name: 'CONSUL_LOGIN_AUTH_METHOD', value: 'consul-k8s-auth-method' }];
     const stablePod = (pod: KubeObject): KubeObject => ({
       ...pod,
       spec: { ...(pod['spec'] as object), initContainers: [{ name: 'consul-connect-inject-init', env }] },
     });
-    const account = (serviceAccountName: string) => deployment({ podSpec: { serviceAccountName } });
+    const buildDeploymentWithAccount = (serviceAccountName: string) => deployment({ podSpec: { serviceAccountName } });
 
-    expect(refused({ stable: account('checkout') })).toEqual([]);
-    expect(refused({ stable: account('checkout'), stablePod })).toEqual([
+    expect(checkRegistration({ stable: buildDeploymentWithAccount('checkout') })).toEqual([]);
+    expect(checkRegistration({ stable: buildDeploymentWithAccount('checkout'), stablePod })).toEqual([
       expect.stringMatching(
         /consul-service-account .*Deployment shop\/checkout.*ServiceAccount checkout.*ACLs.*checkout-canary.*ServiceAccount checkout-canary/,
       ),
     ]);
-    expect(refused({ stable: account('checkout-canary'), stablePod })).toEqual([]);
+    expect(checkRegistration({ stable: buildDeploymentWithAccount('checkout-canary'), stablePod })).toEqual([]);
   });
 
-  test('are told from those of a canary Deployment that is the user’s own', () => {
-    const pairOf = (service: string) =>
+  test("checks the connect-service annotation on a user-owned canary Deployment instead of stable's", () => {
+    const buildCanaryDeployment = (service: string) =>
       deployment({
         name: 'checkout-b',
         templateAnnotations: { 'consul.hashicorp.com/connect-service': service },
       });
     const stable = deployment({ templateAnnotations: { 'consul.hashicorp.com/connect-service': 'checkout' } });
-    const of = (service: string) =>
-      refused({ stable, others: [pairOf(service)], changes: { canaryDeployment: 'checkout-b' } });
+    const checkCanaryNamed = (service: string) =>
+      checkRegistration({
+        stable,
+        others: [buildCanaryDeployment(service)],
+        changes: { canaryDeployment: 'checkout-b' },
+      });
 
-    expect(of('checkout-canary')).toEqual([]);
-    expect(of('checkout')[0]).toMatch(/consul-service-annotation .*Deployment shop\/checkout-b/);
+    expect(checkCanaryNamed('checkout-canary')).toEqual([]);
+    expect(checkCanaryNamed('checkout')[0]).toMatch(/consul-service-annotation .*Deployment shop\/checkout-b/);
   });
 });

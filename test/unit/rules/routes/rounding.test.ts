@@ -5,16 +5,19 @@ import { lineOf } from '../../../conformance/router-fixture.ts';
 import { PODS } from '../../rollout/plan.ts';
 import { situation } from '../owned.ts';
 
-const step = (weight: number) => ({ weight, intervalMs: 1_000, approval: false });
-const found = (weight: number, plan = {}) =>
-  roundingCheck.find(situation({ spec: { steps: [step(weight), step(5_000)] }, plan: { abilities: PODS, ...plan } }), {
-    objects: new Map(),
-    lists: new Map(),
-  });
+const buildStep = (weight: number) => ({ weight, intervalMs: 1_000, approval: false });
+const checkFirstWeight = (weight: number, plan = {}) =>
+  roundingCheck.find(
+    situation({ spec: { steps: [buildStep(weight), buildStep(5_000)] }, plan: { abilities: PODS, ...plan } }),
+    {
+      objects: new Map(),
+      lists: new Map(),
+    },
+  );
 
-describe('a first weight that few pods cannot express', () => {
-  test('is refused with the count that it needs, and allowed by its name', () => {
-    const findings = found(500);
+describe('a first weight that is too small for the number of pods', () => {
+  test('rejects a first weight that is too small, names the pods needed, and offers `allow: rounding`', () => {
+    const findings = checkFirstWeight(500);
 
     expect(findings).toMatchObject([{ severity: 'error', code: 'route-unsupported', allow: 'rounding' }]);
     expect(lineOf(findings[0])).toMatch(/replicas-rounding .*9/);
@@ -23,13 +26,13 @@ describe('a first weight that few pods cannot express', () => {
     ]);
   });
 
-  test('is fine from half of what one pod gets', () => {
-    expect(found(1_250)).toEqual([]);
-    expect(found(1_249)).toHaveLength(1);
-    expect(found(500, { stableReplicas: 9 })).toEqual([]);
+  test("accepts a first weight of at least half of one canary pod's share", () => {
+    expect(checkFirstWeight(1_250)).toEqual([]);
+    expect(checkFirstWeight(1_249)).toHaveLength(1);
+    expect(checkFirstWeight(500, { stableReplicas: 9 })).toEqual([]);
   });
 
-  test('is no matter where requests are split', () => {
-    expect(found(500, { abilities: situation().plan?.abilities })).toEqual([]);
+  test('does not check pod rounding if the router splits requests', () => {
+    expect(checkFirstWeight(500, { abilities: situation().plan?.abilities })).toEqual([]);
   });
 });

@@ -18,59 +18,59 @@ import { findAround } from '../around.ts';
 
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
 
-const hpa = (metrics: readonly object[] = []) =>
+const buildHpa = (metrics: readonly object[] = []) =>
   object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
     spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 10, metrics },
   });
 
-const findWith = (scaler: KubeObject, changes: Changes = {}) => {
+const checkAutoscaler = (scaler: KubeObject, changes: Changes = {}) => {
   const labels = { app: 'checkout', ...(changes.unit === 'pods' ? { component: 'server' } : {}) };
   const target = targetIn([deployment({ labels }), service('checkout', { app: 'checkout' }), scaler], changes);
-  const situation: RuleContext = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return autoscalingCheck.find(situation, see([], []));
+  const context: RuleContext = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  return autoscalingCheck.find(context, see([], []));
 };
 
 describe('an autoscaler on stable', () => {
-  test('that can still scale stable up needs no words', () => {
-    expect(findWith(hpa([{ type: 'Resource' }]))).toEqual([]);
+  test('accepts an HPA with resource metrics that can still scale stable up', () => {
+    expect(checkAutoscaler(buildHpa([{ type: 'Resource' }]))).toEqual([]);
   });
 
   test.each([
-    ['an HPA where pods are the weight', hpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
+    ['an HPA where pods are the weight', buildHpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
     [
       'a ScaledObject',
       object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } }),
       {},
       'ScaledObject shop/k',
     ],
-  ])('that stands still is told: %s', (_, scaler, changes, name) => {
-    expect(findWith(scaler, changes)).toMatchObject([
+  ])('warns about an autoscaler that is frozen during the rollout: %s', (_, scaler, changes, name) => {
+    expect(checkAutoscaler(scaler, changes)).toMatchObject([
       { severity: 'warning', code: 'autoscaler', ...ofRule('autoscaler-frozen', name, 'Deployment shop/checkout') },
     ]);
   });
 
-  test('that scales by a signal of both versions is told', () => {
-    expect(findWith(hpa([{ type: 'External' }, { type: 'Resource' }, { type: 'Object' }]))).toMatchObject([
+  test('warns about an HPA with External or Object metrics, which cover both versions', () => {
+    expect(checkAutoscaler(buildHpa([{ type: 'External' }, { type: 'Resource' }, { type: 'Object' }]))).toMatchObject([
       { severity: 'warning', rule: 'hpa-shared-metrics', message: naming('External', 'Object') },
     ]);
   });
 });
 
 describe('a VerticalPodAutoscaler', () => {
-  const vpa = (spec: object): KubeObject => ({
+  const buildVpa = (spec: object): KubeObject => ({
     apiVersion: 'autoscaling.k8s.io/v1',
     kind: 'VerticalPodAutoscaler',
     metadata: { name: 'v', namespace: 'shop' },
     spec: { targetRef: scaleTargetRef, ...spec },
   });
-  const found = (spec: object) => findAround(verticalAutoscalerCheck, { others: [vpa(spec)] });
+  const checkVpa = (spec: object) => findAround(verticalAutoscalerCheck, { others: [buildVpa(spec)] });
 
   test.each([
     ['Auto', {}],
     ['Recreate', { updatePolicy: { updateMode: 'Recreate' } }],
     ['InPlaceOrRecreate', { updatePolicy: { updateMode: 'InPlaceOrRecreate' } }],
-  ])('in mode %s is told, because it restarts pods', (mode, spec) => {
-    expect(found(spec)).toMatchObject([
+  ])('warns about a VerticalPodAutoscaler in mode %s, because it restarts pods', (mode, spec) => {
+    expect(checkVpa(spec)).toMatchObject([
       {
         rule: 'vpa-on-stable',
         severity: 'warning',
@@ -80,8 +80,8 @@ describe('a VerticalPodAutoscaler', () => {
     ]);
   });
 
-  test('in mode Initial is told to make the versions uneven', () => {
-    const [finding] = found({ updatePolicy: { updateMode: 'Initial' } });
+  test('warns about a VerticalPodAutoscaler in mode Initial, without mentioning restarts', () => {
+    const [finding] = checkVpa({ updatePolicy: { updateMode: 'Initial' } });
 
     expect(finding).toMatchObject(ofRule('vpa-on-stable', 'Initial'));
     expect(finding?.message).not.toContain('restart');
@@ -90,7 +90,7 @@ describe('a VerticalPodAutoscaler', () => {
   test.each([
     ['only recommends', { updatePolicy: { updateMode: 'Off' } }],
     ['is on another Deployment', { targetRef: { ...scaleTargetRef, name: 'cart' } }],
-  ])('that %s is not', (_, spec) => {
-    expect(found(spec)).toEqual([]);
+  ])('does not warn about a VerticalPodAutoscaler that %s', (_, spec) => {
+    expect(checkVpa(spec)).toEqual([]);
   });
 });

@@ -6,30 +6,32 @@ import { aSpec } from '../../../fakes/spec.ts';
 import { aPlan } from '../../rollout/plan.ts';
 import { deployment, naming, object, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
 
-const ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
-const labels = (track: string) => ({ app: 'checkout', track });
-const STABLE = deployment({ labels: labels('primary') });
-const pairOf = (replicas: number): KubeObject => deployment({ name: 'checkout-b', labels: labels('canary'), replicas });
+const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
+const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
+const STABLE = deployment({ labels: buildTrackLabels('primary') });
+const buildCanaryDeployment = (replicas: number): KubeObject =>
+  deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas });
 
-const find = (
+const runExistingCanaryCheck = (
   unit: 'pods' | 'requests',
   replicas: number,
   backends: readonly object[] = [],
   plan: Partial<Plan> = {},
 ) => {
-  const own = service('checkout-b', labels('canary'));
+  const canaryService = service('checkout-b', buildTrackLabels('canary'));
   const objects = [
     STABLE,
-    pairOf(replicas),
-    service('checkout', unit === 'pods' ? { app: 'checkout' } : labels('primary')),
-    own,
+    buildCanaryDeployment(replicas),
+    service('checkout', unit === 'pods' ? { app: 'checkout' } : buildTrackLabels('primary')),
+    canaryService,
   ];
-  const found = targetIn(objects, { canaryDeployment: 'checkout-b', unit });
-  const target = unit === 'pods' ? found : { ...found, routes: [createObjectRef(ROUTE, 'shop', 'checkout')] };
-  const route = object(ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
+  const resolvedTarget = targetIn(objects, { canaryDeployment: 'checkout-b', unit });
+  const target =
+    unit === 'pods' ? resolvedTarget : { ...resolvedTarget, routes: [createObjectRef(HTTP_ROUTE, 'shop', 'checkout')] };
+  const route = object(HTTP_ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
   const cache = seeFor(target, objects);
-  const all = {
-    objects: new Map([...cache.objects, [toCacheKey(createObjectRef(ROUTE, 'shop', 'checkout')), route]]),
+  const fullCache = {
+    objects: new Map([...cache.objects, [toCacheKey(createObjectRef(HTTP_ROUTE, 'shop', 'checkout')), route]]),
     lists: new Map([
       ...cache.lists,
       ...existingCanaryCheck
@@ -39,23 +41,23 @@ const find = (
   };
   return existingCanaryCheck.find(
     { spec: aSpec(), target, plan: aPlan({ target, stableReplicas: 3, ...plan }), fields: {}, paths: [] },
-    all,
+    fullCache,
   );
 };
 
-const steps = (canaryReplicas: number): Partial<Plan> => ({
+const buildPlanSteps = (canaryReplicas: number): Partial<Plan> => ({
   steps: [{ asked: 2_500, weight: 2_500, intervalMs: 1_000, canaryReplicas, approval: false }],
 });
 
-describe('the pods that a pair has behind the shared Service', () => {
-  test('are told when they are no more than the first weight brings back', () => {
-    expect(find('pods', 1, [], steps(1))).toMatchObject([
+describe('running pods of a user-owned canary Deployment behind the shared Service', () => {
+  test('only warns about running canary pods if the first step needs at least as many', () => {
+    expect(runExistingCanaryCheck('pods', 1, [], buildPlanSteps(1))).toMatchObject([
       { severity: 'warning', rule: 'pair-capacity', message: naming(1, 3) },
     ]);
   });
 
-  test('are too many when they are more than that, with the count, unless it is allowed', () => {
-    expect(find('pods', 3, [], steps(1))).toMatchObject([
+  test('rejects more running canary pods than the first step needs, and offers `allow`', () => {
+    expect(runExistingCanaryCheck('pods', 3, [], buildPlanSteps(1))).toMatchObject([
       {
         severity: 'error',
         rule: 'pair-capacity',
@@ -66,21 +68,23 @@ describe('the pods that a pair has behind the shared Service', () => {
     ]);
   });
 
-  test('are nothing to speak of when there are none, or when the route leads past them', () => {
-    expect(find('pods', 0, [], steps(1))).toEqual([]);
-    expect(find('requests', 3, [{ name: 'checkout' }], steps(1))).toEqual([]);
+  test("accepts a user's canary Deployment that has no pods or gets no requests from the route", () => {
+    expect(runExistingCanaryCheck('pods', 0, [], buildPlanSteps(1))).toEqual([]);
+    expect(runExistingCanaryCheck('requests', 3, [{ name: 'checkout' }], buildPlanSteps(1))).toEqual([]);
   });
 });
 
-describe("an entry of the pair's own Service in the route", () => {
-  test('of weight 0 is left alone', () => {
-    expect(find('requests', 1, [{ name: 'checkout' }, { name: 'checkout-b', weight: 0 }])).toEqual([]);
+describe("a route backend for the user's own canary Service", () => {
+  test("accepts a backend for the user's canary Service with weight 0", () => {
+    expect(runExistingCanaryCheck('requests', 1, [{ name: 'checkout' }, { name: 'checkout-b', weight: 0 }])).toEqual(
+      [],
+    );
   });
 
   test.each([[{ name: 'checkout-b', weight: 5 }], [{ name: 'checkout-b' }]])(
-    'that gets requests is refused: %j',
+    "rejects a route that already sends requests to the user's canary Service: %j",
     (backend) => {
-      expect(find('requests', 1, [{ name: 'checkout', weight: 95 }, backend])).toMatchObject([
+      expect(runExistingCanaryCheck('requests', 1, [{ name: 'checkout', weight: 95 }, backend])).toMatchObject([
         {
           severity: 'error',
           code: 'route-unsupported',
@@ -93,10 +97,10 @@ describe("an entry of the pair's own Service in the route", () => {
   );
 });
 
-test('nothing is looked for where the canary is made', () => {
-  const target = targetIn([STABLE, service('checkout', labels('primary'))]);
-  const situation = { spec: aSpec(), target, plan: aPlan({ target }), fields: {}, paths: [] };
+test('skips the existing-canary check if the rollout creates the canary Deployment', () => {
+  const target = targetIn([STABLE, service('checkout', buildTrackLabels('primary'))]);
+  const context = { spec: aSpec(), target, plan: aPlan({ target }), fields: {}, paths: [] };
 
-  expect(existingCanaryCheck.reads(situation, seeFor(target, []))).toEqual([]);
-  expect(existingCanaryCheck.find(situation, seeFor(target, [STABLE]))).toEqual([]);
+  expect(existingCanaryCheck.reads(context, seeFor(target, []))).toEqual([]);
+  expect(existingCanaryCheck.find(context, seeFor(target, [STABLE]))).toEqual([]);
 });

@@ -6,18 +6,18 @@ import { parseDeployment } from '../../../../src/workloads/deployment/read/shape
 import { deployment, pod, replicaSet, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
 import { marksOf } from '../around.ts';
 
-const gated = (conditionType: string): KubeObject => {
+const buildGatedDeployment = (conditionType: string): KubeObject => {
   const stable = deployment();
   const spec = stable['spec'] as { template: { spec: object } };
   const template = { ...spec.template, spec: { ...spec.template.spec, readinessGates: [{ conditionType }] } };
   return { ...stable, spec: { ...spec, template } };
 };
 
-/** `kept`: whether stable's pod has the gate too. */
-const found = (gate: string, kept = true) => {
-  const stable = gated(gate);
+/** `isGateOnPod` is true if stable's running pod has the readiness gate too, and not only its template. */
+const checkReadinessGate = (gate: string, isGateOnPod = true) => {
+  const stable = buildGatedDeployment(gate);
   const owner = replicaSet(stable, '1a2b');
-  const running = { ...pod(owner, 'x1y2z'), spec: { readinessGates: kept ? [{ conditionType: gate }] : [] } };
+  const running = { ...pod(owner, 'x1y2z'), spec: { readinessGates: isGateOnPod ? [{ conditionType: gate }] : [] } };
   const objects = [stable, service('checkout', { app: 'checkout' }), owner, running];
   const target = { ...targetIn(objects), router: 'alb', routes: [] };
   const lists = new Map([
@@ -28,18 +28,21 @@ const found = (gate: string, kept = true) => {
   return marksOf(checkTargetGroupReadinessGates(cache, target, parseDeployment(stable)));
 };
 
-const OLD = 'target-health.alb.ingress.k8s.aws/shop_checkout_80';
+const LEGACY_ALB_GATE = 'target-health.alb.ingress.k8s.aws/shop_checkout_80';
 
-describe('a readiness gate in the template', () => {
-  test.each([OLD, 'target-health.elbv2.k8s.aws/checkout'])('is refused where it waits for %s', (gate) => {
-    expect(found(gate)).toEqual(['error unsafe-strategy readinessGates']);
+describe("a readiness gate in stable's pod template", () => {
+  test.each([LEGACY_ALB_GATE, 'target-health.elbv2.k8s.aws/checkout'])(
+    'rejects a pod template with the ALB readiness gate %s',
+    (gate) => {
+      expect(checkReadinessGate(gate)).toEqual(['error unsafe-strategy readinessGates']);
+    },
+  );
+
+  test('accepts an ALB readiness gate that the controller removes from each pod', () => {
+    expect(checkReadinessGate(LEGACY_ALB_GATE, false)).toEqual([]);
   });
 
-  test('is no obstacle where the controller takes it out of each pod', () => {
-    expect(found(OLD, false)).toEqual([]);
-  });
-
-  test('is no obstacle where it is of something else', () => {
-    expect(found('example.com/warmed-up')).toEqual([]);
+  test('accepts a readiness gate that is unrelated to ALB target groups', () => {
+    expect(checkReadinessGate('example.com/warmed-up')).toEqual([]);
   });
 });

@@ -7,22 +7,27 @@ const PROBE = { httpGet: { path: '/healthz', port: 8080 } };
 const APP = { name: 'app', image: 'app:1', ports: [{ name: 'http', containerPort: 8080 }] };
 const SIDECAR = { name: 'agent', image: 'agent:1', ports: [{ containerPort: 9090 }], readinessProbe: PROBE };
 
-const found = (containers: readonly object[], around: Around = {}) =>
-  findAround(readinessProbeCheck, { stable: deployment({ podSpec: { containers } }), ...around });
+const runProbeCheck = (containers: readonly object[], setup: Around = {}) =>
+  findAround(readinessProbeCheck, { stable: deployment({ podSpec: { containers } }), ...setup });
 
-test('a container without a probe is a warning that names it', () => {
-  expect(marksOf(found([APP]))).toEqual(['warning unsafe-strategy']);
-  expect(found([APP])[0]).toMatchObject(ofRule('readiness-probe-missing', 'container app'));
+test('warns about a container without a readiness probe, and names it', () => {
+  expect(marksOf(runProbeCheck([APP]))).toEqual(['warning unsafe-strategy']);
+  expect(runProbeCheck([APP])[0]).toMatchObject(ofRule('readiness-probe-missing', 'container app'));
 });
 
-test.each(['readinessProbe', 'startupProbe'])('a %s keeps traffic away until the app listens', (kind) => {
-  expect(found([{ ...APP, [kind]: PROBE }])).toEqual([]);
+test.each(['readinessProbe', 'startupProbe'])(
+  'accepts a container with a %s, which holds back traffic until the app listens',
+  (kind) => {
+    expect(runProbeCheck([{ ...APP, [kind]: PROBE }])).toEqual([]);
+  },
+);
+
+test('still warns about a container that has only a livenessProbe', () => {
+  expect(runProbeCheck([{ ...APP, livenessProbe: PROBE }])).toHaveLength(1);
 });
 
-test('a livenessProbe does not', () => {
-  expect(found([{ ...APP, livenessProbe: PROBE }])).toHaveLength(1);
-});
-
-test("a sidecar's probe does not cover the container behind the Service", () => {
-  expect(found([APP, SIDECAR], { changes: { images: [{ container: 'app', image: 'app:2' }] } })).toHaveLength(1);
+test('still warns if only a sidecar has a readiness probe, and not the container behind the Service', () => {
+  expect(runProbeCheck([APP, SIDECAR], { changes: { images: [{ container: 'app', image: 'app:2' }] } })).toHaveLength(
+    1,
+  );
 });

@@ -10,22 +10,25 @@ interface PodSpec {
   readonly [field: string]: unknown;
 }
 
-const change =
-  (by: (spec: PodSpec) => object) =>
-  (pod: KubeObject): KubeObject => ({ ...pod, spec: by(pod['spec'] as PodSpec) });
+const createPodMutator =
+  (editSpec: (spec: PodSpec) => object) =>
+  (pod: KubeObject): KubeObject => ({ ...pod, spec: editSpec(pod['spec'] as PodSpec) });
 
-const withProxy = change((spec) => ({
+const withIstioProxy = createPodMutator((spec) => ({
   ...spec,
   containers: [...spec.containers, { name: 'istio-proxy', image: 'proxyv2' }],
   initContainers: [{ name: 'istio-init', image: 'proxyv2' }],
 }));
 
-const app = (rest: Record<string, unknown>) =>
-  change((spec) => ({ ...spec, containers: spec.containers.map((one) => ({ ...one, ...rest })) }));
+const createContainerMutator = (rest: Record<string, unknown>) =>
+  createPodMutator((spec) => ({
+    ...spec,
+    containers: spec.containers.map((container) => ({ ...container, ...rest })),
+  }));
 
-/** What an API server without any webhook makes of a pod. */
-const defaulted = (token: string) =>
-  change((spec) => ({
+/** Creates a function that applies the defaults which an API server without webhooks adds to a pod. */
+const createDefaultsMutator = (token: string) =>
+  createPodMutator((spec) => ({
     restartPolicy: 'Always',
     dnsPolicy: 'ClusterFirst',
     serviceAccountName: 'default',
@@ -33,79 +36,85 @@ const defaulted = (token: string) =>
     tolerations: [{ key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' }],
     ...spec,
     volumes: [{ name: `kube-api-access-${token}`, projected: { defaultMode: 420 } }],
-    containers: spec.containers.map((one) => ({
+    containers: spec.containers.map((container) => ({
       resources: {},
       imagePullPolicy: 'IfNotPresent',
       volumeMounts: [{ name: `kube-api-access-${token}`, mountPath: '/var/run/secrets' }],
-      ...one,
+      ...container,
     })),
   }));
 
-const found = (around: Around) => findAround(sidecarsCheck, around);
-const INJECTED = ['istio-init', 'istio-proxy'];
-const plan = { spec: { command: 'plan' } } as const;
+const runSidecarsCheck = (setup: Around) => findAround(sidecarsCheck, setup);
+const INJECTED_CONTAINERS = ['istio-init', 'istio-proxy'];
+const planCommand = { spec: { command: 'plan' } } as const;
 
-describe('a container that is injected', () => {
-  test('into both versions is named by `plan`, and is no word worth in a release', () => {
-    expect(found({ ...plan, admit: withProxy, stablePod: withProxy })).toMatchObject([
-      ofRule('sidecar-injected', ...INJECTED),
+describe('injected sidecar containers', () => {
+  test('`plan` lists sidecars that are injected into both versions, but a release does not', () => {
+    expect(runSidecarsCheck({ ...planCommand, admit: withIstioProxy, stablePod: withIstioProxy })).toMatchObject([
+      ofRule('sidecar-injected', ...INJECTED_CONTAINERS),
     ]);
-    expect(found({ admit: withProxy, stablePod: withProxy })).toEqual([]);
+    expect(runSidecarsCheck({ admit: withIstioProxy, stablePod: withIstioProxy })).toEqual([]);
   });
 
-  test('into one version only is warned of', () => {
-    expect(found({ stablePod: withProxy })).toMatchObject([ofRule('sidecar-stable-only', ...INJECTED)]);
-    expect(found({ admit: withProxy })).toMatchObject([ofRule('sidecar-canary-only', ...INJECTED)]);
+  test('reports a sidecar that is injected into only one version', () => {
+    expect(runSidecarsCheck({ stablePod: withIstioProxy })).toMatchObject([
+      ofRule('sidecar-stable-only', ...INJECTED_CONTAINERS),
+    ]);
+    expect(runSidecarsCheck({ admit: withIstioProxy })).toMatchObject([
+      ofRule('sidecar-canary-only', ...INJECTED_CONTAINERS),
+    ]);
   });
 });
 
-test('a bare image stays enough beside an injected container, which is not in the template', () => {
+test('accepts an image without a container name if the only other container is injected', () => {
   const stable = deployment();
   const { containers } = (stable['spec'] as { template: { spec: PodSpec } }).template.spec;
   const second = deployment({ podSpec: { containers: [...containers, { name: 'log', image: 'app:1' }] } });
   const owner = replicaSet(stable, '1a2b');
-  const running = withProxy({ ...pod(owner, 'x1y2z'), spec: { containers } });
-  const codes = (one: KubeObject) =>
-    resolveIn([one, owner, running, service('checkout', { app: 'checkout' })]).findings.map(({ code }) => code);
+  const running = withIstioProxy({ ...pod(owner, 'x1y2z'), spec: { containers } });
+  const listFindingCodes = (workload: KubeObject) =>
+    resolveIn([workload, owner, running, service('checkout', { app: 'checkout' })]).findings.map(({ code }) => code);
 
-  expect(codes(stable)).toEqual([]);
-  expect(codes(second)).toEqual(['invalid-config']);
+  expect(listFindingCodes(stable)).toEqual([]);
+  expect(listFindingCodes(second)).toEqual(['invalid-config']);
 });
 
-describe('what a webhook changes in the copy', () => {
-  test('is shown by its places', () => {
-    const changed = app({ image: 'mirror/app:2', env: [{ name: 'HTTP_PROXY', value: 'secret' }] });
+describe("changes that an admission webhook makes to the canary's pod", () => {
+  test("lists the fields that a webhook changes in the canary's pod", () => {
+    const mutatePod = createContainerMutator({ image: 'mirror/app:2', env: [{ name: 'HTTP_PROXY', value: 'secret' }] });
 
-    expect(found({ admit: changed })).toMatchObject([
+    expect(runSidecarsCheck({ admit: mutatePod })).toMatchObject([
       ofRule('admission-changes-canary', 'spec.containers[app].env[HTTP_PROXY], spec.containers[app].image'),
     ]);
   });
 
-  test('is nothing new where it changes stable’s pods in the same places', () => {
-    const changed = app({ env: [{ name: 'HTTP_PROXY', value: 'x' }] });
+  test("ignores webhook changes that stable's pods get in the same fields", () => {
+    const mutatePod = createContainerMutator({ env: [{ name: 'HTTP_PROXY', value: 'x' }] });
 
-    expect(found({ admit: changed, stablePod: changed })).toEqual([]);
+    expect(runSidecarsCheck({ admit: mutatePod, stablePod: mutatePod })).toEqual([]);
   });
 
-  test('is bounded to ten places', () => {
+  test('lists at most ten fields that a webhook changed', () => {
     const env = Array.from({ length: 14 }, (_, index) => ({ name: `V${index + 10}`, value: 'x' }));
-    const message = found({ admit: app({ env }) })[0]?.message;
+    const message = runSidecarsCheck({ admit: createContainerMutator({ env }) })[0]?.message;
 
     expect(message).toEqual(naming('env[V19]', 4));
     expect(message).not.toContain('V20');
   });
 
-  test('is not what every API server fills in, with a pod of stable to compare with and without', () => {
+  test("ignores the API server's own pod defaults, with or without a stable pod to compare", () => {
     const withoutPod = (pod: KubeObject): KubeObject => ({
       ...pod,
       metadata: { ...pod.metadata, ownerReferences: [] },
     });
 
-    expect(found({ admit: defaulted('abcde'), stablePod: defaulted('fghij') })).toEqual([]);
-    expect(found({ admit: defaulted('abcde'), stablePod: withoutPod })).toEqual([]);
+    expect(
+      runSidecarsCheck({ admit: createDefaultsMutator('abcde'), stablePod: createDefaultsMutator('fghij') }),
+    ).toEqual([]);
+    expect(runSidecarsCheck({ admit: createDefaultsMutator('abcde'), stablePod: withoutPod })).toEqual([]);
   });
 
-  test('is not looked at where the pod is refused: the refusal is told', () => {
-    expect(found({ admit: null, stablePod: withProxy })).toEqual([]);
+  test('reports no sidecar findings if the API server rejects the sample pod', () => {
+    expect(runSidecarsCheck({ admit: null, stablePod: withIstioProxy })).toEqual([]);
   });
 });

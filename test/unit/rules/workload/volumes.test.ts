@@ -4,55 +4,61 @@ import { volumesCheck } from '../../../../src/rules/workload/volumes.ts';
 import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { findAround, marksOf } from '../around.ts';
 
-const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
+const PVC_KIND: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
 
-const claim = (name: string, accessModes: readonly string[], bound: readonly string[] = []) =>
-  object(CLAIM, name, { spec: { accessModes }, status: { accessModes: bound } });
+const buildPvc = (name: string, accessModes: readonly string[], boundAccessModes: readonly string[] = []) =>
+  object(PVC_KIND, name, { spec: { accessModes }, status: { accessModes: boundAccessModes } });
 
-const mounting = (...names: readonly string[]) =>
+const buildDeploymentMounting = (...names: readonly string[]) =>
   deployment({
     podSpec: { volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })) },
   });
 
-const marks = (stable: ReturnType<typeof deployment>, ...others: readonly ReturnType<typeof claim>[]) =>
+const runVolumesCheck = (stable: ReturnType<typeof deployment>, ...others: readonly ReturnType<typeof buildPvc>[]) =>
   marksOf(findAround(volumesCheck, { stable, others }));
 
-describe('a volume of stable', () => {
-  test('that one node can mount is refused, unless it is allowed by name', () => {
-    expect(marks(mounting('data'), claim('data', ['ReadWriteOnce']))).toEqual([
+describe("stable's volumes", () => {
+  test('rejects a ReadWriteOnce claim, and offers `allow` with its name', () => {
+    expect(runVolumesCheck(buildDeploymentMounting('data'), buildPvc('data', ['ReadWriteOnce']))).toEqual([
       'error unsafe-strategy PersistentVolumeClaim/data',
     ]);
   });
 
-  test('that one pod can mount is refused for good', () => {
-    expect(marks(mounting('data'), claim('data', ['ReadWriteOncePod']))).toEqual(['error unsafe-strategy']);
+  test('rejects a ReadWriteOncePod claim, and offers no `allow`', () => {
+    expect(runVolumesCheck(buildDeploymentMounting('data'), buildPvc('data', ['ReadWriteOncePod']))).toEqual([
+      'error unsafe-strategy',
+    ]);
   });
 
-  test('that is shared is fine, and so is one that the pods do not mount', () => {
-    const shared = claim('data', ['ReadWriteOnce', 'ReadWriteMany']);
+  test('accepts ReadWriteMany and ReadOnlyMany claims, and claims that stable does not mount', () => {
+    const shared = buildPvc('data', ['ReadWriteOnce', 'ReadWriteMany']);
 
-    expect(marks(mounting('data'), shared, claim('other', ['ReadWriteOnce']))).toEqual([]);
-    expect(marks(mounting('data'), claim('data', ['ReadOnlyMany']))).toEqual([]);
-    expect(marks(deployment(), claim('data', ['ReadWriteOnce']))).toEqual([]);
+    expect(runVolumesCheck(buildDeploymentMounting('data'), shared, buildPvc('other', ['ReadWriteOnce']))).toEqual([]);
+    expect(runVolumesCheck(buildDeploymentMounting('data'), buildPvc('data', ['ReadOnlyMany']))).toEqual([]);
+    expect(runVolumesCheck(deployment(), buildPvc('data', ['ReadWriteOnce']))).toEqual([]);
   });
 
-  test('is what it was bound as, whatever was asked for', () => {
-    expect(marks(mounting('data'), claim('data', ['ReadWriteMany'], ['ReadWriteOnce']))).toHaveLength(1);
+  test("uses a claim's bound access modes instead of the requested ones", () => {
+    expect(
+      runVolumesCheck(buildDeploymentMounting('data'), buildPvc('data', ['ReadWriteMany'], ['ReadWriteOnce'])),
+    ).toHaveLength(1);
   });
 
-  test('that does not exist is refused, and mounted twice is told once', () => {
-    expect(findAround(volumesCheck, { stable: mounting('gone', 'gone') })).toMatchObject([
+  test('reports a missing claim once, even if it is mounted twice', () => {
+    expect(findAround(volumesCheck, { stable: buildDeploymentMounting('gone', 'gone') })).toMatchObject([
       ofRule('pvc-missing', 'PersistentVolumeClaim shop/gone'),
     ]);
   });
 
-  test('of a generic ephemeral kind is each pod’s own', () => {
+  test('accepts a generic ephemeral volume, because each pod gets its own', () => {
     const stable = deployment({ podSpec: { volumes: [{ name: 'scratch', ephemeral: { volumeClaimTemplate: {} } }] } });
 
-    expect(marks(stable)).toEqual([]);
+    expect(runVolumesCheck(stable)).toEqual([]);
   });
 
-  test('says nothing where claims cannot be read: that is told for all kinds at once', () => {
-    expect(findAround(volumesCheck, { stable: mounting('data'), unread: ['PersistentVolumeClaim'] })).toEqual([]);
+  test('reports no volume findings if PersistentVolumeClaims cannot be listed', () => {
+    expect(
+      findAround(volumesCheck, { stable: buildDeploymentMounting('data'), unread: ['PersistentVolumeClaim'] }),
+    ).toEqual([]);
   });
 });

@@ -1,4 +1,4 @@
-// The golden file holds the variants of a message that differ only in their words.
+// The golden file holds the message variants that differ only in their wording.
 import { expect, test } from 'vitest';
 import { RESOURCE_QUOTA } from '../../../../src/kube/objects/objects.ts';
 import { gitopsCheck } from '../../../../src/rules/gitops/gitops.ts';
@@ -16,7 +16,7 @@ test('workload findings are worded as in the golden file', async () => {
   const quota = object(RESOURCE_QUOTA, 'team', { spec: { hard: { pods: '1' }, scopes: ['BestEffort'] } });
   const configSync = aDeployment({ annotations: { 'configmanagement.gke.io/managed': 'enabled' } });
   const plan = { abilities: { ...aPlan().abilities, zeroWeightEntry: false } };
-  const migrating = (image: string) =>
+  const buildShapeWithInitImage = (image: string) =>
     parseDeployment(deployment({ podSpec: { initContainers: [{ name: 'migrate', image }] } }));
   const findings = [
     ...findAround(strategyCheck, { stable }),
@@ -26,7 +26,7 @@ test('workload findings are worded as in the golden file', async () => {
     ...gitopsCheck.find(situation({}), seeing(aRoute(KUSTOMIZATION))),
     ...resolveIn([deployment({ replicas: 0 }), service('checkout', { app: 'checkout' })]).findings,
     ...['app:latest', 'app:2'].flatMap((image) =>
-      checkContainersLeftBehind(migrating('app:1'), migrating(image).containers),
+      checkContainersLeftBehind(buildShapeWithInitImage('app:1'), buildShapeWithInitImage(image).containers),
     ),
   ];
   const text = findings.map(({ rule, message, advice }) => `${rule}: ${message}\n  ${advice?.split('\n')[0]}\n`);
