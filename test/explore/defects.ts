@@ -1,13 +1,16 @@
-/** Something that somebody could break, as a change of one text. */
+/** A deliberate bug, which is planted by replacing one piece of source text. */
 export interface Defect {
   readonly name: string;
   readonly file: string;
-  /** There once. */
+  /** The text to replace, which must occur exactly once in the file. */
   readonly find: string;
   readonly put: string;
 }
 
-/** Of every part that decides or acts. Each has to be found, or the promises have no teeth. */
+/**
+ * Bugs in every part of the action that decides or acts. Each must violate an invariant, or the invariants are too
+ * weak.
+ */
 export const DEFECTS: readonly Defect[] = [
   {
     name: 'the canary reads the old config',
@@ -193,7 +196,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'failures are not counted',
     file: 'src/providers/prometheus/sample.ts',
-    // The statuses of `requests` would still show them.
+    // The defect also drops the 5xx series of `requests`, which would otherwise still reveal the failures.
     find: 'requests: counted,\n      failures: toSeries(failures.value.series, replicaLabels),',
     put: 'requests: counted.filter(({ id }) => !/"5[0-9]{2}"/.test(id)),\n      failures: [],',
   },

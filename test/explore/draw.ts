@@ -14,23 +14,24 @@ import { faultsOf } from './troubles.ts';
 
 type Random = () => number;
 
-/** Each with how often it is drawn, as a weight. */
-type Choice<Item> = readonly (readonly [item: Item, weight: number])[];
+/** A list of items, each with its relative probability. */
+type WeightedChoices<Item> = readonly (readonly [item: Item, weight: number])[];
 
-const choose = <Item>(random: Random, choices: Choice<Item>): Item => {
-  let left = random() * choices.reduce((sum, [, weight]) => sum + weight, 0);
+const pickWeighted = <Item>(random: Random, choices: WeightedChoices<Item>): Item => {
+  let remainingWeight = random() * choices.reduce((sum, [, weight]) => sum + weight, 0);
   for (const [item, weight] of choices) {
-    left -= weight;
-    if (left < 0) return item;
+    remainingWeight -= weight;
+    if (remainingWeight < 0) return item;
   }
   throw new Error('nothing to choose from');
 };
 
-const alike = <Item>(items: readonly Item[]): Choice<Item> => items.map((item) => [item, 1]);
+const withEqualWeights = <Item>(items: readonly Item[]): WeightedChoices<Item> => items.map((item) => [item, 1]);
 
-const between = (random: Random, least: number, most: number): number => Math.round(least + (most - least) * random());
+const drawIntegerBetween = (random: Random, min: number, max: number): number =>
+  Math.round(min + (max - min) * random());
 
-const APPS: Choice<App> = [
+const APP_CHOICES: WeightedChoices<App> = [
   ['good', 11],
   ['fails half', 5],
   ['fails a fifth', 1],
@@ -38,16 +39,16 @@ const APPS: Choice<App> = [
   ['crashes', 1],
 ];
 
-const WEIGHTS: Choice<readonly number[]> = [
+const WEIGHT_CHOICES: WeightedChoices<readonly number[]> = [
   [[20, 60], 5],
   [[50], 3],
   [[10, 40, 80], 1],
 ];
 
-const metricsFor = (random: Random, app: App): Shape['metrics'] =>
+const drawMetricsKind = (random: Random, app: App): Shape['metrics'] =>
   app === 'slow'
     ? 'latency'
-    : choose(random, [
+    : pickWeighted(random, [
         ['counted', 12],
         ['scrape', 2],
         ['latency', 1],
@@ -55,14 +56,14 @@ const metricsFor = (random: Random, app: App): Shape['metrics'] =>
         ['none', 1],
       ]);
 
-const shapeOf = (random: Random, app: App): Shape => {
-  const weights = choose(random, WEIGHTS);
-  const route = choose<Shape['route']>(random, [
+const drawReleaseShape = (random: Random, app: App): Shape => {
+  const weights = pickWeighted(random, WEIGHT_CHOICES);
+  const route = pickWeighted<Shape['route']>(random, [
     ['httproute', 12],
     ['grpcroute', 2],
     ['replicas', 2],
   ]);
-  const special = choose<Partial<Shape>>(random, [
+  const extraOptions = pickWeighted<Partial<Shape>>(random, [
     [{}, 14],
     [{ promoteAt: 'last-step' }, 2],
     [{ until: 'promotion' }, 1],
@@ -70,36 +71,39 @@ const shapeOf = (random: Random, app: App): Shape => {
     [{ approval: true }, 2],
     [{ onCancel: 'keep' }, 2],
   ]);
-  const isByPods = route === 'replicas';
+  const isSplitByReplicas = route === 'replicas';
   return {
     ...PLAIN,
     route,
-    metrics: metricsFor(random, app),
+    metrics: drawMetricsKind(random, app),
     intervalMs: Math.ceil(4 * random()) * 1000,
-    ...(isByPods
-      ? { weights: [25, 50], ...(special.promoteAt === undefined && special.until !== 'first weight' && special) }
-      : { weights, ...special }),
+    ...(isSplitByReplicas
+      ? {
+          weights: [25, 50],
+          ...(extraOptions.promoteAt === undefined && extraOptions.until !== 'first weight' && extraOptions),
+        }
+      : { weights, ...extraOptions }),
   };
 };
 
-/** Two in five of the releases without an HTTPRoute switch the Service's selector. */
-const withSelector = (shape: Shape, random: Random): Shape =>
+/** Two in five of the releases without an HTTPRoute switch the Service's selector instead. */
+const withRandomSelectorSwitch = (shape: Shape, random: Random): Shape =>
   shape.route !== 'httproute' && random() < 0.4
     ? { ...shape, route: 'selector', weights: [0, 100], promoteAt: '100' }
     : shape;
 
-const AHEAD: Choice<Shape['ahead']> = [
+const EARLY_EXPOSURE_CHOICES: WeightedChoices<Shape['ahead']> = [
   [null, 6],
   ['preview', 2],
   ['match', 1],
   ['mirror', 1],
 ];
 
-/** From a stream of its own, so that the rest of each seed's schedule stays as it was. */
-const wholeOf = (seed: number, { until }: Shape): Pick<Shape, 'whole'> =>
+/** Uses its own random stream, so that this choice does not affect the rest of the seed's schedule. */
+const drawWholeReleaseMethod = (seed: number, { until }: Shape): Pick<Shape, 'whole'> =>
   until === 'promotion'
     ? {}
-    : choose<Pick<Shape, 'whole'>>(randomStream(seed * 6_151 + 36), [
+    : pickWeighted<Pick<Shape, 'whole'>>(randomStream(seed * 6_151 + 36), [
         [{}, 15],
         [{ whole: 'apply' }, 2],
         [{ whole: 'helm' }, 1],
@@ -107,41 +111,41 @@ const wholeOf = (seed: number, { until }: Shape): Pick<Shape, 'whole'> =>
         [{ whole: 'followers' }, 1],
       ]);
 
-const latencyOf = (random: Random): Latency => ({
-  usualMs: between(random, 1, 5),
-  spikes: random() < 0.3 ? 0.001 * between(random, 1, 5) : 0,
+const drawNetworkLatency = (random: Random): Latency => ({
+  usualMs: drawIntegerBetween(random, 1, 5),
+  spikes: random() < 0.3 ? 0.001 * drawIntegerBetween(random, 1, 5) : 0,
 });
 
-const EARLY: Choice<Moment> = [
+const ROLLOUT_PHASE_CHOICES: WeightedChoices<Moment> = [
   ['preparing', 2],
   ['progressing', 6],
   ['promoting', 2],
   ['committed', 2],
   ['rolling-back', 1],
 ];
-/** What counts most while a weight is held. */
-const STANDING: Choice<Moment> = [
+/** The phases for events that matter most while a weight is held. */
+const HELD_WEIGHT_PHASE_CHOICES: WeightedChoices<Moment> = [
   ['preparing', 1],
   ['progressing', 6],
   ['promoting', 1],
   ['committed', 1],
 ];
-const WHENEVER: Choice<Moment> = [['checking', 1], ...EARLY];
+const ANY_PHASE_CHOICES: WeightedChoices<Moment> = [['checking', 1], ...ROLLOUT_PHASE_CHOICES];
 
-const troubleOf = (random: Random): Extract<Act, { kind: 'trouble' }> => {
-  const side = choose<Side>(random, [
+const drawServerFault = (random: Random): Extract<Act, { kind: 'trouble' }> => {
+  const side = pickWeighted<Side>(random, [
     ['api', 4],
     ['metrics', 5],
     ['github', 1],
   ]);
-  const fault = choose(random, alike(faultsOf(side)));
-  // Now and then for longer than the lock lasts.
+  const fault = pickWeighted(random, withEqualWeights(faultsOf(side)));
+  // Some faults last longer than the lock's Lease.
   const isLong = random() < (side === 'metrics' ? 0.7 : 0.15);
-  const forMs = isLong ? between(random, 32_000, 40_000) : between(random, 300, 5_000);
+  const forMs = isLong ? drawIntegerBetween(random, 32_000, 40_000) : drawIntegerBetween(random, 300, 5_000);
   return { kind: 'trouble', side, fault, forMs };
 };
 
-const CHANGES: Choice<Change> = [
+const CHANGE_CHOICES: WeightedChoices<Change> = [
   ['weights edited', 2],
   ['entry removed', 2],
   ['template edited', 2],
@@ -153,8 +157,8 @@ const CHANGES: Choice<Change> = [
   ['router stands still', 1],
 ];
 
-const happeningOf = (random: Random): Happening => {
-  const kind = choose<Act['kind']>(random, [
+const drawScheduledEvent = (random: Random): Happening => {
+  const kind = pickWeighted<Act['kind']>(random, [
     ['trouble', 8],
     ['cancel', 4],
     ['kill', 4],
@@ -162,33 +166,43 @@ const happeningOf = (random: Random): Happening => {
     ['change', 6],
     ['run', 3],
   ]);
-  const at = (moments: Choice<Moment>, act: Act): Happening => ({
-    moment: choose(random, moments),
-    afterMs: random() < 0.4 ? 0 : between(random, 1, 4_000),
+  const scheduleEvent = (moments: WeightedChoices<Moment>, act: Act): Happening => ({
+    moment: pickWeighted(random, moments),
+    afterMs: random() < 0.4 ? 0 : drawIntegerBetween(random, 1, 4_000),
     act,
   });
   switch (kind) {
     case 'trouble': {
-      const trouble = troubleOf(random);
-      return at(trouble.side === 'metrics' ? STANDING : WHENEVER, trouble);
+      const fault = drawServerFault(random);
+      return scheduleEvent(fault.side === 'metrics' ? HELD_WEIGHT_PHASE_CHOICES : ANY_PHASE_CHOICES, fault);
     }
     case 'cancel':
-      return at(WHENEVER, { kind });
+      return scheduleEvent(ANY_PHASE_CHOICES, { kind });
     case 'kill':
-      return at(WHENEVER, { kind, hasPost: random() < 0.5 });
+      return scheduleEvent(ANY_PHASE_CHOICES, { kind, hasPost: random() < 0.5 });
     case 'command': {
-      const word = choose(random, alike(['pause', 'resume', 'promote', 'abort'] as const));
-      return at(EARLY, { kind, word, by: choose(random, alike(['annotation', 'job', 'comment'] as const)) });
+      const word = pickWeighted(random, withEqualWeights(['pause', 'resume', 'promote', 'abort'] as const));
+      return scheduleEvent(ROLLOUT_PHASE_CHOICES, {
+        kind,
+        word,
+        by: pickWeighted(random, withEqualWeights(['annotation', 'job', 'comment'] as const)),
+      });
     }
     case 'change':
-      // A little later: at the moment itself no weight stands yet.
-      return { ...at(STANDING, { kind, what: choose(random, CHANGES) }), afterMs: between(random, 300, 3_000) };
+      // Delays the change a little, because no weight has been set yet when the phase begins.
+      return {
+        ...scheduleEvent(HELD_WEIGHT_PHASE_CHOICES, { kind, what: pickWeighted(random, CHANGE_CHOICES) }),
+        afterMs: drawIntegerBetween(random, 300, 3_000),
+      };
     default:
-      return at([...WHENEVER, ['over', 4]], { kind: 'run', image: random() < 0.5 ? 'same' : 'other' });
+      return scheduleEvent([...ANY_PHASE_CHOICES, ['over', 4]], {
+        kind: 'run',
+        image: random() < 0.5 ? 'same' : 'other',
+      });
   }
 };
 
-const LIFECYCLE: Choice<Omit<Happening, 'afterMs'>> = [
+const LIFECYCLE_EVENT_CHOICES: WeightedChoices<Omit<Happening, 'afterMs'>> = [
   [{ moment: 'committed', act: { kind: 'change', what: 'canary evicted' } }, 4],
   [{ moment: 'progressing', act: { kind: 'change', what: 'canary evicted' } }, 1],
   [{ moment: 'progressing', act: { kind: 'change', what: 'tag moved' } }, 3],
@@ -204,56 +218,73 @@ const LIFECYCLE: Choice<Omit<Happening, 'afterMs'>> = [
 
 const RE_RUN: Happening = { moment: 'over', afterMs: 500, act: { kind: 'run', image: 'same', as: 're-run' } };
 
-/** What happens over the life of a release. A job that ends at a gate and gets no answer is re-run. */
-const lifecycleOf = (random: Random, isWaiting: boolean): readonly Happening[] => {
+/**
+ * Draws an eviction, a moved tag, an out-of-order run or a similar event. A job that ends at a gate and is not resumed
+ * is re-run.
+ */
+const drawLifecycleEvents = (random: Random, isWaiting: boolean): readonly Happening[] => {
   if (isWaiting) return [RE_RUN];
-  return random() < 0.2 ? [{ ...choose(random, LIFECYCLE), afterMs: between(random, 1, 150) }] : [];
+  return random() < 0.2
+    ? [{ ...pickWeighted(random, LIFECYCLE_EVENT_CHOICES), afterMs: drawIntegerBetween(random, 1, 150) }]
+    : [];
 };
 
-/** The slowest router has confirmed the first weight, and it was held and judged. */
-const ASKED_MS = 14_000;
+/** By this time even the slowest router has confirmed the first weight, and it has been held and analysed. */
+const APPROVAL_DELAY_MS = 14_000;
 
-/** What somebody has to do for a release that waits for a person. */
-const answersTo = (random: Random, { approval, until }: Shape): readonly Happening[] => {
+/** Draws the `resume` command for a release that waits for a person. One in five gets none. */
+const drawResumeCommands = (random: Random, { approval, until }: Shape): readonly Happening[] => {
   if (approval && random() < 0.8)
-    return [{ moment: 'progressing', afterMs: ASKED_MS, act: { kind: 'command', word: 'resume', by: 'job' } }];
+    return [{ moment: 'progressing', afterMs: APPROVAL_DELAY_MS, act: { kind: 'command', word: 'resume', by: 'job' } }];
   if (until !== null && random() < 0.8)
     return [{ moment: 'over', afterMs: 1_000, act: { kind: 'command', word: 'resume', by: 'job' } }];
   return [];
 };
 
-/** A held weight is looked at every five seconds: what others do meanwhile is seen when it is held for longer. */
-const LOOKED_AT_MS = 10_000;
-/** Seen before the next weight is set, however short the step. */
-const SEEN_ANYWAY: readonly Change[] = ['weights edited', 'entry removed'];
+/**
+ * A held weight is polled every five seconds, so an external change is only detected if the step lasts longer than
+ * that.
+ */
+const POLLED_INTERVAL_MS = 10_000;
+/** These changes are detected before the next weight is set, however short the step is. */
+const ALWAYS_DETECTED_CHANGES: readonly Change[] = ['weights edited', 'entry removed'];
 
-/** The same seed draws the same schedule on every machine. A fifth of the releases has no trouble at all. */
+/**
+ * Draws a random schedule. The same seed gives the same schedule on every machine. A fifth of the releases are not
+ * disturbed at all.
+ */
 export const draw = (seed: number): Schedule => {
   const random = randomStream(seed * 7_919 + 17);
-  const app = choose(random, APPS);
-  const shape = withSelector(shapeOf(random, app), randomStream(seed * 6_007 + 29));
-  const latency = latencyOf(random);
-  const count = choose(random, [
+  const app = pickWeighted(random, APP_CHOICES);
+  const shape = withRandomSelectorSwitch(drawReleaseShape(random, app), randomStream(seed * 6_007 + 29));
+  const latency = drawNetworkLatency(random);
+  const count = pickWeighted(random, [
     [0, 3],
     [1, 5],
     [2, 3],
     [3, 1],
   ]);
-  const drawn = Array.from({ length: count }, () => happeningOf(random));
-  const confirmsMs = random() < 0.3 ? between(random, 1_500, 6_000) : QUICK_MS;
-  const isChanged = drawn.some(({ act }) => act.kind === 'change' && !SEEN_ANYWAY.includes(act.what));
-  const held = isChanged ? { ...shape, intervalMs: LOOKED_AT_MS } : shape;
-  const answers = answersTo(random, shape);
-  const ahead = shape.route === 'httproute' ? choose(random, AHEAD) : null;
+  const randomEvents = Array.from({ length: count }, () => drawScheduledEvent(random));
+  const confirmsMs = random() < 0.3 ? drawIntegerBetween(random, 1_500, 6_000) : QUICK_MS;
+  const isChanged = randomEvents.some(
+    ({ act }) => act.kind === 'change' && !ALWAYS_DETECTED_CHANGES.includes(act.what),
+  );
+  const timedShape = isChanged ? { ...shape, intervalMs: POLLED_INTERVAL_MS } : shape;
+  const resumeCommands = drawResumeCommands(random, shape);
+  const ahead = shape.route === 'httproute' ? pickWeighted(random, EARLY_EXPOSURE_CHOICES) : null;
   // A cohort and copies are a step before the one that asks.
-  const laterMs = ahead === 'match' || ahead === 'mirror' ? confirmsMs + shape.intervalMs : 0;
-  const lifecycle = lifecycleOf(random, shape.until !== null && answers.length === 0);
-  const happenings = [...answers.map((one) => ({ ...one, afterMs: one.afterMs + laterMs })), ...drawn, ...lifecycle];
+  const extraDelayMs = ahead === 'match' || ahead === 'mirror' ? confirmsMs + shape.intervalMs : 0;
+  const lifecycle = drawLifecycleEvents(random, shape.until !== null && resumeCommands.length === 0);
+  const happenings = [
+    ...resumeCommands.map((event) => ({ ...event, afterMs: event.afterMs + extraDelayMs })),
+    ...randomEvents,
+    ...lifecycle,
+  ];
   const load = randomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
   const hold =
     randomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
   const canStick = shape.route === 'httproute' && ahead !== 'preview';
   const sticky = canStick && randomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
-  const options = { ...load, ...hold, ...sticky, ...wholeOf(seed, shape) };
-  return { seed, app, shape: { ...held, ahead, ...options }, latency, confirmsMs, happenings };
+  const options = { ...load, ...hold, ...sticky, ...drawWholeReleaseMethod(seed, shape) };
+  return { seed, app, shape: { ...timedShape, ahead, ...options }, latency, confirmsMs, happenings };
 };

@@ -13,50 +13,53 @@ import type { Schedule } from './schedule.ts';
 import { shrink } from './shrink.ts';
 import { linesOf } from './words.ts';
 
-/** A few of many; `npm run explore` plays as many as there is time for. */
+/** A small sample of seeds. `npm run explore` runs as many as there is time for. */
 const SEEDS = [30, 61];
 
 const virtual = await startVirtual(() => runAction(startActionProcess()));
 
-describe('a release with random trouble', () => {
-  test.each(SEEDS)('keeps every promise: seed %i', async (seed) => {
-    const judged = await judge(virtual, draw(seed));
+describe('a release with random faults', () => {
+  test.each(SEEDS)('violates no invariant in a release with random faults: seed %i', async (seed) => {
+    const result = await judge(virtual, draw(seed));
 
-    expect(judged.broken, [...linesOf(judged.schedule), ...judged.lines].join('\n')).toEqual([]);
+    expect(result.broken, [...linesOf(result.schedule), ...result.lines].join('\n')).toEqual([]);
   });
 
-  test('may leave the next one to go back for weights that somebody edits under it', async () => {
+  test('rolls back the recovery release if its weights are edited, without violating an invariant', async () => {
     const happenings = [
       { moment: 'preparing', afterMs: 337, act: { kind: 'kill', hasPost: false } },
       { moment: 'progressing', afterMs: 0, act: { kind: 'change', what: 'weights edited' } },
     ] as const;
-    const judged = await judge(virtual, { ...draw(168), happenings });
+    const result = await judge(virtual, { ...draw(168), happenings });
 
-    expect(judged.ended).toContain('rescue 1 (run) rolled-back, route-changed');
-    expect(judged.broken).toEqual([]);
+    expect(result.ended).toContain('rescue 1 (run) rolled-back, route-changed');
+    expect(result.broken).toEqual([]);
   });
 
-  test('is the same to the byte, whatever ran before it', async () => {
-    const hashes = async (seeds: readonly number[]): Promise<ReadonlyMap<number, string>> => {
-      const found = new Map<number, string>();
-      for (const seed of seeds) found.set(seed, (await judge(virtual, draw(seed))).hash);
-      return found;
+  test('gives a byte-identical trace for a seed, whatever ran before it', async () => {
+    const hashSeeds = async (seeds: readonly number[]): Promise<ReadonlyMap<number, string>> => {
+      const hashBySeed = new Map<number, string>();
+      for (const seed of seeds) hashBySeed.set(seed, (await judge(virtual, draw(seed))).hash);
+      return hashBySeed;
     };
-    const [forth, back] = [await hashes([3, 61]), await hashes([61, 3])];
+    const [forward, reversed] = [await hashSeeds([3, 61]), await hashSeeds([61, 3])];
 
-    expect([...back].sort()).toEqual([...forth].sort());
-    expect(new Set(forth.values()).size).toBe(2);
+    expect([...reversed].sort()).toEqual([...forward].sort());
+    expect(new Set(forward.values()).size).toBe(2);
   });
 });
 
-describe('a planted defect', () => {
-  test.each(DEFECTS.map((defect) => [defect.name, defect] as const))('still has its place: %s', (_, defect) => {
-    const text = readFileSync(join(import.meta.dirname, '../..', defect.file), 'utf8');
+describe('planted defects', () => {
+  test.each(DEFECTS.map((defect) => [defect.name, defect] as const))(
+    'finds the source text that a planted defect replaces: %s',
+    (_, defect) => {
+      const text = readFileSync(join(import.meta.dirname, '../..', defect.file), 'utf8');
 
-    expect(changed(text, defect)).not.toBe(text);
-  });
+      expect(changed(text, defect)).not.toBe(text);
+    },
+  );
 
-  test('whose place is gone, or no longer one, is an error', () => {
+  test("throws if a defect's text is missing from its file, or occurs more than once", () => {
     const defect = { name: 'a', file: 'b.ts', find: 'c', put: 'd' };
 
     expect(() => changed('', defect)).toThrow(/b\.ts has the text 0 times, not once: c/);
@@ -64,30 +67,30 @@ describe('a planted defect', () => {
   });
 });
 
-describe('the shortest schedule', () => {
-  const says = 'a promise';
-  /** Broken by a kill, whatever else happens. */
-  const ask = async (schedule: Schedule): Promise<Judged> => ({
+describe('schedule shrinking', () => {
+  const invariantName = 'a promise';
+  /** A fake run whose invariant is violated by a kill event, whatever else happens. */
+  const runSchedule = async (schedule: Schedule): Promise<Judged> => ({
     schedule,
-    broken: schedule.happenings.some(({ act }) => act.kind === 'kill') ? [{ says, seen: '' }] : [],
+    broken: schedule.happenings.some(({ act }) => act.kind === 'kill') ? [{ says: invariantName, seen: '' }] : [],
     hash: '',
     ended: '',
     lines: [],
   });
 
-  test('has only what the broken promise needs', async () => {
+  test('shrinks a schedule to only the events that violate the invariant', async () => {
     const kill = { moment: 'progressing', afterMs: 900, act: { kind: 'kill', hasPost: true } } as const;
     const edit = { moment: 'preparing', afterMs: 0, act: { kind: 'change', what: 'weights edited' } } as const;
-    const drawn = { ...draw(1), happenings: [edit, kill, edit] };
-    const shortest = await shrink(ask, await ask(drawn), says, 100);
+    const schedule = { ...draw(1), happenings: [edit, kill, edit] };
+    const shortest = await shrink(runSchedule, await runSchedule(schedule), invariantName, 100);
 
     expect(shortest.schedule.happenings).toEqual([{ ...kill, afterMs: 0 }]);
     expect(shortest.schedule.shape.weights).toEqual([20, 60]);
   });
 
-  test('is looked for no longer than allowed', async () => {
-    const drawn = { ...draw(1), happenings: [] };
+  test('returns the schedule unshrunk if no attempts are allowed', async () => {
+    const schedule = { ...draw(1), happenings: [] };
 
-    expect((await shrink(ask, await ask(drawn), says, 0)).schedule).toBe(drawn);
+    expect((await shrink(runSchedule, await runSchedule(schedule), invariantName, 0)).schedule).toBe(schedule);
   });
 });

@@ -3,29 +3,32 @@ import type { Moment } from './schedule.ts';
 import { NAMESPACE } from './shop.ts';
 import type { Version } from './story.ts';
 
-const STATE = 'canary-rollout-checkout';
-/** They come and go with every pod, and no promise is about them. */
-const PASSED_OVER: readonly string[] = ['Pod', 'EndpointSlice', 'Event'];
+const STATE_CONFIGMAP = 'canary-rollout-checkout';
+/** These kinds change with every pod, and no invariant is about them. */
+const IGNORED_KINDS: readonly string[] = ['Pod', 'EndpointSlice', 'Event'];
 
 export interface Saved {
   readonly phase: string;
   readonly stage: { readonly name: string };
   readonly committedAt: number | null;
   readonly plan: { readonly target: { readonly rolloutId: string } };
-  /** In hundredths of a percent. */
+  /** The desired canary weight, in basis points. */
   readonly traffic: { readonly wanted: { readonly canary: number } };
 }
 
-const MOMENTS: readonly string[] = ['preparing', 'progressing', 'promoting', 'rolling-back'] satisfies Moment[];
+const TRIGGER_PHASES: readonly string[] = ['preparing', 'progressing', 'promoting', 'rolling-back'] satisfies Moment[];
 
-/** The saved state of a rollout in its ConfigMap; null: there is none to read. */
+/**
+ * Parses the rollout's saved state from a snapshot of its ConfigMap. Returns null for any other object, or if there is
+ * no state.
+ */
 export const savedIn = ({ name, object }: Version): Saved | null => {
   const { state } = (object?.['data'] ?? {}) as { readonly state?: string };
-  return name === STATE && state !== undefined ? (JSON.parse(state) as Saved) : null;
+  return name === STATE_CONFIGMAP && state !== undefined ? (JSON.parse(state) as Saved) : null;
 };
 
-const momentOf = (saved: Saved | null): Moment | null => {
-  if (saved === null || !MOMENTS.includes(saved.phase)) return null;
+const getTriggerPhase = (saved: Saved | null): Moment | null => {
+  if (saved === null || !TRIGGER_PHASES.includes(saved.phase)) return null;
   return saved.phase === 'promoting' && saved.committedAt !== null ? 'committed' : (saved.phase as Moment);
 };
 
@@ -33,40 +36,49 @@ export interface Journal {
   readonly versions: readonly Version[];
   readonly moments: ReadonlyMap<Moment, number>;
   enter(moment: Moment): void;
-  /** What the work changes at once was changed by hand. */
+  /** Runs `work`, and records the changes that it makes synchronously as manual changes. */
   byHand<Value>(work: () => Value): Value;
 }
 
-/** Writes down each version of each object, and tells once for each moment that a rollout has come there. */
-export const keepJournal = ({ cluster }: Sandbox, entered: (moment: Moment) => void): Journal => {
+/**
+ * Records every version of the shop's objects, and calls `onPhaseEntered` the first time that a rollout reaches each
+ * phase.
+ */
+export const keepJournal = ({ cluster }: Sandbox, onPhaseEntered: (moment: Moment) => void): Journal => {
   const versions: Version[] = [];
-  const hand = { isAtWork: false };
+  const manualChange = { isAtWork: false };
   const moments = new Map<Moment, number>();
   const enter = (moment: Moment): void => {
     if (moments.has(moment)) return;
     moments.set(moment, Date.now());
-    entered(moment);
+    onPhaseEntered(moment);
   };
   const { store } = cluster.context;
   for (const object of store.objects.values()) {
-    if (object.metadata.namespace !== NAMESPACE || PASSED_OVER.includes(object.kind)) continue;
+    if (object.metadata.namespace !== NAMESPACE || IGNORED_KINDS.includes(object.kind)) continue;
     versions.push({ at: Date.now(), kind: object.kind, name: object.metadata.name, object, byHand: false });
   }
   store.listeners.add(({ type, resource, object }) => {
-    if (object.metadata.namespace !== NAMESPACE || PASSED_OVER.includes(resource.kind)) return;
+    if (object.metadata.namespace !== NAMESPACE || IGNORED_KINDS.includes(resource.kind)) return;
     const { name } = object.metadata;
-    const kept = type === 'DELETED' ? null : object;
-    const version = { at: Date.now(), kind: resource.kind, name, object: kept, byHand: hand.isAtWork };
+    const snapshotObject = type === 'DELETED' ? null : object;
+    const version = {
+      at: Date.now(),
+      kind: resource.kind,
+      name,
+      object: snapshotObject,
+      byHand: manualChange.isAtWork,
+    };
     versions.push(version);
-    const moment = resource.kind === 'ConfigMap' ? momentOf(savedIn(version)) : null;
+    const moment = resource.kind === 'ConfigMap' ? getTriggerPhase(savedIn(version)) : null;
     if (moment !== null) enter(moment);
   });
   const byHand = <Value>(work: () => Value): Value => {
-    hand.isAtWork = true;
+    manualChange.isAtWork = true;
     try {
       return work();
     } finally {
-      hand.isAtWork = false;
+      manualChange.isAtWork = false;
     }
   };
   return { versions, moments, enter, byHand };

@@ -6,50 +6,53 @@ import { shiftsOf, statusOf } from './reading.ts';
 import type { Schedule } from './schedule.ts';
 import type { Ran, Story } from './story.ts';
 
-/** What became of a schedule, as far as it is told on. */
+/** The result of running a schedule, with the invariants that it violated. */
 export interface Judged {
   readonly schedule: Schedule;
   readonly broken: readonly Broken[];
-  /** Of everything that was seen: the same for the same schedule, always. */
+  /** A hash of the whole trace, which is always the same for the same schedule. */
   readonly hash: string;
   readonly ended: string;
-  /** What happened, and the logs. */
+  /** The timeline of events, followed by each run's log. */
   readonly lines: readonly string[];
 }
 
-const hashOf = (story: Story): string =>
+const hashTrace = (trace: Story): string =>
   createHash('sha256')
-    .update(JSON.stringify({ ...story, moments: [...story.moments] }))
+    .update(JSON.stringify({ ...trace, moments: [...trace.moments] }))
     .digest('hex')
     .slice(0, 12);
 
-const endOf = (run: Ran): string => {
-  const how = run.interrupted === null ? '' : ` after a ${run.interrupted.how}`;
-  return `${run.name} (${run.command}) ${statusOf(run) || 'said nothing'}${how}, ${run.outputs['reason-code'] ?? '-'}`;
+const describeRunOutcome = (run: Ran): string => {
+  const interruption = run.interrupted === null ? '' : ` after a ${run.interrupted.how}`;
+  return `${run.name} (${run.command}) ${statusOf(run) || 'said nothing'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
 };
 
-const timelineOf = (story: Story): readonly string[] => {
-  // As the logs have it, and a little finer.
-  const at = (ms: number): string => new Date(ms).toISOString().slice(11, 21);
-  const shifts = shiftsOf(story).map(({ at: when, to, byHand }) => ({
+const formatTimeline = (trace: Story): readonly string[] => {
+  // Formats a time as the logs do, but with tenths of a second.
+  const formatTime = (ms: number): string => new Date(ms).toISOString().slice(11, 21);
+  const weightChanges = shiftsOf(trace).map(({ at: when, to, byHand }) => ({
     when,
     text: `the canary has ${Math.round(to * 1000) / 10} %${byHand ? ', by hand' : ''}`,
   }));
-  const acts = story.happened.map(({ at: when, act }) => ({ when, text: JSON.stringify(act) }));
-  const moments = [...story.moments].map(([moment, when]) => ({ when, text: moment }));
-  return [...moments, ...shifts, ...acts]
-    .sort((one, other) => one.when - other.when)
-    .map(({ when, text }) => `${at(when)}  ${text}`);
+  const events = trace.happened.map(({ at: when, act }) => ({ when, text: JSON.stringify(act) }));
+  const moments = [...trace.moments].map(([moment, when]) => ({ when, text: moment }));
+  return [...moments, ...weightChanges, ...events]
+    .sort((a, b) => a.when - b.when)
+    .map(({ when, text }) => `${formatTime(when)}  ${text}`);
 };
 
 export const judge = async (virtual: Virtual, schedule: Schedule): Promise<Judged> => {
-  const story = await play(virtual, schedule);
-  const runs = [...story.runs, ...story.rescues];
+  const trace = await play(virtual, schedule);
+  const runs = [...trace.runs, ...trace.rescues];
   return {
     schedule,
-    broken: brokenIn(story),
-    hash: hashOf(story),
-    ended: runs.map(endOf).join('; '),
-    lines: [...timelineOf(story), ...runs.flatMap((run) => [`--- ${endOf(run)} ${run.image}`, ...run.log.split('\n')])],
+    broken: brokenIn(trace),
+    hash: hashTrace(trace),
+    ended: runs.map(describeRunOutcome).join('; '),
+    lines: [
+      ...formatTimeline(trace),
+      ...runs.flatMap((run) => [`--- ${describeRunOutcome(run)} ${run.image}`, ...run.log.split('\n')]),
+    ],
   };
 };

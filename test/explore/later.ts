@@ -1,7 +1,7 @@
-export const later = (ms: number, act: () => void): Promise<void> =>
+export const later = (ms: number, action: () => void): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(() => {
-      act();
+      action();
       resolve();
     }, ms);
   });

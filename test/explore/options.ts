@@ -31,7 +31,7 @@ export interface Options {
   readonly help: boolean;
 }
 
-const numberIn = (name: string, text: string | undefined): number | null => {
+const parsePositiveIntegerFlag = (name: string, text: string | undefined): number | null => {
   if (text === undefined) return null;
   const number = Number(text);
   if (!Number.isInteger(number) || number < 1) throw new Error(`--${name} is ${text}; it takes a whole number from 1`);
@@ -57,10 +57,10 @@ export const readOptions = (args: readonly string[]): Options => {
   });
   const { schedule = null, only = '', each, defects, help } = values;
   return {
-    from: numberIn('from', values.from) ?? 1,
-    count: numberIn('count', values.count),
-    seed: numberIn('seed', values.seed),
-    workers: numberIn('workers', values.workers) ?? CORES,
+    from: parsePositiveIntegerFlag('from', values.from) ?? 1,
+    count: parsePositiveIntegerFlag('count', values.count),
+    seed: parsePositiveIntegerFlag('seed', values.seed),
+    workers: parsePositiveIntegerFlag('workers', values.workers) ?? CORES,
     ...{ schedule, only, each, defects, help },
   };
 };

@@ -4,7 +4,7 @@ import type { Defect } from './defects.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** The sources with the defect in them; throws when the text that it changes is not there once. */
+/** Returns the source text with the defect applied. Throws unless the text to replace occurs exactly once. */
 export const changed = (text: string, { name, file, find, put }: Defect): string => {
   const parts = text.split(find);
   if (parts.length !== 2)
@@ -12,29 +12,30 @@ export const changed = (text: string, { name, file, find, put }: Defect): string
   return parts.join(put);
 };
 
-const importsOf = (file: string): readonly string[] =>
+const listRelativeImports = (file: string): readonly string[] =>
   [...readFileSync(join(ROOT, file), 'utf8').matchAll(/^(?!import type).*\bfrom '(\.[^']+)'/gm)].map(
     ([, specifier = '']) => posix.join(posix.dirname(file), specifier),
   );
 
-/** The file and all that come to it by their imports. */
-const reaching = (changedFile: string, files: readonly string[]): ReadonlySet<string> => {
-  const found = new Set([changedFile]);
-  const imports = new Map(files.map((file) => [file, importsOf(file)]));
-  // It grows while it is walked.
-  for (const known of found) for (const [file, all] of imports) if (all.includes(known)) found.add(file);
-  return found;
+/** Returns the changed file, and every file that imports it directly or indirectly. */
+const findTransitiveImporters = (changedFile: string, files: readonly string[]): ReadonlySet<string> => {
+  const importers = new Set([changedFile]);
+  const imports = new Map(files.map((file) => [file, listRelativeImports(file)]));
+  // The set grows while it is iterated.
+  for (const importer of importers)
+    for (const [file, imported] of imports) if (imported.includes(importer)) importers.add(file);
+  return importers;
 };
 
 /**
- * A copy of src/ with one defect. What never comes to it is a link: Node knows those modules already, and does not compile
- * them again. Returns its program, and how to take it away.
+ * Creates a copy of src/ with one defect. Files that do not depend on the changed one are symlinks, so Node does not
+ * compile them again. Returns the copy's entry point, and a function that removes the copy.
  */
 export const plant = (defect: Defect): { readonly source: string; readonly uproot: () => void } => {
-  // Below the project, so that its packages are found.
+  // The copy is inside the project, so that its imports of packages resolve.
   const folder = join(ROOT, 'lib/explore', `${process.pid}-${defect.name.replaceAll(/\W+/g, '-')}`);
   const files = globSync('src/**/*.ts', { cwd: ROOT }).map((file) => file.replaceAll('\\', '/'));
-  const copied = reaching(defect.file, files);
+  const copied = findTransitiveImporters(defect.file, files);
   for (const file of files) {
     const [from, to] = [join(ROOT, file), join(folder, file)];
     mkdirSync(dirname(to), { recursive: true });

@@ -12,48 +12,48 @@ import { imageOf, inputsOf, NAMESPACE, OTHER, openShop, RESCUE, SECRET, type Sho
 import type { Happened, Ran, Story } from './story.ts';
 import { bringTrouble, type Servers } from './troubles.ts';
 
-/** A schedule under way. */
-interface Stage {
+/** The state of a schedule that is being run. */
+interface ScheduleRun {
   readonly sandbox: Shop;
   readonly journal: Journal;
   readonly schedule: Schedule;
   readonly servers: Servers;
   readonly runs: Running[];
   readonly happened: Happened[];
-  /** What has begun and is not over. */
+  /** The events that have been scheduled but have not finished. */
   readonly under: Set<Promise<void>>;
 }
 
-const LOCK = 'canary-rollout-checkout';
+const STATE_CONFIGMAP = 'canary-rollout-checkout';
 
-const latencyOf = ({ usualMs, spikes }: Latency, seed: number): (() => number) => {
+const createLatencySampler = ({ usualMs, spikes }: Latency, seed: number): (() => number) => {
   const random = randomStream(seed);
   return () => (random() < spikes ? Math.ceil(2_000 * random()) : 1 + Math.floor(usualMs * random()));
 };
 
-const begin = (stage: Stage, asked: Omit<Asked, 'name'>): Running => {
-  const running = startRun(stage.sandbox, { ...asked, name: `run ${stage.runs.length + 1}` });
-  stage.runs.push(running);
+const startNumberedRun = (scheduleRun: ScheduleRun, request: Omit<Asked, 'name'>): Running => {
+  const running = startRun(scheduleRun.sandbox, { ...request, name: `run ${scheduleRun.runs.length + 1}` });
+  scheduleRun.runs.push(running);
   return running;
 };
 
-/** Another job that knows the Deployment and where the metrics are, and nothing of weights and images. */
-const commandInputs = ({ sandbox, schedule }: Stage, command: string): Asked['inputs'] => {
-  const all = inputsOf(schedule.shape, sandbox.prometheus.url);
-  const kept = ['deployment', 'namespace', 'prometheus', 'prometheus-headers', 'scrape'];
-  return { ...Object.fromEntries(Object.entries(all).filter(([name]) => kept.includes(name))), command };
+/** Builds the inputs of a command job, which names the Deployment and the metrics provider but no weights or image. */
+const buildCommandInputs = ({ sandbox, schedule }: ScheduleRun, command: string): Asked['inputs'] => {
+  const releaseInputs = inputsOf(schedule.shape, sandbox.prometheus.url);
+  const keptNames = ['deployment', 'namespace', 'prometheus', 'prometheus-headers', 'scrape'];
+  return { ...Object.fromEntries(Object.entries(releaseInputs).filter(([name]) => keptNames.includes(name))), command };
 };
 
-/** What `kubectl annotate --overwrite configmap` does. */
-const annotate = ({ sandbox: { cluster } }: Stage, word: Word): void => {
-  const found = cluster.get('v1', 'ConfigMap', NAMESPACE, LOCK);
-  if (found === null) return;
-  const annotations = { ...found.metadata.annotations, 'canary-rollout.github.io/command': word };
-  cluster.apply([{ ...found, metadata: { ...found.metadata, annotations } }]);
+/** Sends a command, as `kubectl annotate --overwrite configmap` would. */
+const annotateCommand = ({ sandbox: { cluster } }: ScheduleRun, word: Word): void => {
+  const configMap = cluster.get('v1', 'ConfigMap', NAMESPACE, STATE_CONFIGMAP);
+  if (configMap === null) return;
+  const annotations = { ...configMap.metadata.annotations, 'canary-rollout.github.io/command': word };
+  cluster.apply([{ ...configMap, metadata: { ...configMap.metadata, annotations } }]);
 };
 
-const carryOut = async (stage: Stage, act: Act): Promise<unknown> => {
-  const { sandbox, schedule, servers, runs } = stage;
+const performEventAction = async (scheduleRun: ScheduleRun, act: Act): Promise<unknown> => {
+  const { sandbox, schedule, servers, runs } = scheduleRun;
   switch (act.kind) {
     case 'trouble':
       return bringTrouble(servers, act);
@@ -62,89 +62,98 @@ const carryOut = async (stage: Stage, act: Act): Promise<unknown> => {
     case 'kill':
       return runs[0]?.kill(act.hasPost);
     case 'change':
-      return stage.journal.byHand(() => changeWorld(sandbox, schedule, act.what));
+      return scheduleRun.journal.byHand(() => changeWorld(sandbox, schedule, act.what));
     case 'sweep':
-      return begin(stage, { inputs: commandInputs(stage, 'sweep') }).ended;
+      return startNumberedRun(scheduleRun, { inputs: buildCommandInputs(scheduleRun, 'sweep') }).ended;
     case 'run': {
       const image = act.image === 'same' ? imageOf(schedule.app) : OTHER;
-      return begin(stage, { inputs: { ...inputsOf(schedule.shape, sandbox.prometheus.url), image }, as: act.as }).ended;
+      return startNumberedRun(scheduleRun, {
+        inputs: { ...inputsOf(schedule.shape, sandbox.prometheus.url), image },
+        as: act.as,
+      }).ended;
     }
     case 'command': {
-      if (act.by === 'annotation') return annotate(stage, act.word);
+      if (act.by === 'annotation') return annotateCommand(scheduleRun, act.word);
       const event = act.by === 'comment' ? { event: saidBy(sandbox, act.word) } : {};
       const as = act.by === 'job of an older run' ? 'older push' : undefined;
-      return begin(stage, { inputs: commandInputs(stage, act.word), checkout: imageOf(schedule.app), as, ...event })
-        .ended;
+      return startNumberedRun(scheduleRun, {
+        inputs: buildCommandInputs(scheduleRun, act.word),
+        checkout: imageOf(schedule.app),
+        as,
+        ...event,
+      }).ended;
     }
   }
 };
 
-/** Starts what belongs to a moment. */
-const enter = (stage: Stage, moment: Moment): void => {
-  for (const happening of stage.schedule.happenings) {
-    if (happening.moment !== moment) continue;
-    const happen = async (): Promise<void> => {
-      await new Promise((resolve) => setTimeout(resolve, happening.afterMs));
-      stage.happened.push({ at: Date.now(), act: happening.act });
-      await carryOut(stage, happening.act);
+/** Starts the timers of the events that are scheduled for this phase. */
+const startPhaseEvents = (scheduleRun: ScheduleRun, moment: Moment): void => {
+  for (const event of scheduleRun.schedule.happenings) {
+    if (event.moment !== moment) continue;
+    const fireEvent = async (): Promise<void> => {
+      await new Promise((resolve) => setTimeout(resolve, event.afterMs));
+      scheduleRun.happened.push({ at: Date.now(), act: event.act });
+      await performEventAction(scheduleRun, event.act);
     };
-    const work = happen().finally(() => stage.under.delete(work));
-    stage.under.add(work);
+    const work = fireEvent().finally(() => scheduleRun.under.delete(work));
+    scheduleRun.under.add(work);
   }
 };
 
-/** More than it ever takes: each finishes what the one before had to leave. */
-const MOST_RESCUES = 4;
+/** More releases than recovery ever needs. Each finishes the work that the previous one had to leave. */
+const MAX_RECOVERY_RELEASES = 4;
 
-/** The next release of the day, which has to get through whatever was left, halted or not. */
-const rescue = async (stage: Stage): Promise<readonly Ran[]> => {
-  const { sandbox, schedule } = stage;
+/**
+ * Runs further releases until nothing is left behind. They must cope with any leftovers, including a halted rollout.
+ */
+const runRecoveryReleases = async (scheduleRun: ScheduleRun): Promise<readonly Ran[]> => {
+  const { sandbox, schedule } = scheduleRun;
   const rescues: Ran[] = [];
   const { shape } = schedule;
-  const plain = {
+  const baseInputs = {
     ...inputsOf({ ...shape, approval: false, metrics: 'none', ahead: null }, sandbox.prometheus.url),
     until: '',
   };
-  const release = { ...plain, weights: shape.route === 'selector' ? '' : '50', interval: '1s', image: RESCUE };
-  while (remainsIn(sandbox).length > 0 && rescues.length < MOST_RESCUES) {
+  const release = { ...baseInputs, weights: shape.route === 'selector' ? '' : '50', interval: '1s', image: RESCUE };
+  while (remainsIn(sandbox).length > 0 && rescues.length < MAX_RECOVERY_RELEASES) {
     rescues.push(await startRun(sandbox, { name: `rescue ${rescues.length + 1}`, inputs: release }).ended);
   }
   return rescues;
 };
 
-const openStage = async (schedule: Schedule): Promise<Stage> => {
+const setUpScheduleRun = async (schedule: Schedule): Promise<ScheduleRun> => {
   const sandbox = await openShop(schedule);
   const servers = {
     api: await startFaultProxy({ upstream: sandbox.cluster.url }),
     metrics: await startFaultProxy({ upstream: sandbox.prometheus.url }),
     github: sandbox.github,
   };
-  const journal = keepJournal(sandbox, (moment) => enter(stage, moment));
-  const stage: Stage = { sandbox, journal, schedule, servers, runs: [], happened: [], under: new Set() };
-  return stage;
+  const journal = keepJournal(sandbox, (moment) => startPhaseEvents(scheduleRun, moment));
+  const scheduleRun: ScheduleRun = { sandbox, journal, schedule, servers, runs: [], happened: [], under: new Set() };
+  return scheduleRun;
 };
 
-const playAll = async (stage: Stage): Promise<Pick<Story, 'runs' | 'open' | 'rescues'>> => {
-  const { schedule, sandbox, journal, servers, under, runs } = stage;
-  const meets = (side: string): boolean => actsOf(schedule, 'trouble').some((trouble) => trouble.side === side);
-  const store = meets('metrics') ? servers.metrics.url : sandbox.prometheus.url;
-  const inputs = { ...inputsOf(schedule.shape, store), image: imageOf(schedule.app) };
-  const first = begin(stage, { inputs, ...(meets('api') && { through: servers }) });
+const runAllReleases = async (scheduleRun: ScheduleRun): Promise<Pick<Story, 'runs' | 'open' | 'rescues'>> => {
+  const { schedule, sandbox, journal, servers, under, runs } = scheduleRun;
+  const hasFaultOn = (side: string): boolean => actsOf(schedule, 'trouble').some((trouble) => trouble.side === side);
+  const metricsUrl = hasFaultOn('metrics') ? servers.metrics.url : sandbox.prometheus.url;
+  const inputs = { ...inputsOf(schedule.shape, metricsUrl), image: imageOf(schedule.app) };
+  const firstRun = startNumberedRun(scheduleRun, { inputs, ...(hasFaultOn('api') && { through: servers }) });
   journal.enter('checking');
-  await first.ended;
+  await firstRun.ended;
   journal.enter('over');
   while (under.size > 0) await Promise.all(under);
-  const ended = await Promise.all(runs.map((run) => run.ended));
-  await settle(sandbox);
-  return { runs: ended, open: remainsIn(sandbox), rescues: await rescue(stage) };
+  const runRecords = await Promise.all(runs.map((run) => run.ended));
+  await waitForPodCleanup(sandbox);
+  return { runs: runRecords, open: remainsIn(sandbox), rescues: await runRecoveryReleases(scheduleRun) };
 };
 
-/** Pods end, and users notice, a moment later. */
-const settle = (sandbox: Sandbox): Promise<void> =>
+/** Waits briefly for the canary's pods to be garbage-collected, so that any effect on users is recorded. */
+const waitForPodCleanup = (sandbox: Sandbox): Promise<void> =>
   sandbox.until('the collector', () => remainsIn(sandbox, 'pods').length === 0, 3_000).catch(() => {});
 
-const storyOf = (stage: Stage, startedAt: number): Omit<Story, 'runs' | 'open' | 'rescues'> => {
-  const { schedule, sandbox, journal, happened } = stage;
+const collectTrace = (scheduleRun: ScheduleRun, startedAt: number): Omit<Story, 'runs' | 'open' | 'rescues'> => {
+  const { schedule, sandbox, journal, happened } = scheduleRun;
   const { cluster, github, traffic } = sandbox;
   return {
     schedule,
@@ -163,22 +172,22 @@ const storyOf = (stage: Stage, startedAt: number): Omit<Story, 'runs' | 'open' |
   };
 };
 
-/** Plays a schedule from the same start, whatever was played before it. */
+/** Runs a schedule from a clean start, whatever ran before it. */
 export const play = async (virtual: Virtual, schedule: Schedule): Promise<Story> => {
   await virtual.restart(schedule.seed);
-  virtual.latency(latencyOf(schedule.latency, schedule.seed));
+  virtual.latency(createLatencySampler(schedule.latency, schedule.seed));
   return virtual.during(async () => {
-    const stage = await openStage(schedule);
+    const scheduleRun = await setUpScheduleRun(schedule);
     const startedAt = Date.now();
     try {
-      const played = await playAll(stage);
-      await settle(stage.sandbox);
-      return { ...played, ...storyOf(stage, startedAt) };
+      const releases = await runAllReleases(scheduleRun);
+      await waitForPodCleanup(scheduleRun.sandbox);
+      return { ...releases, ...collectTrace(scheduleRun, startedAt) };
     } finally {
-      stage.servers.api.stop();
-      stage.servers.metrics.stop();
-      stage.sandbox.whole?.close();
-      await stage.sandbox.stop();
+      scheduleRun.servers.api.stop();
+      scheduleRun.servers.metrics.stop();
+      scheduleRun.sandbox.whole?.close();
+      await scheduleRun.sandbox.stop();
     }
   });
 };

@@ -3,7 +3,7 @@ import type { Sandbox } from '../sandbox/index.ts';
 import { LAST_RELEASE } from '../sandbox/last-release.ts';
 import { NAMESPACE } from './shop.ts';
 
-const KINDS: Readonly<Record<string, string>> = {
+const OBJECT_API_VERSIONS: Readonly<Record<string, string>> = {
   Deployment: 'apps/v1',
   Service: 'v1',
   ConfigMap: 'v1',
@@ -12,18 +12,18 @@ const KINDS: Readonly<Record<string, string>> = {
   HTTPRoute: 'gateway.networking.k8s.io/v1',
   GRPCRoute: 'gateway.networking.k8s.io/v1',
 };
-/** They go in the collector's own time. */
-const PODS: Readonly<Record<string, string>> = { ReplicaSet: 'apps/v1', Pod: 'v1' };
+/** ReplicaSets and pods are checked separately, because the garbage collector removes them with a delay. */
+const POD_API_VERSIONS: Readonly<Record<string, string>> = { ReplicaSet: 'apps/v1', Pod: 'v1' };
 
-/** What rollouts have left, in words: objects of their own and marks on others. */
-export const remainsIn = ({ cluster }: Sandbox, of: 'objects' | 'pods' = 'objects'): readonly string[] =>
-  Object.entries(of === 'objects' ? KINDS : PODS).flatMap(([kind, apiVersion]) =>
+/** Describes the objects, labels and annotations that rollouts have left behind. */
+export const remainsIn = ({ cluster }: Sandbox, scope: 'objects' | 'pods' = 'objects'): readonly string[] =>
+  Object.entries(scope === 'objects' ? OBJECT_API_VERSIONS : POD_API_VERSIONS).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, NAMESPACE).flatMap(({ metadata }) => {
-      const marks = Object.keys({ ...metadata.labels, ...metadata.annotations });
-      const own = marks.filter(
+      const keys = Object.keys({ ...metadata.labels, ...metadata.annotations });
+      const rolloutKeys = keys.filter(
         (key) => key.startsWith('canary-rollout.github.io/') && ![LAST_RELEASE, ...KEPT_ANNOTATIONS].includes(key),
       );
-      const made = /canary|preview/.test(metadata.name) ? [`${kind} ${metadata.name}`] : [];
-      return [...made, ...own.map((mark) => `${mark} on ${kind} ${metadata.name}`)];
+      const leftoverObjects = /canary|preview/.test(metadata.name) ? [`${kind} ${metadata.name}`] : [];
+      return [...leftoverObjects, ...rolloutKeys.map((key) => `${key} on ${kind} ${metadata.name}`)];
     }),
   );

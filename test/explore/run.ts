@@ -9,20 +9,22 @@ import { shrink } from './shrink.ts';
 import { linesOf } from './words.ts';
 import { type Worker, withWorkers } from './workers.ts';
 
-const SOURCE = join(import.meta.dirname, '../../src/action/program.ts');
-/** Releases that shrinking may take. */
-const TRIES = 40;
+const PROGRAM_PATH = join(import.meta.dirname, '../../src/action/program.ts');
+/** The maximum number of releases that are run to shrink one schedule. */
+const MAX_SHRINK_ATTEMPTS = 40;
 const LOG_LINES = 25;
 
-const print = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
+const printLines = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
 
-const seedsOf = (from: number, count: number): readonly number[] => Array.from({ length: count }, (_, at) => from + at);
+const listSeeds = (from: number, count: number): readonly number[] =>
+  Array.from({ length: count }, (_, index) => from + index);
 
-const brokenLines = ({ broken }: Judged): readonly string[] => broken.map(({ says, seen }) => `  ✗ ${says}: ${seen}`);
+const formatViolations = ({ broken }: Judged): readonly string[] =>
+  broken.map(({ says, seen }) => `  ✗ ${says}: ${seen}`);
 
-const findingLines = ({ schedule }: Judged, shortest: Judged, says: string): readonly string[] => [
+const formatShrunkFinding = ({ schedule }: Judged, shortest: Judged, says: string): readonly string[] => [
   `\n✗ seed ${schedule.seed}: ${says}`,
-  `  seen: ${shortest.broken.find((one) => one.says === says)?.seen}`,
+  `  seen: ${shortest.broken.find((violation) => violation.says === says)?.seen}`,
   '  the shortest schedule that breaks it:',
   ...linesOf(shortest.schedule).map((line) => `    ${line}`),
   `  it ended: ${shortest.ended}`,
@@ -32,53 +34,58 @@ const findingLines = ({ schedule }: Judged, shortest: Judged, says: string): rea
   `  as it was drawn: npm run explore -- --seed ${schedule.seed}`,
 ];
 
-/** Plays many releases and tells of each promise that was broken, once. */
-const explore = async ({ from, count, each, workers }: Options): Promise<number> => {
-  const seeds = seedsOf(from, count ?? 80);
-  const found = new Map<string, number>();
+/** Runs many random releases, and reports each violated invariant once. */
+const exploreSeeds = async ({ from, count, each, workers }: Options): Promise<number> => {
+  const seeds = listSeeds(from, count ?? 80);
+  const violationCounts = new Map<string, number>();
   await withWorkers(workers, seeds, async (worker, seed) => {
-    const ask = (schedule: Schedule): Promise<Judged> => worker.ask({ source: SOURCE, schedule });
-    const judged = await ask(draw(seed));
-    if (each) print(`${seed} ${judged.hash} ${judged.ended}`);
-    for (const { says } of judged.broken) {
-      const before = found.get(says) ?? 0;
-      found.set(says, before + 1);
-      if (before === 0) print(...findingLines(judged, await shrink(ask, judged, says, TRIES), says));
+    const runSchedule = (schedule: Schedule): Promise<Judged> => worker.ask({ source: PROGRAM_PATH, schedule });
+    const result = await runSchedule(draw(seed));
+    if (each) printLines(`${seed} ${result.hash} ${result.ended}`);
+    for (const { says } of result.broken) {
+      const before = violationCounts.get(says) ?? 0;
+      violationCounts.set(says, before + 1);
+      if (before === 0)
+        printLines(...formatShrunkFinding(result, await shrink(runSchedule, result, says, MAX_SHRINK_ATTEMPTS), says));
     }
   });
-  print('', `${seeds.length} releases from seed ${from}: ${found.size} promises broken`);
-  print(...[...found].map(([says, times]) => `  ${says}: in ${times}`));
-  return found.size === 0 ? 0 : 1;
+  printLines('', `${seeds.length} releases from seed ${from}: ${violationCounts.size} promises broken`);
+  printLines(...[...violationCounts].map(([says, times]) => `  ${says}: in ${times}`));
+  return violationCounts.size === 0 ? 0 : 1;
 };
 
-/** One release with all there is to see of it. */
-const tell = async (schedule: Schedule): Promise<number> => {
+/** Runs one schedule, and prints its timeline, logs and violations. */
+const printScheduleRun = async (schedule: Schedule): Promise<number> => {
   const state = { isKept: false };
   await withWorkers(1, [schedule], async (worker) => {
-    const judged = await worker.ask({ source: SOURCE, schedule });
-    state.isKept = judged.broken.length === 0;
-    print(...linesOf(schedule), '', ...judged.lines, '', `hash ${judged.hash}`, ...brokenLines(judged));
+    const result = await worker.ask({ source: PROGRAM_PATH, schedule });
+    state.isKept = result.broken.length === 0;
+    printLines(...linesOf(schedule), '', ...result.lines, '', `hash ${result.hash}`, ...formatViolations(result));
   });
   return state.isKept ? 0 : 1;
 };
 
-interface Found {
+interface DefectDetection {
   readonly after: number;
   readonly says: string;
 }
 
-/** The first release in which the defect breaks a promise; null: none does. */
-const search = async (worker: Worker, defect: Defect, seeds: readonly number[]): Promise<Found | null> => {
+/** Returns the first release in which the defect violates an invariant, or null if there is none. */
+const searchSeedsForDefect = async (
+  worker: Worker,
+  defect: Defect,
+  seeds: readonly number[],
+): Promise<DefectDetection | null> => {
   const { source, uproot } = plant(defect);
   try {
     for (const [index, seed] of seeds.entries()) {
       const schedule = draw(seed);
       const { broken } = await worker.ask({ source, schedule });
       if (broken.length === 0) continue;
-      // What the sources break as they are shows nothing of the defect.
-      const without = await worker.ask({ source: SOURCE, schedule });
-      const first = broken.find(({ says }) => !without.broken.some((one) => one.says === says));
-      if (first !== undefined) return { after: index + 1, says: first.says };
+      // A violation that also occurs without the defect does not count as detecting it.
+      const baseline = await worker.ask({ source: PROGRAM_PATH, schedule });
+      const newViolation = broken.find(({ says }) => !baseline.broken.some((violation) => violation.says === says));
+      if (newViolation !== undefined) return { after: index + 1, says: newViolation.says };
     }
     return null;
   } finally {
@@ -86,36 +93,36 @@ const search = async (worker: Worker, defect: Defect, seeds: readonly number[]):
   }
 };
 
-/** Whether the promises have teeth: each defect must break one of them. */
-const findDefects = async ({ from, count, only, workers }: Options): Promise<number> => {
-  const seeds = seedsOf(from, count ?? 200);
-  const wanted = DEFECTS.filter(({ name }) => name.includes(only));
+/** Checks that the invariants are strong enough. Each planted defect must violate one of them. */
+const verifyDefectsAreDetected = async ({ from, count, only, workers }: Options): Promise<number> => {
+  const seeds = listSeeds(from, count ?? 200);
+  const selectedDefects = DEFECTS.filter(({ name }) => name.includes(only));
   const missed: string[] = [];
-  print('| planted | in | found after | because |', '| :- | :- | -: | :- |');
-  await withWorkers(workers, wanted, async (worker, defect) => {
-    const found = await search(worker, defect, seeds);
-    if (found === null) missed.push(defect.name);
-    print(`| ${defect.name} | ${defect.file} | ${found?.after ?? '–'} | ${found?.says ?? 'not found'} |`);
+  printLines('| planted | in | found after | because |', '| :- | :- | -: | :- |');
+  await withWorkers(workers, selectedDefects, async (worker, defect) => {
+    const detection = await searchSeedsForDefect(worker, defect, seeds);
+    if (detection === null) missed.push(defect.name);
+    printLines(`| ${defect.name} | ${defect.file} | ${detection?.after ?? '–'} | ${detection?.says ?? 'not found'} |`);
   });
-  print(
+  printLines(
     '',
-    `${wanted.length - missed.length} of ${wanted.length} planted defects found within ${seeds.length} releases each`,
+    `${selectedDefects.length - missed.length} of ${selectedDefects.length} planted defects found within ${seeds.length} releases each`,
   );
   return missed.length === 0 ? 0 : 1;
 };
 
-const main = async (options: Options): Promise<number> => {
+const runExploreCommand = async (options: Options): Promise<number> => {
   if (options.help) {
-    print(HELP);
+    printLines(HELP);
     return 0;
   }
-  if (options.defects) return findDefects(options);
-  if (options.schedule !== null) return tell(JSON.parse(options.schedule) as Schedule);
-  return options.seed === null ? explore(options) : tell(draw(options.seed));
+  if (options.defects) return verifyDefectsAreDetected(options);
+  if (options.schedule !== null) return printScheduleRun(JSON.parse(options.schedule) as Schedule);
+  return options.seed === null ? exploreSeeds(options) : printScheduleRun(draw(options.seed));
 };
 
-/** A word that is not known is the caller's mistake: no trace helps. */
-const asked = (): Options | null => {
+/** An invalid argument is a usage error, so this prints the help text instead of a stack trace. */
+const parseCommandLine = (): Options | null => {
   try {
     return readOptions(process.argv.slice(2));
   } catch (error) {
@@ -124,5 +131,5 @@ const asked = (): Options | null => {
   }
 };
 
-const options = asked();
-process.exitCode = options === null ? 2 : await main(options);
+const options = parseCommandLine();
+process.exitCode = options === null ? 2 : await runExploreCommand(options);

@@ -9,16 +9,19 @@ import type { Ran } from './story.ts';
 import type { Servers } from './troubles.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-/** Never read: in virtual time the program is in this process. Its name tells main from post. */
+/**
+ * The bundle is never read, because in virtual time the program runs in this process. Its name only distinguishes the
+ * main step from the post step.
+ */
 const BUNDLE = join(ROOT, 'dist/index.js');
-const ON_PULL = pullRequestEvent({ number: 7, headSha: HEAD });
-/** More than any promise allows: what is killed then has failed. */
-const LONGEST_MS = 30 * 60_000;
+const PULL_REQUEST_EVENT = pullRequestEvent({ number: 7, headSha: HEAD });
+/** Longer than any invariant allows, so a run that is killed by this timeout has already failed. */
+const RUN_TIMEOUT_MS = 30 * 60_000;
 
 export interface Asked {
   readonly name: string;
   readonly inputs: Readonly<Record<string, string>>;
-  /** Only the first run meets the troubles of the servers; without them it talks to the real ones. */
+  /** The fault proxy for the API server. Only the first run uses it, and other runs connect directly. */
   readonly through?: Pick<Servers, 'api'>;
   readonly event?: RunEvent;
   /** The image whose files a command's job has checked out. */
@@ -33,35 +36,44 @@ export interface Running {
   kill(hasPost: boolean): void;
 }
 
-const withoutMasks = (stdout: string): readonly string[] =>
+const dropMaskCommands = (stdout: string): readonly string[] =>
   stdout.split('\n').filter((line) => !line.startsWith('::add-mask::'));
 
-/** The runner's folder and the report's in it have random names that no seed decides. */
-const tidy = (text: string, { temp }: RunResult): string =>
+/**
+ * Replaces the names of the runner's folder and the report's folder, which are random and not derived from the seed.
+ */
+const normaliseTempPaths = (text: string, { temp }: RunResult): string =>
   text.replaceAll(temp, 'TEMP').replaceAll(/TEMP\/canary-rollout-\w+/g, 'TEMP/report');
 
-const reportOf = ({ outputs }: RunResult): string => {
+const readReportFile = ({ outputs }: RunResult): string => {
   const path = outputs['report-path'] ?? '';
   return path !== '' && existsSync(path) ? readFileSync(path, 'utf8') : '';
 };
 
-const concluding = (run: RunResult): Readonly<Record<string, string>> =>
+const getFinalOutputs = (run: RunResult): Readonly<Record<string, string>> =>
   run.outputs['status'] === undefined && run.post !== null ? run.post.outputs : run.outputs;
 
-const toldBy = (run: RunResult): Pick<Ran, 'log' | 'lastLine' | 'everything' | 'outputs'> => {
-  const main = withoutMasks(run.stdout);
-  const post = run.post === null ? [] : withoutMasks(run.post.stdout);
-  const log = tidy([...main, ...(post.length > 0 ? ['--- post', ...post] : [])].join('\n'), run);
-  const outputs = Object.fromEntries(Object.entries(concluding(run)).map(([name, value]) => [name, tidy(value, run)]));
-  const shown = [run, ...(run.post === null ? [] : [run.post])];
-  const texts = shown.flatMap(({ summary, annotations }) => [summary, ...annotations.map(({ message }) => message)]);
-  const everything = [log, ...texts, ...Object.values(outputs), reportOf(run)].join('\n');
-  const said = run.post?.outputs['status'] === undefined ? main : post;
-  return { log, outputs, everything: tidy(everything, run), lastLine: said.findLast((line) => line !== '') ?? '' };
+const collectRunOutput = (run: RunResult): Pick<Ran, 'log' | 'lastLine' | 'everything' | 'outputs'> => {
+  const main = dropMaskCommands(run.stdout);
+  const post = run.post === null ? [] : dropMaskCommands(run.post.stdout);
+  const log = normaliseTempPaths([...main, ...(post.length > 0 ? ['--- post', ...post] : [])].join('\n'), run);
+  const outputs = Object.fromEntries(
+    Object.entries(getFinalOutputs(run)).map(([name, value]) => [name, normaliseTempPaths(value, run)]),
+  );
+  const steps = [run, ...(run.post === null ? [] : [run.post])];
+  const texts = steps.flatMap(({ summary, annotations }) => [summary, ...annotations.map(({ message }) => message)]);
+  const everything = [log, ...texts, ...Object.values(outputs), readReportFile(run)].join('\n');
+  const finalStepLines = run.post?.outputs['status'] === undefined ? main : post;
+  return {
+    log,
+    outputs,
+    everything: normaliseTempPaths(everything, run),
+    lastLine: finalStepLines.findLast((line) => line !== '') ?? '',
+  };
 };
 
-const started = ({ cluster, github, whole }: Shop, asked: Asked): RunOptions => {
-  const { name, inputs, through, event = ON_PULL, as, checkout = inputs['image'] } = asked;
+const buildRunOptions = ({ cluster, github, whole }: Shop, request: Asked): RunOptions => {
+  const { name, inputs, through, event = PULL_REQUEST_EVENT, as, checkout = inputs['image'] } = request;
   const config = cluster.kubeconfig(cluster.token(name, EVERYTHING));
   const kubeconfig = through === undefined ? config : config.replaceAll(cluster.url, through.api.url);
   const author = (event.payload as { comment?: { user?: { login?: string } } }).comment?.user?.login ?? 'mona';
@@ -72,7 +84,8 @@ const started = ({ cluster, github, whole }: Shop, asked: Asked): RunOptions => 
     ...(whole !== null && { workspace: whole.run.workspace }),
     event,
     github,
-    // Pods are read through the API server: their own addresses are nobody's here.
+    // The proxy setting makes the run scrape pods through the API server, because pod IPs are unreachable in the
+    // sandbox.
     env: {
       ...whole?.run.env,
       http_proxy: 'http://127.0.0.1:9',
@@ -83,46 +96,46 @@ const started = ({ cluster, github, whole }: Shop, asked: Asked): RunOptions => 
       GITHUB_RUN_NUMBER: as === 'older push' ? '41' : '42',
       GITHUB_RUN_ATTEMPT: as === 're-run' ? '2' : '1',
     },
-    timeoutMs: LONGEST_MS,
+    timeoutMs: RUN_TIMEOUT_MS,
   };
 };
 
-/** A run of the action, with a user of its own in the cluster, so that its writes can be told from others'. */
-export const startRun = (sandbox: Shop, asked: Asked): Running => {
+/** Starts a run of the action as its own cluster user, so that the audit log shows which run made each write. */
+export const startRun = (sandbox: Shop, request: Asked): Running => {
   const [cancel, die, crash] = [new AbortController(), new AbortController(), new AbortController()];
-  const end: { interrupted: Ran['interrupted'] } = { interrupted: null };
+  const ending: { interrupted: Ran['interrupted'] } = { interrupted: null };
   const startedAt = Date.now();
-  const stop = (how: 'cancel' | 'kill', by: AbortController): void => {
-    end.interrupted ??= { how, at: Date.now() };
-    by.abort();
+  const stop = (how: 'cancel' | 'kill', controller: AbortController): void => {
+    ending.interrupted ??= { how, at: Date.now() };
+    controller.abort();
   };
-  const follow = async (): Promise<Ran> => {
+  const runToCompletion = async (): Promise<Ran> => {
     const signals = { cancel: cancel.signal, die: die.signal, crash: crash.signal };
-    const run = await sandbox.run({ ...started(sandbox, asked), ...signals });
-    const told = toldBy(run);
+    const run = await sandbox.run({ ...buildRunOptions(sandbox, request), ...signals });
+    const output = collectRunOutput(run);
     rmSync(run.temp, { recursive: true, force: true });
     return {
-      name: asked.name,
-      command: asked.inputs['command'] ?? 'run',
-      image: asked.inputs['image'] ?? '',
-      isOlder: asked.as === 'older push',
+      name: request.name,
+      command: request.inputs['command'] ?? 'run',
+      image: request.inputs['image'] ?? '',
+      isOlder: request.as === 'older push',
       startedAt,
       endedAt: Date.now(),
       code: run.code,
-      ...end,
+      ...ending,
       isTooLong: run.timedOut || run.post?.timedOut === true,
-      ...told,
+      ...output,
       leaks: [...run.leaks, ...(run.post?.leaks ?? [])],
       masks: run.masks,
     };
   };
   return {
-    ended: follow(),
+    ended: runToCompletion(),
     cancel: () => stop('cancel', cancel),
     kill: (hasPost) => stop('kill', hasPost ? crash : die),
   };
 };
 
-/** As a workflow on comments starts it. */
+/** Posts a `/canary` command as a comment, and returns the `issue_comment` event for it. */
 export const saidBy = (sandbox: Sandbox, word: string): RunEvent =>
   commentEvent(sandbox.github.say({ issue: 7, body: `/canary ${word}`, author: 'mona' }));

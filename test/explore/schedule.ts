@@ -1,4 +1,7 @@
-/** What the first release's saved state says, `checking` before there is any, `over` once its run has ended. */
+/**
+ * The phase in the first release's saved state. It is `checking` before there is a state, and `over` once the run has
+ * ended.
+ */
 export type Moment = 'checking' | 'preparing' | 'progressing' | 'promoting' | 'committed' | 'rolling-back' | 'over';
 
 export type Side = 'api' | 'metrics' | 'github';
@@ -21,7 +24,7 @@ export type Change =
 export type Act =
   | { readonly kind: 'trouble'; readonly side: Side; readonly fault: string; readonly forMs: number }
   | { readonly kind: 'cancel' }
-  /** With its machine alive the post step runs. */
+  /** With `hasPost`, the runner survives the kill and runs the post step. */
   | { readonly kind: 'kill'; readonly hasPost: boolean }
   | {
       readonly kind: 'command';
@@ -29,63 +32,66 @@ export type Act =
       readonly by: 'annotation' | 'job' | 'comment' | 'job of an older run';
     }
   | { readonly kind: 'change'; readonly what: Change }
-  /** `as`: absent for a later job of the first run. */
+  /** Starts another run. If `as` is unset, it is a later job of the first workflow run. */
   | { readonly kind: 'run'; readonly image: 'same' | 'other'; readonly as?: 'older push' | 're-run' }
   | { readonly kind: 'sweep' };
 
 export type Word = 'pause' | 'resume' | 'promote' | 'abort';
 
-/** Something that happens once, so long after the first release came to a moment; never when it does not come there. */
+/**
+ * An event that fires once, `afterMs` after the first release reaches a phase. It never fires if the phase is not
+ * reached.
+ */
 export interface Happening {
   readonly moment: Moment;
   readonly afterMs: number;
   readonly act: Act;
 }
 
-/** What becomes of the new version's users. */
+/** The way in which the new version behaves towards its users. */
 export type App = 'good' | 'fails half' | 'fails a fifth' | 'slow' | 'crashes';
 
 export interface Shape {
   readonly route: 'httproute' | 'grpcroute' | 'replicas' | 'selector';
   readonly metrics: 'counted' | 'latency' | 'query' | 'scrape' | 'none';
-  /** In percent, rising. */
+  /** The steps' weights in percent, in ascending order. */
   readonly weights: readonly number[];
   readonly intervalMs: number;
   readonly promoteAt: '100' | 'last-step';
   readonly until: 'promotion' | 'first weight' | null;
-  /** The first step needs somebody's word. */
+  /** True if the first step needs an approval. */
   readonly approval: boolean;
   readonly onCancel: 'rollback' | 'keep';
-  /** `on-failure: hold`. */
+  /** Set if the release uses `on-failure: hold`. */
   readonly holdsFailed?: true;
-  /** With `load`. */
+  /** Set if the release uses the `load` input. */
   readonly hasLoad?: true;
   readonly sticky?: true;
-  /** How the new version is met before the first weight. */
+  /** The way in which the new version gets traffic before the first weight, if any. */
   readonly ahead: 'preview' | 'match' | 'mirror' | null;
-  /** How config, a worker and a migration are released with it; absent: the Deployment alone. */
+  /** The method that also releases config, a worker and a migration. If unset, only the Deployment is released. */
   readonly whole?: 'apply' | 'helm' | 'helm with its route' | 'followers';
 }
 
-/** How long pieces of requests and answers take one way. */
+/** The one-way network latency of each part of a request or response. */
 export interface Latency {
   readonly usualMs: number;
-  /** Share of pieces that take up to two seconds. */
+  /** The share of parts that are delayed by up to two seconds. */
   readonly spikes: number;
 }
 
-/** Everything that makes one release differ from another. A value: the same one is the same story. */
+/** Everything that distinguishes one simulated release from another. The same schedule always gives the same trace. */
 export interface Schedule {
   readonly seed: number;
   readonly app: App;
   readonly shape: Shape;
   readonly latency: Latency;
-  /** How long the router takes to confirm what it was asked. */
+  /** The time that the router takes to confirm a route change. */
   readonly confirmsMs: number;
   readonly happenings: readonly Happening[];
 }
 
-/** Of a router that is at ease. */
+/** The confirmation delay of a router that is not under load. */
 export const QUICK_MS = 30;
 
 export const PLAIN: Shape = {

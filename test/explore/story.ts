@@ -4,41 +4,41 @@ import type { Comment, CommitStatus, Reaction } from '../sandbox/github/index.ts
 import type { TrafficRecord } from '../sandbox/traffic-report.ts';
 import type { Act, Moment, Schedule } from './schedule.ts';
 
-/** One run of the action, from its start to the end of its post step. */
+/** The record of one run of the action, from its start to the end of its post step. */
 export interface Ran {
-  /** `run 1`, and its user in the cluster. */
+  /** The run's name, such as `run 1`, which is also its user name in the cluster. */
   readonly name: string;
-  /** The input `command`. */
+  /** The value of the `command` input. */
   readonly command: string;
-  /** '' where the command needs none. */
+  /** The image that the run releases, or empty if its command needs none. */
   readonly image: string;
-  /** Its workflow run was started before that of the first release. */
+  /** True if the job belongs to a workflow run that started before that of the first release. */
   readonly isOlder: boolean;
   readonly startedAt: number;
   readonly endedAt: number;
   readonly code: number | null;
-  /** How it was ended from outside, and when; null: it was left alone. */
+  /** How and when the run was cancelled or killed. Null if it was not. */
   readonly interrupted: { readonly how: 'cancel' | 'kill'; readonly at: number } | null;
-  /** It had to be ended because it did not end by itself. */
+  /** True if the run was killed because it reached its timeout. */
   readonly isTooLong: boolean;
-  /** Of the post step, when that had to conclude. */
+  /** The step's outputs, or those of the post step if the main step reported no status. */
   readonly outputs: Readonly<Record<string, string>>;
-  /** Raw, without the lines that mask. */
+  /** The raw log, without the `add-mask` commands. */
   readonly log: string;
   readonly lastLine: string;
-  /** Everything that a person can come to read. */
+  /** All text that a person can read: the log, summaries, annotations, outputs and the report. */
   readonly everything: string;
   readonly leaks: readonly string[];
   readonly masks: readonly string[];
 }
 
-/** An object of the shop as it was from `at` on; null: gone. */
+/** An object of the shop as it was from the time `at` onwards. `object` is null if it was deleted. */
 export interface Version {
   readonly at: number;
   readonly kind: string;
   readonly name: string;
   readonly object: KubeObject | null;
-  /** Somebody in the shop, not the cluster or a run. */
+  /** True if a scheduled external change wrote this version, rather than a controller or a run. */
   readonly byHand: boolean;
 }
 
@@ -47,28 +47,31 @@ export interface Happened {
   readonly act: Act;
 }
 
-/** All that was to be seen of a schedule from outside. */
+/** Everything that was observable from outside while a schedule ran. */
 export interface Story {
   readonly schedule: Schedule;
-  /** When the first run began. */
+  /** The time at which the first run began. */
   readonly startedAt: number;
-  /** The first release first; the ones that bring everything to a healthy end, if that took any, are `rescues`. */
+  /**
+   * The scheduled runs, starting with the first release. `rescues` are the recovery releases that were needed
+   * afterwards.
+   */
   readonly runs: readonly Ran[];
   readonly rescues: readonly Ran[];
   readonly happened: readonly Happened[];
-  /** Moments of the first release, with when it came to them. */
+  /** The phases that the first release reached, each with the time at which it did. */
   readonly moments: ReadonlyMap<Moment, number>;
   readonly versions: readonly Version[];
   readonly users: readonly TrafficRecord[];
-  /** Requests to the API server that were to change something. */
+  /** The write requests to the API server, including those that failed. */
   readonly writes: readonly Call[];
-  /** What rollouts had left before the rescue, and after everything. */
+  /** The leftovers of rollouts before the recovery releases. `remains` lists those after them. */
   readonly open: readonly string[];
   readonly remains: readonly string[];
   readonly comments: readonly Comment[];
   readonly reactions: readonly Reaction[];
   readonly statuses: readonly CommitStatus[];
-  /** What did not fit GitHub's own description. */
+  /** The requests and responses that violated GitHub's OpenAPI description. */
   readonly violations: readonly string[];
   readonly secrets: readonly string[];
 }

@@ -13,13 +13,13 @@ const GITHUB_FAULTS: Readonly<Record<string, GitHubFault['answer']>> = {
   '502': { kind: 'status', code: 502 },
 };
 
-const SERVERS: Readonly<Record<Exclude<Side, 'github'>, readonly NamedFault[]>> = {
+const FAULTS_BY_SERVER: Readonly<Record<Exclude<Side, 'github'>, readonly NamedFault[]>> = {
   api: API_FAULTS,
   metrics: METRICS_FAULTS,
 };
 
 export const faultsOf = (side: Side): readonly string[] =>
-  side === 'github' ? Object.keys(GITHUB_FAULTS) : SERVERS[side].map(({ name }) => name);
+  side === 'github' ? Object.keys(GITHUB_FAULTS) : FAULTS_BY_SERVER[side].map(({ name }) => name);
 
 export interface Servers {
   readonly api: FaultProxy;
@@ -27,27 +27,30 @@ export interface Servers {
   readonly github: GitHub;
 }
 
-type Trouble = Extract<Act, { kind: 'trouble' }>;
+type FaultAction = Extract<Act, { kind: 'trouble' }>;
 
-/** Resolves when the trouble is over. */
-export const bringTrouble = async ({ github, ...proxies }: Servers, { side, fault, forMs }: Trouble): Promise<void> => {
+/** Injects a fault into GitHub, the API server or the metrics provider. Resolves when the fault has ended. */
+export const bringTrouble = async (
+  { github, ...proxies }: Servers,
+  { side, fault, forMs }: FaultAction,
+): Promise<void> => {
   if (side === 'github') {
     const answer = GITHUB_FAULTS[fault];
     if (answer === undefined) throw new Error(`there is no trouble ${fault} with GitHub`);
-    const own: GitHubFault = { answer };
-    github.faults.push(own);
-    return later(forMs, () => void github.faults.splice(github.faults.indexOf(own), 1));
+    const gitHubFault: GitHubFault = { answer };
+    github.faults.push(gitHubFault);
+    return later(forMs, () => void github.faults.splice(github.faults.indexOf(gitHubFault), 1));
   }
-  const named = SERVERS[side].find(({ name }) => name === fault);
-  if (named === undefined) throw new Error(`there is no trouble ${fault} with ${side}`);
+  const namedFault = FAULTS_BY_SERVER[side].find(({ name }) => name === fault);
+  if (namedFault === undefined) throw new Error(`there is no trouble ${fault} with ${side}`);
   const startedAt = Date.now();
   const { rules, down, up } = proxies[side];
-  const shape = named.make(() => startedAt);
-  if (shape === null) {
+  const faultRule = namedFault.make(() => startedAt);
+  if (faultRule === null) {
     down();
     return later(forMs, () => void up());
   }
-  const rule = { ...shape, name: fault };
+  const rule = { ...faultRule, name: fault };
   rules.push(rule);
   return later(forMs, () => void rules.splice(rules.indexOf(rule), 1));
 };

@@ -1,11 +1,11 @@
 import { type Act, type Happening, QUICK_MS, type Schedule, type Shape } from './schedule.ts';
 
-const seconds = (ms: number): string => `${ms / 1000} s`;
+const formatSeconds = (ms: number): string => `${ms / 1000} s`;
 
-const actText = (act: Act): string => {
+const describeEventAction = (act: Act): string => {
   switch (act.kind) {
     case 'trouble':
-      return `trouble with ${act.side}: ${act.fault}, for ${seconds(act.forMs)}`;
+      return `trouble with ${act.side}: ${act.fault}, for ${formatSeconds(act.forMs)}`;
     case 'cancel':
       return 'the run is cancelled';
     case 'kill':
@@ -21,30 +21,30 @@ const actText = (act: Act): string => {
   }
 };
 
-const happeningText = ({ moment, afterMs, act }: Happening): string =>
-  `${afterMs === 0 ? 'at' : `${seconds(afterMs)} after`} ${moment}: ${actText(act)}`;
+const describeScheduledEvent = ({ moment, afterMs, act }: Happening): string =>
+  `${afterMs === 0 ? 'at' : `${formatSeconds(afterMs)} after`} ${moment}: ${describeEventAction(act)}`;
 
-const shapeText = ({ route, metrics, weights, intervalMs, ...special }: Shape): string => {
-  const { promoteAt, until, approval, onCancel, ahead, whole } = special;
+const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options }: Shape): string => {
+  const { promoteAt, until, approval, onCancel, ahead, whole } = options;
   return [
     `${route}, ${metrics === 'none' ? 'without metrics' : `judged by ${metrics}`}`,
-    `${weights.join(', ')} % for ${seconds(intervalMs)} each`,
+    `${weights.join(', ')} % for ${formatSeconds(intervalMs)} each`,
     ...(whole === undefined ? [] : [`the whole application, by ${whole}`]),
     ...(ahead === null ? [] : [`with ${ahead}`]),
-    ...(special.hasLoad ? ['with load'] : []),
+    ...(options.hasLoad ? ['with load'] : []),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),
     ...(until === null ? [] : [`until: ${until}`]),
-    ...(special.sticky ? ['sticky'] : []),
-    ...(special.holdsFailed ? ['on-failure: hold'] : []),
+    ...(options.sticky ? ['sticky'] : []),
+    ...(options.holdsFailed ? ['on-failure: hold'] : []),
     ...(approval ? ['the first step needs an approval'] : []),
     ...(onCancel === 'rollback' ? [] : [`on-cancel: ${onCancel}`]),
   ].join('; ');
 };
 
-/** A schedule as a person would tell it, line by line. */
+/** Describes a schedule in plain words, one line for each aspect and event. */
 export const linesOf = ({ app, shape, latency, confirmsMs, happenings }: Schedule): readonly string[] => [
-  `a version that ${app === 'good' ? 'is good' : app === 'slow' ? 'is slow' : app}: ${shapeText(shape)}`,
+  `a version that ${app === 'good' ? 'is good' : app === 'slow' ? 'is slow' : app}: ${describeReleaseShape(shape)}`,
   ...(latency.spikes === 0 ? [] : [`${latency.spikes * 100} % of all pieces take up to 2 s`]),
-  ...(confirmsMs === QUICK_MS ? [] : [`the router confirms after ${seconds(confirmsMs)}`]),
-  ...happenings.map(happeningText),
+  ...(confirmsMs === QUICK_MS ? [] : [`the router confirms after ${formatSeconds(confirmsMs)}`]),
+  ...happenings.map(describeScheduledEvent),
 ];

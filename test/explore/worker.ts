@@ -1,4 +1,4 @@
-// One process in virtual time: is given schedules, answers with what became of them.
+// A worker process in virtual time, which receives schedules and replies with their results.
 import { dirname, join } from 'node:path';
 import { startVirtual } from '../sandbox/virtual/index.ts';
 import { judge } from './judge.ts';
@@ -6,11 +6,14 @@ import type { Question } from './workers.ts';
 
 type Program = () => Promise<void>;
 
-/** All of them share what they do not bring along, which then is compiled once. */
+/**
+ * The program is swapped for each request. Programs with planted defects share their unchanged modules, which are
+ * compiled only once.
+ */
 const running: { program: Program } = { program: async () => {} };
 const virtual = await startVirtual(() => running.program());
 
-const answer = async ({ source, schedule }: Question): Promise<void> => {
+const handleWorkerRequest = async ({ source, schedule }: Question): Promise<void> => {
   const { runAction } = (await import(source)) as { readonly runAction: (run: unknown) => Promise<void> };
   const { startActionProcess } = (await import(join(dirname(source), 'start.ts'))) as {
     readonly startActionProcess: () => unknown;
@@ -19,5 +22,5 @@ const answer = async ({ source, schedule }: Question): Promise<void> => {
   process.send?.(await judge(virtual, schedule));
 };
 
-process.on('message', (question: Question) => void answer(question));
+process.on('message', (request: Question) => void handleWorkerRequest(request));
 process.send?.('ready');

@@ -5,37 +5,39 @@ import type { Judged } from './judge.ts';
 import type { Schedule } from './schedule.ts';
 
 export interface Question {
-  /** The file of the program, as it is or with a defect. */
+  /** The path of the program's entry point, in src/ or in a copy with a planted defect. */
   readonly source: string;
   readonly schedule: Schedule;
 }
 
-/** Plays one schedule after the other in a process of its own. */
+/** A child process that runs schedules one after another. */
 export interface Worker {
-  readonly ask: (question: Question) => Promise<Judged>;
+  readonly ask: (request: Question) => Promise<Judged>;
   readonly end: () => void;
 }
 
-const answerOf = (child: ChildProcess): Promise<unknown> =>
+const waitForWorkerMessage = (child: ChildProcess): Promise<unknown> =>
   new Promise((resolve, reject) => {
-    const gone = (code: number | null): void => reject(new Error(`a worker ended with ${code}`));
-    child.once('exit', gone);
+    const onExit = (code: number | null): void => reject(new Error(`a worker ended with ${code}`));
+    child.once('exit', onExit);
     child.once('message', (message) => {
-      child.off('exit', gone);
+      child.off('exit', onExit);
       resolve(message);
     });
   });
 
-const CACHE = join(import.meta.dirname, '../../lib/explore/cache');
+const COMPILE_CACHE_FOLDER = join(import.meta.dirname, '../../lib/explore/cache');
 
 const startWorker = async (): Promise<Worker> => {
-  const child = fork(join(import.meta.dirname, 'worker.ts'), { env: { ...process.env, NODE_COMPILE_CACHE: CACHE } });
-  await answerOf(child);
+  const child = fork(join(import.meta.dirname, 'worker.ts'), {
+    env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE_FOLDER },
+  });
+  await waitForWorkerMessage(child);
   return {
-    ask: (question) => {
-      const answer = answerOf(child) as Promise<Judged>;
-      child.send(question);
-      return answer;
+    ask: (request) => {
+      const result = waitForWorkerMessage(child) as Promise<Judged>;
+      child.send(request);
+      return result;
     },
     end: () => void child.kill(),
   };
@@ -43,18 +45,21 @@ const startWorker = async (): Promise<Worker> => {
 
 export const CORES = availableParallelism();
 
-/** Works a list off, one item at a time in each process; all of them end, whatever happens. */
+/**
+ * Distributes the items over worker processes, one item at a time for each. All workers are stopped at the end, even
+ * after an error.
+ */
 export const withWorkers = async <Item>(
   count: number,
   items: readonly Item[],
   work: (worker: Worker, item: Item) => Promise<void>,
 ): Promise<void> => {
-  const waiting = items.values();
+  const queue = items.values();
   const workers = await Promise.all(Array.from({ length: Math.min(count, items.length) }, startWorker));
   try {
     await Promise.all(
       workers.map(async (worker) => {
-        for (const item of waiting) await work(worker, item);
+        for (const item of queue) await work(worker, item);
       }),
     );
   } finally {

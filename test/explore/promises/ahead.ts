@@ -1,4 +1,4 @@
-// Of those who meet the new version ahead of the users: testers, a cohort, copies of requests.
+// Invariants for traffic that reaches the new version before normal users do: previews, cohorts and mirroring.
 import { type KubeObject, type RouteSpec, viewSpec } from '../../sandbox/cluster/objects.ts';
 import { savedIn } from '../journal.ts';
 import {
@@ -18,76 +18,87 @@ import type { Story } from '../story.ts';
 import { AT_ONCE_MS, isLeftAlone } from './ends.ts';
 import { first, type Promised } from './promise.ts';
 
-const BESIDE = 'preview-checkout';
+const PREVIEW_NAME = 'preview-checkout';
 
-/** The Services of the new version that the route beside the user's leads to. Their Deployments have the same names. */
-const openedAt = (story: Story, at: number): readonly string[] =>
-  ROUTES.flatMap((kind) => asOf(story, kind, BESIDE, at) ?? [])
+/**
+ * Lists the new version's Services that the preview route sends traffic to at this time. Their Deployments have the
+ * same names.
+ */
+const listPreviewBackends = (trace: Story, at: number): readonly string[] =>
+  ROUTES.flatMap((kind) => asOf(trace, kind, PREVIEW_NAME, at) ?? [])
     .flatMap((route) => viewSpec<RouteSpec>(route).rules ?? [])
     .flatMap(({ backendRefs = [] }) => backendRefs.map(({ name }) => name))
-    .filter((name) => name === BESIDE || name === CANARY);
+    .filter((name) => name === PREVIEW_NAME || name === CANARY);
 
-/** The filter stays in the route at 0 % until that is put back. */
-const isCopiedAt = (story: Story, at: number): boolean =>
-  ROUTES.flatMap((kind) => asOf(story, kind, 'checkout', at) ?? []).some((route) =>
+/** A mirror filter at 0% does not count, because it stays in the route until the route is restored. */
+const isMirroringActive = (trace: Story, at: number): boolean =>
+  ROUTES.flatMap((kind) => asOf(trace, kind, 'checkout', at) ?? []).some((route) =>
     (viewSpec<RouteSpec>(route).rules?.[0]?.filters ?? []).some(
       (filter) => isCopying(filter) && !JSON.stringify(filter).includes('"percent":0'),
     ),
   );
 
-const isForAll = (route: KubeObject): boolean =>
+const matchesAllUsers = (route: KubeObject): boolean =>
   (viewSpec<{ rules: readonly { readonly matches?: readonly object[] }[] }>(route).rules ?? []).some(
     ({ matches = [] }) => matches.length === 0 || matches.some((match) => !JSON.stringify(match).includes(CHOSEN)),
   );
 
-const onlyChosen: Promised = {
+const previewMatchesOnlyChosenUsers: Promised = {
   says: 'the route for chosen users takes nobody else at any time',
-  brokenBy: (story) =>
+  brokenBy: (trace) =>
     first(
-      ROUTES.flatMap((kind) => versionsOf(story, kind, BESIDE)),
-      ({ object }) => (object !== null && isForAll(object) ? `it was ${JSON.stringify(object['spec'])}` : null),
+      ROUTES.flatMap((kind) => versionsOf(trace, kind, PREVIEW_NAME)),
+      ({ object }) => (object !== null && matchesAllUsers(object) ? `it was ${JSON.stringify(object['spec'])}` : null),
     ),
 };
 
-const answered: Promised = {
+const previewHasReadyPods: Promised = {
   says: 'chosen users are led only where a pod is ready',
-  brokenBy: (story) => {
-    if (has(story.schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
-    const instants = story.versions.filter(({ name }) => name === BESIDE || name === CANARY);
+  brokenBy: (trace) => {
+    if (has(trace.schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
+    const instants = trace.versions.filter(({ name }) => name === PREVIEW_NAME || name === CANARY);
     return first(instants, ({ at }) =>
-      first(openedAt(story, at), (name) => {
-        const { readyReplicas = 0 } = countsOf(asOf(story, 'Deployment', name, at));
-        const isThere = readyReplicas > 0 && asOf(story, 'Service', name, at) !== null;
-        return isThere ? null : `to ${name} without one, after ${secondsText(at - story.startedAt)}`;
+      first(listPreviewBackends(trace, at), (name) => {
+        const { readyReplicas = 0 } = countsOf(asOf(trace, 'Deployment', name, at));
+        const isServing = readyReplicas > 0 && asOf(trace, 'Service', name, at) !== null;
+        return isServing ? null : `to ${name} without one, after ${secondsText(at - trace.startedAt)}`;
       }),
     );
   },
 };
 
-const cancelCloses: Promised = {
+const cancelClosesPreview: Promised = {
   says: 'a run that is cancelled takes chosen users and copies off the new version at once',
-  brokenBy: (story) => {
-    const { schedule, runs } = story;
+  brokenBy: (trace) => {
+    const { schedule, runs } = trace;
     const cancel = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted : null;
     if (cancel === null || !isLeftAlone(schedule) || schedule.shape.onCancel === 'keep') return null;
     const at = cancel.at + AT_ONCE_MS;
-    if (at >= updatedAt(story)) return null;
-    const left = [...openedAt(story, at), ...(isCopiedAt(story, at) ? ['copies'] : [])];
-    return left.length === 0 ? null : `${AT_ONCE_MS} ms later there were still ${left.join(', ')}`;
+    if (at >= updatedAt(trace)) return null;
+    const stillOpen = [...listPreviewBackends(trace, at), ...(isMirroringActive(trace, at) ? ['copies'] : [])];
+    return stillOpen.length === 0 ? null : `${AT_ONCE_MS} ms later there were still ${stillOpen.join(', ')}`;
   },
 };
 
-const closedFirst: Promised = {
+const rollbackClosesPreviewFirst: Promised = {
   says: 'a rollback takes chosen users and copies off the new version before it drains',
-  brokenBy: (story) => {
-    if (!reachesCluster(story.schedule)) return null;
-    return first(versionsOf(story, 'ConfigMap', 'canary-rollout-checkout'), (version) => {
+  brokenBy: (trace) => {
+    if (!reachesCluster(trace.schedule)) return null;
+    return first(versionsOf(trace, 'ConfigMap', 'canary-rollout-checkout'), (version) => {
       const saved = savedIn(version);
       if (saved?.phase !== 'rolling-back' || saved.stage.name !== 'drain') return null;
-      const left = [...openedAt(story, version.at), ...(isCopiedAt(story, version.at) ? ['copies'] : [])];
-      return left.length === 0 ? null : `there were still ${left.join(', ')}`;
+      const stillOpen = [
+        ...listPreviewBackends(trace, version.at),
+        ...(isMirroringActive(trace, version.at) ? ['copies'] : []),
+      ];
+      return stillOpen.length === 0 ? null : `there were still ${stillOpen.join(', ')}`;
     });
   },
 };
 
-export const ahead: readonly Promised[] = [onlyChosen, answered, cancelCloses, closedFirst];
+export const ahead: readonly Promised[] = [
+  previewMatchesOnlyChosenUsers,
+  previewHasReadyPods,
+  cancelClosesPreview,
+  rollbackClosesPreviewFirst,
+];

@@ -5,57 +5,58 @@ import { asOf, CANARY, happenedOf, imageIn, statusOf, versionsOf } from '../read
 import type { Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
 
-const hasConfig = ({ schedule: { shape } }: Story): boolean => shape.whole !== undefined && shape.whole !== 'followers';
+const releasesConfig = ({ schedule: { shape } }: Story): boolean =>
+  shape.whole !== undefined && shape.whole !== 'followers';
 
-const versionIn = (config: KubeObject | null): string =>
+const getConfigVersion = (config: KubeObject | null): string =>
   (config?.['data'] as { VERSION?: string } | undefined)?.VERSION ?? 'none';
 
-/** The first version of each canary Deployment. */
-const canaries = (story: Story): readonly { readonly at: number; readonly object: KubeObject }[] =>
-  versionsOf(story, 'Deployment', CANARY).flatMap(({ at, object }, index, all) =>
-    object !== null && all[index - 1]?.object == null ? [{ at, object }] : [],
+/** Returns the first snapshot of each canary Deployment that was created. */
+const listCreatedCanaries = (trace: Story): readonly { readonly at: number; readonly object: KubeObject }[] =>
+  versionsOf(trace, 'Deployment', CANARY).flatMap(({ at, object }, index, snapshots) =>
+    object !== null && snapshots[index - 1]?.object == null ? [{ at, object }] : [],
   );
 
-const ownConfig: Promised = {
+const canaryUsesOwnConfig: Promised = {
   says: 'the canary runs with the config of its own version',
-  brokenBy: (story) =>
-    first(hasConfig(story) ? canaries(story) : [], ({ at, object }) => {
+  brokenBy: (trace) =>
+    first(releasesConfig(trace) ? listCreatedCanaries(trace) : [], ({ at, object }) => {
       const name = /"(settings[\w-]*)"/.exec(JSON.stringify(object.spec))?.[1] ?? '';
-      const version = versionIn(asOf(story, 'ConfigMap', name, at));
+      const version = getConfigVersion(asOf(trace, 'ConfigMap', name, at));
       return version === tagOf(imageIn(object)) ? null : `${imageIn(object)} read the config of ${version}`;
     }),
 };
 
-const migratedFirst: Promised = {
+const migrationPrecedesCanary: Promised = {
   says: 'the migration completes before the canary is created',
-  brokenBy: (story) =>
-    first(story.schedule.shape.whole === undefined ? [] : canaries(story), ({ at, object }) => {
-      const job = asOf(story, 'Job', 'migrate', at);
+  brokenBy: (trace) =>
+    first(trace.schedule.shape.whole === undefined ? [] : listCreatedCanaries(trace), ({ at, object }) => {
+      const job = asOf(trace, 'Job', 'migrate', at);
       const isDone = imageIn(job) === imageIn(object) && JSON.stringify(job?.status).includes('"Complete"');
       return isDone ? null : `the canary of ${imageIn(object)} came first`;
     }),
 };
 
-const migratedOnce: Promised = {
+const migrationRunsOnce: Promised = {
   says: 'one release runs its migration once',
-  brokenBy: (story) => {
-    if (happenedOf(story, 'run').length > 0) return null;
-    const jobs = versionsOf(story, 'Job', 'migrate').filter(({ object }) => imageIn(object) === story.runs[0]?.image);
-    const runs = new Set(jobs.map(({ object }) => object?.metadata.uid)).size;
-    return runs <= 1 ? null : `it ran ${runs} times`;
+  brokenBy: (trace) => {
+    if (happenedOf(trace, 'run').length > 0) return null;
+    const jobs = versionsOf(trace, 'Job', 'migrate').filter(({ object }) => imageIn(object) === trace.runs[0]?.image);
+    const runCount = new Set(jobs.map(({ object }) => object?.metadata.uid)).size;
+    return runCount <= 1 ? null : `it ran ${runCount} times`;
   },
 };
 
-const allOrNothing: Promised = {
+const applicationIsAllOrNothing: Promised = {
   says: 'the worker and the config have the new version when a release is promoted, and not when it is rolled back',
-  brokenBy: (story) => {
-    if (story.schedule.shape.whole === undefined || happenedOf(story, 'run').length > 0) return null;
-    return first([...story.runs, ...story.rescues], (run) => {
+  brokenBy: (trace) => {
+    if (trace.schedule.shape.whole === undefined || happenedOf(trace, 'run').length > 0) return null;
+    return first([...trace.runs, ...trace.rescues], (run) => {
       const status = statusOf(run);
       if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
       const versions = [
-        tagOf(imageIn(asOf(story, 'Deployment', 'worker', run.endedAt))),
-        ...(hasConfig(story) ? [versionIn(asOf(story, 'ConfigMap', 'settings', run.endedAt))] : []),
+        tagOf(imageIn(asOf(trace, 'Deployment', 'worker', run.endedAt))),
+        ...(releasesConfig(trace) ? [getConfigVersion(asOf(trace, 'ConfigMap', 'settings', run.endedAt))] : []),
       ];
       const isRight = versions.every((version) => (version === tagOf(run.image)) === (status === 'promoted'));
       return isRight ? null : `${run.name} is ${status}, and they have ${versions.join(' and ')}`;
@@ -63,7 +64,7 @@ const allOrNothing: Promised = {
   },
 };
 
-const keepsData: Promised = {
+const dataIsNeverDeleted: Promised = {
   says: 'no volume claim and no Secret of the application is deleted',
   brokenBy: ({ versions }) =>
     first(versions, ({ kind, name, object, byHand }) => {
@@ -72,10 +73,10 @@ const keepsData: Promised = {
     }),
 };
 
-const keepsRunningJobs: Promised = {
+const runningMigrationIsKept: Promised = {
   says: 'a migration is not deleted while it runs',
-  brokenBy: (story) => {
-    const jobs = versionsOf(story, 'Job', 'migrate');
+  brokenBy: (trace) => {
+    const jobs = versionsOf(trace, 'Job', 'migrate');
     const deleted = jobs.filter((_, index) => jobs[index + 1]?.object === null);
     return first(deleted, ({ object }) =>
       /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status)) ? null : `that of ${imageIn(object)} was`,
@@ -83,7 +84,7 @@ const keepsRunningJobs: Promised = {
   },
 };
 
-const unblocksHelm: Promised = {
+const noHelmRevisionStaysPending: Promised = {
   says: 'in the end no Helm revision is pending',
   brokenBy: ({ versions }) => {
     const records = new Map(
@@ -96,11 +97,11 @@ const unblocksHelm: Promised = {
 };
 
 export const application: readonly Promised[] = [
-  ownConfig,
-  migratedFirst,
-  migratedOnce,
-  allOrNothing,
-  keepsData,
-  keepsRunningJobs,
-  unblocksHelm,
+  canaryUsesOwnConfig,
+  migrationPrecedesCanary,
+  migrationRunsOnce,
+  applicationIsAllOrNothing,
+  dataIsNeverDeleted,
+  runningMigrationIsKept,
+  noHelmRevisionStaysPending,
 ];

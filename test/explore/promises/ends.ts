@@ -19,92 +19,97 @@ import { RESCUE } from '../shop.ts';
 import type { Ran, Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
 
-const everyRun = ({ runs, rescues }: Story): readonly Ran[] => [...runs, ...rescues];
+const listAllRuns = ({ runs, rescues }: Story): readonly Ran[] => [...runs, ...rescues];
 
-/** Waits of a minute for a lock, for pods and for people, and what a run may take by itself. */
-const LONGEST_MS = 240_000;
+/** Allows a minute each for the lock, for pods and for people, plus the run's own duration. */
+const MAX_RUN_DURATION_MS = 240_000;
 
-const endsInTime: Promised = {
+const runsEndInTime: Promised = {
   says: 'every run ends by itself, in time',
-  brokenBy: (story) => {
-    const troubles = actsOf(story.schedule, 'trouble').reduce((sum, { forMs }) => sum + forMs, 0);
-    return first(everyRun(story), ({ name, isTooLong, startedAt, endedAt }) => {
-      const took = endedAt - startedAt;
-      return !isTooLong && took <= LONGEST_MS + troubles ? null : `${name} took ${secondsText(took)}`;
+  brokenBy: (trace) => {
+    const faultMs = actsOf(trace.schedule, 'trouble').reduce((sum, { forMs }) => sum + forMs, 0);
+    return first(listAllRuns(trace), ({ name, isTooLong, startedAt, endedAt }) => {
+      const durationMs = endedAt - startedAt;
+      return !isTooLong && durationMs <= MAX_RUN_DURATION_MS + faultMs
+        ? null
+        : `${name} took ${secondsText(durationMs)}`;
     });
   },
 };
 
-const neverCrashes: Promised = {
+const noInternalErrors: Promised = {
   says: 'no run ends with an internal error',
-  brokenBy: (story) =>
-    first(everyRun(story), ({ name, everything }) => {
-      const line = everything.split('\n').find((one) => /internal error|UnhandledPromise/i.test(one));
+  brokenBy: (trace) =>
+    first(listAllRuns(trace), ({ name, everything }) => {
+      const line = everything.split('\n').find((candidate) => /internal error|UnhandledPromise/i.test(candidate));
       return line === undefined ? null : `${name}: ${line}`;
     }),
 };
 
-const lostNobody: Promised = {
+const noRequestIsLost: Promised = {
   says: 'no request of a user is lost on its way',
   brokenBy: ({ schedule, users }) => {
     // A request that is in flight when a pod dies is lost, rollout or not.
     if (has(schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
     const lost = users.filter((request) => request.lost !== null);
-    const [one] = lost;
-    return one === undefined ? null : `${lost.length} of ${users.length}, the first for ${one.service}: ${one.lost}`;
+    const [firstLost] = lost;
+    return firstLost === undefined
+      ? null
+      : `${lost.length} of ${users.length}, the first for ${firstLost.service}: ${firstLost.lost}`;
   },
 };
 
-const CLOSED: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
+const FINAL_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
 
-const leavesNothing: Promised = {
+const finishedRolloutLeavesNothing: Promised = {
   says: 'a rollout that says it is over has left nothing behind',
   brokenBy: ({ runs, open, schedule }) => {
     // The next release has to delete a canary that is kept.
     if (schedule.shape.holdsFailed && runs.some((run) => statusOf(run) === 'rolled-back')) return null;
-    const isOver = runs.every((run) => run.interrupted === null && CLOSED.includes(statusOf(run)));
+    const isOver = runs.every((run) => run.interrupted === null && FINAL_STATUSES.includes(statusOf(run)));
     const isWarned = runs.some(({ outputs }) => !/"warnings":\[\]/.test(outputs['result'] ?? ''));
     return isOver && !isWarned && open.length > 0 ? open.join(', ') : null;
   },
 };
 
-const nextFinishes: Promised = {
+const nextReleaseRecovers: Promised = {
   says: 'the next release always comes to a healthy end and leaves nothing behind',
-  brokenBy: (story) => {
-    const { rescues, remains, versions, happened } = story;
+  brokenBy: (trace) => {
+    const { rescues, remains, versions, happened } = trace;
     if (remains.length > 0) return `left behind: ${remains.join(', ')}`;
     const last = rescues.at(-1);
-    const image = imageIn(asOf(story, 'Deployment', 'checkout', versions.at(-1)?.at ?? 0));
+    const image = imageIn(asOf(trace, 'Deployment', 'checkout', versions.at(-1)?.at ?? 0));
     if (last === undefined || image === RESCUE) return null;
-    // What waited for a moment that the first release never reached meets this one, which rightly goes back for it.
-    const isMeddled = happened.some(({ at, act }) => act.kind === 'change' && at >= last.startedAt);
-    if (isMeddled && statusOf(last) === 'rolled-back') return null;
+    // An event whose phase the first release never reached can hit the recovery release, which is then rightly rolled
+    // back.
+    const wasChangedExternally = happened.some(({ at, act }) => act.kind === 'change' && at >= last.startedAt);
+    if (wasChangedExternally && statusOf(last) === 'rolled-back') return null;
     return `${last.name} ended as ${statusOf(last)}, and stable runs ${image}`;
   },
 };
 
-const share = (text: string | undefined): number => Number(text) / 100;
+const parsePercentAsShare = (text: string | undefined): number => Number(text) / 100;
 
-/** What a run says of its end, against the cluster at that moment. */
-const lieOf = (story: Story, run: Ran): string | null => {
+/** Compares a run's outputs with the cluster at the time that the run ended. Returns null if they agree. */
+const findOutputMismatch = (trace: Story, run: Ran): string | null => {
   const { outputs, endedAt, image } = run;
-  const stable = imageIn(asOf(story, 'Deployment', 'checkout', endedAt));
-  const weight = shareAt(story, endedAt);
-  const told = share(outputs['final-weight']);
+  const stable = imageIn(asOf(trace, 'Deployment', 'checkout', endedAt));
+  const weight = shareAt(trace, endedAt);
+  const reportedWeight = parsePercentAsShare(outputs['final-weight']);
   switch (statusOf(run)) {
     case 'promoted':
       if (image !== '' && stable !== image) return `promoted, and stable runs ${stable}`;
-      return weight === 0 && told === 1
+      return weight === 0 && reportedWeight === 1
         ? null
-        : `promoted, final weight ${told * 100}, and the route has ${weight * 100} %`;
+        : `promoted, final weight ${reportedWeight * 100}, and the route has ${weight * 100} %`;
     case 'rolled-back':
     case 'aborted':
       if (image !== '' && stable === image) return `${statusOf(run)}, and stable runs ${stable}`;
-      return weight === 0 && told === 0
+      return weight === 0 && reportedWeight === 0
         ? null
-        : `${statusOf(run)}, final weight ${told * 100}, and the route has ${weight * 100} %`;
+        : `${statusOf(run)}, final weight ${reportedWeight * 100}, and the route has ${weight * 100} %`;
     case 'rejected': {
-      const write = story.writes.find((call) => call.user === run.name && isAboutObjects(call) && call.code < 300);
+      const write = trace.writes.find((call) => call.user === run.name && isAboutObjects(call) && call.code < 300);
       return write === undefined ? null : `rejected, and it had written ${write.resource} ${write.name}`;
     }
     default:
@@ -112,18 +117,18 @@ const lieOf = (story: Story, run: Ran): string | null => {
   }
 };
 
-const saysTruth: Promised = {
+const outputsMatchCluster: Promised = {
   says: 'the outputs say the same as the cluster',
-  brokenBy: (story) => {
-    if (happenedOf(story, 'run').length > 0 || has(story.schedule, 'weights edited')) return null;
-    return first(everyRun(story), (run) => {
-      const lie = lieOf(story, run);
-      return lie === null ? null : `${run.name} says ${lie}`;
+  brokenBy: (trace) => {
+    if (happenedOf(trace, 'run').length > 0 || has(trace.schedule, 'weights edited')) return null;
+    return first(listAllRuns(trace), (run) => {
+      const mismatch = findOutputMismatch(trace, run);
+      return mismatch === null ? null : `${run.name} says ${mismatch}`;
     });
   },
 };
 
-const EXITS: Readonly<Record<string, number>> = {
+const EXIT_CODE_BY_STATUS: Readonly<Record<string, number>> = {
   promoted: 0,
   unchanged: 0,
   paused: 0,
@@ -133,92 +138,103 @@ const EXITS: Readonly<Record<string, number>> = {
   rejected: 1,
 };
 
-const exits: Promised = {
+const exitCodeMatchesStatus: Promised = {
   says: 'the step fails exactly when the release does',
-  brokenBy: (story) =>
-    first(everyRun(story), (run) => {
-      const expected = EXITS[statusOf(run)];
+  brokenBy: (trace) =>
+    first(listAllRuns(trace), (run) => {
+      const expected = EXIT_CODE_BY_STATUS[statusOf(run)];
       if (expected === undefined || run.interrupted !== null || run.code === expected) return null;
       return `${run.name} ended as ${statusOf(run)} with exit ${run.code}`;
     }),
 };
 
-/** The request leaves within 300 ms; what it takes to arrive is the latency's. */
+/** A cancelled run sends its rollback request within 300 ms. The rest allows for network latency. */
 export const AT_ONCE_MS = 400;
 
-/** Nobody but the runner ends, steers or replaces the run. */
+/**
+ * True if the API server is reachable and there is exactly one disturbance other than server faults, such as a cancel
+ * or a kill.
+ */
 export const isLeftAlone = (schedule: Schedule): boolean => {
-  const ends = disturbances(schedule).filter(({ kind }) => kind !== 'trouble');
-  return ends.length === 1 && reachesCluster(schedule);
+  const interruptions = disturbances(schedule).filter(({ kind }) => kind !== 'trouble');
+  return interruptions.length === 1 && reachesCluster(schedule);
 };
 
-const cancelReturns: Promised = {
+const cancelReturnsTraffic: Promised = {
   says: 'a run that is cancelled returns all traffic at once',
-  brokenBy: (story) => {
-    const { schedule, runs } = story;
+  brokenBy: (trace) => {
+    const { schedule, runs } = trace;
     const at = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted.at : null;
     if (at === null || !isLeftAlone(schedule) || schedule.shape.onCancel === 'keep') return null;
-    if (schedule.shape.route === 'replicas' || at + AT_ONCE_MS >= updatedAt(story)) return null;
-    const left = shareAt(story, at + AT_ONCE_MS);
-    return left === 0 ? null : `the canary still had ${left * 100} % ${AT_ONCE_MS} ms later`;
+    if (schedule.shape.route === 'replicas' || at + AT_ONCE_MS >= updatedAt(trace)) return null;
+    const remainingShare = shareAt(trace, at + AT_ONCE_MS);
+    return remainingShare === 0 ? null : `the canary still had ${remainingShare * 100} % ${AT_ONCE_MS} ms later`;
   },
 };
 
-const postFinishes: Promised = {
+const postStepCleansUp: Promised = {
   says: 'where the machine lives on, the post step ends what the main step began',
-  brokenBy: (story) => {
-    const { schedule, open, runs } = story;
+  brokenBy: (trace) => {
+    const { schedule, open, runs } = trace;
     const [run] = runs;
-    const hasPost = happenedOf(story, 'kill').some(({ act }) => act.hasPost) || run?.interrupted?.how === 'cancel';
+    const hasPost = happenedOf(trace, 'kill').some(({ act }) => act.hasPost) || run?.interrupted?.how === 'cancel';
     if (run?.interrupted == null || !hasPost || !isLeftAlone(schedule)) return null;
-    if (schedule.shape.onCancel === 'keep' || run.interrupted.at >= updatedAt(story) - 1_000) return null;
+    if (schedule.shape.onCancel === 'keep' || run.interrupted.at >= updatedAt(trace) - 1_000) return null;
     return open.length === 0 ? null : `left behind: ${open.join(', ')}`;
   },
 };
 
-const ON_ROUTE: readonly string[] = ['weights edited', 'entry removed'];
-const HANDS: readonly string[] = ['template edited', 'stable shrunk', 'canary deleted'];
-/** A look every five seconds, and the way there. */
-const NOTICED_MS = 7_000;
+const ROUTE_CHANGES: readonly string[] = ['weights edited', 'entry removed'];
+const WORKLOAD_CHANGES: readonly string[] = ['template edited', 'stable shrunk', 'canary deleted'];
+/** The poll interval of five seconds, plus time for the requests. */
+const MAX_DETECTION_MS = 7_000;
 
-/** Our entry is seen before each weight that is written over it; past the last one a look has to come by. */
-const seesRoute = (story: Story, at: number): boolean => {
-  const until = updatedAt(story);
-  const isWritten = shiftsOf(story).some((shift) => !shift.byHand && shift.at > at && shift.at < until);
-  return hasEntry(story, at - 1) && (isWritten || at + NOTICED_MS < until);
+/** A route change is detected before the next weight is written. After the last weight, only a poll can detect it. */
+const canDetectRouteChange = (trace: Story, at: number): boolean => {
+  const until = updatedAt(trace);
+  const isWritten = shiftsOf(trace).some((change) => !change.byHand && change.at > at && change.at < until);
+  return hasEntry(trace, at - 1) && (isWritten || at + MAX_DETECTION_MS < until);
 };
 
-const seesRest = (story: Story, at: number): boolean =>
-  shareAt(story, at - 1) > 0 &&
-  at < updatedAt(story) &&
-  shiftsOf(story).every((shift) => shift.byHand || shift.at <= at || shift.at > at + NOTICED_MS);
+const canDetectWorkloadChange = (trace: Story, at: number): boolean =>
+  shareAt(trace, at - 1) > 0 &&
+  at < updatedAt(trace) &&
+  shiftsOf(trace).every((change) => change.byHand || change.at <= at || change.at > at + MAX_DETECTION_MS);
 
-const heedsOthers: Promised = {
+const externalChangeEndsRollout: Promised = {
   says: 'what others change under a rollout ends it, and is not written over',
-  brokenBy: (story) => {
-    const { schedule, runs } = story;
+  brokenBy: (trace) => {
+    const { schedule, runs } = trace;
     const [run] = runs;
-    const isHurried = happenedOf(story, 'command').some(({ act }) => act.word === 'promote');
-    const isAgain = story.runs.some(({ name, image }) => name !== run?.name && image === run?.image);
-    if (run === undefined || isHurried || isAgain || !reachesCluster(schedule) || schedule.shape.route === 'replicas')
+    const wasPromotedByCommand = happenedOf(trace, 'command').some(({ act }) => act.word === 'promote');
+    const wasReleasedAgain = trace.runs.some(({ name, image }) => name !== run?.name && image === run?.image);
+    if (
+      run === undefined ||
+      wasPromotedByCommand ||
+      wasReleasedAgain ||
+      !reachesCluster(schedule) ||
+      schedule.shape.route === 'replicas'
+    )
       return null;
-    const isUpdated = versionsOf(story, 'Deployment', 'checkout').some(({ object }) => imageIn(object) === run.image);
-    return first(happenedOf(story, 'change'), ({ at, act: { what } }) => {
-      const isSeen = ON_ROUTE.includes(what) ? seesRoute(story, at) : HANDS.includes(what) && seesRest(story, at);
-      return isSeen && isUpdated ? `${what}, and it was promoted` : null;
+    const isUpdated = versionsOf(trace, 'Deployment', 'checkout').some(({ object }) => imageIn(object) === run.image);
+    return first(happenedOf(trace, 'change'), ({ at, act: { what } }) => {
+      const isDetectable = ROUTE_CHANGES.includes(what)
+        ? canDetectRouteChange(trace, at)
+        : WORKLOAD_CHANGES.includes(what) && canDetectWorkloadChange(trace, at);
+      return isDetectable && isUpdated ? `${what}, and it was promoted` : null;
     });
   },
 };
 
 export const ends: readonly Promised[] = [
-  neverCrashes,
-  lostNobody,
-  endsInTime,
-  saysTruth,
-  exits,
-  cancelReturns,
-  postFinishes,
-  heedsOthers,
-  leavesNothing,
-  nextFinishes,
+  noInternalErrors,
+  noRequestIsLost,
+  runsEndInTime,
+  outputsMatchCluster,
+  exitCodeMatchesStatus,
+  cancelReturnsTraffic,
+  postStepCleansUp,
+  externalChangeEndsRollout,
+  finishedRolloutLeavesNothing,
+  nextReleaseRecovers,
 ];

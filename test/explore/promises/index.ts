@@ -12,7 +12,7 @@ import { sticky } from './sticky.ts';
 import { weights } from './weights.ts';
 import { writers } from './writers.ts';
 
-/** Every promise that is held against every story. */
+/** The invariants that are checked against every trace. */
 export const PROMISES: readonly Promised[] = [
   ...judgement,
   ...weights,
@@ -32,8 +32,8 @@ export interface Broken {
   readonly seen: string;
 }
 
-export const brokenIn = (story: Story): readonly Broken[] =>
+export const brokenIn = (trace: Story): readonly Broken[] =>
   PROMISES.flatMap(({ says, brokenBy }) => {
-    const seen = brokenBy(story);
-    return seen === null ? [] : [{ says, seen }];
+    const violation = brokenBy(trace);
+    return violation === null ? [] : [{ says, seen: violation }];
   });

@@ -1,17 +1,17 @@
-// Of `load`.
+// Invariants for the `load` input.
 import { shiftsOf } from '../reading.ts';
 import type { Promised } from './promise.ts';
 
-const beforeUsers: Promised = {
+const loadCatchesBadVersionFirst: Promised = {
   says: 'with `load`, a version that fails half of its requests never gets a user',
-  brokenBy: (story) => {
-    const { app, shape } = story.schedule;
+  brokenBy: (trace) => {
+    const { app, shape } = trace.schedule;
     if (!shape.hasLoad || shape.route === 'replicas' || app !== 'fails half') return null;
-    // A weight that somebody else wrote sends users there all the same.
-    if (shiftsOf(story).some(({ byHand }) => byHand)) return null;
-    const met = story.users.filter(({ version }) => version?.includes('bad')).length;
-    return met === 0 ? null : `${met} user requests reached it`;
+    // A manually edited weight sends users to the canary regardless of the load test.
+    if (shiftsOf(trace).some(({ byHand }) => byHand)) return null;
+    const affectedRequests = trace.users.filter(({ version }) => version?.includes('bad')).length;
+    return affectedRequests === 0 ? null : `${affectedRequests} user requests reached it`;
   },
 };
 
-export const load: readonly Promised[] = [beforeUsers];
+export const load: readonly Promised[] = [loadCatchesBadVersionFirst];

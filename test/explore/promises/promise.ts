@@ -1,18 +1,18 @@
 import type { Story } from '../story.ts';
 
-/** One thing that users were promised, held against a story. */
+/** A guarantee to users, which is checked against the trace of every schedule. */
 export interface Promised {
-  /** A sentence. */
+  /** The invariant, stated as a sentence. */
   readonly says: string;
-  /** What was seen instead, in words; null: it was kept, or the story does not put it to the test. */
-  readonly brokenBy: (story: Story) => string | null;
+  /** Describes the violation. Returns null if the invariant holds, or does not apply to this trace. */
+  readonly brokenBy: (trace: Story) => string | null;
 }
 
-/** The first of many that is not as it should be, in words. */
-export const first = <Item>(items: readonly Item[], text: (item: Item) => string | null): string | null => {
+/** Returns the description of the first item that violates an invariant, or null if none does. */
+export const first = <Item>(items: readonly Item[], describe: (item: Item) => string | null): string | null => {
   for (const item of items) {
-    const found = text(item);
-    if (found !== null) return found;
+    const violation = describe(item);
+    if (violation !== null) return violation;
   }
   return null;
 };

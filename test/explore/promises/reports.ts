@@ -3,7 +3,7 @@ import { actsOf } from '../schedule.ts';
 import type { Ran, Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
 
-const secretKept: Promised = {
+const noSecretIsShown: Promised = {
   says: 'no secret is ever shown',
   brokenBy: ({ runs, rescues, comments, statuses, versions, secrets }) => {
     const texts = [
@@ -12,12 +12,14 @@ const secretKept: Promised = {
       ...statuses.map(({ description }) => ['the commit status', description] as const),
       ...versions.map(({ kind, name, object }) => [`${kind} ${name}`, JSON.stringify(object)] as const),
     ];
-    const shown = first(texts, ([where, text]) => (secrets.some((secret) => text.includes(secret)) ? where : null));
-    return shown ?? first(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`));
+    const leakLocation = first(texts, ([location, text]) =>
+      secrets.some((secret) => text.includes(secret)) ? location : null,
+    );
+    return leakLocation ?? first(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`));
   },
 };
 
-const secretMasked: Promised = {
+const secretsAreMasked: Promised = {
   says: 'every secret is masked for whatever else prints it',
   brokenBy: ({ runs, schedule, secrets }) => {
     const [password = ''] = secrets;
@@ -28,14 +30,14 @@ const secretMasked: Promised = {
   },
 };
 
-const keepsToContract: Promised = {
+const gitHubCallsMatchContract: Promised = {
   says: 'GitHub is asked as it describes itself',
   brokenBy: ({ violations }) => violations[0] ?? null,
 };
 
-const plain = (text: string): string => text.replaceAll(/[`*]|&nbsp;|&#8203;/g, '').replaceAll(/\s+/g, ' ');
+const stripMarkdown = (text: string): string => text.replaceAll(/[`*]|&nbsp;|&#8203;/g, '').replaceAll(/\s+/g, ' ');
 
-const STATES: Readonly<Record<string, string>> = {
+const COMMIT_STATE_BY_STATUS: Readonly<Record<string, string>> = {
   promoted: 'success',
   paused: 'pending',
   'rolled-back': 'failure',
@@ -43,27 +45,30 @@ const STATES: Readonly<Record<string, string>> = {
   halted: 'failure',
 };
 
-/** Only where nobody else reports on the same commit, and GitHub answers. */
-const concluded = ({ schedule, runs, rescues }: Story): Ran | null => {
-  const isHeard = actsOf(schedule, 'trouble').every(({ side }) => side !== 'github') && schedule.latency.spikes === 0;
+/** Returns the run only if it ended undisturbed, no other run reports on the same commit, and GitHub was reachable. */
+const findSoleReportingRun = ({ schedule, runs, rescues }: Story): Ran | null => {
+  const isGitHubReachable =
+    actsOf(schedule, 'trouble').every(({ side }) => side !== 'github') && schedule.latency.spikes === 0;
   const [run] = runs;
-  if (!isHeard || runs.length !== 1 || rescues.length > 0 || run === undefined || run.interrupted !== null) return null;
-  return statusOf(run) in STATES ? run : null;
+  if (!isGitHubReachable || runs.length !== 1 || rescues.length > 0 || run === undefined || run.interrupted !== null)
+    return null;
+  return statusOf(run) in COMMIT_STATE_BY_STATUS ? run : null;
 };
 
-const allSayTheSame: Promised = {
+const reportsAgree: Promised = {
   says: 'the log’s last line, the commit status and the comment say the same',
-  brokenBy: (story) => {
-    const run = concluded(story);
+  brokenBy: (trace) => {
+    const run = findSoleReportingRun(trace);
     if (run === null) return null;
-    const status = story.statuses.at(-1);
-    const comment = plain(story.comments.find(({ body }) => body.startsWith('<!--'))?.body ?? '');
-    if (status?.state !== STATES[statusOf(run)]) return `${statusOf(run)}, and the commit is ${status?.state}`;
-    const said = plain(run.lastLine.replace(/…$/, ''));
+    const status = trace.statuses.at(-1);
+    const comment = stripMarkdown(trace.comments.find(({ body }) => body.startsWith('<!--'))?.body ?? '');
+    if (status?.state !== COMMIT_STATE_BY_STATUS[statusOf(run)])
+      return `${statusOf(run)}, and the commit is ${status?.state}`;
+    const lastLine = stripMarkdown(run.lastLine.replace(/…$/, ''));
     if (status?.description !== run.lastLine.replace(/^\S+ /, ''))
       return `"${status?.description}" is not "${run.lastLine}"`;
-    return comment.includes(said) ? null : `the comment does not say "${run.lastLine}"`;
+    return comment.includes(lastLine) ? null : `the comment does not say "${run.lastLine}"`;
   },
 };
 
-export const reports: readonly Promised[] = [secretKept, secretMasked, keepsToContract, allSayTheSame];
+export const reports: readonly Promised[] = [noSecretIsShown, secretsAreMasked, gitHubCallsMatchContract, reportsAgree];

@@ -1,53 +1,60 @@
-// `sticky: true`.
+// Invariants for `sticky: true`.
 import { savedIn } from '../journal.ts';
 import { CANARY, has, reachesCluster, updatedAt, versionsOf } from '../reading.ts';
 import { NAMESPACE } from '../shop.ts';
 import type { Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
 
-/** Until the data plane has a route that the API server has. */
-const APPLIED_MS = 1_000;
+/** The time until a route change in the API server reaches the data plane. */
+const DATA_PLANE_DELAY_MS = 1_000;
 
-const statesOf = (story: Story) =>
-  versionsOf(story, 'ConfigMap', 'canary-rollout-checkout').flatMap((version) => {
+const listSavedStates = (trace: Story) =>
+  versionsOf(trace, 'ConfigMap', 'canary-rollout-checkout').flatMap((version) => {
     const saved = savedIn(version);
     return saved === null ? [] : [{ at: version.at, saved }];
   });
 
-/** A later rollout draws all clients again, and the updated stable is the same version as the canary. */
-const firstRolloutUntil = (story: Story): number => {
-  const states = statesOf(story);
+/**
+ * Stickiness is only checked until a later rollout reassigns all clients, or stable is updated to the canary's version.
+ */
+const getFirstRolloutEnd = (trace: Story): number => {
+  const states = listSavedStates(trace);
   const next = states.find(({ saved }) => saved.plan.target.rolloutId !== states[0]?.saved.plan.target.rolloutId);
-  return Math.min(next?.at ?? Number.POSITIVE_INFINITY, updatedAt(story));
+  return Math.min(next?.at ?? Number.POSITIVE_INFINITY, updatedAt(trace));
 };
 
-const isOnCanary = ({ service }: Story['users'][number]): boolean => service === `${NAMESPACE}/${CANARY}`;
+const isCanaryRequest = ({ service }: Story['users'][number]): boolean => service === `${NAMESPACE}/${CANARY}`;
 
-const staysOnOneVersion: Promised = {
+const stickyClientDoesNotFlap: Promised = {
   says: 'no sticky client goes from the canary to stable and back',
-  brokenBy: (story) => {
-    if (!story.schedule.shape.sticky || has(story.schedule, 'weights edited', 'entry removed')) return null;
-    const until = firstRolloutUntil(story);
-    const requests = story.users.filter(({ at }) => at < until);
-    return first([...Map.groupBy(requests, ({ client }) => client)], ([client, own]) => {
-      const visits = own.filter(
-        (one, index) => isOnCanary(one) && !isOnCanary(own[index - 1] ?? { ...one, service: '' }),
+  brokenBy: (trace) => {
+    if (!trace.schedule.shape.sticky || has(trace.schedule, 'weights edited', 'entry removed')) return null;
+    const until = getFirstRolloutEnd(trace);
+    const requests = trace.users.filter(({ at }) => at < until);
+    return first([...Map.groupBy(requests, ({ client }) => client)], ([client, clientRequests]) => {
+      const visits = clientRequests.filter(
+        (request, index) =>
+          isCanaryRequest(request) && !isCanaryRequest(clientRequests[index - 1] ?? { ...request, service: '' }),
       );
       return visits.length > 1 ? `client ${client} came to the canary ${visits.length} times` : null;
     });
   },
 };
 
-const releasedFirst: Promised = {
+const rollbackUnpinsClientsFirst: Promised = {
   says: 'a rollback releases all sticky clients before it drains',
-  brokenBy: (story) => {
-    if (!story.schedule.shape.sticky || !reachesCluster(story.schedule)) return null;
-    const until = firstRolloutUntil(story);
-    const drain = statesOf(story).find(({ saved }) => saved.phase === 'rolling-back' && saved.stage.name === 'drain');
+  brokenBy: (trace) => {
+    if (!trace.schedule.shape.sticky || !reachesCluster(trace.schedule)) return null;
+    const until = getFirstRolloutEnd(trace);
+    const drain = listSavedStates(trace).find(
+      ({ saved }) => saved.phase === 'rolling-back' && saved.stage.name === 'drain',
+    );
     if (drain === undefined) return null;
-    const late = story.users.filter((one) => one.at > drain.at + APPLIED_MS && one.at < until && isOnCanary(one));
-    return late.length === 0 ? null : `${late.length} requests went to the canary afterwards`;
+    const lateRequests = trace.users.filter(
+      (request) => request.at > drain.at + DATA_PLANE_DELAY_MS && request.at < until && isCanaryRequest(request),
+    );
+    return lateRequests.length === 0 ? null : `${lateRequests.length} requests went to the canary afterwards`;
   },
 };
 
-export const sticky: readonly Promised[] = [staysOnOneVersion, releasedFirst];
+export const sticky: readonly Promised[] = [stickyClientDoesNotFlap, rollbackUnpinsClientsFirst];

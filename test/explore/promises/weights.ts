@@ -21,90 +21,99 @@ import { STABLE } from '../shop.ts';
 import type { Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
 
-const percent = (share: number): string => `${Math.round(share * 1000) / 10} %`;
-const text = ({ from, to }: Shift): string => `from ${percent(from)} to ${percent(to)}`;
+const formatSharePercent = (share: number): string => `${Math.round(share * 1000) / 10} %`;
+const formatWeightChange = ({ from, to }: Shift): string =>
+  `from ${formatSharePercent(from)} to ${formatSharePercent(to)}`;
 
-/** What runs gave the canary on its way up; a rescue is a release like any other. */
-const rises = (story: Story): readonly Shift[] =>
-  shiftsOf(story).filter(
-    ({ at, from, to, byHand }) => to > from && !byHand && imageIn(asOf(story, 'Deployment', 'checkout', at)) === STABLE,
+/** Lists the weight increases that runs made before stable's update, including those of recovery releases. */
+const listWeightIncreases = (trace: Story): readonly Shift[] =>
+  shiftsOf(trace).filter(
+    ({ at, from, to, byHand }) => to > from && !byHand && imageIn(asOf(trace, 'Deployment', 'checkout', at)) === STABLE,
   );
 
-const isConfirmed = (route: KubeObject): boolean => {
-  // A selector has one weight, and none before it.
+const isRouteConfirmed = (route: KubeObject): boolean => {
+  // A selector switch has only one step, so there is no earlier weight to confirm.
   if (route.kind === 'Service') return true;
   const { parents = [] } = viewStatus<{ parents: readonly { readonly conditions: readonly Condition[] }[] }>(route);
-  const seen = parents.flatMap(({ conditions }) => conditions).find(({ type }) => type === 'Accepted');
-  return seen?.observedGeneration === route.metadata.generation;
+  const acceptedCondition = parents.flatMap(({ conditions }) => conditions).find(({ type }) => type === 'Accepted');
+  return acceptedCondition?.observedGeneration === route.metadata.generation;
 };
 
-const confirmedFirst: Promised = {
+const weightIsConfirmedFirst: Promised = {
   says: 'no weight grows before the router has confirmed the last one',
-  brokenBy: (story) =>
-    first(rises(story), (rise) => (rise.afterHand || isConfirmed(rise.before) ? null : `${text(rise)}, unconfirmed`)),
+  brokenBy: (trace) =>
+    first(listWeightIncreases(trace), (increase) =>
+      increase.afterHand || isRouteConfirmed(increase.before) ? null : `${formatWeightChange(increase)}, unconfirmed`,
+    ),
 };
 
-const heldFirst: Promised = {
+const weightIsHeldForInterval: Promised = {
   says: 'no weight grows before the last one was held for its interval',
-  brokenBy: (story) => {
-    if (happenedOf(story, 'command').some(({ act }) => act.word === 'promote')) return null;
-    const { intervalMs } = story.schedule.shape;
-    const all = shiftsOf(story);
-    return first(rises(story), (rise) => {
-      const since = all.findLast(({ at }) => at < rise.at)?.at ?? 0;
-      const isFirst = rise.from === 0 || story.rescues.some(({ startedAt }) => rise.at >= startedAt);
-      return isFirst || rise.at - since >= intervalMs ? null : `${text(rise)} after ${secondsText(rise.at - since)}`;
+  brokenBy: (trace) => {
+    if (happenedOf(trace, 'command').some(({ act }) => act.word === 'promote')) return null;
+    const { intervalMs } = trace.schedule.shape;
+    const changes = shiftsOf(trace);
+    return first(listWeightIncreases(trace), (increase) => {
+      const since = changes.findLast(({ at }) => at < increase.at)?.at ?? 0;
+      const isFirst = increase.from === 0 || trace.rescues.some(({ startedAt }) => increase.at >= startedAt);
+      return isFirst || increase.at - since >= intervalMs
+        ? null
+        : `${formatWeightChange(increase)} after ${secondsText(increase.at - since)}`;
     });
   },
 };
 
-const savedFirst: Promised = {
+const weightIsSavedFirst: Promised = {
   says: 'a weight is in the saved state before it is in the route',
-  brokenBy: (story) =>
-    first(rises(story), (rise) => {
-      const saved = (stateAt(story, rise.at)?.traffic.wanted.canary ?? 0) / 10_000;
-      return saved + 0.001 >= rise.to ? null : `${text(rise)}, and the state knew of ${percent(saved)}`;
+  brokenBy: (trace) =>
+    first(listWeightIncreases(trace), (increase) => {
+      const saved = (stateAt(trace, increase.at)?.traffic.wanted.canary ?? 0) / 10_000;
+      return saved + 0.001 >= increase.to
+        ? null
+        : `${formatWeightChange(increase)}, and the state knew of ${formatSharePercent(saved)}`;
     }),
 };
 
-const podsFirst: Promised = {
+const podsAreReadyFirst: Promised = {
   says: 'the canary has the pods for a weight before it gets it',
-  brokenBy: (story) => {
-    if (has(story.schedule, 'canary deleted', 'canary pod dies', 'canary evicted', 'stable scaled', 'stable shrunk'))
+  brokenBy: (trace) => {
+    if (has(trace.schedule, 'canary deleted', 'canary pod dies', 'canary evicted', 'stable scaled', 'stable shrunk'))
       return null;
-    return first(rises(story), (rise) => {
-      const { readyReplicas = 0 } = countsOf(asOf(story, 'Deployment', CANARY, rise.at));
-      const needed = Math.ceil(rise.to * 3 - 0.001);
-      return readyReplicas >= needed ? null : `${text(rise)} with ${readyReplicas} of ${needed} pods ready`;
+    return first(listWeightIncreases(trace), (increase) => {
+      const { readyReplicas = 0 } = countsOf(asOf(trace, 'Deployment', CANARY, increase.at));
+      const needed = Math.ceil(increase.to * 3 - 0.001);
+      return readyReplicas >= needed
+        ? null
+        : `${formatWeightChange(increase)} with ${readyReplicas} of ${needed} pods ready`;
     });
   },
 };
 
-const WAY_BACK = 'canary-rollout.github.io/way-back-';
+const ROLLBACK_KEY_PREFIX = 'canary-rollout.github.io/way-back-';
 
-const closedFirst: Promised = {
+const rollbackIsClosedBeforeUpdate: Promised = {
   says: 'every way back is closed before stable is updated',
-  brokenBy: (story) => {
-    const at = updatedAt(story);
+  brokenBy: (trace) => {
+    const at = updatedAt(trace);
     if (!Number.isFinite(at)) return null;
-    const marked = [
+    const fencedObjects = [
       ...ROUTES.map((kind) => [kind, 'checkout']),
       ['Service', CANARY],
       ['Service', 'checkout'],
       ['Deployment', 'checkout'],
     ] as const;
-    return first(marked, ([kind = '', name = '']) => {
-      const { labels, annotations } = asOf(story, kind, name, at)?.metadata ?? {};
-      const isOpen = Object.keys({ ...labels, ...annotations }).some((key) => key.startsWith(WAY_BACK));
+    return first(fencedObjects, ([kind = '', name = '']) => {
+      const { labels, annotations } = asOf(trace, kind, name, at)?.metadata ?? {};
+      const isOpen = Object.keys({ ...labels, ...annotations }).some((key) => key.startsWith(ROLLBACK_KEY_PREFIX));
       return isOpen ? `it was open on ${kind} ${name}` : null;
     });
   },
 };
 
-const readyFirst: Promised = {
+const stableIsReadyBeforeTraffic: Promised = {
   says: 'after the point of no return stable gets traffic only when it is ready with the new version',
-  brokenBy: (story) => {
-    const { schedule, rescues } = story;
+  brokenBy: (trace) => {
+    const { schedule, rescues } = trace;
     if (
       has(
         schedule,
@@ -118,86 +127,96 @@ const readyFirst: Promised = {
       )
     )
       return null;
-    const since = updatedAt(story);
+    const since = updatedAt(trace);
     const until = rescues[0]?.startedAt ?? Number.POSITIVE_INFINITY;
-    const returns = shiftsOf(story).filter(
+    const decreases = shiftsOf(trace).filter(
       ({ at, from, to, byHand }) => at > since && at < until && to < from && !byHand,
     );
-    return first(returns, (shift) => {
-      const stable = asOf(story, 'Deployment', 'checkout', shift.at);
+    return first(decreases, (change) => {
+      const stable = asOf(trace, 'Deployment', 'checkout', change.at);
       const { replicas, updatedReplicas, readyReplicas, observedGeneration } = countsOf(stable);
       const isReady =
         observedGeneration === stable?.metadata.generation &&
         replicas === updatedReplicas &&
         readyReplicas === replicas;
-      return isReady ? null : `${text(shift)} with ${updatedReplicas} of ${replicas} updated, ${readyReplicas} ready`;
+      return isReady
+        ? null
+        : `${formatWeightChange(change)} with ${updatedReplicas} of ${replicas} updated, ${readyReplicas} ready`;
     });
   },
 };
 
-/** Of a route, what is nobody's but its owner's: everything but the entries and the copies of the first rule. */
-const foreignIn = (route: KubeObject): string => {
+/**
+ * Serialises the parts of a route that a rollout must not change: everything but the first rule's backends and canary
+ * mirrors.
+ */
+const serialiseUnmanagedRouteFields = (route: KubeObject): string => {
   const { rules = [], ...rest } = viewSpec<RouteSpec>(route);
-  // The copies that `sticky` adds match on its cookie.
-  const [own, ...others] = rules.filter(({ matches }) => !JSON.stringify(matches ?? []).includes('"Cookie"'));
-  const filters = own?.filters?.filter((filter) => !isCopying(filter));
-  return JSON.stringify([rest, { ...own, filters, backendRefs: [] }, others]);
+  // Skips the rules that `sticky` adds, which match on its cookie.
+  const [firstRule, ...others] = rules.filter(({ matches }) => !JSON.stringify(matches ?? []).includes('"Cookie"'));
+  const filters = firstRule?.filters?.filter((filter) => !isCopying(filter));
+  return JSON.stringify([rest, { ...firstRule, filters, backendRefs: [] }, others]);
 };
 
-/** Of stable's Deployment, everything but what a release changes. */
-const foreignInWorkload = (deployment: KubeObject): string => {
+/** Serialises stable's Deployment without the fields that a release or a scheduled event may change. */
+const serialiseUnmanagedDeploymentFields = (deployment: KubeObject): string => {
   const { template, replicas: _scaled, paused: _paused, ...rest } = viewSpec<WorkloadSpec>(deployment);
   const { metadata: _edited, spec } = template;
-  return JSON.stringify([rest, { ...spec, containers: spec.containers.map(({ image: _image, ...own }) => own) }]);
+  return JSON.stringify([
+    rest,
+    { ...spec, containers: spec.containers.map(({ image: _image, ...otherFields }) => otherFields) },
+  ]);
 };
 
-const foreignInService = ({ schedule }: Story, { spec }: KubeObject): string =>
+const serialiseUnmanagedServiceFields = ({ schedule }: Story, { spec }: KubeObject): string =>
   schedule.shape.route === 'selector' ? JSON.stringify(spec).replace(CANARY, 'checkout') : JSON.stringify(spec);
 
-const foreignKept: Promised = {
+const unmanagedFieldsAreKept: Promised = {
   says: 'what is not the rollout’s stays as it is at any time',
-  brokenBy: (story) => {
+  brokenBy: (trace) => {
     const parts = [
-      ...ROUTES.map((kind) => [kind, 'checkout', foreignIn] as const),
-      ['Deployment', 'checkout', foreignInWorkload] as const,
-      ['Service', 'checkout', (service: KubeObject) => foreignInService(story, service)] as const,
+      ...ROUTES.map((kind) => [kind, 'checkout', serialiseUnmanagedRouteFields] as const),
+      ['Deployment', 'checkout', serialiseUnmanagedDeploymentFields] as const,
+      ['Service', 'checkout', (service: KubeObject) => serialiseUnmanagedServiceFields(trace, service)] as const,
       ['Service', 'assets', ({ spec }: KubeObject) => JSON.stringify(spec)] as const,
     ];
-    return first(parts, ([kind, name, foreign]) => {
-      const all = versionsOf(story, kind, name);
-      const asItWas = all[0]?.object == null ? '' : foreign(all[0].object);
-      const changed = all.find(({ object }) => object === null || foreign(object) !== asItWas);
+    return first(parts, ([kind, name, serialise]) => {
+      const snapshots = versionsOf(trace, kind, name);
+      const original = snapshots[0]?.object == null ? '' : serialise(snapshots[0].object);
+      const changed = snapshots.find(({ object }) => object === null || serialise(object) !== original);
       return changed === undefined
         ? null
-        : `${kind} ${name} became ${changed.object === null ? 'nothing' : foreign(changed.object)}`;
+        : `${kind} ${name} became ${changed.object === null ? 'nothing' : serialise(changed.object)}`;
     });
   },
 };
 
-const entriesBack: Promised = {
+const routeIsRestored: Promised = {
   says: 'in the end the route is as it was',
-  brokenBy: (story) => {
-    if (shareIn(versionsOf(story, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
+  brokenBy: (trace) => {
+    if (shareIn(versionsOf(trace, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
       return 'the Service still selects the canary';
-    if (has(story.schedule, 'weights edited', 'entry removed')) return null;
+    if (has(trace.schedule, 'weights edited', 'entry removed')) return null;
     return first(ROUTES, (kind) => {
-      const all = versionsOf(story, kind, 'checkout');
-      const entries = ({ object }: { readonly object: KubeObject | null }): string =>
+      const snapshots = versionsOf(trace, kind, 'checkout');
+      const serialiseFirstRule = ({ object }: { readonly object: KubeObject | null }): string =>
         JSON.stringify(object === null ? null : viewSpec<RouteSpec>(object).rules?.[0]);
-      const [begun, ended] = [all[0], all.at(-1)];
-      if (begun === undefined || ended === undefined) return null;
-      return entries(begun) === entries(ended) ? null : `its first rule is ${entries(ended)}, not ${entries(begun)}`;
+      const [firstSnapshot, lastSnapshot] = [snapshots[0], snapshots.at(-1)];
+      if (firstSnapshot === undefined || lastSnapshot === undefined) return null;
+      return serialiseFirstRule(firstSnapshot) === serialiseFirstRule(lastSnapshot)
+        ? null
+        : `its first rule is ${serialiseFirstRule(lastSnapshot)}, not ${serialiseFirstRule(firstSnapshot)}`;
     });
   },
 };
 
 export const weights: readonly Promised[] = [
-  confirmedFirst,
-  heldFirst,
-  savedFirst,
-  podsFirst,
-  closedFirst,
-  readyFirst,
-  foreignKept,
-  entriesBack,
+  weightIsConfirmedFirst,
+  weightIsHeldForInterval,
+  weightIsSavedFirst,
+  podsAreReadyFirst,
+  rollbackIsClosedBeforeUpdate,
+  stableIsReadyBeforeTraffic,
+  unmanagedFieldsAreKept,
+  routeIsRestored,
 ];

@@ -4,99 +4,116 @@ import { isAboutObjects, reachesCluster, secondsText } from '../reading.ts';
 import type { Ran, Story } from '../story.ts';
 import { first, type Promised } from './promise.ts';
 
-interface Operation {
+interface PatchOperation {
   readonly op: string;
   readonly path: string;
   readonly value?: unknown;
 }
 
-const operationsOf = ({ body }: Call): readonly Operation[] =>
-  Array.isArray(body) ? (body as unknown as readonly Operation[]) : [];
+const getPatchOperations = ({ body }: Call): readonly PatchOperation[] =>
+  Array.isArray(body) ? (body as unknown as readonly PatchOperation[]) : [];
 
-const text = ({ user, verb, resource, name }: Call): string => `${user}: ${verb} ${resource} ${name}`;
-const isDone = ({ code }: Call): boolean => code >= 200 && code < 300;
-const done = ({ writes }: Story): readonly Call[] => writes.filter(isDone);
+const formatApiCall = ({ user, verb, resource, name }: Call): string => `${user}: ${verb} ${resource} ${name}`;
+const isSuccessfulCall = ({ code }: Call): boolean => code >= 200 && code < 300;
+const listSuccessfulWrites = ({ writes }: Story): readonly Call[] => writes.filter(isSuccessfulCall);
 
-const notInTurn: Promised = {
+const runsNeverInterleaveWrites: Promised = {
   says: 'two runs never write in turn',
-  brokenBy: (story) => {
-    const objects = done(story).filter(isAboutObjects);
-    const turns = objects.filter(({ user }, index) => user !== objects[index - 1]?.user);
+  brokenBy: (trace) => {
+    const objectWrites = listSuccessfulWrites(trace).filter(isAboutObjects);
+    const turns = objectWrites.filter(({ user }, index) => user !== objectWrites[index - 1]?.user);
     return first(turns, (turn) => {
-      const again = turns.find(({ user, at }) => user === turn.user && at > turn.at);
-      return again === undefined ? null : `${text(again)}, after others had written`;
+      const laterTurn = turns.find(({ user, at }) => user === turn.user && at > turn.at);
+      return laterTurn === undefined ? null : `${formatApiCall(laterTurn)}, after others had written`;
     });
   },
 };
 
-/** A Lease is taken by whoever creates it or writes all of its spec; it is renewed by its time alone. */
-const isTaking = (call: Call): boolean =>
+/** A run acquires the Lease by creating it or by writing its whole spec. A renewal only writes the renew time. */
+const isLockAcquisition = (call: Call): boolean =>
   call.resource === 'leases' &&
-  (call.verb === 'create' || operationsOf(call).some(({ op, path }) => op !== 'test' && path === '/spec'));
+  (call.verb === 'create' || getPatchOperations(call).some(({ op, path }) => op !== 'test' && path === '/spec'));
 
-const onlyHolder: Promised = {
+const onlyLockHolderWrites: Promised = {
   says: 'only the run that has the lock writes',
-  brokenBy: (story) => {
-    const all = done(story);
-    return first(all.filter(isAboutObjects), (call) => {
-      const holder = all.findLast((one) => isTaking(one) && one.at <= call.at)?.user;
-      return holder === call.user ? null : `${text(call)}, while ${holder ?? 'nobody'} had the lock`;
+  brokenBy: (trace) => {
+    const writes = listSuccessfulWrites(trace);
+    return first(writes.filter(isAboutObjects), (call) => {
+      const holder = writes.findLast((write) => isLockAcquisition(write) && write.at <= call.at)?.user;
+      return holder === call.user ? null : `${formatApiCall(call)}, while ${holder ?? 'nobody'} had the lock`;
     });
   },
 };
 
-const MARK = 'canary-rollout.github.io~1';
-const VERSION = '/metadata/resourceVersion';
+const FENCING_PATH_PREFIX = 'canary-rollout.github.io~1';
+const RESOURCE_VERSION_PATH = '/metadata/resourceVersion';
 
-/** A patch tests a mark, or the version of an object that has none yet; a deletion names the one object that it means. */
-const isGuarded = (call: Call): boolean => {
+/**
+ * A patch must test a fencing token, or the resourceVersion of an object that has no token yet. A delete must have a
+ * uid precondition.
+ */
+const isGuardedWrite = (call: Call): boolean => {
   if (call.verb === 'create') return true;
   if (call.verb === 'delete') return /"preconditions":\{"uid":"[^"]/.test(JSON.stringify(call.body));
   const metadata = isObject(call.body) ? call.body['metadata'] : null;
   if (isObject(metadata)) return typeof metadata['resourceVersion'] === 'string';
-  return operationsOf(call).some(({ op, path }) => op === 'test' && (path.includes(MARK) || path === VERSION));
+  return getPatchOperations(call).some(
+    ({ op, path }) => op === 'test' && (path.includes(FENCING_PATH_PREFIX) || path === RESOURCE_VERSION_PATH),
+  );
 };
 
-const guarded: Promised = {
+const everyWriteIsGuarded: Promised = {
   says: 'each write is guarded by the mark of its run',
   brokenBy: ({ writes }) =>
-    first(writes.filter(isAboutObjects), (call) => (isGuarded(call) ? null : `${text(call)} tests no mark`)),
+    first(writes.filter(isAboutObjects), (call) =>
+      isGuardedWrite(call) ? null : `${formatApiCall(call)} tests no mark`,
+    ),
 };
 
-const isAlive = ({ startedAt, endedAt, interrupted }: Ran, at: number): boolean =>
+const isRunAlive = ({ startedAt, endedAt, interrupted }: Ran, at: number): boolean =>
   at > startedAt && at < (interrupted?.at ?? endedAt);
 
-const isGivingUp = (call: Call): boolean =>
+const isLockRelease = (call: Call): boolean =>
   call.verb === 'delete' ||
-  operationsOf(call).some(({ op, path }) => op === 'remove' && path === '/spec/holderIdentity');
+  getPatchOperations(call).some(({ op, path }) => op === 'remove' && path === '/spec/holderIdentity');
 
-const notFromTheLiving: Promised = {
+const liveLockIsNotStolen: Promised = {
   says: 'nobody takes the lock of a run that lives',
-  brokenBy: (story) => {
-    if (!reachesCluster(story.schedule)) return null;
-    const leases = done(story).filter(({ resource }) => resource === 'leases');
-    return first(leases.filter(isTaking), (taking) => {
-      const last = leases.findLast(({ at }) => at < taking.at);
-      if (last === undefined || isGivingUp(last)) return null;
-      const robbed = story.runs.find(({ name }) => name === last.user && name !== taking.user);
-      return robbed !== undefined && isAlive(robbed, taking.at) ? `${taking.user} took it from ${robbed.name}` : null;
+  brokenBy: (trace) => {
+    if (!reachesCluster(trace.schedule)) return null;
+    const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
+    return first(leases.filter(isLockAcquisition), (acquisition) => {
+      const last = leases.findLast(({ at }) => at < acquisition.at);
+      if (last === undefined || isLockRelease(last)) return null;
+      const previousHolder = trace.runs.find(({ name }) => name === last.user && name !== acquisition.user);
+      return previousHolder !== undefined && isRunAlive(previousHolder, acquisition.at)
+        ? `${acquisition.user} took it from ${previousHolder.name}`
+        : null;
     });
   },
 };
 
-/** Every ten seconds; it lasts for thirty. */
-const RENEWED_MS = 15_000;
+/** A run renews its Lease every ten seconds, and the Lease lasts for thirty. */
+const MAX_RENEWAL_GAP_MS = 15_000;
 
-const renewed: Promised = {
+const liveRunRenewsLock: Promised = {
   says: 'a run that lives renews its lock',
-  brokenBy: (story) => {
-    if (!reachesCluster(story.schedule)) return null;
-    const leases = done(story).filter(({ resource }) => resource === 'leases');
-    return first(done(story).filter(isAboutObjects), (call) => {
+  brokenBy: (trace) => {
+    if (!reachesCluster(trace.schedule)) return null;
+    const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
+    return first(listSuccessfulWrites(trace).filter(isAboutObjects), (call) => {
       const last = leases.findLast(({ user, at }) => user === call.user && at <= call.at)?.at ?? call.at;
-      return call.at - last <= RENEWED_MS ? null : `${text(call)}, ${secondsText(call.at - last)} after its last sign`;
+      return call.at - last <= MAX_RENEWAL_GAP_MS
+        ? null
+        : `${formatApiCall(call)}, ${secondsText(call.at - last)} after its last sign`;
     });
   },
 };
 
-export const writers: readonly Promised[] = [notInTurn, onlyHolder, notFromTheLiving, renewed, guarded];
+export const writers: readonly Promised[] = [
+  runsNeverInterleaveWrites,
+  onlyLockHolderWrites,
+  liveLockIsNotStolen,
+  liveRunRenewsLock,
+  everyWriteIsGuarded,
+];

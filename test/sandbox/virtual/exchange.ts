@@ -45,7 +45,7 @@ const createIncomingResponse = ({ status, headers }: Piece, onDestroy: () => voi
     },
     destroy: (error, done) => {
       onDestroy();
-      // As in Node, the error is only emitted if there is a listener for it.
+      // Like Node, this only emits the error if there is a listener for it.
       process.nextTick(() => done(response.listenerCount('error') === 0 ? null : error));
     },
   });
