@@ -38,7 +38,7 @@ export const seen = (containerInstances: VersionStatus['lives']): VersionStatus 
   lives: containerInstances,
 });
 
-type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
+type CounterOrBucketSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
 const buildPodSeries = (pod: string | null, points: Points): Series => ({ id: pod ?? '', pod, points });
 
@@ -46,7 +46,7 @@ const buildPodSeries = (pod: string | null, points: Points): Series => ({ id: po
 export const counters = (
   pods: Readonly<Record<string, readonly [requests: Points, failures?: Points]>>,
   version: VersionRole = 'canary',
-): CounterSample => ({
+): CounterOrBucketSample => ({
   metric: 'errors',
   arm: version,
   kind: 'counters',
@@ -57,7 +57,7 @@ export const counters = (
 });
 
 /** Builds a histogram sample of a single pod. */
-export const buckets = (bounds: readonly (readonly [bound: number, points: Points])[]): CounterSample => ({
+export const buckets = (bounds: readonly (readonly [bound: number, points: Points])[]): CounterOrBucketSample => ({
   metric: 'latency',
   arm: 'canary',
   kind: 'buckets',
@@ -66,7 +66,7 @@ export const buckets = (bounds: readonly (readonly [bound: number, points: Point
 
 /** Counts the samples one after another, each with its own overrides of the counting options. */
 export const countAll = (
-  samples: readonly (readonly [answer: CounterSample, change?: Partial<CountingOptions>])[],
+  samples: readonly (readonly [answer: CounterOrBucketSample, change?: Partial<CountingOptions>])[],
   initialState: MetricState = NEW,
 ): readonly PollCounts[] => {
   let metric = initialState;

@@ -4,53 +4,87 @@ import { classifyRunOrder, isCommandForAnotherRollout, isLaterAttemptOfStep } fr
 
 const WORKFLOW = 'acme/shop/.github/workflows/release.yml';
 
-const run = (number: number, trigger = 'push main', more: { workflow?: string; attempt?: number } = {}) => ({
-  order: { workflow: more.workflow ?? WORKFLOW, number, trigger },
-  attempt: more.attempt ?? 1,
+const buildRunAttempt = (
+  number: number,
+  trigger = 'push main',
+  overrides: { workflow?: string; attempt?: number } = {},
+) => ({
+  order: { workflow: overrides.workflow ?? WORKFLOW, number, trigger },
+  attempt: overrides.attempt ?? 1,
   step: 'release',
 });
 
-describe('a release that meets the release of run 43', () => {
+describe('classifyRunOrder', () => {
   test.each([
-    ['a newer push', run(44), 'in-order'],
-    ['another job of the same run', run(43), 'in-order'],
-    ['an older push', run(42), 'late'],
-    ['an older tag', run(42, 'push tag'), 'late'],
-    ['an older push that is re-run', run(42, 'push main', { attempt: 2 }), 'deliberate'],
-    ['an older manual dispatch', run(42, 'workflow_dispatch'), 'deliberate'],
-    ['a run of another workflow', run(1, 'push main', { workflow: 'acme/shop/hotfix.yml' }), 'in-order'],
+    ['a newer push', buildRunAttempt(44), 'in-order'],
+    ['another job of the same run', buildRunAttempt(43), 'in-order'],
+    ['an older push', buildRunAttempt(42), 'late'],
+    ['an older tag', buildRunAttempt(42, 'push tag'), 'late'],
+    ['an older push that is re-run', buildRunAttempt(42, 'push main', { attempt: 2 }), 'deliberate'],
+    ['an older manual dispatch', buildRunAttempt(42, 'workflow_dispatch'), 'deliberate'],
+    ['a run of another workflow', buildRunAttempt(1, 'push main', { workflow: 'acme/shop/hotfix.yml' }), 'in-order'],
     ['a runner without run numbers', {}, 'in-order'],
-  ])('%s', (_name, one, arrival) => {
-    expect(classifyRunOrder(one, run(43))).toBe(arrival);
+  ])('classifies the order of %s relative to the release of run 43', (_name, runAttempt, expectedOrder) => {
+    expect(classifyRunOrder(runAttempt, buildRunAttempt(43))).toBe(expectedOrder);
   });
 
-  test('is in order when an earlier version of the action saved that run', () => {
-    expect(classifyRunOrder(run(42), {})).toBe('in-order');
+  test('treats a run as in order if an earlier version of the action saved the previous run', () => {
+    expect(classifyRunOrder(buildRunAttempt(42), {})).toBe('in-order');
   });
 });
 
-describe('a command is for another rollout', () => {
+describe('isCommandForAnotherRollout', () => {
   test.each([
-    ['its own run', run(43), run(43), false],
-    ['an older push', run(42), run(43), true],
-    ['a newer push', run(44), run(43), true],
-    ['a tag that promotes the canary of a branch', run(44, 'push tag'), run(43), false],
-    ['a manual dispatch', run(42, 'workflow_dispatch'), run(43), false],
-    ['a later dispatch of a dispatched release', run(44, 'workflow_dispatch'), run(43, 'workflow_dispatch'), false],
-    ['the review of an earlier dispatched release', run(42, 'workflow_dispatch'), run(43, 'workflow_dispatch'), true],
-    ['an older comment', run(42, 'issue_comment'), run(43, 'issue_comment'), false],
-    ['a schedule', run(44, 'schedule'), run(43), false],
-    ['the merge of the same pull request', run(44, 'pull_request 7'), run(43, 'pull_request 7'), false],
-    ['the closing of another pull request', run(44, 'pull_request 8'), run(43, 'pull_request 7'), true],
-    ['a prerelease that is released', run(44, 'release released'), run(43, 'release prereleased'), false],
-    ['another workflow', run(42, 'push main', { workflow: 'acme/shop/abort.yml' }), run(43), false],
-    ['a rollout of an earlier version of the action', run(42), {}, false],
-  ])('%s', (_name, command, owner, isOther) => {
+    ['its own run', buildRunAttempt(43), buildRunAttempt(43), false],
+    ['an older push', buildRunAttempt(42), buildRunAttempt(43), true],
+    ['a newer push', buildRunAttempt(44), buildRunAttempt(43), true],
+    ['a tag that promotes the canary of a branch', buildRunAttempt(44, 'push tag'), buildRunAttempt(43), false],
+    ['a manual dispatch', buildRunAttempt(42, 'workflow_dispatch'), buildRunAttempt(43), false],
+    [
+      'a later dispatch of a dispatched release',
+      buildRunAttempt(44, 'workflow_dispatch'),
+      buildRunAttempt(43, 'workflow_dispatch'),
+      false,
+    ],
+    [
+      'the review of an earlier dispatched release',
+      buildRunAttempt(42, 'workflow_dispatch'),
+      buildRunAttempt(43, 'workflow_dispatch'),
+      true,
+    ],
+    ['an older comment', buildRunAttempt(42, 'issue_comment'), buildRunAttempt(43, 'issue_comment'), false],
+    ['a schedule', buildRunAttempt(44, 'schedule'), buildRunAttempt(43), false],
+    [
+      'the merge of the same pull request',
+      buildRunAttempt(44, 'pull_request 7'),
+      buildRunAttempt(43, 'pull_request 7'),
+      false,
+    ],
+    [
+      'the closing of another pull request',
+      buildRunAttempt(44, 'pull_request 8'),
+      buildRunAttempt(43, 'pull_request 7'),
+      true,
+    ],
+    [
+      'a prerelease that is released',
+      buildRunAttempt(44, 'release released'),
+      buildRunAttempt(43, 'release prereleased'),
+      false,
+    ],
+    [
+      'another workflow',
+      buildRunAttempt(42, 'push main', { workflow: 'acme/shop/abort.yml' }),
+      buildRunAttempt(43),
+      false,
+    ],
+    ['a rollout of an earlier version of the action', buildRunAttempt(42), {}, false],
+  ])('decides whether a command is for another rollout, given %s', (_name, command, owner, isOther) => {
     expect(isCommandForAnotherRollout(command, owner)).toBe(isOther);
   });
 });
 
-describe('the runner', () => {
+describe('readRunAttempt', () => {
   const ENVIRONMENT = {
     GITHUB_REPOSITORY: 'acme/shop',
     GITHUB_WORKFLOW_REF: `${WORKFLOW}@refs/heads/main`,
@@ -61,10 +95,10 @@ describe('the runner', () => {
     GITHUB_JOB: 'canary',
   };
 
-  test('tells a re-run of a step from another job of the run', () => {
+  test('distinguishes a re-run of a step from another job of the same run', () => {
     const first = readRunAttempt(ENVIRONMENT, {});
 
-    expect(first.order).toEqual(run(43).order);
+    expect(first.order).toEqual(buildRunAttempt(43).order);
     expect(isLaterAttemptOfStep(readRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2' }, {}), first)).toBe(true);
     expect(
       isLaterAttemptOfStep(
@@ -78,13 +112,16 @@ describe('the runner', () => {
     const upstream = { path: '.github/workflows/release.yml', run_number: 42, event: 'push', head_branch: 'main' };
     const environment = { ...ENVIRONMENT, GITHUB_EVENT_NAME: 'workflow_run', GITHUB_RUN_NUMBER: '900' };
 
-    expect(classifyRunOrder(readRunAttempt(environment, { workflow_run: upstream }), run(43))).toBe('late');
+    expect(classifyRunOrder(readRunAttempt(environment, { workflow_run: upstream }), buildRunAttempt(43))).toBe('late');
     expect(
-      classifyRunOrder(readRunAttempt(environment, { workflow_run: { ...upstream, run_attempt: 2 } }), run(43)),
+      classifyRunOrder(
+        readRunAttempt(environment, { workflow_run: { ...upstream, run_attempt: 2 } }),
+        buildRunAttempt(43),
+      ),
     ).toBe('deliberate');
   });
 
-  test('gives no order without a run number', () => {
+  test('returns no run order without a run number', () => {
     expect(readRunAttempt({}, null)).toEqual({});
   });
 });

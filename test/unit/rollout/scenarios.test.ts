@@ -11,7 +11,7 @@ interface Scenario {
   readonly file: string;
   readonly plan?: Partial<Plan>;
   readonly trouble?: Partial<Trouble>;
-  /** What people ask for, crashes, and who takes over. */
+  /** The commands, crashes and takeovers to simulate. */
   readonly walk?: WalkOptions;
 }
 
@@ -21,60 +21,74 @@ const podSteps: Plan['steps'] = [
 ];
 
 const approvedSteps: Plan['steps'] = aPlan().steps.map((step, index) => ({ ...step, approval: index === 0 }));
-const atPromotion: Partial<Plan> = { conduct: { ...CONDUCT, until: { kind: 'promotion' } } };
-const lastStep: Partial<Plan> = { promoteAt: 'last-step' };
-const autoscaled: Partial<Plan> = { target: { ...aPlan().target, ...AUTOSCALED } };
-const paired: Partial<Plan> = { target: { ...aPlan().target, pair: PAIR } as Target };
-const succession: Partial<Plan> = {
+const untilPromotionPlan: Partial<Plan> = { conduct: { ...CONDUCT, until: { kind: 'promotion' } } };
+const lastStepPlan: Partial<Plan> = { promoteAt: 'last-step' };
+const autoscaledPlan: Partial<Plan> = { target: { ...aPlan().target, ...AUTOSCALED } };
+const existingCanaryPlan: Partial<Plan> = { target: { ...aPlan().target, pair: PAIR } as Target };
+const canaryAsNextStablePlan: Partial<Plan> = {
   target: { ...aPlan().target, canaryDeployment: 'checkout-2', canaryService: null, pair: null, succeeds: SUCCESSION },
   abilities: { ...aPlan().abilities, zeroWeightEntry: false },
 };
-const pauseAt = (at: number) => ({ at, name: 'pause' }) as const;
-const resumed: WalkOptions = { opened: { after: 60_000, command: 'resume' } };
+const buildPauseCommand = (at: number) => ({ at, name: 'pause' }) as const;
+const resumeAfterMinute: WalkOptions = { opened: { after: 60_000, command: 'resume' } };
 
-const slowPlan: Partial<Plan> = {
+const latencyPlan: Partial<Plan> = {
   metrics: [SLOW],
   judgement: {
     ...JUDGEMENT,
     metrics: { latency: { phi: 1, tolerance: 1.1, bounds: [0.25], part: 1, history: null } },
   },
 };
-const requiring = (requireEvidence: number): Partial<Plan> => ({ judgement: { ...JUDGEMENT, requireEvidence } });
+const buildRequireEvidencePlan = (requireEvidence: number): Partial<Plan> => ({
+  judgement: { ...JUDGEMENT, requireEvidence },
+});
 
 const smokeTest = { file: 'smoke-test.yml', withinMs: 60_000, at: 'weights', ref: 'main' } as const;
-const smoked: Partial<Plan> = {
+const workflowCheckPlan: Partial<Plan> = {
   metrics: [],
   workflows: [smokeTest],
 };
 
 const SCENARIOS: readonly Scenario[] = [
-  { file: 'workflow-passes', plan: smoked },
+  { file: 'workflow-passes', plan: workflowCheckPlan },
   {
     file: 'workflow-takes-longer-than-the-step',
-    plan: smoked,
+    plan: workflowCheckPlan,
     trouble: { runs: { takesMs: 40_000, ends: 'success' } },
   },
-  { file: 'workflow-fails', plan: smoked, trouble: { runs: { takesMs: 12_000, ends: 'failure' } } },
-  { file: 'workflow-hangs', plan: smoked, trouble: { runs: { takesMs: 3_600_000, ends: 'success' } } },
-  { file: 'workflow-at-the-start-only', plan: { ...smoked, workflows: [{ ...smokeTest, at: 'start' }] } },
-  { file: 'workflow-where-pods-are-the-weight', plan: { ...smoked, abilities: PODS, steps: podSteps } },
-  { file: 'workflow-cancelled', plan: smoked, trouble: { cancelAt: 25_000 } },
-  { file: 'workflow-while-it-is-bad', plan: { ...smoked, metrics: [ERRORS] }, trouble: { canaryErrors: 0.5 } },
-  { file: 'workflow-and-promoted-early', plan: smoked, walk: { commands: [{ at: 25_000, name: 'promote' }] } },
-  { file: 'workflow-after-a-crash', plan: smoked, walk: { crashAfter: 60, resumes: true } },
+  { file: 'workflow-fails', plan: workflowCheckPlan, trouble: { runs: { takesMs: 12_000, ends: 'failure' } } },
+  { file: 'workflow-hangs', plan: workflowCheckPlan, trouble: { runs: { takesMs: 3_600_000, ends: 'success' } } },
+  { file: 'workflow-at-the-start-only', plan: { ...workflowCheckPlan, workflows: [{ ...smokeTest, at: 'start' }] } },
+  { file: 'workflow-where-pods-are-the-weight', plan: { ...workflowCheckPlan, abilities: PODS, steps: podSteps } },
+  { file: 'workflow-cancelled', plan: workflowCheckPlan, trouble: { cancelAt: 25_000 } },
+  {
+    file: 'workflow-while-it-is-bad',
+    plan: { ...workflowCheckPlan, metrics: [ERRORS] },
+    trouble: { canaryErrors: 0.5 },
+  },
+  {
+    file: 'workflow-and-promoted-early',
+    plan: workflowCheckPlan,
+    walk: { commands: [{ at: 25_000, name: 'promote' }] },
+  },
+  { file: 'workflow-after-a-crash', plan: workflowCheckPlan, walk: { crashAfter: 60, resumes: true } },
   { file: 'good-release' },
   { file: 'good-release-without-metrics', plan: { metrics: [] } },
   { file: 'bad-release', trouble: { canaryErrors: 0.3 } },
-  { file: 'autoscaled', plan: autoscaled },
-  { file: 'autoscaled-and-bad', plan: autoscaled, trouble: { canaryErrors: 0.3 } },
-  { file: 'pair', plan: paired },
-  { file: 'pair-bad', plan: paired, trouble: { canaryErrors: 0.3 } },
-  { file: 'pair-cancelled', plan: paired, trouble: { cancelAt: 20_000 } },
-  { file: 'succession', plan: succession },
-  { file: 'succession-bad', plan: succession, trouble: { canaryErrors: 0.3 } },
-  { file: 'succession-cancelled', plan: succession, trouble: { cancelAt: 20_000 } },
-  { file: 'succession-never-ready', plan: succession, trouble: { canaryStarts: false } },
-  { file: 'succession-after-a-crash-at-the-end', plan: succession, walk: { crashAfter: 470, resumes: true } },
+  { file: 'autoscaled', plan: autoscaledPlan },
+  { file: 'autoscaled-and-bad', plan: autoscaledPlan, trouble: { canaryErrors: 0.3 } },
+  { file: 'pair', plan: existingCanaryPlan },
+  { file: 'pair-bad', plan: existingCanaryPlan, trouble: { canaryErrors: 0.3 } },
+  { file: 'pair-cancelled', plan: existingCanaryPlan, trouble: { cancelAt: 20_000 } },
+  { file: 'succession', plan: canaryAsNextStablePlan },
+  { file: 'succession-bad', plan: canaryAsNextStablePlan, trouble: { canaryErrors: 0.3 } },
+  { file: 'succession-cancelled', plan: canaryAsNextStablePlan, trouble: { cancelAt: 20_000 } },
+  { file: 'succession-never-ready', plan: canaryAsNextStablePlan, trouble: { canaryStarts: false } },
+  {
+    file: 'succession-after-a-crash-at-the-end',
+    plan: canaryAsNextStablePlan,
+    walk: { crashAfter: 470, resumes: true },
+  },
   { file: 'bad-only-at-50', trouble: { canaryErrors: 0.3, errorsFrom: 5_000 } },
   { file: 'no-data-then-data', trouble: { dataFrom: 40_000 } },
   { file: 'no-data-for-too-long', trouble: { dataFrom: 3_600_000 } },
@@ -113,12 +127,12 @@ const SCENARIOS: readonly Scenario[] = [
   {
     file: 'paused-for-too-long',
     plan: { conduct: { ...CONDUCT, holdMs: 30_000 } },
-    walk: { commands: [pauseAt(20_000)] },
+    walk: { commands: [buildPauseCommand(20_000)] },
   },
   {
     file: 'bad-while-paused',
     trouble: { canaryErrors: 0.3, errorsFrom: 2_000 },
-    walk: { commands: [pauseAt(42_000)] },
+    walk: { commands: [buildPauseCommand(42_000)] },
   },
   { file: 'promoted-early', walk: { commands: [{ at: 20_000, name: 'promote' }] } },
   { file: 'aborted', walk: { commands: [{ at: 20_000, name: 'abort' }] } },
@@ -136,18 +150,26 @@ const SCENARIOS: readonly Scenario[] = [
   {
     file: 'until-a-weight',
     plan: { conduct: { ...CONDUCT, until: { kind: 'weight', weight: 2_000 } } },
-    walk: resumed,
+    walk: resumeAfterMinute,
   },
-  { file: 'until-promotion', plan: atPromotion, trouble: { deploys: 'stable' }, walk: resumed },
+  { file: 'until-promotion', plan: untilPromotionPlan, trouble: { deploys: 'stable' }, walk: resumeAfterMinute },
   {
     file: 'until-promotion-and-route-put-back',
-    plan: atPromotion,
+    plan: untilPromotionPlan,
     trouble: { deploys: 'stable and route' },
-    walk: resumed,
+    walk: resumeAfterMinute,
   },
-  { file: 'until-promotion-without-deploy', plan: atPromotion, walk: resumed },
-  { file: 'until-promotion-then-abort', plan: atPromotion, walk: { opened: { after: 60_000, command: 'abort' } } },
-  { file: 'until-promotion-then-promote', plan: atPromotion, walk: { opened: { after: 60_000, command: 'promote' } } },
+  { file: 'until-promotion-without-deploy', plan: untilPromotionPlan, walk: resumeAfterMinute },
+  {
+    file: 'until-promotion-then-abort',
+    plan: untilPromotionPlan,
+    walk: { opened: { after: 60_000, command: 'abort' } },
+  },
+  {
+    file: 'until-promotion-then-promote',
+    plan: untilPromotionPlan,
+    walk: { opened: { after: 60_000, command: 'promote' } },
+  },
   {
     file: 'until-promotion-for-too-long',
     plan: { conduct: { ...CONDUCT, until: { kind: 'promotion' }, holdMs: 30_000 } },
@@ -157,19 +179,19 @@ const SCENARIOS: readonly Scenario[] = [
     file: 'cancel-keeps',
     plan: { conduct: { ...CONDUCT, onCancel: 'keep' } },
     trouble: { cancelAt: 20_000 },
-    walk: resumed,
+    walk: resumeAfterMinute,
   },
   { file: 'others-reach-stable', trouble: { outside: 4, updateMs: 45_000 } },
-  { file: 'others-reach-stable-at-the-last-step', plan: lastStep, trouble: { outside: 20 } },
-  { file: 'last-step', plan: lastStep },
-  { file: 'last-step-of-5', plan: { ...lastStep, steps: aPlan().steps.slice(0, 1) } },
-  { file: 'last-step-stable-never-ready', plan: lastStep, trouble: { stableStarts: false } },
-  { file: 'last-step-stable-dies', plan: lastStep, trouble: { stableDies: true } },
-  { file: 'last-step-updated-stable-is-worse', plan: lastStep, trouble: { stableErrors: 0.4 } },
-  { file: 'last-step-canary-dies', plan: lastStep, trouble: { canaryDiesAt: 96_000 } },
-  { file: 'last-step-cancelled', plan: lastStep, trouble: { cancelAt: 96_000 } },
-  { file: 'last-step-cancelled-while-it-returns', plan: lastStep, trouble: { cancelAt: 100_000 } },
-  { file: 'last-step-promoted-early', plan: lastStep, walk: { commands: [{ at: 20_000, name: 'promote' }] } },
+  { file: 'others-reach-stable-at-the-last-step', plan: lastStepPlan, trouble: { outside: 20 } },
+  { file: 'last-step', plan: lastStepPlan },
+  { file: 'last-step-of-5', plan: { ...lastStepPlan, steps: aPlan().steps.slice(0, 1) } },
+  { file: 'last-step-stable-never-ready', plan: lastStepPlan, trouble: { stableStarts: false } },
+  { file: 'last-step-stable-dies', plan: lastStepPlan, trouble: { stableDies: true } },
+  { file: 'last-step-updated-stable-is-worse', plan: lastStepPlan, trouble: { stableErrors: 0.4 } },
+  { file: 'last-step-canary-dies', plan: lastStepPlan, trouble: { canaryDiesAt: 96_000 } },
+  { file: 'last-step-cancelled', plan: lastStepPlan, trouble: { cancelAt: 96_000 } },
+  { file: 'last-step-cancelled-while-it-returns', plan: lastStepPlan, trouble: { cancelAt: 100_000 } },
+  { file: 'last-step-promoted-early', plan: lastStepPlan, walk: { commands: [{ at: 20_000, name: 'promote' }] } },
   { file: 'runner-dies-and-another-goes-on', walk: { crashAfter: 60, resumes: true } },
   { file: 'runner-dies-and-another-goes-back', walk: { crashAfter: 60 } },
   {
@@ -183,8 +205,8 @@ const SCENARIOS: readonly Scenario[] = [
     trouble: { canaryErrors: 0.05, errorsUntil: 11_000 },
   },
   { file: 'held-then-rolled-back', trouble: { errors: 0.01, canaryErrors: 0.04 } },
-  { file: 'slow-latency', plan: slowPlan, trouble: { slowRequests: 0.01, canarySlow: 0.2 } },
-  { file: 'fast-enough', plan: slowPlan, trouble: { slowRequests: 0.01 } },
+  { file: 'slow-latency', plan: latencyPlan, trouble: { slowRequests: 0.01, canarySlow: 0.2 } },
+  { file: 'fast-enough', plan: latencyPlan, trouble: { slowRequests: 0.01 } },
   {
     file: 'incident-hits-both',
     plan: { metrics: [{ ...ERRORS, ceiling: 0.02 }] },
@@ -206,8 +228,8 @@ const SCENARIOS: readonly Scenario[] = [
     plan: { metrics: [{ ...ERRORS, dryRun: true }, LATENCY] },
     trouble: { canaryErrors: 0.3 },
   },
-  { file: 'require-evidence', plan: requiring(5), trouble: { errors: 0.01 } },
-  { file: 'require-evidence-that-never-comes', plan: requiring(1.1), trouble: { errors: 0.01 } },
+  { file: 'require-evidence', plan: buildRequireEvidencePlan(5), trouble: { errors: 0.01 } },
+  { file: 'require-evidence-that-never-comes', plan: buildRequireEvidencePlan(1.1), trouble: { errors: 0.01 } },
   { file: 'counter-reset', trouble: { errors: 0.01, restartsAt: 25_000 } },
   { file: 'two-stores-differ', trouble: { errors: 0.01, lagsAt: 20_000 } },
   { file: 'only-late-fault', trouble: { errors: 0.01, canaryErrors: 0.2, errorsFrom: 5_000 } },
@@ -224,10 +246,13 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'replicas-bad', plan: { abilities: PODS, steps: podSteps }, trouble: { canaryErrors: 0.3 } },
 ];
 
-describe('a rollout, turn by turn', () => {
-  test.each(SCENARIOS)('$file', async ({ file, plan, trouble, walk }) => {
-    const text = script(aPlan(plan), { ...CALM, ...trouble }, walk);
+describe('transcripts of simulated rollouts', () => {
+  test.each(SCENARIOS)(
+    'the simulated rollout $file matches its golden transcript',
+    async ({ file, plan, trouble, walk }) => {
+      const text = script(aPlan(plan), { ...CALM, ...trouble }, walk);
 
-    await expect(text).toMatchFileSnapshot(`scenarios/${file}.txt`);
-  });
+      await expect(text).toMatchFileSnapshot(`scenarios/${file}.txt`);
+    },
+  );
 });

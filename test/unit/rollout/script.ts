@@ -5,72 +5,77 @@ import { formatDuration, formatWeight } from '../../../src/util/format.ts';
 import { type Trace, type WalkOptions, walk } from './walk.ts';
 import { START, type Trouble, type World } from './world.ts';
 
-const intentText = (intent: WriteIntent): string => {
+const formatWriteIntent = (intent: WriteIntent): string => {
   if (intent.kind === 'traffic') return `write weight ${formatWeight(intent.want.canary)}`;
   if (intent.kind !== 'workload') return `write ${intent.kind}`;
   return intent.stage.kind === 'canary' ? `write canary of ${intent.stage.replicas}` : `write ${intent.stage.kind}`;
 };
 
-const effectText = (effect: Effect): string => {
-  if (effect.kind === 'write') return `${intentText(effect.intent)}${effect.superseded ? ' (superseded)' : ''}`;
+const formatEffect = (effect: Effect): string => {
+  if (effect.kind === 'write') return `${formatWriteIntent(effect.intent)}${effect.superseded ? ' (superseded)' : ''}`;
   if (effect.kind === 'query') return `query ${effect.metrics.join(', ')}`;
   if (effect.kind === 'workflow') return effect.cancels ? 'cancel workflow' : 'ask workflow';
   return effect.kind === 'observe' ? `look (${effect.depth})` : effect.kind;
 };
 
-const eventText = (event: RolloutEvent, before: Rollout): string => {
+const formatEvent = (event: RolloutEvent, before: Rollout): string => {
   if (event.kind === 'cancel-requested') return 'cancel-requested';
   if (event.kind === 'lock-lost') return 'lock-lost';
   if (event.kind !== 'written') return event.kind;
   const effect = before.open.find(({ id }) => id === event.effect);
-  const what = effect === undefined ? 'an old write' : effectText(effect).replace('write ', '');
-  return event.outcome.kind === 'done' ? `written ${what}` : `${event.outcome.kind} ${what}`;
+  const writeText = effect === undefined ? 'an old write' : formatEffect(effect).replace('write ', '');
+  return event.outcome.kind === 'done' ? `written ${writeText}` : `${event.outcome.kind} ${writeText}`;
 };
 
-const opened = ({ before, after }: Trace): readonly string[] => {
-  const fresh = after.open.filter(({ id, kind }) => id >= before.nextEffect && kind !== 'wake').map(effectText);
+const listOpenedEffects = ({ before, after }: Trace): readonly string[] => {
+  const fresh = after.open.filter(({ id, kind }) => id >= before.nextEffect && kind !== 'wake').map(formatEffect);
   const superseded = after.open.filter(
     (effect) =>
       effect.kind === 'write' &&
       effect.superseded &&
       before.open.some((old) => old.id === effect.id && old.kind === 'write' && !old.superseded),
   );
-  return [...superseded.map(effectText), ...fresh];
+  return [...superseded.map(formatEffect), ...fresh];
 };
 
-/** One turn as a line: time, event, where it led, the weight wanted, what was opened, and below it what people read. */
+/**
+ * Formats one turn as a line with the time, event, new stage, desired weight and opened effects. The turn's log entries
+ * follow below it.
+ */
 export const turnText = (trace: Trace): string => {
   const { event, before, after } = trace;
   const time = `${((event.now - START) / 1000).toFixed(1)} s`.padStart(8);
-  const where = `${after.phase}/${after.stage.name}`;
+  const position = `${after.phase}/${after.stage.name}`;
   const waits = after.waits.map(({ kind }) => ` waiting: ${kind}`).join('');
   const line = [
     time,
-    eventText(event, before).padEnd(24),
-    `${where} ${formatWeight(after.traffic.wanted.canary)}${waits}`.padEnd(34),
-    opened(trace).join(' + '),
+    formatEvent(event, before).padEnd(24),
+    `${position} ${formatWeight(after.traffic.wanted.canary)}${waits}`.padEnd(34),
+    listOpenedEffects(trace).join(' + '),
   ]
     .join('  ')
     .trimEnd();
-  const read = buildEventLogEntries(before, event, after).map(({ level, text }) => {
+  const logLines = buildEventLogEntries(before, event, after).map(({ level, text }) => {
     const sign = { debug: '.', info: '-', warning: '!', error: 'x' }[level];
     return `${' '.repeat(10)}${sign} ${text}`;
   });
-  return [line, ...read].join('\n');
+  return [line, ...logLines].join('\n');
 };
 
-/** Looks, queries and timers that lead nowhere are left out: they repeat for as long as a weight is held. */
-const isTurn = (trace: Trace): boolean => {
+/**
+ * False for polls, queries and timers that change nothing visible, because they repeat for as long as a weight is held.
+ */
+const isNotableTurn = (trace: Trace): boolean => {
   const { before, after, event } = trace;
   if (before === after) return false;
   const isMove = before.stage.name !== after.stage.name || before.phase !== after.phase;
   const isWait = JSON.stringify(before.waits) !== JSON.stringify(after.waits);
-  const isWrite = event.kind === 'written' || opened(trace).some((text) => text.startsWith('write'));
+  const isWrite = event.kind === 'written' || listOpenedEffects(trace).some((text) => text.startsWith('write'));
   const isLogged = buildEventLogEntries(before, event, after).some(({ level }) => level !== 'debug');
   return isMove || isWait || isWrite || isLogged || event.kind === 'cancel-requested';
 };
 
-const endText = (rollout: Rollout, world: World): string =>
+const formatFinalState = (rollout: Rollout, world: World): string =>
   [
     `end: ${rollout.phase}, ${rollout.reason?.code ?? 'no reason'}: ${rollout.reason?.text ?? ''}`,
     `cluster: weight ${formatWeight(world.weight)}, entry ${world.hasEntry ? 'left' : 'gone'}, canary ${world.canary !== null ? world.canary.replicas : rollout.plan.target.pair === null ? 'gone' : `${world.pair} again`}, Service ${world.hasService ? 'left' : 'gone'}, marks ${world.holder === null ? 'gone' : 'left'}, stable ${world.stableImage}`,
@@ -86,14 +91,14 @@ const endText = (rollout: Rollout, world: World): string =>
     ...rollout.warnings.map((text) => `warning: ${text}`),
   ].join('\n');
 
-/** A whole rollout as text, in the manner of a protocol that can be read as its specification. */
-export const script = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): string => {
+/** Simulates a rollout and renders it as a transcript, which can be read as the state machine's specification. */
+export const script = (plan: Plan, faults: Trouble, options: WalkOptions = {}): string => {
   const lines: string[] = [];
-  const { rollout, world } = walk(plan, trouble, {
+  const { rollout, world } = walk(plan, faults, {
     ...options,
     each: (trace) => {
-      if (isTurn(trace)) lines.push(turnText(trace));
+      if (isNotableTurn(trace)) lines.push(turnText(trace));
     },
   });
-  return `${[...lines, '', endText(rollout, world)].join('\n')}\n`;
+  return `${[...lines, '', formatFinalState(rollout, world)].join('\n')}\n`;
 };

@@ -17,18 +17,20 @@ export const aCalibration = (changes: Partial<Calibration> = {}): Calibration =>
 
 export const JUDGEMENT: PlannedAnalysis = { ...PLANNED, metrics: { errors: aCalibration() } };
 
-/** Knuth's for small means, a rounded normal above. */
+/**
+ * Draws from a Poisson distribution with Knuth's algorithm, or from a rounded normal distribution for a mean above 60.
+ */
 export const poisson = (random: () => number, mean: number): number => {
   if (mean > 60) {
     const normal = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
     return Math.max(0, Math.round(mean + Math.sqrt(mean) * normal));
   }
-  let [count, left] = [-1, 1];
-  const end = Math.exp(-mean);
+  let [count, product] = [-1, 1];
+  const limit = Math.exp(-mean);
   do {
     count += 1;
-    left *= random();
-  } while (left > end);
+    product *= random();
+  } while (product > limit);
   return count;
 };
 
@@ -37,7 +39,7 @@ export interface Traffic {
   readonly requestsPerSecond: number;
   readonly failureRatio: number;
   readonly seconds: number;
-  /** Failures come so many at a time, all on one pod. */
+  /** The burst size, which is the number of failures that one pod has at once. */
   readonly clump?: number;
   readonly scrapeMs?: number;
   readonly seed: number;
@@ -45,7 +47,9 @@ export interface Traffic {
 
 export const NOW = Date.parse('2026-03-01T10:00:00Z');
 
-/** Stable's past: Poisson traffic, split evenly between pods that are each scraped in their own moment. */
+/**
+ * Generates stable's history as Poisson traffic, split evenly between pods that are each scraped at their own offset.
+ */
 export const aPast = (traffic: Traffic): readonly PodInterval[] => {
   const { pods, requestsPerSecond, failureRatio, seconds, clump = 1, scrapeMs = 5_000, seed } = traffic;
   const random = seeded(seed);
@@ -67,35 +71,41 @@ export const aPast = (traffic: Traffic): readonly PodInterval[] => {
   }).flat();
 };
 
-/** Counters that rise as the ticks say, one series a pod. */
-const risen = (ticks: readonly PodInterval[], of: (tick: PodInterval) => number) => {
-  const pods = [...new Set(ticks.map(({ pod }) => pod))];
+/** Converts scrape intervals to cumulative counters, with one series for each pod. */
+const toCumulativeSeries = (intervals: readonly PodInterval[], getIncrease: (interval: PodInterval) => number) => {
+  const pods = [...new Set(intervals.map(({ pod }) => pod))];
   return pods.map((pod) => {
-    const own = ticks.filter((tick) => tick.pod === pod);
+    const podIntervals = intervals.filter((interval) => interval.pod === pod);
     let value = 1_000;
-    const first = [own[0]?.from ?? 0, value] as const;
-    const rest = own.map((tick) => {
-      value += of(tick);
-      return [tick.to, value] as const;
+    const first = [podIntervals[0]?.from ?? 0, value] as const;
+    const rest = podIntervals.map((interval) => {
+      value += getIncrease(interval);
+      return [interval.to, value] as const;
     });
     return { id: pod, pod, points: [first, ...rest] };
   });
 };
 
-export const countersOf = (ticks: readonly PodInterval[], metric = 'errors'): Sample => ({
+export const countersOf = (intervals: readonly PodInterval[], metric = 'errors'): Sample => ({
   metric,
   arm: 'stable',
   kind: 'counters',
-  requests: risen(ticks, ({ requests }) => requests),
-  failures: risen(ticks, ({ failures }) => failures),
+  requests: toCumulativeSeries(intervals, ({ requests }) => requests),
+  failures: toCumulativeSeries(intervals, ({ failures }) => failures),
 });
 
-export const bucketsOf = (ticks: readonly PodInterval[]): Sample => ({
+export const bucketsOf = (intervals: readonly PodInterval[]): Sample => ({
   metric: 'slow',
   arm: 'stable',
   kind: 'buckets',
   buckets: [
-    ...risen(ticks, ({ requests, failures }) => requests - failures).map((one) => ({ ...one, bound: 0.5 })),
-    ...risen(ticks, ({ requests }) => requests).map((one) => ({ ...one, bound: Number.POSITIVE_INFINITY })),
+    ...toCumulativeSeries(intervals, ({ requests, failures }) => requests - failures).map((series) => ({
+      ...series,
+      bound: 0.5,
+    })),
+    ...toCumulativeSeries(intervals, ({ requests }) => requests).map((series) => ({
+      ...series,
+      bound: Number.POSITIVE_INFINITY,
+    })),
   ],
 });

@@ -3,20 +3,24 @@ import type { Effect, Rollout } from '../../../src/model/rollout.ts';
 import type { Ms } from '../../../src/util/units.ts';
 import type { Trouble } from './world.ts';
 
-const USUAL = { takesMs: 12_000, ends: 'success' };
+const DEFAULT_WORKFLOW_RUN = { takesMs: 12_000, ends: 'success' };
 const QUEUED_MS: Ms = 3_000;
 
-/** How the pretended GitHub runs workflows; the first seconds of each are spent in a queue. */
+/**
+ * Returns the state of a workflow run on the simulated GitHub. Each run spends its first three seconds in the queue.
+ */
 export const workflowOf = (
   { workflows = [] }: Rollout,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
-  { runs = USUAL }: Trouble,
+  { runs = DEFAULT_WORKFLOW_RUN }: Trouble,
   now: Ms,
 ): WorkflowOutcome => {
-  const asked: RequestedCheck | undefined = workflows.find((one) => one.file === file && one.step === step);
-  if (cancels || asked === undefined) return { kind: 'cancelled' };
+  const requestedCheck: RequestedCheck | undefined = workflows.find(
+    (check) => check.file === file && check.step === step,
+  );
+  if (cancels || requestedCheck === undefined) return { kind: 'cancelled' };
   const run = { id: step + 2, url: `https://github.example/acme/shop/actions/runs/${step + 2}` };
-  const gone = now - asked.askedAt;
-  if (gone >= runs.takesMs) return { kind: 'over', run, conclusion: runs.ends };
-  return { kind: 'running', run, waitsFor: gone < QUEUED_MS ? 'no runner has taken it yet' : null };
+  const elapsedMs = now - requestedCheck.askedAt;
+  if (elapsedMs >= runs.takesMs) return { kind: 'over', run, conclusion: runs.ends };
+  return { kind: 'running', run, waitsFor: elapsedMs < QUEUED_MS ? 'no runner has taken it yet' : null };
 };

@@ -53,9 +53,9 @@ export const aService = (name: string, app: string, annotations?: Readonly<Recor
   spec: { selector: { app } },
 });
 
-const weightOf = (object: KubeObject | null): number => Number(asRecord(object?.['spec'])['weight'] ?? 0);
+const readRouteWeight = (object: KubeObject | null): number => Number(asRecord(object?.['spec'])['weight'] ?? 0);
 
-/** The whole of a route is one number. */
+/** A mock router whose route object holds a single number, `spec.weight`. */
 export const router: TrafficRouter = {
   name: 'split',
   title: 'a number',
@@ -68,20 +68,20 @@ export const router: TrafficRouter = {
   reads: ({ routes }) => routes,
   check: () => [],
   original: () => null,
-  current: (seen) => ok(toWeightOnlyTraffic(weightOf(getCachedObject(seen, ROUTE)))),
-  plan: (seen, _target, want, { holder }) =>
+  current: (cache) => ok(toWeightOnlyTraffic(readRouteWeight(getCachedObject(cache, ROUTE)))),
+  plan: (cache, _target, desiredTraffic, { holder }) =>
     ok(
-      weightOf(getCachedObject(seen, ROUTE)) === want.canary
+      readRouteWeight(getCachedObject(cache, ROUTE)) === desiredTraffic.canary
         ? []
         : [
             buildJsonPatchRequest(ROUTE, [
               buildTestOperation(buildFencingTokenPath('Split', holder), holder.value),
-              buildAddOperation('/spec/weight', want.canary),
+              buildAddOperation('/spec/weight', desiredTraffic.canary),
             ]),
           ],
     ),
-  planRollback: (seen, _target, { wayBack }) =>
-    weightOf(getCachedObject(seen, ROUTE)) === 0
+  planRollback: (cache, _target, { wayBack }) =>
+    readRouteWeight(getCachedObject(cache, ROUTE)) === 0
       ? []
       : [
           buildJsonPatchRequest(ROUTE, [
@@ -89,7 +89,7 @@ export const router: TrafficRouter = {
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
-  planDeferredRollback: (_seen, _target, { wayBack }) => [
+  planDeferredRollback: (_cache, _target, { wayBack }) => [
     buildJsonPatchRequest(ROUTE, [
       buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
       buildAddOperation('/spec/weight', 0),

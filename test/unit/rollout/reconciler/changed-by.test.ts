@@ -8,59 +8,79 @@ import { buildObservation } from '../../../../src/rollout/reconciler/observe.ts'
 import type { Json } from '../../../../src/util/units.ts';
 import { aPlan, aRoute, guard, ROUTE, router, workload } from './adapters.ts';
 
-type Entry = NonNullable<Metadata['managedFields']>[number];
+type ManagedFieldsEntry = NonNullable<Metadata['managedFields']>[number];
 
-const RULES: Json = { 'f:spec': { 'f:rules': {} } };
-const at = (second: number): string => `2026-03-01T10:00:${String(second).padStart(2, '0')}Z`;
-const entry = (manager: string, second: number, fieldsV1: Json = RULES): Entry => ({
+const RULES_FIELD_SET: Json = { 'f:spec': { 'f:rules': {} } };
+const toIsoTime = (second: number): string => `2026-03-01T10:00:${String(second).padStart(2, '0')}Z`;
+const buildManagedFieldsEntry = (
+  manager: string,
+  second: number,
+  fieldsV1: Json = RULES_FIELD_SET,
+): ManagedFieldsEntry => ({
   manager,
   operation: 'Update',
-  time: at(second),
+  time: toIsoTime(second),
   fieldsV1,
 });
 
-const written = (...managedFields: readonly Entry[]): KubeObject => {
+const buildRouteWithManagers = (...managedFields: readonly ManagedFieldsEntry[]): KubeObject => {
   const route = aRoute(0);
   return { ...route, metadata: { ...route.metadata, managedFields } };
 };
 
-const FIELDS = ['spec.rules[0].backendRefs[checkout-canary]', 'spec.rules[0].backendRefs[checkout].weight'];
-const writer = (...managedFields: readonly Entry[]) =>
-  findLastForeignWriter(written(...managedFields), FIELDS)?.manager ?? null;
+const BACKEND_FIELD_PATHS = [
+  'spec.rules[0].backendRefs[checkout-canary]',
+  'spec.rules[0].backendRefs[checkout].weight',
+];
+const findWriterName = (...managedFields: readonly ManagedFieldsEntry[]) =>
+  findLastForeignWriter(buildRouteWithManagers(...managedFields), BACKEND_FIELD_PATHS)?.manager ?? null;
 
-const OURS = entry('canary-rollout', 10, { 'f:metadata': { 'f:annotations': {} } });
+const OWN_MANAGER_ENTRY = buildManagedFieldsEntry('canary-rollout', 10, { 'f:metadata': { 'f:annotations': {} } });
 
-describe('who changed our entries', () => {
-  test('is the manager that owns them now', () => {
-    expect(writer(OURS, entry('argocd-controller', 20))).toBe('Argo CD');
+describe('identifying the client that changed the route', () => {
+  test('names the field manager that now owns the route’s backends', () => {
+    expect(findWriterName(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('argocd-controller', 20))).toBe('Argo CD');
   });
 
-  test('is the newest where several own a part of the list', () => {
-    const parts: Json = { 'f:spec': { 'f:rules': { 'k:{"name":"a"}': {} } } };
+  test('names the newest field manager if several own part of the list', () => {
+    const partialFieldSet: Json = { 'f:spec': { 'f:rules': { 'k:{"name":"a"}': {} } } };
 
-    expect(writer(OURS, entry('kubectl-edit', 20, parts), entry('kustomize-controller', 21, parts))).toBe('Flux');
+    expect(
+      findWriterName(
+        OWN_MANAGER_ENTRY,
+        buildManagedFieldsEntry('kubectl-edit', 20, partialFieldSet),
+        buildManagedFieldsEntry('kustomize-controller', 21, partialFieldSet),
+      ),
+    ).toBe('Flux');
   });
 
-  test('is the one whose set holds the whole spec', () => {
-    expect(writer(OURS, entry('helm', 20, { 'f:spec': {} }))).toBe('Helm');
+  test('names a field manager that owns the whole spec', () => {
+    expect(findWriterName(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('helm', 20, { 'f:spec': {} }))).toBe('Helm');
   });
 
-  test('is not who wrote other fields', () => {
-    expect(writer(OURS, entry('kubectl-edit', 20, { 'f:spec': { 'f:hostnames': {} } }))).toBeNull();
-    expect(writer(OURS, entry('gateway', 20, { 'f:status': { 'f:parents': {} } }))).toBeNull();
+  test('ignores field managers of other fields', () => {
+    expect(
+      findWriterName(
+        OWN_MANAGER_ENTRY,
+        buildManagedFieldsEntry('kubectl-edit', 20, { 'f:spec': { 'f:hostnames': {} } }),
+      ),
+    ).toBeNull();
+    expect(
+      findWriterName(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('gateway', 20, { 'f:status': { 'f:parents': {} } })),
+    ).toBeNull();
   });
 
-  test('is not who wrote them before us', () => {
-    expect(writer(entry('kubectl-create', 9), OURS)).toBeNull();
+  test('ignores a field manager that wrote before the rollout did', () => {
+    expect(findWriterName(buildManagedFieldsEntry('kubectl-create', 9), OWN_MANAGER_ENTRY)).toBeNull();
   });
 
-  test('is not ourselves', () => {
-    expect(writer(entry('canary-rollout', 10))).toBeNull();
+  test('never names the action’s own field manager', () => {
+    expect(findWriterName(buildManagedFieldsEntry('canary-rollout', 10))).toBeNull();
   });
 
-  test('is unknown where the object does not tell', () => {
-    expect(findLastForeignWriter(aRoute(0), FIELDS)).toBeNull();
-    expect(writer({ operation: 'Update', time: at(20), fieldsV1: RULES })).toBeNull();
+  test('names no client if managedFields or the manager’s name is missing', () => {
+    expect(findLastForeignWriter(aRoute(0), BACKEND_FIELD_PATHS)).toBeNull();
+    expect(findWriterName({ operation: 'Update', time: toIsoTime(20), fieldsV1: RULES_FIELD_SET })).toBeNull();
   });
 
   test.each([
@@ -73,34 +93,45 @@ describe('who changed our entries', () => {
     ['kubectlish', 'kubectlish'],
     ['our-operator', 'our-operator'],
     ['two\nlines\u202e', 'two lines'],
-  ])('%j is called %j', (manager, name) => {
-    expect(writer(OURS, entry(manager, 20))).toBe(name);
+  ])('displays the field manager %j as %j', (manager, name) => {
+    expect(findWriterName(OWN_MANAGER_ENTRY, buildManagedFieldsEntry(manager, 20))).toBe(name);
   });
 
-  test('has a name of a bearable length', () => {
-    expect(writer(OURS, entry('x'.repeat(500), 20))).toHaveLength(60);
+  test('truncates a field manager’s name to 60 characters', () => {
+    expect(findWriterName(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('x'.repeat(500), 20))).toHaveLength(60);
   });
 
-  test('is asked of every route, and the newest counts', () => {
+  test('names the newest field manager across all routes', () => {
     const second = { ...ROUTE, name: 'second' };
-    const seen = {
+    const cache = {
       objects: new Map<string, KubeObject | null>([
-        [toCacheKey(ROUTE), written(OURS, entry('kubectl-edit', 20))],
-        [toCacheKey(second), written(OURS, entry('argocd-controller', 30))],
+        [toCacheKey(ROUTE), buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('kubectl-edit', 20))],
+        [
+          toCacheKey(second),
+          buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('argocd-controller', 30)),
+        ],
         ['gone', null],
       ]),
       lists: new Map(),
     };
-    const fields = () => ({ [toCacheKey(ROUTE)]: FIELDS, [toCacheKey(second)]: FIELDS, gone: FIELDS, unread: FIELDS });
+    const fields = () => ({
+      [toCacheKey(ROUTE)]: BACKEND_FIELD_PATHS,
+      [toCacheKey(second)]: BACKEND_FIELD_PATHS,
+      gone: BACKEND_FIELD_PATHS,
+      unread: BACKEND_FIELD_PATHS,
+    });
 
-    expect(findWhoChangedRoute({ fields }, seen, aPlan().target)).toBe('Argo CD');
+    expect(findWhoChangedRoute({ fields }, cache, aPlan().target)).toBe('Argo CD');
   });
 });
 
-describe('a look at the route', () => {
-  const fields = () => ({ [toCacheKey(ROUTE)]: FIELDS });
-  const look = (weight: number) => {
-    const route = { ...aRoute(weight), metadata: written(OURS, entry('argocd-controller', 20)).metadata };
+describe('an observation of the route', () => {
+  const fields = () => ({ [toCacheKey(ROUTE)]: BACKEND_FIELD_PATHS });
+  const observeRouteAtWeight = (weight: number) => {
+    const route = {
+      ...aRoute(weight),
+      metadata: buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('argocd-controller', 20)).metadata,
+    };
     const rollout = { ...createInitialRollout(aPlan(), 0), phase: 'progressing' as const };
     const effect = {
       kind: 'observe',
@@ -110,15 +141,15 @@ describe('a look at the route', () => {
       stage: null,
       depth: 'light',
     } as const;
-    const seen = { objects: new Map([[toCacheKey(ROUTE), route]]), lists: new Map() };
-    return buildObservation({ router: { ...router, fields }, workload, guard }, rollout, effect, seen, 0);
+    const cache = { objects: new Map([[toCacheKey(ROUTE), route]]), lists: new Map() };
+    return buildObservation({ router: { ...router, fields }, workload, guard }, rollout, effect, cache, 0);
   };
 
-  test('names who changed it when our entries are not as we wrote them', () => {
-    expect(look(0)).toMatchObject({ asWanted: false, changedBy: 'Argo CD' });
+  test('reports the client that changed the route if its weights differ from those written', () => {
+    expect(observeRouteAtWeight(0)).toMatchObject({ asWanted: false, changedBy: 'Argo CD' });
   });
 
-  test('takes nothing for returned or put back while it cannot be read', () => {
+  test('does not report an unreadable route as rolled back or restored', () => {
     const rollout = { ...createInitialRollout(aPlan(), 0), phase: 'rolling-back' as const };
     const effect = {
       kind: 'observe',
@@ -128,21 +159,21 @@ describe('a look at the route', () => {
       stage: null,
       depth: 'light',
     } as const;
-    const seen = { objects: new Map([[toCacheKey(ROUTE), aRoute(0)]]), lists: new Map() };
-    const by = (unread: readonly (typeof ROUTE)[]) =>
+    const cache = { objects: new Map([[toCacheKey(ROUTE), aRoute(0)]]), lists: new Map() };
+    const observeWithUnreadableRoutes = (unread: readonly (typeof ROUTE)[]) =>
       buildObservation(
         { router: { ...router, listUnreadableRoutes: () => unread }, workload, guard },
         rollout,
         effect,
-        seen,
+        cache,
         0,
       );
 
-    expect(by([ROUTE])).toMatchObject({ asWanted: false, restored: false });
-    expect(by([])).toMatchObject({ asWanted: true, restored: true });
+    expect(observeWithUnreadableRoutes([ROUTE])).toMatchObject({ asWanted: false, restored: false });
+    expect(observeWithUnreadableRoutes([])).toMatchObject({ asWanted: true, restored: true });
   });
 
-  test('names nobody while they are, whoever else wrote to the object', () => {
-    expect(look(500)).toMatchObject({ asWanted: true, changedBy: null });
+  test('reports no client while the weights are as written, even if others wrote to the route', () => {
+    expect(observeRouteAtWeight(500)).toMatchObject({ asWanted: true, changedBy: null });
   });
 });

@@ -3,60 +3,60 @@ import { CONFIG_MAP } from '../../../../src/kube/objects/objects.ts';
 import { createClusterIdLookup } from '../../../../src/rollout/reconciler/cluster-id.ts';
 import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
 
-const PUBLISHED = { ...CONFIG_MAP, namespace: 'shop', name: 'kube-root-ca.crt' };
-const aCluster = (uid: string): FakeCluster =>
+const ROOT_CA_CONFIG_MAP = { ...CONFIG_MAP, namespace: 'shop', name: 'kube-root-ca.crt' };
+const createClusterWithRootCa = (uid: string): FakeCluster =>
   fakeCluster({
     objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name: 'kube-root-ca.crt', uid } }],
   });
 
-const markOf = (cluster: FakeCluster): Promise<string | null> => {
-  const mark = createClusterIdLookup();
-  mark.setCluster(cluster);
-  return mark.getId('shop');
+const readClusterId = (cluster: FakeCluster): Promise<string | null> => {
+  const lookup = createClusterIdLookup();
+  lookup.setCluster(cluster);
+  return lookup.getId('shop');
 };
 
-describe('the mark of a cluster', () => {
-  test('is the same in every run, and another in every other cluster', async () => {
-    const [eu, us] = [aCluster('1'), aCluster('2')];
+describe('the cluster id', () => {
+  test('returns the same cluster id in every run, and a different one for another cluster', async () => {
+    const [eu, us] = [createClusterWithRootCa('1'), createClusterWithRootCa('2')];
 
-    expect(await markOf(eu)).toMatch(/^[0-9a-f]{10}$/);
-    expect(await markOf(eu)).toBe(await markOf(eu));
-    expect(await markOf(eu)).not.toBe(await markOf(us));
+    expect(await readClusterId(eu)).toMatch(/^[0-9a-f]{10}$/);
+    expect(await readClusterId(eu)).toBe(await readClusterId(eu));
+    expect(await readClusterId(eu)).not.toBe(await readClusterId(us));
   });
 
-  test('is not known before a cluster is connected, nor in one that publishes nothing', async () => {
+  test('returns no cluster id before connecting, or without the kube-root-ca.crt ConfigMap', async () => {
     expect(await createClusterIdLookup().getId('shop')).toBeNull();
-    expect(await markOf(fakeCluster())).toBeNull();
+    expect(await readClusterId(fakeCluster())).toBeNull();
   });
 
-  test('is read once, and again where the cluster could not be reached', async () => {
-    const cluster = aCluster('1');
+  test('caches the cluster id, but retries if the cluster was unreachable', async () => {
+    const cluster = createClusterWithRootCa('1');
     const reads: string[] = [];
     let isDown = true;
     cluster.interfere((verb) => {
       reads.push(verb);
       return isDown ? { kind: 'unreachable', message: 'no answer' } : undefined;
     });
-    const mark = createClusterIdLookup();
-    mark.setCluster(cluster);
-    const first = await mark.getId('shop');
+    const lookup = createClusterIdLookup();
+    lookup.setCluster(cluster);
+    const first = await lookup.getId('shop');
     isDown = false;
-    const [second, third] = [await mark.getId('shop'), await mark.getId('shop')];
+    const [second, third] = [await lookup.getId('shop'), await lookup.getId('shop')];
 
     expect([first, second === third, second === null]).toEqual([null, true, false]);
     expect(reads).toEqual(['read', 'read']);
   });
 
-  test('stays when the cluster renews its certificates', async () => {
-    const cluster = aCluster('1');
-    const before = await markOf(cluster);
-    cluster.put(PUBLISHED, {
+  test('keeps the cluster id when the cluster renews its certificates', async () => {
+    const cluster = createClusterWithRootCa('1');
+    const before = await readClusterId(cluster);
+    cluster.put(ROOT_CA_CONFIG_MAP, {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { name: 'kube-root-ca.crt' },
       data: { 'ca.crt': 'new' },
     });
 
-    expect(await markOf(cluster)).toBe(before);
+    expect(await readClusterId(cluster)).toBe(before);
   });
 });

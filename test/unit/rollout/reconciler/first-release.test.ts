@@ -15,17 +15,17 @@ import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
 import { aManifest, POD_TEMPLATE } from '../../../fakes/manifest.ts';
 import { aStore, workload } from './adapters.ts';
 
-const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
+const DEPLOYMENT_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const SUBJECT = { namespace: 'shop', deployment: 'checkout', images: ['app:2'] };
 
-const BODY = {
+const DEPLOYMENT_BODY = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'checkout', namespace: 'shop' },
   spec: { selector: { matchLabels: { app: 'checkout' } }, template: POD_TEMPLATE },
 } as const;
 
-const READY: PreparedFirstRelease = {
+const PREPARED_RELEASE: PreparedFirstRelease = {
   kind: 'first',
   request: {
     rolloutId: 'r1',
@@ -39,23 +39,23 @@ const READY: PreparedFirstRelease = {
     unit: 'requests',
     annotations: {},
   },
-  creation: { verb: 'create', ref: REF, contentType: 'application/json', body: BODY },
+  creation: { verb: 'create', ref: DEPLOYMENT_REF, contentType: 'application/json', body: DEPLOYMENT_BODY },
   findings: [],
   permissions: [],
 };
 
-/** Ready when somebody has written so into its status. */
-const watching: Workload = {
+/** A mock workload that counts as ready once the test sets the Deployment's status to `ready`. */
+const statusWatchingWorkload: Workload = {
   ...workload,
-  discoveryReads: () => [REF],
-  isUnchanged: (seen) => getCachedObject(seen, REF)?.['status'] === 'ready',
+  discoveryReads: () => [DEPLOYMENT_REF],
+  isUnchanged: (cache) => getCachedObject(cache, DEPLOYMENT_REF)?.['status'] === 'ready',
   resolve: () => ({
     target: null,
     findings: [createFinding('stable-not-ready', '', '0 of 1 pods ready (it crashes)')],
   }),
 };
 
-interface World {
+interface FirstReleaseHarness {
   readonly cluster: FakeCluster;
   readonly clock: FakeClock;
   readonly cancel: AbortController;
@@ -63,7 +63,7 @@ interface World {
   readonly input: FirstReleaseInput;
 }
 
-const aWorld = (renew: () => StateWriteResult = () => ({ kind: 'saved' })): World => {
+const createHarness = (renew: () => StateWriteResult = () => ({ kind: 'saved' })): FirstReleaseHarness => {
   const cluster = fakeCluster();
   const clock = fakeClock();
   const cancel = new AbortController();
@@ -82,8 +82,8 @@ const aWorld = (renew: () => StateWriteResult = () => ({ kind: 'saved' })): Worl
     cluster,
     routers: [],
     refused: [],
-    workload: watching,
-    workloads: [watching],
+    workload: statusWatchingWorkload,
+    workloads: [statusWatchingWorkload],
     checks: [],
     watchdog: null,
     source: null,
@@ -98,155 +98,164 @@ const aWorld = (renew: () => StateWriteResult = () => ({ kind: 'saved' })): Worl
   return { cluster, clock, cancel, released, input };
 };
 
-const run = async ({ input }: World): Promise<FirstRelease> => {
-  const { outcome } = await runFirstRelease(input, READY, SUBJECT);
+const runRelease = async ({ input }: FirstReleaseHarness): Promise<FirstRelease> => {
+  const { outcome } = await runFirstRelease(input, PREPARED_RELEASE, SUBJECT);
   if (outcome.kind !== 'first-release') throw new Error(JSON.stringify(outcome));
   return outcome;
 };
 
-/** Before the second look at it. */
-const meanwhile = ({ cluster }: World, act: (live: KubeObject) => void): void => {
-  let looks = 0;
+/** Calls `act` with the live Deployment just before the second read from the cluster. */
+const runBeforeSecondRead = ({ cluster }: FirstReleaseHarness, act: (live: KubeObject) => void): void => {
+  let reads = 0;
   cluster.interfere((verb) => {
-    looks += verb === 'read' ? 1 : 0;
-    const live = cluster.get(REF);
-    if (verb === 'read' && looks === 2 && live !== null) act(live);
+    reads += verb === 'read' ? 1 : 0;
+    const live = cluster.get(DEPLOYMENT_REF);
+    if (verb === 'read' && reads === 2 && live !== null) act(live);
     return undefined;
   });
 };
 
-const sent = ({ cluster }: World): readonly string[] =>
+const listSentWrites = ({ cluster }: FirstReleaseHarness): readonly string[] =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
 
-describe('the first release', () => {
-  test('ends well when it is ready, and gives the lock back without a state', async () => {
-    const world = aWorld();
-    meanwhile(world, (live) => world.cluster.put(REF, { ...live, status: 'ready' }));
+describe('runFirstRelease', () => {
+  test('promotes a first release once it is ready, and releases the lock without keeping state', async () => {
+    const harness = createHarness();
+    runBeforeSecondRead(harness, (live) => harness.cluster.put(DEPLOYMENT_REF, { ...live, status: 'ready' }));
 
-    expect(await run(world)).toMatchObject({ status: 'promoted', reason: { code: 'completed' } });
-    expect(world.cluster.get(REF)?.['spec']).toEqual(BODY.spec);
-    expect(world.released).toEqual([false]);
+    expect(await runRelease(harness)).toMatchObject({ status: 'promoted', reason: { code: 'completed' } });
+    expect(harness.cluster.get(DEPLOYMENT_REF)?.['spec']).toEqual(DEPLOYMENT_BODY.spec);
+    expect(harness.released).toEqual([false]);
   });
 
-  test('is removed again when it is not ready in time, with the reason', async () => {
-    const world = aWorld();
-    const { status, reason } = await run(world);
+  test('deletes a first release that is not ready in time, and reports the reason', async () => {
+    const harness = createHarness();
+    const { status, reason } = await runRelease(harness);
 
     expect([status, reason.code]).toEqual(['rolled-back', 'canary-not-ready']);
     expect(reason.text).toContain('0 of 1 pods ready (it crashes)');
-    expect(world.cluster.get(REF)).toBeNull();
-    expect(sent(world)).toEqual(['create ok', 'delete ok']);
-    expect(world.released).toEqual([false]);
+    expect(harness.cluster.get(DEPLOYMENT_REF)).toBeNull();
+    expect(listSentWrites(harness)).toEqual(['create ok', 'delete ok']);
+    expect(harness.released).toEqual([false]);
   });
 
-  test('is removed again when the run is cancelled', async () => {
-    const world = aWorld();
-    meanwhile(world, () => world.cancel.abort());
+  test('deletes a first release if the run is cancelled', async () => {
+    const harness = createHarness();
+    runBeforeSecondRead(harness, () => harness.cancel.abort());
 
-    expect(await run(world)).toMatchObject({ status: 'aborted', reason: { code: 'cancelled' } });
-    expect(world.cluster.get(REF)).toBeNull();
+    expect(await runRelease(harness)).toMatchObject({ status: 'aborted', reason: { code: 'cancelled' } });
+    expect(harness.cluster.get(DEPLOYMENT_REF)).toBeNull();
   });
 
-  test('stands when somebody else has changed it, but for its size', async () => {
-    const changed = aWorld();
-    meanwhile(changed, (live) => changed.cluster.put(REF, { ...live, spec: { ...BODY.spec, paused: true } }));
-    const scaled = aWorld();
-    meanwhile(scaled, (live) => scaled.cluster.put(REF, { ...live, spec: { ...BODY.spec, replicas: 4 } }));
+  test('halts without deleting a first release that another client changed, unless it was only scaled', async () => {
+    const changed = createHarness();
+    runBeforeSecondRead(changed, (live) =>
+      changed.cluster.put(DEPLOYMENT_REF, { ...live, spec: { ...DEPLOYMENT_BODY.spec, paused: true } }),
+    );
+    const scaled = createHarness();
+    runBeforeSecondRead(scaled, (live) =>
+      scaled.cluster.put(DEPLOYMENT_REF, { ...live, spec: { ...DEPLOYMENT_BODY.spec, replicas: 4 } }),
+    );
 
-    const { status, reason } = await run(changed);
+    const { status, reason } = await runRelease(changed);
     expect([status, reason.code]).toEqual(['halted', 'canary-not-ready']);
-    expect(sent(changed)).toEqual(['create ok', 'patch ok']);
-    expect(changed.cluster.get(REF)).not.toBeNull();
-    expect(await run(scaled)).toMatchObject({ status: 'rolled-back' });
+    expect(listSentWrites(changed)).toEqual(['create ok', 'patch ok']);
+    expect(changed.cluster.get(DEPLOYMENT_REF)).not.toBeNull();
+    expect(await runRelease(scaled)).toMatchObject({ status: 'rolled-back' });
   });
 
-  test('writes nothing more once the lock is lost', async () => {
-    const world = aWorld(() => ({ kind: 'lost', how: 'another run took the lock' }));
+  test('stops writing during a first release once the lock is lost', async () => {
+    const harness = createHarness(() => ({ kind: 'lost', how: 'another run took the lock' }));
 
-    expect(await run(world)).toMatchObject({ status: 'halted', reason: { code: 'lock-lost' } });
-    expect(sent(world)).toEqual(['create ok']);
-    expect(world.released).toEqual([]);
+    expect(await runRelease(harness)).toMatchObject({ status: 'halted', reason: { code: 'lock-lost' } });
+    expect(listSentWrites(harness)).toEqual(['create ok']);
+    expect(harness.released).toEqual([]);
   });
 
-  test('removes nothing when the lock was lost while the machine was suspended', async () => {
-    const world = aWorld(() => ({ kind: 'lost', how: 'another run took the lock' }));
-    const store = { ...world.input.store, heldUntil: () => 0 };
-    world.cluster.interfere((verb) => (verb === 'read' ? void world.clock.advance(600_000) : undefined));
+  test('deletes nothing if the lock was lost while the runner was suspended', async () => {
+    const harness = createHarness(() => ({ kind: 'lost', how: 'another run took the lock' }));
+    const store = { ...harness.input.store, heldUntil: () => 0 };
+    harness.cluster.interfere((verb) => (verb === 'read' ? void harness.clock.advance(600_000) : undefined));
 
-    expect(await run({ ...world, input: { ...world.input, store } })).toMatchObject({ reason: { code: 'lock-lost' } });
-    expect(sent(world)).toEqual(['create ok']);
+    expect(await runRelease({ ...harness, input: { ...harness.input, store } })).toMatchObject({
+      reason: { code: 'lock-lost' },
+    });
+    expect(listSentWrites(harness)).toEqual(['create ok']);
   });
 
-  test('gives the lock back at the second try', async () => {
-    const world = aWorld();
-    const answers: StateWriteResult[] = [
+  test('retries releasing the lock after a failure', async () => {
+    const harness = createHarness();
+    const releaseResults: StateWriteResult[] = [
       { kind: 'failed', problem: { kind: 'unreachable', message: 'reset' } },
       { kind: 'saved' },
     ];
-    const store = aStore({ release: async () => answers.shift() ?? { kind: 'saved' } });
-    await run({ ...world, input: { ...world.input, store } });
+    const store = aStore({ release: async () => releaseResults.shift() ?? { kind: 'saved' } });
+    await runRelease({ ...harness, input: { ...harness.input, store } });
 
-    expect(answers).toEqual([]);
+    expect(releaseResults).toEqual([]);
   });
 
-  test('knows its own Deployment again when the answer was lost', async () => {
-    const world = aWorld();
-    let lost = false;
-    world.cluster.interfere((verb, ref) => {
-      if (verb !== 'create' || lost) return undefined;
-      lost = true;
-      const metadata = { ...BODY.metadata, managedFields: [{ manager: 'canary-rollout', operation: 'Update' }] };
-      world.cluster.put(REF, { ...BODY, metadata, status: 'ready' });
+  test('recognises its own Deployment if the create response was lost', async () => {
+    const harness = createHarness();
+    let isResponseLost = false;
+    harness.cluster.interfere((verb, ref) => {
+      if (verb !== 'create' || isResponseLost) return undefined;
+      isResponseLost = true;
+      const metadata = {
+        ...DEPLOYMENT_BODY.metadata,
+        managedFields: [{ manager: 'canary-rollout', operation: 'Update' }],
+      };
+      harness.cluster.put(DEPLOYMENT_REF, { ...DEPLOYMENT_BODY, metadata, status: 'ready' });
       return { kind: 'unreachable', message: `connection reset (${ref.kind})` };
     });
 
-    expect(await run(world)).toMatchObject({ status: 'promoted' });
+    expect(await runRelease(harness)).toMatchObject({ status: 'promoted' });
   });
 
-  test('never takes one for its own that somebody else has created from the same file', async () => {
-    const world = aWorld();
-    let lost = false;
-    world.cluster.interfere((verb) => {
-      if (verb !== 'create' || lost) return undefined;
-      lost = true;
-      const metadata = { ...BODY.metadata, managedFields: [{ manager: 'kubectl', operation: 'Update' }] };
-      world.cluster.put(REF, { ...BODY, metadata });
+  test('does not adopt a Deployment that another client created from the same manifest', async () => {
+    const harness = createHarness();
+    let isResponseLost = false;
+    harness.cluster.interfere((verb) => {
+      if (verb !== 'create' || isResponseLost) return undefined;
+      isResponseLost = true;
+      const metadata = { ...DEPLOYMENT_BODY.metadata, managedFields: [{ manager: 'kubectl', operation: 'Update' }] };
+      harness.cluster.put(DEPLOYMENT_REF, { ...DEPLOYMENT_BODY, metadata });
       return { kind: 'unreachable', message: 'connection reset' };
     });
-    const { outcome } = await runFirstRelease(world.input, READY, SUBJECT);
+    const { outcome } = await runFirstRelease(harness.input, PREPARED_RELEASE, SUBJECT);
 
     expect(outcome).toMatchObject({ kind: 'rejected', reason: { code: 'object-exists' } });
-    expect(world.cluster.get(REF)).not.toBeNull();
+    expect(harness.cluster.get(DEPLOYMENT_REF)).not.toBeNull();
   });
 
-  test('is refused when somebody else has created it meanwhile', async () => {
-    const world = aWorld();
-    world.cluster.put(REF, BODY);
-    const { outcome } = await runFirstRelease(world.input, READY, SUBJECT);
+  test('rejects a first release if another client has created the Deployment meanwhile', async () => {
+    const harness = createHarness();
+    harness.cluster.put(DEPLOYMENT_REF, DEPLOYMENT_BODY);
+    const { outcome } = await runFirstRelease(harness.input, PREPARED_RELEASE, SUBJECT);
 
     expect(outcome).toMatchObject({ kind: 'rejected', reason: { code: 'object-exists' } });
-    expect(world.released).toEqual([false]);
+    expect(harness.released).toEqual([false]);
   });
 
-  test('says that nobody knows when no answer comes at all', async () => {
-    const world = aWorld();
-    world.cluster.interfere((verb) =>
+  test('halts as `cluster-unreachable` if the create request never gets a response', async () => {
+    const harness = createHarness();
+    harness.cluster.interfere((verb) =>
       verb === 'create' ? { kind: 'unreachable', message: 'no route to host' } : undefined,
     );
 
-    expect(await run(world)).toMatchObject({ status: 'halted', reason: { code: 'cluster-unreachable' } });
+    expect(await runRelease(harness)).toMatchObject({ status: 'halted', reason: { code: 'cluster-unreachable' } });
   });
 
-  test('is gone when somebody removes it', async () => {
-    const world = aWorld();
-    meanwhile(world, () => world.cluster.remove(REF));
+  test('ends a first release as rolled back if another client deletes the Deployment', async () => {
+    const harness = createHarness();
+    runBeforeSecondRead(harness, () => harness.cluster.remove(DEPLOYMENT_REF));
 
-    expect(await run(world)).toMatchObject({ status: 'rolled-back', reason: { code: 'stable-changed' } });
-    expect(sent(world)).toEqual(['create ok']);
+    expect(await runRelease(harness)).toMatchObject({ status: 'rolled-back', reason: { code: 'stable-changed' } });
+    expect(listSentWrites(harness)).toEqual(['create ok']);
   });
 
-  test('is only told of by a plan', () => {
-    expect(buildFirstReleasePlan(READY, SUBJECT, 'r1')).toMatchObject({
+  test('only describes a first release in a plan', () => {
+    expect(buildFirstReleasePlan(PREPARED_RELEASE, SUBJECT, 'r1')).toMatchObject({
       status: 'planned',
       times: null,
       reason: { code: 'planned', text: expect.stringContaining('Deployment shop/checkout') },

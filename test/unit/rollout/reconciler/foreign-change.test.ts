@@ -15,83 +15,106 @@ import { asRecord } from '../../../../src/util/shape.ts';
 import { ok, problem } from '../../../../src/util/units.ts';
 import { aPlan, aRoute, guard, MARKS, ROUTE, router } from './adapters.ts';
 
-const SECOND: ObjectRef = { ...ROUTE, name: 'checkout-2' };
+const SECOND_ROUTE_REF: ObjectRef = { ...ROUTE, name: 'checkout-2' };
 
-/** The same weight in two objects. */
-const twofold: TrafficRouter = {
+/** A mock router that keeps the same weight in two route objects. */
+const twoRouteRouter: TrafficRouter = {
   ...router,
-  plan: (seen, _target, want) =>
+  plan: (cache, _target, desiredTraffic) =>
     ok(
-      [ROUTE, SECOND]
-        .filter((ref) => asRecord(getCachedObject(seen, ref)?.['spec'])['weight'] !== want.canary)
-        .map((ref) => buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', want.canary)])),
+      [ROUTE, SECOND_ROUTE_REF]
+        .filter((ref) => asRecord(getCachedObject(cache, ref)?.['spec'])['weight'] !== desiredTraffic.canary)
+        .map((ref) => buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', desiredTraffic.canary)])),
     ),
 };
 
-const seeing = (first: number, second = first, marks: Readonly<Record<string, string>> = MARKS): ObjectCache => ({
+const buildCacheWithWeights = (
+  first: number,
+  second = first,
+  annotations: Readonly<Record<string, string>> = MARKS,
+): ObjectCache => ({
   objects: new Map([
-    [toCacheKey(ROUTE), aRoute(first, marks)],
-    [toCacheKey(SECOND), aRoute(second, marks)],
+    [toCacheKey(ROUTE), aRoute(first, annotations)],
+    [toCacheKey(SECOND_ROUTE_REF), aRoute(second, annotations)],
   ]),
   lists: new Map(),
 });
 
-const start = createInitialRollout(aPlan(), 0);
-const forward: Rollout = { ...start, phase: 'progressing' };
-const to = (canary: number): WriteIntent => ({ kind: 'traffic', want: toWeightOnlyTraffic(canary) });
-const left = (...weights: readonly number[]): WrittenSplits => weights.map(toWeightOnlyTraffic);
+const initialRollout = createInitialRollout(aPlan(), 0);
+const progressingRollout: Rollout = { ...initialRollout, phase: 'progressing' };
+const buildTrafficIntent = (canary: number): WriteIntent => ({ kind: 'traffic', want: toWeightOnlyTraffic(canary) });
+const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(toWeightOnlyTraffic);
 
-const changeIn = (seen: ObjectCache, before: WrittenSplits, rollout = forward, by = twofold): string | null => {
-  const planned = by.plan(seen, rollout.plan.target, toWeightOnlyTraffic(2_000), guard, null);
-  return findForeignRouteChange({ router: by, guard }, rollout, to(2_000), { seen, left: before, planned });
+const detectForeignChange = (
+  cache: ObjectCache,
+  writtenSplits: WrittenSplits,
+  rollout = progressingRollout,
+  trafficRouter = twoRouteRouter,
+): string | null => {
+  const planned = trafficRouter.plan(cache, rollout.plan.target, toWeightOnlyTraffic(2_000), guard, null);
+  return findForeignRouteChange({ router: trafficRouter, guard }, rollout, buildTrafficIntent(2_000), {
+    seen: cache,
+    left: writtenSplits,
+    planned,
+  });
 };
 
-describe('before a weight is set, a change by others is', () => {
-  test('weights that this run did not set', () => {
-    expect(changeIn(seeing(3_300), left(500))).toBe(
+describe('changes by other clients that are detected before a weight is set', () => {
+  test('detects weights that this run did not set', () => {
+    expect(detectForeignChange(buildCacheWithWeights(3_300), buildWrittenSplits(500))).toBe(
       'The route was changed by another client during the rollout: its weights differ from the ones this rollout set',
     );
   });
 
-  test('one object of several that is not as it was set', () => {
-    expect(changeIn(seeing(500, 3_300), left(500))).not.toBeNull();
+  test('detects a change to only one of several route objects', () => {
+    expect(detectForeignChange(buildCacheWithWeights(500, 3_300), buildWrittenSplits(500))).not.toBeNull();
   });
 
-  test('a route that no weight can be set in any more', () => {
+  test('detects a route in which the weight can no longer be set', () => {
     const broken: TrafficRouter = {
-      ...twofold,
+      ...twoRouteRouter,
       plan: () => problem('it is gone'),
       current: () => problem('it is gone'),
     };
 
-    expect(changeIn(seeing(500), left(500), forward, broken)).toMatch(/: it is gone$/);
+    expect(
+      detectForeignChange(buildCacheWithWeights(500), buildWrittenSplits(500), progressingRollout, broken),
+    ).toMatch(/: it is gone$/);
   });
 });
 
-describe('before a weight is set, no change by others is', () => {
+describe('route states that are not changes by other clients', () => {
   test.each([
-    ['the weight that was set last', seeing(500), left(500)],
-    ['a write that stopped half-way', seeing(500, 2_000), left(500, 2_000)],
-    ['a weight whose answer was lost, before another was wanted', seeing(1_000, 500), left(500, 1_000)],
-    ['what a run finds that has set nothing yet', seeing(3_300), null],
-    ['the weight of a run that took over', seeing(3_300, 3_300, { ...MARKS, [guard.holder.key]: 'next' }), left(500)],
-  ])('%s', (_what, seen, before) => {
-    expect(changeIn(seen, before)).toBeNull();
+    ['the weight that was set last', buildCacheWithWeights(500), buildWrittenSplits(500)],
+    ['a write that stopped half-way', buildCacheWithWeights(500, 2_000), buildWrittenSplits(500, 2_000)],
+    [
+      'a weight whose answer was lost, before another was wanted',
+      buildCacheWithWeights(1_000, 500),
+      buildWrittenSplits(500, 1_000),
+    ],
+    ['what a run finds that has set nothing yet', buildCacheWithWeights(3_300), null],
+    [
+      'the weight of a run that took over',
+      buildCacheWithWeights(3_300, 3_300, { ...MARKS, [guard.holder.key]: 'next' }),
+      buildWrittenSplits(500),
+    ],
+  ])('does not report as another client’s change: %s', (_what, cache, writtenSplits) => {
+    expect(detectForeignChange(cache, writtenSplits)).toBeNull();
   });
 
   test.each([
-    ['on the way back', { ...forward, phase: 'rolling-back' }],
-    ['past the point of no return', { ...forward, phase: 'promoting', committedAt: 1 }],
-  ] as const)('anything %s', (_when, rollout) => {
-    expect(changeIn(seeing(3_300), left(500), rollout)).toBeNull();
+    ['on the way back', { ...progressingRollout, phase: 'rolling-back' }],
+    ['past the point of no return', { ...progressingRollout, phase: 'promoting', committedAt: 1 }],
+  ] as const)('ignores changes by other clients %s', (_when, rollout) => {
+    expect(detectForeignChange(buildCacheWithWeights(3_300), buildWrittenSplits(500), rollout)).toBeNull();
   });
 });
 
-test('a weight that was sent may stand beside the last one until a write is answered', () => {
-  const sent = recordSentTrafficSplit(left(500), to(2_000));
+test('accepts both the previous and the sent weight until the write is confirmed', () => {
+  const sent = recordSentTrafficSplit(buildWrittenSplits(500), buildTrafficIntent(2_000));
 
-  expect(sent).toEqual(left(500, 2_000));
-  expect(recordWrittenTrafficSplit(sent, to(2_000))).toEqual(left(2_000));
-  expect(recordSentTrafficSplit(null, to(2_000))).toBeNull();
+  expect(sent).toEqual(buildWrittenSplits(500, 2_000));
+  expect(recordWrittenTrafficSplit(sent, buildTrafficIntent(2_000))).toEqual(buildWrittenSplits(2_000));
+  expect(recordSentTrafficSplit(null, buildTrafficIntent(2_000))).toBeNull();
   expect(recordWrittenTrafficSplit(sent, { kind: 'claim' })).toBe(sent);
 });

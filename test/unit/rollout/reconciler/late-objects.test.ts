@@ -14,12 +14,13 @@ import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
 import { aContext, aRoute, aService, aStore, CANARY_SERVICE, guard, MARKS, signal, workload } from './adapters.ts';
 import { aMade, MADE, making, makingPlan } from './making.ts';
 
-// A run that lost its lock had sent a creation, which arrives when the next run (token-1) has claimed everything.
+// In these tests, a run that lost its lock had sent a create request. It arrives after the next run (token-1) has
+// claimed all objects.
 
-const before = createFencingGuard('shop', 'checkout', 'token-0', 'r1');
-const LATE = { ...MARKS, [before.holder.key]: 'token-0' };
+const previousRunGuard = createFencingGuard('shop', 'checkout', 'token-0', 'r1');
+const PREVIOUS_RUN_ANNOTATIONS = { ...MARKS, [previousRunGuard.holder.key]: 'token-0' };
 
-const aCluster = (...objects: readonly KubeObject[]): FakeCluster =>
+const createClusterWithRoute = (...objects: readonly KubeObject[]): FakeCluster =>
   fakeCluster({
     objects: [
       aRoute(0),
@@ -29,7 +30,7 @@ const aCluster = (...objects: readonly KubeObject[]): FakeCluster =>
     ],
   });
 
-const carryOut = (
+const runWriteIntent = (
   cluster: FakeCluster,
   intent: WriteIntent,
   {
@@ -46,78 +47,83 @@ const carryOut = (
     { signal: signal(), remember: () => undefined },
   );
 
-const sent = (cluster: FakeCluster) => cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
-const shift: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const listSentWrites = (cluster: FakeCluster) =>
+  cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
 
-describe('an object that came too late', () => {
-  test('is removed when the route is restored', async () => {
-    const cluster = aCluster(aMade(0, LATE));
+describe('a route object that a lost run creates late', () => {
+  test('deletes a late-created route object when the route is restored', async () => {
+    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
 
-    expect(await carryOut(cluster, { kind: 'restore-route' })).toMatchObject({ kind: 'done' });
-    expect(sent(cluster)).toEqual(['patch ok', 'delete ok']);
+    expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toMatchObject({ kind: 'done' });
+    expect(listSentWrites(cluster)).toEqual(['patch ok', 'delete ok']);
     expect(cluster.get(MADE)).toBeNull();
   });
 
-  test('is removed with the marks at the very end, where it came after the route was restored', async () => {
-    const cluster = aCluster(aMade(0, LATE));
+  test('deletes a route object created after the route was restored, when the fencing tokens are removed', async () => {
+    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
 
-    expect(await carryOut(cluster, { kind: 'unclaim' })).toMatchObject({ kind: 'done' });
+    expect(await runWriteIntent(cluster, { kind: 'unclaim' })).toMatchObject({ kind: 'done' });
     expect(cluster.get(MADE)).toBeNull();
   });
 
-  test('is weighed by the run that has the lock, and by its maker no more', async () => {
-    const cluster = aCluster(aMade(0, LATE));
+  test('lets only the lock holder set the weight of a late-created route object', async () => {
+    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
 
-    expect(await carryOut(cluster, shift)).toMatchObject({ kind: 'done' });
+    expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'done' });
     expect(cluster.get(MADE)).toMatchObject({ metadata: { annotations: MARKS }, spec: { weight: 500 } });
-    expect(await carryOut(cluster, shift, { by: before, renew: LOST })).toMatchObject({ kind: 'refused' });
-    expect(await carryOut(cluster, { kind: 'restore-route' }, { by: before, renew: LOST })).toBeDefined();
+    expect(await runWriteIntent(cluster, SHIFT_INTENT, { by: previousRunGuard, renew: LOCK_LOST })).toMatchObject({
+      kind: 'refused',
+    });
+    expect(
+      await runWriteIntent(cluster, { kind: 'restore-route' }, { by: previousRunGuard, renew: LOCK_LOST }),
+    ).toBeDefined();
     expect(cluster.get(MADE)).toMatchObject({ metadata: { annotations: MARKS }, spec: { weight: 500 } });
   });
 
-  test('opens no way back past the point of no return', async () => {
-    const cluster = aCluster(aMade(0, LATE));
+  test('removes a late-created object’s rollback token after the point of no return', async () => {
+    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
 
-    expect(await carryOut(cluster, shift, { committedAt: 1 })).toMatchObject({ kind: 'done' });
+    expect(await runWriteIntent(cluster, SHIFT_INTENT, { committedAt: 1 })).toMatchObject({ kind: 'done' });
     expect(cluster.get(MADE)?.metadata.annotations).toEqual({ [guard.holder.key]: 'token-1' });
   });
 
-  test('of another rollout is left alone', async () => {
-    const cluster = aCluster(aMade(0, { ...LATE, [guard.wayBack.key]: 'r0' }));
+  test('does not touch a late-created object of another rollout', async () => {
+    const cluster = createClusterWithRoute(aMade(0, { ...PREVIOUS_RUN_ANNOTATIONS, [guard.wayBack.key]: 'r0' }));
 
-    expect(await carryOut(cluster, shift)).toMatchObject({ kind: 'refused', code: 'object-exists' });
-    expect(sent(cluster)).toEqual([]);
+    expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'refused', code: 'object-exists' });
+    expect(listSentWrites(cluster)).toEqual([]);
   });
 
   test.each<StateWriteResult>([
     { kind: 'lost', how: 'another run took the lock' },
     { kind: 'failed', problem: { kind: 'unreachable', message: 'no route to host' } },
-  ])('may be the successor of a run whose lock is $kind, which writes nothing', async (renew) => {
-    const cluster = aCluster(aMade(0, LATE));
+  ])('does not claim another run’s object if renewing the lock returns $kind', async (renew) => {
+    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
 
-    for (const intent of [shift, { kind: 'restore-route' }, { kind: 'unclaim' }] as const)
-      await carryOut(cluster, intent, { renew });
-    expect(cluster.get(MADE)?.metadata.annotations).toEqual(LATE);
+    for (const intent of [SHIFT_INTENT, { kind: 'restore-route' }, { kind: 'unclaim' }] as const)
+      await runWriteIntent(cluster, intent, { renew });
+    expect(cluster.get(MADE)?.metadata.annotations).toEqual(PREVIOUS_RUN_ANNOTATIONS);
   });
 
-  test('that somebody claims meanwhile is read again', async () => {
-    const cluster = aCluster(aMade(0, LATE));
+  test('does not overwrite a late-created object that another run claims meanwhile', async () => {
+    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
     cluster.interfere((verb) => {
-      if (verb === 'patch') cluster.put(MADE, aMade(0, { ...LATE, [guard.holder.key]: 'token-2' }));
+      if (verb === 'patch') cluster.put(MADE, aMade(0, { ...PREVIOUS_RUN_ANNOTATIONS, [guard.holder.key]: 'token-2' }));
       return undefined;
     });
 
-    expect(await carryOut(cluster, shift)).toMatchObject({ kind: 'refused' });
+    expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'refused' });
     expect(cluster.get(MADE)?.metadata.annotations).toMatchObject({ [guard.holder.key]: 'token-2' });
   });
 });
 
-const LOST: StateWriteResult = { kind: 'lost', how: 'another run took the lock' };
+const LOCK_LOST: StateWriteResult = { kind: 'lost', how: 'another run took the lock' };
 
-test('a canary Deployment and Service that came too late are claimed before the workload is planned', async () => {
+test('claims a late-created canary Deployment and Service before planning workload changes', async () => {
   const deployment = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
   const managed = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
-  const service = aService('checkout-canary', 'checkout-canary', LATE);
+  const service = aService('checkout-canary', 'checkout-canary', PREVIOUS_RUN_ANNOTATIONS);
   const cluster = fakeCluster({
     objects: [
       aRoute(0),
@@ -125,13 +131,13 @@ test('a canary Deployment and Service that came too late are claimed before the 
       {
         apiVersion: 'apps/v1',
         kind: 'Deployment',
-        metadata: { name: 'checkout-canary', namespace: 'shop', labels: { ...managed, ...LATE } },
+        metadata: { name: 'checkout-canary', namespace: 'shop', labels: { ...managed, ...PREVIOUS_RUN_ANNOTATIONS } },
         spec: {},
       },
     ],
   });
   const holders: unknown[] = [];
-  const planning = {
+  const recordingWorkload = {
     ...workload,
     reads: () => [CANARY_SERVICE, deployment],
     plan: () => {
@@ -144,7 +150,7 @@ test('a canary Deployment and Service that came too late are claimed before the 
   };
   const stage: WorkloadStage = { kind: 'remove-canary' };
   const rollout = createInitialRollout(makingPlan(), 0);
-  const context = aContext(cluster, { router: making, workload: planning });
+  const context = aContext(cluster, { router: making, workload: recordingWorkload });
 
   await executeWriteIntent(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
     signal: signal(),
@@ -154,8 +160,8 @@ test('a canary Deployment and Service that came too late are claimed before the 
   expect(holders).toEqual(['token-1', 'token-1']);
 });
 
-describe('a run that takes over after its predecessor sent the creation', () => {
-  const arm = (template: string): VersionStatus => ({
+describe('a run that takes over after the previous run sent a create request', () => {
+  const buildReadyStatus = (template: string): VersionStatus => ({
     uid: template,
     replicas: 3,
     ready: 3,
@@ -167,42 +173,44 @@ describe('a run that takes over after its predecessor sent the creation', () => 
     problem: null,
     lives: null,
   });
-  const ready = { ...workload, observe: () => ({ stable: arm('template-1'), canary: null }) };
-  const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
+  const readyWorkload = { ...workload, observe: () => ({ stable: buildReadyStatus('template-1'), canary: null }) };
+  const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
 
-  /** Rolls back, while the creation arrives as soon as a stage has begun; null: never. */
-  const rollBack = async (stage: StageName | null) => {
-    const cluster = aCluster();
-    const context = aContext(cluster, { router: making, workload: ready });
+  /**
+   * Runs a rollback, during which the late create request arrives at the start of `stage`. With null it never arrives.
+   */
+  const runRollback = async (stage: StageName | null) => {
+    const cluster = createClusterWithRoute();
+    const context = aContext(cluster, { router: making, workload: readyWorkload });
     const saved = createInitialRollout({ ...makingPlan(), metrics: [] }, context.clock.now());
     const stages: StageName[] = [];
-    let last = reopenSavedRollout(saved, why, context.clock.now());
+    let last = reopenSavedRollout(saved, cancelReason, context.clock.now());
     for await (const next of runReconcileLoop(context, last)) {
       last = next;
       if (stages.includes(next.stage.name)) continue;
       stages.push(next.stage.name);
-      if (next.stage.name === stage) cluster.put(MADE, aMade(0, LATE));
+      if (next.stage.name === stage) cluster.put(MADE, aMade(0, PREVIOUS_RUN_ANNOTATIONS));
     }
     return { cluster, stages, phase: last.phase };
   };
 
-  test('leaves nothing of it behind, whenever it arrives before the last write', async () => {
-    const { stages } = await rollBack(null);
+  test('deletes a late-created object at whichever stage before the last it arrives', async () => {
+    const { stages } = await runRollback(null);
 
     expect(stages).toContain('restore-route');
     for (const stage of stages.slice(0, -1)) {
-      const { cluster, phase } = await rollBack(stage);
+      const { cluster, phase } = await runRollback(stage);
 
       expect([stage, phase, cluster.get(MADE)]).toEqual([stage, 'rolled-back', null]);
     }
   });
 
-  test('what arrives after its end has no weight, and nobody can give it one', async () => {
-    const { cluster } = await rollBack(null);
-    cluster.put(MADE, aMade(0, LATE));
+  test('an object created after the rollout ended stays at weight 0, and a later rollout rejects it', async () => {
+    const { cluster } = await runRollback(null);
+    cluster.put(MADE, aMade(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(
-      await carryOut(cluster, shift, { by: createFencingGuard('shop', 'checkout', 'token-2', 'r2') }),
+      await runWriteIntent(cluster, SHIFT_INTENT, { by: createFencingGuard('shop', 'checkout', 'token-2', 'r2') }),
     ).toMatchObject({
       kind: 'refused',
       code: 'object-exists',

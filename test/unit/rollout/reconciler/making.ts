@@ -30,25 +30,27 @@ export const aMade = (weight: number, annotations: Readonly<Record<string, strin
   },
 });
 
-const weightIn = (seen: ObjectCache): number => Number(asRecord(getCachedObject(seen, MADE)?.['spec'])['weight'] ?? 0);
+const readSiblingWeight = (cache: ObjectCache): number =>
+  Number(asRecord(getCachedObject(cache, MADE)?.['spec'])['weight'] ?? 0);
 
-/** The user's route is only marked; the weight is that of an object that it makes beside it. */
+/** A mock router that only annotates the user's route, and keeps the weight in a sibling route that it creates. */
 export const making: TrafficRouter = {
   ...router,
   creates: () => [MADE],
   reads: ({ routes }) => [...routes, MADE],
-  current: (seen) => ok(toWeightOnlyTraffic(weightIn(seen))),
-  plan: (seen, target, want, guard) => {
-    const weigh = buildJsonPatchRequest(MADE, [
+  current: (cache) => ok(toWeightOnlyTraffic(readSiblingWeight(cache))),
+  plan: (cache, target, desiredTraffic, guard) => {
+    const weightPatch = buildJsonPatchRequest(MADE, [
       buildTestOperation(buildFencingTokenPath(MADE.kind, guard.holder), guard.holder.value),
-      buildAddOperation('/spec/weight', want.canary),
+      buildAddOperation('/spec/weight', desiredTraffic.canary),
     ]);
-    if (getCachedObject(seen, MADE) !== null) return ok(weightIn(seen) === want.canary ? [] : [weigh]);
+    if (getCachedObject(cache, MADE) !== null)
+      return ok(readSiblingWeight(cache) === desiredTraffic.canary ? [] : [weightPatch]);
     const creation = buildManagedCreateRequest(MADE, { fields: { spec: { weight: 0 } } }, target, guard);
-    return ok(want.canary === 0 ? [creation] : [creation, weigh]);
+    return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
   },
-  planRollback: (seen, _target, { wayBack }) =>
-    weightIn(seen) === 0
+  planRollback: (cache, _target, { wayBack }) =>
+    readSiblingWeight(cache) === 0
       ? []
       : [
           buildJsonPatchRequest(MADE, [
@@ -56,8 +58,8 @@ export const making: TrafficRouter = {
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
-  restore: (seen, _target, _original, guard) => {
-    const request = buildManagedDeleteRequest(seen, MADE, guard);
+  restore: (cache, _target, _original, guard) => {
+    const request = buildManagedDeleteRequest(cache, MADE, guard);
     return request === null ? [] : [request];
   },
 };

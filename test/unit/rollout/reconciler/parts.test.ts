@@ -29,37 +29,41 @@ import {
   workload,
 } from './adapters.ts';
 
-describe('a mailbox', () => {
-  test('keeps letters in order until they are taken', async () => {
-    const box = createMailbox<number>();
-    box.push(1);
-    box.push(2);
+describe('createMailbox', () => {
+  test('a mailbox keeps its messages in order until they are taken', async () => {
+    const mailbox = createMailbox<number>();
+    mailbox.push(1);
+    mailbox.push(2);
 
-    expect([await box.next(), await box.next()]).toEqual([1, 2]);
+    expect([await mailbox.next(), await mailbox.next()]).toEqual([1, 2]);
   });
 
-  test('hands a letter to who waits, and the next to the queue', async () => {
-    const box = createMailbox<number>();
-    const waiting = box.next();
-    box.push(1);
-    box.push(2);
+  test('a mailbox hands a message to a waiting reader, and queues the next', async () => {
+    const mailbox = createMailbox<number>();
+    const waiting = mailbox.next();
+    mailbox.push(1);
+    mailbox.push(2);
 
-    expect([await waiting, await box.next()]).toEqual([1, 2]);
+    expect([await waiting, await mailbox.next()]).toEqual([1, 2]);
   });
 });
 
-const marksOn = async (annotations: Readonly<Record<string, string>>) => {
+const readRouteWithAnnotations = async (annotations: Readonly<Record<string, string>>) => {
   const cluster = fakeCluster({ objects: [aRoute(0, annotations)] });
   const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.cache;
 };
 
-describe('marking', () => {
-  const both = [guard.holder, guard.wayBack];
+describe('claiming objects with fencing tokens', () => {
+  const fencingTokens = [guard.holder, guard.wayBack];
 
-  test('writes only what is missing, guarded by uid and version', async () => {
-    const request = buildClaimRequest(await marksOn({ [guard.wayBack.key]: guard.wayBack.value }), ROUTE, both);
+  test('adds only the missing fencing token, guarded by uid and resourceVersion', async () => {
+    const request = buildClaimRequest(
+      await readRouteWithAnnotations({ [guard.wayBack.key]: guard.wayBack.value }),
+      ROUTE,
+      fencingTokens,
+    );
 
     expect(request?.body).toEqual([
       { op: 'test', path: '/metadata/uid', value: expect.any(String) },
@@ -71,47 +75,50 @@ describe('marking', () => {
   test.each<[string, Readonly<Record<string, string>>]>([
     ['the mark of the run before', { ...MARKS, [guard.holder.key]: 'token-0' }],
     ['no mark', { [guard.wayBack.key]: guard.wayBack.value }],
-  ])('that was planned on %s and comes late does not overwrite the mark of a later run', async (_what, before) => {
+  ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
     const cluster = fakeCluster({ objects: [aRoute(0, before)] });
     const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
-    const late = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, both);
-    const theirs = { ...MARKS, [guard.holder.key]: 'token-2' };
-    cluster.put(ROUTE, aRoute(0, theirs));
+    const lateClaim = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, fencingTokens);
+    const laterRunAnnotations = { ...MARKS, [guard.holder.key]: 'token-2' };
+    cluster.put(ROUTE, aRoute(0, laterRunAnnotations));
 
-    const sent = late === null ? null : await cluster.send(late, { dryRun: false, signal: signal() });
+    const response = lateClaim === null ? null : await cluster.send(lateClaim, { dryRun: false, signal: signal() });
 
-    expect(sent).toMatchObject({ kind: 'conflict' });
-    expect(cluster.get(ROUTE)?.metadata.annotations).toEqual(theirs);
+    expect(response).toMatchObject({ kind: 'conflict' });
+    expect(cluster.get(ROUTE)?.metadata.annotations).toEqual(laterRunAnnotations);
   });
 
-  test('takes over a mark whatever else has changed on the object', async () => {
+  test('takes over another run’s fencing token even if other fields have changed', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0, { ...MARKS, [guard.holder.key]: 'token-0' })] });
     const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
-    const request = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, both);
+    const request = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, fencingTokens);
     cluster.put(ROUTE, aRoute(5, { ...MARKS, [guard.holder.key]: 'token-0' }));
 
-    const sent = request === null ? null : await cluster.send(request, { dryRun: false, signal: signal() });
+    const response = request === null ? null : await cluster.send(request, { dryRun: false, signal: signal() });
 
-    expect(sent).toMatchObject({ kind: 'ok' });
+    expect(response).toMatchObject({ kind: 'ok' });
     expect(cluster.get(ROUTE)?.metadata.annotations).toEqual(MARKS);
   });
 
-  test('has nothing to do for what is marked or does not exist', async () => {
-    const seen = await marksOn(MARKS);
+  test('sends no claim for an object that is already claimed or does not exist', async () => {
+    const cache = await readRouteWithAnnotations(MARKS);
 
-    expect([buildClaimRequest(seen, ROUTE, both), buildClaimRequest(seen, CANARY_SERVICE, both)]).toEqual([null, null]);
+    expect([
+      buildClaimRequest(cache, ROUTE, fencingTokens),
+      buildClaimRequest(cache, CANARY_SERVICE, fencingTokens),
+    ]).toEqual([null, null]);
   });
 
-  test('removes only marks of its own', async () => {
-    const seen = await marksOn({ ...MARKS, [guard.wayBack.key]: 'r2' });
+  test('removes only its own fencing tokens', async () => {
+    const cache = await readRouteWithAnnotations({ ...MARKS, [guard.wayBack.key]: 'r2' });
 
-    expect(buildUnclaimRequest(seen, ROUTE, guard)?.body).toHaveLength(2);
+    expect(buildUnclaimRequest(cache, ROUTE, guard)?.body).toHaveLength(2);
   });
 
-  test('removes nothing from what another run has taken over', async () => {
-    const seen = await marksOn({ ...MARKS, [guard.holder.key]: 'another run' });
+  test('removes no fencing token from an object that another run has taken over', async () => {
+    const cache = await readRouteWithAnnotations({ ...MARKS, [guard.holder.key]: 'another run' });
 
-    expect(buildUnclaimRequest(seen, ROUTE, guard)).toBeNull();
+    expect(buildUnclaimRequest(cache, ROUTE, guard)).toBeNull();
   });
 
   test.each([
@@ -119,17 +126,17 @@ describe('marking', () => {
     ['is closed without it', aRoute(5, {}), true],
     ['is closed with that of another rollout', aRoute(5, { [guard.wayBack.key]: 'r2' }), true],
     ['is not closed by what nobody has seen', null, false],
-  ])('says that the way back %s', (_, object, closed) => {
-    expect(isRollbackDisabled(object, guard)).toBe(closed);
+  ])('reports that the rollback path %s', (_, object, isDisabled) => {
+    expect(isRollbackDisabled(object, guard)).toBe(isDisabled);
   });
 
-  test('has no last resort without both Services', async () => {
-    expect(buildLastResortRequest(await marksOn(MARKS), aPlan().target, guard)).toBeNull();
+  test('builds no last-resort patch without both Services', async () => {
+    expect(buildLastResortRequest(await readRouteWithAnnotations(MARKS), aPlan().target, guard)).toBeNull();
   });
 });
 
-describe('reading', () => {
-  test('takes an absent object as null and a kind that is not served as an empty list', async () => {
+describe('reading objects into the cache', () => {
+  test('caches a missing object as null, and does not fail on a kind that is not served', async () => {
     const list = {
       apiVersion: 'example.com/v1',
       kind: 'Split',
@@ -142,7 +149,7 @@ describe('reading', () => {
     expect(read).toMatchObject({ kind: 'read', seen: { objects: new Map([[expect.any(String), null]]) } });
   });
 
-  test('fails as a whole: half a picture must not be judged', async () => {
+  test('fails the whole read if one object cannot be read', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0), aService('checkout', 'checkout')] });
     cluster.interfere((_, ref) =>
       ref.kind === 'Service' ? { kind: 'unreachable', message: 'no route to host' } : undefined,
@@ -154,9 +161,9 @@ describe('reading', () => {
     });
   });
 
-  test('keeps what was seen before and takes what is newer', async () => {
-    const older = await marksOn(MARKS);
-    const newer = await marksOn({});
+  test('prefers the newer object when merging caches', async () => {
+    const older = await readRouteWithAnnotations(MARKS);
+    const newer = await readRouteWithAnnotations({});
 
     const merged = mergeCaches(older, { objects: newer.objects, lists: new Map() });
 
@@ -164,13 +171,13 @@ describe('reading', () => {
   });
 });
 
-describe('queries', () => {
-  const seen = { objects: new Map(), lists: new Map() };
+describe('bindMetricQueries', () => {
+  const cache = { objects: new Map(), lists: new Map() };
 
-  test('are bound to each arm, and match no pod where an arm has none', () => {
+  test('binds each query to both versions, with a pattern that matches no pod for a version without pods', () => {
     const spec = { ...ERRORS, requests: 'r{pod=~"{{pods}}"}', failures: 'f{d="{{deployment}}"}' };
 
-    const bound = bindMetricQueries([spec], workload, seen, aPlan().target, { windowMs: 1_500 });
+    const bound = bindMetricQueries([spec], workload, cache, aPlan().target, { windowMs: 1_500 });
 
     expect(bound).toMatchObject([
       {
@@ -190,13 +197,13 @@ describe('queries', () => {
     ]);
   });
 
-  test("take the canary's own selectors where stable's would not select it", () => {
+  test("uses a metric's separate canary selectors if it has them", () => {
     const canary = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
     const counted = { ...ERRORS, requests: 'r{service="{{service}}"}', failures: 'f', canary };
-    const own = { histogram: 'h', canaryHistogram: 'h{canary="{{service}}"}' };
-    const latency: LatencySpec = { ...ERRORS, ...own, kind: 'latency', bound: null, unit: 's' };
+    const histograms = { histogram: 'h', canaryHistogram: 'h{canary="{{service}}"}' };
+    const latency: LatencySpec = { ...ERRORS, ...histograms, kind: 'latency', bound: null, unit: 's' };
 
-    expect(bindMetricQueries([counted, latency], workload, seen, aPlan().target, { windowMs: 0 })).toMatchObject([
+    expect(bindMetricQueries([counted, latency], workload, cache, aPlan().target, { windowMs: 0 })).toMatchObject([
       { arm: 'stable', requests: 'r{service="checkout"}', failures: 'f' },
       { arm: 'canary', requests: 'r{canary="checkout-canary"}', failures: 'f{canary="checkout-canary"}' },
       { arm: 'stable', histogram: 'h' },
@@ -208,38 +215,42 @@ describe('queries', () => {
     [0, '1s'],
     [1_001, '2s'],
     [60_000, '60s'],
-  ])('look back over %i ms as %s', (windowMs, window) => {
+  ])('renders a `{{window}}` of %i ms as %s', (windowMs, window) => {
     const spec = { ...LATENCY, query: '{{window}}' };
 
-    const [query] = bindMetricQueries([spec], workload, seen, aPlan().target, { windowMs, arms: ['stable'] });
+    const [query] = bindMetricQueries([spec], workload, cache, aPlan().target, { windowMs, arms: ['stable'] });
 
     expect(query).toMatchObject({ arm: 'stable', query: window });
   });
 });
 
-describe('choosing a route', () => {
+describe('chooseRoute', () => {
   const service = { namespace: 'shop', name: 'checkout' };
-  const choose = (names: readonly string[], choice: Parameters<typeof chooseRoute>[2] = null, of = service) => {
+  const choose = (
+    names: readonly string[],
+    choice: Parameters<typeof chooseRoute>[2] = null,
+    targetService = service,
+  ) => {
     const objects = names.map((name) => ({ ...aRoute(0), metadata: { name, namespace: 'shop' } }));
-    return chooseRoute(fakeCluster({ objects }), { routers: [router], refused: [] }, choice, of, signal());
+    return chooseRoute(fakeCluster({ objects }), { routers: [router], refused: [] }, choice, targetService, signal());
   };
 
-  test('finds the only one that leads to the Service', async () => {
+  test('finds the only route to the Service', async () => {
     expect(await choose(['checkout'])).toMatchObject({ ok: true, value: { routes: [{ name: 'checkout' }] } });
   });
 
-  test('refuses to choose among several, and shows what to write', async () => {
+  test('rejects several matching routes as ambiguous, and lists what to write in `route`', async () => {
     const chosen = await choose(['checkout', 'internal']);
 
     expect(chosen).toMatchObject({ ok: false, problem: { code: 'ambiguous-route' } });
     expect(chosen.ok ? null : chosen.problem.advice).toContain('  split/internal');
   });
 
-  test('says when none leads there', async () => {
+  test('reports `route-not-found` if no route points to the Service', async () => {
     expect(await choose([])).toMatchObject({ ok: false, problem: { code: 'route-not-found' } });
   });
 
-  test('takes those that were named', async () => {
+  test('uses the routes that `route` names', async () => {
     const routes = [{ kind: 'split', name: 'a' }];
 
     expect(await choose([], { kind: 'objects', routes })).toMatchObject({
@@ -248,7 +259,7 @@ describe('choosing a route', () => {
     });
   });
 
-  test('refuses routes of another kind beside them', async () => {
+  test('rejects a `route` that mixes in an unsupported kind', async () => {
     const routes = [
       { kind: 'split', name: 'a' },
       { kind: 'ingress', name: 'b' },
@@ -260,11 +271,11 @@ describe('choosing a route', () => {
     });
   });
 
-  test('knows no router for an unknown kind', () => {
+  test('finds no router for an unknown kind', () => {
     expect(findRouterForChoice([router], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] })).toBeNull();
   });
 
-  test('names each route that does not exist, with the one that is near', async () => {
+  test('reports a missing route, and suggests a similar name', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0)] });
     const mistyped = { ...ROUTE, name: 'chekout' };
 
@@ -282,8 +293,8 @@ describe('choosing a route', () => {
   });
 });
 
-describe('a dry run', () => {
-  const runDry = async (cluster: FakeCluster) => {
+describe('dryRunPlannedWrites', () => {
+  const runDryRun = async (cluster: FakeCluster) => {
     const read = await readObjectsIntoCache(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
     return dryRunPlannedWrites(
@@ -292,7 +303,7 @@ describe('a dry run', () => {
     );
   };
 
-  test('sends everything dry, and reports what is refused with its causes', async () => {
+  test('sends every write as a dry run, and reports a rejection with its causes', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
     cluster.interfere((verb) =>
       verb === 'create'
@@ -300,14 +311,14 @@ describe('a dry run', () => {
         : undefined,
     );
 
-    const findings = await runDry(cluster);
+    const findings = await runDryRun(cluster);
 
-    expect(cluster.writes.every((one) => one.dryRun)).toBe(true);
+    expect(cluster.writes.every((write) => write.dryRun)).toBe(true);
     expect(findings.filter(({ message }) => message === 'not valid (spec.x: must be set)')).toHaveLength(1);
     expect(hasErrors(findings)).toBe(true);
   });
 
-  test('reads and plans again when somebody wrote in between', async () => {
+  test('retries a dry run after a conflict', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
     let conflicts = 1;
     cluster.interfere((verb) => {
@@ -316,20 +327,20 @@ describe('a dry run', () => {
       return { kind: 'conflict', message: 'the object is not as it was' };
     });
 
-    const findings = await runDry(cluster);
+    const findings = await runDryRun(cluster);
 
     expect(conflicts).toBe(0);
     expect(findings.filter(({ message }) => message.includes('not as it was'))).toEqual([]);
   });
 
-  test('names the fields that a patch would touch, not what it tests', () => {
-    const request = claimOf();
+  test('lists the fields that a patch writes, not those that it tests', () => {
+    const request = buildRollbackRequest();
 
     expect(listWrittenFields(request)).toEqual(['spec.weight']);
   });
 });
 
-const claimOf = () => {
+const buildRollbackRequest = () => {
   const planned = router.planRollback(
     { objects: new Map([['example.com/v1/Split/shop/checkout', aRoute(5)]]), lists: new Map() },
     aPlan().target,
@@ -341,14 +352,14 @@ const claimOf = () => {
   return request;
 };
 
-test('a cluster that cannot be reached is told by its address', () => {
+test('names the API server’s address if the cluster is unreachable', () => {
   const finding = toApiErrorFinding({ kind: 'unreachable', message: 'no' }, 'x', 'https://cluster.example');
 
   expect(finding).toMatchObject({ code: 'cluster-unreachable', advice: expect.stringContaining('cluster.example') });
 });
 
 test.each(['https://127.0.0.1:6443', 'https://localhost:6443', 'https://0.0.0.0:38471', 'https://[::1]:6443'])(
-  'an address that only its own machine knows is told to be one: %s',
+  'explains that an unreachable API server address is local to the runner: %s',
   (server) => {
     const finding = toApiErrorFinding({ kind: 'unreachable', message: 'connect ECONNREFUSED' }, 'x', server);
 
@@ -356,8 +367,8 @@ test.each(['https://127.0.0.1:6443', 'https://localhost:6443', 'https://0.0.0.0:
   },
 );
 
-describe('a write that is forbidden', () => {
-  const code = (message: string) => toApiErrorFinding({ kind: 'forbidden', message }, 'x', 'y').code;
+describe('a write that the API server forbids', () => {
+  const getForbiddenCode = (message: string) => toApiErrorFinding({ kind: 'forbidden', message }, 'x', 'y').code;
 
   test.each([
     'pods "checkout-canary-sample" is forbidden: exceeded quota: team, requested: pods=1, used: pods=4, limited: pods=4',
@@ -365,13 +376,15 @@ describe('a write that is forbidden', () => {
     'pods "checkout-canary-sample" is forbidden: no PriorityClass with name gold was found',
     'pods "checkout-canary-sample" is forbidden: maximum cpu usage per Container is 1, but limit is 2',
     'admission webhook "images.example.com" denied the request: not signed',
-  ])('by admission is refused by the cluster, as no right would help: %s', (message) => {
-    expect(code(message)).toBe('refused-by-cluster');
+  ])('reports an admission denial as `refused-by-cluster`, not as an RBAC error: %s', (message) => {
+    expect(getForbiddenCode(message)).toBe('refused-by-cluster');
   });
 
-  test('for want of a right says so', () => {
+  test('reports a missing RBAC permission as `forbidden`', () => {
     expect(
-      code('pods is forbidden: User "ci" cannot create resource "pods" in API group "" in the namespace "shop"'),
+      getForbiddenCode(
+        'pods is forbidden: User "ci" cannot create resource "pods" in API group "" in the namespace "shop"',
+      ),
     ).toBe('forbidden');
   });
 });

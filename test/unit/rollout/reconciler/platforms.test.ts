@@ -7,20 +7,20 @@ import { signal } from './adapters.ts';
 
 const NODES: readonly KubeObject[] = [{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', uid: 'u' } }];
 
-const observation = (kind: 'done' | 'moving', stableId = 'app@sha256:2') => {
+const buildObservationWithDigests = (kind: 'done' | 'moving', stableId = 'app@sha256:2') => {
   const base = anObservation();
-  const arm = base.stable;
-  if (arm === null) throw new Error('the fake has no stable');
+  const status = base.stable;
+  if (status === null) throw new Error('the fake has no stable');
   const progress = kind === 'done' ? ({ kind } as const) : ({ kind: 'pending', waitingFor: 'pods' } as const);
   return {
     ...base,
-    stable: { ...arm, imageIds: [stableId] },
-    canary: { ...arm, imageIds: ['app@sha256:1'] },
+    stable: { ...status, imageIds: [stableId] },
+    canary: { ...status, imageIds: ['app@sha256:1'] },
     progress,
   };
 };
 
-const asked = (stage: 'update-stable' | 'remove-canary') =>
+const buildObserveEffect = (stage: 'update-stable' | 'remove-canary') =>
   ({
     id: 1,
     kind: 'observe',
@@ -29,27 +29,34 @@ const asked = (stage: 'update-stable' | 'remove-canary') =>
     want: { canary: 0, cohort: null, mirror: 0 },
   }) as never;
 
-const names = async (
-  look: ReturnType<typeof observation>,
+const listNodeNamesRead = async (
+  observation: ReturnType<typeof buildObservationWithDigests>,
   stage: 'update-stable' | 'remove-canary',
   forbidden = false,
 ) => {
   const cluster = fakeCluster({ objects: NODES });
   if (forbidden) cluster.interfere((verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined));
-  const seen = await readNodesIfDigestsDiffer(cluster, { committedAt: 1 }, look, asked(stage), EMPTY_CACHE, signal());
-  return seen?.lists.get(toCacheKey(createListRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
+  const cache = await readNodesIfDigestsDiffer(
+    cluster,
+    { committedAt: 1 },
+    observation,
+    buildObserveEffect(stage),
+    EMPTY_CACHE,
+    signal(),
+  );
+  return cache?.lists.get(toCacheKey(createListRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
 };
 
-test('nodes are read when the updated stable runs another image than the canary', async () => {
-  expect(await names(observation('done'), 'update-stable')).toEqual(['node-1']);
+test('reads the nodes if the updated stable runs a different digest than the canary', async () => {
+  expect(await listNodeNamesRead(buildObservationWithDigests('done'), 'update-stable')).toEqual(['node-1']);
 });
 
-test('nodes are not read while stable is updated, at other stages, or where nothing differs', async () => {
-  expect(await names(observation('moving'), 'update-stable')).toBeNull();
-  expect(await names(observation('done'), 'remove-canary')).toBeNull();
-  expect(await names(observation('done', 'app@sha256:1'), 'update-stable')).toBeNull();
+test('does not read the nodes during stable’s update, at other stages, or if the digests match', async () => {
+  expect(await listNodeNamesRead(buildObservationWithDigests('moving'), 'update-stable')).toBeNull();
+  expect(await listNodeNamesRead(buildObservationWithDigests('done'), 'remove-canary')).toBeNull();
+  expect(await listNodeNamesRead(buildObservationWithDigests('done', 'app@sha256:1'), 'update-stable')).toBeNull();
 });
 
-test('nodes that may not be read change nothing', async () => {
-  expect(await names(observation('done'), 'update-stable', true)).toBeNull();
+test('continues without nodes if RBAC forbids listing them', async () => {
+  expect(await listNodeNamesRead(buildObservationWithDigests('done'), 'update-stable', true)).toBeNull();
 });

@@ -26,7 +26,7 @@ import {
   workload,
 } from './adapters.ts';
 
-const arm = (template: string): VersionStatus => ({
+const buildReadyStatus = (template: string): VersionStatus => ({
   uid: template,
   replicas: 3,
   ready: 3,
@@ -39,38 +39,41 @@ const arm = (template: string): VersionStatus => ({
   lives: null,
 });
 
-/** Both arms are up, always. */
-const ready: Workload = { ...workload, observe: () => ({ stable: arm('template-1'), canary: arm('template-2') }) };
+/** A mock workload whose stable and canary are always ready. */
+const alwaysReadyWorkload: Workload = {
+  ...workload,
+  observe: () => ({ stable: buildReadyStatus('template-1'), canary: buildReadyStatus('template-2') }),
+};
 
-const quick: Plan = aPlan({ metrics: [], steps: aPlan().steps.slice(0, 2) });
+const twoStepPlan: Plan = aPlan({ metrics: [], steps: aPlan().steps.slice(0, 2) });
 
-interface Driven {
+interface LoopResult {
   readonly rollout: Rollout;
   readonly cluster: FakeCluster;
   readonly journal: readonly JournalEntry[];
 }
 
-/** `each` may interfere after every turn. */
-const run = async (
+/** Runs the reconcile loop to its end. `afterEachTurn` may change the cluster after every turn. */
+const runLoopToEnd = async (
   change: Partial<ReconcileContext> = {},
-  each: (rollout: Rollout, cluster: FakeCluster) => void = () => undefined,
+  afterEachTurn: (rollout: Rollout, cluster: FakeCluster) => void = () => undefined,
   { saved, prepare }: { readonly saved?: Rollout; readonly prepare?: (cluster: FakeCluster) => void } = {},
-): Promise<Driven> => {
+): Promise<LoopResult> => {
   const cluster = fakeCluster({
     objects: [aRoute(0, {}), aService('checkout', 'checkout'), aService('checkout-canary', 'checkout-canary')],
   });
   prepare?.(cluster);
   const journal: JournalEntry[] = [];
-  const context = aContext(cluster, { workload: ready, log: (entry) => journal.push(entry), ...change });
-  let rollout = saved ?? createInitialRollout(quick, context.clock.now());
+  const context = aContext(cluster, { workload: alwaysReadyWorkload, log: (entry) => journal.push(entry), ...change });
+  let rollout = saved ?? createInitialRollout(twoStepPlan, context.clock.now());
   for await (const next of runReconcileLoop(context, rollout)) {
     rollout = next;
-    each(next, cluster);
+    afterEachTurn(next, cluster);
   }
   return { rollout, cluster, journal };
 };
 
-const weights = ({ cluster }: Driven): readonly unknown[] =>
+const listWrittenWeights = ({ cluster }: LoopResult): readonly unknown[] =>
   cluster.writes.flatMap(({ request }) => {
     if (request.ref.kind !== 'Split' || !Array.isArray(request.body)) return [];
     return request.body.flatMap((operation) =>
@@ -78,18 +81,18 @@ const weights = ({ cluster }: Driven): readonly unknown[] =>
     );
   });
 
-const weightOf = (cluster: FakeCluster): unknown => asRecord(cluster.get(ROUTE)?.['spec'])['weight'];
+const readRouteWeight = (cluster: FakeCluster): unknown => asRecord(cluster.get(ROUTE)?.['spec'])['weight'];
 
-describe('the loop', () => {
-  test('carries a release to its promotion', async () => {
-    const driven = await run();
+describe('runReconcileLoop', () => {
+  test('promotes a healthy release, and removes its annotations from the route', async () => {
+    const result = await runLoopToEnd();
 
-    expect(driven.rollout.phase).toBe('promoted');
-    expect(weights(driven)).toEqual([500, 2_000, 10_000, 8_000, 0]);
-    expect(driven.cluster.get(ROUTE)?.metadata.annotations).toEqual({});
+    expect(result.rollout.phase).toBe('promoted');
+    expect(listWrittenWeights(result)).toEqual([500, 2_000, 10_000, 8_000, 0]);
+    expect(result.cluster.get(ROUTE)?.metadata.annotations).toEqual({});
   });
 
-  test('points the canary Service at stable, and halts, when the route cannot be read any more', async () => {
+  test('points the canary Service at stable, and halts, if the route becomes unreadable', async () => {
     let isBroken = false;
     const broken: TrafficRouter = {
       ...router,
@@ -99,115 +102,119 @@ describe('the loop', () => {
       planRollback: (...args) => (isBroken ? [] : router.planRollback(...args)),
     };
 
-    const driven = await run({ router: broken }, ({ stage, step }) => {
+    const result = await runLoopToEnd({ router: broken }, ({ stage, step }) => {
       if (stage.name === 'bake' && step === 1) isBroken = true;
     });
 
-    expect(driven.rollout).toMatchObject({ phase: 'halted', stage: { name: 'restore-route' } });
-    expect(driven.cluster.get(CANARY_SERVICE)?.['spec']).toEqual(driven.cluster.get(STABLE_SERVICE)?.['spec']);
-    expect(weights(driven)).toEqual([500, 2_000]);
+    expect(result.rollout).toMatchObject({ phase: 'halted', stage: { name: 'restore-route' } });
+    expect(result.cluster.get(CANARY_SERVICE)?.['spec']).toEqual(result.cluster.get(STABLE_SERVICE)?.['spec']);
+    expect(listWrittenWeights(result)).toEqual([500, 2_000]);
   });
 
-  test('halts when the version of the route is served no more, also after another run took over', async () => {
-    const lose = (cluster: FakeCluster): void => {
+  test('halts if the route’s API version is no longer served, also after a takeover', async () => {
+    const stopServingRouteVersion = (cluster: FakeCluster): void => {
       cluster.discover = async (types) => ({ kind: 'ok', value: types.map(() => ['example.com/v2']) });
       cluster.interfere((_verb, { kind }) => (kind === 'Split' ? { kind: 'missing', message: '404' } : undefined));
     };
     const shifted: Rollout[] = [];
 
-    const driven = await run({}, (rollout, cluster) => {
+    const result = await runLoopToEnd({}, (rollout, cluster) => {
       if (rollout.stage.name !== 'bake' || rollout.step !== 1 || shifted.length > 0) return;
       shifted.push(rollout);
-      lose(cluster);
+      stopServingRouteVersion(cluster);
     });
-    const [saved = driven.rollout] = shifted;
-    const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
+    const [saved = result.rollout] = shifted;
+    const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
     const prepare = (cluster: FakeCluster): void => {
       cluster.put(CANARY_SERVICE, aService('checkout-canary', 'checkout-canary', MARKS));
-      lose(cluster);
+      stopServingRouteVersion(cluster);
     };
-    const resumed = await run({}, undefined, { saved: reopenSavedRollout(saved, why, saved.startedAt), prepare });
+    const resumed = await runLoopToEnd({}, undefined, {
+      saved: reopenSavedRollout(saved, cancelReason, saved.startedAt),
+      prepare,
+    });
 
-    for (const { rollout, cluster } of [driven, resumed]) {
+    for (const { rollout, cluster } of [result, resumed]) {
       expect(rollout.phase).toBe('halted');
       expect(cluster.get(CANARY_SERVICE)?.['spec']).toEqual(cluster.get(STABLE_SERVICE)?.['spec']);
     }
   });
 
-  test('returns the traffic when it is cancelled', async () => {
+  test('rolls back to weight 0 when the run is cancelled', async () => {
     const stop = new AbortController();
 
-    const driven = await run({ cancelled: stop.signal }, ({ stage, step }) => {
+    const result = await runLoopToEnd({ cancelled: stop.signal }, ({ stage, step }) => {
       if (stage.name === 'bake' && step === 1) stop.abort();
     });
 
-    expect(driven.rollout).toMatchObject({ phase: 'rolled-back', reason: { code: 'cancelled' } });
-    expect(weights(driven)).toEqual([500, 2_000, 0]);
+    expect(result.rollout).toMatchObject({ phase: 'rolled-back', reason: { code: 'cancelled' } });
+    expect(listWrittenWeights(result)).toEqual([500, 2_000, 0]);
   });
 
-  test('does not overwrite weights that somebody changed after the last look of a step', async () => {
-    const driven = await run({}, ({ stage, step }, cluster) => {
-      if (stage.name === 'shift' && step === 1 && weightOf(cluster) === 500) cluster.put(ROUTE, aRoute(3_300));
+  test('rolls back instead of raising a weight that another client changed after the step’s last poll', async () => {
+    const result = await runLoopToEnd({}, ({ stage, step }, cluster) => {
+      if (stage.name === 'shift' && step === 1 && readRouteWeight(cluster) === 500) cluster.put(ROUTE, aRoute(3_300));
     });
 
-    expect(driven.rollout).toMatchObject({ phase: 'rolled-back', reason: { code: 'route-changed' } });
-    expect(weights(driven)).toEqual([500, 0]);
+    expect(result.rollout).toMatchObject({ phase: 'rolled-back', reason: { code: 'route-changed' } });
+    expect(listWrittenWeights(result)).toEqual([500, 0]);
   });
 
-  test('takes a weight of its own whose answer was lost for no change by others', async () => {
-    let lost = 0;
-    const driven = await run({}, ({ stage, step }, cluster) => {
+  test('does not mistake its own write with a lost response for another client’s change', async () => {
+    let lostResponses = 0;
+    const result = await runLoopToEnd({}, ({ stage, step }, cluster) => {
       cluster.interfere((verb, { kind }) => {
-        if (stage.name !== 'shift' || step !== 1 || verb !== 'patch' || kind !== 'Split' || lost > 0) return undefined;
-        lost += 1;
+        if (stage.name !== 'shift' || step !== 1 || verb !== 'patch' || kind !== 'Split' || lostResponses > 0)
+          return undefined;
+        lostResponses += 1;
         cluster.put(ROUTE, aRoute(2_000));
         return { kind: 'unreachable', message: 'connection reset' };
       });
     });
 
-    expect(lost).toBe(1);
-    expect(driven.rollout.phase).toBe('promoted');
+    expect(lostResponses).toBe(1);
+    expect(result.rollout.phase).toBe('promoted');
   });
 
-  test('sets the weight again that was changed while no run drove the rollout', async () => {
-    const held: Rollout[] = [];
-    await run({}, (rollout) => {
-      if (rollout.stage.name === 'bake' && rollout.step === 0 && held.length === 0) held.push(rollout);
+  test('sets the weight again if it was changed while no run was active', async () => {
+    const bakingStates: Rollout[] = [];
+    await runLoopToEnd({}, (rollout) => {
+      if (rollout.stage.name === 'bake' && rollout.step === 0 && bakingStates.length === 0) bakingStates.push(rollout);
     });
-    const [saved] = held;
+    const [saved] = bakingStates;
     if (saved === undefined) throw new Error('no weight was held');
 
-    const resumed = await run({}, undefined, {
+    const resumed = await runLoopToEnd({}, undefined, {
       saved: reopenSavedRollout(saved, null, saved.startedAt),
       prepare: (cluster) => cluster.put(ROUTE, aRoute(0)),
     });
 
     expect(resumed.rollout.phase).toBe('promoted');
-    expect(weights(resumed)).toEqual([500, 2_000, 10_000, 8_000, 0]);
+    expect(listWrittenWeights(resumed)).toEqual([500, 2_000, 10_000, 8_000, 0]);
   });
 
-  test('touches no weight when it was cancelled before it began', async () => {
-    const driven = await run({ cancelled: AbortSignal.abort() });
+  test('writes no weight if the run was cancelled before it began', async () => {
+    const result = await runLoopToEnd({ cancelled: AbortSignal.abort() });
 
-    expect(driven.rollout.phase).toBe('rolled-back');
-    expect(weights(driven)).toEqual([]);
+    expect(result.rollout.phase).toBe('rolled-back');
+    expect(listWrittenWeights(result)).toEqual([]);
   });
 
-  test('writes nothing more when the lock is lost', async () => {
+  test('stops writing when the lock is lost', async () => {
     let isLost = false;
     const store = aStore({
       save: async () => (isLost ? { kind: 'lost', how: 'run 9 took the lock' } : { kind: 'saved' }),
     });
 
-    const driven = await run({ store }, ({ stage }) => {
+    const result = await runLoopToEnd({ store }, ({ stage }) => {
       isLost = stage.name === 'bake';
     });
 
-    expect(driven.rollout).toMatchObject({ phase: 'halted', reason: { code: 'lock-lost' } });
-    expect(weights(driven)).toEqual([500]);
+    expect(result.rollout).toMatchObject({ phase: 'halted', reason: { code: 'lock-lost' } });
+    expect(listWrittenWeights(result)).toEqual([500]);
   });
 
-  test('asks whose rollout it is before it calls one failed that its machine slept through', async () => {
+  test('checks the lock before failing a rollout whose runner was suspended', async () => {
     const clock = fakeClock();
     let sleptUntil = 0;
     const store = aStore({
@@ -215,40 +222,40 @@ describe('the loop', () => {
       renew: async () => (sleptUntil > 0 ? { kind: 'lost', how: 'run 9 took the lock' } : { kind: 'saved' }),
     });
 
-    const driven = await run({ store, clock }, ({ stage, step }) => {
+    const result = await runLoopToEnd({ store, clock }, ({ stage, step }) => {
       if (stage.name !== 'shift' || step !== 1 || sleptUntil > 0) return;
       clock.advance(120_000);
       sleptUntil = clock.now();
     });
 
-    expect(driven.rollout).toMatchObject({ phase: 'halted', reason: { code: 'lock-lost' } });
-    expect(weights(driven)).toEqual([500]);
+    expect(result.rollout).toMatchObject({ phase: 'halted', reason: { code: 'lock-lost' } });
+    expect(listWrittenWeights(result)).toEqual([500]);
   });
 
-  test('is not disturbed by a store that throws while the lease is renewed', async () => {
+  test('continues the rollout if the state store throws while renewing the Lease', async () => {
     const store = aStore({ renew: () => Promise.reject(new Error('aborted')) });
 
-    expect((await run({ store })).rollout.phase).toBe('promoted');
+    expect((await runLoopToEnd({ store })).rollout.phase).toBe('promoted');
   });
 
-  test('takes an adapter that throws for a failed write, and says so', async () => {
-    let left = 1;
-    const breaking: Workload = {
-      ...ready,
-      plan: (...given) => {
-        left -= 1;
-        if (left === 0) throw new Error('a defect');
-        return ready.plan(...given);
+  test('logs an adapter’s exception as a failed write, and retries', async () => {
+    let callsUntilThrow = 1;
+    const throwingWorkload: Workload = {
+      ...alwaysReadyWorkload,
+      plan: (...args) => {
+        callsUntilThrow -= 1;
+        if (callsUntilThrow === 0) throw new Error('a defect');
+        return alwaysReadyWorkload.plan(...args);
       },
     };
 
-    const driven = await run({ workload: breaking });
+    const result = await runLoopToEnd({ workload: throwingWorkload });
 
-    expect(driven.rollout.phase).toBe('promoted');
-    expect(driven.journal.map(({ text }) => text)).toContain('Could not apply a change: a defect');
+    expect(result.rollout.phase).toBe('promoted');
+    expect(result.journal.map(({ text }) => text)).toContain('Could not apply a change: a defect');
   });
 
-  test('saves what a forward write needs before it sends it', async () => {
+  test('saves the stage before it sends a forward write', async () => {
     const order: string[] = [];
     const store = aStore({
       save: async ({ stage }) => {
@@ -257,7 +264,7 @@ describe('the loop', () => {
       },
     });
 
-    await run({ store }, (_, cluster) => {
+    await runLoopToEnd({ store }, (_, cluster) => {
       cluster.interfere((verb, ref) => {
         if (verb === 'patch' && ref.kind === 'Split') order.push('patch');
         return undefined;

@@ -17,164 +17,170 @@ import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
 import { aContext, aRoute, aService, guard, MARKS, ROUTE, signal, workload } from './adapters.ts';
 import { aMade, MADE, making, makingPlan } from './making.ts';
 
-const aCluster = (...made: readonly KubeObject[]): FakeCluster =>
+const createClusterWithRoute = (...siblingRoutes: readonly KubeObject[]): FakeCluster =>
   fakeCluster({
     objects: [
       aRoute(0),
       aService('checkout', 'checkout'),
       aService('checkout-canary', 'checkout-canary', MARKS),
-      ...made,
+      ...siblingRoutes,
     ],
   });
 
-const carryOut = (cluster: FakeCluster, intent: WriteIntent, by = guard, committedAt: number | null = null) =>
+const runWriteIntent = (
+  cluster: FakeCluster,
+  intent: WriteIntent,
+  fencingGuard = guard,
+  committedAt: number | null = null,
+) =>
   executeWriteIntent(
-    aContext(cluster, { router: making, guard: by }),
+    aContext(cluster, { router: making, guard: fencingGuard }),
     { ...createInitialRollout(makingPlan(), 0), committedAt },
     intent,
     EMPTY_CACHE,
     { signal: signal(), remember: () => undefined },
   );
 
-const shift: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
-const sent = (cluster: FakeCluster) => cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
-const foreign = (): KubeObject => {
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const listSentWrites = (cluster: FakeCluster) =>
+  cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
+const buildUnmanagedSibling = (): KubeObject => {
   const { labels: _, ...metadata } = aMade(0, {}).metadata;
   return { ...aMade(0, {}), metadata };
 };
 
-describe('an object that a router makes', () => {
-  test('is created with both marks, the label of what we manage and the weight that was asked for', async () => {
-    const cluster = aCluster();
+describe('a sibling route that a router creates', () => {
+  test('creates a sibling route with both fencing tokens, the managed-by label and the requested weight', async () => {
+    const cluster = createClusterWithRoute();
 
-    expect(await carryOut(cluster, shift)).toEqual({ kind: 'done', notes: [] });
-    expect(sent(cluster)).toEqual(['create ok', 'patch ok']);
+    expect(await runWriteIntent(cluster, SHIFT_INTENT)).toEqual({ kind: 'done', notes: [] });
+    expect(listSentWrites(cluster)).toEqual(['create ok', 'patch ok']);
     expect(cluster.get(MADE)).toMatchObject({
       metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' }, annotations: MARKS },
       spec: { weight: 500 },
     });
   });
 
-  test('is weighed where it is there already, as after a runner that died', async () => {
-    const cluster = aCluster(aMade(0));
+  test('only patches the weight if the sibling route already exists, as after a lost runner', async () => {
+    const cluster = createClusterWithRoute(aMade(0));
 
-    expect(await carryOut(cluster, shift)).toEqual({ kind: 'done', notes: [] });
-    expect(sent(cluster)).toEqual(['patch ok']);
+    expect(await runWriteIntent(cluster, SHIFT_INTENT)).toEqual({ kind: 'done', notes: [] });
+    expect(listSentWrites(cluster)).toEqual(['patch ok']);
   });
 
-  test('is planned anew where somebody made it in between: the name is taken then', async () => {
-    const cluster = aCluster();
+  test('fails with `object-exists` if another client creates the sibling route first', async () => {
+    const cluster = createClusterWithRoute();
     cluster.interfere((verb) => {
-      if (verb === 'create') cluster.put(MADE, foreign());
+      if (verb === 'create') cluster.put(MADE, buildUnmanagedSibling());
       return undefined;
     });
 
-    const outcome = await carryOut(cluster, shift);
+    const outcome = await runWriteIntent(cluster, SHIFT_INTENT);
 
     expect(outcome).toMatchObject({ kind: 'refused', code: 'object-exists', final: true });
-    expect(sent(cluster)).toEqual(['create conflict']);
+    expect(listSentWrites(cluster)).toEqual(['create conflict']);
     expect(cluster.get(MADE)?.metadata.annotations).toEqual({});
   });
 
-  test('returns the traffic like a route', async () => {
-    const cluster = aCluster(aMade(500));
+  test('rolls back by setting the sibling route’s weight to 0', async () => {
+    const cluster = createClusterWithRoute(aMade(500));
 
-    expect(await carryOut(cluster, { kind: 'way-back' })).toEqual({ kind: 'done', notes: [] });
+    expect(await runWriteIntent(cluster, { kind: 'way-back' })).toEqual({ kind: 'done', notes: [] });
     expect(cluster.get(MADE)?.['spec']).toEqual({ weight: 0 });
   });
 
-  test('is removed when the route is restored, and that can be repeated', async () => {
-    const cluster = aCluster(aMade(0));
+  test('deletes the sibling route when the route is restored, and does nothing the second time', async () => {
+    const cluster = createClusterWithRoute(aMade(0));
 
-    expect(await carryOut(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
+    expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
     expect(cluster.get(MADE)).toBeNull();
-    expect(await carryOut(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
-    expect(sent(cluster)).toEqual(['delete ok']);
+    expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
+    expect(listSentWrites(cluster)).toEqual(['delete ok']);
   });
 
-  test('of another rollout is not removed', async () => {
-    const cluster = aCluster(aMade(0, {}));
+  test('does not delete a sibling route of another rollout', async () => {
+    const cluster = createClusterWithRoute(aMade(0, {}));
 
-    expect(await carryOut(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
+    expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
     expect(cluster.get(MADE)).not.toBeNull();
   });
 
-  test('that was gone when its delete came is as good as removed', async () => {
-    const cluster = aCluster(aMade(0));
+  test('treats a sibling route that is already gone as deleted', async () => {
+    const cluster = createClusterWithRoute(aMade(0));
     cluster.interfere((verb) => {
       if (verb === 'delete') cluster.remove(MADE);
       return undefined;
     });
 
-    expect(await carryOut(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
+    expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
   });
 });
 
-describe('the marks on it', () => {
-  const next = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
-  const marks = (cluster: FakeCluster) => cluster.get(MADE)?.metadata.annotations;
+describe('fencing tokens on a sibling route', () => {
+  const nextRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+  const getSiblingAnnotations = (cluster: FakeCluster) => cluster.get(MADE)?.metadata.annotations;
 
-  test('are taken over by the next run', async () => {
-    const cluster = aCluster(aMade(500));
+  test('the next run takes over the sibling route’s fencing token', async () => {
+    const cluster = createClusterWithRoute(aMade(500));
 
-    expect(await carryOut(cluster, { kind: 'claim' }, next)).toEqual({ kind: 'done', notes: [] });
-    expect(marks(cluster)).toEqual({ ...MARKS, [next.holder.key]: 'token-2' });
+    expect(await runWriteIntent(cluster, { kind: 'claim' }, nextRunGuard)).toEqual({ kind: 'done', notes: [] });
+    expect(getSiblingAnnotations(cluster)).toEqual({ ...MARKS, [nextRunGuard.holder.key]: 'token-2' });
   });
 
-  test('are held, and not opened for a way back, past the point of no return', async () => {
-    const cluster = aCluster(aMade(10_000));
+  test('a takeover after the point of no return does not restore the sibling route’s rollback token', async () => {
+    const cluster = createClusterWithRoute(aMade(10_000));
 
-    await carryOut(cluster, { kind: 'commit' });
-    await carryOut(cluster, { kind: 'hold' }, next);
+    await runWriteIntent(cluster, { kind: 'commit' });
+    await runWriteIntent(cluster, { kind: 'hold' }, nextRunGuard);
 
-    expect(marks(cluster)).toEqual({ [next.holder.key]: 'token-2' });
+    expect(getSiblingAnnotations(cluster)).toEqual({ [nextRunGuard.holder.key]: 'token-2' });
   });
 
-  test('open no way back where it is made anew past the point of no return', async () => {
-    const cluster = aCluster();
+  test('a sibling route created after the point of no return gets no rollback token', async () => {
+    const cluster = createClusterWithRoute();
 
-    expect(await carryOut(cluster, shift, guard, 1_000)).toEqual({ kind: 'done', notes: [] });
-    expect(marks(cluster)).toEqual({ [guard.holder.key]: 'token-1' });
+    expect(await runWriteIntent(cluster, SHIFT_INTENT, guard, 1_000)).toEqual({ kind: 'done', notes: [] });
+    expect(getSiblingAnnotations(cluster)).toEqual({ [guard.holder.key]: 'token-1' });
   });
 
-  test('are not written on what somebody else put there', async () => {
-    const cluster = aCluster(foreign());
+  test('writes no fencing tokens on an unmanaged object of the same name', async () => {
+    const cluster = createClusterWithRoute(buildUnmanagedSibling());
 
-    expect(await carryOut(cluster, { kind: 'claim' })).toEqual({ kind: 'done', notes: [] });
-    expect(marks(cluster)).toEqual({});
+    expect(await runWriteIntent(cluster, { kind: 'claim' })).toEqual({ kind: 'done', notes: [] });
+    expect(getSiblingAnnotations(cluster)).toEqual({});
   });
 });
 
-/** An API server that gives what is created without a class a default one. */
-const withClass = (cluster: FakeCluster, className: string | undefined): FakeCluster => ({
+/** Wraps the cluster so that it defaults `spec.className` on created objects, as an API server may. */
+const withDefaultClassName = (cluster: FakeCluster, className: string | undefined): FakeCluster => ({
   ...cluster,
   send: async (request, options) => {
-    const answer = await cluster.send(request, options);
-    if (answer.kind !== 'ok' || request.verb !== 'create') return answer;
-    return { kind: 'ok', value: { ...answer.value, spec: { ...asRecord(answer.value['spec']), className } } };
+    const response = await cluster.send(request, options);
+    if (response.kind !== 'ok' || request.verb !== 'create') return response;
+    return { kind: 'ok', value: { ...response.value, spec: { ...asRecord(response.value['spec']), className } } };
   },
 });
 
-const currentUnlessOther: TrafficRouter['current'] = (seen) =>
-  asRecord(getCachedObject(seen, MADE)?.['spec'])['className'] === undefined
+const readTrafficUnlessClassIsSet: TrafficRouter['current'] = (cache) =>
+  asRecord(getCachedObject(cache, MADE)?.['spec'])['className'] === undefined
     ? ok(toWeightOnlyTraffic(0))
     : problem('the copy has class other');
 
-describe('before the first write', () => {
-  const found = async (...made: readonly KubeObject[]) => {
-    const cluster = aCluster(...made);
+describe('pre-flight checks of a sibling route', () => {
+  const createClusterAndCache = async (...siblingRoutes: readonly KubeObject[]) => {
+    const cluster = createClusterWithRoute(...siblingRoutes);
     const read = await readObjectsIntoCache(cluster, [ROUTE, MADE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
     return { cluster, seen: read.cache };
   };
   const { target } = makingPlan();
 
-  test('a name that is free is no finding', async () => {
-    expect(checkRouterObjectNamesFree((await found()).seen, target)).toEqual([]);
+  test('reports nothing if the sibling route’s name is free', async () => {
+    expect(checkRouterObjectNamesFree((await createClusterAndCache()).seen, target)).toEqual([]);
   });
 
   test.each([
-    ['is not ours', foreign(), 'is not managed by this action', 'Rename it'],
+    ['is not ours', buildUnmanagedSibling(), 'is not managed by this action', 'Rename it'],
     [
       'an earlier rollout left',
       aMade(0),
@@ -187,16 +193,19 @@ describe('before the first write', () => {
       'is still being deleted',
       'Re-run the job',
     ],
-  ])('an object of the name that %s is refused, with what to do', async (_, object, message, advice) => {
-    const [finding] = checkRouterObjectNamesFree((await found(object)).seen, target);
+  ])(
+    'rejects an existing object with the sibling route’s name that %s, and gives advice',
+    async (_, object, message, advice) => {
+      const [finding] = checkRouterObjectNamesFree((await createClusterAndCache(object)).seen, target);
 
-    expect(finding).toMatchObject({ severity: 'error', code: 'object-exists', where: 'Split shop/checkout-canary' });
-    expect(finding?.message).toContain(message);
-    expect(finding?.advice).toContain(advice);
-  });
+      expect(finding).toMatchObject({ severity: 'error', code: 'object-exists', where: 'Split shop/checkout-canary' });
+      expect(finding?.message).toContain(message);
+      expect(finding?.advice).toContain(advice);
+    },
+  );
 
-  test('it is created dry, and nothing that would need it to be there is sent', async () => {
-    const { cluster, seen } = await found();
+  test('dry-runs the sibling route’s creation, and skips the writes that need it to exist', async () => {
+    const { cluster, seen } = await createClusterAndCache();
     const input = { cluster, router: making, workload, watchdog: null, guard, seen, plan: makingPlan() };
 
     expect(buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${ref.name}`)).toEqual([
@@ -209,10 +218,10 @@ describe('before the first write', () => {
   test.each([
     ['as it is asked for', undefined, []],
     ['of another class, which the API server gives it', 'other', ['route-unsupported']],
-  ])('it is made %s', async (_, className, codes) => {
-    const { cluster, seen } = await found();
-    const router = { ...making, current: currentUnlessOther };
-    const input = { cluster: withClass(cluster, className), router, workload, watchdog: null, guard, seen };
+  ])('the dry run checks the class of a sibling route that is created %s', async (_, className, codes) => {
+    const { cluster, seen } = await createClusterAndCache();
+    const router = { ...making, current: readTrafficUnlessClassIsSet };
+    const input = { cluster: withDefaultClassName(cluster, className), router, workload, watchdog: null, guard, seen };
 
     const findings = await dryRunPlannedWrites({ ...input, plan: makingPlan() }, signal());
 
@@ -222,8 +231,8 @@ describe('before the first write', () => {
     );
   });
 
-  test('a plan says that it is created and removed', async () => {
-    const { cluster, seen } = await found();
+  test('the plan lists the sibling route as created and deleted', async () => {
+    const { cluster, seen } = await createClusterAndCache();
     const ready = {
       kind: 'ready' as const,
       plan: makingPlan(),
@@ -251,7 +260,7 @@ describe('before the first write', () => {
   });
 });
 
-test('a light look reads it too, and the watchdog may patch it', () => {
+test('a light poll reads the sibling route, and the watchdog’s Role names it', () => {
   const plan = makingPlan();
   const watchdog = { image: 'kubectl:1', serviceAccount: 'canary', afterMs: 60_000 };
 

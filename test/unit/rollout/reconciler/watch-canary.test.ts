@@ -10,7 +10,7 @@ import { aPlan } from './adapters.ts';
 const { target } = aPlan();
 const CANARY = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
 
-const withReady = (readyReplicas: number, name = 'checkout-canary'): KubeObject => ({
+const buildDeploymentWithReadyPods = (readyReplicas: number, name = 'checkout-canary'): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name, namespace: 'shop', generation: 1 },
@@ -18,51 +18,59 @@ const withReady = (readyReplicas: number, name = 'checkout-canary'): KubeObject 
   status: { observedGeneration: 1, readyReplicas },
 });
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const waitForNextTick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** How often it was told after each number of ready pods. */
-const told = async (cluster: FakeCluster, numbers: readonly (number | null)[]): Promise<readonly number[]> => {
-  const over = new AbortController();
-  let times = 0;
-  const lost = (): void => {
-    times += 1;
+/**
+ * Sets each number of ready canary pods in turn, and returns the total of pod-loss notifications after each. Null
+ * deletes the canary.
+ */
+const countPodLossNotifications = async (
+  cluster: FakeCluster,
+  readyCounts: readonly (number | null)[],
+): Promise<readonly number[]> => {
+  const abortController = new AbortController();
+  let notifications = 0;
+  const onPodsLost = (): void => {
+    notifications += 1;
   };
-  const heeding = watchCanaryReadyPods(
+  const watchPromise = watchCanaryReadyPods(
     { cluster, workload: deploymentWorkload, clock: fakeClock() },
     target,
-    over.signal,
-    lost,
+    abortController.signal,
+    onPodsLost,
   );
-  const all: number[] = [];
-  for (const ready of numbers) {
-    await turn();
+  const totals: number[] = [];
+  for (const ready of readyCounts) {
+    await waitForNextTick();
     if (ready === null) cluster.remove(CANARY);
-    else cluster.put(CANARY, withReady(ready));
-    await turn();
-    all.push(times);
+    else cluster.put(CANARY, buildDeploymentWithReadyPods(ready));
+    await waitForNextTick();
+    totals.push(notifications);
   }
-  over.abort();
-  await heeding;
-  return all;
+  abortController.abort();
+  await watchPromise;
+  return totals;
 };
 
-test('fewer ready canary pods are told at once, and more are not', async () => {
-  const cluster = fakeCluster({ objects: [withReady(1), withReady(5, 'checkout')] });
+test('notifies immediately when the canary loses ready pods, but not when it gains some', async () => {
+  const cluster = fakeCluster({
+    objects: [buildDeploymentWithReadyPods(1), buildDeploymentWithReadyPods(5, 'checkout')],
+  });
 
-  expect(await told(cluster, [3, 2, 2, 3, 0])).toEqual([0, 1, 1, 1, 2]);
+  expect(await countPodLossNotifications(cluster, [3, 2, 2, 3, 0])).toEqual([0, 1, 1, 1, 2]);
 });
 
-test('neither is a canary that is not there yet, but one that was deleted is', async () => {
-  expect(await told(fakeCluster(), [1, null])).toEqual([0, 1]);
+test('notifies when the canary is deleted, but not when it is created', async () => {
+  expect(await countPodLossNotifications(fakeCluster(), [1, null])).toEqual([0, 1]);
 });
 
-test('a watch that is refused, or breaks, is opened again after a minute', async () => {
-  const over = new AbortController();
+test('reopens a watch that ends or breaks after a minute', async () => {
+  const abortController = new AbortController();
   const clock = fakeClock();
   const openedAt: number[] = [];
   const watch: Cluster['watch'] = async function* () {
     openedAt.push(clock.now());
-    if (openedAt.length === 3) over.abort();
+    if (openedAt.length === 3) abortController.abort();
     if (openedAt.length === 2) throw new Error('socket hang up');
     yield* [];
   };
@@ -70,7 +78,7 @@ test('a watch that is refused, or breaks, is opened again after a minute', async
   await watchCanaryReadyPods(
     { cluster: { ...fakeCluster(), watch }, workload: deploymentWorkload, clock },
     target,
-    over.signal,
+    abortController.signal,
     () => {},
   );
 

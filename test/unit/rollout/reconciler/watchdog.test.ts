@@ -16,38 +16,38 @@ import { fakeClock } from '../../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
 import { aContext, aPlan, aRoute, aService, MARKS, ROUTE, signal } from './adapters.ts';
 
-const OWN = { image: 'example.com/tools@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 };
-const PLAN = aPlan({ watchdog: OWN });
-const jobWatchdog = createJobWatchdog(OWN);
-const JOB = jobWatchdog.ref(PLAN.target);
-const STATE = createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout');
+const WATCHDOG_SPEC = { image: 'example.com/tools@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 };
+const PLAN = aPlan({ watchdog: WATCHDOG_SPEC });
+const jobWatchdog = createJobWatchdog(WATCHDOG_SPEC);
+const JOB_REF = jobWatchdog.ref(PLAN.target);
+const STATE_REF = createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout');
 
-const aState = (uid = 'state-uid'): KubeObject => ({
+const buildStateConfigMap = (uid = 'state-uid'): KubeObject => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
-  metadata: { name: STATE.name, namespace: 'shop', uid },
+  metadata: { name: STATE_REF.name, namespace: 'shop', uid },
 });
 
-const aCluster = (): FakeCluster =>
+const createClusterWithState = (): FakeCluster =>
   fakeCluster({
     objects: [
       aRoute(0),
       aService('checkout', 'checkout'),
       aService('checkout-canary', 'checkout-canary', MARKS),
-      aState(),
+      buildStateConfigMap(),
     ],
   });
 
-const rolloutIn = (phase: Rollout['phase'], change: Partial<Rollout> = {}): Rollout => ({
+const buildRolloutInPhase = (phase: Rollout['phase'], change: Partial<Rollout> = {}): Rollout => ({
   ...createInitialRollout(PLAN, 0),
   phase,
   ...change,
 });
 
-const start = (cluster: FakeCluster) =>
+const startWatchdog = (cluster: FakeCluster) =>
   executeWriteIntent(
     aContext(cluster, { watchdog: jobWatchdog }),
-    rolloutIn('preparing'),
+    buildRolloutInPhase('preparing'),
     { kind: 'watchdog' },
     EMPTY_CACHE,
     {
@@ -56,144 +56,144 @@ const start = (cluster: FakeCluster) =>
     },
   );
 
-const statusOf = (cluster: FakeCluster, status: object): void => {
-  const job = cluster.get(JOB);
-  if (job !== null) cluster.put(JOB, { ...job, status });
+const setJobStatus = (cluster: FakeCluster, status: object): void => {
+  const job = cluster.get(JOB_REF);
+  if (job !== null) cluster.put(JOB_REF, { ...job, status });
 };
 
-/** Looks as often as there are happenings, each before the next look; what it warned of. */
-const keep = async (
+/** Supervises the watchdog, running one of `actions` before each further poll, and returns the warnings. */
+const runSupervision = async (
   cluster: FakeCluster,
-  happenings: readonly (() => void)[],
-  rollout = rolloutIn('progressing'),
+  actions: readonly (() => void)[],
+  rollout = buildRolloutInPhase('progressing'),
   change: Partial<ReconcileContext> = {},
 ): Promise<readonly string[]> => {
-  const over = new AbortController();
-  const left = [...happenings];
+  const abortController = new AbortController();
+  const remainingActions = [...actions];
   const clock = fakeClock();
-  const telling: Clock = {
+  const scriptedClock: Clock = {
     now: clock.now,
-    sleepUntil: async (at, given) => {
-      const next = left.shift();
-      if (next === undefined) over.abort();
+    sleepUntil: async (at, abortSignal) => {
+      const next = remainingActions.shift();
+      if (next === undefined) abortController.abort();
       next?.();
-      await clock.sleepUntil(at, given);
+      await clock.sleepUntil(at, abortSignal);
     },
   };
   const warnings: string[] = [];
-  const context = aContext(cluster, { watchdog: jobWatchdog, clock: telling, ...change });
+  const context = aContext(cluster, { watchdog: jobWatchdog, clock: scriptedClock, ...change });
   await superviseWatchdog(
     context,
     () => rollout,
-    over.signal,
+    abortController.signal,
     (text) => warnings.push(text),
   );
   return warnings;
 };
 
-const nothing = (): void => undefined;
-const jobWrites = (cluster: FakeCluster): readonly string[] =>
+const doNothing = (): void => undefined;
+const listJobWrites = (cluster: FakeCluster): readonly string[] =>
   cluster.writes
     .filter(({ request }) => request.ref.kind === 'Job')
     .map(({ request, result }) => `${request.verb}: ${result}`);
 
 describe('starting the watchdog', () => {
-  test('creates a Job that the state owns, with what the adapters plan', async () => {
-    const cluster = aCluster();
+  test('creates a watchdog Job that the state ConfigMap owns, with the planned rollback patches', async () => {
+    const cluster = createClusterWithState();
 
-    expect(await start(cluster)).toEqual({ kind: 'done', notes: [] });
-    const job = cluster.get(JOB);
+    expect(await startWatchdog(cluster)).toEqual({ kind: 'done', notes: [] });
+    const job = cluster.get(JOB_REF);
     expect(job?.metadata.ownerReferences).toMatchObject([{ kind: 'ConfigMap', uid: 'state-uid' }]);
     expect(JSON.stringify(job)).toContain('/spec/weight');
     expect(JSON.stringify(job)).toContain('/spec/selector');
   });
 
-  test('twice creates one', async () => {
-    const cluster = aCluster();
-    await start(cluster);
-    await start(cluster);
+  test('creates only one Job if the watchdog is started twice', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
+    await startWatchdog(cluster);
 
-    expect(jobWrites(cluster)).toEqual(['create: ok']);
+    expect(listJobWrites(cluster)).toEqual(['create: ok']);
   });
 
-  test('takes the place of one that an earlier rollout left', async () => {
-    const cluster = aCluster();
-    await start(cluster);
-    cluster.remove(STATE);
-    cluster.put(STATE, aState('another-uid'));
+  test('replaces a watchdog Job that an earlier rollout left', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
+    cluster.remove(STATE_REF);
+    cluster.put(STATE_REF, buildStateConfigMap('another-uid'));
 
-    expect(await start(cluster)).toEqual({ kind: 'done', notes: [] });
-    expect(jobWrites(cluster)).toEqual(['create: ok', 'delete: ok', 'create: ok']);
+    expect(await startWatchdog(cluster)).toEqual({ kind: 'done', notes: [] });
+    expect(listJobWrites(cluster)).toEqual(['create: ok', 'delete: ok', 'create: ok']);
   });
 
-  test('that may not be created is a refusal', async () => {
-    const cluster = aCluster();
+  test('fails with `forbidden` if the watchdog Job may not be created', async () => {
+    const cluster = createClusterWithState();
     cluster.interfere((verb) => (verb === 'create' ? { kind: 'forbidden', message: 'no' } : undefined));
 
-    expect(await start(cluster)).toMatchObject({ kind: 'refused', code: 'forbidden' });
+    expect(await startWatchdog(cluster)).toMatchObject({ kind: 'refused', code: 'forbidden' });
   });
 });
 
-describe('waiting for it', () => {
-  const startup = (cluster: FakeCluster, watchdog = jobWatchdog) =>
+describe('waiting for the watchdog to start', () => {
+  const readStartup = (cluster: FakeCluster, watchdog = jobWatchdog) =>
     readWatchdogStartupProgress(aContext(cluster, { watchdog }), PLAN, EMPTY_CACHE, signal());
 
-  test('ends when its pod is ready', async () => {
-    const cluster = aCluster();
-    await start(cluster);
-    expect(await startup(cluster)).toMatchObject({ kind: 'pending' });
+  test('stops waiting once the watchdog’s pod is ready', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
+    expect(await readStartup(cluster)).toMatchObject({ kind: 'pending' });
 
-    statusOf(cluster, { ready: 1 });
-    expect(await startup(cluster)).toEqual({ kind: 'done' });
+    setJobStatus(cluster, { ready: 1 });
+    expect(await readStartup(cluster)).toEqual({ kind: 'done' });
   });
 
-  test('does not hold up a command that has no inputs to start one', async () => {
-    expect(await startup(aCluster(), createJobWatchdog(null))).toEqual({ kind: 'done' });
-    expect(await startup(aCluster())).toMatchObject({ kind: 'failed', code: 'watchdog-not-ready' });
+  test('does not wait for a missing watchdog if the command has no watchdog inputs', async () => {
+    expect(await readStartup(createClusterWithState(), createJobWatchdog(null))).toEqual({ kind: 'done' });
+    expect(await readStartup(createClusterWithState())).toMatchObject({ kind: 'failed', code: 'watchdog-not-ready' });
   });
 });
 
-describe('keeping it', () => {
-  test('says and does nothing while it lives', async () => {
-    const cluster = aCluster();
-    await start(cluster);
-    statusOf(cluster, { ready: 1 });
+describe('superviseWatchdog', () => {
+  test('neither warns nor writes while the watchdog is alive', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
+    setJobStatus(cluster, { ready: 1 });
 
-    expect(await keep(cluster, [nothing, nothing, nothing, nothing, nothing])).toEqual([]);
-    expect(jobWrites(cluster)).toEqual(['create: ok']);
+    expect(await runSupervision(cluster, [doNothing, doNothing, doNothing, doNothing, doNothing])).toEqual([]);
+    expect(listJobWrites(cluster)).toEqual(['create: ok']);
   });
 
-  test('warns of its death, and starts it again', async () => {
-    const cluster = aCluster();
-    await start(cluster);
-    const dies = (): void =>
-      statusOf(cluster, { conditions: [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }] });
+  test('warns about a failed watchdog, and restarts it', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
+    const failJob = (): void =>
+      setJobStatus(cluster, { conditions: [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }] });
 
-    const warnings = await keep(cluster, [dies, nothing, nothing]);
+    const warnings = await runSupervision(cluster, [failJob, doNothing, doNothing]);
 
     expect(warnings).toEqual([
       'The watchdog (Job shop/checkout-canary-watchdog) failed: BackoffLimitExceeded. It was restarted',
     ]);
-    expect(jobWrites(cluster)).toEqual(['create: ok', 'delete: ok', 'create: ok']);
+    expect(listJobWrites(cluster)).toEqual(['create: ok', 'delete: ok', 'create: ok']);
   });
 
-  test('starts it again when somebody deleted it', async () => {
-    const cluster = aCluster();
-    await start(cluster);
+  test('restarts a watchdog that was deleted', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
 
-    const warnings = await keep(cluster, [nothing, () => cluster.remove(JOB), nothing]);
+    const warnings = await runSupervision(cluster, [doNothing, () => cluster.remove(JOB_REF), doNothing]);
 
     expect(warnings).toEqual([expect.stringContaining('Job shop/checkout-canary-watchdog')]);
-    expect(cluster.get(JOB)).not.toBeNull();
+    expect(cluster.get(JOB_REF)).not.toBeNull();
   });
 
-  test('says when it cannot be started again, and tries at the next look', async () => {
-    const cluster = aCluster();
-    const refuses = (): void =>
+  test('warns if the watchdog cannot be restarted, and retries at the next poll', async () => {
+    const cluster = createClusterWithState();
+    const forbidCreates = (): void =>
       cluster.interfere((verb) => (verb === 'create' ? { kind: 'forbidden', message: 'quota' } : undefined));
-    refuses();
+    forbidCreates();
 
-    const warnings = await keep(cluster, [() => cluster.interfere(null), nothing]);
+    const warnings = await runSupervision(cluster, [() => cluster.interfere(null), doNothing]);
 
     expect(warnings).toEqual([
       expect.stringMatching(/was deleted\. It could not be restarted: quota$/),
@@ -201,82 +201,89 @@ describe('keeping it', () => {
     ]);
   });
 
-  test('warns once when this job was given none to start', async () => {
-    const cluster = aCluster();
+  test('warns once if the watchdog is gone and this job has no `watchdog-image`', async () => {
+    const cluster = createClusterWithState();
     const context = { watchdog: createJobWatchdog(null) };
 
-    const warnings = await keep(cluster, [nothing, nothing, nothing], rolloutIn('progressing'), context);
+    const warnings = await runSupervision(
+      cluster,
+      [doNothing, doNothing, doNothing],
+      buildRolloutInPhase('progressing'),
+      context,
+    );
 
     expect(warnings).toEqual([expect.stringMatching(/was deleted\. It could not be restarted: .*`watchdog-image`$/)]);
     expect(cluster.writes).toEqual([]);
   });
 
-  test('warns once when it never sees the Lease', async () => {
-    const cluster = aCluster();
-    await start(cluster);
+  test('warns once if the watchdog never becomes ready, and mentions the Lease', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
 
-    const warnings = await keep(
+    const warnings = await runSupervision(
       cluster,
-      Array.from({ length: 12 }, () => nothing),
+      Array.from({ length: 12 }, () => doNothing),
     );
 
     expect(warnings).toEqual([expect.stringContaining('Lease')]);
   });
 
-  test('is quiet about a pod that needs its time to start', async () => {
-    const cluster = aCluster();
-    await start(cluster);
+  test('does not warn about a watchdog pod that is slow to start', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
 
-    expect(await keep(cluster, [nothing, () => statusOf(cluster, { ready: 1 }), nothing, nothing])).toEqual([]);
+    expect(
+      await runSupervision(cluster, [doNothing, () => setJobStatus(cluster, { ready: 1 }), doNothing, doNothing]),
+    ).toEqual([]);
   });
 
-  test('takes an API server that is away for no death', async () => {
-    const cluster = aCluster();
-    await start(cluster);
+  test('does not treat an unreachable API server as a failed watchdog', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
     cluster.interfere(() => ({ kind: 'unreachable', message: 'connection refused' }));
 
-    expect(await keep(cluster, [nothing, nothing])).toEqual([]);
+    expect(await runSupervision(cluster, [doNothing, doNothing])).toEqual([]);
   });
 
   test.each([
-    ['before the first weight', rolloutIn('preparing')],
-    ['past the point of no return', rolloutIn('promoting', { committedAt: 1 })],
-    ['while it goes back anyway', rolloutIn('rolling-back')],
-  ])('starts none %s', async (_when, rollout) => {
-    const cluster = aCluster();
+    ['before the first weight', buildRolloutInPhase('preparing')],
+    ['past the point of no return', buildRolloutInPhase('promoting', { committedAt: 1 })],
+    ['while it goes back anyway', buildRolloutInPhase('rolling-back')],
+  ])('does not restart the watchdog %s', async (_when, rollout) => {
+    const cluster = createClusterWithState();
 
-    expect(await keep(cluster, [nothing, nothing], rollout)).toEqual([]);
+    expect(await runSupervision(cluster, [doNothing, doNothing], rollout)).toEqual([]);
     expect(cluster.writes).toEqual([]);
   });
 });
 
-describe('removing it', () => {
+describe('removeWatchdog', () => {
   const remove = (cluster: FakeCluster) => removeWatchdog(aContext(cluster, { watchdog: jobWatchdog }), PLAN, signal());
 
-  test('leaves nothing', async () => {
-    const cluster = aCluster();
-    await start(cluster);
+  test('deletes the watchdog Job once', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
     await remove(cluster);
     await remove(cluster);
 
-    expect(cluster.get(JOB)).toBeNull();
-    expect(jobWrites(cluster)).toEqual(['create: ok', 'delete: ok']);
+    expect(cluster.get(JOB_REF)).toBeNull();
+    expect(listJobWrites(cluster)).toEqual(['create: ok', 'delete: ok']);
   });
 
-  test('is given up quietly when the cluster does not answer: the state owns it', async () => {
-    const cluster = aCluster();
-    await start(cluster);
+  test('ignores an unreachable cluster when removing the watchdog, because the state owns the Job', async () => {
+    const cluster = createClusterWithState();
+    await startWatchdog(cluster);
     cluster.interfere(() => ({ kind: 'unreachable', message: 'connection refused' }));
 
     await expect(remove(cluster)).resolves.toBeUndefined();
   });
 });
 
-test('a canary Service that points at stable already leaves no last resort', async () => {
-  const cluster = aCluster();
+test('gives the watchdog no last-resort patch if the canary Service already selects stable', async () => {
+  const cluster = createClusterWithState();
   cluster.put(createObjectRef(SERVICE, 'shop', 'checkout-canary'), aService('checkout-canary', 'checkout', MARKS));
   cluster.put(ROUTE, aRoute(500));
-  await start(cluster);
+  await startWatchdog(cluster);
 
-  expect(JSON.stringify(cluster.get(JOB))).not.toContain('/spec/selector');
+  expect(JSON.stringify(cluster.get(JOB_REF))).not.toContain('/spec/selector');
 });

@@ -21,7 +21,7 @@ import {
   signal,
 } from './adapters.ts';
 
-const aCluster = (weight: number, annotations = MARKS): FakeCluster =>
+const createClusterAtWeight = (weight: number, annotations = MARKS): FakeCluster =>
   fakeCluster({
     objects: [
       aRoute(weight, annotations),
@@ -30,30 +30,36 @@ const aCluster = (weight: number, annotations = MARKS): FakeCluster =>
     ],
   });
 
-const shift: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
-const back: WriteIntent = { kind: 'way-back' };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const ROLLBACK_INTENT: WriteIntent = { kind: 'way-back' };
 
-const carryOut = (cluster: FakeCluster, intent: WriteIntent, seen: ObjectCache = EMPTY_CACHE) =>
-  executeWriteIntent(aContext(cluster), createInitialRollout(aPlan(), 0), intent, seen, {
+const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = EMPTY_CACHE) =>
+  executeWriteIntent(aContext(cluster), createInitialRollout(aPlan(), 0), intent, cache, {
     signal: signal(),
     remember: () => undefined,
   });
 
-const seenNow = async (cluster: FakeCluster): Promise<ObjectCache> => {
+const readCurrentCache = async (cluster: FakeCluster): Promise<ObjectCache> => {
   const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE, STABLE_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.cache;
 };
 
-const weightIn = (cluster: FakeCluster): unknown => cluster.get(ROUTE)?.['spec'];
-const sent = (cluster: FakeCluster): number => cluster.writes.length;
+const getRouteSpec = (cluster: FakeCluster): unknown => cluster.get(ROUTE)?.['spec'];
+const countWrites = (cluster: FakeCluster): number => cluster.writes.length;
 
-test('a way back is refused, so that the last resort follows, while a route that names the canary cannot be read', async () => {
-  const cluster = aCluster(0);
+test('reports the rollback as rejected while a route is unreadable, so that the last resort follows', async () => {
+  const cluster = createClusterAtWeight(0);
   const context = aContext(cluster, { router: { ...router, listUnreadableRoutes: () => [ROUTE] } });
   const options = { signal: signal(), remember: () => undefined };
 
-  const outcome = await executeWriteIntent(context, createInitialRollout(aPlan(), 0), back, EMPTY_CACHE, options);
+  const outcome = await executeWriteIntent(
+    context,
+    createInitialRollout(aPlan(), 0),
+    ROLLBACK_INTENT,
+    EMPTY_CACHE,
+    options,
+  );
 
   expect(outcome).toMatchObject({
     kind: 'refused',
@@ -63,66 +69,72 @@ test('a way back is refused, so that the last resort follows, while a route that
 });
 
 describe('a forward write', () => {
-  test('is planned from a fresh read', async () => {
-    const cluster = aCluster(0);
+  test('plans a forward write from a fresh read', async () => {
+    const cluster = createClusterAtWeight(0);
 
-    const outcome = await carryOut(cluster, shift);
+    const outcome = await runWriteIntent(cluster, SHIFT_INTENT);
 
     expect(outcome).toEqual({ kind: 'done', notes: [] });
-    expect(weightIn(cluster)).toEqual({ weight: 500 });
+    expect(getRouteSpec(cluster)).toEqual({ weight: 500 });
   });
 
-  test('is not sent once a cancel or a lost lock has come, even after a conflict', async () => {
-    const cluster = aCluster(0);
-    let asked = 0;
+  test('does not retry a forward write after a conflict once a cancel or a lost lock has come', async () => {
+    const cluster = createClusterAtWeight(0);
+    let checks = 0;
     cluster.interfere((verb) => {
       if (verb !== 'patch') return undefined;
       cluster.interfere(null);
       return { kind: 'conflict', message: 'somebody was faster' };
     });
     const isWanted = (): boolean => {
-      asked += 1;
-      return asked === 1;
+      checks += 1;
+      return checks === 1;
     };
 
-    const outcome = await executeWriteIntent(aContext(cluster), createInitialRollout(aPlan(), 0), shift, EMPTY_CACHE, {
-      signal: signal(),
-      remember: () => undefined,
-      isWanted,
-    });
+    const outcome = await executeWriteIntent(
+      aContext(cluster),
+      createInitialRollout(aPlan(), 0),
+      SHIFT_INTENT,
+      EMPTY_CACHE,
+      {
+        signal: signal(),
+        remember: () => undefined,
+        isWanted,
+      },
+    );
 
     expect(outcome).toMatchObject({ kind: 'failed', code: 'cancelled' });
-    expect(weightIn(cluster)).toEqual({ weight: 0 });
+    expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
-  test('sends nothing when it is so already', async () => {
-    const cluster = aCluster(500);
+  test('sends nothing if the route already has the weight', async () => {
+    const cluster = createClusterAtWeight(500);
 
-    await carryOut(cluster, shift);
+    await runWriteIntent(cluster, SHIFT_INTENT);
 
-    expect(sent(cluster)).toBe(0);
+    expect(countWrites(cluster)).toBe(0);
   });
 
-  test('reads and plans again after a conflict', async () => {
-    const cluster = aCluster(0);
+  test('rereads and retries a forward write after a conflict', async () => {
+    const cluster = createClusterAtWeight(0);
     let conflicts = 0;
     cluster.interfere((verb) => {
       conflicts += verb === 'patch' ? 1 : 0;
       return verb === 'patch' && conflicts < 3 ? { kind: 'conflict', message: 'changed' } : undefined;
     });
 
-    expect((await carryOut(cluster, shift)).kind).toBe('done');
-    expect(sent(cluster)).toBe(3);
+    expect((await runWriteIntent(cluster, SHIFT_INTENT)).kind).toBe('done');
+    expect(countWrites(cluster)).toBe(3);
   });
 
-  test('is refused, not for good, after five conflicts', async () => {
-    const cluster = aCluster(0, { ...MARKS, [guard.holder.key]: 'another run' });
+  test('gives up a forward write after five conflicts, but allows a later attempt', async () => {
+    const cluster = createClusterAtWeight(0, { ...MARKS, [guard.holder.key]: 'another run' });
 
-    const outcome = await carryOut(cluster, shift);
+    const outcome = await runWriteIntent(cluster, SHIFT_INTENT);
 
     expect(outcome).toMatchObject({ kind: 'refused', final: false });
-    expect(sent(cluster)).toBe(5);
-    expect(weightIn(cluster)).toEqual({ weight: 0 });
+    expect(countWrites(cluster)).toBe(5);
+    expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
   test.each([
@@ -142,126 +154,134 @@ describe('a forward write', () => {
       { kind: 'throttled', message: 'no', retryAfterMs: 1 },
       { kind: 'failed', code: 'cluster-unreachable' },
     ],
-  ] as const)('answered with %o is %o', async (problem, outcome) => {
-    const cluster = aCluster(0);
+  ] as const)('maps the API error %o to the write outcome %o', async (problem, outcome) => {
+    const cluster = createClusterAtWeight(0);
     cluster.interfere((verb) => (verb === 'patch' ? problem : undefined));
 
-    expect(await carryOut(cluster, shift)).toMatchObject(outcome);
+    expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject(outcome);
   });
 });
 
-describe('the way back', () => {
-  test('is sent from what was seen last, without a read before it', async () => {
-    const cluster = aCluster(500);
-    const seen = await seenNow(cluster);
-    const reads: string[] = [];
+describe('the rollback patch', () => {
+  test('sends the rollback patch from the cache, without reading first', async () => {
+    const cluster = createClusterAtWeight(500);
+    const cache = await readCurrentCache(cluster);
+    const verbs: string[] = [];
     cluster.interfere((verb) => {
-      reads.push(verb);
+      verbs.push(verb);
       return undefined;
     });
 
-    await carryOut(cluster, back, seen);
+    await runWriteIntent(cluster, ROLLBACK_INTENT, cache);
 
-    expect(reads).toEqual(['patch']);
-    expect(weightIn(cluster)).toEqual({ weight: 0 });
+    expect(verbs).toEqual(['patch']);
+    expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
-  test('reads first when nothing was seen yet', async () => {
-    const cluster = aCluster(500);
+  test('reads the route before the rollback if the cache is empty', async () => {
+    const cluster = createClusterAtWeight(500);
 
-    expect((await carryOut(cluster, back)).kind).toBe('done');
-    expect(weightIn(cluster)).toEqual({ weight: 0 });
+    expect((await runWriteIntent(cluster, ROLLBACK_INTENT)).kind).toBe('done');
+    expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
-  test('reads again before it says that there is nothing to return', async () => {
-    const cluster = aCluster(0);
-    const before = await seenNow(cluster);
+  test('rereads the route before concluding that there is no traffic to roll back', async () => {
+    const cluster = createClusterAtWeight(0);
+    const staleCache = await readCurrentCache(cluster);
     cluster.put(ROUTE, aRoute(500));
 
-    expect((await carryOut(cluster, back, before)).kind).toBe('done');
-    expect(weightIn(cluster)).toEqual({ weight: 0 });
+    expect((await runWriteIntent(cluster, ROLLBACK_INTENT, staleCache)).kind).toBe('done');
+    expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
-  test('does not need the holder mark', async () => {
-    const cluster = aCluster(500, { ...MARKS, [guard.holder.key]: 'another run' });
+  test('rolls back even if another run holds the fencing token', async () => {
+    const cluster = createClusterAtWeight(500, { ...MARKS, [guard.holder.key]: 'another run' });
 
-    await carryOut(cluster, back);
+    await runWriteIntent(cluster, ROLLBACK_INTENT);
 
-    expect(weightIn(cluster)).toEqual({ weight: 0 });
+    expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
-  test('is refused for good when its mark is gone', async () => {
-    const cluster = aCluster(500, { [guard.holder.key]: guard.holder.value });
+  test('rejects the rollback permanently if the rollback token is gone', async () => {
+    const cluster = createClusterAtWeight(500, { [guard.holder.key]: guard.holder.value });
 
-    expect(await carryOut(cluster, back)).toMatchObject({ kind: 'refused', code: 'lock-lost', final: true });
-    expect(weightIn(cluster)).toEqual({ weight: 500 });
+    expect(await runWriteIntent(cluster, ROLLBACK_INTENT)).toMatchObject({
+      kind: 'refused',
+      code: 'lock-lost',
+      final: true,
+    });
+    expect(getRouteSpec(cluster)).toEqual({ weight: 500 });
   });
 
-  test('that is forbidden may be asked for again', async () => {
-    const cluster = aCluster(500);
+  test('allows a forbidden rollback patch to be retried', async () => {
+    const cluster = createClusterAtWeight(500);
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'forbidden', message: 'no' } : undefined));
 
-    expect(await carryOut(cluster, back)).toMatchObject({ kind: 'refused', code: 'forbidden', final: false });
+    expect(await runWriteIntent(cluster, ROLLBACK_INTENT)).toMatchObject({
+      kind: 'refused',
+      code: 'forbidden',
+      final: false,
+    });
   });
 
-  test('of last resort points the canary Service at the pods of stable', async () => {
-    const cluster = aCluster(500);
+  test('points the canary Service at stable’s pods as a last resort', async () => {
+    const cluster = createClusterAtWeight(500);
 
-    await carryOut(cluster, { kind: 'last-resort' });
+    await runWriteIntent(cluster, { kind: 'last-resort' });
 
     expect(cluster.get(CANARY_SERVICE)?.['spec']).toEqual({ selector: { app: 'checkout' } });
   });
 });
 
-describe('the marks', () => {
-  const marksOf = (cluster: FakeCluster) => cluster.get(ROUTE)?.metadata.annotations ?? {};
+describe('fencing tokens', () => {
+  const getRouteAnnotations = (cluster: FakeCluster) => cluster.get(ROUTE)?.metadata.annotations ?? {};
 
-  test('are written by a claim, taken over by the next, and removed at the end', async () => {
-    const cluster = aCluster(0, {});
-    await carryOut(cluster, { kind: 'claim' });
-    expect(marksOf(cluster)).toEqual(MARKS);
+  test('writes the fencing tokens on claim, and removes them on unclaim', async () => {
+    const cluster = createClusterAtWeight(0, {});
+    await runWriteIntent(cluster, { kind: 'claim' });
+    expect(getRouteAnnotations(cluster)).toEqual(MARKS);
 
-    await carryOut(cluster, { kind: 'unclaim' });
-    expect(marksOf(cluster)).toEqual({});
+    await runWriteIntent(cluster, { kind: 'unclaim' });
+    expect(getRouteAnnotations(cluster)).toEqual({});
   });
 
-  test('lose the way back at the commit, the canary Service first', async () => {
-    const cluster = aCluster(0);
+  test('removes the rollback token at the point of no return, from the canary Service first', async () => {
+    const cluster = createClusterAtWeight(0);
 
-    await carryOut(cluster, { kind: 'commit' });
+    await runWriteIntent(cluster, { kind: 'commit' });
 
-    expect(marksOf(cluster)).toEqual({ [guard.holder.key]: guard.holder.value });
+    expect(getRouteAnnotations(cluster)).toEqual({ [guard.holder.key]: guard.holder.value });
     expect(cluster.writes.map(({ request }) => request.ref.kind)).toEqual(['Service', 'Split']);
   });
 
-  test('stay at the commit of a run that lost its lock', async () => {
+  test('keeps the rollback token if a run that lost its lock tries to commit', async () => {
     const takenOver = { ...MARKS, [guard.holder.key]: 'another run' };
-    const cluster = aCluster(0, takenOver);
+    const cluster = createClusterAtWeight(0, takenOver);
 
-    const outcome = await carryOut(cluster, { kind: 'commit' });
+    const outcome = await runWriteIntent(cluster, { kind: 'commit' });
 
     expect(outcome).toMatchObject({ kind: 'refused', final: false });
-    expect(marksOf(cluster)).toEqual(takenOver);
+    expect(getRouteAnnotations(cluster)).toEqual(takenOver);
   });
 
-  test('of another rollout stay', async () => {
-    const other = { ...MARKS, [guard.wayBack.key]: 'r2' };
-    const cluster = aCluster(0, other);
+  test('does not remove another rollout’s rollback token', async () => {
+    const otherRolloutAnnotations = { ...MARKS, [guard.wayBack.key]: 'r2' };
+    const cluster = createClusterAtWeight(0, otherRolloutAnnotations);
 
-    await carryOut(cluster, { kind: 'commit' });
+    await runWriteIntent(cluster, { kind: 'commit' });
 
-    expect(marksOf(cluster)).toEqual(other);
+    expect(getRouteAnnotations(cluster)).toEqual(otherRolloutAnnotations);
   });
 
-  test('are not opened for a way back again by a takeover past the commit', async () => {
-    const cluster = aCluster(0, {});
+  test('does not restore the rollback token in a takeover after the point of no return', async () => {
+    const cluster = createClusterAtWeight(0, {});
 
-    await carryOut(cluster, { kind: 'hold' });
+    await runWriteIntent(cluster, { kind: 'hold' });
 
-    expect(marksOf(cluster)).toEqual({ [guard.holder.key]: guard.holder.value });
+    expect(getRouteAnnotations(cluster)).toEqual({ [guard.holder.key]: guard.holder.value });
   });
 
-  test('are not tested in a dry run, when they do not exist yet', () => {
+  test('drops the fencing token tests from a dry run, because the tokens do not exist yet', () => {
     const planned = router.plan(
       { objects: new Map(), lists: new Map() },
       aPlan().target,

@@ -4,28 +4,28 @@ import { annotate, STATE, setUp, theirs } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
-describe('a command that is handed over', () => {
-  test('stands in the cluster with who sent it, and is heard as such', async () => {
+describe('submitCommand', () => {
+  test('delivers a submitted command with its sender, and removes its annotations afterwards', async () => {
     const { cluster, store, other } = await running();
-    const ear = listen(store, true);
+    const listener = listen(store, true);
     await turns(2);
 
-    const handed = await other.submitCommand(
+    const submitted = await other.submitCommand(
       { name: 'promote', rolloutId: 'r-812-1', by: 'mona', id: 'job-7' },
       signal,
     );
     await turns(8);
-    const heard = await ear.stop();
+    const received = await listener.stop();
 
     const command = { name: 'promote', rolloutId: 'r-812-1', by: 'mona', id: 'job-7' };
-    expect(handed).toMatchObject({ kind: 'ok', value: command });
-    expect(heard).toMatchObject([command]);
+    expect(submitted).toMatchObject({ kind: 'ok', value: command });
+    expect(received).toMatchObject([command]);
     expect(
       Object.keys(cluster.get(STATE)?.metadata.annotations ?? {}).filter((key) => key.includes('command')),
     ).toEqual([]);
   });
 
-  test('is the last word: what stood there before goes with all that belongs to it', async () => {
+  test('replaces a pending command completely, including its sender', async () => {
     const { store, other } = await running();
     await other.submitCommand({ name: 'resume', rolloutId: null, by: 'mona', id: '1' }, signal);
 
@@ -34,7 +34,7 @@ describe('a command that is handed over', () => {
     expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
   });
 
-  test('has nowhere to go when no rollout is open', async () => {
+  test('reports `missing` for a command if no rollout is open', async () => {
     const { store } = setUp();
 
     expect(await store().submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).toMatchObject({
@@ -43,18 +43,18 @@ describe('a command that is handed over', () => {
     expect(await store().pending(signal)).toEqual({ kind: 'ok', value: null });
   });
 
-  test('tests nothing but which ConfigMap it is', async () => {
+  test('guards the command’s patch only by the ConfigMap’s uid', async () => {
     const { cluster, other } = await running();
     await other.submitCommand({ name: 'abort', rolloutId: null, by: 'mona', id: '1' }, signal);
 
     const body = cluster.writes.at(-1)?.request.body;
 
-    expect(Array.isArray(body) ? body.filter((one) => Object(one)['op'] === 'test') : null).toEqual([
+    expect(Array.isArray(body) ? body.filter((operation) => Object(operation)['op'] === 'test') : null).toEqual([
       { op: 'test', path: '/metadata/uid', value: cluster.get(STATE)?.metadata.uid },
     ]);
   });
 
-  test('finds a place where somebody took all annotations away', async () => {
+  test('submits a command even if the ConfigMap has no annotations', async () => {
     const { cluster, store, other } = await running();
     const object = cluster.get(STATE);
     const { annotations: _annotations, ...metadata } = object?.metadata ?? { name: '' };
@@ -65,15 +65,15 @@ describe('a command that is handed over', () => {
     expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
   });
 
-  test('has bounded texts, and is known by them again', async () => {
+  test('truncates a long sender and id, and reads the same command back', async () => {
     const { store, other } = await running();
 
-    const handed = await other.submitCommand(
+    const submitted = await other.submitCommand(
       { name: 'abort', rolloutId: null, by: 'x'.repeat(500), id: 'y'.repeat(500) },
       signal,
     );
 
-    const { raw: _raw, ...command } = handed.kind === 'ok' ? handed.value : ABORT;
+    const { raw: _raw, ...command } = submitted.kind === 'ok' ? submitted.value : ABORT;
     expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: command });
     expect(await store.pending(signal)).toEqual(await store.pending(signal));
   });
@@ -81,7 +81,7 @@ describe('a command that is handed over', () => {
   test.each([
     ['a conflict', { kind: 'conflict', message: 'changed' }, 'ok'],
     ['a refusal', { kind: 'forbidden', message: 'no' }, 'forbidden'],
-  ] as const)('meets %s', async (_what, problem, kind) => {
+  ] as const)('retries a submitted command only after a conflict, given %s', async (_what, problem, kind) => {
     const { cluster, other } = await running();
     cluster.interfere((verb) => {
       if (verb !== 'patch') return undefined;
@@ -93,8 +93,8 @@ describe('a command that is handed over', () => {
   });
 });
 
-describe('an acknowledgement', () => {
-  test('of what a job asked for itself leaves the same word of a person alone', async () => {
+describe('acknowledging a command', () => {
+  test('acknowledging a job’s own command keeps the same command from a person pending', async () => {
     const { cluster, store } = await running();
     annotate(cluster, { [COMMAND]: 'resume' });
 
@@ -103,7 +103,7 @@ describe('an acknowledgement', () => {
     expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'resume', by: null } });
   });
 
-  test('leaves a command alone that came since', async () => {
+  test('acknowledging a command keeps a different, newer command pending', async () => {
     const { cluster, store } = await running();
     annotate(cluster, { [COMMAND]: 'abort' });
 
@@ -113,7 +113,7 @@ describe('an acknowledgement', () => {
     expect(cluster.get(STATE)?.metadata.annotations).toMatchObject({ [COMMAND]: 'abort' });
   });
 
-  test('leaves a command alone that came between its read and its patch', async () => {
+  test('acknowledging a command keeps one that arrived between the read and the patch', async () => {
     const { cluster, store } = await running();
     annotate(cluster, { [COMMAND]: 'pause', [BY]: 'mona', [ID]: '1' });
     cluster.interfere((verb) => {
@@ -128,7 +128,7 @@ describe('an acknowledgement', () => {
     expect(cluster.get(STATE)?.metadata.annotations).toMatchObject({ [COMMAND]: 'pause', [BY]: 'mona', [ID]: '2' });
   });
 
-  test('is done where there is nothing to take away, and says when it could not be', async () => {
+  test('an acknowledgement reports a failed patch, and succeeds if the ConfigMap is gone', async () => {
     const { cluster, store } = await running();
     annotate(cluster, { [COMMAND]: 'abort' });
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'unreachable', message: 'reset' } : undefined));
@@ -141,7 +141,7 @@ describe('an acknowledgement', () => {
     expect(gone).toEqual({ kind: 'saved' });
   });
 
-  test('needs no lock: whoever drives takes away what was asked', async () => {
+  test('a run that took over can acknowledge a pending command', async () => {
     const { cluster, other } = await running();
     annotate(cluster, { [COMMAND]: 'abort' });
     await other.acquire(theirs, signal);

@@ -6,21 +6,21 @@ import { ours, STATE, setUp } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
-/** `data.hold` after each of these was saved. */
-const holds = async (...rollouts: readonly Rollout[]): Promise<readonly unknown[]> => {
+/** Saves each rollout in turn, and returns the ConfigMap's `data.hold` after each save. */
+const listSavedHoldValues = async (...rollouts: readonly Rollout[]): Promise<readonly unknown[]> => {
   const { store, cluster } = setUp();
-  const first = store();
-  await first.acquire(ours, signal);
-  const seen: unknown[] = [];
+  const stateStore = store();
+  await stateStore.acquire(ours, signal);
+  const holdValues: unknown[] = [];
   for (const rollout of rollouts) {
-    await first.save(rollout, signal);
-    seen.push(Object(cluster.get(STATE)?.['data']).hold);
+    await stateStore.save(rollout, signal);
+    holdValues.push(Object(cluster.get(STATE)?.['data']).hold);
   }
-  return seen;
+  return holdValues;
 };
 
 const plan = aPlan({ conduct: { ...CONDUCT, holdMs: 600_000 } });
-const leftAt = (finishedAt: number): Rollout => ({
+const buildPausedRollout = (finishedAt: number): Rollout => ({
   ...aRollout(),
   plan,
   phase: 'left',
@@ -28,22 +28,33 @@ const leftAt = (finishedAt: number): Rollout => ({
   finishedAt,
 });
 
-describe('what the state tells the watchdog, which reads no JSON', () => {
-  test('is nothing while somebody drives it, paused or not', async () => {
-    const driven = { ...aRollout(), plan };
+describe('the ConfigMap’s `hold` key, for the watchdog, which cannot parse JSON', () => {
+  test('sets no `hold` key while a run is active, even if the rollout is paused', async () => {
+    const activeRollout = { ...aRollout(), plan };
 
-    expect(await holds(driven, { ...driven, paused: { by: 'octocat', since: 1 } })).toEqual([undefined, undefined]);
+    expect(await listSavedHoldValues(activeRollout, { ...activeRollout, paused: { by: 'octocat', since: 1 } })).toEqual(
+      [undefined, undefined],
+    );
   });
 
-  test('is what is left of the hold, in seconds, once it was left on purpose', async () => {
-    expect(await holds(leftAt(1_000_000), leftAt(1_100_500), leftAt(9_000_000))).toEqual(['600', '500', '0']);
+  test('sets `hold` to the remaining seconds once the job has deliberately left the rollout paused', async () => {
+    expect(
+      await listSavedHoldValues(
+        buildPausedRollout(1_000_000),
+        buildPausedRollout(1_100_500),
+        buildPausedRollout(9_000_000),
+      ),
+    ).toEqual(['600', '500', '0']);
   });
 
-  test('is nothing again when it is taken up', async () => {
-    expect(await holds(leftAt(1_000_000), { ...aRollout(), plan })).toEqual(['600', undefined]);
+  test('removes the `hold` key when a run resumes the rollout', async () => {
+    expect(await listSavedHoldValues(buildPausedRollout(1_000_000), { ...aRollout(), plan })).toEqual([
+      '600',
+      undefined,
+    ]);
   });
 
-  test('is no number where a person was called', async () => {
-    expect(await holds({ ...aRollout(), phase: 'halted' })).toEqual(['halted']);
+  test('sets `hold` to `halted` for a halted rollout', async () => {
+    expect(await listSavedHoldValues({ ...aRollout(), phase: 'halted' })).toEqual(['halted']);
   });
 });

@@ -8,59 +8,66 @@ import { type Machine, randomFrom, type Simulation, simulation } from '../../kub
 import { HTTP_ROUTE, LOCK, STATE } from './store-fixture.ts';
 
 const { signal } = new AbortController();
-const RUNS = 4;
-const TOKEN = 'canary-rollout.github.io/token';
+const RUNNER_COUNT = 4;
+const TOKEN_ANNOTATION = 'canary-rollout.github.io/token';
 
-interface World {
+interface RaceSimulation {
   readonly time: Simulation;
   readonly cluster: FakeCluster;
   readonly random: () => number;
-  /** Whose run a token is. */
+  /** Maps each fencing token to the id of its run. */
   readonly owners: Map<string, string>;
   readonly faults: string[];
   holdings: number;
   takeovers: number;
 }
 
-const chance = (world: World, of: number): boolean => world.random() < of;
-const upTo = (world: World, ms: number): number => Math.floor(world.random() * ms);
+const isChanceHit = (world: RaceSimulation, probability: number): boolean => world.random() < probability;
+const drawIntegerBelow = (world: RaceSimulation, limit: number): number => Math.floor(world.random() * limit);
 
-/** The network: requests and answers take their time, some a long one, and some answers get lost. */
-const remote = (world: World): Cluster => {
-  const travel = (): Promise<void> =>
-    world.time.sleep(chance(world, 0.02) ? upTo(world, 40_000) : 1 + upTo(world, 150));
+/**
+ * Wraps the cluster in a network that delays requests and responses, sometimes by up to 40s, and loses some responses.
+ */
+const createUnreliableCluster = (world: RaceSimulation): Cluster => {
+  const waitForNetwork = (): Promise<void> =>
+    world.time.sleep(isChanceHit(world, 0.02) ? drawIntegerBelow(world, 40_000) : 1 + drawIntegerBelow(world, 150));
   return {
     ...world.cluster,
-    read: async (ref, over) => {
-      await travel();
-      const answer = await world.cluster.read(ref, over);
-      await travel();
-      return chance(world, 0.02) ? { kind: 'unreachable', message: 'lost' } : answer;
+    read: async (ref, abortSignal) => {
+      await waitForNetwork();
+      const response = await world.cluster.read(ref, abortSignal);
+      await waitForNetwork();
+      return isChanceHit(world, 0.02) ? { kind: 'unreachable', message: 'lost' } : response;
     },
     send: async (request, options) => {
-      await travel();
+      await waitForNetwork();
       const before = Object(world.cluster.get(STATE)?.['data'])['state'];
-      const answer = await world.cluster.send(request, options);
+      const response = await world.cluster.send(request, options);
       const after = world.cluster.get(STATE);
       const state = Object(after?.['data'])['state'];
       const writer = state === undefined ? null : JSON.parse(state).holder.id;
-      const owner = world.owners.get(after?.metadata.annotations?.[TOKEN] ?? '');
+      const owner = world.owners.get(after?.metadata.annotations?.[TOKEN_ANNOTATION] ?? '');
       if (state !== before && state !== undefined && writer !== owner) {
         world.faults.push(`${world.time.now()}: ${writer} saved while ${owner} had the state`);
       }
-      await travel();
-      return chance(world, 0.05) ? { kind: 'unreachable', message: 'lost' } : answer;
+      await waitForNetwork();
+      return isChanceHit(world, 0.05) ? { kind: 'unreachable', message: 'lost' } : response;
     },
   };
 };
 
-/** A machine that starts one run after another; some end, some are killed, some sleep for a while. */
-const live = async (world: World, machine: Machine, name: string, stores: Map<string, StateStore>): Promise<void> => {
+/** Simulates a runner that starts one run after another. Runs may finish, be killed or be suspended for a while. */
+const runRunnerForever = async (
+  world: RaceSimulation,
+  machine: Machine,
+  name: string,
+  stores: Map<string, StateStore>,
+): Promise<void> => {
   const clock = world.time.clock(machine);
   for (let run = 0; ; run += 1) {
     const id = `${name}-${run}`;
     const store = createStateStore({
-      cluster: remote(world),
+      cluster: createUnreliableCluster(world),
       namespace: 'shop',
       deployment: 'checkout',
       clock,
@@ -72,30 +79,30 @@ const live = async (world: World, machine: Machine, name: string, stores: Map<st
       routeKinds: [HTTP_ROUTE],
     });
     stores.set(name, store);
-    const taken = await store.acquire({ id, runUrl: null }, signal);
-    if (taken.kind === 'acquired') {
+    const acquisition = await store.acquire({ id, runUrl: null }, signal);
+    if (acquisition.kind === 'acquired') {
       world.takeovers += 1;
-      await drive(world, machine, store);
+      await holdLockForAWhile(world, machine, store);
     }
-    await clock.sleepUntil(clock.now() + upTo(world, 8000), signal);
+    await clock.sleepUntil(clock.now() + drawIntegerBelow(world, 8000), signal);
   }
 };
 
-const drive = async (world: World, machine: Machine, store: StateStore): Promise<void> => {
+const holdLockForAWhile = async (world: RaceSimulation, machine: Machine, store: StateStore): Promise<void> => {
   const clock = world.time.clock(machine);
-  for (let ticks = upTo(world, 8); ticks > 0; ticks -= 1) {
+  for (let ticks = drawIntegerBelow(world, 8); ticks > 0; ticks -= 1) {
     await store.save(aRollout(), signal);
     await clock.sleepUntil(clock.now() + 10_000, signal);
-    if (chance(world, 0.1)) machine.pausedUntil = world.time.now() + upTo(world, 90_000);
+    if (isChanceHit(world, 0.1)) machine.pausedUntil = world.time.now() + drawIntegerBelow(world, 90_000);
     const renewed = await store.renew(signal);
     if (renewed.kind === 'lost') return;
   }
-  // Otherwise it is killed: the next one finds its lease.
-  if (chance(world, 0.5)) await store.release(chance(world, 0.5), signal);
+  // Half of the runs are killed instead of releasing the lock, so the next run finds their Lease.
+  if (isChanceHit(world, 0.5)) await store.release(isChanceHit(world, 0.5), signal);
 };
 
-const play = async (seed: number, vandal: boolean): Promise<World> => {
-  const world: World = {
+const runLockRace = async (seed: number, deletesLease: boolean): Promise<RaceSimulation> => {
+  const world: RaceSimulation = {
     time: simulation(),
     cluster: fakeCluster(),
     random: randomFrom(seed),
@@ -105,34 +112,38 @@ const play = async (seed: number, vandal: boolean): Promise<World> => {
     takeovers: 0,
   };
   const stores = new Map<string, StateStore>();
-  const machines = Array.from({ length: RUNS }, (): Machine => ({ offset: upTo(world, 1e9), pausedUntil: 0 }));
-  for (const [index, machine] of machines.entries()) void live(world, machine, `run-${index}`, stores);
+  const machines = Array.from(
+    { length: RUNNER_COUNT },
+    (): Machine => ({ offset: drawIntegerBelow(world, 1e9), pausedUntil: 0 }),
+  );
+  for (const [index, machine] of machines.entries()) void runRunnerForever(world, machine, `run-${index}`, stores);
   const deleteLease = async (): Promise<void> => {
     for (;;) {
-      await world.time.sleep(20_000 + upTo(world, 60_000));
+      await world.time.sleep(20_000 + drawIntegerBelow(world, 60_000));
       world.cluster.remove(LOCK);
     }
   };
-  if (vandal) void deleteLease();
+  if (deletesLease) void deleteLease();
   await world.time.run(600_000, () => {
-    const sure = machines.filter((machine, index) => {
+    const believedHolders = machines.filter((machine, index) => {
       const until = stores.get(`run-${index}`)?.heldUntil() ?? null;
       return until !== null && world.time.now() + machine.offset < until;
     });
-    if (sure.length === 1) world.holdings += 1;
-    if (sure.length > 1 && !vandal) world.faults.push(`${world.time.now()}: ${sure.length} runs are sure of the lock`);
+    if (believedHolders.length === 1) world.holdings += 1;
+    if (believedHolders.length > 1 && !deletesLease)
+      world.faults.push(`${world.time.now()}: ${believedHolders.length} runs are sure of the lock`);
   });
   return world;
 };
 
 const FIRST_SEED = 4100;
-const seeds = Array.from({ length: 6 }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: 6 }, (_, index) => FIRST_SEED + index);
 
-describe('runs with slow networks, lost answers, pauses and clocks that differ by days', () => {
-  test.each(seeds)(
-    'are never sure of the lock at the same time, and never save over another (seed %i)',
+describe('competing runs with slow networks, lost responses, pauses and clocks that differ by days', () => {
+  test.each(SEEDS)(
+    'two runs never both believe they hold the lock, and never overwrite each other’s state (seed %i)',
     async (seed) => {
-      const world = await play(seed, false);
+      const world = await runLockRace(seed, false);
 
       expect(world.faults).toEqual([]);
       expect(world.takeovers).toBeGreaterThan(3);
@@ -140,10 +151,13 @@ describe('runs with slow networks, lost answers, pauses and clocks that differ b
     },
   );
 
-  test.each(seeds)('never save over another, whoever deletes the Lease (seed %i)', async (seed) => {
-    const world = await play(seed, true);
+  test.each(SEEDS)(
+    'runs never overwrite each other’s state, even if the Lease keeps being deleted (seed %i)',
+    async (seed) => {
+      const world = await runLockRace(seed, true);
 
-    expect(world.faults).toEqual([]);
-    expect(world.takeovers).toBeGreaterThan(3);
-  });
+      expect(world.faults).toEqual([]);
+      expect(world.takeovers).toBeGreaterThan(3);
+    },
+  );
 });

@@ -6,7 +6,7 @@ import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
-const running = async () => {
+const setUpRunWithLock = async () => {
   const world = setUp();
   const first = world.store();
   await first.acquire(ours, signal);
@@ -14,25 +14,25 @@ const running = async () => {
   return { ...world, first };
 };
 
-const holder = ({ cluster }: Pick<ReturnType<typeof setUp>, 'cluster'>): unknown =>
+const getHolderIdentity = ({ cluster }: Pick<ReturnType<typeof setUp>, 'cluster'>): unknown =>
   Object(cluster.get(LOCK)?.['spec'])['holderIdentity'];
 
-describe('a Lease that a person deleted', () => {
-  test('is made again by the next renewal of the run that the state belongs to', async () => {
-    const world = await running();
+describe('a Lease that was deleted manually', () => {
+  test('recreates a deleted Lease at the next renewal by the state’s owner', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
 
     expect(await world.first.renew(signal)).toEqual({ kind: 'saved' });
-    expect(holder(world)).toBe('run-1');
+    expect(getHolderIdentity(world)).toBe('run-1');
     expect(await world.first.save(aRollout(), signal)).toEqual({ kind: 'saved' });
   });
 
-  test('is nobody else’s to take once it was made again', async () => {
-    const world = await running();
+  test('does not let another run take a recreated Lease', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
     await world.first.renew(signal);
     world.cluster.interfere((verb, ref) => {
-      // The run goes on renewing while the other watches.
+      // The first run keeps renewing the Lease while the second one watches it.
       if (verb === 'read' && ref.kind === 'Lease' && world.clock.now() % 5000 === 0) {
         const lease = world.cluster.get(LOCK);
         if (lease !== null) world.cluster.put(LOCK, lease);
@@ -43,17 +43,17 @@ describe('a Lease that a person deleted', () => {
     expect(await world.store().acquire(theirs, signal)).toMatchObject({ kind: 'held', by: 'run-1' });
   });
 
-  test('is lost when another run took the lock before it was noticed', async () => {
-    const world = await running();
+  test('loses the lock if another run acquired it after the Lease was deleted', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
     await world.store().acquire(theirs, signal);
 
     expect(await world.first.renew(signal)).toEqual(lostTo('run-2'));
-    expect(holder(world)).toBe('run-2');
+    expect(getHolderIdentity(world)).toBe('run-2');
   });
 
-  test('is lost when another run took the lock, and finished', async () => {
-    const world = await running();
+  test('loses the lock if another run acquired the deleted Lease and has already finished', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
     const second = world.store();
     await second.acquire(theirs, signal);
@@ -63,8 +63,8 @@ describe('a Lease that a person deleted', () => {
     expect(world.cluster.get(LOCK)).toBeNull();
   });
 
-  test('is lost when another run had the lock and left its own token on the state', async () => {
-    const world = await running();
+  test('loses the lock if another run has left its own token on the state', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
     const second = world.store();
     await second.acquire(theirs, signal);
@@ -75,13 +75,13 @@ describe('a Lease that a person deleted', () => {
     expect(world.cluster.get(LOCK)).toBeNull();
   });
 
-  test('goes to one of two who want it at the same moment', async () => {
-    const world = await running();
+  test('loses the lock if another run recreates the deleted Lease first', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
     world.cluster.interfere((verb, ref, request) => {
       if (verb !== 'create' || ref.kind !== 'Lease' || request === null) return undefined;
       world.cluster.interfere(null);
-      // The other's create arrives first.
+      // The other run's create request arrives first.
       const { metadata } = request.body as unknown as { metadata: { name: string; annotations: object } };
       const annotations = { ...metadata.annotations, 'canary-rollout.github.io/run-url': 'https://ci.example/2' };
       world.cluster.put(LOCK, {
@@ -96,8 +96,8 @@ describe('a Lease that a person deleted', () => {
     expect(await world.first.renew(signal)).toEqual(lostTo('https://ci.example/2'));
   });
 
-  test('whose new one was made and answered to nobody is ours all the same', async () => {
-    const world = await running();
+  test('keeps the lock if the response to recreating the Lease was lost', async () => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
     world.cluster.interfere((verb, ref, request) => {
       if (verb !== 'create' || ref.kind !== 'Lease' || request === null) return undefined;
@@ -112,18 +112,18 @@ describe('a Lease that a person deleted', () => {
     expect([first.kind, second.kind]).toEqual(['failed', 'saved']);
   });
 
-  test.each([true, false])('does not keep the run from ending (the state kept: %s)', async (keepsState) => {
-    const world = await running();
+  test.each([true, false])('releases the lock although the Lease was deleted (state kept: %s)', async (keepsState) => {
+    const world = await setUpRunWithLock();
     world.cluster.remove(LOCK);
 
     expect(await world.first.release(keepsState, signal)).toEqual({ kind: 'saved' });
     expect(world.cluster.get(STATE) === null).toBe(!keepsState);
-    expect(holder(world)).toBeUndefined();
+    expect(getHolderIdentity(world)).toBeUndefined();
   });
 });
 
-describe('how long the lock is known to be held', () => {
-  test('is nothing before it was taken, and its duration after', async () => {
+describe('heldUntil', () => {
+  test('heldUntil is null before the lock is acquired, and 30s ahead afterwards', async () => {
     const { store, clock } = setUp();
     const first = store();
     const before = first.heldUntil();
@@ -133,8 +133,8 @@ describe('how long the lock is known to be held', () => {
     expect([before, first.heldUntil()]).toEqual([null, sentAt + 30_000]);
   });
 
-  test('counts from when the renewal was sent, not from when it was answered', async () => {
-    const { first, clock, cluster } = await running();
+  test('heldUntil counts from when the renewal was sent, not from its response', async () => {
+    const { first, clock, cluster } = await setUpRunWithLock();
     clock.advance(10_000);
     const sentAt = clock.now();
     cluster.interfere((verb) => void (verb === 'patch' && clock.advance(8000)));
@@ -144,8 +144,8 @@ describe('how long the lock is known to be held', () => {
     expect(first.heldUntil()).toBe(sentAt + 30_000);
   });
 
-  test('does not grow by a renewal that failed', async () => {
-    const { first, clock, cluster } = await running();
+  test('a failed renewal does not extend heldUntil', async () => {
+    const { first, clock, cluster } = await setUpRunWithLock();
     const before = first.heldUntil();
     clock.advance(10_000);
     cluster.interfere(() => ({ kind: 'unreachable', message: 'no answer in time' }));
@@ -156,26 +156,26 @@ describe('how long the lock is known to be held', () => {
     expect(first.heldUntil()).toBe(before);
   });
 
-  test.each(['renew', 'save'] as const)('is over when a %s finds it lost', async (how) => {
-    const { first, store } = await running();
+  test.each(['renew', 'save'] as const)('heldUntil is null once a %s finds the lock lost', async (operation) => {
+    const { first, store } = await setUpRunWithLock();
     await store().acquire(theirs, signal);
 
-    const found = how === 'renew' ? await first.renew(signal) : await first.save(aRollout(), signal);
+    const result = operation === 'renew' ? await first.renew(signal) : await first.save(aRollout(), signal);
 
-    expect(found).toEqual(lostTo('run-2'));
+    expect(result).toEqual(lostTo('run-2'));
     expect(first.heldUntil()).toBeNull();
   });
 
-  test.each([true, false])('is over when it was given back (the state kept: %s)', async (keepsState) => {
-    const { first } = await running();
+  test.each([true, false])('heldUntil is null after the lock is released (state kept: %s)', async (keepsState) => {
+    const { first } = await setUpRunWithLock();
 
     await first.release(keepsState, signal);
 
     expect(first.heldUntil()).toBeNull();
   });
 
-  test('is over when it may have been given back: the answer was lost', async () => {
-    const { first, cluster } = await running();
+  test('heldUntil is null after a release whose response was lost', async () => {
+    const { first, cluster } = await setUpRunWithLock();
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'unreachable', message: 'socket hang up' } : undefined));
 
     expect((await first.release(true, signal)).kind).toBe('failed');
@@ -183,9 +183,9 @@ describe('how long the lock is known to be held', () => {
   });
 });
 
-describe('a run that stood still for longer than the lease lasts', () => {
-  test('looks before it writes, and writes nothing when the lock was taken', async () => {
-    const { first, store, clock, cluster } = await running();
+describe('a run that was suspended for longer than the Lease lasts', () => {
+  test('a suspended run reads the Lease first, and writes nothing if another run took it', async () => {
+    const { first, store, clock, cluster } = await setUpRunWithLock();
     clock.advance(31_000);
     await store().acquire(theirs, signal);
     const calls: string[] = [];
@@ -195,8 +195,8 @@ describe('a run that stood still for longer than the lease lasts', () => {
     expect(calls).toEqual(['read Lease']);
   });
 
-  test('goes on when nobody took it', async () => {
-    const { first, clock } = await running();
+  test('a suspended run keeps the lock if no other run took it', async () => {
+    const { first, clock } = await setUpRunWithLock();
     clock.advance(3_600_000);
 
     expect(await first.renew(signal)).toEqual({ kind: 'saved' });
@@ -204,18 +204,18 @@ describe('a run that stood still for longer than the lease lasts', () => {
   });
 });
 
-describe('an observer of a Lease', () => {
-  test('is not deceived by a jump of its own clock', async () => {
-    const { store, clock, cluster } = await running();
+describe('a run that waits for a Lease to expire', () => {
+  test('does not treat a Lease as expired because the local clock jumped', async () => {
+    const { store, clock, cluster } = await setUpRunWithLock();
     const start = clock.now();
-    let looks = 0;
+    let reads = 0;
     cluster.interfere((verb, ref) => {
       if (verb !== 'read' || ref.kind !== 'Lease') return undefined;
-      looks += 1;
-      if (looks === 3) clock.advance(3_600_000);
-      // The holder is alive, and renews.
+      reads += 1;
+      if (reads === 3) clock.advance(3_600_000);
+      // The holder is alive, and renews the Lease.
       const lease = cluster.get(LOCK);
-      if (looks === 12 && lease !== null) cluster.put(LOCK, lease);
+      if (reads === 12 && lease !== null) cluster.put(LOCK, lease);
       return undefined;
     });
 
@@ -223,22 +223,22 @@ describe('an observer of a Lease', () => {
     expect(clock.now() - start).toBeLessThan(3_600_000 + 30_000);
   });
 
-  test('never compares the time that the holder wrote with its own', async () => {
-    const { store, clock, cluster } = await running();
+  test('waits the full Lease duration instead of comparing `renewTime` with its own clock', async () => {
+    const { store, clock, cluster } = await setUpRunWithLock();
     const lease = cluster.get(LOCK);
     const spec = { ...Object(lease?.['spec']), renewTime: '2001-01-01T00:00:00.000000Z' };
     if (lease !== null) cluster.put(LOCK, { ...lease, spec });
     const start = clock.now();
 
-    const taken = await store().acquire(theirs, signal);
+    const acquisition = await store().acquire(theirs, signal);
 
-    expect(taken.kind).toBe('acquired');
+    expect(acquisition.kind).toBe('acquired');
     expect(clock.now() - start).toBe(30_000);
   });
 });
 
-describe('the clock of a machine that was paused', () => {
-  test('has moved on when it goes on, so that the lock counts as possibly lost', async () => {
+describe('the clock of a suspended machine', () => {
+  test('advances the clock across a suspension, so that the lock counts as possibly lost', async () => {
     const wall = { now: 1000 };
     const steady = { now: 1000 };
     const clock: Clock = createMonotonicClock(
@@ -248,7 +248,7 @@ describe('the clock of a machine that was paused', () => {
     const { store } = setUp();
     const first = store({ clock });
     await first.acquire(ours, signal);
-    // A suspended machine's monotonic clock stands still; its wall clock is corrected.
+    // A suspended machine's monotonic clock stands still, but its wall clock is corrected.
     wall.now += 45_000;
 
     expect(clock.now()).toBeGreaterThanOrEqual(first.heldUntil() ?? 0);

@@ -5,27 +5,27 @@ import { startServer } from '../../system/http/server.ts';
 
 const { signal } = new AbortController();
 
-test('reads of names only ask for no content, and keep none of what comes', async () => {
+test('`nameOnly` reads request only metadata, and discard any Secret content that arrives', async () => {
   const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"KEY":"c2VzYW1l"}}' };
-  const answer = {
+  const secret = {
     kind: 'Secret',
     apiVersion: 'v1',
     metadata: { name: 'keys', annotations },
     data: { KEY: 'c2VzYW1l' },
   };
   const server = await startServer(({ url }, response) => {
-    const body = url?.endsWith('/keys') ? answer : { items: [answer] };
+    const body = url?.endsWith('/keys') ? secret : { items: [secret] };
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
   });
   onTestFinished(server.close);
   const cluster = connected({ kubeconfig: kubeconfigFor(server.origin) });
-  const only = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
+  const metadataOnly = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
 
-  const one = await cluster.read({ ...createObjectRef(SECRET, 'shop', 'keys'), nameOnly: true }, signal);
-  const all = await cluster.list({ ...createListRef(SECRET, 'shop'), nameOnly: true }, signal);
+  const readResult = await cluster.read({ ...createObjectRef(SECRET, 'shop', 'keys'), nameOnly: true }, signal);
+  const listResult = await cluster.list({ ...createListRef(SECRET, 'shop'), nameOnly: true }, signal);
 
-  expect(one).toEqual({ kind: 'ok', value: only });
-  expect(all).toEqual({ kind: 'ok', value: [only] });
+  expect(readResult).toEqual({ kind: 'ok', value: metadataOnly });
+  expect(listResult).toEqual({ kind: 'ok', value: [metadataOnly] });
   expect(server.requests.map(({ headers }) => headers['accept'])).toEqual([
     'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1',
     'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1',

@@ -4,7 +4,7 @@ import { startServer, type TestServer } from '../../system/http/server.ts';
 export const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 export const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout' } };
 
-/** An API server with one Deployment, for whoever has a token that `isValid` accepts. */
+/** Starts a mock API server that returns one Deployment to requests whose bearer token `isValid` accepts. */
 export const serveDeployment = (isValid: (token: string) => boolean = () => true): Promise<TestServer> =>
   startServer((request, response) => {
     const isAllowed = isValid((request.headers.authorization ?? '').replace('Bearer ', ''));

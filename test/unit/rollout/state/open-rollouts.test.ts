@@ -11,12 +11,12 @@ import { HTTP_ROUTE, ours } from './store-fixture.ts';
 const { signal } = new AbortController();
 const LABELS = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
 
-const stateOf = (namespace: string, deployment: string): string => {
+const buildStateJson = (namespace: string, deployment: string): string => {
   const plan = aPlan();
   return JSON.stringify(aRollout({ plan: { ...plan, target: { ...plan.target, namespace, deployment } } }));
 };
 
-const aState = (
+const buildStateConfigMap = (
   namespace: string,
   name: string,
   state: string | null,
@@ -28,15 +28,15 @@ const aState = (
   ...(state === null ? {} : { data: { state } }),
 });
 
-const LONG = 'x'.repeat(250);
+const LONG_NAME = 'x'.repeat(250);
 
-describe('open rollouts', () => {
-  test('are those of one namespace, or of all, by name', async () => {
+describe('listOpenRollouts', () => {
+  test('lists the open rollouts of one namespace or of all, sorted by name', async () => {
     const cluster = fakeCluster({
       objects: [
-        aState('shop', 'canary-rollout-web', stateOf('shop', 'web')),
-        aState('shop', 'canary-rollout-api', stateOf('shop', 'api')),
-        aState('bank', 'canary-rollout-web', stateOf('bank', 'web')),
+        buildStateConfigMap('shop', 'canary-rollout-web', buildStateJson('shop', 'web')),
+        buildStateConfigMap('shop', 'canary-rollout-api', buildStateJson('shop', 'api')),
+        buildStateConfigMap('bank', 'canary-rollout-web', buildStateJson('bank', 'web')),
       ],
     });
 
@@ -48,24 +48,24 @@ describe('open rollouts', () => {
     });
   });
 
-  test('are found as they were saved, by a name that was shortened too', async () => {
+  test('lists the full Deployment name of a rollout whose ConfigMap name was shortened', async () => {
     const cluster = fakeCluster();
     const store = createStateStore({
       cluster,
       namespace: 'shop',
-      deployment: LONG,
+      deployment: LONG_NAME,
       clock: fakeClock(),
       randomToken: () => 't',
       routeKinds: [HTTP_ROUTE],
     });
     const plan = aPlan();
     await store.acquire(ours, signal);
-    await store.save(aRollout({ plan: { ...plan, target: { ...plan.target, deployment: LONG } } }), signal);
+    await store.save(aRollout({ plan: { ...plan, target: { ...plan.target, deployment: LONG_NAME } } }), signal);
 
-    expect(cluster.get(createObjectRef(CONFIG_MAP, 'shop', buildStateObjectName(LONG)))).not.toBeNull();
+    expect(cluster.get(createObjectRef(CONFIG_MAP, 'shop', buildStateObjectName(LONG_NAME)))).not.toBeNull();
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
-      value: [{ namespace: 'shop', deployment: LONG }],
+      value: [{ namespace: 'shop', deployment: LONG_NAME }],
     });
   });
 
@@ -73,11 +73,11 @@ describe('open rollouts', () => {
     ['that is no JSON', '{'],
     ['that is missing', null],
     ['of a newer version', '{"schemaVersion":99}'],
-    ['that names another Deployment', stateOf('shop', 'billing')],
+    ['that names another Deployment', buildStateJson('shop', 'billing')],
     ['that names no Deployment', '{"plan":{"target":{"deployment":"../x"}}}'],
     ['that is a list', '[]'],
-  ])('with a state %s are listed by the name of their ConfigMap', async (_what, state) => {
-    const cluster = fakeCluster({ objects: [aState('shop', 'canary-rollout-web', state)] });
+  ])('lists a rollout by its ConfigMap’s name if it has a state %s', async (_what, state) => {
+    const cluster = fakeCluster({ objects: [buildStateConfigMap('shop', 'canary-rollout-web', state)] });
 
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
@@ -85,25 +85,29 @@ describe('open rollouts', () => {
     });
   });
 
-  test('with an unreadable state and a shortened name lead back to their ConfigMap', async () => {
-    const cluster = fakeCluster({ objects: [aState('shop', buildStateObjectName(LONG), '{')] });
+  test('lists an unreadable state with a shortened name under a name that maps to the same ConfigMap', async () => {
+    const cluster = fakeCluster({ objects: [buildStateConfigMap('shop', buildStateObjectName(LONG_NAME), '{')] });
 
-    const open = await listOpenRollouts(cluster, 'shop', signal);
+    const result = await listOpenRollouts(cluster, 'shop', signal);
 
-    const [one] = open.kind === 'ok' ? open.value : [];
-    expect(buildStateObjectName(one?.deployment ?? '')).toBe(buildStateObjectName(LONG));
+    const [openRollout] = result.kind === 'ok' ? result.value : [];
+    expect(buildStateObjectName(openRollout?.deployment ?? '')).toBe(buildStateObjectName(LONG_NAME));
   });
 
-  test('are also locks whose run died before it saved anything', async () => {
-    const lease = (name: string) => ({
+  test('lists a Lease whose run died before it saved any state', async () => {
+    const buildLease = (name: string) => ({
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
       metadata: { name, namespace: 'shop', labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } },
       spec: {},
     });
-    const objects = [lease('canary-rollout-web'), lease('canary-rollout-api'), lease('leader-of-others')];
+    const objects = [
+      buildLease('canary-rollout-web'),
+      buildLease('canary-rollout-api'),
+      buildLease('leader-of-others'),
+    ];
     const cluster = fakeCluster({
-      objects: [aState('shop', 'canary-rollout-web', stateOf('shop', 'web')), ...objects],
+      objects: [buildStateConfigMap('shop', 'canary-rollout-web', buildStateJson('shop', 'web')), ...objects],
     });
 
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
@@ -115,20 +119,20 @@ describe('open rollouts', () => {
     });
   });
 
-  test('are no ConfigMaps of others', async () => {
+  test('ignores ConfigMaps without the action’s label or a valid state name', async () => {
     const cluster = fakeCluster({
       objects: [
-        aState('shop', 'canary-rollout-web', stateOf('shop', 'web'), {}),
-        aState('shop', 'settings', stateOf('shop', 'web')),
-        aState('shop', 'canary-rollout-', '{}'),
-        aState('shop', 'canary-rollout--x', '{}'),
+        buildStateConfigMap('shop', 'canary-rollout-web', buildStateJson('shop', 'web'), {}),
+        buildStateConfigMap('shop', 'settings', buildStateJson('shop', 'web')),
+        buildStateConfigMap('shop', 'canary-rollout-', '{}'),
+        buildStateConfigMap('shop', 'canary-rollout--x', '{}'),
       ],
     });
 
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({ kind: 'ok', value: [] });
   });
 
-  test('cannot be told without the right to list', async () => {
+  test('returns `forbidden` without the RBAC permission to list', async () => {
     const cluster = fakeCluster();
     cluster.interfere(() => ({ kind: 'forbidden', message: 'no' }));
 

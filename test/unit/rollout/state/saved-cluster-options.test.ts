@@ -13,59 +13,64 @@ const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRout
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE, INGRESS] };
 
-const whyNot = (changes: Partial<Target>): string | null => {
+const findUnreadableReason = (changes: Partial<Target>): string | null => {
   const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, ...changes } as Target }) });
   const saved = deserialiseRollout(serialiseRollout(rollout, { id: 'run-1', runUrl: null }), BOUNDS);
   return saved.kind === 'unreadable' ? saved.why : null;
 };
 
 const HPA = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
-const MINIMUM = { path: '/spec/minReplicas', was: null, held: 3 };
-const MAXIMUM = { path: '/spec/maxReplicas', was: 9, held: 3 };
-const PAUSED = { path: '/metadata/annotations/autoscaling.keda.sh~1paused', was: 'false', held: 'true' };
-const COPY: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
+const MIN_REPLICAS_FIELD = { path: '/spec/minReplicas', was: null, held: 3 };
+const MAX_REPLICAS_FIELD = { path: '/spec/maxReplicas', was: 9, held: 3 };
+const KEDA_PAUSED_FIELD = { path: '/metadata/annotations/autoscaling.keda.sh~1paused', was: 'false', held: 'true' };
+const COPIED_HPA: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
 
-test('a route in another namespace is read back only if its kind can name a Service across namespaces', () => {
-  expect(whyNot({ routes: [createObjectRef(HTTP_ROUTE, 'edge', 'y')] })).toBeNull();
-  expect(whyNot({ routes: [createObjectRef(INGRESS, 'shop', 'y')] })).toBeNull();
-  expect(whyNot({ routes: [createObjectRef(INGRESS, 'edge', 'y')] })).toContain('Ingress edge/y');
+test('accepts a saved route in another namespace only if its kind supports cross-namespace backends', () => {
+  expect(findUnreadableReason({ routes: [createObjectRef(HTTP_ROUTE, 'edge', 'y')] })).toBeNull();
+  expect(findUnreadableReason({ routes: [createObjectRef(INGRESS, 'shop', 'y')] })).toBeNull();
+  expect(findUnreadableReason({ routes: [createObjectRef(INGRESS, 'edge', 'y')] })).toContain('Ingress edge/y');
 });
 
-test('a held autoscaler and a copy are read back', () => {
-  const keda = { ref: createObjectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [PAUSED] };
+test('accepts a saved state with a pinned autoscaler and a copied resource', () => {
+  const keda = { ref: createObjectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [KEDA_PAUSED_FIELD] };
 
-  expect(whyNot({ autoscaler: { ref: HPA, fields: [MINIMUM, MAXIMUM] }, companions: [COPY] })).toBeNull();
-  expect(whyNot({ autoscaler: keda })).toBeNull();
+  expect(
+    findUnreadableReason({
+      autoscaler: { ref: HPA, fields: [MIN_REPLICAS_FIELD, MAX_REPLICAS_FIELD] },
+      companions: [COPIED_HPA],
+    }),
+  ).toBeNull();
+  expect(findUnreadableReason({ autoscaler: keda })).toBeNull();
 });
 
 test.each<readonly [string, PinnedAutoscaler]>([
-  ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MINIMUM] }],
-  ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MINIMUM] }],
-  ['a field of another kind', { ref: HPA, fields: [PAUSED] }],
-  ['any annotation', { ref: HPA, fields: [{ ...PAUSED, path: '/metadata/annotations/owner' }] }],
-  ['a value that no such field has', { ref: HPA, fields: [{ ...MINIMUM, held: { any: 'thing' } }] }],
-])('an autoscaler of %s makes the state unreadable', (_what, autoscaler) => {
-  expect(whyNot({ autoscaler })).toMatch(/autoscaler|another namespace/);
+  ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MIN_REPLICAS_FIELD] }],
+  ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MIN_REPLICAS_FIELD] }],
+  ['a field of another kind', { ref: HPA, fields: [KEDA_PAUSED_FIELD] }],
+  ['any annotation', { ref: HPA, fields: [{ ...KEDA_PAUSED_FIELD, path: '/metadata/annotations/owner' }] }],
+  ['a value that no such field has', { ref: HPA, fields: [{ ...MIN_REPLICAS_FIELD, held: { any: 'thing' } }] }],
+])('rejects a saved state whose pinned autoscaler refers to %s', (_what, autoscaler) => {
+  expect(findUnreadableReason({ autoscaler })).toMatch(/autoscaler|another namespace/);
 });
 
-test('a copy in another namespace makes the state unreadable', () => {
-  expect(whyNot({ companions: [{ ...COPY, ref: { ...COPY.ref, namespace: 'kube-system' } }] })).toContain(
-    'another namespace',
-  );
+test('rejects a saved state with a copied resource in another namespace', () => {
+  expect(
+    findUnreadableReason({ companions: [{ ...COPIED_HPA, ref: { ...COPIED_HPA.ref, namespace: 'kube-system' } }] }),
+  ).toContain('another namespace');
 });
 
-test('what a router made is read back, where it is of a kind and a place that routers write', () => {
+test('accepts a saved router-created object only in a kind and namespace that routers write', () => {
   const made = createObjectRef(HTTP_ROUTE, 'shop', 'checkout-canary');
   const secret = createObjectRef({ apiVersion: 'v1', kind: 'Secret', plural: 'secrets' }, 'shop', 'token');
 
-  expect(whyNot({ made: [made] })).toBeNull();
-  expect(whyNot({ made: [{ ...made, namespace: 'kube-system' }] })).toContain('another namespace');
-  expect(whyNot({ made: [secret] })).toContain('Secret shop/token');
+  expect(findUnreadableReason({ made: [made] })).toBeNull();
+  expect(findUnreadableReason({ made: [{ ...made, namespace: 'kube-system' }] })).toContain('another namespace');
+  expect(findUnreadableReason({ made: [secret] })).toContain('Secret shop/token');
 });
 
-test('the copy of a Service is read back, and that of no other resource of its group', () => {
+test('accepts a saved copy of a Service, but not of a Secret', () => {
   const ref = createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary');
 
-  expect(whyNot({ companions: [{ ...COPY, ref }] })).toBeNull();
-  expect(whyNot({ companions: [{ ...COPY, ref: { ...ref, plural: 'secrets' } }] })).not.toBeNull();
+  expect(findUnreadableReason({ companions: [{ ...COPIED_HPA, ref }] })).toBeNull();
+  expect(findUnreadableReason({ companions: [{ ...COPIED_HPA, ref: { ...ref, plural: 'secrets' } }] })).not.toBeNull();
 });

@@ -12,7 +12,10 @@ import {
 import { anObservation, aPlan, aRollout, aStep, counted } from '../../../fakes/rollout.ts';
 import { BOUNDS, HOLDER, readBack } from './store-fixture.ts';
 
-const anAsked = (index: number, changes: Partial<Rollout['asked'][number]> = {}): Rollout['asked'][number] => ({
+const buildRecordedPause = (
+  index: number,
+  changes: Partial<Rollout['asked'][number]> = {},
+): Rollout['asked'][number] => ({
   name: 'pause',
   rolloutId: null,
   by: 'mona',
@@ -24,12 +27,12 @@ const anAsked = (index: number, changes: Partial<Rollout['asked'][number]> = {})
   ...changes,
 });
 
-/** Every kind of field has a value. */
-const full = (): Rollout =>
+/** Builds a rollout in which every kind of field has a value. */
+const buildFullyPopulatedRollout = (): Rollout =>
   aRollout({
     steps: [aStep(500, '10:02:10')],
     observation: anObservation({ canary: anObservation().stable, changedBy: 'argocd' }),
-    asked: [anAsked(1), anAsked(2, { refused: 'not open', acknowledged: false })],
+    asked: [buildRecordedPause(1), buildRecordedPause(2, { refused: 'not open', acknowledged: false })],
     warnings: ['slow'],
     paused: { by: 'mona', since: 5 },
     approval: { step: 1, since: 5, by: null },
@@ -63,40 +66,43 @@ const full = (): Rollout =>
     }),
   });
 
-describe('a saved rollout', () => {
-  test('is read back as it was', () => {
-    expect(readBack(full())).toEqual(full());
+describe('serialisation of a rollout', () => {
+  test('restores a saved rollout unchanged', () => {
+    expect(readBack(buildFullyPopulatedRollout())).toEqual(buildFullyPopulatedRollout());
   });
 
-  test('is read back after a write that was refused for good, so that somebody can finish it', () => {
-    const halted = { ...full(), stage: { ...full().stage, retryAt: RETRY_NEVER } };
+  test('restores a rollout that halted on a permanently rejected write, so that it can be finished', () => {
+    const halted = {
+      ...buildFullyPopulatedRollout(),
+      stage: { ...buildFullyPopulatedRollout().stage, retryAt: RETRY_NEVER },
+    };
 
     expect(readBack(halted).stage.retryAt).toBe(RETRY_NEVER);
   });
 
-  test('keeps the name of its cluster, so that whoever ends it reports in the same place', () => {
-    const { plan } = full();
-    const named = { ...full(), plan: { ...plan, run: { ...plan.run, cluster: 'eu-west' } } };
+  test('saves the cluster name, so that a later run reports in the same place', () => {
+    const { plan } = buildFullyPopulatedRollout();
+    const named = { ...buildFullyPopulatedRollout(), plan: { ...plan, run: { ...plan.run, cluster: 'eu-west' } } };
 
     expect(readBack(named)).toEqual(named);
-    expect(readBack(full()).plan.run).not.toHaveProperty('cluster');
+    expect(readBack(buildFullyPopulatedRollout()).plan.run).not.toHaveProperty('cluster');
   });
 
-  test('keeps the selectors of the canary, so that another run counts the same series', () => {
-    const { plan } = full();
+  test('saves the canary’s selectors, so that another run counts the same series', () => {
+    const { plan } = buildFullyPopulatedRollout();
     const canary = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
     const metrics = plan.metrics.map((metric) => (metric.kind === 'counted' ? { ...metric, canary } : metric));
-    const own = { ...full(), plan: { ...plan, metrics } };
+    const withCanarySelectors = { ...buildFullyPopulatedRollout(), plan: { ...plan, metrics } };
 
     expect(metrics).toContainEqual(expect.objectContaining({ canary }));
-    expect(readBack(own)).toEqual(own);
+    expect(readBack(withCanarySelectors)).toEqual(withCanarySelectors);
   });
 
-  test('keeps how the user’s own canary Deployment was found, so that another run can give it back', () => {
+  test('saves the original state of an existing canary Deployment, so that another run can restore it', () => {
     const pair = { replicas: 2, images: [{ container: 'app', image: 'app:1' }], arms: 'app=shop,track in (a,b)' };
-    const { plan, stage } = full();
+    const { plan, stage } = buildFullyPopulatedRollout();
     const open = {
-      ...full(),
+      ...buildFullyPopulatedRollout(),
       plan: { ...plan, target: { ...plan.target, pair } as Target },
       stage: { ...stage, name: 'give-back' as const },
     };
@@ -104,32 +110,32 @@ describe('a saved rollout', () => {
     expect(readBack(open)).toEqual(open);
   });
 
-  test('keeps the newest of what grows without end, and every command that still stands in the cluster', () => {
-    const old = anAsked(0, { acknowledged: false });
-    const asked = [old, ...Array.from({ length: 2000 }, (_, index) => anAsked(index + 1))];
+  test('saves the newest 200 commands, warnings and unmonitored periods, and an old unacknowledged command', () => {
+    const unacknowledged = buildRecordedPause(0, { acknowledged: false });
+    const commands = [unacknowledged, ...Array.from({ length: 2000 }, (_, index) => buildRecordedPause(index + 1))];
     const warnings = Array.from({ length: 2000 }, (_, index) => `warning ${index}`);
     const unwatched = Array.from({ length: 2000 }, (_, index) => ({ from: index, to: index + 1 }));
 
-    const back = readBack({ ...full(), asked, warnings, unwatched });
+    const restored = readBack({ ...buildFullyPopulatedRollout(), asked: commands, warnings, unwatched });
 
-    expect([back.asked.length, back.warnings.length, back.unwatched.length]).toEqual([200, 200, 200]);
-    expect([back.asked[0]?.id, back.asked[1]?.id, back.asked.at(-1)?.id]).toEqual(['0', '1802', '2000']);
-    expect([back.warnings.at(-1), back.unwatched.at(-1)]).toEqual(['warning 1999', { from: 1999, to: 2000 }]);
+    expect([restored.asked.length, restored.warnings.length, restored.unwatched.length]).toEqual([200, 200, 200]);
+    expect([restored.asked[0]?.id, restored.asked[1]?.id, restored.asked.at(-1)?.id]).toEqual(['0', '1802', '2000']);
+    expect([restored.warnings.at(-1), restored.unwatched.at(-1)]).toEqual(['warning 1999', { from: 1999, to: 2000 }]);
   });
 
-  test('has room for a bounded number of commands that were never acknowledged', () => {
-    const asked = Array.from({ length: 2000 }, (_, index) => anAsked(index, { acknowledged: false }));
+  test('saves at most 200 unacknowledged commands', () => {
+    const commands = Array.from({ length: 2000 }, (_, index) => buildRecordedPause(index, { acknowledged: false }));
 
-    expect(readBack({ ...full(), asked }).asked).toHaveLength(200);
+    expect(readBack({ ...buildFullyPopulatedRollout(), asked: commands }).asked).toHaveLength(200);
   });
 
-  test('cuts texts that others can make as long as they like', () => {
-    const back = readBack({ ...full(), warnings: ['x'.repeat(600_000)] });
+  test('truncates saved warnings to 4,000 characters', () => {
+    const restored = readBack({ ...buildFullyPopulatedRollout(), warnings: ['x'.repeat(600_000)] });
 
-    expect(back.warnings[0]).toHaveLength(4000);
+    expect(restored.warnings[0]).toHaveLength(4000);
   });
 
-  test('gives up the measurements of old steps before it does not fit', () => {
+  test('drops the metrics of the oldest steps so that the state fits its size limit', () => {
     const explanation = 'because '.repeat(400);
     const metrics = Array.from({ length: 20 }, () => counted([1, 1000], [8, 9000], { explanation }));
     const steps = Array.from({ length: 12 }, (_, index) => aStep((index + 1) * 100, '10:02:10', { metrics }));
@@ -138,16 +144,19 @@ describe('a saved rollout', () => {
     });
 
     const state = serialiseRollout(aRollout({ plan, steps }), HOLDER);
-    const back = readBack(aRollout({ plan, steps }));
+    const restored = readBack(aRollout({ plan, steps }));
 
     expect(Buffer.byteLength(state)).toBeLessThanOrEqual(MAX_STATE_BYTES);
-    expect(back.steps.map((step) => step.metrics.length)).toEqual([0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20]);
-    expect(back.steps.map(({ weight }) => weight)).toEqual(steps.map(({ weight }) => weight));
+    expect(restored.steps.map((step) => step.metrics.length)).toEqual([0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20]);
+    expect(restored.steps.map(({ weight }) => weight)).toEqual(steps.map(({ weight }) => weight));
   });
 
-  test('that was made by hand to exhaust the reader is unreadable', () => {
+  test('rejects a saved state that is nested deeply enough to exhaust the parser', () => {
     const deep = '['.repeat(100_000) + ']'.repeat(100_000);
-    const state = serialiseRollout(full(), HOLDER).replace(/"original":.*?]}/, `"original":${deep}`);
+    const state = serialiseRollout(buildFullyPopulatedRollout(), HOLDER).replace(
+      /"original":.*?]}/,
+      `"original":${deep}`,
+    );
 
     expect(deserialiseRollout(state, BOUNDS)).toMatchObject({
       kind: 'unreadable',
@@ -155,8 +164,8 @@ describe('a saved rollout', () => {
     });
   });
 
-  test('that measures other metrics than it plans is unreadable', () => {
-    const state = serialiseRollout({ ...full(), metrics: [] }, HOLDER);
+  test('rejects a saved state whose metrics differ from its plan’s', () => {
+    const state = serialiseRollout({ ...buildFullyPopulatedRollout(), metrics: [] }, HOLDER);
 
     expect(deserialiseRollout(state, BOUNDS)).toMatchObject({
       kind: 'unreadable',
@@ -165,22 +174,22 @@ describe('a saved rollout', () => {
   });
 });
 
-type Path = readonly (string | number)[];
+type JsonPath = readonly (string | number)[];
 
-const leavesOf = (value: unknown, path: Path = []): readonly Path[] =>
+const listAllPaths = (value: unknown, path: JsonPath = []): readonly JsonPath[] =>
   typeof value === 'object' && value !== null
-    ? [path, ...Object.entries(value).flatMap(([key, part]) => leavesOf(part, [...path, key]))]
+    ? [path, ...Object.entries(value).flatMap(([key, child]) => listAllPaths(child, [...path, key]))]
     : [path];
 
-const replaced = (value: unknown, [key, ...rest]: Path, by: unknown): unknown => {
-  if (key === undefined) return by;
-  const changed: unknown = replaced((value as Record<string | number, unknown>)[key], rest, by);
+const replaceAtPath = (value: unknown, [key, ...rest]: JsonPath, replacement: unknown): unknown => {
+  if (key === undefined) return replacement;
+  const changed: unknown = replaceAtPath((value as Record<string | number, unknown>)[key], rest, replacement);
   return Array.isArray(value)
-    ? value.map((part, index) => (index === Number(key) ? changed : part))
+    ? value.map((child, index) => (index === Number(key) ? changed : child))
     : { ...(value as object), [key]: changed };
 };
 
-const HOSTILE: readonly unknown[] = [
+const HOSTILE_VALUES: readonly unknown[] = [
   null,
   true,
   '',
@@ -199,29 +208,32 @@ const HOSTILE: readonly unknown[] = [
   { __proto__: null, constructor: { prototype: { polluted: true } } },
 ];
 
-/** What a run does with a state first. */
-const use = (saved: SavedRollout): string => {
+/**
+ * Exercises a saved state as a run would, by starting the state machine, describing the rollout and serialising it
+ * again.
+ */
+const exerciseSavedState = (saved: SavedRollout): string => {
   if (saved.kind === 'unreadable') return saved.why;
   const { rollout } = saved;
   const next = applyRolloutEvent(rollout, { kind: 'started', now: rollout.savedAt + 1000 });
   return `${describeRolloutPosition(rollout)} ${serialiseRollout(next, HOLDER).length} ${new Date(rollout.startedAt).toISOString()}`;
 };
 
-describe('a state with one value replaced', () => {
-  const state: unknown = JSON.parse(serialiseRollout(full(), HOLDER));
-  const paths = leavesOf(state);
+describe('a saved state with one value replaced', () => {
+  const state: unknown = JSON.parse(serialiseRollout(buildFullyPopulatedRollout(), HOLDER));
+  const paths = listAllPaths(state);
 
-  test('has many values', () => {
+  test('the fuzzed state has more than 300 values to replace', () => {
     expect(paths.length).toBeGreaterThan(300);
   });
 
-  test.each(HOSTILE.map((value) => [JSON.stringify(value).slice(0, 40), value] as const))(
-    'by %s is unreadable or harmless, whichever value it is',
+  test.each(HOSTILE_VALUES.map((value) => [JSON.stringify(value).slice(0, 40), value] as const))(
+    'never throws when any single value of the saved state is replaced by %s',
     (_name, value) => {
       const outcomes = paths.map((path) => {
-        const text = JSON.stringify(replaced(state, path, value));
+        const text = JSON.stringify(replaceAtPath(state, path, value));
         try {
-          return { path, said: use(deserialiseRollout(text, BOUNDS)) };
+          return { path, said: exerciseSavedState(deserialiseRollout(text, BOUNDS)) };
         } catch (error) {
           return { path, threw: String(error) };
         }
@@ -232,10 +244,12 @@ describe('a state with one value replaced', () => {
     },
   );
 
-  test('by nothing is unreadable or harmless', () => {
+  test('never throws when any single value of the saved state is removed', () => {
     const outcomes = paths.map((path) => {
       try {
-        return use(deserialiseRollout(JSON.stringify(replaced(state, path, undefined)), BOUNDS)).slice(0, 0);
+        return exerciseSavedState(
+          deserialiseRollout(JSON.stringify(replaceAtPath(state, path, undefined)), BOUNDS),
+        ).slice(0, 0);
       } catch (error) {
         return `${path.join('.')}: ${String(error)}`;
       }

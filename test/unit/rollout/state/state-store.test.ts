@@ -7,14 +7,14 @@ import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
-const edit = (cluster: FakeCluster, change: (state: Record<string, unknown>) => unknown): void => {
+const editSavedState = (cluster: FakeCluster, change: (state: Record<string, unknown>) => unknown): void => {
   const object = cluster.get(STATE);
   const data = Object(object?.['data']);
   const state: unknown = change(JSON.parse(data.state));
   if (object !== null) cluster.put(STATE, { ...object, data: { state: JSON.stringify(state) } });
 };
 
-const withSavedState = async () => {
+const setUpSavedState = async () => {
   const { store, cluster } = setUp();
   const first = store();
   await first.acquire(ours, signal);
@@ -22,8 +22,8 @@ const withSavedState = async () => {
   return { store, cluster, first };
 };
 
-describe('the state', () => {
-  test('is read back as it was saved, without open effects and cursors', async () => {
+describe('the saved state', () => {
+  test('loads the state as it was saved, without open effects and cursors', async () => {
     const { store } = setUp();
     const rollout = { ...aRollout(), open: [{ id: 1, since: 0, kind: 'wake', at: 5 }] as const };
     const first = store();
@@ -41,21 +41,21 @@ describe('the state', () => {
     });
   });
 
-  test('names who made it, and for which run', async () => {
-    const { cluster } = await withSavedState();
+  test('labels the state ConfigMap as managed by the action, and annotates it with the run’s URL', async () => {
+    const { cluster } = await setUpSavedState();
 
     expect(cluster.get(STATE)?.metadata.labels).toEqual({ 'app.kubernetes.io/managed-by': 'canary-rollout' });
     expect(cluster.get(STATE)?.metadata.annotations?.['canary-rollout.github.io/run-url']).toBe(ours.runUrl);
   });
 
-  test('is what was saved last, however long the save before that is on its way', async () => {
+  test('keeps the last save even if the previous save is slower', async () => {
     const { cluster, store } = setUp();
-    const answers = [50, 0];
-    const send: Cluster['send'] = async (...given) => {
-      const [request] = given;
+    const delaysMs = [50, 0];
+    const send: Cluster['send'] = async (...args) => {
+      const [request] = args;
       if (request.ref.kind === 'ConfigMap' && request.verb === 'patch')
-        await new Promise((resolve) => setTimeout(resolve, answers.shift() ?? 0));
-      return cluster.send(...given);
+        await new Promise((resolve) => setTimeout(resolve, delaysMs.shift() ?? 0));
+      return cluster.send(...args);
     };
     const first = store({ cluster: { ...cluster, send } });
     await first.acquire(ours, signal);
@@ -68,11 +68,11 @@ describe('the state', () => {
     expect(await store().load(signal)).toMatchObject({ saved: { rollout: { revision: 8 } } });
   });
 
-  test('is none where there is no ConfigMap', async () => {
+  test('loads no state if there is no ConfigMap', async () => {
     expect(await setUp().store().load(signal)).toEqual({ kind: 'none', lock: null });
   });
 
-  test('that is larger than a ConfigMap is trusted with is not sent', async () => {
+  test('does not send a state that exceeds the size limit', async () => {
     const { store, cluster } = setUp();
     const first = store();
     await first.acquire(ours, signal);
@@ -90,7 +90,7 @@ describe('the state', () => {
     ['of another namespace', (state) => withTarget(state, { namespace: 'kube-system' }), /kube-system/],
     ['of another Deployment', (state) => withTarget(state, { deployment: 'billing' }), /billing/],
     ['with a name that is a path', (state) => withTarget(state, { canaryDeployment: '../../x' }), /canaryDeployment/],
-    ['with a route of no known kind', (state) => withTarget(state, { routes: [SECRET] }), /Secret shop\/y/],
+    ['with a route of no known kind', (state) => withTarget(state, { routes: [SECRET_REF] }), /Secret shop\/y/],
     [
       'with a weight above all',
       (state) => ({ ...state, traffic: { wanted: { canary: 10_001, cohort: null, mirror: 0 } } }),
@@ -99,9 +99,9 @@ describe('the state', () => {
     ['in a step that is not planned', (state) => ({ ...state, step: 99 }), /step/],
     ['that is a list', () => [], /is invalid/],
     ['that is a text', () => 'promoted', /not a JSON object/],
-  ])('%s is unreadable, and says why', async (_name, change, why) => {
-    const { store, cluster } = await withSavedState();
-    edit(cluster, change);
+  ])('reports a state %s as unreadable, with the reason', async (_name, change, why) => {
+    const { store, cluster } = await setUpSavedState();
+    editSavedState(cluster, change);
 
     const loaded = await store().load(signal);
 
@@ -109,7 +109,7 @@ describe('the state', () => {
   });
 });
 
-const SECRET = { apiVersion: 'v1', kind: 'Secret', plural: 'secrets', namespace: 'shop', name: 'y' };
+const SECRET_REF = { apiVersion: 'v1', kind: 'Secret', plural: 'secrets', namespace: 'shop', name: 'y' };
 
 const withTarget = (state: Record<string, unknown>, changes: Record<string, unknown>): unknown => {
   const plan = Object(state['plan']);
@@ -117,14 +117,14 @@ const withTarget = (state: Record<string, unknown>, changes: Record<string, unkn
 };
 
 describe('the lock', () => {
-  test('is refused while its holder renews it, and tells who holds it and where they are', async () => {
+  test('does not acquire a lock that is being renewed, and reports its holder and step', async () => {
     const { store, clock, cluster } = setUp();
     const first = store();
     await first.acquire(ours, signal);
     await first.save(aRollout(), signal);
     cluster.interfere((verb, ref) => {
-      // The holder renews whenever the other looks for the tenth time.
-      if (verb === 'read' && ref.kind === 'Lease' && clock.now() % 10_000 === 0) touch(cluster);
+      // The holder renews the Lease every 10s.
+      if (verb === 'read' && ref.kind === 'Lease' && clock.now() % 10_000 === 0) bumpLeaseVersion(cluster);
       return undefined;
     });
 
@@ -133,7 +133,7 @@ describe('the lock', () => {
     expect(second).toMatchObject({ kind: 'held', by: 'run-1', runUrl: ours.runUrl, step: expect.any(String) });
   });
 
-  test('is taken over when it stood still for its whole duration on the observer clock, not before', async () => {
+  test('takes over a lock after it has been unchanged for its full duration on the local clock', async () => {
     const { store, clock } = setUp();
     await store().acquire(ours, signal);
     const start = clock.now();
@@ -144,7 +144,7 @@ describe('the lock', () => {
     expect(clock.now() - start).toBe(30_000);
   });
 
-  test('is taken at once by the same holder, with a new token', async () => {
+  test('lets the same holder reacquire the lock immediately, with a new token', async () => {
     const { store, clock } = setUp();
     await store().acquire(ours, signal);
     const start = clock.now();
@@ -155,7 +155,7 @@ describe('the lock', () => {
     expect(clock.now()).toBe(start);
   });
 
-  test('is taken at once when it was given back, with the state that was kept', async () => {
+  test('acquires a released lock immediately, with the state that was kept', async () => {
     const { store, clock } = setUp();
     const first = store();
     await first.acquire(ours, signal);
@@ -169,20 +169,20 @@ describe('the lock', () => {
     expect(clock.now()).toBe(start);
   });
 
-  test('of two who find a dead holder goes to one', async () => {
+  test('gives an expired lock to only one of two competing runs', async () => {
     const { store } = setUp();
     await store().acquire(ours, signal);
 
-    const both = await Promise.all([
+    const results = await Promise.all([
       store().acquire(theirs, signal),
       store().acquire({ id: 'run-3', runUrl: null }, signal),
     ]);
 
-    expect(both.map(({ kind }) => kind).sort()).toEqual(['acquired', 'held']);
+    expect(results.map(({ kind }) => kind).sort()).toEqual(['acquired', 'held']);
   });
 
-  test('that was taken over is lost to the one who had it: no renewal, no save, no release', async () => {
-    const { store, cluster, first } = await withSavedState();
+  test('rejects every renewal, save and release by a run whose lock was taken over', async () => {
+    const { store, cluster, first } = await setUpSavedState();
     await store().acquire(theirs, signal);
     const before = cluster.get(STATE);
 
@@ -197,20 +197,20 @@ describe('the lock', () => {
     expect(cluster.get(STATE)).toEqual(before);
   });
 
-  test('keeps out a run that lost it and finds no state to save into', async () => {
+  test('does not let a run that lost the lock create the state', async () => {
     const { store, cluster } = setUp();
     const first = store();
     await first.acquire(ours, signal);
     const second = store();
     await second.acquire(theirs, signal);
 
-    const zombie = await first.save(aRollout(), signal);
+    const staleSave = await first.save(aRollout(), signal);
 
-    expect(zombie).toEqual(lostTo('run-2'));
+    expect(staleSave).toEqual(lostTo('run-2'));
     expect(cluster.get(STATE)).toBeNull();
   });
 
-  test('whose creation was answered to nobody is ours all the same', async () => {
+  test('acquires the lock even if the response to creating the Lease was lost', async () => {
     const { store, cluster } = setUp();
     cluster.interfere((verb, ref, request) => {
       if (verb !== 'create' || ref.kind !== 'Lease' || request === null) return undefined;
@@ -222,10 +222,10 @@ describe('the lock', () => {
     expect(await store().acquire(ours, signal)).toMatchObject({ kind: 'acquired' });
   });
 
-  describe('whose state cannot be read', () => {
+  describe('acquiring the lock while the state cannot be read', () => {
     const unreachable = { kind: 'unreachable', message: '503' } as const;
 
-    test('for a moment is taken all the same', async () => {
+    test('acquires the lock if reading the state fails only briefly', async () => {
       const { store, cluster } = setUp();
       let reads = 0;
       cluster.interfere((verb, ref) => {
@@ -237,7 +237,7 @@ describe('the lock', () => {
       expect(await store().acquire(ours, signal)).toMatchObject({ kind: 'acquired' });
     });
 
-    test('is given back, so that nobody has to wait until it runs out', async () => {
+    test('deletes a new Lease if the state cannot be read, so that no run waits for it to expire', async () => {
       const { store, cluster } = setUp();
       cluster.interfere((_verb, ref) => (ref.kind === 'ConfigMap' ? unreachable : undefined));
 
@@ -245,7 +245,7 @@ describe('the lock', () => {
       expect(cluster.get(LOCK)).toBeNull();
     });
 
-    test('stays for the rollout that it belongs to, held by nobody', async () => {
+    test('releases but keeps an existing rollout’s Lease if the state cannot be read', async () => {
       const { store, cluster } = setUp();
       const first = store();
       await first.acquire(theirs, signal);
@@ -258,7 +258,7 @@ describe('the lock', () => {
     });
   });
 
-  test('that was deleted is lost, to nobody', async () => {
+  test('loses the lock if the Lease is deleted before any state was saved', async () => {
     const { store, cluster } = setUp();
     const first = store();
     await first.acquire(ours, signal);
@@ -267,7 +267,7 @@ describe('the lock', () => {
     expect(await first.renew(signal)).toMatchObject({ kind: 'lost', how: expect.stringContaining('deleted') });
   });
 
-  test('is renewed by its holder', async () => {
+  test('updates the Lease’s `renewTime` on renewal', async () => {
     const { store, cluster, clock } = setUp();
     const first = store();
     await first.acquire(ours, signal);
@@ -277,7 +277,7 @@ describe('the lock', () => {
     expect(cluster.get(LOCK)?.['spec']).toMatchObject({ renewTime: '2026-03-01T10:00:10.000000Z' });
   });
 
-  test('was not taken when its request could not be sent', async () => {
+  test('fails to acquire the lock if creating the Lease is forbidden', async () => {
     const { store, cluster } = setUp();
     cluster.interfere((verb) => (verb === 'create' ? { kind: 'forbidden', message: 'no' } : undefined));
 
@@ -288,14 +288,14 @@ describe('the lock', () => {
   });
 });
 
-const touch = (cluster: FakeCluster): void => {
+const bumpLeaseVersion = (cluster: FakeCluster): void => {
   const lease = cluster.get(LOCK);
   if (lease !== null) cluster.put(LOCK, lease);
 };
 
-describe('the end', () => {
-  test('leaves nothing behind', async () => {
-    const { cluster, first } = await withSavedState();
+describe('releasing the lock at the end of a rollout', () => {
+  test('deletes both the state ConfigMap and the Lease at the end', async () => {
+    const { cluster, first } = await setUpSavedState();
 
     const released = await first.release(false, signal);
 
@@ -303,8 +303,8 @@ describe('the end', () => {
     expect([cluster.get(STATE), cluster.get(LOCK)]).toEqual([null, null]);
   });
 
-  test('deletes only what it has read', async () => {
-    const { cluster, first } = await withSavedState();
+  test('deletes the state and the Lease with uid and resourceVersion preconditions', async () => {
+    const { cluster, first } = await setUpSavedState();
 
     await first.release(false, signal);
 

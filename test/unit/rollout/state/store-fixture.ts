@@ -8,9 +8,9 @@ import { createStateStore, type StateStoreOptions } from '../../../../src/rollou
 import { fakeClock } from '../../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
 
-const NAME = 'canary-rollout-checkout';
-export const STATE = createObjectRef(CONFIG_MAP, 'shop', NAME);
-export const LOCK = createObjectRef(LEASE, 'shop', NAME);
+const STATE_OBJECT_NAME = 'canary-rollout-checkout';
+export const STATE = createObjectRef(CONFIG_MAP, 'shop', STATE_OBJECT_NAME);
+export const LOCK = createObjectRef(LEASE, 'shop', STATE_OBJECT_NAME);
 export const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 export const ours = { id: 'run-1', runUrl: 'https://example.invalid/runs/1' };
 export const theirs = { id: 'run-2', runUrl: null };
@@ -25,12 +25,12 @@ export const readBack = (rollout: Rollout): Rollout => {
 
 export const lostTo = (holder: string) => ({ kind: 'lost', how: expect.stringContaining(holder) });
 
-/** One cluster, as many stores of one Deployment as there are runs. */
+/** Creates one mock cluster, and a `store` factory that gives each run its own state store for the same Deployment. */
 export const setUp = () => {
   const cluster = fakeCluster();
   const clock = fakeClock();
   let tokens = 0;
-  const store = (changes: Partial<StateStoreOptions> = {}): StateStore =>
+  const createStore = (changes: Partial<StateStoreOptions> = {}): StateStore =>
     createStateStore({
       cluster,
       ...BOUNDS,
@@ -41,22 +41,22 @@ export const setUp = () => {
       },
       ...changes,
     });
-  return { cluster, clock, store };
+  return { cluster, clock, store: createStore };
 };
 
-/** As a person would; null removes one. */
+/** Changes the state ConfigMap's annotations as another client would. A null value removes the annotation. */
 export const annotate = (cluster: FakeCluster, changes: Readonly<Record<string, string | null>>): void => {
   const object = cluster.get(STATE);
   if (object === null) return;
   const annotations = { ...object.metadata.annotations, ...changes };
-  const left = Object.entries(annotations).filter((entry): entry is [string, string] => entry[1] !== null);
-  cluster.put(STATE, { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(left) } });
+  const remaining = Object.entries(annotations).filter((entry): entry is [string, string] => entry[1] !== null);
+  cluster.put(STATE, { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(remaining) } });
 };
 
-/** The same cluster with other watches. */
+/** Returns the same cluster with a different `watch` implementation. */
 export const withWatch = (cluster: FakeCluster, watch: Cluster['watch']): Cluster => ({ ...cluster, watch });
 
-/** `kubectl annotate --overwrite`: it sends the difference, and nothing where there is none. */
+/** Acts like `kubectl annotate --overwrite`, which sends nothing if the annotation already has this value. */
 export const kubectlAnnotate = (cluster: FakeCluster, key: string, value: string): void => {
   if (cluster.get(STATE)?.metadata.annotations?.[key] !== value) annotate(cluster, { [key]: value });
 };

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 
-/** What a kubelet starts a container with. */
+/** The command, arguments and environment with which the kubelet starts a container. */
 export interface Started {
   readonly command: readonly string[];
   readonly script: string;
@@ -9,8 +9,8 @@ export interface Started {
 }
 
 /**
- * Kubernetes' own expansion: `$(NAME)` of a variable that is set, `$$` for `$`, everything else as it stands
- * (k8s.io/kubernetes/third_party/forked/golang/expansion/expand.go).
+ * Expands variables as Kubernetes does (k8s.io/kubernetes/third_party/forked/golang/expansion/expand.go). `$(NAME)`
+ * becomes the value of a defined variable, `$$` becomes `$`, and everything else is unchanged.
  */
 export const expand = (text: string, env: Readonly<Record<string, string>>): string =>
   text.replace(/\$(?:\$|\(([^)]*)\))/g, (whole, name: string | undefined) =>
@@ -23,7 +23,7 @@ interface Container {
   readonly env: readonly { readonly name: string; readonly value: string }[];
 }
 
-/** Command, arguments and variables of the Job's only container, as a kubelet would pass them. */
+/** Returns the command, arguments and environment of the Job's only container, as the kubelet would pass them. */
 export const asKubelet = (job: KubeObject): Started => {
   const spec = job['spec'] as { template: { spec: { containers: readonly [Container] } } };
   const [container] = spec.template.spec.containers;

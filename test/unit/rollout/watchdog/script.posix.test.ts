@@ -21,266 +21,297 @@ import {
   until,
 } from './world.ts';
 
-const HTTP = 'httproutes.v1.gateway.networking.k8s.io-checkout';
-const GRPC = 'grpcroutes.v1.gateway.networking.k8s.io-checkout-grpc';
-const SERVICE = 'services-checkout-canary';
-const CANARY = 'deployments.v1.apps-checkout-canary';
+const HTTP_ROUTE_ID = 'httproutes.v1.gateway.networking.k8s.io-checkout';
+const GRPC_ROUTE_ID = 'grpcroutes.v1.gateway.networking.k8s.io-checkout-grpc';
+const CANARY_SERVICE_ID = 'services-checkout-canary';
+const CANARY_DEPLOYMENT_ID = 'deployments.v1.apps-checkout-canary';
 
-const objects = ({ patches }: Told): readonly string[] => patches.map(({ object }) => object);
-const TERMINATED = 143;
+const listPatchedObjects = ({ patches }: Told): readonly string[] => patches.map(({ object }) => object);
+const SIGTERM_EXIT_CODE = 143;
 
 test.each([
   ['10.96.0.1', 'https://10.96.0.1:443'],
   ['fd00:10:96::1', 'https://[fd00:10:96::1]:443'],
-])('kubectl gets a kubeconfig for the API server at %s, with the mounted token', (host, server) => {
-  const account = '/var/run/secrets/kubernetes.io/serviceaccount';
-  const told = tell(orders(), [renewed()], 5, host);
+])('the watchdog writes a kubeconfig for the API server at %s, with the mounted token', (host, server) => {
+  const serviceAccountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
+  const result = tell(orders(), [renewed()], 5, host);
 
-  expect(told).toMatchObject({ errors: '', sees: 'yes' });
-  expect(parse(told.kubeconfig)).toMatchObject({
-    clusters: [{ cluster: { server, 'certificate-authority': `${account}/ca.crt` } }],
-    users: [{ user: { tokenFile: `${account}/token` } }],
+  expect(result).toMatchObject({ errors: '', sees: 'yes' });
+  expect(parse(result.kubeconfig)).toMatchObject({
+    clusters: [{ cluster: { server, 'certificate-authority': `${serviceAccountPath}/ca.crt` } }],
+    users: [{ user: { tokenFile: `${serviceAccountPath}/token` } }],
   });
 });
 
-test('a route in another namespace is patched there', () => {
-  const given = orders();
-  const returns = given.returns.map((one, index) =>
-    index === 0 ? { ...one, ref: { ...one.ref, namespace: 'edge' } } : one,
+test('the watchdog patches a route in another namespace in that namespace', () => {
+  const watchdogOrders = orders();
+  const returns = watchdogOrders.returns.map((request, index) =>
+    index === 0 ? { ...request, ref: { ...request.ref, namespace: 'edge' } } : request,
   );
 
-  expect(objects(tell({ ...given, returns }, []))).toEqual([`${HTTP}@edge`, GRPC]);
+  expect(listPatchedObjects(tell({ ...watchdogOrders, returns }, []))).toEqual([
+    `${HTTP_ROUTE_ID}@edge`,
+    GRPC_ROUTE_ID,
+  ]);
 });
 
-describe('a live holder', () => {
-  test('is left alone for as long as it renews the Lease', () => {
-    const told = tell(orders(), [renewed()], 200);
+describe('the watchdog while the runner is alive', () => {
+  test('the watchdog does nothing while the runner renews the Lease', () => {
+    const result = tell(orders(), [renewed()], 200);
 
-    expect(told).toMatchObject({ exitCode: TERMINATED, patches: [], log: '', errors: '', sees: 'yes' });
+    expect(result).toMatchObject({ exitCode: SIGTERM_EXIT_CODE, patches: [], log: '', errors: '', sees: 'yes' });
   });
 
-  test('may renew as seldom as it likes below `watchdog-after`', () => {
-    const told = tell(orders(), ['if [ $((now % 50)) -eq 0 ]; then', renewed(), 'fi'], 200);
+  test('the watchdog tolerates renewals at any interval below `watchdog-after`', () => {
+    const result = tell(orders(), ['if [ $((now % 50)) -eq 0 ]; then', renewed(), 'fi'], 200);
 
-    expect(told.patches).toEqual([]);
+    expect(result.patches).toEqual([]);
   });
 
-  test('is another one than before: its time begins anew', () => {
-    const told = tell(orders(), [at(45, renewed('next')), at(90, renewed('another'))], 140);
+  test('the watchdog restarts its timer when the Lease gets a new holder', () => {
+    const result = tell(orders(), [at(45, renewed('next')), at(90, renewed('another'))], 140);
 
-    expect(told.patches).toEqual([]);
+    expect(result.patches).toEqual([]);
   });
 
-  test('is not blamed for an API server that nobody reached', () => {
-    const told = tell(orders(), [until(30, renewed()), at(30, apiDown), at(200, apiUp), since(220, renewed())], 300);
+  test('the watchdog does not count an API server outage against the runner', () => {
+    const result = tell(orders(), [until(30, renewed()), at(30, apiDown), at(200, apiUp), since(220, renewed())], 300);
 
-    expect(told).toMatchObject({ patches: [], sees: 'yes' });
+    expect(result).toMatchObject({ patches: [], sees: 'yes' });
   });
 
-  test('is not blamed for a time in which the watchdog itself stood still', () => {
-    const told = tell(orders(), [at(20, 'echo 500 > "$WORLD/clock"'), since(505, renewed())], 600);
+  test('the watchdog does not count time in which it was suspended itself', () => {
+    const result = tell(orders(), [at(20, 'echo 500 > "$WORLD/clock"'), since(505, renewed())], 600);
 
-    expect(told.patches).toEqual([]);
+    expect(result.patches).toEqual([]);
   });
 
-  test('ends the rollout by removing the state: it ends too', () => {
-    const told = tell(orders(), [until(40, renewed()), at(40, stateGone, leaseGone)]);
+  test('the watchdog exits when the rollout ends and its state is deleted', () => {
+    const result = tell(orders(), [until(40, renewed()), at(40, stateGone, leaseGone)]);
 
-    expect(told).toMatchObject({ exitCode: 0, patches: [] });
-    expect(told.log).toContain('The rollout has ended');
-  });
-});
-
-describe('a silent holder', () => {
-  test('after `watchdog-after` every route is sent its way back, as it was planned, once', () => {
-    const told = tell(orders(), [until(100, renewed())], 250);
-
-    expect(told.patches.map(({ patch }) => JSON.parse(patch))).toEqual(orders().returns.map(({ body }) => body));
-    expect(objects(told)).toEqual([HTTP, GRPC]);
-    for (const patch of told.patches) expect(patch.at).toBe(155);
-    expect(told).toMatchObject({ exitCode: TERMINATED, errors: '' });
-  });
-
-  test('with `replicas` the canary is scaled to nothing', () => {
-    const told = tell(podOrders(), [until(20, renewed())]);
-
-    expect(objects(told)).toEqual([CANARY]);
-    expect(JSON.parse(told.patches[0]?.patch ?? '')).toEqual(podOrders().returns[0]?.body);
-  });
-
-  test('that comes back and falls silent again has its traffic returned again', () => {
-    const told = tell(orders(), [at(100, renewed()), until(200, since(110, renewed('next')))], 300);
-
-    expect(objects(told)).toEqual([HTTP, GRPC, HTTP, GRPC]);
-  });
-
-  test('whose Lease somebody deleted counts as silent', () => {
-    const told = tell(orders(), [until(20, renewed()), at(20, leaseGone)]);
-
-    expect(objects(told)).toEqual([HTTP, GRPC]);
-  });
-
-  test('that let the Lease go, but not on purpose, counts as silent', () => {
-    const told = tell(orders(), [until(20, renewed()), at(20, released)]);
-
-    expect(objects(told)).toEqual([HTTP, GRPC]);
-  });
-
-  test('is answered when the API server comes back, and only time in which it answered counts', () => {
-    const told = tell(orders(), [at(40, apiDown), at(200, apiUp)], 260);
-
-    expect(objects(told)).toEqual([HTTP, GRPC]);
-    expect(told.patches[0]?.at).toBeGreaterThanOrEqual(220);
-  });
-
-  test('of a rollout whose state is gone needs nothing any more', () => {
-    const told = tell(orders(), [at(20, stateGone)]);
-
-    expect(told).toMatchObject({ exitCode: 0, patches: [] });
-  });
-
-  test('of another rollout of the Deployment is none of its business', () => {
-    const told = tell(orders(), [at(20, `printf 'other-uid ' > "$WORLD/configmaps"`)]);
-
-    expect(told).toMatchObject({ exitCode: 0, patches: [] });
+    expect(result).toMatchObject({ exitCode: 0, patches: [] });
+    expect(result.log).toContain('The rollout has ended');
   });
 });
 
-describe('a rollout left on purpose', () => {
-  const leave = (hold: string): string => at(40, left(hold), released);
+describe('the watchdog after the runner stops renewing the Lease', () => {
+  test('the watchdog sends each route its planned rollback patch once, after `watchdog-after`', () => {
+    const result = tell(orders(), [until(100, renewed())], 250);
 
-  test('is left alone until its hold has ended', () => {
-    const told = tell(orders(), [until(40, renewed()), leave('100')], 200);
-
-    expect(objects(told)).toEqual([HTTP, GRPC]);
-    expect(told.patches[0]?.at).toBe(140);
+    expect(result.patches.map(({ patch }) => JSON.parse(patch))).toEqual(orders().returns.map(({ body }) => body));
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+    for (const patch of result.patches) expect(patch.at).toBe(155);
+    expect(result).toMatchObject({ exitCode: SIGTERM_EXIT_CODE, errors: '' });
   });
 
-  test('is left alone for good where a person was called', () => {
-    const told = tell(orders(), [until(40, renewed()), leave('halted')], 300);
+  test('the watchdog scales the canary to zero with `route: replicas`', () => {
+    const result = tell(podOrders(), [until(20, renewed())]);
 
-    expect(told.patches).toEqual([]);
+    expect(listPatchedObjects(result)).toEqual([CANARY_DEPLOYMENT_ID]);
+    expect(JSON.parse(result.patches[0]?.patch ?? '')).toEqual(podOrders().returns[0]?.body);
   });
 
-  test('and taken up again is watched again: the hold of before counts no more', () => {
-    const story = [until(40, renewed()), leave('3000'), until(200, since(100, renewed('next')))];
-    const told = tell(orders(), story, 300);
+  test('the watchdog rolls back again if a runner comes back and then stops renewing again', () => {
+    const result = tell(orders(), [at(100, renewed()), until(200, since(110, renewed('next')))], 300);
 
-    expect(told.patches[0]?.at).toBe(255);
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID, HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
   });
 
-  test('twice has its whole hold the second time', () => {
-    const story = [until(40, renewed()), leave('100'), until(90, since(60, renewed('next'))), at(90, released)];
-    const told = tell(orders(), story, 250);
+  test('the watchdog treats a deleted Lease as a lost runner', () => {
+    const result = tell(orders(), [until(20, renewed()), at(20, leaseGone)]);
 
-    expect(told.patches[0]?.at).toBe(190);
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
   });
 
-  test('keeps its hold when the API server is away', () => {
-    const told = tell(orders(), [until(40, renewed()), leave('150'), at(80, apiDown), at(150, apiUp)], 260);
+  test('the watchdog treats a Lease released without a `hold` as a lost runner', () => {
+    const result = tell(orders(), [until(20, renewed()), at(20, released)]);
 
-    expect(told.patches[0]?.at).toBeGreaterThanOrEqual(190);
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+  });
+
+  test('the watchdog rolls back after an API server outage, and does not count the outage', () => {
+    const result = tell(orders(), [at(40, apiDown), at(200, apiUp)], 260);
+
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+    expect(result.patches[0]?.at).toBeGreaterThanOrEqual(220);
+  });
+
+  test('the watchdog exits without patching if the state is deleted', () => {
+    const result = tell(orders(), [at(20, stateGone)]);
+
+    expect(result).toMatchObject({ exitCode: 0, patches: [] });
+  });
+
+  test('the watchdog exits without patching if the state belongs to another rollout', () => {
+    const result = tell(orders(), [at(20, `printf 'other-uid ' > "$WORLD/configmaps"`)]);
+
+    expect(result).toMatchObject({ exitCode: 0, patches: [] });
   });
 });
 
-describe('a route that takes nothing', () => {
-  test('whose mark is gone is past the point of no return: nothing else is tried', () => {
-    const story = [HTTP, GRPC].flatMap((route) => [at(5, refusing(route)), at(5, markGone(route))]);
-    const told = tell(orders(), story, 120);
+describe('the watchdog and a deliberately paused rollout', () => {
+  const leavePausedWithHold = (hold: string): string => at(40, left(hold), released);
 
-    expect(objects(told)).toEqual([HTTP, GRPC]);
-    expect(told.log).toContain('rollback is no longer available: httproutes.v1.gateway.networking.k8s.io checkout');
+  test('the watchdog rolls back a paused rollout only when its `hold` expires', () => {
+    const result = tell(orders(), [until(40, renewed()), leavePausedWithHold('100')], 200);
+
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+    expect(result.patches[0]?.at).toBe(140);
   });
 
-  test("with another rollout's mark is left alone too", () => {
-    const told = tell(orders(), [at(5, refusing(HTTP), markAnothers(HTTP))], 130);
+  test('the watchdog never rolls back a halted rollout', () => {
+    const result = tell(orders(), [until(40, renewed()), leavePausedWithHold('halted')], 300);
 
-    expect(objects(told)).toEqual([HTTP, GRPC]);
+    expect(result.patches).toEqual([]);
   });
 
-  test('with its mark still on it, three times: the canary Service is pointed at the stable pods', () => {
-    const told = tell(orders(), [at(5, refusing(HTTP))], 130);
+  test('the watchdog forgets the earlier `hold` once a paused rollout is resumed', () => {
+    const events = [until(40, renewed()), leavePausedWithHold('3000'), until(200, since(100, renewed('next')))];
+    const result = tell(orders(), events, 300);
 
-    expect(objects(told)).toEqual([HTTP, GRPC, HTTP, GRPC, HTTP, GRPC, SERVICE]);
-    expect(JSON.parse(told.patches.at(-1)?.patch ?? '')).toEqual(orders().lastResort?.body);
-    expect(Number(told.patches.at(-1)?.at) - Number(told.patches[0]?.at)).toBe(2);
+    expect(result.patches[0]?.at).toBe(255);
   });
 
-  test('that takes it the second time needs no last resort', () => {
-    const told = tell(orders(), [at(5, refusing(HTTP)), since(61, accepting(HTTP))], 130);
+  test('the watchdog allows the full `hold` again when a rollout is paused a second time', () => {
+    const events = [
+      until(40, renewed()),
+      leavePausedWithHold('100'),
+      until(90, since(60, renewed('next'))),
+      at(90, released),
+    ];
+    const result = tell(orders(), events, 250);
 
-    expect(objects(told)).toEqual([HTTP, GRPC, HTTP, GRPC]);
+    expect(result.patches[0]?.at).toBe(190);
   });
 
-  test('because the account may not even read it: the last resort has a mark of its own', () => {
+  test('the watchdog does not shorten the `hold` during an API server outage', () => {
+    const result = tell(
+      orders(),
+      [until(40, renewed()), leavePausedWithHold('150'), at(80, apiDown), at(150, apiUp)],
+      260,
+    );
+
+    expect(result.patches[0]?.at).toBeGreaterThanOrEqual(190);
+  });
+});
+
+describe('the watchdog and a route that rejects the rollback patch', () => {
+  test('the watchdog gives up if the rollback token is gone, which means the point of no return', () => {
+    const events = [HTTP_ROUTE_ID, GRPC_ROUTE_ID].flatMap((route) => [at(5, refusing(route)), at(5, markGone(route))]);
+    const result = tell(orders(), events, 120);
+
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+    expect(result.log).toContain('rollback is no longer available: httproutes.v1.gateway.networking.k8s.io checkout');
+  });
+
+  test("the watchdog does not retry a route that has another rollout's rollback token", () => {
+    const result = tell(orders(), [at(5, refusing(HTTP_ROUTE_ID), markAnothers(HTTP_ROUTE_ID))], 130);
+
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+  });
+
+  test('the watchdog points the canary Service at stable after three rejected rollback patches', () => {
+    const result = tell(orders(), [at(5, refusing(HTTP_ROUTE_ID))], 130);
+
+    expect(listPatchedObjects(result)).toEqual([
+      HTTP_ROUTE_ID,
+      GRPC_ROUTE_ID,
+      HTTP_ROUTE_ID,
+      GRPC_ROUTE_ID,
+      HTTP_ROUTE_ID,
+      GRPC_ROUTE_ID,
+      CANARY_SERVICE_ID,
+    ]);
+    expect(JSON.parse(result.patches.at(-1)?.patch ?? '')).toEqual(orders().lastResort?.body);
+    expect(Number(result.patches.at(-1)?.at) - Number(result.patches[0]?.at)).toBe(2);
+  });
+
+  test('the watchdog skips the last resort if the second rollback patch is accepted', () => {
+    const result = tell(orders(), [at(5, refusing(HTTP_ROUTE_ID)), since(61, accepting(HTTP_ROUTE_ID))], 130);
+
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID, HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
+  });
+
+  test('the watchdog uses the last resort if its ServiceAccount may not even read the route', () => {
     const forbidden = 'Error from server (Forbidden): httproutes "checkout" is forbidden';
-    const told = tell(orders(), [at(5, refusing(HTTP, forbidden), unseen(HTTP, forbidden))], 130);
+    const result = tell(orders(), [at(5, refusing(HTTP_ROUTE_ID, forbidden), unseen(HTTP_ROUTE_ID, forbidden))], 130);
 
-    expect(objects(told).at(-1)).toBe(SERVICE);
+    expect(listPatchedObjects(result).at(-1)).toBe(CANARY_SERVICE_ID);
   });
 
-  test('because the API server is away is tried again until it answers, without a last resort', () => {
-    const gone = 'Unable to connect to the server: EOF';
-    const back = `rm -f "$WORLD/unseen-${HTTP}"`;
-    const told = tell(orders(), [at(5, refusing(HTTP, gone), unseen(HTTP, gone)), at(100, accepting(HTTP), back)], 130);
+  test('the watchdog retries through an API server outage without using the last resort', () => {
+    const connectionError = 'Unable to connect to the server: EOF';
+    const restoreReads = `rm -f "$WORLD/unseen-${HTTP_ROUTE_ID}"`;
+    const result = tell(
+      orders(),
+      [
+        at(5, refusing(HTTP_ROUTE_ID, connectionError), unseen(HTTP_ROUTE_ID, connectionError)),
+        at(100, accepting(HTTP_ROUTE_ID), restoreReads),
+      ],
+      130,
+    );
 
-    expect(objects(told)).not.toContain(SERVICE);
-    expect(told.patches.filter(({ object }) => object === HTTP).at(-1)?.at).toBe(100);
+    expect(listPatchedObjects(result)).not.toContain(CANARY_SERVICE_ID);
+    expect(result.patches.filter(({ object }) => object === HTTP_ROUTE_ID).at(-1)?.at).toBe(100);
   });
 
-  test('while the Service, too, is past the point of no return: nothing more is tried', () => {
-    const story = [at(5, refusing(HTTP), refusing(SERVICE), markGone(SERVICE))];
-    const told = tell(orders(), story, 130);
+  test('the watchdog tries the last resort only once if the Service’s rollback token is gone', () => {
+    const events = [at(5, refusing(HTTP_ROUTE_ID), refusing(CANARY_SERVICE_ID), markGone(CANARY_SERVICE_ID))];
+    const result = tell(orders(), events, 130);
 
-    expect(objects(told).filter((object) => object === SERVICE)).toHaveLength(1);
+    expect(listPatchedObjects(result).filter((object) => object === CANARY_SERVICE_ID)).toHaveLength(1);
   });
 
-  test('while the Service refuses as well: everything is tried again and again', () => {
-    const story = [at(5, refusing(HTTP), refusing(SERVICE)), at(150, accepting(SERVICE))];
-    const told = tell(orders(), story, 200);
+  test('the watchdog keeps retrying while both the route and the Service reject their patches', () => {
+    const events = [at(5, refusing(HTTP_ROUTE_ID), refusing(CANARY_SERVICE_ID)), at(150, accepting(CANARY_SERVICE_ID))];
+    const result = tell(orders(), events, 200);
 
-    expect(objects(told).filter((object) => object === SERVICE).length).toBeGreaterThan(10);
-    expect(objects(told).at(-1)).toBe(SERVICE);
-    expect(told.patches.at(-1)?.at).toBeLessThan(160);
+    expect(listPatchedObjects(result).filter((object) => object === CANARY_SERVICE_ID).length).toBeGreaterThan(10);
+    expect(listPatchedObjects(result).at(-1)).toBe(CANARY_SERVICE_ID);
+    expect(result.patches.at(-1)?.at).toBeLessThan(160);
   });
 
-  test('is not sent anything by a holder that came back meanwhile', () => {
-    const told = tell(orders(), [at(5, refusing(HTTP)), since(61, renewed('next'))], 150);
+  test('the watchdog stops retrying once a runner renews the Lease again', () => {
+    const result = tell(orders(), [at(5, refusing(HTTP_ROUTE_ID)), since(61, renewed('next'))], 150);
 
-    expect(objects(told)).toEqual([HTTP, GRPC]);
+    expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
   });
 
-  test('where nothing but pods is the weight is tried again', () => {
-    const told = tell(podOrders(), [at(5, refusing(CANARY)), at(100, accepting(CANARY))], 150);
+  test('the watchdog keeps retrying a rejected scale-down with `route: replicas`', () => {
+    const result = tell(
+      podOrders(),
+      [at(5, refusing(CANARY_DEPLOYMENT_ID)), at(100, accepting(CANARY_DEPLOYMENT_ID))],
+      150,
+    );
 
-    expect(new Set(objects(told))).toEqual(new Set([CANARY]));
-    expect(told.patches.at(-1)?.at).toBe(100);
+    expect(new Set(listPatchedObjects(result))).toEqual(new Set([CANARY_DEPLOYMENT_ID]));
+    expect(result.patches.at(-1)?.at).toBe(100);
   });
 });
 
-describe('what comes from objects', () => {
-  test('reaches kubectl letter by letter and is never run', () => {
+describe('untrusted text in the watchdog script', () => {
+  test('the watchdog passes a patch to kubectl unchanged, and never executes it', () => {
     const hostile = `"; touch "$WORLD/owned"; $(touch $WORLD/owned) \`touch $WORLD/owned\` $HOME $$ \\ '`;
     const [first] = orders().returns;
     if (first === undefined) throw new Error('no route');
-    const nasty = { ...first, body: [hostile] };
-    const told = tell(orders({ returns: [nasty], lastResort: { ...first, body: [hostile] } }), [
-      at(5, refusing(HTTP)),
+    const hostileRequest = { ...first, body: [hostile] };
+    const result = tell(orders({ returns: [hostileRequest], lastResort: { ...first, body: [hostile] } }), [
+      at(5, refusing(HTTP_ROUTE_ID)),
       'if [ -e "$WORLD/owned" ]; then kill -KILL "$PPID"; fi',
     ]);
 
-    expect(told.exitCode).toBe(TERMINATED);
-    expect(told.patches.map(({ patch }) => JSON.parse(patch))).toEqual(told.patches.map(() => [hostile]));
-    expect(objects(told).at(-1)).toBe('services-checkout');
+    expect(result.exitCode).toBe(SIGTERM_EXIT_CODE);
+    expect(result.patches.map(({ patch }) => JSON.parse(patch))).toEqual(result.patches.map(() => [hostile]));
+    expect(listPatchedObjects(result).at(-1)).toBe('services-checkout');
   });
 
-  test('and is a holder with blanks and quotes in its name changes nothing', () => {
-    const told = tell(orders(), [until(100, renewed('a  b "; exit 0; $(exit) *'))], 170);
+  test('the watchdog handles a holder name with spaces and quotes like any other', () => {
+    const result = tell(orders(), [until(100, renewed('a  b "; exit 0; $(exit) *'))], 170);
 
-    expect(told.patches[0]?.at).toBe(155);
+    expect(result.patches[0]?.at).toBe(155);
   });
 });
 
-test('says that it does not see the Lease while the API server is away', () => {
+test('the watchdog reports that it cannot see the Lease while the API server is down', () => {
   expect(tell(orders(), [at(50, apiDown)], 100).sees).toBe('no');
 });

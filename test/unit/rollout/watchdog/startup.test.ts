@@ -5,52 +5,63 @@ import { orders } from './orders.ts';
 
 const { plan } = orders();
 
-const podWith = (status: object): KubeObject => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'pod' }, status });
-const inState = (state: object): KubeObject =>
-  podWith({ containerStatuses: [{ name: 'watchdog', image: 'kubectl', state }] });
-const RUNNING = inState({ running: {} });
+const buildPodWithStatus = (status: object): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'pod' },
+  status,
+});
+const buildPodInContainerState = (state: object): KubeObject =>
+  buildPodWithStatus({ containerStatuses: [{ name: 'watchdog', image: 'kubectl', state }] });
+const RUNNING_POD = buildPodInContainerState({ running: {} });
 
-const unready = (pods: readonly KubeObject[], log = '') =>
+const evaluateUnreadyJob = (pods: readonly KubeObject[], log = '') =>
   evaluateWatchdogStartup(plan, { kind: 'unready' }, { pods, log });
-const failure = (text: string) => ({
+const matchStartupFailure = (text: string) => ({
   kind: 'failed',
   code: 'watchdog-not-ready',
   reason: expect.stringContaining(text),
 });
-const waiting = (text: string) => ({ kind: 'pending', waitingFor: expect.stringContaining(text) });
+const matchPendingStartup = (text: string) => ({ kind: 'pending', waitingFor: expect.stringContaining(text) });
 
-test('a ready pod has read the Lease, also where the Job does not count ready pods', () => {
-  expect(unready([podWith({ conditions: [{ type: 'Ready', status: 'True' }] })])).toEqual({ kind: 'done' });
+test('the watchdog counts as started once its pod is ready, even if the Job has no ready count', () => {
+  expect(evaluateUnreadyJob([buildPodWithStatus({ conditions: [{ type: 'Ready', status: 'True' }] })])).toEqual({
+    kind: 'done',
+  });
 });
 
-test('a missing Role fails at once', () => {
+test('the watchdog’s startup fails immediately if its Role is missing', () => {
   const log = 'Error from server (Forbidden): leases.coordination.k8s.io "canary-rollout-checkout" is forbidden\n';
 
-  expect(unready([RUNNING], log)).toEqual(failure('RoleBinding'));
+  expect(evaluateUnreadyJob([RUNNING_POD], log)).toEqual(matchStartupFailure('RoleBinding'));
 });
 
-test('an image that does not exist fails at once', () => {
-  const pod = inState({ waiting: { reason: 'ErrImagePull', message: 'manifest unknown' } });
+test('the watchdog’s startup fails immediately if its image does not exist', () => {
+  const pod = buildPodInContainerState({ waiting: { reason: 'ErrImagePull', message: 'manifest unknown' } });
 
-  expect(unready([pod])).toEqual(failure('kubectl does not exist'));
+  expect(evaluateUnreadyJob([pod])).toEqual(matchStartupFailure('kubectl does not exist'));
 });
 
-test('a Job that failed fails at once', () => {
+test('the watchdog’s startup fails immediately if its Job failed', () => {
   const health = { kind: 'dead', reason: 'BackoffLimitExceeded' } as const;
 
-  expect(evaluateWatchdogStartup(plan, health, { pods: [], log: '' })).toEqual(failure('BackoffLimitExceeded'));
-});
-
-test("an unreachable API server is waited for, with kubectl's last error", () => {
-  expect(unready([RUNNING], 'first\nUnable to connect to the server\n')).toEqual(
-    waiting('Unable to connect to the server'),
+  expect(evaluateWatchdogStartup(plan, health, { pods: [], log: '' })).toEqual(
+    matchStartupFailure('BackoffLimitExceeded'),
   );
 });
 
-test('without a log, the state of the pod is the cause', () => {
-  const unscheduled = podWith({ conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] });
+test("waits for a watchdog that cannot reach the API server, and shows kubectl's last error", () => {
+  expect(evaluateUnreadyJob([RUNNING_POD], 'first\nUnable to connect to the server\n')).toEqual(
+    matchPendingStartup('Unable to connect to the server'),
+  );
+});
 
-  expect(unready([unscheduled])).toEqual(waiting('Unschedulable'));
-  expect(unready([RUNNING])).toEqual(waiting('its pod is not ready'));
-  expect(unready([])).toEqual(waiting(`ServiceAccount ${plan.watchdog?.serviceAccount}`));
+test('explains the wait by the pod’s state if the watchdog has no log', () => {
+  const unscheduled = buildPodWithStatus({
+    conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }],
+  });
+
+  expect(evaluateUnreadyJob([unscheduled])).toEqual(matchPendingStartup('Unschedulable'));
+  expect(evaluateUnreadyJob([RUNNING_POD])).toEqual(matchPendingStartup('its pod is not ready'));
+  expect(evaluateUnreadyJob([])).toEqual(matchPendingStartup(`ServiceAccount ${plan.watchdog?.serviceAccount}`));
 });

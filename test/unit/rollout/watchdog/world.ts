@@ -7,12 +7,12 @@ import { jobFor, STATE_UID } from './orders.ts';
 import { asKubelet } from './pod.ts';
 
 /**
- * The script under the machine's own `sh`, with a kubectl and a sleep that play a cluster out of files. Time is what the
- * script sleeps, so a run takes as long as its processes do.
+ * Runs the watchdog script under the local `sh`, with mocks of `kubectl` and `sleep` that simulate a cluster in files.
+ * Time only advances when the script sleeps, so a test never waits in real time.
  */
 
-/** As the real one, it ignores the in-cluster configuration when it gets `--request-timeout`. */
-const KUBECTL = `#!/bin/sh
+/** A mock kubectl. Like the real one, it ignores the in-cluster configuration when it gets `--request-timeout`. */
+const MOCK_KUBECTL_SCRIPT = `#!/bin/sh
 limit=
 while [ $# -gt 0 ]; do case $1 in --namespace) space=$2; shift 2 ;; --request-timeout=*) limit=$1; shift ;; *) break ;; esac; done
 if [ -z "$limit" ]; then echo 'a call without a time limit' >&2; exit 64; fi
@@ -35,8 +35,11 @@ case "$1 $2" in
 esac
 `;
 
-/** Lets time pass, then whatever the story has at that time happen. Ends the script when the story is over. */
-const SLEEP = `#!/bin/sh
+/**
+ * A mock `sleep` that advances the clock and then runs the test's events. It terminates the watchdog script at the end
+ * time.
+ */
+const MOCK_SLEEP_SCRIPT = `#!/bin/sh
 read -r now < "$WORLD/clock"
 now=$((now + $1))
 echo "$now" > "$WORLD/clock"
@@ -44,7 +47,7 @@ echo "$now" > "$WORLD/clock"
 if [ "$now" -ge "$END" ]; then kill -TERM "$PPID"; fi
 `;
 
-/** Things that happen in a story, as lines of sh. */
+/** Returns a shell command that renews the Lease. This and the other `sh…` helpers are the events of a test. */
 export const renewed = (holder = 'runner'): string =>
   `printf 'lease-uid %s ${holder}' "$now" > "$WORLD/leases.v1.coordination.k8s.io"`;
 export const released = `printf 'lease-uid %s ' "$now" > "$WORLD/leases.v1.coordination.k8s.io"`;
@@ -53,52 +56,52 @@ export const stateGone = ': > "$WORLD/configmaps"';
 export const left = (hold: string): string => `printf '${STATE_UID} ${hold}' > "$WORLD/configmaps"`;
 export const markGone = (object: string): string => `: > "$WORLD/mark-${object}"`;
 export const markAnothers = (object: string): string => `printf r2 > "$WORLD/mark-${object}"`;
-export const refusing = (object: string, words = 'The request is invalid'): string =>
-  `echo '${words}' > "$WORLD/refuse-${object}"`;
+export const refusing = (object: string, errorText = 'The request is invalid'): string =>
+  `echo '${errorText}' > "$WORLD/refuse-${object}"`;
 export const accepting = (object: string): string => `rm -f "$WORLD/refuse-${object}"`;
-export const unseen = (object: string, words: string): string => `echo '${words}' > "$WORLD/unseen-${object}"`;
+export const unseen = (object: string, errorText: string): string => `echo '${errorText}' > "$WORLD/unseen-${object}"`;
 export const apiDown = ': > "$WORLD/down"';
 export const apiUp = 'rm -f "$WORLD/down"';
 
-export const at = (from: number, ...what: readonly string[]): string =>
-  `if [ "$now" -eq ${from} ]; then ${what.join('; ')}; fi`;
-export const until = (end: number, what: string): string => `if [ "$now" -lt ${end} ]; then ${what}; fi`;
-export const since = (from: number, what: string): string => `if [ "$now" -ge ${from} ]; then ${what}; fi`;
+export const at = (from: number, ...commands: readonly string[]): string =>
+  `if [ "$now" -eq ${from} ]; then ${commands.join('; ')}; fi`;
+export const until = (end: number, command: string): string => `if [ "$now" -lt ${end} ]; then ${command}; fi`;
+export const since = (from: number, command: string): string => `if [ "$now" -ge ${from} ]; then ${command}; fi`;
 
 export interface Told {
   readonly exitCode: number | null;
-  /** Seconds since the start, resource and name, patch. */
+  /** The patches that the script sent, each with its time in seconds and its object as `resource-name`. */
   readonly patches: readonly { readonly at: number; readonly object: string; readonly patch: string }[];
   readonly log: string;
   readonly errors: string;
-  /** What the readiness probe would read. */
+  /** The value that the readiness probe would read, which is `yes` while the script can see the Lease. */
   readonly sees: string;
   /** The kubeconfig that the script wrote. */
   readonly kubeconfig: string;
 }
 
-const write = (folder: string, name: string, text: string, mode = 0o644): void =>
+const writeWorldFile = (folder: string, name: string, text: string, mode = 0o644): void =>
   fs.writeFileSync(join(folder, name), text, { mode });
 
-const read = (folder: string, name: string): string =>
+const readWorldFile = (folder: string, name: string): string =>
   fs.existsSync(join(folder, name)) ? fs.readFileSync(join(folder, name), 'utf8').trim() : '';
 
-/** Runs the Job's container from second 0 to `end`; the Lease was renewed at 0. */
-export const tell = (orders: WatchdogOrders, story: readonly string[], end = 200, host = '10.96.0.1'): Told => {
+/** Runs the watchdog Job's container from second 0 to `end`. The Lease was last renewed at second 0. */
+export const tell = (orders: WatchdogOrders, events: readonly string[], end = 200, host = '10.96.0.1'): Told => {
   const { command, args, env } = asKubelet(jobFor(orders));
   const world = fs.mkdtempSync(join(tmpdir(), 'canary-watchdog-'));
   try {
-    write(world, 'kubectl', KUBECTL, 0o755);
-    write(world, 'sleep', SLEEP, 0o755);
-    write(world, 'clock', '0\n');
-    write(world, 'patches', '');
-    write(world, 'configmaps', `${STATE_UID} `);
-    write(world, 'leases.v1.coordination.k8s.io', 'lease-uid 0 runner');
+    writeWorldFile(world, 'kubectl', MOCK_KUBECTL_SCRIPT, 0o755);
+    writeWorldFile(world, 'sleep', MOCK_SLEEP_SCRIPT, 0o755);
+    writeWorldFile(world, 'clock', '0\n');
+    writeWorldFile(world, 'patches', '');
+    writeWorldFile(world, 'configmaps', `${STATE_UID} `);
+    writeWorldFile(world, 'leases.v1.coordination.k8s.io', 'lease-uid 0 runner');
     for (const { ref } of [...orders.returns, ...(orders.lastResort === null ? [] : [orders.lastResort])])
-      write(world, `mark-${resourceOf(args, ref.name)}-${ref.name}`, orders.guard.wayBack.value);
-    write(world, 'story', `${story.join('\n')}\n`);
-    const [program = 'sh', ...words] = [...command, ...args];
-    const run = spawnSync(program, words, {
+      writeWorldFile(world, `mark-${findResourceArgument(args, ref.name)}-${ref.name}`, orders.guard.wayBack.value);
+    writeWorldFile(world, 'story', `${events.join('\n')}\n`);
+    const [program = 'sh', ...programArgs] = [...command, ...args];
+    const run = spawnSync(program, programArgs, {
       encoding: 'utf8',
       env: {
         ...env,
@@ -123,13 +126,17 @@ export const tell = (orders: WatchdogOrders, story: readonly string[], end = 200
       }),
       log: run.stdout,
       errors: run.stderr,
-      sees: read(world, 'sees'),
-      kubeconfig: read(world, 'kubeconfig'),
+      sees: readWorldFile(world, 'sees'),
+      kubeconfig: readWorldFile(world, 'kubeconfig'),
     };
   } finally {
     fs.rmSync(world, { recursive: true });
   }
 };
 
-/** The last resort is a Service, and no argument. */
-const resourceOf = (args: readonly string[], name: string): string => args[args.indexOf(name) - 1] ?? 'services';
+/**
+ * Finds an object's resource type in the script's arguments. Defaults to `services`, because the last-resort Service is
+ * not an argument.
+ */
+const findResourceArgument = (args: readonly string[], name: string): string =>
+  args[args.indexOf(name) - 1] ?? 'services';
