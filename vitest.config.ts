@@ -3,121 +3,147 @@ import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-// Every worker strips the types of the same modules, and compiles them.
+// Every worker strips types from the same modules and compiles them, so they share a compile cache.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled');
 
-/** Whole releases. */
-const ACCEPTANCE = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
-/** All scenarios: `npm run scenarios`. `npm test` plays a sample, and the table of configuration errors. */
-const SCENARIOS = 'test/scenarios/part-*.test.ts';
-/** Long releases and sweeps over every phase or provider: `npm run test:slow`. */
-const SLOW = [
+/** Tests that run whole releases. */
+const ACCEPTANCE_TESTS = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
+/** All scenarios, for `npm run scenarios`. `npm test` runs only a sample, and the table of configuration errors. */
+const SCENARIO_TESTS = 'test/scenarios/part-*.test.ts';
+/** Long releases, and tests that cover every phase or metrics provider. `npm run test:slow` runs them. */
+const SLOW_TESTS = [
   'test/acceptance/application-{cases,data,kill-points,secrets,turns}.test.ts',
   'test/acceptance/{load,one-round,selector,selector-crash-points,sticky}.test.ts',
   'test/acceptance/{obvious-failure,realistic-app,github-rate-limit,waits,log-volume}.test.ts',
   'test/acceptance/{after-a-halt,outage,promotion-safety,run-order,trouble-by-phase}.test.ts',
   'test/acceptance/{engines-outcomes,examples,examples-whole,monorepo,provider-examples,vendors}.test.ts',
 ];
-/** They need a real process: its post step, its signals, its proxy, code that is loaded late. The others have the same text and a clock that jumps. */
-const PROCESSES = ['test/acceptance/{good-release,migrate,proxy}.test.ts', 'test/acceptance/cancel.posix.test.ts'];
-/** The packed CLI as a real process, most of it in a pseudo-terminal. */
-const CLI = 'test/unit/cli/*.posix.test.ts';
-/** The sandbox itself: its world runs on the same clock. Its runner is there for real processes. */
-const SANDBOX = 'test/sandbox/tests/**/!(runner).test.ts';
+/**
+ * These tests need a real process, for its post step, signals, proxy settings or lazily loaded code. The other
+ * acceptance tests run the same code in virtual time.
+ */
+const REAL_PROCESS_TESTS = [
+  'test/acceptance/{good-release,migrate,proxy}.test.ts',
+  'test/acceptance/cancel.posix.test.ts',
+];
+/** Tests of the packed CLI as a real process, mostly in a pseudo-terminal. */
+const CLI_TESTS = 'test/unit/cli/*.posix.test.ts';
+/**
+ * Tests of the sandbox itself, which also run in virtual time. The runner's tests are excluded, because they start real
+ * processes.
+ */
+const SANDBOX_TESTS = 'test/sandbox/tests/**/!(runner).test.ts';
 /** The e2e suite `conformance` runs these against its stack. */
-const REAL_COMPONENTS = 'test/e2e/conformance/*.test.ts';
-/** They wait for real shells and servers: in `npm test`, not in `npm run test:unit`. */
-const INTEGRATION = [
+const E2E_CONFORMANCE_TESTS = 'test/e2e/conformance/*.test.ts';
+/** These tests wait for real shells and servers, so they run in `npm test` but not in `npm run test:unit`. */
+const INTEGRATION_TESTS = [
   'test/unit/rollout/watchdog/script.posix.test.ts',
   'test/unit/providers/*/conformance.test.ts',
   'test/unit/providers/prometheus/prometheus.test.ts',
 ];
-/** They change or watch what belongs to the whole process: its environment, clock, signals, warnings and proxies. */
-const ALONE = [
+/** These tests change or observe process-wide state: the environment, clock, signals, warnings and proxies. */
+const ISOLATED_TESTS = [
   'test/unit/action/{files,runner}.test.ts',
   'test/unit/kube/client/credentials.test.ts',
   'test/unit/kube/kubeconfig/properties.test.ts',
   'test/unit/system/http/**/*.test.ts',
   'test/e2e/stack/tests/pods.test.ts',
 ];
-// Windows ends a process at any signal; nothing can be cancelled there.
-const NOT_HERE = process.platform === 'win32' ? ['test/**/*.posix.test.ts'] : [];
+// Windows kills a process on any signal, so cancellation cannot be tested there.
+const UNSUPPORTED_ON_PLATFORM = process.platform === 'win32' ? ['test/**/*.posix.test.ts'] : [];
 
-/** One more than cores: real processes wait more than they work. */
+/** Uses one more worker than there are cores, because real processes mostly wait. */
 const WORKERS = availableParallelism() + 1;
 
-/** Node runs our TypeScript as it is. Vite would rewrite each use of an import into a getter, which takes a tenth of the time. */
-const EVERYWHERE = {
+/**
+ * Node runs the TypeScript directly. Vite's module runner would turn each use of an import into a getter, which takes a
+ * tenth of the run time.
+ */
+const COMMON_OPTIONS = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   maxWorkers: WORKERS,
-  // A walk of thousands of releases takes its time; one that never ends is still found.
+  // Long enough for a random walk over thousands of releases, while still catching a test that hangs.
   testTimeout: 120_000,
 } as const;
 
-/** Nothing of ours has module-level state, so that files can share the modules they import. */
-const IN_THREADS = { ...EVERYWHERE, isolate: false, pool: 'threads' } as const;
+/** The code has no module-level state, so test files can share the modules that they import. */
+const THREAD_OPTIONS = { ...COMMON_OPTIONS, isolate: false, pool: 'threads' } as const;
 
-const IN_VIRTUAL_TIME = {
-  ...EVERYWHERE,
+const VIRTUAL_TIME_OPTIONS = {
+  ...COMMON_OPTIONS,
   setupFiles: 'test/virtual.ts',
   runner: 'test/virtual-runner.ts',
-  // Time is one for the whole process, and so are the modules: loading them takes longer than many a release.
+  // Virtual time is process-wide, and test files also share modules, because loading them takes longer than many
+  // releases do.
   isolate: false,
   maxConcurrency: 1,
   hookTimeout: 120_000,
 } as const;
 
-/** Vitest runs project after project. Real processes wait more than they work: one at a time, others have the cores meanwhile. */
-class ProcessesSpread extends BaseSequencer {
+/**
+ * Vitest runs one project after another. Tests with real processes mostly wait, so this spreads them among the other
+ * files to keep the cores busy.
+ */
+class InterleavingSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const waiting = sorted.filter(({ project }) => project.name === 'processes');
-    const working = sorted.filter(({ project }) => project.name !== 'processes');
-    const apart = Math.ceil(working.length / Math.max(1, 2 * waiting.length));
-    return waiting.reduce((all, one, index) => all.toSpliced(index * (apart + 1), 0, one), working);
+    const processFiles = sorted.filter(({ project }) => project.name === 'processes');
+    const otherFiles = sorted.filter(({ project }) => project.name !== 'processes');
+    const spacing = Math.ceil(otherFiles.length / Math.max(1, 2 * processFiles.length));
+    return processFiles.reduce((ordered, file, index) => ordered.toSpliced(index * (spacing + 1), 0, file), otherFiles);
   }
 }
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: ProcessesSpread },
+    sequence: { sequencer: InterleavingSequencer },
     reporters: ['default'],
     projects: [
       {
         test: {
-          ...IN_THREADS,
+          ...THREAD_OPTIONS,
           name: 'units',
           include: ['test/**/*.test.ts'],
-          exclude: [ACCEPTANCE, SANDBOX, REAL_COMPONENTS, CLI, ...INTEGRATION, ...ALONE, ...NOT_HERE],
+          exclude: [
+            ACCEPTANCE_TESTS,
+            SANDBOX_TESTS,
+            E2E_CONFORMANCE_TESTS,
+            CLI_TESTS,
+            ...INTEGRATION_TESTS,
+            ...ISOLATED_TESTS,
+            ...UNSUPPORTED_ON_PLATFORM,
+          ],
         },
       },
-      { test: { ...IN_THREADS, name: 'integration', include: INTEGRATION, exclude: NOT_HERE } },
-      { test: { ...EVERYWHERE, name: 'units-alone', include: ALONE, exclude: NOT_HERE } },
+      {
+        test: { ...THREAD_OPTIONS, name: 'integration', include: INTEGRATION_TESTS, exclude: UNSUPPORTED_ON_PLATFORM },
+      },
+      { test: { ...COMMON_OPTIONS, name: 'units-alone', include: ISOLATED_TESTS, exclude: UNSUPPORTED_ON_PLATFORM } },
       {
         test: {
-          ...IN_VIRTUAL_TIME,
+          ...VIRTUAL_TIME_OPTIONS,
           name: 'acceptance',
-          include: [ACCEPTANCE, SANDBOX],
-          exclude: [SCENARIOS, ...SLOW, ...PROCESSES, ...NOT_HERE],
+          include: [ACCEPTANCE_TESTS, SANDBOX_TESTS],
+          exclude: [SCENARIO_TESTS, ...SLOW_TESTS, ...REAL_PROCESS_TESTS, ...UNSUPPORTED_ON_PLATFORM],
         },
       },
-      { test: { ...IN_VIRTUAL_TIME, name: 'slow', include: SLOW } },
+      { test: { ...VIRTUAL_TIME_OPTIONS, name: 'slow', include: SLOW_TESTS } },
       {
         test: {
-          ...IN_VIRTUAL_TIME,
+          ...VIRTUAL_TIME_OPTIONS,
           name: 'scenarios',
-          include: [SCENARIOS],
-          // None of them waits.
+          include: [SCENARIO_TESTS],
+          // Scenarios never wait, so an extra worker would not help.
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 1 },
         },
       },
       {
         test: {
-          ...EVERYWHERE,
+          ...COMMON_OPTIONS,
           name: 'processes',
-          include: PROCESSES,
-          exclude: NOT_HERE,
+          include: REAL_PROCESS_TESTS,
+          exclude: UNSUPPORTED_ON_PLATFORM,
           globalSetup: ['test/global-setup.ts'],
           maxConcurrency: 5,
           hookTimeout: 120_000,
@@ -125,10 +151,10 @@ export default defineConfig({
       },
       {
         test: {
-          ...EVERYWHERE,
+          ...COMMON_OPTIONS,
           name: 'cli',
-          include: [CLI],
-          exclude: NOT_HERE,
+          include: [CLI_TESTS],
+          exclude: UNSUPPORTED_ON_PLATFORM,
           globalSetup: ['test/unit/cli/global-setup.ts'],
           maxConcurrency: 3,
         },

@@ -1,4 +1,5 @@
-// Writes docs/account.yaml, what the quick start applies, from the permissions that the adapters declare: `npm run docs`.
+// Generates docs/account.yaml, the quick start's ServiceAccount and RBAC, from the permissions that the adapters
+// declare. `npm run docs` runs it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Permission } from '../src/kube/objects/objects.ts';
@@ -12,64 +13,70 @@ import { gatewayApiRouter } from '../src/routers/gateway-api/gateway-api.ts';
 import { networkPoliciesCheck } from '../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 
-const NAME = 'canary-rollout';
-const SHOP = 'shop';
-const MONITORING = 'monitoring';
+const ACCOUNT_NAME = 'canary-rollout';
+const APP_NAMESPACE = 'shop';
+const MONITORING_NAMESPACE = 'monitoring';
 
-const PROMETHEUS = buildServiceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
+const PROMETHEUS_PERMISSION = buildServiceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
 
 /** Without `list`, the canary could run outside stable's NetworkPolicies unchecked. */
-const NETWORK_POLICIES = networkPoliciesCheck.permissions.map((permission) => ({ ...permission, verbs: ['list'] }));
+const NETWORK_POLICY_PERMISSIONS = networkPoliciesCheck.permissions.map((permission) => ({
+  ...permission,
+  verbs: ['list'],
+}));
 
-/** The permissions for a release through an HTTPRoute. The optional `watch` is included, because it replaces polling. */
-const permissions = (): readonly Permission[] =>
+/**
+ * Lists the RBAC permissions for a release through an HTTPRoute. The optional `watch` is included, because it replaces
+ * polling.
+ */
+const listQuickStartPermissions = (): readonly Permission[] =>
   mergePermissions([
     ...BASE_PERMISSIONS,
     ...deploymentWorkload.permissions.filter(({ verbs, optional }) => verbs.length > 0 || optional?.includes('watch')),
-    ...NETWORK_POLICIES,
+    ...NETWORK_POLICY_PERMISSIONS,
     ...gatewayApiRouter.permissions.filter(
       ({ group, resource }) => group === 'gateway.networking.k8s.io' && resource === 'httproutes',
     ),
   ])
     .filter(({ verbs }) => verbs.length > 0)
-    .map(({ optional = [], ...needed }) => ({
-      ...needed,
-      verbs: [...needed.verbs, ...optional.filter((verb) => verb === 'watch')],
+    .map(({ optional = [], ...permission }) => ({
+      ...permission,
+      verbs: [...permission.verbs, ...optional.filter((verb) => verb === 'watch')],
     }));
 
-/** For docs/reference/rbac.md: the Role of account.yaml, with each rule's purpose above it. */
+/** Renders the Role of account.yaml for docs/reference/rbac.md, with each rule's purpose in a comment above it. */
 export const minimalRole = (): string => {
-  const granted = permissions();
-  const lines = formatRoleYaml(granted, SHOP).trimEnd().split('\n');
+  const granted = listQuickStartPermissions();
+  const lines = formatRoleYaml(granted, APP_NAMESPACE).trimEnd().split('\n');
   const rules = lines.splice(-granted.length).flatMap((rule, index) => [`  # ${granted[index]?.why}`, rule]);
   return ['```yaml', ...lines, ...rules, '```'].join('\n');
 };
 
-const binding = (namespace: string): string =>
+const renderRoleBinding = (namespace: string): string =>
   `apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: { name: ${NAME}, namespace: ${namespace} }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: ${NAME} }
-subjects: [{ kind: ServiceAccount, name: ${NAME}, namespace: ${SHOP} }]
+metadata: { name: ${ACCOUNT_NAME}, namespace: ${namespace} }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: ${ACCOUNT_NAME} }
+subjects: [{ kind: ServiceAccount, name: ${ACCOUNT_NAME}, namespace: ${APP_NAMESPACE} }]
 `;
 
 export const accountYaml = (): string =>
   [
-    `# ServiceAccount and RBAC for releases in namespace ${SHOP}, with Prometheus in ${MONITORING}. Replace both namespaces with your own.
+    `# ServiceAccount and RBAC for releases in namespace ${APP_NAMESPACE}, with Prometheus in ${MONITORING_NAMESPACE}. Replace both namespaces with your own.
 apiVersion: v1
 kind: ServiceAccount
-metadata: { name: ${NAME}, namespace: ${SHOP} }
+metadata: { name: ${ACCOUNT_NAME}, namespace: ${APP_NAMESPACE} }
 `,
     `# This token does not expire. Delete this Secret to revoke it.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/service-account-token
-metadata: { name: ${NAME}, namespace: ${SHOP}, annotations: { kubernetes.io/service-account.name: ${NAME} } }
+metadata: { name: ${ACCOUNT_NAME}, namespace: ${APP_NAMESPACE}, annotations: { kubernetes.io/service-account.name: ${ACCOUNT_NAME} } }
 `,
-    formatRoleYaml(permissions(), SHOP),
-    binding(SHOP),
-    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING}/${PROMETHEUS.name}\`.\n${formatRoleYaml([PROMETHEUS], MONITORING)}`,
-    binding(MONITORING),
+    formatRoleYaml(listQuickStartPermissions(), APP_NAMESPACE),
+    renderRoleBinding(APP_NAMESPACE),
+    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING_NAMESPACE}/${PROMETHEUS_PERMISSION.name}\`.\n${formatRoleYaml([PROMETHEUS_PERMISSION], MONITORING_NAMESPACE)}`,
+    renderRoleBinding(MONITORING_NAMESPACE),
   ].join('---\n');
 
 if (import.meta.main) writeFileSync(join(import.meta.dirname, '../docs/account.yaml'), accountYaml());

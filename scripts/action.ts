@@ -1,4 +1,4 @@
-// Writes action.yml from the catalogue of inputs and outputs: `node scripts/action.ts`.
+// Generates action.yml from the input and output definitions. Run it with `node scripts/action.ts`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
@@ -18,7 +18,10 @@ const inputs = Object.fromEntries(
 
 const outputs = Object.fromEntries(ACTION_OUTPUTS.map((output) => [output.name, { description: output.description }]));
 
-/** The text of action.yml. `required` is never true: the runner does not enforce it, and the config file may hold the value. */
+/**
+ * Renders action.yml. No input is `required`, because the runner does not enforce that, and the config file may hold
+ * the value.
+ */
 export const actionYml = (): string =>
   `# Written by scripts/action.ts from src/config/inputs/inputs.ts and outputs.ts.\n${stringify(
     {

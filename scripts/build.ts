@@ -1,5 +1,6 @@
-// Builds dist/: `tsc` to lib/, then three minified bundles: the action's first line, the rest of the action, and the CLI.
-// Tests run the bundles in lib/ and leave dist/ alone. Skipped while the sources are those of the last build.
+// Builds dist/. `tsc` compiles to lib/, and ncc makes three minified bundles: the action's startup code, the rest of
+// the action, and the CLI. Tests use the bundles in lib/ and do not touch dist/. The build is skipped if the sources
+// are unchanged.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,9 +8,9 @@ import { join } from 'node:path';
 import { licencesOf } from './licences.ts';
 
 const root = join(import.meta.dirname, '..');
-const stamp = join(root, 'lib/.built');
+const stampFile = join(root, 'lib/.built');
 
-const sourceHash = (): string => {
+const computeSourceHash = (): string => {
   const hash = createHash('sha256');
   const sources = globSync('src/**/*.ts', { cwd: root }).sort();
   for (const file of [
@@ -25,66 +26,68 @@ const sourceHash = (): string => {
   return hash.digest('hex');
 };
 
-const run = (script: string, ...args: readonly string[]): void => {
+const runNodeTool = (script: string, ...args: readonly string[]): void => {
   execFileSync(process.execPath, [join(root, 'node_modules', script), ...args], { cwd: root, stdio: 'inherit' });
 };
 
-const CLIENT = 'node_modules/@kubernetes/client-node';
-const GENERATED = /[\\/]gen[\\/](apis|models|types)\b/;
+const KUBE_CLIENT_PATH = 'node_modules/@kubernetes/client-node';
+const GENERATED_API_PATH = /[\\/]gen[\\/](apis|models|types)\b/;
 
 /**
- * Of the Kubernetes client only its kubeconfig is used, whose module asks for the whole generated API: 5 MB that every job
- * would download, and a second to parse. `lib/` finds a copy without it first.
+ * Only the Kubernetes client's kubeconfig module is used, but it imports the whole generated API: 5 MB for every job to
+ * download, and a second to parse. Code in `lib/` resolves to this copy without it.
  */
-const leaveOutGenerated = (): void => {
-  const copy = join(root, 'lib', CLIENT);
-  cpSync(join(root, CLIENT), copy, {
+const copyKubeClientWithoutApi = (): void => {
+  const copy = join(root, 'lib', KUBE_CLIENT_PATH);
+  cpSync(join(root, KUBE_CLIENT_PATH), copy, {
     recursive: true,
-    filter: (path) => !GENERATED.test(path.slice(root.length)) && !/\.(map|d\.ts)$/.test(path),
+    filter: (path) => !GENERATED_API_PATH.test(path.slice(root.length)) && !/\.(map|d\.ts)$/.test(path),
   });
-  const kept = ["export { createConfiguration } from './configuration.js';", "export * from './servers.js';", ''];
-  writeFileSync(join(copy, 'dist/gen/index.js'), kept.join('\n'));
+  const indexLines = ["export { createConfiguration } from './configuration.js';", "export * from './servers.js';", ''];
+  writeFileSync(join(copy, 'dist/gen/index.js'), indexLines.join('\n'));
 };
 
-/** ncc minifies the file that it begins with, and no part that is loaded later: each is a bundle of its own. */
-const bundle = (entry: string, out: string): void =>
-  run('@vercel/ncc/dist/ncc/cli.js', 'build', entry, '--minify', '--out', out);
+/** ncc minifies only the entry file, and not chunks that are loaded later, so each part is a separate bundle. */
+const bundleWithNcc = (entry: string, out: string): void =>
+  runNodeTool('@vercel/ncc/dist/ncc/cli.js', 'build', entry, '--minify', '--out', out);
 
-/** The folder with the action's bundle of the sources as they are now. */
+/** Builds the action's bundle unless it is up to date, and returns its folder. */
 export const build = (): string => {
-  const hash = sourceHash();
-  const built = join(root, 'lib/bundle');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === hash) return built;
+  const hash = computeSourceHash();
+  const bundleFolder = join(root, 'lib/bundle');
+  if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === hash) return bundleFolder;
   rmSync(join(root, 'lib'), { recursive: true, force: true });
-  run('typescript/bin/tsc', '-p', 'tsconfig.build.json');
-  leaveOutGenerated();
-  bundle('lib/main.js', 'lib/bundle');
-  // Where main.ts imports it.
-  bundle('lib/action/program.js', 'lib/bundle/action');
-  renameSync(join(built, 'action/index.js'), join(built, 'action/program.js'));
-  writeFileSync(join(built, 'licenses.txt'), licencesOf('src/main.ts'));
-  writeFileSync(join(built, 'post.js'), "import './index.js';\n");
-  writeFileSync(stamp, hash);
-  return built;
+  runNodeTool('typescript/bin/tsc', '-p', 'tsconfig.build.json');
+  copyKubeClientWithoutApi();
+  bundleWithNcc('lib/main.js', 'lib/bundle');
+  // main.ts imports the program from this path.
+  bundleWithNcc('lib/action/program.js', 'lib/bundle/action');
+  renameSync(join(bundleFolder, 'action/index.js'), join(bundleFolder, 'action/program.js'));
+  writeFileSync(join(bundleFolder, 'licenses.txt'), licencesOf('src/main.ts'));
+  writeFileSync(join(bundleFolder, 'post.js'), "import './index.js';\n");
+  writeFileSync(stampFile, hash);
+  return bundleFolder;
 };
 
-/** The same folder with the CLI in `cli/`. It shares no file with the action, which never loads it. */
+/**
+ * Builds the action's bundle, and adds the CLI in `cli/`. The CLI shares no file with the action, which never loads it.
+ */
 export const buildWithCli = (): string => {
-  const built = build();
-  const licences = join(built, 'cli/licenses.txt');
-  if (existsSync(licences)) return built;
-  bundle('lib/cli/main.js', 'lib/bundle/cli');
+  const bundleFolder = build();
+  const licences = join(bundleFolder, 'cli/licenses.txt');
+  if (existsSync(licences)) return bundleFolder;
+  bundleWithNcc('lib/cli/main.js', 'lib/bundle/cli');
   writeFileSync(licences, licencesOf('src/cli/main.ts'));
-  return built;
+  return bundleFolder;
 };
 
-/** As a whole, so that whoever runs dist/ meanwhile finds the old one or the new one, and no file of an older build stays. */
-const release = (built: string): void => {
-  const ready = join(root, 'lib/dist');
-  rmSync(ready, { recursive: true, force: true });
-  cpSync(built, ready, { recursive: true });
+/** Replaces dist/ as a whole, so that a concurrent run never sees a mix of two builds, and no old file remains. */
+const replaceDistFolder = (bundleFolder: string): void => {
+  const stagingFolder = join(root, 'lib/dist');
+  rmSync(stagingFolder, { recursive: true, force: true });
+  cpSync(bundleFolder, stagingFolder, { recursive: true });
   rmSync(join(root, 'dist'), { recursive: true, force: true });
-  renameSync(ready, join(root, 'dist'));
+  renameSync(stagingFolder, join(root, 'dist'));
 };
 
-if (import.meta.main) release(process.argv.includes('--action-only') ? build() : buildWithCli());
+if (import.meta.main) replaceDistFolder(process.argv.includes('--action-only') ? build() : buildWithCli());

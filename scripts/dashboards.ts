@@ -1,4 +1,5 @@
-// Writes a dashboard of Grafana for each preset, from the selectors that releases are judged by: `npm run docs`. A test holds them current.
+// Generates a Grafana dashboard for each preset, from the selectors that the canary analysis uses. `npm run docs` runs
+// it, and a test checks that the files are up to date.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bindPlaceholders } from '../src/model/placeholders.ts';
@@ -7,57 +8,63 @@ import type { Preset, PresetVariant } from '../src/ports/preset.ts';
 import { PRESETS } from '../src/providers/presets/index.ts';
 import type { VersionRole } from '../src/util/units.ts';
 
-const variable = (name: string): string => `\${${name}}`;
-const DATASOURCE = { type: 'prometheus', uid: variable('datasource') };
-const ARMS = ['stable', 'canary'] as const;
+const formatGrafanaVariable = (name: string): string => `\${${name}}`;
+const DATASOURCE = { type: 'prometheus', uid: formatGrafanaVariable('datasource') };
+const VERSIONS = ['stable', 'canary'] as const;
 const COLOURS = { stable: 'blue', canary: 'orange' } as const;
 
-const rate = (selector: string, arm: VersionRole): string => {
-  const suffix = arm === 'canary' ? variable('suffix') : '';
-  const deployment = variable('deployment') + suffix;
-  const bound = bindPlaceholders(selector, {
-    namespace: variable('namespace'),
+const buildRateQuery = (selector: string, arm: VersionRole): string => {
+  const suffix = arm === 'canary' ? formatGrafanaVariable('suffix') : '';
+  const deployment = formatGrafanaVariable('deployment') + suffix;
+  const boundSelector = bindPlaceholders(selector, {
+    namespace: formatGrafanaVariable('namespace'),
     deployment,
-    service: variable('service') + suffix,
+    service: formatGrafanaVariable('service') + suffix,
     route: '.+',
     arm,
-    // The hash of a ReplicaSet has no vowel, so stable's pattern fits no pod of the canary.
+    // A ReplicaSet hash has no vowels, so stable's pattern does not match the canary's pods.
     pods: `${deployment}-[b-df-hj-np-tv-xz0-9]+-[a-z0-9]{5}`,
     window: '',
   });
-  return `rate(${bound}[$__rate_interval])`;
+  return `rate(${boundSelector}[$__rate_interval])`;
 };
 
-type Query = (variant: PresetVariant, arm: VersionRole) => string | null;
+type PanelQueryBuilder = (variant: PresetVariant, arm: VersionRole) => string | null;
 
-const selected = (variant: PresetVariant, arm: VersionRole) =>
+const getSelectorsForVersion = (variant: PresetVariant, arm: VersionRole) =>
   arm === 'canary' ? (variant.canary ?? variant) : variant;
 
-const requests: Query = (variant, arm) => `sum(${rate(selected(variant, arm).requests, arm)})`;
+const buildRequestRateQuery: PanelQueryBuilder = (variant, arm) =>
+  `sum(${buildRateQuery(getSelectorsForVersion(variant, arm).requests, arm)})`;
 
-const share: Query = (variant, arm) => {
-  const both = ARMS.map((one) => `(${requests(variant, one)} or vector(0))`).join(' + ');
-  return `${requests(variant, arm)} / (${both} > 0)`;
+const buildTrafficShareQuery: PanelQueryBuilder = (variant, arm) => {
+  const totalQuery = VERSIONS.map((version) => `(${buildRequestRateQuery(variant, version)} or vector(0))`).join(' + ');
+  return `${buildRequestRateQuery(variant, arm)} / (${totalQuery} > 0)`;
 };
 
-/** Failures have no series before the first one. Without requests there is no line, rather than one at 0. */
-const errors: Query = (variant, arm) =>
-  `(sum(${rate(selected(variant, arm).failures, arm)}) or vector(0)) / (${requests(variant, arm)} > 0)`;
+/**
+ * The failure series does not exist before the first failure, so it defaults to 0. Without requests, the panel shows no
+ * line.
+ */
+const buildErrorRateQuery: PanelQueryBuilder = (variant, arm) =>
+  `(sum(${buildRateQuery(getSelectorsForVersion(variant, arm).failures, arm)}) or vector(0)) / (${buildRequestRateQuery(variant, arm)} > 0)`;
 
-const latency: Query = (variant, arm) => {
-  const { histogram } = selected(variant, arm);
+const buildP95LatencyQuery: PanelQueryBuilder = (variant, arm) => {
+  const { histogram } = getSelectorsForVersion(variant, arm);
   const seconds = variant.unit === 'ms' ? ' / 1000' : '';
-  return histogram === null ? null : `histogram_quantile(0.95, sum by (le) (${rate(histogram, arm)}))${seconds} >= 0`;
+  return histogram === null
+    ? null
+    : `histogram_quantile(0.95, sum by (le) (${buildRateQuery(histogram, arm)}))${seconds} >= 0`;
 };
 
-const PANELS: readonly (readonly [title: string, unit: string, query: Query])[] = [
-  ['Share of requests', 'percentunit', share],
-  ['Requests', 'reqps', requests],
-  ['Failed requests', 'percentunit', errors],
-  ['Latency, 95th percentile', 's', latency],
+const PANELS: readonly (readonly [title: string, unit: string, query: PanelQueryBuilder])[] = [
+  ['Share of requests', 'percentunit', buildTrafficShareQuery],
+  ['Requests', 'reqps', buildRequestRateQuery],
+  ['Failed requests', 'percentunit', buildErrorRateQuery],
+  ['Latency, 95th percentile', 's', buildP95LatencyQuery],
 ];
 
-const panelsOf = ({ variants }: Preset): readonly object[] =>
+const buildPanels = ({ variants }: Preset): readonly object[] =>
   PANELS.map(([title, unit, query], index) => ({
     id: index + 1,
     type: 'timeseries',
@@ -66,20 +73,20 @@ const panelsOf = ({ variants }: Preset): readonly object[] =>
     gridPos: { x: (index % 2) * 12, y: Math.floor(index / 2) * 9, w: 12, h: 9 },
     fieldConfig: {
       defaults: { unit, min: 0 },
-      overrides: ARMS.map((arm) => ({
+      overrides: VERSIONS.map((arm) => ({
         matcher: { id: 'byName', options: arm },
         properties: [{ id: 'color', value: { mode: 'fixed', fixedColor: COLOURS[arm] } }],
       })),
     },
-    // The first spelling that the store has, as in a release.
-    targets: ARMS.map((arm) => ({
+    // `or` picks the first metric variant that Prometheus has, as a release does.
+    targets: VERSIONS.map((arm) => ({
       refId: arm,
       legendFormat: arm,
       expr: [...new Set(variants.flatMap((variant) => query(variant, arm) ?? []))].join('\nor '),
     })),
   }));
 
-const TEXTS = [
+const TEXTBOX_VARIABLES = [
   ['namespace', 'Namespace', 'shop'],
   ['deployment', 'Deployment', 'checkout'],
   ['service', 'Service', 'checkout'],
@@ -93,17 +100,20 @@ const ANNOTATIONS = {
   iconColor: 'purple',
   target: {
     type: 'tags',
-    tags: buildGrafanaTags({ namespace: variable('namespace'), deployment: variable('deployment') }),
+    tags: buildGrafanaTags({
+      namespace: formatGrafanaVariable('namespace'),
+      deployment: formatGrafanaVariable('deployment'),
+    }),
     matchAny: false,
     limit: 500,
   },
 };
 
-const dashboardOf = (preset: Preset): object => {
-  const panels = panelsOf(preset);
-  const texts = TEXTS.filter(([name]) => JSON.stringify([panels, ANNOTATIONS]).includes(variable(name))).map(
-    ([name, label, value]) => ({ type: 'textbox', name, label, query: value, current: { text: value, value } }),
-  );
+const buildDashboard = (preset: Preset): object => {
+  const panels = buildPanels(preset);
+  const textboxes = TEXTBOX_VARIABLES.filter(([name]) =>
+    JSON.stringify([panels, ANNOTATIONS]).includes(formatGrafanaVariable(name)),
+  ).map(([name, label, value]) => ({ type: 'textbox', name, label, query: value, current: { text: value, value } }));
   return {
     uid: `canary-rollout-${preset.name}`,
     title: `Canary Rollout: ${preset.name}`,
@@ -114,17 +124,17 @@ const dashboardOf = (preset: Preset): object => {
     time: { from: 'now-1h', to: 'now' },
     refresh: '30s',
     templating: {
-      list: [{ type: 'datasource', name: 'datasource', label: 'Data source', query: 'prometheus' }, ...texts],
+      list: [{ type: 'datasource', name: 'datasource', label: 'Data source', query: 'prometheus' }, ...textboxes],
     },
     annotations: { list: [ANNOTATIONS] },
     panels,
   };
 };
 
-/** Path from the root, and content. */
+/** Each dashboard's path from the repository root, and its content. */
 export const DASHBOARDS: readonly (readonly [path: string, text: string])[] = PRESETS.map((preset) => [
   `examples/dashboards/${preset.name}.json`,
-  `${JSON.stringify(dashboardOf(preset), null, 2)}\n`,
+  `${JSON.stringify(buildDashboard(preset), null, 2)}\n`,
 ]);
 
 if (import.meta.main) {

@@ -1,5 +1,5 @@
-// `npm run demo`: plays examples/gateway-api twice, with a good version and with one that breaks a single URL path.
-// Cluster, Prometheus, GitHub and users are simulated in this process, and time is virtual.
+// `npm run demo` runs examples/gateway-api twice: with a good version, and with one that breaks a single URL path. The
+// cluster, Prometheus, GitHub and users are simulated in this process, in virtual time.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { runAction } from '../src/action/program.ts';
@@ -11,13 +11,13 @@ import { COMMIT, withExample } from '../test/sandbox/examples/play.ts';
 import { pushEvent } from '../test/sandbox/github/events.ts';
 import { startVirtual } from '../test/sandbox/virtual/index.ts';
 
-const REPORTS = join(import.meta.dirname, '../demo-reports');
+const REPORTS_FOLDER = join(import.meta.dirname, '../demo-reports');
 
-interface Release extends Scenario {
+interface DemoRelease extends Scenario {
   readonly title: string;
 }
 
-const RELEASES: readonly Release[] = [
+const RELEASES: readonly DemoRelease[] = [
   { name: 'good', title: 'A good version', expect: 'promoted' },
   {
     name: 'broken-route',
@@ -27,27 +27,27 @@ const RELEASES: readonly Release[] = [
   },
 ];
 
-const say = (line: string): void => console.log(line);
+const printLine = (line: string): void => console.log(line);
 
-const play = (release: Release): Promise<void> =>
+const runDemoRelease = (release: DemoRelease): Promise<void> =>
   withExample(readExample('gateway-api'), release, async ({ trigger, app }) => {
     const before = app.totals();
-    const [run] = await trigger(pushEvent(COMMIT), { onLine: say });
+    const [run] = await trigger(pushEvent(COMMIT), { onLine: printLine });
     const { users, harmed } = app.totals();
     const status = run?.outputs['status'];
     if (run === undefined || status !== release.expect) throw new Error(`Expected ${release.expect}, got ${status}`);
-    const report = join(REPORTS, `${release.name}.md`);
+    const report = join(REPORTS_FOLDER, `${release.name}.md`);
     writeFileSync(report, run.summary);
-    say(`\nResult: ${status} after ${formatDuration(run.durationMs)} of simulated time.`);
-    say(`The new version broke ${formatCount(harmed)} of ${formatCount(users - before.users)} user requests.`);
-    say(`Report: ${relative(process.cwd(), report)}`);
+    printLine(`\nResult: ${status} after ${formatDuration(run.durationMs)} of simulated time.`);
+    printLine(`The new version broke ${formatCount(harmed)} of ${formatCount(users - before.users)} user requests.`);
+    printLine(`Report: ${relative(process.cwd(), report)}`);
   });
 
-mkdirSync(REPORTS, { recursive: true });
-say('Playing examples/gateway-api on a simulated cluster: 3 pods, 50 requests/s, a baseline error rate of 0.5%.');
+mkdirSync(REPORTS_FOLDER, { recursive: true });
+printLine('Playing examples/gateway-api on a simulated cluster: 3 pods, 50 requests/s, a baseline error rate of 0.5%.');
 const virtual = await startVirtual(() => runAction(startActionProcess()));
 for (const [index, release] of RELEASES.entries()) {
-  say(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
+  printLine(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
   await virtual.restart(1);
-  await virtual.during(() => play(release));
+  await virtual.during(() => runDemoRelease(release));
 }

@@ -1,4 +1,5 @@
-// Writes the tables of README.md and of the pages in docs/ from the data that the code itself uses: `npm run docs`. A test holds them current.
+// Generates the tables in README.md and docs/ from the data that the code itself uses. `npm run docs` runs it, and a
+// test checks that the tables are up to date.
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
@@ -14,7 +15,7 @@ import { ruleSections } from './rules.ts';
 import { code, table } from './tables.ts';
 import { verdictRows } from './verdicts.ts';
 
-/** Files with tables, from the root. */
+/** The files that contain generated tables, relative to the repository root. */
 export const WITH_TABLES: readonly string[] = [
   'README.md',
   'docs/architecture.md',
@@ -30,25 +31,25 @@ export const WITH_TABLES: readonly string[] = [
     .sort(),
 ];
 
-const outputs = (): string =>
+const renderOutputsTable = (): string =>
   table(
     ['Output', 'Meaning'],
     ACTION_OUTPUTS.map(({ name, description }) => [code(name), description]),
   );
 
-const reasons = (): string =>
+const renderReasonCodesTable = (): string =>
   table(
     ['`reason-code`', 'Meaning'],
     Object.entries(REASONS).map(([name, meaning]) => [code(name), meaning]),
   );
 
-const sources = (): string =>
+const renderMetricsSourcesTable = (): string =>
   table(
     ['Source, by its input', 'Reads'],
     METRICS_PROVIDERS.map(({ name, title }) => [code(name), title]),
   );
 
-const stores = (): string =>
+const renderMetricsVendorsTable = (): string =>
   table(
     ['`store`', '`bucket`', '`delay`', 'Queries in one request', 'Further settings'],
     METRICS_VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
@@ -60,12 +61,12 @@ const stores = (): string =>
     ]),
   );
 
-const verdicts = (): string => table(['Verdict', 'The sentence in the report'], verdictRows());
+const renderVerdictsTable = (): string => table(['Verdict', 'The sentence in the report'], verdictRows());
 
-const TABLES: Readonly<Record<string, () => string>> = {
+const TABLE_RENDERERS: Readonly<Record<string, () => string>> = {
   inputs: inputSections,
-  outputs,
-  reasons,
+  outputs: renderOutputsTable,
+  reasons: renderReasonCodesTable,
   role: minimalRole,
   imports: importGraph,
   rules: ruleSections,
@@ -73,22 +74,23 @@ const TABLES: Readonly<Record<string, () => string>> = {
   'all-routers': () => routersTable(''),
   'refused-routes': refusedRoutes,
   ...ROUTER_TABLES,
-  sources,
-  stores,
-  verdicts,
+  sources: renderMetricsSourcesTable,
+  stores: renderMetricsVendorsTable,
+  verdicts: renderVerdictsTable,
 };
 
 /** Regenerates the content between each pair of markers. Throws on an unknown marker. */
 export const withTables = (text: string): string =>
   text.replaceAll(/<!-- generated:([\w-]+) -->\n[\s\S]*?<!-- \/generated -->/g, (_, name: string) => {
-    const make = TABLES[name];
-    if (make === undefined) throw new Error(`no table is called ${name} (known: ${Object.keys(TABLES).join(', ')})`);
-    return `<!-- generated:${name} -->\n\n${make()}\n\n<!-- /generated -->`;
+    const render = TABLE_RENDERERS[name];
+    if (render === undefined)
+      throw new Error(`no table is called ${name} (known: ${Object.keys(TABLE_RENDERERS).join(', ')})`);
+    return `<!-- generated:${name} -->\n\n${render()}\n\n<!-- /generated -->`;
   });
 
-const rewrite = (file: string): void => {
+const regenerateTablesInFile = (file: string): void => {
   const path = join(import.meta.dirname, '..', file);
   writeFileSync(path, withTables(readFileSync(path, 'utf8')));
 };
 
-if (import.meta.main) WITH_TABLES.forEach(rewrite);
+if (import.meta.main) WITH_TABLES.forEach(regenerateTablesInFile);

@@ -1,5 +1,6 @@
-// Runs the workflows that users copy under act, offline: no container, the sandbox in place of cluster and GitHub.
-// `node scripts/example.ts PATH-OF-ACT`
+// Runs the example workflows with `act`, offline and without containers. The sandbox replaces the cluster and GitHub.
+//
+//    node scripts/example.ts PATH-OF-ACT
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,28 +10,36 @@ import { shopObjects } from '../test/sandbox/shop.ts';
 
 const root = join(import.meta.dirname, '..');
 const REPOSITORY = 'acme/checkout';
-const LIMIT_MS = 180_000;
+const ACT_TIMEOUT_MS = 180_000;
 
-interface Ran {
+interface ActResult {
   readonly code: number | null;
   readonly text: string;
 }
 
 type Sandbox = Awaited<ReturnType<typeof startSandbox>>;
 
-/** act keeps its folders out of the checkout and of the user's home; secrets come by environment, never as arguments. */
-const act = (sandbox: Sandbox, home: string, workflow: string, ...options: readonly string[]): Promise<Ran> =>
+/**
+ * Runs a workflow with `act`. Its folders stay out of the checkout and the user's home, and secrets are passed in the
+ * environment, never as arguments.
+ */
+const runWorkflowWithAct = (
+  sandbox: Sandbox,
+  home: string,
+  workflow: string,
+  ...options: readonly string[]
+): Promise<ActResult> =>
   new Promise((resolve, reject) => {
     const [program = 'act'] = process.argv.slice(2);
-    const given = [
+    const baseArgs = [
       ['workflow_dispatch', '-W', `.github/workflows/${workflow}`, '-P', 'ubuntu-latest=-self-hosted'],
       ['--no-cache-server', '--env', `GITHUB_API_URL=${sandbox.github.url}`],
       ['--env', `GITHUB_REPOSITORY=${REPOSITORY}`, '-s', 'KUBECONFIG', '-s', 'GITHUB_TOKEN'],
     ].flat();
-    const child = spawn(program, [...given, ...options], {
+    const child = spawn(program, [...baseArgs, ...options], {
       cwd: root,
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: LIMIT_MS,
+      timeout: ACT_TIMEOUT_MS,
       env: {
         ...process.env,
         HOME: home,
@@ -41,23 +50,23 @@ const act = (sandbox: Sandbox, home: string, workflow: string, ...options: reado
       },
     });
     const parts: string[] = [];
-    const keep = (chunk: Buffer): void => {
+    const onOutput = (chunk: Buffer): void => {
       parts.push(chunk.toString());
       process.stdout.write(chunk);
     };
-    child.stdout.on('data', keep);
-    child.stderr.on('data', keep);
+    child.stdout.on('data', onOutput);
+    child.stderr.on('data', onOutput);
     child.on('error', reject);
     child.on('close', (code) => resolve({ code, text: parts.join('') }));
   });
 
-const claims: boolean[] = [];
-const claim = (what: string, holds: boolean): void => {
-  claims.push(holds);
-  console.log(`${holds ? 'passed' : 'FAILED'}: ${what}`);
+const results: boolean[] = [];
+const recordAssertion = (description: string, passed: boolean): void => {
+  results.push(passed);
+  console.log(`${passed ? 'passed' : 'FAILED'}: ${description}`);
 };
 
-const imageOf = (sandbox: Sandbox): string =>
+const getStableSpecJson = (sandbox: Sandbox): string =>
   JSON.stringify(sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.spec ?? null);
 
 const home = mkdtempSync(join(tmpdir(), 'canary-rollout-act-'));
@@ -69,32 +78,38 @@ try {
   await sandbox.measured();
 
   const before = sandbox.cluster.writes().length;
-  const plan = await act(sandbox, home, 'manual-release.yml', '--input', 'image=registry.example/checkout:1.4.2');
-  claim('manual release, plan only: the job succeeds', plan.code === 0);
-  claim('manual release, plan only: nothing is written', sandbox.cluster.writes().length === before);
+  const plan = await runWorkflowWithAct(
+    sandbox,
+    home,
+    'manual-release.yml',
+    '--input',
+    'image=registry.example/checkout:1.4.2',
+  );
+  recordAssertion('manual release, plan only: the job succeeds', plan.code === 0);
+  recordAssertion('manual release, plan only: nothing is written', sandbox.cluster.writes().length === before);
 
-  const good = [
+  const validArgs = [
     ['--input', 'image=registry.example/checkout:1.4.2'],
     ['--var', 'CANARY_INTERVAL=2s'],
   ].flat();
-  const release = await act(sandbox, home, 'example-release.yml', ...good);
-  claim('example release: the job succeeds', release.code === 0);
-  claim('example release: its last step has the status', / \| promoted - /.test(release.text));
-  claim('example release: stable runs the new image', imageOf(sandbox).includes('checkout:1.4.2'));
-  claim('example release: no token is in the log', !release.text.includes(sandbox.cluster.adminToken));
+  const release = await runWorkflowWithAct(sandbox, home, 'example-release.yml', ...validArgs);
+  recordAssertion('example release: the job succeeds', release.code === 0);
+  recordAssertion('example release: its last step has the status', / \| promoted - /.test(release.text));
+  recordAssertion('example release: stable runs the new image', getStableSpecJson(sandbox).includes('checkout:1.4.2'));
+  recordAssertion('example release: no token is in the log', !release.text.includes(sandbox.cluster.adminToken));
 
-  const wrong = [
+  const invalidArgs = [
     ['--input', 'image=registry.example/checkout:1.4.3'],
     ['--var', 'CANARY_INTERVAL=60'],
   ].flat();
-  const refused = await act(sandbox, home, 'example-release.yml', ...wrong);
-  claim('an interval without a unit: the job fails', refused.code === 1);
-  claim('an interval without a unit: the status says rejected', / \| rejected - /.test(refused.text));
-  claim('requests to GitHub fit its contract', sandbox.github.violations.length === 0);
+  const rejected = await runWorkflowWithAct(sandbox, home, 'example-release.yml', ...invalidArgs);
+  recordAssertion('an interval without a unit: the job fails', rejected.code === 1);
+  recordAssertion('an interval without a unit: the status says rejected', / \| rejected - /.test(rejected.text));
+  recordAssertion('requests to GitHub fit its contract', sandbox.github.violations.length === 0);
 } finally {
   await sandbox.stop();
   rmSync(home, { recursive: true, force: true });
 }
-const failed = claims.filter((holds) => !holds).length;
-console.log(`${claims.length - failed} passed, ${failed} failed`);
+const failed = results.filter((passed) => !passed).length;
+console.log(`${results.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

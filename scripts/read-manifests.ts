@@ -1,7 +1,9 @@
-// Reads manifests as a release does, for the `manifests` end-to-end suite, which cannot import src/.
-// Standard input is a JSON array of texts. Standard output is an array with the result for each.
+// Reads manifests as a release does, for the `manifests` end-to-end suite, which cannot import src/. Standard input is
+// a JSON array of texts, and standard output is an array with the result for each.
 //
-//   node scripts/read-manifests.ts [FOLDER]    with FOLDER, the kubectl or Helm in it converts what the reader refuses
+//    node scripts/read-manifests.ts [FOLDER]
+//
+// With FOLDER, its kubectl or Helm converts the manifests that the built-in parser rejects.
 import { tmpdir } from 'node:os';
 import { json } from 'node:stream/consumers';
 import { createLocalTools } from '../src/system/tools.ts';

@@ -1,8 +1,8 @@
-// Renders a chart as a plan does, for the `whole` end-to-end suite, which cannot import src/.
-// Standard input is a JSON object with `lines` of the input `helm`. Standard output has, for each line, its manifest or
-// null, and which of the given `flags` the action takes to have a value.
+// Renders a chart as `plan` does, for the `whole` end-to-end suite, which cannot import src/. Standard input is a JSON
+// object whose `lines` are values of the `helm` input. Standard output has each line's manifest or null, and those of
+// the given `flags` that the action expects to take a value.
 //
-//   node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
+//    node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
 import { json } from 'node:stream/consumers';
 import { createLocalTools } from '../src/system/tools.ts';
 import { createHelmClient } from '../src/whole-release/helm/client.ts';
@@ -19,14 +19,14 @@ const { kubeconfig, lines, flags } = (await json(process.stdin)) as {
 const environment = { PATH: helmFolder, HOME: workspace, EMPTY: '' };
 const tools = createLocalTools({ workspace, temporary: workspace, environment, kubeconfig: () => kubeconfig });
 
-const render = async (line: string): Promise<string | null> => {
+const renderHelmInput = async (line: string): Promise<string | null> => {
   const command = parseHelmCommand(line, environment);
   if (!command.ok) return null;
-  const reader = { tools, secrets: createSecretMasker(), logToolError: () => undefined };
-  const rendered = await createHelmClient({ ...reader, command: command.value, namespace }).render(false);
+  const clientOptions = { tools, secrets: createSecretMasker(), logToolError: () => undefined };
+  const rendered = await createHelmClient({ ...clientOptions, command: command.value, namespace }).render(false);
   return rendered.ok ? (rendered.value?.manifest ?? null) : null;
 };
 
 const manifests: (string | null)[] = [];
-for (const line of lines) manifests.push(await render(line));
+for (const line of lines) manifests.push(await renderHelmInput(line));
 process.stdout.write(JSON.stringify({ manifests, valueFlags: flags.filter(helmFlagTakesValue) }));

@@ -1,4 +1,4 @@
-// The sections of docs/reference/rules.md.
+// Generates the sections of docs/reference/rules.md.
 import { APPLICATION_CATALOG } from '../src/findings/catalog/application.ts';
 import { CLUSTER_CATALOG } from '../src/findings/catalog/cluster.ts';
 import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
@@ -13,7 +13,7 @@ import { STICKY_CATALOG } from '../src/findings/catalog/sticky.ts';
 import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
 import { code } from './tables.ts';
 
-/** By heading. */
+/** The catalogues of pre-flight rules, keyed by their heading in the docs. */
 export const CATALOGS: Readonly<Record<string, Readonly<Record<string, FindingDefinition>>>> = {
   Configuration: CONFIG_CATALOG,
   'Cluster access, discovery and checks': CLUSTER_CATALOG,
@@ -28,8 +28,8 @@ export const CATALOGS: Readonly<Record<string, Readonly<Record<string, FindingDe
   'Argo Rollouts and Flagger': EXTERNAL_CATALOG,
 };
 
-/** GitHub makes the anchor `#id` of the heading. */
-const ruleSection = ([id, rule]: readonly [string, FindingDefinition]): string =>
+/** The heading is the rule's id, so that GitHub gives it the anchor `#id`. */
+const renderRuleSection = ([id, rule]: readonly [string, FindingDefinition]): string =>
   `### ${id}\n\n${{ error: `Error, ${code(rule.code)}`, warning: 'Warning', note: 'Note' }[rule.severity]}. ${rule.summary}`;
 
 export const ruleSections = (): string =>
@@ -37,7 +37,7 @@ export const ruleSections = (): string =>
     .flatMap(([heading, catalog]) => [
       `## ${heading}`,
       ...Object.entries(catalog)
-        .sort(([one], [other]) => (one < other ? -1 : 1))
-        .map(ruleSection),
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .map(renderRuleSection),
     ])
     .join('\n\n');

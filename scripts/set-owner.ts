@@ -4,34 +4,37 @@ import { lstatSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const REPOSITORY = 'canary-rollout';
-/** Composed, so that this script does not rewrite itself. */
+/** The placeholder is built from parts, so that this script does not rewrite itself. */
 export const PLACEHOLDER = `OWNER/${REPOSITORY}`;
 /** A Markdown line that ends with this comment only explains the placeholder, and is removed with it. */
-const NOTE = /^.*<!-- placeholder -->\r?\n(?:\r?\n)?/gm;
-/** dist/ is rebuilt instead, and test/released/ holds what past releases saved. */
-const SKIPPED = /^(?:dist|test\/released)\//;
+const PLACEHOLDER_NOTE = /^.*<!-- placeholder -->\r?\n(?:\r?\n)?/gm;
+/** Skips dist/, which is rebuilt instead, and test/released/, which holds the state that past releases saved. */
+const SKIPPED_PATH = /^(?:dist|test\/released)\//;
 const GITHUB_OWNER = /^[a-z\d][\w-]{0,38}$/i;
 
 export interface Replaced {
   readonly changed: readonly string[];
-  /** Pages that still mention `OWNER` in prose. */
+  /** The pages that still mention `OWNER` in prose. */
   readonly toReview: readonly string[];
 }
 
-const trackedFiles = (root: string): readonly string[] =>
+const listTrackedFiles = (root: string): readonly string[] =>
   execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8', maxBuffer: 64 * 2 ** 20 })
     .split('\0')
-    .filter((file) => !SKIPPED.test(file) && lstatSync(join(root, file), { throwIfNoEntry: false })?.isFile());
+    .filter((file) => !SKIPPED_PATH.test(file) && lstatSync(join(root, file), { throwIfNoEntry: false })?.isFile());
 
 export const setOwner = (root: string, owner: string): Replaced => {
   if (!GITHUB_OWNER.test(owner))
     throw new Error(`"${owner}" is not a GitHub user or organization. Example: npm run set-owner -- my-org`);
   const [changed, toReview]: [string[], string[]] = [[], []];
-  for (const file of trackedFiles(root)) {
+  for (const file of listTrackedFiles(root)) {
     // latin1 maps each byte to one character, so that all other bytes stay as they are.
     const before = readFileSync(join(root, file), 'latin1');
     const isPage = file.endsWith('.md');
-    const after = (isPage ? before.replace(NOTE, '') : before).replaceAll(PLACEHOLDER, `${owner}/${REPOSITORY}`);
+    const after = (isPage ? before.replace(PLACEHOLDER_NOTE, '') : before).replaceAll(
+      PLACEHOLDER,
+      `${owner}/${REPOSITORY}`,
+    );
     if (isPage && after.includes('`OWNER`')) toReview.push(file);
     if (after === before) continue;
     writeFileSync(join(root, file), after, 'latin1');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 export const root = join(import.meta.dirname, '..');
 
-/** Repository paths with forward slashes on every system, sorted. */
+/** Lists the repository's files that match these globs, sorted and with forward slashes on every system. */
 export const files = (...patterns: readonly string[]): readonly string[] =>
   patterns
     .flatMap((pattern) => globSync(pattern, { cwd: root }))
@@ -13,29 +13,32 @@ export const files = (...patterns: readonly string[]): readonly string[] =>
 
 export const textOf = (file: string): string => readFileSync(join(root, file), 'utf8').replaceAll('\r\n', '\n');
 
-// Comments, strings, templates and regular expressions, in the order in which the first character decides. A slash
-// begins a regular expression only after a character that cannot end a value.
-const TOKENS =
+// Matches comments, strings, template literals and regular expressions, each by its first character. A slash begins a
+// regular expression only after a character that cannot end a value.
+const NON_CODE_TOKEN =
   /\/\/[^\n]*|\/\*[\s\S]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`|(?<=[(,=:[!&|?{};>]\s*|return\s+)\/(?![/*])(?:\\.|\[(?:\\.|[^\]\\\n])*\]|[^/\\\n])+\/[a-z]*/g;
 
 const isComment = (token: string): boolean => token.startsWith('//') || token.startsWith('/*');
 
-// What stands inside `${}` of a template is code and stays.
-const holes = (template: string): string =>
+// The `${}` expressions of a template literal are code, so they are kept.
+const extractTemplateExpressions = (template: string): string =>
   [...template.matchAll(/\$\{([^}]*)\}/g)].map((match) => match[1]).join(' ; ');
 
-/** The text without comments; strings stay, so that import lines can be read. */
+/** Removes the comments from source text. Strings are kept, so that imports can still be read. */
 export const withoutComments = (text: string): string =>
-  text.replace(TOKENS, (token) => (isComment(token) ? ' ' : token));
+  text.replace(NON_CODE_TOKEN, (token) => (isComment(token) ? ' ' : token));
 
-/** Code only: words in comments, strings and regular expressions say nothing about what it does. */
+/** Removes comments, strings and regular expressions from source text, because the words in them are not code. */
 export const codeOf = (text: string): string =>
-  text.replace(TOKENS, (token) => {
+  text.replace(NON_CODE_TOKEN, (token) => {
     if (isComment(token)) return ' ';
-    return token.startsWith('`') ? ` ${holes(token)} ` : "''";
+    return token.startsWith('`') ? ` ${extractTemplateExpressions(token)} ` : "''";
   });
 
-/** Every module a file names: static (types too), re-exported, for its effects, dynamic. */
+/**
+ * Lists every module that source text imports: static and type imports, re-exports, side-effect imports and dynamic
+ * imports.
+ */
 export const importsOf = (text: string): readonly string[] => {
   const source = withoutComments(text);
   const patterns = [

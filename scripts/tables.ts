@@ -2,11 +2,11 @@ import { markdownTable } from 'markdown-table';
 
 export const code = (text: string): string => `\`${text}\``;
 
-/** A cell of a table: a pipe would end it, a line break the row. */
-const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll(/\s*\n\s*/g, ' ');
+/** Escapes pipes, which would end the cell, and removes line breaks, which would end the row. */
+const escapeTableCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll(/\s*\n\s*/g, ' ');
 
 export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   markdownTable(
-    [head, ...rows].map((row) => row.map(cell)),
+    [head, ...rows].map((row) => row.map(escapeTableCell)),
     { alignDelimiters: false, padding: true },
   );

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The golden file of the analysis: one verdict for each case. */
-const GOLDEN = join(import.meta.dirname, '../test/unit/analysis/verdicts.txt');
+/** The canary analysis' golden file, which has one verdict for each case. */
+const GOLDEN_FILE = join(import.meta.dirname, '../test/unit/analysis/verdicts.txt');
 
-/** Verdict as a reader calls it, and the story whose sentence shows it. */
-const SHOWN: readonly (readonly [verdict: string, story: string])[] = [
+/** Pairs each verdict's label in the docs with the golden case whose sentence illustrates it. */
+const DOCUMENTED_VERDICTS: readonly (readonly [verdict: string, story: string])[] = [
   ['rolled back', 'failed'],
   ['rolled back', 'slower'],
   ['rolled back, one pod', 'failed on one pod'],
@@ -17,24 +17,26 @@ const SHOWN: readonly (readonly [verdict: string, story: string])[] = [
   ['passed, stable is worse', 'stable is worse'],
 ];
 
-/** Sentences by story, without the verdict and the odds before them. */
-const stories = (): ReadonlyMap<string, readonly string[]> =>
+/** Reads each golden case's report sentences, without the verdict and evidence score that precede them. */
+const readSentencesByCase = (): ReadonlyMap<string, readonly string[]> =>
   new Map(
-    readFileSync(GOLDEN, 'utf8')
+    readFileSync(GOLDEN_FILE, 'utf8')
       .trim()
       .split(/\n\n+/)
       .map((block) => {
-        const [story = '', ...lines] = block.split('\n');
-        return [story, lines.map((line) => line.replace(/^ +[a-z]+ +(?:(?:over a million|[\d.,]+): )?/, ''))];
+        const [caseName = '', ...lines] = block.split('\n');
+        return [caseName, lines.map((line) => line.replace(/^ +[a-z]+ +(?:(?:over a million|[\d.,]+): )?/, ''))];
       }),
   );
 
-/** Rows of the table in docs/concepts/canary-analysis.md. A story that is not in the golden file throws. */
+/**
+ * Builds the rows of the verdict table in docs/concepts/canary-analysis.md. Throws if a case is not in the golden file.
+ */
 export const verdictRows = (): readonly (readonly [verdict: string, sentence: string])[] => {
-  const all = stories();
-  return SHOWN.map(([verdict, story]) => {
-    const [sentence] = all.get(story) ?? [];
-    if (sentence === undefined) throw new Error(`test/unit/analysis/verdicts.txt: no story is called "${story}"`);
+  const sentencesByCase = readSentencesByCase();
+  return DOCUMENTED_VERDICTS.map(([verdict, caseName]) => {
+    const [sentence] = sentencesByCase.get(caseName) ?? [];
+    if (sentence === undefined) throw new Error(`test/unit/analysis/verdicts.txt: no story is called "${caseName}"`);
     return [verdict, sentence];
   });
 };

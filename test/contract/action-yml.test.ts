@@ -7,23 +7,23 @@ import { INPUTS } from '../../src/config/inputs/inputs.ts';
 import { NOTIFIER_INPUTS } from '../../src/config/inputs/notifier-inputs.ts';
 import { ACTION_OUTPUTS } from '../../src/config/inputs/outputs.ts';
 
-const text = readFileSync('action.yml', 'utf8');
+const actionYmlText = readFileSync('action.yml', 'utf8');
 
-// https://docs.github.com/en/actions/reference/workflows-and-actions/metadata-syntax
+// The allowed values come from https://docs.github.com/en/actions/reference/workflows-and-actions/metadata-syntax
 const ICONS = ['trending-up'];
 const COLORS = ['white', 'black', 'yellow', 'blue', 'green', 'orange', 'red', 'purple', 'gray-dark'];
-const NAME = /^[a-z]+(-[a-z]+)*$/;
+const KEBAB_CASE_NAME = /^[a-z]+(-[a-z]+)*$/;
 
-const ACTION = z.strictObject({
+const ACTION_SCHEMA = z.strictObject({
   name: z.string().min(1),
   description: z.string().min(1).max(125),
   author: z.string().min(1),
   branding: z.strictObject({ icon: z.enum(ICONS), color: z.enum(COLORS) }),
   inputs: z.record(
-    z.string().regex(NAME),
+    z.string().regex(KEBAB_CASE_NAME),
     z.strictObject({ description: z.string().min(1), required: z.literal(false), default: z.string().optional() }),
   ),
-  outputs: z.record(z.string().regex(NAME), z.strictObject({ description: z.string().min(1) })),
+  outputs: z.record(z.string().regex(KEBAB_CASE_NAME), z.strictObject({ description: z.string().min(1) })),
   runs: z.strictObject({
     using: z.literal('node24'),
     main: z.literal('dist/index.js'),
@@ -32,31 +32,31 @@ const ACTION = z.strictObject({
   }),
 });
 
-const action = ACTION.parse(parse(text));
+const action = ACTION_SCHEMA.parse(parse(actionYmlText));
 
 describe('action.yml', () => {
-  test('is what scripts/action.ts writes', () => {
-    expect(text).toBe(actionYml());
+  test('action.yml matches the output of scripts/action.ts', () => {
+    expect(actionYmlText).toBe(actionYml());
   });
 
-  test('has the inputs of the catalogue, in its order, with its descriptions', () => {
+  test('action.yml lists every input in order, with its description', () => {
     const descriptions = Object.entries(action.inputs).map(([name, { description }]) => [name, description]);
 
     expect(descriptions).toEqual(INPUTS.map((input) => [input.name, input.description]));
   });
 
-  test('has the outputs of the catalogue, in its order, with their descriptions', () => {
+  test('action.yml lists every output in order, with its description', () => {
     const descriptions = Object.entries(action.outputs).map(([name, { description }]) => [name, description]);
 
     expect(descriptions).toEqual(ACTION_OUTPUTS.map((output) => [output.name, output.description]));
   });
 
-  test('fills in a default only where the config file has no say', () => {
-    const filled = Object.entries(action.inputs).flatMap(([name, { default: value }]) =>
+  test('action.yml sets defaults only for inputs that the config file cannot set', () => {
+    const defaults = Object.entries(action.inputs).flatMap(([name, { default: value }]) =>
       value === undefined ? [] : [[name, value]],
     );
 
-    expect(filled).toEqual([
+    expect(defaults).toEqual([
       ['command', 'run'],
       ['github-token', `\${{ github.token }}`],
     ]);
@@ -64,11 +64,11 @@ describe('action.yml', () => {
   });
 });
 
-describe('the catalogue of inputs', () => {
-  test('keeps credentials, the target of the run and the watchdog out of the config file', () => {
-    const kept = INPUTS.filter((input) => !input.inConfigFile).map((input) => input.name);
+describe('the input definitions', () => {
+  test("keeps credentials, the run's target and the watchdog inputs out of the config file", () => {
+    const actionOnlyInputs = INPUTS.filter((input) => !input.inConfigFile).map((input) => input.name);
 
-    expect(kept.toSorted()).toEqual(
+    expect(actionOnlyInputs.toSorted()).toEqual(
       [
         'command',
         'config',
@@ -98,10 +98,10 @@ describe('the catalogue of inputs', () => {
         ...NOTIFIER_INPUTS.map(({ name }) => name),
       ].sort(),
     );
-    for (const input of INPUTS) if (input.secret) expect(kept).toContain(input.name);
+    for (const input of INPUTS) if (input.secret) expect(actionOnlyInputs).toContain(input.name);
   });
 
-  test('names every input once', () => {
+  test('defines each input name only once', () => {
     const names = INPUTS.map((input) => input.name);
 
     expect(new Set(names).size).toBe(names.length);

@@ -2,11 +2,12 @@ import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { codeOf, files, importsOf, textOf } from '../../scripts/sources.ts';
 
-// The layers of docs/architecture.md, from the bottom. A folder imports only from lower layers, not from its own.
+// The layers of docs/architecture.md, from the bottom. A folder may import only from lower layers, and not from other
+// folders in its own layer.
 const MODEL = ['findings', 'kube/objects', 'promql', 'model'];
 const LAYERS: readonly (readonly string[])[] = [
   ['util'],
-  // These four refer to each other's types, and count as one folder.
+  // These four folders refer to each other's types, and count as one.
   MODEL,
   ['ports', 'analysis', 'kube/kubeconfig', 'kube/manifests'],
   ['rollout/machine'],
@@ -24,7 +25,8 @@ const LAYERS: readonly (readonly string[])[] = [
   ['main.ts'],
 ];
 
-// They implement the ports. Only a front end chooses them: the layers in between get them as arguments.
+// Adapters implement the ports. Only a front end chooses an adapter, and the layers in between receive it as an
+// argument.
 const ADAPTERS = [
   'routers',
   'rollout/watchdog',
@@ -37,24 +39,24 @@ const ADAPTERS = [
 ];
 const FRONT_ENDS = ['bootstrap', 'action', 'cli'];
 
-// Between the subfolders of one folder: the key never imports from these.
-const NEVER: Readonly<Record<string, RegExp>> = {
+// Rules between subfolders: each key must not import from a folder that matches its pattern.
+const FORBIDDEN_IMPORTS: Readonly<Record<string, RegExp>> = {
   'src/config/text': /^src\/config(?!\/text$)/,
-  // Shared router code knows no router, and its two ways to split traffic do not know each other.
+  // Shared router code imports no specific router, and its weighted and sibling strategies do not import each other.
   'src/routers/base': /^src\/routers(?!\/base$)/,
   'src/routers/base/sibling': /^src\/routers(?!\/base)|\/weighted$/,
   'src/routers/base/weighted': /^src\/routers(?!\/base)|\/sibling$/,
   'src/workloads/deployment/read': /^src\/workloads(?!\/deployment\/read$)/,
 };
 
-// The only places that know a library. A library that is not named here may not be imported in src/ at all.
-const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
+// The folders that may import each library. A library that is not listed here may not be imported in src/ at all.
+const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@actions/core': ['action', 'github'],
   '@actions/github': ['github'],
   '@kubernetes/client-node': ['kube/kubeconfig'],
   'node-fetch': ['system'],
   hpagent: ['system'],
-  // Reads only; writes are repeated by the reconciler, from a fresh read.
+  // Only reads are retried here. The reconciler retries writes, after a fresh read.
   'p-retry': ['system', 'kube/client'],
   yaml: ['config', 'migrate', 'kube/kubeconfig', 'kube/manifests', 'cli'],
   zod: ['model', 'rollout/state', 'config', 'report', 'providers', 'controllers'],
@@ -67,18 +69,18 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   'markdown-table': ['migrate', 'report'],
 };
 
-// With `import type` only, so that nothing of them is loaded.
-const TYPE_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
+// These folders may use a library only with `import type`, so that it is not loaded.
+const FOLDERS_BY_TYPE_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@kubernetes/client-node': ['kube/objects'],
   '@lezer/common': ['promql', 'config'],
 };
 
-const PURE = [
+const PURE_FOLDERS = [
   ...['util', ...MODEL, 'analysis', 'rollout/machine', 'workloads', 'routers', 'rollout/watchdog', 'report'],
   ...['kube/manifests', 'rules', 'config', 'migrate', 'controllers/adapters', 'controllers/machine'],
 ];
 
-const IMPURE: readonly (readonly [what: string, pattern: RegExp])[] = [
+const IMPURE_PATTERNS: readonly (readonly [what: string, pattern: RegExp])[] = [
   ['the clock', /\bDate\s*\.\s*now\b|\bnew\s+Date\s*(?:\(\s*\)|[;,)\]}])|(?<!new\s)\bDate\s*\(|\bperformance\s*\./],
   ['randomness', /\bMath\s*\.\s*random\b|\brandom(?:UUID|Bytes|Int|FillSync)\b|\bgetRandomValues\b/],
   ['the process', /\bprocess\s*[.[]|\bglobalThis\b/],
@@ -88,59 +90,63 @@ const IMPURE: readonly (readonly [what: string, pattern: RegExp])[] = [
 ];
 
 const sources = files('src/**/*.ts');
-const partOf = (file: string): string => LAYERS.flat().find((part) => `${file}/`.startsWith(`src/${part}/`)) ?? '';
-const layerOf = (part: string): number => LAYERS.findIndex((layer) => layer.includes(part));
+const getLayerFolder = (file: string): string =>
+  LAYERS.flat().find((folder) => `${file}/`.startsWith(`src/${folder}/`)) ?? '';
+const getLayerIndex = (folder: string): number => LAYERS.findIndex((layer) => layer.includes(folder));
 const isRelative = (specifier: string): boolean => specifier.startsWith('.');
-const resolve = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier);
-const packageOf = (specifier: string): string =>
+const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier);
+const getPackageName = (specifier: string): string =>
   specifier
     .split('/')
     .slice(0, specifier.startsWith('@') ? 2 : 1)
     .join('/');
 
-const graph = new Map(sources.map((file) => [file, importsOf(textOf(file))]));
-const edges = new Map(
-  [...graph].map(([file, all]) => [file, all.filter(isRelative).map((specifier) => resolve(file, specifier))]),
+const specifiersByFile = new Map(sources.map((file) => [file, importsOf(textOf(file))]));
+const importsByFile = new Map(
+  [...specifiersByFile].map(([file, specifiers]) => [
+    file,
+    specifiers.filter(isRelative).map((specifier) => resolveImport(file, specifier)),
+  ]),
 );
 
-/** The imports for which `isWrong` holds, as `from -> to`. */
-const importsWhere = (isWrong: (file: string, target: string) => boolean): readonly string[] =>
-  [...edges].flatMap(([file, targets]) =>
+/** Lists the imports for which `isWrong` is true, as `from -> to`. */
+const listImportsWhere = (isWrong: (file: string, target: string) => boolean): readonly string[] =>
+  [...importsByFile].flatMap(([file, targets]) =>
     targets.filter((target) => isWrong(file, target)).map((target) => `${file} -> ${target}`),
   );
 
-/** The files of a folder, and all that they import, directly or not. */
-const reachedFrom = (folder: string): readonly string[] => {
+/** Lists a folder's files, and every file that they import directly or indirectly. */
+const listTransitiveImports = (folder: string): readonly string[] => {
   const reached = new Set(files(`src/${folder}/**/*.ts`));
-  for (const file of reached) for (const target of edges.get(file) ?? []) reached.add(target);
+  for (const file of reached) for (const target of importsByFile.get(file) ?? []) reached.add(target);
   return [...reached];
 };
 
-/** The first cycle that a walk from `start` comes to, as the files on it. */
-const cycleIn = (links: ReadonlyMap<string, readonly string[]>): readonly string[] | null => {
+/** Returns the files on the first import cycle that it finds, or null if there is none. */
+const findImportCycle = (links: ReadonlyMap<string, readonly string[]>): readonly string[] | null => {
   const done = new Set<string>();
   const walk = (file: string, path: readonly string[]): readonly string[] | null => {
     if (path.includes(file)) return [...path.slice(path.indexOf(file)), file];
     if (done.has(file)) return null;
     for (const next of links.get(file) ?? []) {
-      const found = walk(next, [...path, file]);
-      if (found) return found;
+      const cycle = walk(next, [...path, file]);
+      if (cycle) return cycle;
     }
     done.add(file);
     return null;
   };
   for (const file of links.keys()) {
-    const found = walk(file, []);
-    if (found) return found;
+    const cycle = walk(file, []);
+    if (cycle) return cycle;
   }
   return null;
 };
 
-const impurities = (code: string): readonly string[] =>
-  IMPURE.filter(([, pattern]) => pattern.test(code)).map(([what]) => what);
+const listImpurities = (code: string): readonly string[] =>
+  IMPURE_PATTERNS.filter(([, pattern]) => pattern.test(code)).map(([impurity]) => impurity);
 
-describe('the reader of sources', () => {
-  test('sees every form of import and none in a comment or a string', () => {
+describe('the source scanner', () => {
+  test('finds every form of import, and ignores imports in comments', () => {
     const text = [
       "import { a } from './a.ts';",
       "import type {\n  B,\n} from './b.ts';",
@@ -154,11 +160,11 @@ describe('the reader of sources', () => {
     expect([...importsOf(text)].sort()).toEqual(['./a.ts', './b.ts', './c.ts', './d.ts', './e.ts']);
   });
 
-  test('keeps code and drops comments, strings and regular expressions', () => {
+  test('ignores comments, strings and regular expressions when it scans for impure code', () => {
     const template = '`x $' + '{process.pid} setTimeout`';
     const code = codeOf(`// Date.now\nconst a = 'Date.now'; const b = /Date.now'/; const c = ${template};`);
 
-    expect(impurities(code)).toEqual(['the process']);
+    expect(listImpurities(code)).toEqual(['the process']);
   });
 
   test.each([
@@ -171,26 +177,26 @@ describe('the reader of sources', () => {
     ['setTimeout(f, 1)', 'a timer'],
     ['console.log(1)', 'output'],
     ["fetch('x')", 'the network'],
-  ])('calls %s impure', (code, what) => {
-    expect(impurities(codeOf(code))).toContain(what);
+  ])('the source scanner flags `%s` as impure', (code, impurity) => {
+    expect(listImpurities(codeOf(code))).toContain(impurity);
   });
 
-  test('calls a date made from an argument pure', () => {
-    expect(impurities('new Date(at).toISOString()')).toEqual([]);
+  test('treats `new Date(at)` as pure', () => {
+    expect(listImpurities('new Date(at).toISOString()')).toEqual([]);
   });
 
-  test('finds a cycle', () => {
+  test('finds a cycle in an import graph', () => {
     const links = new Map([
       ['a', ['b']],
       ['b', ['c']],
       ['c', ['b']],
     ]);
 
-    expect(cycleIn(links)).toEqual(['b', 'c', 'b']);
+    expect(findImportCycle(links)).toEqual(['b', 'c', 'b']);
   });
 });
 
-test('the map names files that exist', () => {
+test('docs/architecture.md names only files that exist', () => {
   const named = [...textOf('docs/architecture.md').matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g)].map(([, file = '']) => file);
   const known = files('src/**/*.ts', 'test/contract/*.ts');
 
@@ -199,56 +205,66 @@ test('the map names files that exist', () => {
 });
 
 describe('imports', () => {
-  test('every file of src/ is in a layer, and every folder of a layer exists', () => {
-    expect(sources.filter((file) => partOf(file) === '')).toEqual([]);
-    expect(LAYERS.flat().filter((part) => !sources.map(partOf).includes(part))).toEqual([]);
+  test("every file in src/ belongs to a layer, and every layer's folders exist", () => {
+    expect(sources.filter((file) => getLayerFolder(file) === '')).toEqual([]);
+    expect(LAYERS.flat().filter((folder) => !sources.map(getLayerFolder).includes(folder))).toEqual([]);
   });
 
-  test('lead to files that exist, named with their ending', () => {
-    expect(importsWhere((_, target) => !edges.has(target))).toEqual([]);
+  test('every relative import names an existing file, with its extension', () => {
+    expect(listImportsWhere((_, target) => !importsByFile.has(target))).toEqual([]);
   });
 
-  test('go down the layers', () => {
+  test('every import between folders goes to a lower layer', () => {
     const goesDown = (from: string, to: string): boolean =>
-      from === to || layerOf(to) < layerOf(from) || (MODEL.includes(from) && MODEL.includes(to));
+      from === to || getLayerIndex(to) < getLayerIndex(from) || (MODEL.includes(from) && MODEL.includes(to));
 
-    expect(importsWhere((file, target) => !goesDown(partOf(file), partOf(target)))).toEqual([]);
+    expect(listImportsWhere((file, target) => !goesDown(getLayerFolder(file), getLayerFolder(target)))).toEqual([]);
   });
 
-  test('of an adapter are only in a front end or another adapter', () => {
-    const may = [...ADAPTERS, ...FRONT_ENDS];
+  test('only front ends and other adapters import an adapter', () => {
+    const allowedImporters = [...ADAPTERS, ...FRONT_ENDS];
 
-    expect(importsWhere((file, target) => ADAPTERS.includes(partOf(target)) && !may.includes(partOf(file)))).toEqual(
-      [],
-    );
+    expect(
+      listImportsWhere(
+        (file, target) => ADAPTERS.includes(getLayerFolder(target)) && !allowedImporters.includes(getLayerFolder(file)),
+      ),
+    ).toEqual([]);
   });
 
-  test('keep subfolders apart', () => {
+  test('no subfolder imports from a subfolder that is forbidden to it', () => {
     const { dirname } = posix;
 
-    expect(Object.keys(NEVER).filter((folder) => !sources.some((file) => dirname(file) === folder))).toEqual([]);
-    expect(importsWhere((file, target) => NEVER[dirname(file)]?.test(dirname(target)) === true)).toEqual([]);
+    expect(
+      Object.keys(FORBIDDEN_IMPORTS).filter((folder) => !sources.some((file) => dirname(file) === folder)),
+    ).toEqual([]);
+    expect(
+      listImportsWhere((file, target) => FORBIDDEN_IMPORTS[dirname(file)]?.test(dirname(target)) === true),
+    ).toEqual([]);
   });
 
-  test('form no cycle, types included', () => {
-    expect(cycleIn(edges)).toBeNull();
+  test('src/ has no import cycle, including type imports', () => {
+    expect(findImportCycle(importsByFile)).toBeNull();
   });
 
-  test('name a library only where it is known', () => {
+  test('each library is imported only in the folders that may use it', () => {
     const isTypeOnly = (file: string, specifier: string): boolean =>
-      TYPE_LIBRARIES[packageOf(specifier)]?.includes(partOf(file)) === true &&
+      FOLDERS_BY_TYPE_LIBRARY[getPackageName(specifier)]?.includes(getLayerFolder(file)) === true &&
       !importsOf(textOf(file).replace(/^import type [^;]*;/gm, '')).includes(specifier);
-    const wrong = [...graph].flatMap(([file, all]) =>
-      all
+    const violations = [...specifiersByFile].flatMap(([file, specifiers]) =>
+      specifiers
         .filter((specifier) => !isRelative(specifier) && !specifier.startsWith('node:'))
-        .filter((specifier) => !LIBRARIES[packageOf(specifier)]?.includes(partOf(file)) && !isTypeOnly(file, specifier))
+        .filter(
+          (specifier) =>
+            !FOLDERS_BY_LIBRARY[getPackageName(specifier)]?.includes(getLayerFolder(file)) &&
+            !isTypeOnly(file, specifier),
+        )
         .map((specifier) => `${file} -> ${specifier}`),
     );
 
-    expect(wrong).toEqual([]);
+    expect(violations).toEqual([]);
   });
 
-  test('ports hold types only', () => {
+  test('src/ports exports only types', () => {
     const values = files('src/ports/*.ts').filter((file) =>
       /\bexport\s+(?:async\s+)?(?:const|let|var|function|class)\b/.test(codeOf(textOf(file))),
     );
@@ -259,47 +275,47 @@ describe('imports', () => {
   test.each(['test/sandbox', 'test/e2e', 'test/explore', 'test/acceptance'])(
     '%s imports nothing from src/',
     (folder) => {
-      const wrong = files(`${folder}/**/${folder === 'test/acceptance' ? '*' : '!(*.test)'}.ts`).flatMap((file) =>
+      const violations = files(`${folder}/**/${folder === 'test/acceptance' ? '*' : '!(*.test)'}.ts`).flatMap((file) =>
         importsOf(textOf(file))
-          .filter((specifier) => isRelative(specifier) && resolve(file, specifier).startsWith('src/'))
+          .filter((specifier) => isRelative(specifier) && resolveImport(file, specifier).startsWith('src/'))
           .map((specifier) => `${file} -> ${specifier}`),
       );
 
-      expect(wrong).toEqual([]);
+      expect(violations).toEqual([]);
     },
   );
 });
 
 describe('purity', () => {
-  test.each(PURE)('%s has no clock, randomness, timer, environment, output or network', (part) => {
-    const wrong = reachedFrom(part).flatMap((file) =>
-      impurities(codeOf(textOf(file))).map((what) => `${file}: ${what}`),
+  test.each(PURE_FOLDERS)('%s has no clock, randomness, timer, environment, output or network', (folder) => {
+    const violations = listTransitiveImports(folder).flatMap((file) =>
+      listImpurities(codeOf(textOf(file))).map((impurity) => `${file}: ${impurity}`),
     );
 
-    expect(wrong).toEqual([]);
+    expect(violations).toEqual([]);
   });
 
-  // A hash of its arguments is a function like any other.
-  test.each(PURE)('%s takes nothing from Node but a hash', (part) => {
-    const wrong = reachedFrom(part).flatMap((file) =>
+  // `createHash` is allowed, because a hash is a pure function.
+  test.each(PURE_FOLDERS)('%s imports nothing from Node except `createHash`', (folder) => {
+    const violations = listTransitiveImports(folder).flatMap((file) =>
       importsOf(textOf(file))
         .filter((specifier) => specifier.startsWith('node:') && specifier !== 'node:crypto')
         .map((specifier) => `${file} -> ${specifier}`),
     );
-    const beyond = reachedFrom(part).filter((file) =>
+    const cryptoViolations = listTransitiveImports(folder).filter((file) =>
       [...textOf(file).matchAll(/^import\s+(.*?)\s+from\s+'node:crypto'/gms)].some(
         ([, names]) => names !== '{ createHash }',
       ),
     );
 
-    expect([...wrong, ...beyond]).toEqual([]);
+    expect([...violations, ...cryptoViolations]).toEqual([]);
   });
 });
 
-describe('form', () => {
+describe('code conventions', () => {
   const tools = ['test/sandbox/**/*.ts', 'test/e2e/**/*.ts', 'test/explore/**/*.ts', 'scripts/*.ts'];
-  const all = files('src/**/*.ts', 'scripts/*.ts', 'test/**/*.ts');
-  // Vitest dictates the form of a runner: a subclass, exported by default.
+  const allFiles = files('src/**/*.ts', 'scripts/*.ts', 'test/**/*.ts');
+  // Vitest requires a custom runner to be a subclass and a default export.
   const plugins = [...textOf('vitest.config.ts').matchAll(/\brunner: '([^']+)'/g)].map(([, file]) => file);
 
   const forbidden: readonly (readonly [what: string, pattern: RegExp, example: string])[] = [
@@ -312,20 +328,20 @@ describe('form', () => {
   test.each(forbidden)('no file has %s', (_, pattern, example) => {
     expect(pattern.test(codeOf(example))).toBe(true);
     expect(pattern.test(codeOf('class LockError extends Error {}'))).toBe(false);
-    expect(all.filter((file) => !plugins.includes(file) && pattern.test(codeOf(textOf(file))))).toEqual([]);
+    expect(allFiles.filter((file) => !plugins.includes(file) && pattern.test(codeOf(textOf(file))))).toEqual([]);
   });
 
-  test('no module of src/ keeps state', () => {
+  test('no module in src/ has a top-level `let` or `var`', () => {
     expect(sources.filter((file) => /^(?:export\s+)?(?:let|var)\s/m.test(codeOf(textOf(file))))).toEqual([]);
   });
 
-  test('nothing silences the compiler or the linter', () => {
-    const silencer = new RegExp(`@ts-(?:ignore|nocheck|expect-error)|${'biome'}-ignore`);
+  test('no source or tool file suppresses compiler or linter errors', () => {
+    const suppressionPattern = new RegExp(`@ts-(?:ignore|nocheck|expect-error)|${'biome'}-ignore`);
 
-    expect(files('src/**/*.ts', ...tools).filter((file) => silencer.test(textOf(file)))).toEqual([]);
+    expect(files('src/**/*.ts', ...tools).filter((file) => suppressionPattern.test(textOf(file)))).toEqual([]);
   });
 
   test('file names are kebab-case', () => {
-    expect(all.filter((file) => !/^[a-z0-9-]+(?:\.[a-z0-9-]+)*\.ts$/.test(posix.basename(file)))).toEqual([]);
+    expect(allFiles.filter((file) => !/^[a-z0-9-]+(?:\.[a-z0-9-]+)*\.ts$/.test(posix.basename(file)))).toEqual([]);
   });
 });

@@ -4,39 +4,39 @@ import { textOf } from '../../scripts/sources.ts';
 import { COMMENT_COMMANDS } from '../../src/github/chatops.ts';
 import { examples, isOurs, listOf, mapOf, usesIn, workflows } from './examples.ts';
 
-const FILE = 'examples/chatops/workflows/chatops.yml';
-const workflow = mapOf(parse(textOf(FILE)));
+const WORKFLOW_FILE = 'examples/chatops/workflows/chatops.yml';
+const workflow = mapOf(parse(textOf(WORKFLOW_FILE)));
 const jobs = Object.entries(mapOf(workflow['jobs'])).map(([name, job]) => [name, mapOf(job)] as const);
 
-/** What an expression may see of an event. */
-interface Given {
+/** The parts of a triggering event that a workflow expression can read. */
+interface TriggerEvent {
   readonly inputs?: { readonly command?: string };
   readonly body?: string;
   readonly isIssue?: boolean;
 }
 
 /**
- * Expressions of GitHub as far as these workflows use them: their operators are JavaScript's, their functions ignore
- * case (https://docs.github.com/en/actions/reference/workflows-and-actions/expressions).
+ * Evaluates the subset of GitHub expressions that these workflows use. The operators match JavaScript's, and the
+ * functions ignore case (https://docs.github.com/en/actions/reference/workflows-and-actions/expressions).
  */
-const evaluate = (expression: string, { inputs = {}, body, isIssue = false }: Given): unknown => {
+const evaluateExpression = (expression: string, { inputs = {}, body, isIssue = false }: TriggerEvent): unknown => {
   const text = expression.replaceAll(/\$\{\{|\}\}/g, '').trim();
   const event = {
     issue: body === undefined || isIssue ? {} : { pull_request: { url: 'https://example.com' } },
     comment: body === undefined ? {} : { body },
     repository: { default_branch: 'main' },
   };
-  const startsWith = (value: unknown, start: string): boolean =>
+  const startsWith = (value: unknown, prefix: string): boolean =>
     String(value ?? '')
       .toLowerCase()
-      .startsWith(start.toLowerCase());
+      .startsWith(prefix.toLowerCase());
   const contains = (list: readonly string[], value: unknown): boolean =>
-    list.some((one) => one.toLowerCase() === String(value ?? '').toLowerCase());
+    list.some((item) => item.toLowerCase() === String(value ?? '').toLowerCase());
   const run = new Function('inputs', 'github', 'startsWith', 'contains', 'fromJSON', `return (${text});`);
   return run(inputs, { event }, startsWith, contains, JSON.parse);
 };
 
-const commandOf = (job: ReturnType<typeof mapOf>): string =>
+const getJobCommand = (job: ReturnType<typeof mapOf>): string =>
   String(
     listOf(job['steps'])
       .map(mapOf)
@@ -44,16 +44,16 @@ const commandOf = (job: ReturnType<typeof mapOf>): string =>
       .map((step) => mapOf(step['with'])['command'])[0],
   );
 
-/** The jobs that would run, each with the command that it passes on. */
-const started = (given: Given): readonly string[] =>
+/** Lists the jobs that an event would start, each with the command that it passes to the action. */
+const listStartedJobs = (trigger: TriggerEvent): readonly string[] =>
   jobs
-    .filter(([, job]) => Boolean(evaluate(String(job['if']), given)))
+    .filter(([, job]) => Boolean(evaluateExpression(String(job['if']), trigger)))
     .map(([name, job]) => {
-      const command = commandOf(job);
-      return `${name}: ${String(command.includes('{{') ? evaluate(command, given) : command)}`;
+      const command = getJobCommand(job);
+      return `${name}: ${String(command.includes('{{') ? evaluateExpression(command, trigger) : command)}`;
     });
 
-describe('the ready workflow for comments', () => {
+describe('the example ChatOps workflow', () => {
   test.each([
     ['/canary abort', ['steer: abort']],
     ['/canary pause\r\nbecause', ['steer: pause']],
@@ -66,18 +66,18 @@ describe('the ready workflow for comments', () => {
     ['thanks!', []],
     ['> /canary abort', []],
     ['/canaryabort', []],
-  ])('answers %j with %j', (body, expected) => {
-    expect(started({ body })).toEqual(expected);
+  ])('maps the pull request comment %j to the jobs %j', (body, expected) => {
+    expect(listStartedJobs({ body })).toEqual(expected);
   });
 
-  test('starts nothing for a comment on an issue', () => {
-    expect(COMMENT_COMMANDS.flatMap((name) => started({ body: `/canary ${name}`, isIssue: true }))).toEqual([]);
+  test('starts no job for a command in an issue comment', () => {
+    expect(COMMENT_COMMANDS.flatMap((name) => listStartedJobs({ body: `/canary ${name}`, isIssue: true }))).toEqual([]);
   });
 
-  test('passes on what was chosen by hand, in the job that a comment would go to, and rolls back only then', () => {
-    const byHand = COMMENT_COMMANDS.map((command) => started({ inputs: { command } }));
+  test('sends a manual command to the same job as a comment, except `rollback`, which has its own job', () => {
+    const dispatchedJobs = COMMENT_COMMANDS.map((command) => listStartedJobs({ inputs: { command } }));
 
-    expect(byHand).toEqual([
+    expect(dispatchedJobs).toEqual([
       ['steer: status'],
       ['steer: pause'],
       ['advance: resume'],
@@ -87,35 +87,35 @@ describe('the ready workflow for comments', () => {
     ]);
   });
 
-  test('offers by hand what comments offer', () => {
+  test('offers the same commands in `workflow_dispatch` as in comments', () => {
     const dispatch = mapOf(mapOf(workflow['on'])['workflow_dispatch']);
     const options = listOf(mapOf(mapOf(dispatch['inputs'])['command'])['options']);
 
     expect([...options].sort()).toEqual([...COMMENT_COMMANDS].sort());
   });
 
-  test('lets nobody but the reviewers of the environment send more traffic', () => {
+  test('requires the production environment for the jobs that resume, promote or roll back', () => {
     const environments = Object.fromEntries(jobs.map(([name, job]) => [name, job['environment'] ?? null]));
 
     expect(environments).toEqual({ steer: null, advance: 'production', rollback: 'production' });
   });
 
-  test('queues behind nothing', () => {
+  test('the ChatOps workflow has no concurrency group, so commands never queue', () => {
     const scopes = [workflow, ...jobs.map(([, job]) => job)];
 
     expect(scopes.filter((scope) => 'concurrency' in scope)).toEqual([]);
   });
 
-  test('is started by new comments and by hand alone, and checks out nothing', () => {
+  test('the ChatOps workflow runs only on new comments and manual dispatch, and checks out no code', () => {
     expect(Object.keys(mapOf(workflow['on']))).toEqual(['issue_comment', 'workflow_dispatch']);
     expect(mapOf(mapOf(workflow['on'])['issue_comment'])['types']).toEqual(['created']);
-    const checkouts = usesIn({ where: FILE, document: workflow }).filter((use) =>
+    const checkouts = usesIn({ where: WORKFLOW_FILE, document: workflow }).filter((use) =>
       use.uses.startsWith('actions/checkout@'),
     );
     expect(checkouts).toEqual([]);
   });
 
-  test('runs no shell and needs no rights but those to answer', () => {
+  test('the ChatOps workflow has no `run` step, and defaults to `contents: read`', () => {
     const steps = jobs.flatMap(([, job]) => listOf(job['steps']).map(mapOf));
 
     expect(steps.filter((step) => 'run' in step)).toEqual([]);
@@ -123,36 +123,38 @@ describe('the ready workflow for comments', () => {
   });
 });
 
-describe('workflows and examples', () => {
-  /** Texts that anybody can write, in the events that anybody can cause. */
-  const HOSTILE =
+describe('untrusted input in workflows and examples', () => {
+  /** Matches event fields that any GitHub user can control. */
+  const UNTRUSTED_CONTEXT =
     /github\.head_ref|github\.event\.(?:comment|issue|review|discussion|head_commit|pull_request\.(?:title|body|head\.ref))/;
-  const harmless = (text: string): string =>
+  const removeSafeUses = (text: string): string =>
     text
       .replaceAll(/startsWith\(github\.event\.comment\.body, '[^']*'\)/g, '')
       .replaceAll(/github\.event\.issue\.pull_request\b/g, '');
-  const using = [...workflows, ...examples]
+  const untrustedUsers = [...workflows, ...examples]
     .map(({ where, document }) => ({ where, text: JSON.stringify(document) }))
-    .filter(({ text }) => HOSTILE.test(text));
+    .filter(({ text }) => UNTRUSTED_CONTEXT.test(text));
 
-  test('only compare what anybody can write with the beginning of a text, and never pass it on', () => {
-    expect(using.length).toBeGreaterThan(0);
-    expect(using.filter(({ text }) => HOSTILE.test(harmless(text))).map(({ where }) => where)).toEqual([]);
+  test('workflows only prefix-match untrusted event text, and never pass it on', () => {
+    expect(untrustedUsers.length).toBeGreaterThan(0);
+    expect(
+      untrustedUsers.filter(({ text }) => UNTRUSTED_CONTEXT.test(removeSafeUses(text))).map(({ where }) => where),
+    ).toEqual([]);
   });
 });
 
-describe('the page about comments', () => {
+describe('the ChatOps guide', () => {
   const page = textOf('docs/guides/chatops.md');
 
-  test('links a workflow that can be copied without changing `uses`', () => {
+  test('the ChatOps guide links a workflow that can be copied without changing `uses`', () => {
     const [, file = ''] = /\]\(\.\.\/\.\.\/([^)]+\.yml)\)/.exec(page) ?? [];
-    const ours = usesIn({ where: file, document: parse(textOf(file)) }).filter(({ uses }) => isOurs(uses));
+    const actionSteps = usesIn({ where: file, document: parse(textOf(file)) }).filter(({ uses }) => isOurs(uses));
 
-    expect(ours.length).toBeGreaterThan(0);
-    expect(ours.filter(({ uses }) => uses === './')).toEqual([]);
+    expect(actionSteps.length).toBeGreaterThan(0);
+    expect(actionSteps.filter(({ uses }) => uses === './')).toEqual([]);
   });
 
-  test('lists the commands that a comment can give', () => {
+  test('the ChatOps guide lists every comment command', () => {
     const listed = [...page.matchAll(/^\/canary ([a-z]+) {2,}/gm)].map((match) => match[1]);
 
     expect([...listed].sort()).toEqual([...COMMENT_COMMANDS].sort());

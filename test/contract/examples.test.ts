@@ -14,8 +14,8 @@ const catalogue = {
   stores: METRICS_VENDORS,
 };
 
-/** What the inputs of a workflow_dispatch and the like could be. */
-const GIVEN: Readonly<Record<string, string>> = {
+/** Sample values for the workflow expressions that the examples use. */
+const EXPRESSION_VALUES: Readonly<Record<string, string>> = {
   'inputs.weights': '5, 20, 50',
   'matrix.cluster': 'eu-west',
   'matrix.service': 'checkout',
@@ -30,19 +30,19 @@ const GIVEN: Readonly<Record<string, string>> = {
   'secrets.METRICS_CA': '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----',
 };
 
-/** An expression by its literal default, by what is given, or by some word. */
-const evaluate = (expression: string): string =>
-  /\|\| '([^']*)'\s*$/.exec(expression)?.[1] ?? GIVEN[expression.trim()] ?? 'v1';
+/** Evaluates an expression to its literal default, or else to its sample value, or else to `v1`. */
+const evaluateExpression = (expression: string): string =>
+  /\|\| '([^']*)'\s*$/.exec(expression)?.[1] ?? EXPRESSION_VALUES[expression.trim()] ?? 'v1';
 
-const inputsOf = (inputs: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> =>
+const resolveInputExpressions = (inputs: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(inputs).map(([name, value]) => [
       name,
-      String(value).replaceAll(/\$\{\{(.*?)\}\}/g, (_, expression: string) => evaluate(expression)),
+      String(value).replaceAll(/\$\{\{(.*?)\}\}/g, (_, expression: string) => evaluateExpression(expression)),
     ]),
   );
 
-/** What `manifest` names. */
+/** The file content for the `manifest` input. */
 const MANIFEST = `
 apiVersion: apps/v1
 kind: Deployment
@@ -54,62 +54,76 @@ spec:
     spec: { containers: [{ name: app, image: "a/b:2" }] }
 `;
 
-const JOB = JSON.stringify(examples.find(({ document }) => mapOf(document)['kind'] === 'Job')?.document);
+const SMOKE_TEST_JOB = JSON.stringify(examples.find(({ document }) => mapOf(document)['kind'] === 'Job')?.document);
 
-const mistakes = (inputs: Readonly<Record<string, string>>, file: string | null): readonly string[] => {
-  const read = parseConfigToSpec(
+const listConfigErrors = (inputs: Readonly<Record<string, string>>, file: string | null): readonly string[] => {
+  const parsed = parseConfigToSpec(
     {
       inputs,
       unknownInputs: [],
       file: file === null ? null : { path: '.github/canary.yml', text: file },
-      readWorkspaceFile: (path) => ({ kind: 'read', text: path.includes('smoke-test') ? JOB : MANIFEST }),
+      readWorkspaceFile: (path) => ({ kind: 'read', text: path.includes('smoke-test') ? SMOKE_TEST_JOB : MANIFEST }),
     },
     catalogue,
   );
-  return 'issues' in read ? read.issues.map(formatFindingWithPosition) : [];
+  return 'issues' in parsed ? parsed.issues.map(formatFindingWithPosition) : [];
 };
 
 const isConfigFile = ({ document }: Example): boolean => 'deployment' in mapOf(document);
 const hasEnvironments = ({ document }: Example): boolean => 'environments' in mapOf(document);
-const configFiles = examples.filter((one) => isConfigFile(one) && !hasEnvironments(one));
-const whole = [...workflows, ...examples].flatMap(usesIn).filter((use) => isOurs(use.uses));
-const fragments = examples.filter(({ document }) => 'with' in mapOf(document));
+const configFiles = examples.filter((example) => isConfigFile(example) && !hasEnvironments(example));
+const actionSteps = [...workflows, ...examples].flatMap(usesIn).filter((use) => isOurs(use.uses));
+const inputFragments = examples.filter(({ document }) => 'with' in mapOf(document));
 const metricLists = examples.filter(({ document }) => Array.isArray(document) && 'name' in mapOf(document[0]));
 
-const BASE = { image: 'a/b:2', deployment: 'checkout', namespace: 'shop', prometheus: 'https://metrics.example.com' };
+const BASE_INPUTS = {
+  image: 'a/b:2',
+  deployment: 'checkout',
+  namespace: 'shop',
+  prometheus: 'https://metrics.example.com',
+};
 
-describe('what the documentation shows is accepted', () => {
-  test('there is something of each form', () => {
-    expect(whole.length).toBeGreaterThan(4);
-    expect([configFiles, fragments, metricLists].filter((found) => found.length === 0)).toEqual([]);
+describe('configuration examples in the documentation', () => {
+  test('the docs contain whole steps, config files, input fragments and metric lists', () => {
+    expect(actionSteps.length).toBeGreaterThan(4);
+    expect([configFiles, inputFragments, metricLists].filter((group) => group.length === 0)).toEqual([]);
   });
 
-  test.each(whole.map((use) => [use.where, use] as const))('%s: the whole step', (_, use) => {
-    const usual = 'config-keys' in use.with ? 'deployment: checkout' : (configFiles[0]?.text ?? null);
-    const file = 'deployment' in use.with ? null : usual;
+  test.each(actionSteps.map((use) => [use.where, use] as const))('accepts the whole step in %s', (_, use) => {
+    const defaultFile = 'config-keys' in use.with ? 'deployment: checkout' : (configFiles[0]?.text ?? null);
+    const file = 'deployment' in use.with ? null : defaultFile;
 
-    expect(mistakes(inputsOf(use.with), file)).toEqual([]);
+    expect(listConfigErrors(resolveInputExpressions(use.with), file)).toEqual([]);
   });
 
-  test.each(fragments.map((one) => [one.where, one] as const))('%s: some inputs', (_, { document }) => {
-    const inputs = inputsOf(mapOf(mapOf(document)['with']));
-    const needsImage = !('helm' in inputs || 'apply' in inputs || inputs['command'] === 'rollback');
+  test.each(inputFragments.map((example) => [example.where, example] as const))(
+    'accepts the input fragment in %s',
+    (_, { document }) => {
+      const inputs = resolveInputExpressions(mapOf(mapOf(document)['with']));
+      const needsImage = !('helm' in inputs || 'apply' in inputs || inputs['command'] === 'rollback');
 
-    expect(mistakes({ ...BASE, ...(!needsImage && { image: '' }), ...inputs }, null)).toEqual([]);
-  });
+      expect(listConfigErrors({ ...BASE_INPUTS, ...(!needsImage && { image: '' }), ...inputs }, null)).toEqual([]);
+    },
+  );
 
-  test.each(metricLists.map((one) => [one.where, one] as const))('%s: a list of metrics', (_, { text }) => {
-    expect(mistakes({ ...BASE, metrics: text }, null)).toEqual([]);
-  });
+  test.each(metricLists.map((example) => [example.where, example] as const))(
+    'accepts the metric list in %s',
+    (_, { text }) => {
+      expect(listConfigErrors({ ...BASE_INPUTS, metrics: text }, null)).toEqual([]);
+    },
+  );
 
-  test.each(examples.filter(hasEnvironments))('$where: every environment', ({ text, document }) => {
-    const [deployment = ''] = Object.keys(mapOf(mapOf(document)['services']));
+  test.each(examples.filter(hasEnvironments))(
+    'accepts the config file with environments in $where',
+    ({ text, document }) => {
+      const [deployment = ''] = Object.keys(mapOf(mapOf(document)['services']));
 
-    expect(mistakes({ image: 'a/b:2', deployment }, text)).toEqual([]);
-  });
+      expect(listConfigErrors({ image: 'a/b:2', deployment }, text)).toEqual([]);
+    },
+  );
 
-  test('and what is wrong is not', () => {
-    expect(mistakes({ ...BASE, weights: '10, 5' }, null)).toHaveLength(1);
-    expect(mistakes({ image: 'a/b:2' }, `${configFiles[0]?.text}\nnamespace: shop\n`)).toHaveLength(1);
+  test('reports errors for decreasing weights and for `namespace` in a config file', () => {
+    expect(listConfigErrors({ ...BASE_INPUTS, weights: '10, 5' }, null)).toHaveLength(1);
+    expect(listConfigErrors({ image: 'a/b:2' }, `${configFiles[0]?.text}\nnamespace: shop\n`)).toHaveLength(1);
   });
 });

@@ -22,46 +22,48 @@ export const isMap = (value: unknown): value is Map =>
 export const mapOf = (value: unknown): Map => (isMap(value) ? value : {});
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-const groupsOf = (scope: Map): readonly string[] => {
+const listConcurrencyGroups = (scope: Map): readonly string[] => {
   const concurrency = scope['concurrency'];
   const group = isMap(concurrency) ? concurrency['group'] : concurrency;
   return typeof group === 'string' ? [group] : [];
 };
 
-const stepsIn = (where: string, steps: unknown, groups: readonly string[]): readonly Use[] =>
+const listUsesInSteps = (where: string, steps: unknown, groups: readonly string[]): readonly Use[] =>
   listOf(steps)
     .map(mapOf)
     .filter((step) => typeof step['uses'] === 'string')
     .map((step) => ({ where, uses: String(step['uses']), with: mapOf(step['with']), groups }));
 
-/** Every `uses:` of a workflow, a job, a list of steps or a single step: examples show any of them. */
+/** Lists every `uses:` in a YAML example, which may be a workflow, a job or a list of steps. */
 export const usesIn = ({ where, document }: Pick<Example, 'where' | 'document'>): readonly Use[] => {
-  if (Array.isArray(document)) return stepsIn(where, document, []);
+  if (Array.isArray(document)) return listUsesInSteps(where, document, []);
   const top = mapOf(document);
-  const groups = groupsOf(top);
+  const groups = listConcurrencyGroups(top);
   const jobs = Object.values(mapOf(top['jobs'])).map(mapOf);
   return [
-    ...stepsIn(where, top['steps'], groups),
-    ...jobs.flatMap((job) => stepsIn(where, job['steps'], [...groups, ...groupsOf(job)])),
-    ...jobs.flatMap((job) => stepsIn(where, [job], [...groups, ...groupsOf(job)])),
+    ...listUsesInSteps(where, top['steps'], groups),
+    ...jobs.flatMap((job) => listUsesInSteps(where, job['steps'], [...groups, ...listConcurrencyGroups(job)])),
+    ...jobs.flatMap((job) => listUsesInSteps(where, [job], [...groups, ...listConcurrencyGroups(job)])),
   ];
 };
 
 export const isOurs = (uses: string): boolean => uses === './' || /^[\w.-]+\/canary-rollout@/.test(uses);
-const exampleOf = (where: string, text: string): Example => ({ where, text, document: parse(text) });
+const parseYamlExample = (where: string, text: string): Example => ({ where, text, document: parse(text) });
 
-const blocksOf = (file: string): readonly Example[] =>
+const parseYamlCodeBlocks = (file: string): readonly Example[] =>
   [...textOf(file).matchAll(/^( *)```ya?ml\n([\s\S]*?)^\1```$/gm)].flatMap(([, indent = '', text = ''], index) =>
     text
       .replaceAll(new RegExp(`^${indent}`, 'gm'), '')
       .split(/^---$/m)
-      .map((document) => exampleOf(`${file}, block ${index + 1}`, document)),
+      .map((document) => parseYamlExample(`${file}, block ${index + 1}`, document)),
   );
 
 export const workflowFiles = files('.github/workflows/*.yml', '.github/workflows/*.yaml');
-export const workflows: readonly Example[] = workflowFiles.map((file) => exampleOf(file, textOf(file)));
-const exampleWorkflows = files('examples/*/workflows/*.yml').map((file) => exampleOf(file, textOf(file)));
+export const workflows: readonly Example[] = workflowFiles.map((file) => parseYamlExample(file, textOf(file)));
+const exampleWorkflows = files('examples/*/workflows/*.yml').map((file) => parseYamlExample(file, textOf(file)));
 export const examples = [
-  ...files('README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'docs/**/*.md', 'examples/**/*.md').flatMap(blocksOf),
+  ...files('README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'docs/**/*.md', 'examples/**/*.md').flatMap(
+    parseYamlCodeBlocks,
+  ),
   ...exampleWorkflows,
 ];

@@ -12,63 +12,63 @@ const ROUTE = createObjectRef(
   'shop',
   'checkout',
 );
-/** As the router names them for a route with one rule: a test below holds their form. */
-const FIELDS = ['spec.rules[0].backendRefs[checkout-canary]', 'spec.rules[0].backendRefs[checkout].weight'];
+/** The fields that the router changes in a route with one rule. The last test checks their format. */
+const CHANGED_FIELDS = ['spec.rules[0].backendRefs[checkout-canary]', 'spec.rules[0].backendRefs[checkout].weight'];
 const OWNERS: readonly ManagingTool[] = [
   { tool: 'argo-cd', name: 'checkout', namespace: null, set: null },
   { tool: 'kustomization', name: 'apps', namespace: 'flux-system', set: null },
   { tool: 'helm-release', name: 'checkout', namespace: 'shop', set: null },
 ];
 
-const blocks = [...textOf(PAGE).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, text = '']) => text.trimEnd());
+const yamlBlocks = [...textOf(PAGE).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, text = '']) => text.trimEnd());
 
 describe(PAGE, () => {
-  test.each(OWNERS)('shows what the warning prints: $tool', (owner) => {
-    expect(blocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, FIELDS));
+  test.each(OWNERS)('the GitOps guide shows the snippet that the warning prints for $tool', (owner) => {
+    expect(yamlBlocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
   });
 
-  test('shows the annotation for Config Sync, which stands on the object itself', () => {
+  test('the GitOps guide shows the annotation for Config Sync', () => {
     const owner: ManagingTool = { tool: 'config-sync', name: null, namespace: null, set: null };
 
-    expect(blocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, FIELDS));
+    expect(yamlBlocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
   });
 
-  test('shows no lines to add that are not printed', () => {
-    const printed = OWNERS.map((owner) => buildGitOpsIgnoreSnippet(owner, ROUTE, FIELDS));
-    const objects = blocks.filter((block) => /^kind: /m.test(block));
+  test('the GitOps guide shows no object snippet that the warning does not print', () => {
+    const printed = OWNERS.map((owner) => buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
+    const objects = yamlBlocks.filter((block) => /^kind: /m.test(block));
 
     expect(objects.filter((block) => !printed.includes(block))).toEqual([]);
     expect(objects).toHaveLength(OWNERS.length);
   });
 
-  test('is the only page that has them', () => {
+  test('only the GitOps guide mentions `ignoreDifferences` or `driftDetection`', () => {
     const others = files('README.md', 'docs/**/*.md').filter((file) => file !== PAGE);
 
     expect(others.filter((file) => /ignoreDifferences|driftDetection:/.test(textOf(file)))).toEqual([]);
   });
 
-  test('is found from the README and from the pages that send here', () => {
-    const linking = [
+  test('the GitOps guide is linked from the README and related pages', () => {
+    const linkingPages = [
       'README.md',
       'docs/reference/preflight.md',
       'docs/operate/commands.md',
       'docs/routers/gateway-api.md',
     ];
 
-    expect(linking.filter((file) => !/\]\([\w./]*gitops\.md/.test(textOf(file)))).toEqual([]);
+    expect(linkingPages.filter((file) => !/\]\([\w./]*gitops\.md/.test(textOf(file)))).toEqual([]);
   });
 
-  test('is written for fields as the routers name them', () => {
+  test("the GitOps guide's snippets use the field paths that the router reports", () => {
     const rules = [{ backendRefs: [{ name: 'checkout', port: 80 }] }];
     const route = { apiVersion: ROUTE.apiVersion, kind: ROUTE.kind, metadata: { name: 'checkout' }, spec: { rules } };
     const key = `${ROUTE.apiVersion}/${ROUTE.kind}/shop/checkout`;
-    const { target: made } = aPlan();
-    const target = { ...made, service: 'checkout', canaryService: 'checkout-canary', routes: [ROUTE] };
-    const seen = { objects: new Map([[key, route]]), lists: new Map() };
+    const { target: planTarget } = aPlan();
+    const target = { ...planTarget, service: 'checkout', canaryService: 'checkout-canary', routes: [ROUTE] };
+    const cache = { objects: new Map([[key, route]]), lists: new Map() };
     const fields = routers
       .filter(({ kinds }) => kinds.some(({ kind }) => kind === ROUTE.kind))
-      .map((router) => router.fields(seen, target)[key]);
+      .map((router) => router.fields(cache, target)[key]);
 
-    expect(fields).toEqual([FIELDS]);
+    expect(fields).toEqual([CHANGED_FIELDS]);
   });
 });

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { PLACEHOLDER, setOwner } from '../../scripts/set-owner.ts';
 import { files, textOf } from '../../scripts/sources.ts';
 
-const TRACKED: Readonly<Record<string, string>> = {
+const TRACKED_FILES: Readonly<Record<string, string>> = {
   'README.md': `Ünï\n\n\`OWNER\` is a placeholder. <!-- placeholder -->\n\nuses: ${PLACEHOLDER}@v1, ${PLACEHOLDER}@v1\n`,
   'docs/api.md': 'gh api repos/OWNER/REPO, where `OWNER` is yours\n',
   'examples/a/workflows/release.yml': `- uses: ${PLACEHOLDER}@v1\r\n`,
@@ -14,10 +14,10 @@ const TRACKED: Readonly<Record<string, string>> = {
   'test/released/state.json': PLACEHOLDER,
 };
 
-const inRepository = (body: (root: string, read: (file: string) => string) => void): void => {
+const withTempRepository = (body: (root: string, read: (file: string) => string) => void): void => {
   const root = mkdtempSync(join(tmpdir(), 'set-owner-'));
   try {
-    for (const [file, text] of Object.entries(TRACKED)) {
+    for (const [file, text] of Object.entries(TRACKED_FILES)) {
       mkdirSync(dirname(join(root, file)), { recursive: true });
       writeFileSync(join(root, file), text);
     }
@@ -30,8 +30,8 @@ const inRepository = (body: (root: string, read: (file: string) => string) => vo
 };
 
 describe('npm run set-owner', () => {
-  test('replaces the placeholder in tracked files, removes its notes and changes nothing else', () =>
-    inRepository((root, read) => {
+  test('set-owner replaces the placeholder in tracked files, removes its notes and changes nothing else', () =>
+    withTempRepository((root, read) => {
       expect(setOwner(root, 'my-org')).toEqual({
         changed: ['README.md', 'examples/a/workflows/release.yml'],
         toReview: ['docs/api.md'],
@@ -41,10 +41,10 @@ describe('npm run set-owner', () => {
       expect(setOwner(root, 'my-org').changed).toEqual([]);
     }));
 
-  test.each(['', 'my-org/canary-rollout', '--help', '$&'])('rejects the owner %j', (owner) =>
-    inRepository((root, read) => {
+  test.each(['', 'my-org/canary-rollout', '--help', '$&'])('set-owner rejects the invalid owner %j', (owner) =>
+    withTempRepository((root, read) => {
       expect(() => setOwner(root, owner)).toThrow('is not a GitHub user or organization');
-      expect(read('README.md')).toBe(TRACKED['README.md']);
+      expect(read('README.md')).toBe(TRACKED_FILES['README.md']);
     }),
   );
 });
@@ -54,20 +54,22 @@ describe('docs and examples', () => {
     file,
     text: textOf(file).replaceAll('\\\n', ' '),
   }));
-  const matching = (pattern: RegExp): readonly string[] =>
+  const listFilesMatching = (pattern: RegExp): readonly string[] =>
     texts.filter(({ text }) => pattern.test(text)).map(({ file }) => file);
 
-  test('name the action with one owner, which is not the example organization', () => {
-    const owners = texts.flatMap(({ text }) => [...text.matchAll(/([\w-]+)\/canary-rollout@/g)].map(([, one]) => one));
+  test('docs and examples name the action under a single owner, which is not `acme`', () => {
+    const owners = texts.flatMap(({ text }) =>
+      [...text.matchAll(/([\w-]+)\/canary-rollout@/g)].map(([, owner]) => owner),
+    );
 
     expect([...new Set(owners)]).toHaveLength(1);
-    expect(matching(/acme\/canary-rollout/)).toEqual([]);
+    expect(listFilesMatching(/acme\/canary-rollout/)).toEqual([]);
   });
 
-  test('apply nothing from a URL', () => {
+  test('docs and examples never run kubectl on a manifest from a URL', () => {
     const byFlag = /kubectl .*\b(?:apply|create|replace)\b.* (?:-f|-k|--filename)[ =]*["']?https?:/;
     const byPipe = /\b(?:curl|wget) .*\| *kubectl/;
 
-    expect([...matching(byFlag), ...matching(byPipe)]).toEqual([]);
+    expect([...listFilesMatching(byFlag), ...listFilesMatching(byPipe)]).toEqual([]);
   });
 });

@@ -1,4 +1,4 @@
-// What a reader copies must work as it stands.
+// Checks that the snippets that a reader copies from the docs work unchanged.
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
 import { loadKubeconfig } from '../../src/kube/kubeconfig/load.ts';
@@ -7,24 +7,24 @@ import { examples, isMap, isOurs, listOf, mapOf, usesIn, workflowFiles } from '.
 const documents = files('*.md', 'docs/**/*.md');
 const readme = textOf('README.md');
 
-/** Commands that talk to a cluster; `kubectl kustomize` and `helm template` do not. */
+/** Matches commands that need a cluster. `kubectl kustomize` and `helm template` do not. */
 const NEEDS_CLUSTER = /\b(?:kubectl(?! kustomize)|helm (?:upgrade|install))\b/;
 
 describe('whole workflows in the documentation', () => {
-  const whole = examples.filter(({ document }) => isMap(mapOf(document)['jobs']));
+  const wholeWorkflows = examples.filter(({ document }) => isMap(mapOf(document)['jobs']));
 
-  test('reach the cluster: a hosted runner has no kubeconfig', () => {
-    // `migrate` reads the workspace, unless it is told to read the cluster.
-    const ours = whole
+  test('documented workflows pass `kubeconfig` to the action, because a hosted runner has none', () => {
+    // `migrate` reads the workspace, unless it has `from: cluster`.
+    const actionSteps = wholeWorkflows
       .flatMap(usesIn)
       .filter((use) => isOurs(use.uses) && (use.with['command'] !== 'migrate' || use.with['from'] === 'cluster'));
 
-    expect(ours.length).toBeGreaterThan(10);
-    expect(ours.filter((use) => !('kubeconfig' in use.with)).map(({ where }) => where)).toEqual([]);
+    expect(actionSteps.length).toBeGreaterThan(10);
+    expect(actionSteps.filter((use) => !('kubeconfig' in use.with)).map(({ where }) => where)).toEqual([]);
   });
 
-  test('give kubectl and helm a kubeconfig too', () => {
-    const scripts = whole.flatMap(({ where, document }) =>
+  test('documented workflows give kubectl and helm a kubeconfig', () => {
+    const scripts = wholeWorkflows.flatMap(({ where, document }) =>
       Object.values(mapOf(mapOf(document)['jobs']))
         .flatMap((job) => listOf(mapOf(job)['steps']).map((step) => String(mapOf(step)['run'] ?? '')))
         .filter((run) => NEEDS_CLUSTER.test(run))
@@ -37,7 +37,7 @@ describe('whole workflows in the documentation', () => {
     );
   });
 
-  test('check out by one version, which is that of our own workflows', () => {
+  test("the docs and this repository's workflows use the same version of actions/checkout", () => {
     const versions = [...workflowFiles, ...documents].flatMap((file) =>
       [...textOf(file).matchAll(/actions\/checkout@.*/g)].map(([version]) => version),
     );
@@ -48,7 +48,7 @@ describe('whole workflows in the documentation', () => {
 });
 
 describe('the quick start', () => {
-  test('stores a kubeconfig that the action reads', () => {
+  test('examples/kubeconfig.sh writes a kubeconfig that the action can load', () => {
     const [, template = ''] = /cat <<END\n([\s\S]*?)\nEND/.exec(textOf('examples/kubeconfig.sh')) ?? [];
     const values: Readonly<Record<string, string>> = {
       server: 'https://203.0.113.7:6443',
@@ -63,13 +63,13 @@ describe('the quick start', () => {
   });
 });
 
-describe('the index of the manual', () => {
+describe('the docs index', () => {
   const links = [...textOf('docs/README.md').matchAll(/\[([^\]]+)\]\(([^)#]+)/g)].map(([, text = '', page]) => ({
     text: text.toLowerCase(),
     page: `docs/${page}`,
   }));
 
-  test('is linked from the README, and links every page', () => {
+  test('the docs index is linked from the README, and links every page', () => {
     // The design decisions have their own index.
     const pages = files('docs/**/*.md').filter((page) => !/^docs\/(README|decisions\/(?!README))/.test(page));
 
@@ -86,16 +86,17 @@ describe('the index of the manual', () => {
     ['soak', 'docs/guides/soak-time.md'],
     ['manual approval', 'docs/guides/manual-approval.md'],
     ['kube-prometheus-stack', 'docs/get-started/ingress-nginx.md'],
-  ])('leads a search for "%s" to %s', (term, page) => {
+  ])('the docs index links the search term "%s" to %s', (term, page) => {
     expect(links.filter(({ text }) => text.includes(term)).map((link) => link.page)).toEqual([page]);
     expect(textOf(page).toLowerCase()).toContain(term);
   });
 });
 
-test('no word in angle brackets is taken for a tag, and swallowed', () => {
-  const prose = (text: string): string => text.replaceAll(/^ *```[\s\S]*?^ *```$|`[^`\n]*`|<!--[\s\S]*?-->/gm, '');
+test('the docs have no word in angle brackets that Markdown would hide as an HTML tag', () => {
+  const stripCodeAndComments = (text: string): string =>
+    text.replaceAll(/^ *```[\s\S]*?^ *```$|`[^`\n]*`|<!--[\s\S]*?-->/gm, '');
   const tags = documents.flatMap((file) =>
-    [...prose(textOf(file)).matchAll(/<\/?([a-z][\w-]*)/g)].map(([, tag]) => `${file}: ${tag}`),
+    [...stripCodeAndComments(textOf(file)).matchAll(/<\/?([a-z][\w-]*)/g)].map(([, tag]) => `${file}: ${tag}`),
   );
 
   expect(tags.filter((tag) => !/: (?:br|details|summary|sub|sup)$/.test(tag))).toEqual([]);

@@ -14,36 +14,36 @@ const documents = files('*.md', 'docs/**/*.md');
 const troubleshooting = textOf('docs/operate/troubleshooting.md');
 const outputsPage = textOf('docs/reference/outputs.md');
 
-describe('the tables of README and docs', () => {
-  test.each(WITH_TABLES)('are those that the code makes: %s', (file) => {
+describe('generated tables in the README and docs', () => {
+  test.each(WITH_TABLES)('the generated tables in %s are up to date', (file) => {
     const text = textOf(file);
 
     expect(text).toContain('<!-- generated:');
     expect(text).toBe(withTables(text));
   });
 
-  test('and the account of the quick start too', () => {
+  test('the generated docs/account.yaml is up to date', () => {
     expect(textOf('docs/account.yaml')).toBe(accountYaml());
   });
 
-  test('are found out when they are old', () => {
-    const old = outputsPage.replace('| `metric-failed` |', '| `metric-bad` |');
+  test('regenerates a table that is out of date', () => {
+    const outdated = outputsPage.replace('| `metric-failed` |', '| `metric-bad` |');
 
-    expect(old).not.toBe(outputsPage);
-    expect(withTables(old)).toBe(outputsPage);
+    expect(outdated).not.toBe(outputsPage);
+    expect(withTables(outdated)).toBe(outputsPage);
   });
 
-  test('fail on a table that nothing makes', () => {
+  test('throws on a generated-table marker with an unknown name', () => {
     expect(() => withTables('<!-- generated:nothing -->\n<!-- /generated -->')).toThrow('nothing');
   });
 
-  test('list every reason code', () => {
+  test('the outputs page lists every reason code', () => {
     expect(Object.keys(REASONS).filter((code) => !outputsPage.includes(`\n| \`${code}\` |`))).toEqual([]);
   });
 });
 
-describe('troubleshooting', () => {
-  test('has one row with advice for every reason code, and for no other code', () => {
+describe('the troubleshooting page', () => {
+  test('the troubleshooting page has one row of advice for every reason code, and for no other code', () => {
     const codes = [...troubleshooting.matchAll(/^\| (`[^|]+`) \| \S.* \|$/gm)]
       .flatMap(([, cell = '']) => cell.replaceAll('`', '').split(', '))
       .filter((code) => code !== 'reason-code');
@@ -55,60 +55,60 @@ describe('troubleshooting', () => {
 describe('action.yml and the documentation', () => {
   const action = parse(textOf('action.yml'));
 
-  /** The first cells of a generated table. */
-  const rowsOf = (page: string, table: string): readonly (string | undefined)[] => {
+  /** Returns the first column of a generated table. */
+  const listTableKeys = (page: string, table: string): readonly (string | undefined)[] => {
     const text = page.slice(page.indexOf(`<!-- generated:${table} -->`));
     return [...text.slice(0, text.indexOf('<!-- /generated -->')).matchAll(/^\| `([\w-]+)` /gm)].map((row) => row[1]);
   };
 
-  test('name the same inputs, in the same order', () => {
+  test('the inputs page lists the inputs of action.yml, in the same order', () => {
     const headings = [...textOf('docs/reference/inputs.md').matchAll(/^### `([\w-]+)`$/gm)].map(([, name]) => name);
 
     expect(headings).toEqual(Object.keys(action.inputs));
   });
 
-  test('name the same outputs, in the same order', () => {
-    expect(rowsOf(outputsPage, 'outputs')).toEqual(Object.keys(action.outputs));
+  test('the outputs page lists the outputs of action.yml, in the same order', () => {
+    expect(listTableKeys(outputsPage, 'outputs')).toEqual(Object.keys(action.outputs));
   });
 });
 
-describe('documents', () => {
-  test('name only npm scripts that exist', () => {
+describe('the documentation', () => {
+  test('the docs mention only npm scripts that exist', () => {
     const scripts = Object.keys(JSON.parse(textOf('package.json')).scripts);
-    const named = documents.flatMap((file) =>
+    const mentions = documents.flatMap((file) =>
       [...textOf(file).matchAll(/npm run ([a-z0-9:-]*[a-z0-9])/g)].map((match) => `${file}: ${match[1]}`),
     );
 
-    expect(named.length).toBeGreaterThan(0);
-    expect(named.filter((entry) => !scripts.includes(entry.split(': ')[1] ?? ''))).toEqual([]);
+    expect(mentions.length).toBeGreaterThan(0);
+    expect(mentions.filter((entry) => !scripts.includes(entry.split(': ')[1] ?? ''))).toEqual([]);
   });
 
-  test('of every router exist, and no other', () => {
+  test('docs/routers has a page for every router, and no extra pages', () => {
     const pages = files('docs/routers/*.md').map((file) => posix.basename(file, '.md'));
 
-    const refused = UNSUPPORTED_ROUTERS.flatMap(({ page }) => (page === undefined ? [] : [page]));
+    const unsupportedPages = UNSUPPORTED_ROUTERS.flatMap(({ page }) => (page === undefined ? [] : [page]));
 
-    expect(pages).toEqual(['README', ...routers.map(({ name }) => name), ...refused].sort());
+    expect(pages).toEqual(['README', ...routers.map(({ name }) => name), ...unsupportedPages].sort());
   });
 
-  test('explain every key of a metric, every preset and every source', () => {
-    const missing = (page: string, words: readonly string[]): readonly string[] =>
+  test('the docs explain every metric key, every preset and both scrape sources', () => {
+    const listMissingWords = (page: string, words: readonly string[]): readonly string[] =>
       words.filter((word) => !textOf(page).includes(word)).map((word) => `${page}: ${word}`);
 
     expect([
-      ...missing(
+      ...listMissingWords(
         'docs/metrics/prometheus.md',
         METRIC_KEYS.map((key) => `\`${key}`),
       ),
-      ...missing(
+      ...listMissingWords(
         'docs/reference/presets.md',
         PRESET_NAMES.map((name) => `| \`${name}\` |`),
       ),
-      ...missing('docs/metrics/scrape.md', ['`scrape`', '`scrape-router`']),
+      ...listMissingWords('docs/metrics/scrape.md', ['`scrape`', '`scrape-router`']),
     ]).toEqual([]);
   });
 
-  test('of every decision are in the list', () => {
+  test('the index of design decisions lists every decision page', () => {
     const list = textOf('docs/decisions/README.md');
     const pages = files('docs/decisions/*.md').filter((file) => !file.endsWith('README.md'));
 

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { files, root, textOf } from '../../scripts/sources.ts';
 
-const page = textOf('docs/concepts/failure-modes.md');
+const failureModesPage = textOf('docs/concepts/failure-modes.md');
 
-/** The names of the suites in the list, by the files that the list imports. */
-const suites = (): readonly string[] => {
+/** Reads the names of the registered e2e suites from the files that suites/index.ts imports. */
+const listE2eSuiteNames = (): readonly string[] => {
   const index = textOf('test/e2e/suites/index.ts');
   const list = index.slice(index.indexOf('SUITES'));
   return [...index.matchAll(/^import \{ ([^}]+) \} from '\.\/([\w/-]+)\.ts';$/gm)]
@@ -15,8 +15,8 @@ const suites = (): readonly string[] => {
     .map(([, name = '']) => name);
 };
 
-/** Rows of all tables that say what happens, as cells. */
-const rowsOf = (text: string): readonly (readonly string[])[] =>
+/** Parses the rows of all tables whose first column is "What happens" into cells. */
+const parseFailureModeRows = (text: string): readonly (readonly string[])[] =>
   text
     .split(/\n\n+/)
     .filter((block) => block.startsWith('| What happens |'))
@@ -28,43 +28,43 @@ const rowsOf = (text: string): readonly (readonly string[])[] =>
         .map((cell) => cell.trim()),
     );
 
-const promises = rowsOf(page).map(([promise = '']) => promise);
-const held = rowsOf(textOf('test/README.md')).map(([promise = '', tests = '']) => ({
+const failureModes = parseFailureModeRows(failureModesPage).map(([promise = '']) => promise);
+const testsByFailureMode = parseFailureModeRows(textOf('test/README.md')).map(([promise = '', tests = '']) => ({
   promise,
   tests: [...tests.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name),
 }));
 
-describe('what is promised when things go wrong', () => {
-  test('is held by tests, promise by promise', () => {
-    expect(promises.length).toBeGreaterThan(30);
-    expect(held.map(({ promise }) => promise)).toEqual(promises);
-    expect(new Set(promises).size).toBe(promises.length);
-    expect(held.filter(({ tests }) => tests.length === 0)).toEqual([]);
+describe('the documented failure modes', () => {
+  test('test/README.md lists tests for every documented failure mode', () => {
+    expect(failureModes.length).toBeGreaterThan(30);
+    expect(testsByFailureMode.map(({ promise }) => promise)).toEqual(failureModes);
+    expect(new Set(failureModes).size).toBe(failureModes.length);
+    expect(testsByFailureMode.filter(({ tests }) => tests.length === 0)).toEqual([]);
   });
 
-  test('is held by tests that exist', () => {
-    const known = suites();
+  test('every test that is listed for a failure mode exists', () => {
+    const known = listE2eSuiteNames();
     const exists = (name: string): boolean =>
       name.startsWith('e2e ') ? known.includes(name.slice(4)) : existsSync(join(root, 'test', `${name}.test.ts`));
-    const named = new Set(held.flatMap(({ tests }) => tests));
+    const referencedTests = new Set(testsByFailureMode.flatMap(({ tests }) => tests));
 
     expect(known).toEqual(expect.arrayContaining(['good', 'cancel']));
-    expect([...named].filter((name) => !exists(name))).toEqual([]);
+    expect([...referencedTests].filter((name) => !exists(name))).toEqual([]);
   });
 
-  test('is measured by suites that exist', () => {
+  test('the benchmarks page names only e2e suites that exist', () => {
     const rows = [...textOf('docs/reference/benchmarks.md').matchAll(/^\| `(?:npm run e2e -- )?([a-z-]+)` \|/gm)];
-    const known = suites();
+    const known = listE2eSuiteNames();
 
     expect(rows.length).toBeGreaterThan(5);
     expect(rows.map(([, name = '']) => name).filter((name) => !known.includes(name))).toEqual([]);
   });
 
-  test('is found from the README and from the other pages', () => {
-    const linking = ['README.md', ...files('docs/**/*.md')].filter((file) =>
+  test('the failure modes page is linked from the README and from how-it-works.md', () => {
+    const linkingPages = ['README.md', ...files('docs/**/*.md')].filter((file) =>
       /\]\([\w./]*failure-modes\.md/.test(textOf(file)),
     );
 
-    expect(linking).toEqual(expect.arrayContaining(['README.md', 'docs/concepts/how-it-works.md']));
+    expect(linkingPages).toEqual(expect.arrayContaining(['README.md', 'docs/concepts/how-it-works.md']));
   });
 });

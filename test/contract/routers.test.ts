@@ -11,7 +11,7 @@ import { OWN_DEFINITIONS } from '../e2e/schemas/index.ts';
 import { CASES } from '../e2e/suites/routers/cases/index.ts';
 import { ALL_ROWS, ROWS } from '../e2e/suites/routers/rows.ts';
 
-const words = routeKinds.flatMap(({ kind }) => kind.aliases);
+const routeAliases = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
   wordsInstead: [
@@ -21,174 +21,197 @@ const catalogue = {
   presets: [],
 };
 
-/** What `route: TEXT` is read as, or what is said of it. */
-const read = (text: string) => {
+/** Parses `route: TEXT`. Returns the route choice, or the error messages if it is invalid. */
+const parseRouteInput = (text: string) => {
   const messages: string[] = [];
   const choice = readRouteChoice(createInputTree('route', text), catalogue, (_, message) => messages.push(message));
   return choice ?? messages.join('; ');
 };
 
-describe('the words of a route', () => {
-  test('each lead to one router', () => {
-    expect(words.filter((word, index) => words.indexOf(word) !== index)).toEqual([]);
+describe('kind aliases in the `route` input', () => {
+  test('each route alias belongs to only one router', () => {
+    expect(routeAliases.filter((word, index) => routeAliases.indexOf(word) !== index)).toEqual([]);
   });
 
-  test('are lower case, and as a name can be typed', () => {
-    expect(words.filter((word) => !/^[a-z][a-z0-9-]*$/.test(word))).toEqual([]);
+  test('route aliases contain only lower-case letters, digits and hyphens', () => {
+    expect(routeAliases.filter((word) => !/^[a-z][a-z0-9-]*$/.test(word))).toEqual([]);
   });
 
-  test('are none that is refused', () => {
-    const refused = UNSUPPORTED_ROUTERS.flatMap((route) => route.words);
+  test('no route alias is also the alias of an unsupported router', () => {
+    const unsupportedAliases = UNSUPPORTED_ROUTERS.flatMap((route) => route.words);
 
-    expect(words.filter((word) => refused.includes(word))).toEqual([]);
+    expect(routeAliases.filter((word) => unsupportedAliases.includes(word))).toEqual([]);
   });
 
-  test('are none that kubectl has for a kind on which several routers work', () => {
-    expect(words.filter((word) => ['ingress', 'ingresses', 'ing'].includes(word))).toEqual([]);
-    // Whose it is shows in the cluster.
-    expect(read('ingress/checkout')).toEqual({ kind: 'objects', routes: [{ kind: 'ingress', name: 'checkout' }] });
+  test('no router claims the `ingress` aliases, because several routers use that kind', () => {
+    expect(routeAliases.filter((word) => ['ingress', 'ingresses', 'ing'].includes(word))).toEqual([]);
+    // The Ingress's router is detected in the cluster.
+    expect(parseRouteInput('ingress/checkout')).toEqual({
+      kind: 'objects',
+      routes: [{ kind: 'ingress', name: 'checkout' }],
+    });
   });
 
-  test.each(routeKinds.map(({ kind }) => kind))('of $kind of $apiVersion are read as the first of them', (kind) => {
-    for (const word of kind.aliases)
-      expect(read(`${word}/checkout`)).toEqual({
-        kind: 'objects',
-        routes: [{ kind: kind.aliases[0], name: 'checkout' }],
-      });
-  });
+  test.each(routeKinds.map(({ kind }) => kind))(
+    'every alias of $kind in $apiVersion resolves to its first alias',
+    (kind) => {
+      for (const word of kind.aliases)
+        expect(parseRouteInput(`${word}/checkout`)).toEqual({
+          kind: 'objects',
+          routes: [{ kind: kind.aliases[0], name: 'checkout' }],
+        });
+    },
+  );
 });
 
-const HEADINGS = ['Setup', 'Header routing', 'Limitations'];
+const ROUTER_PAGE_HEADINGS = ['Setup', 'Header routing', 'Limitations'];
 
 describe('every router', () => {
-  test.each(routers.map(({ name }) => name))('has a page with its tables: %s', (name) => {
+  test.each(routers.map(({ name }) => name))('the %s router has a docs page with its generated table', (name) => {
     expect(textOf(`docs/routers/${name}.md`)).toContain(`<!-- generated:router-${name} -->`);
   });
 
-  test.each(routers.map(({ name }) => name))('has the headings of all, in their order: %s', (name) => {
+  test.each(routers.map(({ name }) => name))("the %s router's page has the standard headings in order", (name) => {
     const headings = [...textOf(`docs/routers/${name}.md`).matchAll(/^## (.+)$/gm)].map(([, text = '']) => text);
 
-    expect(headings).toEqual(HEADINGS.filter((one) => headings.includes(one)));
+    expect(headings).toEqual(ROUTER_PAGE_HEADINGS.filter((heading) => headings.includes(heading)));
     expect(headings).toContain('Limitations');
     expect(headings.includes('Header routing')).toBe(
       routers.find((router) => router.name === name)?.preview !== undefined,
     );
   });
 
-  test.each(routers)('opens its page with an example of its own route: $name', ({ name, kinds }) => {
+  test.each(routers)("the $name router's page opens with an example of its own route", ({ name, kinds }) => {
     const [, example = ''] = /^# .+\n\n```yaml\n([^`]+)```/.exec(textOf(`docs/routers/${name}.md`)) ?? [];
     const routes = kinds.length === 0 ? [`route: ${name}`] : kinds.map(({ aliases }) => ` ${aliases[0]}/`);
 
     expect(routes.filter((route) => example.includes(route))).not.toEqual([]);
   });
 
-  test.each(routers)('says in its first 20 lines what the e2e suite tests it on: $name', ({ name }) => {
-    const top = textOf(`docs/routers/${name}.md`).split('\n').slice(0, 20);
-    const line = top.find((one) => one.startsWith('**Tested on:**')) ?? '';
-    const rows = ALL_ROWS.filter(({ router }) => router === name);
-    const planes = rows.flatMap(({ plane }) => plane ?? []);
-    const schemas = rows.filter(({ plane }) => plane === null).map(({ schema }) => schema);
+  test.each(routers)(
+    "the $name router's page says in its first 20 lines what the e2e suite tests it on",
+    ({ name }) => {
+      const top = textOf(`docs/routers/${name}.md`).split('\n').slice(0, 20);
+      const line = top.find((candidate) => candidate.startsWith('**Tested on:**')) ?? '';
+      const rows = ALL_ROWS.filter(({ router }) => router === name);
+      const planes = rows.flatMap(({ plane }) => plane ?? []);
+      const schemas = rows.filter(({ plane }) => plane === null).map(({ schema }) => schema);
 
-    expect([...planes, ...rows.flatMap(({ proxy }) => proxy ?? [])].filter((one) => !line.includes(one))).toEqual([]);
-    expect({
-      traffic: line.includes('real traffic'),
-      neverRun: line.includes('Never run against the real controller'),
-      officialCrd: line.includes('official CRD'),
-      ownSchema: line.includes('our own schema'),
-      builtIn: line.includes('Ingress schema'),
-    }).toEqual({
-      traffic: planes.length > 0,
-      neverRun: planes.length === 0,
-      officialCrd: schemas.some((schema) => schema.startsWith('official')),
-      ownSchema: schemas.includes('own schema'),
-      builtIn: schemas.includes('built in'),
-    });
-  });
+      expect(
+        [...planes, ...rows.flatMap(({ proxy }) => proxy ?? [])].filter((component) => !line.includes(component)),
+      ).toEqual([]);
+      expect({
+        traffic: line.includes('real traffic'),
+        neverRun: line.includes('Never run against the real controller'),
+        officialCrd: line.includes('official CRD'),
+        ownSchema: line.includes('our own schema'),
+        builtIn: line.includes('Ingress schema'),
+      }).toEqual({
+        traffic: planes.length > 0,
+        neverRun: planes.length === 0,
+        officialCrd: schemas.some((schema) => schema.startsWith('official')),
+        ownSchema: schemas.includes('own schema'),
+        builtIn: schemas.includes('built in'),
+      });
+    },
+  );
 
-  test('is tried with each of its kinds', () => {
-    const untried = routeKinds.filter(
+  test('the e2e suite covers every router and every route kind', () => {
+    const untested = routeKinds.filter(
       ({ router, kind }) => !ROWS.some((row) => row.router === router && row.kind === kind.kind),
     );
 
-    expect(untried.map(({ router, kind }) => `${router}: ${kind.kind}`)).toEqual([]);
+    expect(untested.map(({ router, kind }) => `${router}: ${kind.kind}`)).toEqual([]);
     expect(routers.filter(({ name }) => !ALL_ROWS.some((row) => row.router === name)).map(({ name }) => name)).toEqual(
       [],
     );
   });
 
-  test('that is tried is there, with that kind', () => {
-    const gone = ROWS.filter(
+  test("every router and kind in the e2e suite's rows exists", () => {
+    const staleRows = ROWS.filter(
       (row) =>
         row.router !== 'replicas' &&
         !routeKinds.some(({ router, kind }) => router === row.router && kind.kind === row.kind),
     );
 
-    expect(gone.map(({ name }) => name)).toEqual([]);
+    expect(staleRows.map(({ name }) => name)).toEqual([]);
   });
 
-  test.each(routers.map(({ name }) => name))('passes the conformance suite in a file of its own: %s', (name) => {
-    const held = files('test/unit/routers/*.conformance.test.ts').flatMap((file) => importsOf(textOf(file)));
+  test.each(routers.map(({ name }) => name))('the %s router has a conformance test file', (name) => {
+    const specifiers = files('test/unit/routers/*.conformance.test.ts').flatMap((file) => importsOf(textOf(file)));
 
-    expect(held.filter((one) => one.startsWith('../../../src/routers/')).map((one) => one.split('/').at(-1))).toContain(
-      `${name}.ts`,
-    );
+    expect(
+      specifiers
+        .filter((specifier) => specifier.startsWith('../../../src/routers/'))
+        .map((specifier) => specifier.split('/').at(-1)),
+    ).toContain(`${name}.ts`);
   });
 
-  test.each(routers.map(({ name }) => name))('says what a second backend does to settings of stable: %s', (name) => {
-    const suites = files('test/unit/routers/*.conformance.test.ts').map(textOf);
+  test.each(routers.map(({ name }) => name))(
+    "the %s router's conformance test covers settings that need a single backend",
+    (name) => {
+      const suites = files('test/unit/routers/*.conformance.test.ts').map(textOf);
 
-    expect(suites.filter((text) => text.includes(`/${name}.ts'`) && text.includes('oneBackend'))).not.toEqual([]);
-  });
+      expect(suites.filter((text) => text.includes(`/${name}.ts'`) && text.includes('oneBackend'))).not.toEqual([]);
+    },
+  );
 
-  test.each(routers.map(({ name }) => name))('is named in the README: %s', (name) => {
+  test.each(routers.map(({ name }) => name))('the README names the %s router', (name) => {
     const [section = ''] = /^## Routers$[\s\S]*?^## /m.exec(textOf('README.md')) ?? [];
-    const lettersOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
+    const toAlphanumeric = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
 
-    expect(lettersOf(section)).toContain(lettersOf(name));
+    expect(toAlphanumeric(section)).toContain(toAlphanumeric(name));
   });
 
-  test('is counted in the comparison, and so are those that no data plane tried', () => {
-    const untried = routers.filter(({ name }) => ALL_ROWS.every((row) => row.router !== name || row.plane === null));
+  test('the comparison page counts all routers, and those not tested on a real data plane', () => {
+    const untested = routers.filter(({ name }) => ALL_ROWS.every((row) => row.router !== name || row.plane === null));
 
     const [row = ''] = /^\| Routers \|.*$/m.exec(textOf('docs/concepts/comparison.md')) ?? [];
 
-    expect(row).toContain(`| ${routers.length}, [${untried.length} of them checked`);
+    expect(row).toContain(`| ${routers.length}, [${untested.length} of them checked`);
   });
 
-  test('says what it writes, and has the rights to do that', () => {
+  test('every router documents its writes, and requests get, list and patch on its route kinds', () => {
     expect(routers.filter(({ writes }) => writes.length === 0).map(({ name }) => name)).toEqual([]);
     for (const { kinds, permissions } of routers)
       for (const kind of kinds) {
-        const own = permissions.filter((one) => one.resource === kind.plural && one.group === getApiGroup(kind));
-        expect(own.flatMap(({ verbs }) => verbs)).toEqual(expect.arrayContaining(['get', 'list', 'patch']));
+        const kindPermissions = permissions.filter(
+          (permission) => permission.resource === kind.plural && permission.group === getApiGroup(kind),
+        );
+        expect(kindPermissions.flatMap(({ verbs }) => verbs)).toEqual(expect.arrayContaining(['get', 'list', 'patch']));
       }
   });
 });
 
-describe('what the end-to-end suite tries', () => {
-  test('is a case for each row of test/e2e/suites/routers/rows.ts, with users where it names a data plane', () => {
+describe("the e2e suite's router cases", () => {
+  test('every row of suites/routers/rows.ts has an e2e case, with traffic if it names a data plane', () => {
     const planned = ROWS.map(({ name, plane }) => [name, plane !== null]);
     const written = CASES.map(({ name, plane }) => [name, plane !== undefined]);
 
     expect(written.sort()).toEqual(planned.sort());
   });
 
-  test.each(CASES)('is of kinds that test/e2e/harness/kinds.ts knows: $name', ({ objects, watched }) => {
-    const kinds = [...objects('shop').map(kindName), ...watched];
+  test.each(CASES)(
+    'the e2e case $name uses only kinds that test/e2e/harness/kinds.ts defines',
+    ({ objects, watched }) => {
+      const kinds = [...objects('shop').map(kindName), ...watched];
 
-    expect(() => kinds.map((kind) => collectionOf(kind, 'shop'))).not.toThrow();
-  });
+      expect(() => kinds.map((kind) => collectionOf(kind, 'shop'))).not.toThrow();
+    },
+  );
 
-  test('has an official definition in test/e2e/suites/routers/definitions.ts where the stack brings none', () => {
+  test('suites/routers/definitions.ts installs each official CRD that the stack does not have', () => {
     const [, folders = ''] = /^const FOLDERS = \[(.*)\]/m.exec(textOf('test/e2e/suites/routers/definitions.ts')) ?? [];
-    const brought = ['gateway-api', 'traefik'];
-    const official = ROWS.filter(({ schema, router }) => schema.startsWith('official') && !brought.includes(router));
+    const installedByStack = ['gateway-api', 'traefik'];
+    const official = ROWS.filter(
+      ({ schema, router }) => schema.startsWith('official') && !installedByStack.includes(router),
+    );
 
     expect(official.filter(({ router }) => !folders.includes(`'${router}'`)).map(({ name }) => name)).toEqual([]);
   });
 
-  test('has a definition in test/e2e/schemas/index.ts where it is checked against one of our own', () => {
-    const defined = OWN_DEFINITIONS.map((one) => asRecord(asRecord(asRecord(one)['spec'])['names'])['kind']);
+  test('test/e2e/schemas/index.ts has a CRD for every kind that is tested against an unofficial schema', () => {
+    const defined = OWN_DEFINITIONS.map((crd) => asRecord(asRecord(asRecord(crd)['spec'])['names'])['kind']);
     const missing = ROWS.filter(({ schema, kind }) => schema === 'own schema' && !defined.includes(kind));
 
     expect(missing.map(({ name }) => name)).toEqual([]);

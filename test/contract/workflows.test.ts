@@ -4,24 +4,25 @@ import { files, textOf } from '../../scripts/sources.ts';
 import { examples, isMap, isOurs, listOf, mapOf, type Use, usesIn, workflowFiles, workflows } from './examples.ts';
 
 const COMMANDS = ['run', 'plan', 'status', 'pause', 'resume', 'promote', 'abort', 'rollback', 'sweep', 'migrate'];
-const CONTROL = ['status', 'pause', 'resume', 'promote', 'abort', 'rollback', 'sweep'];
+const CONTROL_COMMANDS = ['status', 'pause', 'resume', 'promote', 'abort', 'rollback', 'sweep'];
 
-/** What `command` can be: the text, or the words that an expression chooses from. */
-const commandsOf = (use: Use): readonly string[] => {
-  const given = String(use.with['command'] ?? 'run');
-  if (!given.includes('{{')) return [given];
-  return [...given.replaceAll(/\w+\([^()]*\)/g, '').matchAll(/'([^']*)'/g)].map(([, word = '']) => word);
+/** Lists the values that a step's `command` can have: its literal text, or the string literals in its expression. */
+const listPossibleCommands = (use: Use): readonly string[] => {
+  const commandInput = String(use.with['command'] ?? 'run');
+  if (!commandInput.includes('{{')) return [commandInput];
+  return [...commandInput.replaceAll(/\w+\([^()]*\)/g, '').matchAll(/'([^']*)'/g)].map(([, word = '']) => word);
 };
 
-const isControl = (use: Use): boolean => isOurs(use.uses) && commandsOf(use).some((word) => CONTROL.includes(word));
-const isRelease = (use: Use): boolean =>
-  isOurs(use.uses) && commandsOf(use).some((word) => ![...CONTROL, 'migrate'].includes(word));
+const isControlStep = (use: Use): boolean =>
+  isOurs(use.uses) && listPossibleCommands(use).some((word) => CONTROL_COMMANDS.includes(word));
+const isReleaseStep = (use: Use): boolean =>
+  isOurs(use.uses) && listPossibleCommands(use).some((word) => ![...CONTROL_COMMANDS, 'migrate'].includes(word));
 
-/** Control commands that would queue behind the release that they should steer. */
-const queued = (uses: readonly Use[]): readonly string[] => {
-  const releaseGroups = uses.filter(isRelease).flatMap((use) => use.groups);
+/** Lists the control commands that share a concurrency group with a release, and so would queue behind it. */
+const listQueuedControlSteps = (uses: readonly Use[]): readonly string[] => {
+  const releaseGroups = uses.filter(isReleaseStep).flatMap((use) => use.groups);
   return uses
-    .filter((use) => isControl(use) && use.groups.some((group) => releaseGroups.includes(group)))
+    .filter((use) => isControlStep(use) && use.groups.some((group) => releaseGroups.includes(group)))
     .map((use) => `${use.where}: ${String(use.with['command'])}`);
 };
 
@@ -29,116 +30,116 @@ const allUses = [...workflows, ...examples].flatMap(usesIn);
 
 const action = mapOf(parse(textOf('action.yml')));
 
-describe('the reader of examples', () => {
+describe('the workflow scanner', () => {
   test('finds a control command that would queue behind its release', () => {
     const release = parse('concurrency: a\njobs: { x: { steps: [{ uses: ./ }] } }');
     const control = parse(
       'jobs: { y: { concurrency: { group: a }, steps: [{ uses: OWNER/canary-rollout@v1, with: { command: abort } }] } }',
     );
 
-    expect(queued([release, control].flatMap((document) => usesIn({ where: 'here', document })))).toEqual([
-      'here: abort',
-    ]);
+    expect(
+      listQueuedControlSteps([release, control].flatMap((document) => usesIn({ where: 'here', document }))),
+    ).toEqual(['here: abort']);
   });
 
-  test('lets a control command be that has no group, or another one', () => {
+  test('accepts a control command without a concurrency group, or with a different one', () => {
     const documents = [
       parse('concurrency: a\njobs: { x: { steps: [{ uses: ./ }] } }'),
       parse('jobs: { y: { steps: [{ uses: ./, with: { command: abort } }] } }'),
       parse('concurrency: b\nsteps: [{ uses: ./, with: { command: abort } }]'),
     ];
 
-    expect(queued(documents.flatMap((document) => usesIn({ where: 'here', document })))).toEqual([]);
+    expect(listQueuedControlSteps(documents.flatMap((document) => usesIn({ where: 'here', document })))).toEqual([]);
   });
 
-  test('finds the commands that an expression chooses from', () => {
+  test('finds the commands that a workflow expression can choose from', () => {
     const command = `$${'{{'} inputs.a || startsWith(github.b, '/canary abort') && 'abort' || 'status' }}`;
     const document = { steps: [{ uses: './', with: { command } }] };
 
-    expect(usesIn({ where: 'here', document }).map(commandsOf)).toEqual([['abort', 'status']]);
-    expect(usesIn({ where: 'here', document }).map(isRelease)).toEqual([false]);
+    expect(usesIn({ where: 'here', document }).map(listPossibleCommands)).toEqual([['abort', 'status']]);
+    expect(usesIn({ where: 'here', document }).map(isReleaseStep)).toEqual([false]);
   });
 });
 
-describe('workflows', () => {
-  test('are all there', () => {
+describe("this repository's workflows", () => {
+  test('.github/workflows has exactly the expected workflows', () => {
     const names = ['check-dist', 'ci', 'codeql', 'example-release', 'manual-release', 'nightly', 'release'];
 
     expect(workflowFiles).toEqual(names.map((name) => `.github/workflows/${name}.yml`));
   });
 
-  test('pin every action by commit, with its version beside it', () => {
+  test('workflows pin every action by commit SHA, with its version in a comment', () => {
     const lines = workflowFiles.flatMap((file) =>
       textOf(file)
         .split('\n')
         .filter((line) => /^\s*(?:- )?uses:/.test(line))
         .map((line) => `${file}: ${line.trim()}`),
     );
-    const loose = lines.filter(
+    const unpinned = lines.filter(
       (line) => !/uses: (?:\.\/$|[\w.-]+(?:\/[\w.-]+)+@[0-9a-f]{40} # v\d+\.\d+\.\d+$)/.test(line),
     );
 
     expect(lines.length).toBeGreaterThan(0);
-    expect(loose).toEqual([]);
+    expect(unpinned).toEqual([]);
   });
 
-  test('pin one action to one commit everywhere', () => {
+  test('workflows pin each action to the same commit everywhere', () => {
     const commits = new Map<string, Set<string>>();
     for (const { uses } of workflows.flatMap(usesIn).filter((use) => use.uses !== './')) {
       const repository = uses.split('@')[0]?.split('/').slice(0, 2).join('/') ?? uses;
       commits.set(repository, (commits.get(repository) ?? new Set()).add(uses.split('@')[1] ?? ''));
     }
 
-    expect([...commits].filter(([, found]) => found.size !== 1)).toEqual([]);
+    expect([...commits].filter(([, commitSet]) => commitSet.size !== 1)).toEqual([]);
   });
 
-  test('start from no rights or from reading', () => {
-    const generous = workflows.filter(({ document }) => {
+  test('workflows set top-level `permissions`, which are read-only except in the example releases', () => {
+    const overPrivileged = workflows.filter(({ document }) => {
       const permissions = mapOf(document)['permissions'];
       const isExample = /example-release|manual-release/.test(
         JSON.stringify(mapOf(document)['name']).replace(' ', '-'),
       );
-      const writes = Object.values(mapOf(permissions)).filter((right) => right !== 'read');
+      const writes = Object.values(mapOf(permissions)).filter((permission) => permission !== 'read');
       return !isMap(permissions) || (!isExample && writes.length > 0);
     });
 
-    expect(generous.map(({ where }) => where)).toEqual([]);
+    expect(overPrivileged.map(({ where }) => where)).toEqual([]);
   });
 
-  test('leave no credentials behind in the checkout', () => {
+  test('workflows check out with `persist-credentials: false`', () => {
     const checkouts = workflows.flatMap(usesIn).filter((use) => use.uses.startsWith('actions/checkout@'));
 
     expect(checkouts.length).toBeGreaterThan(0);
     expect(checkouts.filter((use) => use.with['persist-credentials'] !== false)).toEqual([]);
   });
 
-  test('put no expression into a shell', () => {
-    const inline = workflows.flatMap(({ where, document }) =>
+  test('workflows put no expression into a `run` script', () => {
+    const withInlineExpressions = workflows.flatMap(({ where, document }) =>
       Object.values(mapOf(mapOf(document)['jobs']))
         .flatMap((job) => listOf(mapOf(job)['steps']).map(mapOf))
         .filter((step) => String(step['run'] ?? '').includes('${{'))
         .map(() => where),
     );
 
-    expect(inline).toEqual([]);
+    expect(withInlineExpressions).toEqual([]);
   });
 });
 
-describe('examples of a release', () => {
-  test('parse and use only inputs that action.yml has', () => {
+describe('example workflows', () => {
+  test('example steps use only inputs that action.yml defines', () => {
     const known = Object.keys(mapOf(action['inputs']));
-    const ours = allUses.filter((use) => isOurs(use.uses));
-    const unknown = ours.flatMap((use) =>
+    const actionSteps = allUses.filter((use) => isOurs(use.uses));
+    const unknown = actionSteps.flatMap((use) =>
       Object.keys(use.with)
         .filter((input) => !known.includes(input))
         .map((input) => `${use.where}: ${input}`),
     );
 
-    expect(ours.length).toBeGreaterThan(0);
+    expect(actionSteps.length).toBeGreaterThan(0);
     expect(unknown).toEqual([]);
   });
 
-  test('name outputs that action.yml has', () => {
+  test('workflows and docs use only outputs that action.yml defines', () => {
     const known = Object.keys(mapOf(action['outputs']));
     const texts = [...workflowFiles, ...files('README.md', 'docs/**/*.md')].map(
       (file) => [file, textOf(file)] as const,
@@ -151,39 +152,41 @@ describe('examples of a release', () => {
     expect(named.filter((entry) => !known.includes(entry.split(': ')[1] ?? ''))).toEqual([]);
   });
 
-  test('that are whole workflows have a concurrency group that never cancels a release', () => {
-    const whole = [...workflows, ...examples].filter(
-      (example) => isMap(mapOf(example.document)['jobs']) && usesIn(example).some(isRelease),
+  test('every whole release workflow has a concurrency group with `cancel-in-progress: false`', () => {
+    const releaseWorkflows = [...workflows, ...examples].filter(
+      (example) => isMap(mapOf(example.document)['jobs']) && usesIn(example).some(isReleaseStep),
     );
-    const wrong = whole.filter(({ document }) => {
+    const violations = releaseWorkflows.filter(({ document }) => {
       const scopes = [mapOf(document), ...Object.values(mapOf(mapOf(document)['jobs'])).map(mapOf)];
       return !scopes.some((scope) => mapOf(scope['concurrency'])['cancel-in-progress'] === false);
     });
 
-    expect(whole.length).toBeGreaterThan(1);
-    expect(wrong.map(({ where }) => where)).toEqual([]);
+    expect(releaseWorkflows.length).toBeGreaterThan(1);
+    expect(violations.map(({ where }) => where)).toEqual([]);
   });
 
-  test('never let a control command queue behind the release that it steers', () => {
-    // The group of a workflow is held by its run, whose later jobs do not wait for it.
-    const waiting = [...workflows, ...examples].flatMap((example) => {
+  test('no example lets a control command queue behind the release that it controls', () => {
+    // A run holds its workflow's concurrency group, so its own later jobs do not wait for that group.
+    const steps = [...workflows, ...examples].flatMap((example) => {
       const uses = usesIn(example);
-      const isHeld = 'concurrency' in mapOf(example.document) && uses.some(isRelease);
-      return uses.map((use) => (isHeld && isControl(use) ? { ...use, groups: use.groups.slice(1) } : use));
+      const holdsWorkflowGroup = 'concurrency' in mapOf(example.document) && uses.some(isReleaseStep);
+      return uses.map((use) =>
+        holdsWorkflowGroup && isControlStep(use) ? { ...use, groups: use.groups.slice(1) } : use,
+      );
     });
 
-    expect(queued(waiting)).toEqual([]);
+    expect(listQueuedControlSteps(steps)).toEqual([]);
   });
 
-  test('call only commands that the action has', () => {
-    const commands = allUses.filter((use) => isOurs(use.uses)).flatMap(commandsOf);
+  test('examples use only existing commands, and cover every control command', () => {
+    const commands = allUses.filter((use) => isOurs(use.uses)).flatMap(listPossibleCommands);
 
     expect(commands.filter((command) => !COMMANDS.includes(command))).toEqual([]);
-    expect(CONTROL.filter((command) => !commands.includes(command))).toEqual([]);
+    expect(CONTROL_COMMANDS.filter((command) => !commands.includes(command))).toEqual([]);
   });
 });
 
-test('action.yml has expressions only where the runner takes them: in defaults', () => {
+test('action.yml has expressions only in input defaults, where the runner evaluates them', () => {
   const lines = textOf('action.yml')
     .split('\n')
     .filter((line) => line.includes('${' + '{'));

@@ -10,24 +10,31 @@ const APPS = [
   { namespace: 'search', name: 'indexer', sha: '293a4b5c'.repeat(5), message: 'Index by language' },
 ] as const;
 
-const imageOf = (name: string, version: string): string => `registry.example/${name}:${version}`;
+const buildImageRef = (name: string, version: string): string => `registry.example/${name}:${version}`;
 
 type Cluster = Sandbox & { readonly name: string };
 
-const startCluster = async (name: string): Promise<Cluster> => {
+const startNamedSandbox = async (name: string): Promise<Cluster> => {
   const sandbox = await startSandbox({ namespaces: ['shop', 'search'], github: { commits: APPS } });
   const gateway = sandbox.cluster.get('gateway.networking.k8s.io/v1', 'Gateway', 'shop', 'web');
   sandbox.cluster.apply([{ ...gateway, metadata: { name: 'web', namespace: 'search' } }]);
-  sandbox.cluster.apply(APPS.flatMap((app) => shopObjects({ ...app, image: imageOf(app.name, '1.4.1') })));
+  sandbox.cluster.apply(APPS.flatMap((app) => shopObjects({ ...app, image: buildImageRef(app.name, '1.4.1') })));
   for (const app of APPS) await sandbox.ready(app.namespace, app.name);
   return { ...sandbox, name };
 };
 
-/** Releases in three sandboxes by the bundle, and then its `status` in each. The path of the page that this leaves. */
+/**
+ * Runs releases with the bundle in three sandboxes, and then `status` in each. Returns the path of the resulting status
+ * page.
+ */
 export const writeExample = async (workspace: string): Promise<string> => {
-  const [eu, us, ap] = await Promise.all([startCluster('eu-west'), startCluster('us-east'), startCluster('ap-south')]);
-  const step = async (cluster: Cluster, sha: string, status: string, given: Inputs): Promise<void> => {
-    const inputs = { ...given, 'cluster-name': cluster.name, clusters: 'eu-west\nus-east, ap-south' };
+  const [eu, us, ap] = await Promise.all([
+    startNamedSandbox('eu-west'),
+    startNamedSandbox('us-east'),
+    startNamedSandbox('ap-south'),
+  ]);
+  const runStep = async (cluster: Cluster, sha: string, status: string, stepInputs: Inputs): Promise<void> => {
+    const inputs = { ...stepInputs, 'cluster-name': cluster.name, clusters: 'eu-west\nus-east, ap-south' };
     const run = await cluster.run({
       bundle: BUNDLE,
       inputs,
@@ -38,40 +45,40 @@ export const writeExample = async (workspace: string): Promise<string> => {
     });
     if (run.outputs['status'] !== status) throw new Error(`a step did not end as ${status}:\n${run.stdout}`);
   };
-  const release = (
+  const runRelease = (
     cluster: Cluster,
     { name, namespace, sha }: (typeof APPS)[number],
     status: string,
-    more: Inputs = {},
+    extraInputs: Inputs = {},
   ): Promise<void> => {
-    const quick = { weights: '5, 20, 50', interval: '1s', drain: '1s' };
-    return step(cluster, sha, status, {
-      ...quick,
+    const quickInputs = { weights: '5, 20, 50', interval: '1s', drain: '1s' };
+    return runStep(cluster, sha, status, {
+      ...quickInputs,
       deployment: name,
       namespace,
-      image: imageOf(name, '1.4.2'),
-      ...more,
+      image: buildImageRef(name, '1.4.2'),
+      ...extraInputs,
     });
   };
   try {
     const [checkout, cart, indexer] = APPS;
     eu.traffic.start({ rps: 100, target: 'httproute/cart' });
     await eu.measured();
-    const bad = {
-      image: imageOf('cart', '1.5.0-bad'),
+    const badInputs = {
+      image: buildImageRef('cart', '1.5.0-bad'),
       interval: '30s',
       prometheus: eu.prometheus.url,
       metrics: ERRORS_METRIC,
     };
     await Promise.all([
-      release(eu, checkout, 'promoted'),
-      release(us, checkout, 'paused', { until: '50' }),
-      release(ap, checkout, 'paused', { until: '20' }),
-      release(eu, cart, 'rolled-back', bad),
-      ...[eu, us, ap].map((cluster) => release(cluster, indexer, 'promoted')),
+      runRelease(eu, checkout, 'promoted'),
+      runRelease(us, checkout, 'paused', { until: '50' }),
+      runRelease(ap, checkout, 'paused', { until: '20' }),
+      runRelease(eu, cart, 'rolled-back', badInputs),
+      ...[eu, us, ap].map((cluster) => runRelease(cluster, indexer, 'promoted')),
     ]);
     for (const cluster of [eu, us, ap])
-      await step(cluster, checkout.sha, 'accepted', { command: 'status', namespace: '*', page: 'site' });
+      await runStep(cluster, checkout.sha, 'accepted', { command: 'status', namespace: '*', page: 'site' });
     return join(workspace, 'site/index.html');
   } finally {
     await Promise.all([eu, us, ap].map((cluster) => cluster.stop()));

@@ -1,5 +1,7 @@
-// Saves what a released version leaves in a cluster, for the tests that later versions open it:
-//   ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
+// Saves the objects that a released version leaves in a cluster, so that tests can check that later versions can resume
+// from them.
+//
+//    ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AWAITING_STABLE, HOLDING } from '../acceptance/log-lines.ts';
@@ -9,24 +11,24 @@ import { installApplication, type Via } from '../sandbox/application.ts';
 import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { takeSnapshot } from './snapshot.ts';
 
-const [release = '', only] = process.argv.slice(2);
+const [release = '', onlyCase] = process.argv.slice(2);
 const folder = join(import.meta.dirname, release);
 
-const dies =
-  (inputs: Inputs, at: RegExp) =>
+const createKilledRunCase =
+  (inputs: Inputs, killAtLine: RegExp) =>
   async (shop: Shop): Promise<void> => {
     const run = begin(shop, inputs);
-    await run.said(at);
+    await run.said(killAtLine);
     await run.die();
   };
-const leaves =
+const createPausedRunCase =
   (inputs: Inputs) =>
   async (shop: Shop): Promise<void> => {
     const { outputs } = await shop.release(inputs);
     if (outputs['status'] !== 'paused') throw new Error(`it ended as ${JSON.stringify(outputs)}`);
   };
 
-const releasesWhole =
+const createWholeReleaseCase =
   (via: Via, inputs: Inputs, status: string) =>
   async (shop: Shop): Promise<void> => {
     const app = installApplication(shop.cluster, via, shopObjects());
@@ -52,13 +54,17 @@ const INGRESS = {
   },
 };
 
-const TWO = { weights: '20, 60', metrics: ERRORS_METRIC, interval: '2s' };
+const TWO_STEP_INPUTS = { weights: '20, 60', metrics: ERRORS_METRIC, interval: '2s' };
 const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop: Shop) => Promise<void>])[] = [
-  ['dead-at-20', { rps: 100 }, dies({ ...TWO, interval: '60s' }, HOLDING)],
-  ['paused-at-20', { rps: 100 }, leaves({ ...TWO, until: '20' })],
-  ['preset-paused-at-20', { rps: 100 }, leaves({ ...TWO, metrics: '- preset: auto', until: '20' })],
-  ['until-promotion', { rps: 100 }, leaves({ ...TWO, until: 'promotion' })],
-  ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, dies({}, AWAITING_STABLE)],
+  ['dead-at-20', { rps: 100 }, createKilledRunCase({ ...TWO_STEP_INPUTS, interval: '60s' }, HOLDING)],
+  ['paused-at-20', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, until: '20' })],
+  [
+    'preset-paused-at-20',
+    { rps: 100 },
+    createPausedRunCase({ ...TWO_STEP_INPUTS, metrics: '- preset: auto', until: '20' }),
+  ],
+  ['until-promotion', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, until: 'promotion' })],
+  ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, createKilledRunCase({}, AWAITING_STABLE)],
   [
     'halted-image-moved',
     { rps: 20, pace: { startDelayMs: 1_000 } },
@@ -73,19 +79,23 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
   [
     'ingress-paused-at-0.5',
     { objects: [...shopObjects({ route: null }), INGRESS] },
-    leaves({ route: 'nginx/checkout', weights: '0.5, 20', until: '0.5', prometheus: '' }),
+    createPausedRunCase({ route: 'nginx/checkout', weights: '0.5, 20', until: '0.5', prometheus: '' }),
   ],
-  ['apply-paused-at-20', { objects: [] }, releasesWhole('apply', { weights: '20, 60', until: '20' }, 'paused')],
-  ['apply-promoted', { objects: [] }, releasesWhole('apply', {}, 'promoted')],
-  ['followers-promoted', { objects: [] }, releasesWhole('followers', {}, 'promoted')],
+  [
+    'apply-paused-at-20',
+    { objects: [] },
+    createWholeReleaseCase('apply', { weights: '20, 60', until: '20' }, 'paused'),
+  ],
+  ['apply-promoted', { objects: [] }, createWholeReleaseCase('apply', {}, 'promoted')],
+  ['followers-promoted', { objects: [] }, createWholeReleaseCase('followers', {}, 'promoted')],
 ];
 
 mkdirSync(folder, { recursive: true });
-for (const [name, options, act] of CASES.filter(([name]) => only === undefined || name === only)) {
+for (const [name, options, runCase] of CASES.filter(([name]) => onlyCase === undefined || name === onlyCase)) {
   const shop = await openShop(options);
   try {
     if (options.objects?.length !== 0) await shop.ready('shop', 'checkout');
-    await act(shop);
+    await runCase(shop);
     writeFileSync(join(folder, `${name}.json`), `${JSON.stringify(takeSnapshot(shop, release), null, 2)}\n`);
     console.log(name);
   } finally {

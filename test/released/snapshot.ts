@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import type { Shop } from '../acceptance/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 
-/** What a cluster held when a released version of the action had left it: everything but what controllers make. */
+/** The objects that a released version of the action left in a cluster, without those that controllers recreate. */
 export interface Snapshot {
   readonly release: string;
-  /** Epoch ms. */
+  /** The time of the snapshot, in epoch ms. */
   readonly takenAt: number;
   readonly objects: readonly KubeObject[];
 }
@@ -40,22 +40,24 @@ export const takeSnapshot = ({ cluster }: Shop, release: string): Snapshot => ({
 export const readSnapshot = (release: string, name: string): Snapshot =>
   JSON.parse(readFileSync(join(import.meta.dirname, release, `${name}.json`), 'utf8')) as Snapshot;
 
-const INSTANT = /(?<![\w.])1[7-9]\d{11}(?![\w.])/g;
+const EPOCH_MS_PATTERN = /(?<![\w.])1[7-9]\d{11}(?![\w.])/g;
 
 /**
- * Puts the objects into a new cluster as if the released version had left them there a moment ago: what they say of each
- * other's uids, and when things happened, moves along.
+ * Restores a snapshot into a new cluster, as if the released version had just left it there. Timestamps are shifted to
+ * the present, and uid references are updated.
  */
 export const restoreSnapshot = async (shop: Shop, { objects, takenAt }: Snapshot): Promise<void> => {
   const uids = new Map<string, string>();
-  const moved = (object: KubeObject): KubeObject => {
-    const later = Date.now() - takenAt;
-    const text = JSON.stringify(object).replaceAll(INSTANT, (at) => String(Number(at) + later));
-    return JSON.parse([...uids].reduce((rest, [old, now]) => rest.replaceAll(old, now), text)) as KubeObject;
+  const rewriteTimesAndUids = (object: KubeObject): KubeObject => {
+    const offsetMs = Date.now() - takenAt;
+    const text = JSON.stringify(object).replaceAll(EPOCH_MS_PATTERN, (at) => String(Number(at) + offsetMs));
+    return JSON.parse(
+      [...uids].reduce((rest, [oldUid, newUid]) => rest.replaceAll(oldUid, newUid), text),
+    ) as KubeObject;
   };
   for (const object of objects) {
-    shop.cluster.apply([moved(object)]);
-    const made = shop.cluster.get(object.apiVersion, object.kind, 'shop', object.metadata.name);
-    uids.set(object.metadata.uid ?? '', made?.metadata.uid ?? '');
+    shop.cluster.apply([rewriteTimesAndUids(object)]);
+    const created = shop.cluster.get(object.apiVersion, object.kind, 'shop', object.metadata.name);
+    uids.set(object.metadata.uid ?? '', created?.metadata.uid ?? '');
   }
 };

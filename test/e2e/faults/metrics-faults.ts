@@ -43,7 +43,7 @@ const dropSamplesSince =
     });
 
 /** Restarts all counters from zero at `since`, as if every pod had restarted. */
-const resetCountersAt = (since: () => number): SeriesTransform => {
+const simulateCounterReset = (since: () => number): SeriesTransform => {
   const bases = new Map<string, number>();
   return (results) =>
     results.map((result) => {
@@ -130,7 +130,7 @@ export const SILENCING_FAULTS: readonly NamedFault[] = [
 /** Metrics provider faults that must not change a rollout's outcome. */
 export const HARMLESS_FAULTS: readonly NamedFault[] = [
   definePermanentFault('slow', () => ({ kind: 'delay', ms: 1500 })),
-  definePermanentFault('counter reset', (since) => buildRewriteFault(resetCountersAt(since))),
+  definePermanentFault('counter reset', (since) => buildRewriteFault(simulateCounterReset(since))),
   definePermanentFault('two replicas', () => buildRewriteFault(simulateSecondReplica())),
 ];
 

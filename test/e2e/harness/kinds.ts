@@ -143,7 +143,7 @@ export const kindName = ({ kind, apiVersion }: Pick<Served, 'kind' | 'apiVersion
 
 /** Returns the API path of a kind's collection, given the kind's name. */
 export const collectionOf = (name: string, namespace: string): Path => {
-  const servedKind = findKindByName(name);
-  if (!servedKind) throw new Error(`no path is known for the kind ${name}: add it to test/e2e/harness/kinds.ts`);
-  return buildCollectionPath(servedKind, namespace);
+  const descriptor = findKindByName(name);
+  if (!descriptor) throw new Error(`no path is known for the kind ${name}: add it to test/e2e/harness/kinds.ts`);
+  return buildCollectionPath(descriptor, namespace);
 };

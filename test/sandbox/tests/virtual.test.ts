@@ -5,7 +5,7 @@ import { inShop, openShop } from '../../acceptance/shop.ts';
 import { virtual } from '../../virtual-world.ts';
 
 describe('virtual time', () => {
-  test('jumps to the next timer, in the order in which they are due', async () => {
+  test('advances virtual time to each timer in the order in which they are due', async () => {
     const [startedAt, order] = [Date.now(), [] as string[]];
     setTimeout(() => order.push('a day'), 86_400_000);
     setTimeout(() => order.push('a minute'), 60_000);
@@ -14,39 +14,39 @@ describe('virtual time', () => {
     expect([Date.now() - startedAt, order]).toEqual([86_400_001, ['a minute', 'a day']]);
   });
 
-  test('waits for what is done in the same turn, and for the next ones that it causes', async () => {
-    const seen: string[] = [];
-    setTimeout(() => seen.push(`${Date.now()}`), 5);
+  test('does not advance virtual time while `setImmediate` callbacks are pending', async () => {
+    const firedAt: string[] = [];
+    setTimeout(() => firedAt.push(`${Date.now()}`), 5);
     const before = Date.now();
     for (let turn = 0; turn < 20; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 
-    expect([Date.now(), seen]).toEqual([before, []]);
+    expect([Date.now(), firedAt]).toEqual([before, []]);
   });
 
-  test('begins anew with a quick network, however slow the world before was', async () => {
-    const endOfPlan = async () => {
+  test('resets the simulated network latency when virtual time restarts', async () => {
+    const runPlanAndGetEndTime = async () => {
       await virtual.restart(1);
       const shop = await openShop();
       await shop.release({ command: 'plan' });
       await shop.stop();
       return Date.now();
     };
-    const first = await endOfPlan();
+    const first = await runPlanAndGetEndTime();
     virtual.latency(() => 40);
 
-    expect(await endOfPlan()).toBe(first);
+    expect(await runPlanAndGetEndTime()).toBe(first);
   });
 
   test(
-    'lets a killed run do nothing more',
+    'makes no more API calls after a run is killed in virtual time',
     inShop({}, async (shop) => {
       const die = new AbortController();
-      const seen = (line: string): void => void (SETTING_WEIGHT_50.test(line) && die.abort());
-      const { signal } = await shop.release({}, { die: die.signal, onLine: seen });
-      const asked = shop.cluster.calls.length;
+      const killAtWeight50 = (line: string): void => void (SETTING_WEIGHT_50.test(line) && die.abort());
+      const { signal } = await shop.release({}, { die: die.signal, onLine: killAtWeight50 });
+      const callsAtKill = shop.cluster.calls.length;
       await sleep(600_000);
 
-      expect([signal, shop.cluster.calls.length - asked]).toEqual(['SIGKILL', 0]);
+      expect([signal, shop.cluster.calls.length - callsAtKill]).toEqual(['SIGKILL', 0]);
     }),
   );
 });
