@@ -45,7 +45,7 @@ const listQuickStartPermissions = (): readonly Permission[] =>
     }));
 
 /** Renders the Role of account.yaml for docs/reference/rbac.md, with each rule's purpose in a comment above it. */
-export const minimalRole = (): string => {
+export const renderMinimalRole = (): string => {
   const granted = listQuickStartPermissions();
   const lines = formatRoleYaml(granted, APP_NAMESPACE).trimEnd().split('\n');
   const rules = lines.splice(-granted.length).flatMap((rule, index) => [`  # ${granted[index]?.why}`, rule]);
@@ -60,7 +60,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: ${ACCOUNT_NAME
 subjects: [{ kind: ServiceAccount, name: ${ACCOUNT_NAME}, namespace: ${APP_NAMESPACE} }]
 `;
 
-export const accountYaml = (): string =>
+export const renderAccountYaml = (): string =>
   [
     `# ServiceAccount and RBAC for releases in namespace ${APP_NAMESPACE}, with Prometheus in ${MONITORING_NAMESPACE}. Replace both namespaces with your own.
 apiVersion: v1
@@ -79,4 +79,4 @@ metadata: { name: ${ACCOUNT_NAME}, namespace: ${APP_NAMESPACE}, annotations: { k
     renderRoleBinding(MONITORING_NAMESPACE),
   ].join('---\n');
 
-if (import.meta.main) writeFileSync(join(import.meta.dirname, '../docs/account.yaml'), accountYaml());
+if (import.meta.main) writeFileSync(join(import.meta.dirname, '../docs/account.yaml'), renderAccountYaml());

@@ -22,7 +22,7 @@ const outputs = Object.fromEntries(ACTION_OUTPUTS.map((output) => [output.name, 
  * Renders action.yml. No input is `required`, because the runner does not enforce that, and the config file may hold
  * the value.
  */
-export const actionYml = (): string =>
+export const renderActionYml = (): string =>
   `# Written by scripts/action.ts from src/config/inputs/inputs.ts and outputs.ts.\n${stringify(
     {
       name: 'Canary Rollout',
@@ -37,4 +37,4 @@ export const actionYml = (): string =>
     { lineWidth: 0 },
   )}`;
 
-if (import.meta.main) writeFileSync(join(import.meta.dirname, '../action.yml'), actionYml());
+if (import.meta.main) writeFileSync(join(import.meta.dirname, '../action.yml'), renderActionYml());

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { licencesOf } from './licences.ts';
+import { renderBundleLicences } from './licences.ts';
 
 const root = join(import.meta.dirname, '..');
 const stampFile = join(root, 'lib/.built');
@@ -52,7 +52,7 @@ const bundleWithNcc = (entry: string, out: string): void =>
   runNodeTool('@vercel/ncc/dist/ncc/cli.js', 'build', entry, '--minify', '--out', out);
 
 /** Builds the action's bundle unless it is up to date, and returns its folder. */
-export const build = (): string => {
+export const buildActionBundle = (): string => {
   const hash = computeSourceHash();
   const bundleFolder = join(root, 'lib/bundle');
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === hash) return bundleFolder;
@@ -63,7 +63,7 @@ export const build = (): string => {
   // main.ts imports the program from this path.
   bundleWithNcc('lib/action/program.js', 'lib/bundle/action');
   renameSync(join(bundleFolder, 'action/index.js'), join(bundleFolder, 'action/program.js'));
-  writeFileSync(join(bundleFolder, 'licenses.txt'), licencesOf('src/main.ts'));
+  writeFileSync(join(bundleFolder, 'licenses.txt'), renderBundleLicences('src/main.ts'));
   writeFileSync(join(bundleFolder, 'post.js'), "import './index.js';\n");
   writeFileSync(stampFile, hash);
   return bundleFolder;
@@ -72,12 +72,12 @@ export const build = (): string => {
 /**
  * Builds the action's bundle, and adds the CLI in `cli/`. The CLI shares no file with the action, which never loads it.
  */
-export const buildWithCli = (): string => {
-  const bundleFolder = build();
+export const buildActionAndCliBundles = (): string => {
+  const bundleFolder = buildActionBundle();
   const licences = join(bundleFolder, 'cli/licenses.txt');
   if (existsSync(licences)) return bundleFolder;
   bundleWithNcc('lib/cli/main.js', 'lib/bundle/cli');
-  writeFileSync(licences, licencesOf('src/cli/main.ts'));
+  writeFileSync(licences, renderBundleLicences('src/cli/main.ts'));
   return bundleFolder;
 };
 
@@ -90,4 +90,5 @@ const replaceDistFolder = (bundleFolder: string): void => {
   renameSync(stagingFolder, join(root, 'dist'));
 };
 
-if (import.meta.main) replaceDistFolder(process.argv.includes('--action-only') ? build() : buildWithCli());
+if (import.meta.main)
+  replaceDistFolder(process.argv.includes('--action-only') ? buildActionBundle() : buildActionAndCliBundles());

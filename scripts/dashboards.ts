@@ -132,12 +132,12 @@ const buildDashboard = (preset: Preset): object => {
 };
 
 /** Each dashboard's path from the repository root, and its content. */
-export const DASHBOARDS: readonly (readonly [path: string, text: string])[] = PRESETS.map((preset) => [
+export const GENERATED_DASHBOARDS: readonly (readonly [path: string, text: string])[] = PRESETS.map((preset) => [
   `examples/dashboards/${preset.name}.json`,
   `${JSON.stringify(buildDashboard(preset), null, 2)}\n`,
 ]);
 
 if (import.meta.main) {
   mkdirSync(join(import.meta.dirname, '../examples/dashboards'), { recursive: true });
-  for (const [path, text] of DASHBOARDS) writeFileSync(join(import.meta.dirname, '..', path), text);
+  for (const [path, text] of GENERATED_DASHBOARDS) writeFileSync(join(import.meta.dirname, '..', path), text);
 }

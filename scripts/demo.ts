@@ -7,9 +7,9 @@ import { startActionProcess } from '../src/action/start.ts';
 import { formatCount, formatDuration } from '../src/util/format.ts';
 import type { Scenario } from '../test/sandbox/app/scenario.ts';
 import { readExample } from '../test/sandbox/examples/folder.ts';
-import { COMMIT, withExample } from '../test/sandbox/examples/play.ts';
-import { pushEvent } from '../test/sandbox/github/events.ts';
-import { startVirtual } from '../test/sandbox/virtual/index.ts';
+import { EXAMPLE_COMMIT, runWithExample } from '../test/sandbox/examples/play.ts';
+import { buildPushEvent } from '../test/sandbox/github/events.ts';
+import { startVirtualTime } from '../test/sandbox/virtual/index.ts';
 
 const REPORTS_FOLDER = join(import.meta.dirname, '../demo-reports');
 
@@ -30,9 +30,9 @@ const RELEASES: readonly DemoRelease[] = [
 const printLine = (line: string): void => console.log(line);
 
 const runDemoRelease = (release: DemoRelease): Promise<void> =>
-  withExample(readExample('gateway-api'), release, async ({ trigger, app }) => {
+  runWithExample(readExample('gateway-api'), release, async ({ trigger, app }) => {
     const before = app.totals();
-    const [run] = await trigger(pushEvent(COMMIT), { onLine: printLine });
+    const [run] = await trigger(buildPushEvent(EXAMPLE_COMMIT), { onLine: printLine });
     const { users, harmed } = app.totals();
     const status = run?.outputs['status'];
     if (run === undefined || status !== release.expect) throw new Error(`Expected ${release.expect}, got ${status}`);
@@ -45,7 +45,7 @@ const runDemoRelease = (release: DemoRelease): Promise<void> =>
 
 mkdirSync(REPORTS_FOLDER, { recursive: true });
 printLine('Playing examples/gateway-api on a simulated cluster: 3 pods, 50 requests/s, a baseline error rate of 0.5%.');
-const virtual = await startVirtual(() => runAction(startActionProcess()));
+const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 for (const [index, release] of RELEASES.entries()) {
   printLine(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
   await virtual.restart(1);

@@ -7,16 +7,21 @@ import { REASONS } from '../src/model/reason.ts';
 import { METRICS_PROVIDERS } from '../src/providers/index.ts';
 import { METRICS_VENDORS } from '../src/providers/vendors/index.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
-import { minimalRole } from './account.ts';
-import { importGraph } from './import-graph.ts';
-import { inputSections } from './inputs.ts';
-import { fewRoutersTable, ROUTER_TABLES, refusedRoutes, routersTable } from './router-tables.ts';
-import { ruleSections } from './rules.ts';
-import { code, table } from './tables.ts';
-import { verdictRows } from './verdicts.ts';
+import { renderMinimalRole } from './account.ts';
+import { renderImportGraph } from './import-graph.ts';
+import { renderInputSections } from './inputs.ts';
+import {
+  ROUTER_TABLES,
+  renderAllRoutersTable,
+  renderPopularRoutersTable,
+  renderUnsupportedRoutersTable,
+} from './router-tables.ts';
+import { renderRuleSections } from './rules.ts';
+import { formatInlineCode, renderDocsTable } from './tables.ts';
+import { buildVerdictRows } from './verdicts.ts';
 
 /** The files that contain generated tables, relative to the repository root. */
-export const WITH_TABLES: readonly string[] = [
+export const FILES_WITH_GENERATED_TABLES: readonly string[] = [
   'README.md',
   'docs/architecture.md',
   'docs/reference/inputs.md',
@@ -32,47 +37,48 @@ export const WITH_TABLES: readonly string[] = [
 ];
 
 const renderOutputsTable = (): string =>
-  table(
+  renderDocsTable(
     ['Output', 'Meaning'],
-    ACTION_OUTPUTS.map(({ name, description }) => [code(name), description]),
+    ACTION_OUTPUTS.map(({ name, description }) => [formatInlineCode(name), description]),
   );
 
 const renderReasonCodesTable = (): string =>
-  table(
+  renderDocsTable(
     ['`reason-code`', 'Meaning'],
-    Object.entries(REASONS).map(([name, meaning]) => [code(name), meaning]),
+    Object.entries(REASONS).map(([name, meaning]) => [formatInlineCode(name), meaning]),
   );
 
 const renderMetricsSourcesTable = (): string =>
-  table(
+  renderDocsTable(
     ['Source, by its input', 'Reads'],
-    METRICS_PROVIDERS.map(({ name, title }) => [code(name), title]),
+    METRICS_PROVIDERS.map(({ name, title }) => [formatInlineCode(name), title]),
   );
 
 const renderMetricsVendorsTable = (): string =>
-  table(
+  renderDocsTable(
     ['`store`', '`bucket`', '`delay`', 'Queries in one request', 'Further settings'],
     METRICS_VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
-      `[${code(name)}](${name}.md)`,
+      `[${formatInlineCode(name)}](${name}.md)`,
       `${bucketMs / 1000}s`,
       `${delayMs / 1000}s`,
       `${perRequest}`,
-      Object.keys(settings).map(code).join(', '),
+      Object.keys(settings).map(formatInlineCode).join(', '),
     ]),
   );
 
-const renderVerdictsTable = (): string => table(['Verdict', 'The sentence in the report'], verdictRows());
+const renderVerdictsTable = (): string =>
+  renderDocsTable(['Verdict', 'The sentence in the report'], buildVerdictRows());
 
 const TABLE_RENDERERS: Readonly<Record<string, () => string>> = {
-  inputs: inputSections,
+  inputs: renderInputSections,
   outputs: renderOutputsTable,
   reasons: renderReasonCodesTable,
-  role: minimalRole,
-  imports: importGraph,
-  rules: ruleSections,
-  routers: () => fewRoutersTable('docs/routers/'),
-  'all-routers': () => routersTable(''),
-  'refused-routes': refusedRoutes,
+  role: renderMinimalRole,
+  imports: renderImportGraph,
+  rules: renderRuleSections,
+  routers: () => renderPopularRoutersTable('docs/routers/'),
+  'all-routers': () => renderAllRoutersTable(''),
+  'refused-routes': renderUnsupportedRoutersTable,
   ...ROUTER_TABLES,
   sources: renderMetricsSourcesTable,
   stores: renderMetricsVendorsTable,
@@ -80,7 +86,7 @@ const TABLE_RENDERERS: Readonly<Record<string, () => string>> = {
 };
 
 /** Regenerates the content between each pair of markers. Throws on an unknown marker. */
-export const withTables = (text: string): string =>
+export const regenerateTables = (text: string): string =>
   text.replaceAll(/<!-- generated:([\w-]+) -->\n[\s\S]*?<!-- \/generated -->/g, (_, name: string) => {
     const render = TABLE_RENDERERS[name];
     if (render === undefined)
@@ -90,7 +96,7 @@ export const withTables = (text: string): string =>
 
 const regenerateTablesInFile = (file: string): void => {
   const path = join(import.meta.dirname, '..', file);
-  writeFileSync(path, withTables(readFileSync(path, 'utf8')));
+  writeFileSync(path, regenerateTables(readFileSync(path, 'utf8')));
 };
 
-if (import.meta.main) WITH_TABLES.forEach(regenerateTablesInFile);
+if (import.meta.main) FILES_WITH_GENERATED_TABLES.forEach(regenerateTablesInFile);

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startSandbox } from '../test/sandbox/index.ts';
-import { shopObjects } from '../test/sandbox/shop.ts';
+import { buildShopObjects } from '../test/sandbox/shop.ts';
 
 const root = join(import.meta.dirname, '..');
 const REPOSITORY = 'acme/checkout';
@@ -72,7 +72,7 @@ const getStableSpecJson = (sandbox: Sandbox): string =>
 const home = mkdtempSync(join(tmpdir(), 'canary-rollout-act-'));
 const sandbox = await startSandbox({ github: { repository: REPOSITORY } });
 try {
-  sandbox.cluster.apply(shopObjects());
+  sandbox.cluster.apply(buildShopObjects());
   await sandbox.ready('shop', 'checkout');
   sandbox.traffic.start({ rps: 200, target: 'httproute/checkout', namespace: 'shop' });
   await sandbox.measured();

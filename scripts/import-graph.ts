@@ -1,6 +1,6 @@
 // Draws the imports between the folders of src/ for docs/architecture.md.
 import { posix } from 'node:path';
-import { files, importsOf, textOf } from './sources.ts';
+import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from './sources.ts';
 
 /** The subfolders of these folders belong to different layers, so they are drawn separately. */
 const SPLIT_FOLDERS: readonly string[] = ['rollout', 'kube'];
@@ -17,12 +17,14 @@ type ModuleGraph = ReadonlyMap<string, ReadonlySet<string>>;
 
 const buildModuleGraph = (): ModuleGraph => {
   const imports = new Map<string, Set<string>>();
-  for (const file of files('src/**/*.ts')) {
+  for (const file of listRepositoryFiles('src/**/*.ts')) {
     const from = getModuleName(file);
     if (SHARED_MODULES.includes(from)) continue;
     const targets = imports.get(from) ?? new Set<string>();
     imports.set(from, targets);
-    for (const specifier of importsOf(textOf(file)).filter((candidate) => candidate.startsWith('.'))) {
+    for (const specifier of listImportSpecifiers(readRepositoryFile(file)).filter((candidate) =>
+      candidate.startsWith('.'),
+    )) {
       const to = getModuleName(posix.join(posix.dirname(file), specifier));
       if (to !== from && !SHARED_MODULES.includes(to)) targets.add(to);
     }
@@ -54,7 +56,7 @@ const toMermaidId = (name: string): string => name.replaceAll(/\W/g, '_');
  * Renders the import graph as a Mermaid flowchart, which GitHub draws:
  * https://docs.github.com/get-started/writing-on-github/working-with-advanced-formatting/creating-diagrams
  */
-export const importGraph = (): string => {
+export const renderImportGraph = (): string => {
   const imports = computeTransitiveReduction(buildModuleGraph());
   const nodes = [...imports.keys()].sort().map((name) => `  ${toMermaidId(name)}["${name}"]`);
   const arrows = [...imports].flatMap(([from, targets]) =>

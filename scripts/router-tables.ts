@@ -12,12 +12,12 @@ import { replicasRouter } from '../src/routers/replicas.ts';
 import { traefikRouter } from '../src/routers/traefik/traefik.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { formatDuration } from '../src/util/format.ts';
-import { ALL_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
-import { code, table } from './tables.ts';
+import { ALL_ROUTER_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
+import { formatInlineCode, renderDocsTable } from './tables.ts';
 
 const formatBasisPoints = (basisPoints: number): string => `${basisPoints / 100}%`;
 const listRouterTestRows = (router: TrafficRouter): readonly RouterRow[] =>
-  ALL_ROWS.filter((row) => row.router === router.name);
+  ALL_ROUTER_ROWS.filter((row) => row.router === router.name);
 
 const formatSmallestStep = ({ abilities }: TrafficRouter): string =>
   abilities.unit === 'pods' ? 'one pod' : formatBasisPoints(abilities.granularity);
@@ -51,16 +51,19 @@ const formatTestedOnCell = (router: TrafficRouter): string =>
   );
 
 const formatRouteInputForms = ({ name, kinds }: TrafficRouter): string =>
-  kinds.length === 0 ? code(name) : kinds.map(({ aliases }) => code(`${aliases[0]}/NAME`)).join(', ');
+  kinds.length === 0
+    ? formatInlineCode(name)
+    : kinds.map(({ aliases }) => formatInlineCode(`${aliases[0]}/NAME`)).join(', ');
 
-const formatRouterLink = ({ name }: TrafficRouter, folder: string): string => `[${code(name)}](${folder}${name}.md)`;
+const formatRouterLink = ({ name }: TrafficRouter, folder: string): string =>
+  `[${formatInlineCode(name)}](${folder}${name}.md)`;
 
 const formatPreviewMethods = ({ abilities, preview }: TrafficRouter): string =>
   preview === undefined ? 'no' : (['header', 'cookie'] as const).filter((kind) => abilities[kind]).join(', ');
 
 /** Renders the table of all routers. `folder` is the path from the document to docs/routers. */
-export const routersTable = (folder: string): string =>
-  table(
+export const renderAllRoutersTable = (folder: string): string =>
+  renderDocsTable(
     ['Router', 'Smallest step', 'Preview by', 'Verification', 'Tested on'],
     routers.map((router) => [
       formatRouterLink(router, folder),
@@ -80,8 +83,8 @@ const POPULAR_ROUTERS: readonly TrafficRouter[] = [
 ];
 
 /** Renders the README's table of the most used routers. `prefix` is the path from the document to docs/routers. */
-export const fewRoutersTable = (prefix: string): string =>
-  table(
+export const renderPopularRoutersTable = (prefix: string): string =>
+  renderDocsTable(
     ['Router', '`route`', 'Smallest step', 'Tested on'],
     POPULAR_ROUTERS.map((router) => [
       formatRouterLink(router, prefix),
@@ -113,7 +116,8 @@ const formatTestedOnLine = (router: TrafficRouter): string => {
 const formatRouteKinds = ({ kinds }: TrafficRouter): string =>
   kinds
     .map(
-      (kind) => `${code(`${kind.aliases[0]}/NAME`)} (${kind.kind}, ${getApiGroup(kind)}/${kind.versions.join(', ')})`,
+      (kind) =>
+        `${formatInlineCode(`${kind.aliases[0]}/NAME`)} (${kind.kind}, ${getApiGroup(kind)}/${kind.versions.join(', ')})`,
     )
     .join(', ');
 
@@ -121,7 +125,7 @@ const formatPermissions = (permissions: readonly Permission[]): string =>
   [...Map.groupBy(mergePermissions(permissions), ({ verbs }) => verbs.join(', '))]
     .map(([verbs, samePermissions]) => {
       const resources = samePermissions.map(({ group, resource }) =>
-        code(group === '' ? resource : `${resource}.${group}`),
+        formatInlineCode(group === '' ? resource : `${resource}.${group}`),
       );
       return `${verbs} on ${resources.join(', ')}`;
     })
@@ -160,12 +164,12 @@ const NOTE_FORMATTERS: readonly ((profile: GatewayProfile) => string)[] = [
   ({ acceptance }) => `accepted ${acceptance}`,
   formatGatewayLimits,
   ({ stickiness }) => `sticky sessions: ${stickiness}`,
-  ({ preset, metrics }) => (preset === null ? metrics : `${code(`preset: ${preset}`)} (${metrics})`),
+  ({ preset, metrics }) => (preset === null ? metrics : `${formatInlineCode(`preset: ${preset}`)} (${metrics})`),
 ];
 
 /** Renders the table of Gateway API implementations. Its notes list only the differences from the generic profile. */
 const renderGatewayProfilesTable = (): string =>
-  table(
+  renderDocsTable(
     ['Implementation', 'Verification, settle time', 'Notes'],
     [...GATEWAY_PROFILES, GENERIC_GATEWAY_PROFILE].map((profile) => [
       profile.title,
@@ -185,8 +189,8 @@ export const ROUTER_TABLES: Readonly<Record<string, () => string>> = {
 
 // --- the overview ----------------------------------------------------------------
 
-export const refusedRoutes = (): string =>
-  table(
+export const renderUnsupportedRoutersTable = (): string =>
+  renderDocsTable(
     ['Unsupported', 'Why', 'Instead'],
     UNSUPPORTED_ROUTERS.map(({ name, why, wayOut, page }) => [
       page === undefined ? name : `[${name}](${page}.md)`,

@@ -11,10 +11,10 @@ import { ROUTES_CATALOG } from '../src/findings/catalog/routes.ts';
 import type { FindingDefinition } from '../src/findings/catalog/rule.ts';
 import { STICKY_CATALOG } from '../src/findings/catalog/sticky.ts';
 import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
-import { code } from './tables.ts';
+import { formatInlineCode } from './tables.ts';
 
 /** The catalogues of pre-flight rules, keyed by their heading in the docs. */
-export const CATALOGS: Readonly<Record<string, Readonly<Record<string, FindingDefinition>>>> = {
+export const CATALOGS_BY_HEADING: Readonly<Record<string, Readonly<Record<string, FindingDefinition>>>> = {
   Configuration: CONFIG_CATALOG,
   'Cluster access, discovery and checks': CLUSTER_CATALOG,
   'Steps and the plan': ROLLOUT_CATALOG,
@@ -30,10 +30,10 @@ export const CATALOGS: Readonly<Record<string, Readonly<Record<string, FindingDe
 
 /** The heading is the rule's id, so that GitHub gives it the anchor `#id`. */
 const renderRuleSection = ([id, rule]: readonly [string, FindingDefinition]): string =>
-  `### ${id}\n\n${{ error: `Error, ${code(rule.code)}`, warning: 'Warning', note: 'Note' }[rule.severity]}. ${rule.summary}`;
+  `### ${id}\n\n${{ error: `Error, ${formatInlineCode(rule.code)}`, warning: 'Warning', note: 'Note' }[rule.severity]}. ${rule.summary}`;
 
-export const ruleSections = (): string =>
-  Object.entries(CATALOGS)
+export const renderRuleSections = (): string =>
+  Object.entries(CATALOGS_BY_HEADING)
     .flatMap(([heading, catalog]) => [
       `## ${heading}`,
       ...Object.entries(catalog)

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 
 const REPOSITORY = 'canary-rollout';
 /** The placeholder is built from parts, so that this script does not rewrite itself. */
-export const PLACEHOLDER = `OWNER/${REPOSITORY}`;
+export const OWNER_PLACEHOLDER = `OWNER/${REPOSITORY}`;
 /** A Markdown line that ends with this comment only explains the placeholder, and is removed with it. */
 const PLACEHOLDER_NOTE = /^.*<!-- placeholder -->\r?\n(?:\r?\n)?/gm;
 /** Skips dist/, which is rebuilt instead, and test/released/, which holds the state that past releases saved. */
 const SKIPPED_PATH = /^(?:dist|test\/released)\//;
 const GITHUB_OWNER = /^[a-z\d][\w-]{0,38}$/i;
 
-export interface Replaced {
+export interface SetOwnerResult {
   readonly changed: readonly string[];
   /** The pages that still mention `OWNER` in prose. */
   readonly toReview: readonly string[];
@@ -23,7 +23,7 @@ const listTrackedFiles = (root: string): readonly string[] =>
     .split('\0')
     .filter((file) => !SKIPPED_PATH.test(file) && lstatSync(join(root, file), { throwIfNoEntry: false })?.isFile());
 
-export const setOwner = (root: string, owner: string): Replaced => {
+export const replaceOwnerPlaceholder = (root: string, owner: string): SetOwnerResult => {
   if (!GITHUB_OWNER.test(owner))
     throw new Error(`"${owner}" is not a GitHub user or organization. Example: npm run set-owner -- my-org`);
   const [changed, toReview]: [string[], string[]] = [[], []];
@@ -32,7 +32,7 @@ export const setOwner = (root: string, owner: string): Replaced => {
     const before = readFileSync(join(root, file), 'latin1');
     const isPage = file.endsWith('.md');
     const after = (isPage ? before.replace(PLACEHOLDER_NOTE, '') : before).replaceAll(
-      PLACEHOLDER,
+      OWNER_PLACEHOLDER,
       `${owner}/${REPOSITORY}`,
     );
     if (isPage && after.includes('`OWNER`')) toReview.push(file);
@@ -45,8 +45,8 @@ export const setOwner = (root: string, owner: string): Replaced => {
 
 if (import.meta.main) {
   try {
-    const { changed, toReview } = setOwner(join(import.meta.dirname, '..'), process.argv[2] ?? '');
-    console.log(`Replaced ${PLACEHOLDER} in ${changed.length} files.`);
+    const { changed, toReview } = replaceOwnerPlaceholder(join(import.meta.dirname, '..'), process.argv[2] ?? '');
+    console.log(`Replaced ${OWNER_PLACEHOLDER} in ${changed.length} files.`);
     if (changed.length > 0) console.log('Run `npm run format && npm run bundle`, then commit.');
     if (toReview.length > 0) console.log(`These pages still mention OWNER: ${toReview.join(', ')}`);
   } catch (error) {

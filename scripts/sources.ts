@@ -1,17 +1,18 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const root = join(import.meta.dirname, '..');
+export const REPOSITORY_ROOT = join(import.meta.dirname, '..');
 
 /** Lists the repository's files that match these globs, sorted and with forward slashes on every system. */
-export const files = (...patterns: readonly string[]): readonly string[] =>
+export const listRepositoryFiles = (...patterns: readonly string[]): readonly string[] =>
   patterns
-    .flatMap((pattern) => globSync(pattern, { cwd: root }))
+    .flatMap((pattern) => globSync(pattern, { cwd: REPOSITORY_ROOT }))
     .map((file) => file.replaceAll('\\', '/'))
     .filter((file) => !file.includes('node_modules/'))
     .sort();
 
-export const textOf = (file: string): string => readFileSync(join(root, file), 'utf8').replaceAll('\r\n', '\n');
+export const readRepositoryFile = (file: string): string =>
+  readFileSync(join(REPOSITORY_ROOT, file), 'utf8').replaceAll('\r\n', '\n');
 
 // Matches comments, strings, template literals and regular expressions, each by its first character. A slash begins a
 // regular expression only after a character that cannot end a value.
@@ -25,11 +26,11 @@ const extractTemplateExpressions = (template: string): string =>
   [...template.matchAll(/\$\{([^}]*)\}/g)].map((match) => match[1]).join(' ; ');
 
 /** Removes the comments from source text. Strings are kept, so that imports can still be read. */
-export const withoutComments = (text: string): string =>
+export const stripSourceComments = (text: string): string =>
   text.replace(NON_CODE_TOKEN, (token) => (isComment(token) ? ' ' : token));
 
 /** Removes comments, strings and regular expressions from source text, because the words in them are not code. */
-export const codeOf = (text: string): string =>
+export const stripCommentsAndLiterals = (text: string): string =>
   text.replace(NON_CODE_TOKEN, (token) => {
     if (isComment(token)) return ' ';
     return token.startsWith('`') ? ` ${extractTemplateExpressions(token)} ` : "''";
@@ -39,8 +40,8 @@ export const codeOf = (text: string): string =>
  * Lists every module that source text imports: static and type imports, re-exports, side-effect imports and dynamic
  * imports.
  */
-export const importsOf = (text: string): readonly string[] => {
-  const source = withoutComments(text);
+export const listImportSpecifiers = (text: string): readonly string[] => {
+  const source = stripSourceComments(text);
   const patterns = [
     /\b(?:import|export)\s(?:[^'"`;=()]*?\sfrom\s*)?['"]([^'"]+)['"]/g,
     /\bimport\s*\(\s*['"]([^'"]+)['"]/g,

@@ -1,11 +1,11 @@
 import { markdownTable } from 'markdown-table';
 
-export const code = (text: string): string => `\`${text}\``;
+export const formatInlineCode = (text: string): string => `\`${text}\``;
 
 /** Escapes pipes, which would end the cell, and removes line breaks, which would end the row. */
 const escapeTableCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll(/\s*\n\s*/g, ' ');
 
-export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+export const renderDocsTable = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   markdownTable(
     [head, ...rows].map((row) => row.map(escapeTableCell)),
     { alignDelimiters: false, padding: true },

@@ -32,7 +32,7 @@ const readSentencesByCase = (): ReadonlyMap<string, readonly string[]> =>
 /**
  * Builds the rows of the verdict table in docs/concepts/canary-analysis.md. Throws if a case is not in the golden file.
  */
-export const verdictRows = (): readonly (readonly [verdict: string, sentence: string])[] => {
+export const buildVerdictRows = (): readonly (readonly [verdict: string, sentence: string])[] => {
   const sentencesByCase = readSentencesByCase();
   return DOCUMENTED_VERDICTS.map(([verdict, caseName]) => {
     const [sentence] = sentencesByCase.get(caseName) ?? [];

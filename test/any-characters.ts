@@ -12,5 +12,5 @@ const anyCharacter = fc.oneof(fc.integer({ min: 0, max: 0xd7_ff }), fc.integer({
   },
 );
 
-export const anyCharacters = (maxLength?: number): fc.Arbitrary<string> =>
+export const anyUnicodeString = (maxLength?: number): fc.Arbitrary<string> =>
   fc.string({ unit: anyCharacter, ...(maxLength === undefined ? {} : { maxLength }) });

@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 import type { TestProject } from 'vitest/node';
-import { build } from '../scripts/build.ts';
+import { buildActionBundle } from '../scripts/build.ts';
 
 /**
  * Builds the bundle, so that tests with real processes run the code that users would get from a release. Vitest
@@ -9,6 +9,6 @@ import { build } from '../scripts/build.ts';
 export const setup = (project: TestProject): void => {
   project.config.env = {
     ...project.config.env,
-    ACCEPTANCE_BUNDLE: relative(project.config.root, `${build()}/index.js`),
+    ACCEPTANCE_BUNDLE: relative(project.config.root, `${buildActionBundle()}/index.js`),
   };
 };

@@ -2,11 +2,11 @@
  * Returns the number of random cases for a property: all with FULL=1, and otherwise fewer, which were still enough to
  * find a planted defect.
  */
-export const cases = (quickCount: number, fullCount: number): number =>
+export const chooseCaseCount = (quickCount: number, fullCount: number): number =>
   process.env['FULL'] === '1' ? fullCount : quickCount;
 
 /** Returns a diagonal of the table that covers every row and every column, or all combinations with FULL=1. */
-export const diagonal = <Row, Column, Cell>(
+export const sampleCombinations = <Row, Column, Cell>(
   rows: readonly Row[],
   columns: readonly Column[],
   buildCell: (row: Row, column: Column) => Cell,
@@ -19,5 +19,5 @@ export const diagonal = <Row, Column, Cell>(
   );
 
 /** Returns every second item, including the first and the last, or all items with FULL=1. */
-export const everySecond = <Item>(items: readonly Item[]): readonly Item[] =>
+export const sampleEverySecond = <Item>(items: readonly Item[]): readonly Item[] =>
   items.filter((_, index) => index % 2 === 0 || index === items.length - 1 || process.env['FULL'] === '1');

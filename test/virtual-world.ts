@@ -1,4 +1,4 @@
-import { startVirtual } from './sandbox/virtual/index.ts';
+import { startVirtualTime } from './sandbox/virtual/index.ts';
 // The action imports this module lazily. It is preloaded here, because the virtual clock runs ahead while a module
 // loads.
 import '../src/action/migrate.ts';
@@ -6,4 +6,4 @@ import { runAction } from '../src/action/program.ts';
 import { startActionProcess } from '../src/action/start.ts';
 
 /** The action, running in virtual time. The process has a single virtual clock. */
-export const virtual = await startVirtual(() => runAction(startActionProcess()));
+export const virtualAction = await startVirtualTime(() => runAction(startActionProcess()));

@@ -1,11 +1,11 @@
 // Runs every test file of this Vitest project in virtual time, from the same start time and with the same seed.
 import { beforeAll } from 'vitest';
-import { virtual } from './virtual-world.ts';
+import { virtualAction } from './virtual-world.ts';
 
 beforeAll(async () => {
-  await virtual.restart(1);
+  await virtualAction.restart(1);
   const { promise: fileFinished, resolve: finishFile } = Promise.withResolvers<void>();
-  const clockRunning = virtual.during(() => fileFinished);
+  const clockRunning = virtualAction.during(() => fileFinished);
   return (): Promise<void> => {
     finishFile();
     return clockRunning;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { under } from './followed.ts';
-import { BAD, GOOD, inShop } from './shop.ts';
+import { inControllerShop } from './followed.ts';
+import { BAD_IMAGE, GOOD_IMAGE, inShop } from './shop.ts';
 
 const ERRORS_BY_WORKLOAD_METRIC = `- name: errors
   query: |
@@ -14,8 +14,8 @@ const relabel = [{ source_labels: ['pod'], regex: '(.+)-[^-]+-[^-]+', target_lab
 test(
   'does not count the errors of a rolled-back canary against the next canary of the same name',
   inShop({ rps: 50, prometheus: { scrapeIntervalMs: 1_000, relabel } }, async (shop) => {
-    const bad = await shop.release({ image: BAD, metrics: ERRORS_BY_WORKLOAD_METRIC });
-    const fix = await shop.release({ image: GOOD, metrics: ERRORS_BY_WORKLOAD_METRIC });
+    const bad = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_BY_WORKLOAD_METRIC });
+    const fix = await shop.release({ image: GOOD_IMAGE, metrics: ERRORS_BY_WORKLOAD_METRIC });
 
     expect(bad.outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
     expect(bad.everything).not.toContain('an earlier canary');
@@ -26,14 +26,14 @@ test(
 
 test(
   "does not count an earlier canary's errors against the next one when Flagger runs the release",
-  under('Flagger', async (shop) => {
+  inControllerShop('Flagger', async (shop) => {
     const metrics = ERRORS_BY_WORKLOAD_METRIC.replaceAll(
       'workload="{{deployment}}"',
       'pod=~"{{deployment}}-[^-]+-[^-]+"',
     );
     await shop.users();
-    const bad = await shop.start({ image: BAD, metrics }).ended;
-    const fix = await shop.start({ image: GOOD, metrics }).ended;
+    const bad = await shop.start({ image: BAD_IMAGE, metrics }).ended;
+    const fix = await shop.start({ image: GOOD_IMAGE, metrics }).ended;
 
     expect(bad.outputs, bad.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
     expect(fix.outputs, fix.stdout).toMatchObject({ status: 'promoted' });

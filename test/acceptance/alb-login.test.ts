@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { shopObjects } from '../sandbox/shop.ts';
-import { expectClean, inShop } from './shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { expectCleanedUp, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
 const ALB_PREFIX = 'alb.ingress.kubernetes.io/';
@@ -57,7 +57,7 @@ const getGroupCountAndAuthType = (
 test(
   'keeps the ALB authentication set on the Service throughout a release, and restores the Ingress',
   inShop({ objects: [] }, async (shop) => {
-    const objects = (shopObjects() as readonly KubeObject[])
+    const objects = (buildShopObjects() as readonly KubeObject[])
       .filter(({ kind }) => kind === 'Deployment' || kind === 'Service')
       .map((object) =>
         object.kind === 'Service'
@@ -82,7 +82,7 @@ test(
     expectStatus(release, 'promoted', 'completed', 0);
     expect([...observedStates]).toEqual(['1,cognito', '2,cognito']);
     expect(readAnnotations()).toEqual(INGRESS.metadata.annotations);
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   }),
   180_000,
 );

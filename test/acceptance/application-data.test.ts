@@ -1,113 +1,114 @@
 // Tests that whole releases do not lose data. The e2e suite `whole` runs the riskiest cases with real Helm.
 import { describe, expect, test } from 'vitest';
-import { NEW_DATA } from '../sandbox/application.ts';
+import { NEW_DATA_OBJECTS } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { BAD, GOOD } from './shop.ts';
-import { expectStatus, give, stateOf } from './steering.ts';
-import { expectNothingLeft, inWholeShop, type Whole } from './whole.ts';
+import { BAD_IMAGE, GOOD_IMAGE } from './shop.ts';
+import { expectStatus, readSavedState, runCommandJob } from './steering.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop, type WholeReleaseShop } from './whole.ts';
 
-const readDataObjectMetadata = ({ cluster }: Whole) =>
-  NEW_DATA.map(({ kind, metadata }) => cluster.get('v1', kind, 'shop', metadata.name)?.metadata);
+const readDataObjectMetadata = ({ cluster }: WholeReleaseShop) =>
+  NEW_DATA_OBJECTS.map(({ kind, metadata }) => cluster.get('v1', kind, 'shop', metadata.name)?.metadata);
 
-const readUids = (shop: Whole) => readDataObjectMetadata(shop).map((metadata) => metadata?.uid ?? 'deleted');
+const readUids = (shop: WholeReleaseShop) => readDataObjectMetadata(shop).map((metadata) => metadata?.uid ?? 'deleted');
 
-const listAnnotations = (shop: Whole) =>
+const listAnnotations = (shop: WholeReleaseShop) =>
   readDataObjectMetadata(shop).flatMap((metadata) => Object.keys(metadata?.annotations ?? {}));
 
 /** Adds a PVC and a Secret to the release. Returns the UIDs with which they are first created. */
-const addDataObjects = (shop: Whole): readonly string[] => {
+const addDataObjects = (shop: WholeReleaseShop): readonly string[] => {
   const createdUids: string[] = [];
-  shop.app.edit = (objects) => [...NEW_DATA, ...objects];
+  shop.app.edit = (objects) => [...NEW_DATA_OBJECTS, ...objects];
   shop.cluster.context.store.listeners.add(({ object: { kind, metadata } }) => {
-    const index = NEW_DATA.findIndex((data) => data.kind === kind && data.metadata.name === metadata.name);
+    const index = NEW_DATA_OBJECTS.findIndex((data) => data.kind === kind && data.metadata.name === metadata.name);
     if (index >= 0) createdUids[index] ??= metadata.uid ?? '';
   });
   return createdUids;
 };
 
-const killRunnerDuringHelm = async (shop: Whole): Promise<void> => {
+const killRunnerDuringHelm = async (shop: WholeReleaseShop): Promise<void> => {
   const die = new AbortController();
   shop.cluster.context.store.listeners.add(({ object }) => {
     if (object.kind === 'Deployment' && shop.app.helm?.history.at(-1)?.status === 'pending-upgrade') die.abort();
   });
-  expect((await shop.deploy(GOOD, {}, { die: die.signal })).signal).toBe('SIGKILL');
+  expect((await shop.deploy(GOOD_IMAGE, {}, { die: die.signal })).signal).toBe('SIGKILL');
 };
 
-const listHelmStatuses = ({ app }: Whole) => app.helm?.history.map(({ status }) => status);
+const listHelmStatuses = ({ app }: WholeReleaseShop) => app.helm?.history.map(({ status }) => status);
 
 describe.concurrent.each(['apply', 'helm'] as const)('a new PVC and Secret in a release with %s', (mode) => {
   test('keeps a new PVC and Secret through a rollback, the next release and `command: rollback`', () =>
-    inWholeShop(mode, async (shop) => {
+    inWholeReleaseShop(mode, async (shop) => {
       const createdUids = addDataObjects(shop);
-      const bad = await shop.deploy(BAD, { metrics: ERRORS_METRIC, interval: '30s' });
+      const bad = await shop.deploy(BAD_IMAGE, { metrics: ERRORS_METRIC, interval: '30s' });
       expectStatus(bad, 'rolled-back', 'metric-failed', 1);
       expect(bad.summary).toContain('kubectl delete --namespace shop persistentvolumeclaim/uploads secret/db');
 
-      expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
+      expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
       expect(listAnnotations(shop)).not.toContain('canary-rollout.github.io/created-by');
 
-      const rollback = await shop.deploy(GOOD, { command: 'rollback' });
+      const rollback = await shop.deploy(GOOD_IMAGE, { command: 'rollback' });
       expectStatus(rollback, 'promoted', 'completed', 0);
       expectFinding(rollback, 'rollback-incomplete', 'warning', 'PersistentVolumeClaim uploads');
       expect(readUids(shop)).toEqual(createdUids);
       expect(listAnnotations(shop)).not.toContain('helm.sh/resource-policy');
-      expectNothingLeft(shop, ['db', 'mail']);
+      expectWholeReleaseCleanedUp(shop, ['db', 'mail']);
     }));
 
   test('updates a Secret left by an earlier attempt before the canary starts', () =>
-    inWholeShop(mode, async (shop) => {
+    inWholeReleaseShop(mode, async (shop) => {
       addDataObjects(shop);
-      await shop.deploy(`${GOOD}-broken-migration`);
-      const fixedSecret = { ...NEW_DATA[1], data: { token: btoa('another-password') } } as KubeObject;
+      await shop.deploy(`${GOOD_IMAGE}-broken-migration`);
+      const fixedSecret = { ...NEW_DATA_OBJECTS[1], data: { token: btoa('another-password') } } as KubeObject;
       shop.app.edit = (objects) => [fixedSecret, ...objects];
 
-      expectStatus(await shop.deploy(GOOD, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
+      expectStatus(await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
       expect(shop.cluster.get('v1', 'Secret', 'shop', 'db')?.['data']).toEqual(fixedSecret['data']);
     }));
 });
 
 describe.concurrent('a new PVC and Secret in a Helm release', () => {
   test('keeps a new PVC and Secret when `--atomic` undoes the upgrade', () =>
-    inWholeShop('helm', async (shop) => {
+    inWholeReleaseShop('helm', async (shop) => {
       const createdUids = addDataObjects(shop);
       Object.assign(shop.app.helm ?? {}, { failure: 'timed out' });
 
-      expectStatus(await shop.deploy(GOOD), 'rolled-back', 'promote-failed', 1);
+      expectStatus(await shop.deploy(GOOD_IMAGE), 'rolled-back', 'promote-failed', 1);
       expect(readUids(shop)).toEqual(createdUids);
       expect(listAnnotations(shop)).not.toContain('helm.sh/resource-policy');
     }));
 
   test('keeps a new PVC and Secret when `abort` undoes a halted promotion', () =>
-    inWholeShop('helm', async (shop) => {
+    inWholeReleaseShop('helm', async (shop) => {
       const createdUids = addDataObjects(shop);
       shop.cluster.context.store.listeners.add(() => {
-        if (stateOf(shop)?.stage.name === 'update-stable') shop.cluster.movedImages.set(GOOD, 'pushed again');
+        if (readSavedState(shop)?.stage.name === 'update-stable')
+          shop.cluster.movedImages.set(GOOD_IMAGE, 'pushed again');
       });
-      expect((await shop.deploy(GOOD)).outputs['status']).toBe('halted');
+      expect((await shop.deploy(GOOD_IMAGE)).outputs['status']).toBe('halted');
 
-      await shop.deploy(GOOD, { command: 'abort' });
+      await shop.deploy(GOOD_IMAGE, { command: 'abort' });
       expect(shop.app.helm?.history.at(-1)).toMatchObject({ status: 'deployed', description: 'Rollback to 1' });
       expect(readUids(shop)).toEqual(createdUids);
     }));
 
   test('keeps a new PVC and Secret when the runner dies during Helm and the job is re-run', () =>
-    inWholeShop('helm', async (shop) => {
+    inWholeReleaseShop('helm', async (shop) => {
       const createdUids = addDataObjects(shop);
       await killRunnerDuringHelm(shop);
 
-      expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
+      expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
       expect(listHelmStatuses(shop)).toEqual(['superseded', 'failed', 'deployed']);
       expect(readUids(shop)).toEqual(createdUids);
       expect(listAnnotations(shop)).not.toContain('helm.sh/resource-policy');
     }));
 
   test('keeps a new PVC and Secret when a sweep without Helm unblocks the release', () =>
-    inWholeShop('helm', async (shop) => {
+    inWholeReleaseShop('helm', async (shop) => {
       const createdUids = addDataObjects(shop);
       await killRunnerDuringHelm(shop);
-      await give(shop, 'sweep', { deployment: '' });
+      await runCommandJob(shop, 'sweep', { deployment: '' });
 
       expect(shop.cluster.get('v1', 'Secret', 'shop', 'sh.helm.release.v1.shop.v2')?.metadata.labels).toMatchObject({
         status: 'failed',
@@ -117,13 +118,13 @@ describe.concurrent('a new PVC and Secret in a Helm release', () => {
     }));
 
   test('a sweep without permission to read Secrets reports how to unblock the Helm release', () =>
-    inWholeShop('helm', async (shop) => {
+    inWholeReleaseShop('helm', async (shop) => {
       await killRunnerDuringHelm(shop);
       shop.cluster.faults.push({
         matches: ({ name }) => name.startsWith('sh.helm'),
         answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'forbidden' },
       });
-      const sweep = await give(shop, 'sweep', { deployment: '' });
+      const sweep = await runCommandJob(shop, 'sweep', { deployment: '' });
 
       expect(sweep.code).toBe(1);
       expect(sweep.summary).toContain('kubectl delete secret sh.helm.release.v1.shop.v2');
@@ -143,8 +144,8 @@ describe.concurrent('a migration', () => {
   });
 
   test("does not mistake the success of another Job with the same name for the migration's", () =>
-    inWholeShop('followers', async (shop) => {
-      const pendingRelease = shop.deploy(`${GOOD}-broken-migration`);
+    inWholeReleaseShop('followers', async (shop) => {
+      const pendingRelease = shop.deploy(`${GOOD_IMAGE}-broken-migration`);
       await shop.until('the Job', () => shop.app.migrations.length === 1);
       shop.cluster.delete('batch/v1', 'Job', 'shop', 'migrate');
       shop.cluster.apply([buildJob()]);
@@ -153,18 +154,18 @@ describe.concurrent('a migration', () => {
     }));
 
   test('does not replace a migration Job if its hook policy would not let Helm replace it', () =>
-    inWholeShop('helm', async (shop) => {
+    inWholeReleaseShop('helm', async (shop) => {
       const hook = buildJob({ 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-failed' });
       shop.app.edit = (objects) => [...objects.filter(({ kind }) => kind !== 'Job'), hook as KubeObject];
-      await shop.deploy(GOOD);
+      await shop.deploy(GOOD_IMAGE);
 
-      expectStatus(await shop.deploy(`${GOOD}-next`), 'rolled-back', 'migration-failed', 1);
+      expectStatus(await shop.deploy(`${GOOD_IMAGE}-next`), 'rolled-back', 'migration-failed', 1);
       expect(shop.app.migrations).toHaveLength(1);
     }));
 });
 
 test('`prune` keeps the owner of a PVC, and any kind that kubectl would not prune', () =>
-  inWholeShop('apply', async (shop) => {
+  inWholeReleaseShop('apply', async (shop) => {
     const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{"metadata":{}}' };
     const metadata = { name: 'old', namespace: 'shop', labels: { part: 'shop' }, annotations };
     const serviceAccount = { apiVersion: 'v1', kind: 'ServiceAccount' };
@@ -179,10 +180,10 @@ test('`prune` keeps the owner of a PVC, and any kind that kubectl would not prun
       uid: shop.object('ConfigMap', 'old').metadata.uid,
     };
     shop.cluster.apply([
-      { ...NEW_DATA[0], metadata: { name: 'uploads', namespace: 'shop', ownerReferences: [owner] } },
+      { ...NEW_DATA_OBJECTS[0], metadata: { name: 'uploads', namespace: 'shop', ownerReferences: [owner] } },
     ]);
     shop.app.edit = (objects) => [...objects, { ...serviceAccount, metadata: { name: 'web' } }];
-    const release = await shop.deploy(GOOD, { prune: 'part=shop' });
+    const release = await shop.deploy(GOOD_IMAGE, { prune: 'part=shop' });
 
     expectStatus(release, 'promoted', 'completed', 0);
     expectFinding(release, 'prune-keeps-object', 'warning', 'ConfigMap old');
@@ -191,10 +192,10 @@ test('`prune` keeps the owner of a PVC, and any kind that kubectl would not prun
   }));
 
 test('every delete in a whole release has a UID precondition and is logged', () =>
-  inWholeShop('apply', async (shop) => {
-    await shop.deploy(GOOD);
+  inWholeReleaseShop('apply', async (shop) => {
+    await shop.deploy(GOOD_IMAGE);
     const writeCount = shop.cluster.writes().length;
-    const release = await shop.deploy(`${GOOD}-next`);
+    const release = await shop.deploy(`${GOOD_IMAGE}-next`);
     const deletes = shop.cluster
       .writes()
       .slice(writeCount)

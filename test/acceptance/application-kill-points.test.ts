@@ -1,9 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { diagonal } from '../many.ts';
-import type { Call } from '../sandbox/cluster/requests.ts';
-import { GOOD } from './shop.ts';
-import { entriesOf, give, stateOf, weightsOf } from './steering.ts';
-import { expectNothingLeft, FORMS, type Form, inWholeShop, type Whole } from './whole.ts';
+import { sampleCombinations } from '../many.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
+import { GOOD_IMAGE } from './shop.ts';
+import { getRolloutEntries, readRouteWeights, readSavedState, runCommandJob } from './steering.ts';
+import {
+  expectWholeReleaseCleanedUp,
+  inWholeReleaseShop,
+  WHOLE_RELEASE_MODES,
+  type WholeReleaseMode,
+  type WholeReleaseShop,
+} from './whole.ts';
 
 const OTHER_IMAGE = 'registry.example/checkout:1.4.3';
 const TEST_TIMEOUT_MS = 180_000;
@@ -26,10 +32,15 @@ const KILL_POINTS: readonly (readonly [stage: string, write: string, forms: RegE
   ['clean-up-application', 'delete secrets', /apply|helm/],
 ];
 
-const killRunnerAtWrite = async (shop: Whole, stage: string, write: string, isLost: boolean): Promise<void> => {
+const killRunnerAtWrite = async (
+  shop: WholeReleaseShop,
+  stage: string,
+  write: string,
+  isLost: boolean,
+): Promise<void> => {
   const die = new AbortController();
-  const isDue = (): boolean => !die.signal.aborted && stateOf(shop)?.stage.name === stage;
-  const matches = ({ verb, resource, name, dryRun }: Call): boolean => {
+  const isDue = (): boolean => !die.signal.aborted && readSavedState(shop)?.stage.name === stage;
+  const matches = ({ verb, resource, name, dryRun }: AuditEntry): boolean => {
     const isState = name === 'canary-rollout-checkout';
     if (dryRun || isState || !`${verb} ${resource} ${name}`.startsWith(write) || !isDue()) return false;
     die.abort();
@@ -39,41 +50,49 @@ const killRunnerAtWrite = async (shop: Whole, stage: string, write: string, isLo
   shop.cluster.context.store.listeners.add(() => {
     if (write === 'helm' && shop.app.helm?.history.at(-1)?.status === 'pending-upgrade' && isDue()) die.abort();
   });
-  const killedRun = await shop.deploy(GOOD, {}, { die: die.signal });
+  const killedRun = await shop.deploy(GOOD_IMAGE, {}, { die: die.signal });
   expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
-const expectNextReleaseSucceeds = async (shop: Whole, form: Form, image: string): Promise<void> => {
+const expectNextReleaseSucceeds = async (
+  shop: WholeReleaseShop,
+  form: WholeReleaseMode,
+  image: string,
+): Promise<void> => {
   const next = await shop.deploy(image);
   const tag = image.split(':')[1];
   expect(next.code, next.stdout).toBe(0);
   expect(shop.versions()).toEqual([tag, tag, form === 'followers' ? '1.4.1' : tag]);
   expect(shop.app.helm?.history.at(-1)?.status ?? 'deployed').toBe('deployed');
-  expectNothingLeft(shop);
+  expectWholeReleaseCleanedUp(shop);
 };
 
 const RECOVERIES = {
-  'the same release, which migrates once': async (shop: Whole, form: Form): Promise<void> => {
-    await expectNextReleaseSucceeds(shop, form, GOOD);
-    expect(shop.app.migrations).toEqual([GOOD]);
+  'the same release, which migrates once': async (shop: WholeReleaseShop, form: WholeReleaseMode): Promise<void> => {
+    await expectNextReleaseSucceeds(shop, form, GOOD_IMAGE);
+    expect(shop.app.migrations).toEqual([GOOD_IMAGE]);
   },
-  'another release': (shop: Whole, form: Form): Promise<void> => expectNextReleaseSucceeds(shop, form, OTHER_IMAGE),
-  'a sweep without the files, which says what is due': async (shop: Whole, form: Form): Promise<void> => {
-    const sweep = await give(shop, 'sweep', { deployment: '' });
-    const [entry] = entriesOf(sweep);
+  'another release': (shop: WholeReleaseShop, form: WholeReleaseMode): Promise<void> =>
+    expectNextReleaseSucceeds(shop, form, OTHER_IMAGE),
+  'a sweep without the files, which says what is due': async (
+    shop: WholeReleaseShop,
+    form: WholeReleaseMode,
+  ): Promise<void> => {
+    const sweep = await runCommandJob(shop, 'sweep', { deployment: '' });
+    const [entry] = getRolloutEntries(sweep);
     const [web, worker, config] = shop.versions();
-    expect(weightsOf(shop)[1], sweep.stdout).toBeNull();
-    expectNothingLeft(shop);
+    expect(readRouteWeights(shop)[1], sweep.stdout).toBeNull();
+    expectWholeReleaseCleanedUp(shop);
     // Stable never keeps the config of another version.
     if (form !== 'followers') expect(config).toBe(web);
     if (web !== worker)
       expect(entry, sweep.stdout).toMatchObject({ failed: true, note: expect.stringContaining('Deployment worker') });
-    await expectNextReleaseSucceeds(shop, form, GOOD);
+    await expectNextReleaseSucceeds(shop, form, GOOD_IMAGE);
   },
 };
 
-const cases = FORMS.flatMap((form) =>
-  diagonal(
+const cases = WHOLE_RELEASE_MODES.flatMap((form) =>
+  sampleCombinations(
     KILL_POINTS.filter(([, , forms]) => forms.test(form)),
     Object.entries(RECOVERIES).flatMap(([by, recover]) => [true, false].map((isLost) => ({ by, recover, isLost }))),
     ([stage, write], recovery) => ({ form, stage, write, ...recovery }),
@@ -84,7 +103,7 @@ describe.concurrent('a whole release whose runner dies', () => {
   test.each(cases)(
     'recovers a release with $form killed at $write in $stage (write lost: $isLost) by $by',
     ({ form, stage, write, isLost, recover }) =>
-      inWholeShop(form, async (shop) => {
+      inWholeReleaseShop(form, async (shop) => {
         await killRunnerAtWrite(shop, stage, write, isLost);
         await recover(shop, form);
       }),

@@ -2,24 +2,24 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { installApplication, NEW_DATA } from '../sandbox/application.ts';
+import { installApplication, NEW_DATA_OBJECTS } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
-import { shopObjects } from '../sandbox/shop.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { expectUntouched, GOOD, HEAD, inShop, type Shop } from './shop.ts';
+import { expectClusterUntouched, GOOD_IMAGE, HEAD_SHA, inShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
-import { expectNothingLeft, inWholeShop, settingsOf } from './whole.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop, readSettingsVersion } from './whole.ts';
 
 const PASSWORD = 'Zq7-made-up-41xV';
-const ON_PULL_REQUEST = { objects: [], github: { pulls: [{ number: 7, headSha: HEAD }] } };
-const event = pullRequestEvent({ number: 7, headSha: HEAD });
+const ON_PULL_REQUEST = { objects: [], github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } };
+const event = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
 
 const replaceInObjects = (objects: readonly KubeObject[], from: string, to: string): KubeObject[] =>
   JSON.parse(JSON.stringify(objects).replaceAll(from, to));
 
 const installShopApp = async (shop: Shop, via: 'apply' | 'helm') => {
-  const app = installApplication(shop.cluster, via, shopObjects());
+  const app = installApplication(shop.cluster, via, buildShopObjects());
   await shop.ready('shop', 'checkout');
   return app;
 };
@@ -30,7 +30,7 @@ test(
     const app = await installShopApp(shop, 'helm');
     Object.assign(app.helm ?? {}, { failure: 'a word that nobody could know is secret: walrus' });
     const release = await shop
-      .release({ ...app.inputs(GOOD), comment: 'true', 'commit-status': 'true' }, { ...app.run, event })
+      .release({ ...app.inputs(GOOD_IMAGE), comment: 'true', 'commit-status': 'true' }, { ...app.run, event })
       .finally(app.close);
 
     expectStatus(release, 'rolled-back', 'promote-failed', 1);
@@ -58,7 +58,12 @@ test(
       secret,
       ...replaceInObjects(objects, '"template":{"metadata":{"labels"', `"template":{"metadata":{${logs}`),
     ];
-    const inputs = { ...app.inputs(`${GOOD}-crash`), 'ready-timeout': '20s', 'pod-logs': 'comment', comment: 'true' };
+    const inputs = {
+      ...app.inputs(`${GOOD_IMAGE}-crash`),
+      'ready-timeout': '20s',
+      'pod-logs': 'comment',
+      comment: 'true',
+    };
     const release = await shop.release(inputs, { ...app.run, event }).finally(app.close);
 
     expect(release.summary).toContain('cannot log in with ***');
@@ -67,79 +72,82 @@ test(
 );
 
 test('encrypts the ConfigMap content that a release replaced, and `command: rollback` restores it', () =>
-  inWholeShop('apply', async (shop) => {
-    await shop.deploy(GOOD, shop.app.inputs(GOOD, PASSWORD));
-    await shop.deploy(`${GOOD}-next`);
+  inWholeReleaseShop('apply', async (shop) => {
+    await shop.deploy(GOOD_IMAGE, shop.app.inputs(GOOD_IMAGE, PASSWORD));
+    await shop.deploy(`${GOOD_IMAGE}-next`);
     expect(
       Object.keys(shop.object('ConfigMap', 'settings').metadata.annotations ?? {}).filter((key) =>
         key.includes('previous'),
       ),
     ).toEqual(['canary-rollout.github.io/previous-encrypted']);
 
-    expectStatus(await shop.deploy(GOOD, { command: 'rollback' }), 'promoted', 'completed', 0);
-    expect(settingsOf(shop)).toBe(PASSWORD);
+    expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'rollback' }), 'promoted', 'completed', 0);
+    expect(readSettingsVersion(shop)).toBe(PASSWORD);
   }));
 
 test('warns if it cannot access the rollback key, and `command: rollback` still works', () =>
-  inWholeShop('apply', async (shop) => {
+  inWholeReleaseShop('apply', async (shop) => {
     shop.cluster.faults.push({
       matches: ({ name }) => name === 'checkout-rollback-key',
       answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'forbidden' },
     });
-    const release = await shop.deploy(GOOD);
+    const release = await shop.deploy(GOOD_IMAGE);
     expectStatus(release, 'promoted', 'completed', 0);
     expect(release.result.warnings.filter((text) => text.includes('canary-rollout.github.io/previous'))).toHaveLength(
       1,
     );
 
-    await shop.deploy(GOOD, { command: 'rollback' });
-    expect(settingsOf(shop)).toBe('1.4.1');
+    await shop.deploy(GOOD_IMAGE, { command: 'rollback' });
+    expect(readSettingsVersion(shop)).toBe('1.4.1');
   }));
 
 test("keeps a probe's header out of the saved state, but applies it to stable", () =>
-  inWholeShop('apply', async (shop) => {
+  inWholeReleaseShop('apply', async (shop) => {
     const probe = { httpGet: { path: '/', port: 8080, httpHeaders: [{ name: 'Authorization', value: PASSWORD }] } };
     shop.app.edit = (objects) =>
       replaceInObjects(objects, '"envFrom"', `"startupProbe":${JSON.stringify(probe)},"envFrom"`);
-    await shop.deploy(GOOD, { weights: '20, 50', until: '20' });
+    await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' });
     expect(JSON.stringify(shop.object('ConfigMap', 'canary-rollout-checkout'))).not.toContain(PASSWORD);
 
-    expectStatus(await shop.deploy(GOOD, { command: 'resume' }), 'promoted', 'completed', 0);
+    expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'resume' }), 'promoted', 'completed', 0);
     expect(JSON.stringify(shop.object('Deployment', 'checkout').spec)).toContain(PASSWORD);
   }));
 
 test("generates a chart's random password only once, even if another job promotes the release", () =>
-  inWholeShop('helm', async (shop) => {
+  inWholeReleaseShop('helm', async (shop) => {
     let renderings = 0;
     shop.app.edit = (objects) => {
       renderings += 1;
-      return [{ ...NEW_DATA[1], data: { password: btoa(`generated-${renderings}`) } } as KubeObject, ...objects];
+      return [
+        { ...NEW_DATA_OBJECTS[1], data: { password: btoa(`generated-${renderings}`) } } as KubeObject,
+        ...objects,
+      ];
     };
     const readPassword = (): unknown => shop.cluster.get('v1', 'Secret', 'shop', 'db')?.['data'];
-    await shop.deploy(GOOD, { weights: '20, 50', until: '20' });
+    await shop.deploy(GOOD_IMAGE, { weights: '20, 50', until: '20' });
     const firstPassword = readPassword();
 
-    expectStatus(await shop.deploy(GOOD, { command: 'resume' }), 'promoted', 'completed', 0);
+    expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'resume' }), 'promoted', 'completed', 0);
     expect([readPassword(), shop.app.helm?.history.at(-1)?.objects[0]?.['data']]).toEqual([
       firstPassword,
       firstPassword,
     ]);
-    expectNothingLeft(shop, ['db', 'mail']);
+    expectWholeReleaseCleanedUp(shop, ['db', 'mail']);
   }));
 
 test.each(['apply', 'migrations'])("rejects an object in `%s` that is outside the workflow's namespace", (input) =>
-  inWholeShop('apply', async (shop) => {
+  inWholeReleaseShop('apply', async (shop) => {
     const spec = {
       template: { spec: { restartPolicy: 'Never', containers: [{ name: 'job', image: 'registry.example/other:1' }] } },
     };
     const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'job', namespace: 'billing' }, spec };
     writeFileSync(join(shop.app.run.workspace, 'job.json'), JSON.stringify(job));
-    const release = await shop.deploy(GOOD, {
+    const release = await shop.deploy(GOOD_IMAGE, {
       namespace: 'shop',
-      [input]: `${shop.app.inputs(GOOD)[input]}, job.json`,
+      [input]: `${shop.app.inputs(GOOD_IMAGE)[input]}, job.json`,
     });
 
     expectFinding(release, 'application-other-namespace', 'error', 'Job billing/job');
-    expectUntouched(shop);
+    expectClusterUntouched(shop);
   }),
 );

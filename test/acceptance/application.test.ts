@@ -1,15 +1,15 @@
 // `npm test` runs these two whole releases. The other cases and the kill points run in `npm run test:slow`.
 import { expect, test } from 'vitest';
-import { GOOD } from './shop.ts';
+import { GOOD_IMAGE } from './shop.ts';
 import { expectStatus } from './steering.ts';
-import { expectNothingLeft, inWholeShop } from './whole.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop } from './whole.ts';
 
 test.each(['apply', 'helm'] as const)(
   'a release with %s migrates once, and promotes the web Deployment, the worker and the config',
   (mode) =>
-    inWholeShop(mode, async (shop) => {
-      expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
-      expect([shop.versions(), shop.app.migrations]).toEqual([['1.4.2', '1.4.2', '1.4.2'], [GOOD]]);
-      expectNothingLeft(shop);
+    inWholeReleaseShop(mode, async (shop) => {
+      expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
+      expect([shop.versions(), shop.app.migrations]).toEqual([['1.4.2', '1.4.2', '1.4.2'], [GOOD_IMAGE]]);
+      expectWholeReleaseCleanedUp(shop);
     }),
 );

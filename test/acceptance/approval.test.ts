@@ -1,8 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_APPROVAL, AWAITING_HUBOT_OR_MONA, REFUSED_ANONYMOUS } from './log-lines.ts';
-import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
-import { annotate, as, begin, expectStatus, give, imageOfStable, spoilCanary, stateOf, weightsOf } from './steering.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import {
+  asActor,
+  expectStatus,
+  injectCanaryErrors,
+  readRouteWeights,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
 
 /** The first step needs an approval. */
 const APPROVAL_STEPS = {
@@ -15,12 +25,12 @@ describe.concurrent('a step that needs approval', () => {
   test(
     'holds the weight and keeps analysing until the step is approved',
     inShop({ rps: 100 }, async (shop) => {
-      const release = begin(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
+      const release = startShopRelease(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
       await release.said(AWAITING_APPROVAL);
       const queryCount = shop.prometheus.requests.length;
       await shop.until('more samples', () => shop.prometheus.requests.length > queryCount);
-      const [weights, status] = [weightsOf(shop), await give(shop, 'status')];
-      const approval = await give(shop, 'resume');
+      const [weights, status] = [readRouteWeights(shop), await runCommandJob(shop, 'status')];
+      const approval = await runCommandJob(shop, 'resume');
       const ended = await release.ended;
 
       expect(weights).toEqual([80, 20]);
@@ -29,20 +39,23 @@ describe.concurrent('a step that needs approval', () => {
       expectStatus(ended, 'promoted', 'completed', 0);
       expect(ended.stdout).toMatch(/Received `resume` from mona\. Step approved/);
       expect(ended.report).toMatch(/mona/);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'accepts an approval only from a user in `approvers`',
     inShop({ rps: 20 }, async (shop) => {
-      const release = begin(shop, { ...APPROVAL_STEPS, approvers: 'hubot, Mona' });
+      const release = startShopRelease(shop, { ...APPROVAL_STEPS, approvers: 'hubot, Mona' });
       await release.said(AWAITING_HUBOT_OR_MONA);
-      const [stranger, promotion] = [await give(shop, 'resume', {}, 'tessa'), await give(shop, 'promote', {}, 'tessa')];
-      const [phase, weights] = [stateOf(shop)?.phase, weightsOf(shop)];
-      const approver = await give(shop, 'resume', {}, 'MONA');
+      const [stranger, promotion] = [
+        await runCommandJob(shop, 'resume', {}, 'tessa'),
+        await runCommandJob(shop, 'promote', {}, 'tessa'),
+      ];
+      const [phase, weights] = [readSavedState(shop)?.phase, readRouteWeights(shop)];
+      const approver = await runCommandJob(shop, 'resume', {}, 'MONA');
       const ended = await release.ended;
 
       for (const rejection of [stranger, promotion]) {
@@ -52,27 +65,27 @@ describe.concurrent('a step that needs approval', () => {
       expect([phase, weights]).toEqual(['progressing', [80, 20]]);
       expectStatus(approver, 'accepted', 'handed-over', 0);
       expectStatus(ended, 'promoted', 'completed', 0);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     "rejects an anonymous approval, and the initiator's if `self-approval` is false",
     inShop({ rps: 20 }, async (shop) => {
-      const release = begin(shop, { ...APPROVAL_STEPS, 'self-approval': 'false' }, as('tessa'));
+      const release = startShopRelease(shop, { ...APPROVAL_STEPS, 'self-approval': 'false' }, asActor('tessa'));
       await release.said(AWAITING_APPROVAL);
-      const selfApproval = await give(shop, 'resume', {}, 'Tessa');
-      await annotate(shop, 'resume');
+      const selfApproval = await runCommandJob(shop, 'resume', {}, 'Tessa');
+      await sendCommandByAnnotation(shop, 'resume');
       await release.said(REFUSED_ANONYMOUS);
-      const weightsWhileWaiting = weightsOf(shop);
-      await give(shop, 'resume', {}, 'mona');
+      const weightsWhileWaiting = readRouteWeights(shop);
+      await runCommandJob(shop, 'resume', {}, 'mona');
       const ended = await release.ended;
 
       expectStatus(selfApproval, 'rejected', 'command-refused', 1);
       expect(selfApproval.outputs['reason']).toMatch(/started the rollout, and self-approval is disabled/);
       expect(weightsWhileWaiting).toEqual([80, 20]);
       expectStatus(ended, 'promoted', 'completed', 0);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -83,24 +96,24 @@ describe.concurrent('a step that needs approval', () => {
 
       expectStatus(release, 'rolled-back', 'approval-timeout', 1);
       expect(release.result.steps.map(({ weight }) => weight)).toEqual([20]);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'rolls back if the canary starts failing while it waits for approval',
     inShop({ rps: 200 }, async (shop) => {
-      const release = begin(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
+      const release = startShopRelease(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
       await release.said(AWAITING_APPROVAL);
-      spoilCanary(shop);
+      injectCanaryErrors(shop);
       const ended = await release.ended;
 
       expectStatus(ended, 'rolled-back', 'metric-failed', 1);
       expect(ended.outputs['failed-metric']).toBe('errors');
-      expect(imageOfStable(shop)).toBe(STABLE);
-      await expectClean(shop);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 });

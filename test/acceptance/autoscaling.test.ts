@@ -1,11 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../sandbox/cluster/requests.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { HOLDING } from './log-lines.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
 import type { Shop } from './shop.ts';
-import { BAD, expectClean, expectRejected, expectUntouched, inShop, of, operationsOf, when } from './shop.ts';
-import { begin, expectStatus, give, lastWord } from './steering.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectClusterUntouched,
+  expectRejected,
+  filterApiCalls,
+  getPatchOperations,
+  inShop,
+  onFirstMatchingLine,
+} from './shop.ts';
+import { expectStatus, getFinalStepOutcome, runCommandJob, startShopRelease } from './steering.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
@@ -59,9 +68,9 @@ const recordStableSizes = (shop: Shop): Set<number> => {
 
 /** Returns the values that the rollout patched at this path of the named object. */
 const listPatchedValues = (shop: Shop, name: string, path: string, resource = 'horizontalpodautoscalers'): unknown[] =>
-  of(shop.cluster.writes(), 'patch', resource)
-    .filter((call: Call) => call.name === name)
-    .flatMap(operationsOf)
+  filterApiCalls(shop.cluster.writes(), 'patch', resource)
+    .filter((call: AuditEntry) => call.name === name)
+    .flatMap(getPatchOperations)
     .filter((operation) => operation.op !== 'test' && operation.path === path)
     .map(({ value }) => value);
 
@@ -85,7 +94,7 @@ describe.concurrent('a stable with an HPA', () => {
       shop.cluster.apply([buildHpa()]);
       const before = snapshotAutoscaler(shop);
       const sizes = recordStableSizes(shop);
-      const onLine = when(HOLDING, () => setDesiredReplicas(shop, 1));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => setDesiredReplicas(shop, 1));
       const release = await shop.release({ weights: '20, 60', interval: '2s', metrics: ERRORS_METRIC }, { onLine });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -98,7 +107,7 @@ describe.concurrent('a stable with an HPA', () => {
       expect([...sizes].sort()).toEqual([2, 3]);
       expect(release.everything).not.toContain('was scaled down');
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -111,7 +120,7 @@ describe.concurrent('a stable with an HPA', () => {
         if (object.metadata.name !== 'checkout-canary' || type === 'DELETED') return;
         if (object.kind === 'Deployment') canarySizes.push((object.spec as unknown as { replicas: number }).replicas);
       });
-      const grow = when(HOLDING, () => {
+      const grow = onFirstMatchingLine(HOLDING_WEIGHT, () => {
         const copy = structuredClone(findHpa(shop, 'checkout-canary'));
         if (copy === null) return;
         copy.metadata.annotations = { ...copy.metadata.annotations, 'sandbox/desired': '5' };
@@ -125,7 +134,7 @@ describe.concurrent('a stable with an HPA', () => {
       expect(canarySizes.slice(canarySizes.indexOf(5)).every((size) => size === 5)).toBe(true);
       expect(listPatchedValues(shop, 'checkout-canary', '/spec/minReplicas')).toEqual([2, 5]);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -134,7 +143,7 @@ describe.concurrent('a stable with an HPA', () => {
     inShop({ rps: 50 }, async (shop) => {
       shop.cluster.apply([buildHpa()]);
       const before = snapshotAutoscaler(shop);
-      const onLine = when(HOLDING, () => setDesiredReplicas(shop, 6));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => setDesiredReplicas(shop, 6));
       const release = await shop.release({ interval: '8s' }, { onLine });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -144,7 +153,7 @@ describe.concurrent('a stable with an HPA', () => {
       expectHpaRestored(shop, before);
       expect(readReplicas(shop)).toBe(6);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -153,12 +162,12 @@ describe.concurrent('a stable with an HPA', () => {
     inShop({ rps: 200 }, async (shop) => {
       shop.cluster.apply([buildHpa({ minReplicas: 1 })]);
       const before = snapshotAutoscaler(shop);
-      const release = await shop.release({ image: BAD, interval: '60s', metrics: ERRORS_METRIC });
+      const release = await shop.release({ image: BAD_IMAGE, interval: '60s', metrics: ERRORS_METRIC });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(listPatchedValues(shop, 'checkout', '/spec/minReplicas')).toEqual([3, 1]);
       expectHpaRestored(shop, before);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -167,15 +176,15 @@ describe.concurrent('a stable with an HPA', () => {
     inShop({ post: true, rps: 50 }, async (shop) => {
       shop.cluster.apply([buildHpa()]);
       const before = snapshotAutoscaler(shop);
-      const run = begin(shop, { interval: '60s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { interval: '60s' });
+      await run.said(HOLDING_WEIGHT);
       expect(findHpa(shop)?.spec).toMatchObject({ minReplicas: 3 });
       const release = await run.cancel();
 
-      expectStatus(lastWord(release), 'aborted', 'cancelled', 1);
+      expectStatus(getFinalStepOutcome(release), 'aborted', 'cancelled', 1);
       expectHpaRestored(shop, before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -184,16 +193,16 @@ describe.concurrent('a stable with an HPA', () => {
     inShop({ rps: 50 }, async (shop) => {
       shop.cluster.apply([buildHpa()]);
       const before = snapshotAutoscaler(shop);
-      const run = begin(shop, { interval: '60s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { interval: '60s' });
+      await run.said(HOLDING_WEIGHT);
       await run.die();
       expect(findHpa(shop)?.spec).toMatchObject({ minReplicas: 3 });
-      const sweep = await give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+      const sweep = await runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
       expectStatus(sweep, 'accepted', 'swept', 0);
       expectHpaRestored(shop, before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -202,13 +211,13 @@ describe.concurrent('a stable with an HPA', () => {
     'keeps a `minReplicas` that a user sets during the rollout, and warns about it',
     inShop({ rps: 20 }, async (shop) => {
       shop.cluster.apply([buildHpa()]);
-      const onLine = when(HOLDING, () => shop.cluster.apply([buildHpaWithMinReplicas(shop, 4)]));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => shop.cluster.apply([buildHpaWithMinReplicas(shop, 4)]));
       const release = await shop.release({ interval: '3s' }, { onLine });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(findHpa(shop)?.spec).toMatchObject({ minReplicas: 4, maxReplicas: 10 });
       expect(release.result.warnings.join('\n')).toMatch(/minReplicas of .* was changed to/);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -249,8 +258,8 @@ describe.concurrent('a stable with a KEDA ScaledObject', () => {
     inShop({ rps: 50 }, async (shop) => {
       shop.cluster.apply([buildScaledObject()]);
       const before = snapshotAutoscaler(shop, SCALED_OBJECT);
-      const run = begin(shop, { interval: '2s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { interval: '2s' });
+      await run.said(HOLDING_WEIGHT);
       const annotationsDuringRollout = shop.cluster.get(...SCALED_OBJECT, 'checkout')?.metadata.annotations;
       const release = await run.ended;
 
@@ -259,7 +268,7 @@ describe.concurrent('a stable with a KEDA ScaledObject', () => {
       expect(snapshotAutoscaler(shop, SCALED_OBJECT)).toEqual(before);
       expectFinding(release, 'autoscaler-frozen', 'warning', 'ScaledObject');
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -269,7 +278,7 @@ describe.concurrent('a stable with a KEDA ScaledObject', () => {
       shop.cluster.apply([buildScaledObject({ 'autoscaling.keda.sh/paused-replicas': '1' })]);
 
       expectRejected(shop, await shop.release(), 'autoscaler');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 });

@@ -1,8 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import type { Release, Shop } from './shop.ts';
-import { BAD, expectClean, HEAD, inShop, of, STABLE, specOf, weightsIn } from './shop.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import {
+  BAD_IMAGE,
+  cloneSpec,
+  expectCleanedUp,
+  filterApiCalls,
+  HEAD_SHA,
+  inShop,
+  listWeightOperations,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 const SLOW_IMAGE = 'registry.example/checkout:1.5.0-slow80';
 const buildDurationRateQuery = (part: string): string =>
@@ -15,24 +24,24 @@ const buildLatencyMetric = (limits: string): string => `- name: mean latency
 ${limits}`;
 
 /** Asserts that stable has all traffic again, that the route is restored, and that no request was lost. */
-const expectRolledBack = async (shop: Shop, release: Release, before: unknown): Promise<void> => {
+const expectRolledBack = async (shop: Shop, release: ReleaseRun, before: unknown): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'final-weight': '0' });
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-    template: { spec: { containers: [{ image: STABLE }] } },
+    template: { spec: { containers: [{ image: STABLE_IMAGE }] } },
   });
-  expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+  expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
   expect(shop.traffic.report().lostBy).toEqual({});
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
 describe.concurrent('a release that fails requests', () => {
   test(
     'rolls back a canary with errors, fails the workflow step and reports the failed metric',
-    inShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD }] } }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+    inShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release(
-        { image: BAD, weights: '20, 50', metrics: ERRORS_METRIC, comment: 'auto', 'commit-status': 'auto' },
-        { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+        { image: BAD_IMAGE, weights: '20, 50', metrics: ERRORS_METRIC, comment: 'auto', 'commit-status': 'auto' },
+        { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
       );
 
       await expectRolledBack(shop, release, before);
@@ -52,26 +61,26 @@ describe.concurrent('a release that fails requests', () => {
       expect(comment?.body).toMatch(/🔴 checkout: `1\.5\.0-bad50` rolled back at 20%/);
       expect(comment?.body).toContain('**What failed**: `errors`: canary ');
       expect(comment?.body).toContain('All traffic is on `1.4.1` again');
-      expect(shop.github.statuses.at(-1)).toMatchObject({ sha: HEAD, state: 'failure' });
+      expect(shop.github.statuses.at(-1)).toMatchObject({ sha: HEAD_SHA, state: 'failure' });
     }),
   );
 
   test(
     'returns traffic to stable with the first write of a rollback',
     inShop({ post: true, rps: 200 }, async (shop) => {
-      const release = await shop.release({ image: BAD, metrics: ERRORS_METRIC });
+      const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC });
       const writes = shop.cluster.writes().filter(({ resource }) => !['configmaps', 'leases'].includes(resource));
       const shiftIndex = writes.findIndex((call) =>
-        weightsIn(call).some(({ path, value }) => path.endsWith('/1/weight') && value !== 0),
+        listWeightOperations(call).some(({ path, value }) => path.endsWith('/1/weight') && value !== 0),
       );
 
       expect(release.outputs['status']).toBe('rolled-back');
       expect(shiftIndex).toBeGreaterThan(0);
-      expect(weightsIn(writes[shiftIndex + 1] as (typeof writes)[number])).toMatchObject([
+      expect(listWeightOperations(writes[shiftIndex + 1] as (typeof writes)[number])).toMatchObject([
         { path: '/spec/rules/0/backendRefs/0/weight' },
         { path: '/spec/rules/0/backendRefs/1/weight', value: 0 },
       ]);
-      const [firstDelete] = of(writes, 'delete', 'deployments');
+      const [firstDelete] = filterApiCalls(writes, 'delete', 'deployments');
       expect(firstDelete?.name).toBe('checkout-canary');
     }),
   );
@@ -79,7 +88,7 @@ describe.concurrent('a release that fails requests', () => {
   test(
     'does not fail the workflow step if `fail-on-rollback` is false',
     inShop({ post: true, rps: 200 }, async (shop) => {
-      const release = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'fail-on-rollback': 'false' });
+      const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC, 'fail-on-rollback': 'false' });
 
       expect(release.outputs).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
       expect([release.code, release.post?.code]).toEqual([0, 0]);
@@ -91,7 +100,7 @@ describe.concurrent('a `query` metric', () => {
   test(
     'rolls back when a query exceeds its `max`',
     inShop({ rps: 100 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release({
         image: SLOW_IMAGE,
         interval: '4s',
@@ -107,7 +116,7 @@ describe.concurrent('a `query` metric', () => {
   test(
     "rolls back when a query exceeds stable's value by more than `max-increase`",
     inShop({ rps: 100 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release({
         image: SLOW_IMAGE,
         interval: '4s',

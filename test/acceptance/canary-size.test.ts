@@ -1,19 +1,22 @@
 import { describe, expect, test } from 'vitest';
 import { expectFinding } from './findings.ts';
-import { expectClean, expectRejected, type Inputs, inShop, type Release, type Shop } from './shop.ts';
-import { expectStatus, weightsOf } from './steering.ts';
+import { expectCleanedUp, expectRejected, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
+import { expectStatus, readRouteWeights } from './steering.ts';
 
 /** Runs a release, and returns the canary's replica count at the start of each weight. */
-const runAndRecordCanarySizes = async (shop: Shop, inputs: Inputs): Promise<[Record<string, unknown>, Release]> => {
+const runAndRecordCanarySizes = async (
+  shop: Shop,
+  inputs: StepInputs,
+): Promise<[Record<string, unknown>, ReleaseRun]> => {
   const byWeight: Record<string, unknown> = {};
   const onLine = (): void => {
-    const [, weight] = weightsOf(shop);
+    const [, weight] = readRouteWeights(shop);
     const canary = shop.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout-canary');
     if (weight && canary !== null) byWeight[weight] ??= (canary.spec as { replicas: number }).replicas;
   };
   const release = await shop.release({ weights: '10, 90', ...inputs }, { onLine });
   expectStatus(release, 'promoted', 'completed', 0);
-  await expectClean(shop);
+  await expectCleanedUp(shop);
   return [byWeight, release];
 };
 

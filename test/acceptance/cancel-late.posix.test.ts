@@ -1,14 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { AWAITING_STABLE, HOLDING } from './log-lines.ts';
-import { canaryWeight, expectClean, GOOD, inShop, specOf, when, writesSince } from './shop.ts';
-import { expectStatus, give, imageOfStable } from './steering.ts';
+import { AWAITING_STABLE, HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  cloneSpec,
+  expectCleanedUp,
+  findPatchedCanaryWeight,
+  GOOD_IMAGE,
+  inShop,
+  listWritesSince,
+  onFirstMatchingLine,
+} from './shop.ts';
+import { expectStatus, readShopStableImage, runCommandJob } from './steering.ts';
 
 describe.concurrent('a run that is cancelled late', () => {
   test(
     'a cancellation past the point of no return halts with the canary serving, and `promote` finishes it',
     inShop({ post: true, rps: 100 }, async (shop) => {
       const cancel = new AbortController();
-      const onLine = when(AWAITING_STABLE, () => cancel.abort());
+      const onLine = onFirstMatchingLine(AWAITING_STABLE, () => cancel.abort());
       shop.cluster.pace.startDelayMs = 1500;
       const release = await shop.release({}, { onLine, cancel: cancel.signal });
 
@@ -25,11 +33,11 @@ describe.concurrent('a run that is cancelled late', () => {
       expect(release.summary).toContain('**What to do.**');
       expect(shop.traffic.records.slice(-20).map(({ version }) => version)).toEqual(Array(20).fill('1.4.2'));
 
-      const promote = await give(shop, 'promote');
+      const promote = await runCommandJob(shop, 'promote');
       expectStatus(promote, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });
@@ -38,9 +46,9 @@ describe.concurrent('a runner that dies', () => {
   test(
     'after a runner dies during a step, the next run rolls that release back and then promotes its own',
     inShop({ rps: 100 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const die = new AbortController();
-      const onLine = when(HOLDING, () => die.abort());
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => die.abort());
       const killedRun = await shop.release(
         { image: 'registry.example/checkout:1.4.9', interval: '60s' },
         { onLine, die: die.signal },
@@ -50,14 +58,14 @@ describe.concurrent('a runner that dies', () => {
 
       expect(killedRun.signal).toBe('SIGKILL');
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      const shifts = writesSince(shop, writeCount)
-        .map(canaryWeight)
+      const shifts = listWritesSince(shop, writeCount)
+        .map(findPatchedCanaryWeight)
         .filter((weight) => weight !== undefined);
       expect(shifts.slice(0, 2)).toEqual([0, 50]);
-      expect(imageOfStable(shop)).toBe(GOOD);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     120_000,
   );

@@ -1,38 +1,38 @@
 import { describe, expect, test } from 'vitest';
-import { everySecond } from '../many.ts';
-import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
-import { atFirstWriteOf, STAGES, TWO_WEIGHTS } from './stages.ts';
-import { imageOfStable, lastVersions, lastWord, weightsOf } from './steering.ts';
+import { sampleEverySecond } from '../many.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import { onFirstWriteInStage, TWO_WEIGHTS, WRITING_STAGES } from './stages.ts';
+import { getFinalStepOutcome, listRecentVersions, readRouteWeights, readShopStableImage } from './steering.ts';
 
 describe.concurrent('a run that is cancelled with a write in flight', () => {
-  test.each(everySecond(STAGES.filter(([, direction]) => direction === 'back')))(
+  test.each(sampleEverySecond(WRITING_STAGES.filter(([, direction]) => direction === 'back')))(
     'a cancellation in %s, before the point of no return, rolls back and cleans up',
     (stage) =>
       inShop({ post: true, rps: 50 }, async (shop) => {
         const cancel = new AbortController();
-        atFirstWriteOf(shop, stage, false, () => cancel.abort());
+        onFirstWriteInStage(shop, stage, false, () => cancel.abort());
         const release = await shop.release(TWO_WEIGHTS, { cancel: cancel.signal });
 
         // On a busy machine, the main step may be killed right after its cleanup. The post step then has no status to
         // report.
-        expect(['aborted', undefined], release.stdout).toContain(lastWord(release).outputs['status']);
-        expect(weightsOf(shop)[1]).toBeNull();
-        expect(imageOfStable(shop)).toBe(STABLE);
+        expect(['aborted', undefined], release.stdout).toContain(getFinalStepOutcome(release).outputs['status']);
+        expect(readRouteWeights(shop)[1]).toBeNull();
+        expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
         expect(shop.traffic.report().lostBy).toEqual({});
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })(),
   );
 
-  test.each(everySecond(STAGES.filter(([, direction]) => direction === 'on')))(
+  test.each(sampleEverySecond(WRITING_STAGES.filter(([, direction]) => direction === 'on')))(
     'a cancellation in %s, past the point of no return, keeps users on the new version',
     (stage) =>
       inShop({ post: true, rps: 50 }, async (shop) => {
         const cancel = new AbortController();
-        atFirstWriteOf(shop, stage, false, () => cancel.abort());
+        onFirstWriteInStage(shop, stage, false, () => cancel.abort());
         const release = await shop.release(TWO_WEIGHTS, { cancel: cancel.signal });
 
-        expect(['halted', 'promoted'], release.stdout).toContain(lastWord(release).outputs['status']);
-        expect(lastVersions(shop)).toEqual([GOOD.split(':').at(-1)]);
+        expect(['halted', 'promoted'], release.stdout).toContain(getFinalStepOutcome(release).outputs['status']);
+        expect(listRecentVersions(shop)).toEqual([GOOD_IMAGE.split(':').at(-1)]);
         expect(shop.traffic.report().lostBy).toEqual({});
       })(),
   );

@@ -1,7 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { HOLDING } from './log-lines.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
 import type { Shop } from './shop.ts';
-import { canaryWeight, expectClean, inShop, STABLE, specOf, when, writesSince } from './shop.ts';
+import {
+  cloneSpec,
+  expectCleanedUp,
+  findPatchedCanaryWeight,
+  inShop,
+  listWritesSince,
+  onFirstMatchingLine,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 const expectStableImage = (shop: Shop, image: string): void =>
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
@@ -12,16 +20,16 @@ describe.concurrent('a run that is cancelled', () => {
   test(
     'a cancellation during a step first returns traffic to stable, and ends as aborted',
     inShop({ post: true, rps: 100 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const cancel = new AbortController();
       const atCancel = { writes: 0, time: 0 };
-      const onLine = when(HOLDING, () => {
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => {
         atCancel.writes = shop.cluster.writes().length;
         atCancel.time = Date.now();
         cancel.abort();
       });
       const release = await shop.release({ interval: '60s' }, { onLine, cancel: cancel.signal });
-      const [rollbackWrite, ...laterWrites] = writesSince(shop, atCancel.writes);
+      const [rollbackWrite, ...laterWrites] = listWritesSince(shop, atCancel.writes);
 
       expect(release.outputs, release.stdout).toMatchObject({
         status: 'aborted',
@@ -30,12 +38,15 @@ describe.concurrent('a run that is cancelled', () => {
         'steps-completed': '0',
       });
       expect([release.code, release.signal, release.post?.code]).toEqual([1, null, 0]);
-      expect([rollbackWrite?.resource, rollbackWrite && canaryWeight(rollbackWrite)]).toEqual(['httproutes', 0]);
-      expect(laterWrites.filter((call) => Number(canaryWeight(call) ?? 0) > 0)).toEqual([]);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expectStableImage(shop, STABLE);
+      expect([rollbackWrite?.resource, rollbackWrite && findPatchedCanaryWeight(rollbackWrite)]).toEqual([
+        'httproutes',
+        0,
+      ]);
+      expect(laterWrites.filter((call) => Number(findPatchedCanaryWeight(call) ?? 0) > 0)).toEqual([]);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectStableImage(shop, STABLE_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
       console.log(`SIGINT to the request that returns the traffic: ${(rollbackWrite?.at ?? 0) - atCancel.time} ms`);
     }),
   );
@@ -74,9 +85,9 @@ describe.concurrent('a run that is cancelled', () => {
   test(
     'the post step finishes the rollback if a cancelled run is killed while draining',
     inShop({ post: true, rps: 100 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const cancel = new AbortController();
-      const onLine = when(HOLDING, () => cancel.abort());
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => cancel.abort());
       const release = await shop.release({ interval: '60s', drain: '12s' }, { onLine, cancel: cancel.signal });
 
       expect([release.signal, release.outputs['status']]).toEqual(['SIGKILL', undefined]);
@@ -87,10 +98,10 @@ describe.concurrent('a run that is cancelled', () => {
       });
       expect(release.post?.code).toBe(1);
       expect(release.post?.summary).toMatch(/`1\.4\.2` aborted at 50%/);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      expectStableImage(shop, STABLE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectStableImage(shop, STABLE_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

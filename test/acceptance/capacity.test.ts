@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, expectRejected, GOOD, inShop, specOf } from './shop.ts';
-import { expectStatus, imageOfStable } from './steering.ts';
+import { cloneSpec, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop } from './shop.ts';
+import { expectStatus, readShopStableImage } from './steering.ts';
 
 type Spec = Readonly<Record<string, unknown>>;
 
@@ -15,7 +15,7 @@ const updateStableSpec = async (shop: Shop, spec: Spec): Promise<void> => {
 };
 
 const buildSpecWithPodFields = (shop: Shop, fields: Spec): Spec => {
-  const { template } = specOf(shop.object('Deployment', 'checkout')) as { template: { metadata: Spec; spec: Spec } };
+  const { template } = cloneSpec(shop.object('Deployment', 'checkout')) as { template: { metadata: Spec; spec: Spec } };
   return { template: { ...template, spec: { ...template.spec, ...fields } } };
 };
 
@@ -58,9 +58,9 @@ describe.concurrent("stable's update strategy", () => {
       expectStatus(release, 'promoted', 'completed', 0);
       expectFinding(release, 'strategy-recreate', 'warning', '`allow: Recreate`');
       expect(release.stdout).toMatch(/Warning: .*\[strategy-recreate\]/);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -132,7 +132,7 @@ test(
   inShop(
     {
       objects: [
-        ...shopObjects().slice(1),
+        ...buildShopObjects().slice(1),
         { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'checkout', namespace: 'shop' } },
       ],
     },
@@ -147,7 +147,7 @@ test(
 
 // Builds the objects that Knative generates for a Service. Few ServiceAccounts may read the Knative Service itself.
 const buildKnativeRevisionObjects = (service: string) => {
-  const [deployment, ...others] = shopObjects({ name: `${service}-00007-deployment` }) as [{ metadata: Spec }];
+  const [deployment, ...others] = buildShopObjects({ name: `${service}-00007-deployment` }) as [{ metadata: Spec }];
   const labels = { 'serving.knative.dev/service': service, 'serving.knative.dev/revision': `${service}-00007` };
   return [{ ...deployment, metadata: { ...deployment.metadata, labels } }, ...others];
 };

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { workflowRunEvent } from '../sandbox/github/events.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Release, Shop, ShopOptions } from './shop.ts';
-import { expectClean, HEAD, inShop, when } from './shop.ts';
+import { buildWorkflowRunEvent } from '../sandbox/github/events.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { ReleaseRun, Shop, ShopOptions } from './shop.ts';
+import { expectCleanedUp, HEAD_SHA, inShop, onFirstMatchingLine } from './shop.ts';
 
-const SHOP_OPTIONS: ShopOptions = { github: { pulls: [{ number: 7, headSha: HEAD }], roles: { mona: 'write' } } };
+const SHOP_OPTIONS: ShopOptions = { github: { pulls: [{ number: 7, headSha: HEAD_SHA }], roles: { mona: 'write' } } };
 
-const expectUntrusted = (shop: Shop, release: Release, callCount: number): void => {
+const expectUntrusted = (shop: Shop, release: ReleaseRun, callCount: number): void => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'untrusted-event' });
   expect(release.code).toBe(1);
   expect(release.result.reason).toMatch(/mallory .*`read`.*manually/);
@@ -17,11 +17,11 @@ describe.concurrent('a workflow triggered by `workflow_run`', () => {
   test(
     'releases if the triggering workflow ran on a push, regardless of the actor',
     inShop(SHOP_OPTIONS, async (shop) => {
-      const event = workflowRunEvent({ event: 'push', actor: 'github-merge-queue[bot]' });
+      const event = buildWorkflowRunEvent({ event: 'push', actor: 'github-merge-queue[bot]' });
       const release = await shop.release({}, { event });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -29,7 +29,7 @@ describe.concurrent('a workflow triggered by `workflow_run`', () => {
     'rejects a `workflow_run` that a user without write access caused by a comment or a workflow chain',
     inShop(SHOP_OPTIONS, async (shop) => {
       for (const event of ['issue_comment', 'workflow_run'])
-        expectUntrusted(shop, await shop.release({}, { event: workflowRunEvent({ event, actor: 'mallory' }) }), 0);
+        expectUntrusted(shop, await shop.release({}, { event: buildWorkflowRunEvent({ event, actor: 'mallory' }) }), 0);
     }),
   );
 
@@ -37,12 +37,12 @@ describe.concurrent('a workflow triggered by `workflow_run`', () => {
     'accepts commands through `workflow_run` only from users with write access',
     inShop(SHOP_OPTIONS, async (shop) => {
       const { promise: holds, resolve } = Promise.withResolvers<void>();
-      const ended = shop.release({ interval: '120s' }, { onLine: when(HOLDING, resolve) });
+      const ended = shop.release({ interval: '120s' }, { onLine: onFirstMatchingLine(HOLDING_WEIGHT, resolve) });
       await Promise.race([holds, ended]);
-      const promoteAs = (actor: string): Promise<Release> =>
+      const promoteAs = (actor: string): Promise<ReleaseRun> =>
         shop.release(
           { command: 'promote', image: '' },
-          { event: workflowRunEvent({ event: 'issue_comment', actor }), env: { GITHUB_TRIGGERING_ACTOR: actor } },
+          { event: buildWorkflowRunEvent({ event: 'issue_comment', actor }), env: { GITHUB_TRIGGERING_ACTOR: actor } },
         );
       const untrustedRun = await promoteAs('mallory');
       const trustedRun = await promoteAs('mona');
@@ -55,7 +55,7 @@ describe.concurrent('a workflow triggered by `workflow_run`', () => {
       expect(trustedRun.outputs, trustedRun.stdout).toMatchObject({ status: 'accepted', 'reason-code': 'handed-over' });
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(release.everything).not.toContain('mallory');
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

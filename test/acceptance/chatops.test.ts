@@ -1,22 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { commentEvent, pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import { buildCommentEvent, buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
 import type { Comment } from '../sandbox/github/index.ts';
-import type { RunOptions } from '../sandbox/runner/index.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Release, Shop, ShopOptions } from './shop.ts';
-import { expectClean, GOOD, HEAD, inShop, STABLE, when } from './shop.ts';
+import type { ActionBundleOptions } from '../sandbox/runner/index.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { ReleaseRun, Shop, ShopOptions } from './shop.ts';
+import { expectCleanedUp, GOOD_IMAGE, HEAD_SHA, inShop, onFirstMatchingLine, STABLE_IMAGE } from './shop.ts';
 
 const PULL_REQUESTS = [
-  { number: 7, headSha: HEAD },
+  { number: 7, headSha: HEAD_SHA },
   { number: 8, headSha: 'abad1deaabad1deaabad1deaabad1deaabad1dea' },
 ];
 const SHOP_OPTIONS: ShopOptions = { github: { pulls: PULL_REQUESTS, roles: { mona: 'write', tessa: 'triage' } } };
-const PULL_REQUEST_EVENT = pullRequestEvent({ number: 7, headSha: HEAD });
+const PULL_REQUEST_EVENT = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
 const WORKFLOW_PATH = '/acme/checkout/actions/workflows/chatops.yml';
 
 /** A release that holds its only weight until a command arrives. */
 interface HeldRelease {
-  readonly ended: Promise<Release>;
+  readonly ended: Promise<ReleaseRun>;
   /**
    * Resolves once the weight is held and a new comment would be newer than the rollout. GitHub's timestamps are whole
    * seconds.
@@ -24,11 +24,15 @@ interface HeldRelease {
   readonly holds: Promise<void>;
 }
 
-const startHeldRelease = (shop: Shop, event = PULL_REQUEST_EVENT, run: Partial<RunOptions> = {}): HeldRelease => {
+const startHeldRelease = (
+  shop: Shop,
+  event = PULL_REQUEST_EVENT,
+  run: Partial<ActionBundleOptions> = {},
+): HeldRelease => {
   const { promise: holdLogged, resolve } = Promise.withResolvers<void>();
   const ended = shop.release(
     { interval: '120s', comment: 'auto', 'commit-status': 'auto' },
-    { event, onLine: when(HOLDING, resolve), ...run },
+    { event, onLine: onFirstMatchingLine(HOLDING_WEIGHT, resolve), ...run },
   );
   const nextSecond = Math.ceil(Date.now() / 1000) * 1000 + 1000;
   const holds = Promise.race([holdLogged, ended]).then(() =>
@@ -45,12 +49,12 @@ const runCommentWorkflow = (
   shop: Shop,
   comment: Comment,
   command: string,
-  run: Partial<RunOptions> = {},
-): Promise<Release> =>
+  run: Partial<ActionBundleOptions> = {},
+): Promise<ReleaseRun> =>
   shop.release(
     { command, image: '', comment: 'auto', 'commit-status': 'auto' },
     {
-      event: commentEvent(comment),
+      event: buildCommentEvent(comment),
       env: {
         GITHUB_ACTOR: comment.author,
         GITHUB_TRIGGERING_ACTOR: comment.author,
@@ -75,7 +79,7 @@ const readReportComment = (shop: Shop): string =>
  */
 const expectRefused = (
   shop: Shop,
-  release: Release,
+  release: ReleaseRun,
   comment: Comment,
   reactions: string[],
   replyPattern: RegExp,
@@ -93,7 +97,7 @@ describe.concurrent("a comment command on the rollout's pull request", () => {
   test(
     '`/canary abort` aborts the rollout, gets reactions and appears in the report, even after the merge',
     inShop({ ...SHOP_OPTIONS, rps: 50 }, async (shop) => {
-      const release = startHeldRelease(shop, pushEvent(HEAD));
+      const release = startHeldRelease(shop, buildPushEvent(HEAD_SHA));
       await release.holds;
       const comment = postComment(shop, '/canary abort\r\nthe basket is empty');
       const command = await runCommentWorkflow(shop, comment, 'abort');
@@ -106,8 +110,8 @@ describe.concurrent("a comment command on the rollout's pull request", () => {
       expect(readReportComment(shop)).toMatch(/mona/);
       expect(readReportComment(shop)).not.toContain('@mona');
       expect(shop.traffic.report().lostBy).toEqual({});
-      expect(readStableImage(shop)).toBe(STABLE);
-      await expectClean(shop);
+      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -136,8 +140,8 @@ describe.concurrent("a comment command on the rollout's pull request", () => {
         expect.stringMatching(/already processed/),
       ]);
       expect(ended.outputs, ended.stdout).toMatchObject({ status: 'promoted' });
-      expect(readStableImage(shop)).toBe(GOOD);
-      await expectClean(shop);
+      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -191,7 +195,7 @@ describe.concurrent("a comment command on the rollout's pull request", () => {
       expect(listReactions(shop, comment)).toEqual(['eyes', 'rocket']);
       expect(readReportComment(shop)).toMatch(/aborted/);
       expect(shop.github.comments.filter(({ body }) => body.startsWith('<!--'))).toHaveLength(1);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });
@@ -203,15 +207,17 @@ describe.concurrent('an untrusted comment', () => {
       const callCount = shop.cluster.calls.length;
       const bot = postComment(shop, '/canary abort', 'helper[bot]');
       const editedComment = postComment(shop, '/canary abort');
-      const originalEvent = commentEvent({ ...editedComment });
+      const originalEvent = buildCommentEvent({ ...editedComment });
       editedComment.body = '/canary promote';
       const issueComment = postComment(shop, '/canary abort');
       const runs = [
         await runCommentWorkflow(shop, bot, 'abort'),
         await runCommentWorkflow(shop, editedComment, 'abort', { event: originalEvent }),
-        await runCommentWorkflow(shop, issueComment, 'abort', { event: commentEvent(issueComment, { isIssue: true }) }),
+        await runCommentWorkflow(shop, issueComment, 'abort', {
+          event: buildCommentEvent(issueComment, { isIssue: true }),
+        }),
         await runCommentWorkflow(shop, postComment(shop, '/canary abort'), 'abort', {
-          event: { ...commentEvent(postComment(shop, '/canary abort')), name: 'pull_request_review' },
+          event: { ...buildCommentEvent(postComment(shop, '/canary abort')), name: 'pull_request_review' },
         }),
       ];
 
@@ -263,7 +269,7 @@ describe.concurrent('an untrusted comment', () => {
         expect.stringMatching(/role `read`/),
       ]);
       expect(shop.cluster.calls.slice(callCount)).toEqual([]);
-      expect([imageBefore, readStableImage(shop)]).toEqual([GOOD, GOOD]);
+      expect([imageBefore, readStableImage(shop)]).toEqual([GOOD_IMAGE, GOOD_IMAGE]);
       expect(shop.github.statuses).toEqual([]);
     }),
   );

@@ -1,7 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
-import { canaryWeight, expectClean, GOOD, inShop, type Release, type Shop, STABLE, specOf } from './shop.ts';
+import {
+  cloneSpec,
+  expectCleanedUp,
+  findPatchedCanaryWeight,
+  GOOD_IMAGE,
+  inShop,
+  type ReleaseRun,
+  type Shop,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 const CHECKS = `
 - /healthz
@@ -25,16 +34,16 @@ const listCanaryCheckPaths = ({ cluster }: Shop): readonly string[] =>
 
 /** Counts the route patches so far that gave the canary a weight above 0. */
 const countTrafficShifts = ({ cluster }: Shop): number =>
-  cluster.writes().filter((call) => !call.dryRun && Number(canaryWeight(call) ?? 0) > 0).length;
+  cluster.writes().filter((call) => !call.dryRun && Number(findPatchedCanaryWeight(call) ?? 0) > 0).length;
 
-const expectRolledBack = async (shop: Shop, release: Release, reasonPattern: RegExp): Promise<void> => {
+const expectRolledBack = async (shop: Shop, release: ReleaseRun, reasonPattern: RegExp): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'check-failed' });
   expect(release.outputs['reason']).toMatch(reasonPattern);
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-    template: { spec: { containers: [{ image: STABLE }] } },
+    template: { spec: { containers: [{ image: STABLE_IMAGE }] } },
   });
   expect(shop.traffic.report().lostBy).toEqual({});
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
 describe.concurrent('the `checks` input', () => {
@@ -50,7 +59,7 @@ describe.concurrent('the `checks` input', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-        template: { spec: { containers: [{ image: GOOD }] } },
+        template: { spec: { containers: [{ image: GOOD_IMAGE }] } },
       });
       expect(listCanaryCheckPaths(shop)).toEqual([...Array(3)].flatMap(() => ['/healthz', '/api/orders?limit=1']));
       expect(shiftsAtEachCheck).toEqual([0, 0, 1, 1, 2, 2]);
@@ -61,13 +70,13 @@ describe.concurrent('the `checks` input', () => {
     'sends no traffic to a canary that fails a check',
     inShop({ rps: 50 }, async (shop) => {
       mockAppResponses(shop, (pod, path) => (isCanaryPod(pod) && path === '/healthz' ? 500 : getHealthyResponse(path)));
-      const route = specOf(shop.object('HTTPRoute', 'checkout'));
+      const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release({ checks: CHECKS });
 
       await expectRolledBack(shop, release, /\/healthz: got status 500, expected 200 to 399/);
       expect(countTrafficShifts(shop)).toBe(0);
       expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     }),
   );
 

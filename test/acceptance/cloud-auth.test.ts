@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest';
-import { createClouds, jwtOf, oidcVariables, PROVIDER, ROLE } from '../sandbox/clouds.ts';
+import {
+  AWS_ROLE_ARN,
+  buildJwt,
+  buildOidcEnv,
+  createMockCloudAuth,
+  GOOGLE_IDENTITY_PROVIDER,
+} from '../sandbox/clouds.ts';
 import { expectFinding } from './findings.ts';
-import { serve } from './serve.ts';
-import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
+import { startMockServerForTest } from './serve.ts';
+import { BAD_IMAGE, expectRejected, inShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
 const metrics = `
@@ -13,8 +19,8 @@ const metrics = `
 
 /** Serves the shop's Prometheus behind a cloud login whose tokens expire after `tokenLifetimeMs`. */
 const servePrometheusBehindLogin = async (shop: Shop, login: string, tokenLifetimeMs?: number) => {
-  const clouds = createClouds(Date.now, tokenLifetimeMs);
-  const origin = await serve(async (request) => {
+  const clouds = createMockCloudAuth(Date.now, tokenLifetimeMs);
+  const origin = await startMockServerForTest(async (request) => {
     const authResponse = clouds.answer(request) ?? (clouds.admits(request) ? null : ([401, ''] as const));
     return (
       authResponse ?? [
@@ -24,13 +30,17 @@ const servePrometheusBehindLogin = async (shop: Shop, login: string, tokenLifeti
     );
   });
   const inputs = { metrics, scrape: 'off', prometheus: origin, 'prometheus-login': `${login} endpoint=${origin}` };
-  return { clouds, inputs, env: oidcVariables(origin) };
+  return { clouds, inputs, env: buildOidcEnv(origin) };
 };
 
 test(
   'renews cloud tokens that expire during a release, and masks each of them',
   inShop({ rps: 20 }, async (shop) => {
-    const { clouds, inputs, env } = await servePrometheusBehindLogin(shop, `google provider=${PROVIDER}`, 15_000);
+    const { clouds, inputs, env } = await servePrometheusBehindLogin(
+      shop,
+      `google provider=${GOOGLE_IDENTITY_PROVIDER}`,
+      15_000,
+    );
     const release = await shop.release({ ...inputs, interval: '30s', 'no-data-timeout': '10s' }, { env });
 
     expectStatus(release, 'promoted', 'completed', 0);
@@ -42,8 +52,8 @@ test(
 test(
   'rejects a release without `id-token: write`, and rolls back a bad one with it',
   inShop({ rps: 20 }, async (shop) => {
-    const { inputs, env } = await servePrometheusBehindLogin(shop, `aws role=${ROLE} region=eu-west-1`);
-    const badInputs = { ...inputs, image: BAD, interval: '30s' };
+    const { inputs, env } = await servePrometheusBehindLogin(shop, `aws role=${AWS_ROLE_ARN} region=eu-west-1`);
+    const badInputs = { ...inputs, image: BAD_IMAGE, interval: '30s' };
     const rejectedRelease = await shop.release(badInputs);
 
     expectRejected(shop, rejectedRelease, 'metrics-unreachable');
@@ -60,7 +70,7 @@ test(
       AWS_SECRET_ACCESS_KEY: 'key-of-job',
       AWS_SESSION_TOKEN: 'session-of-job',
     };
-    const header = `Authorization: Bearer ${jwtOf({ exp: Date.now() / 1000 + 1_800 })}`;
+    const header = `Authorization: Bearer ${buildJwt({ exp: Date.now() / 1000 + 1_800 })}`;
     const login = `aws region=eu-west-1 expires=${new Date(Date.now() + 1_800_000).toISOString()}`;
     for (const credentials of [{ 'prometheus-login': login }, { 'prometheus-headers': header }]) {
       const inputs = { ...credentials, metrics, scrape: 'off' };

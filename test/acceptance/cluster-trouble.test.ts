@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
-import { expectRejected, expectUntouched, GOOD, inShop } from './shop.ts';
+import { expectClusterUntouched, expectRejected, GOOD_IMAGE, inShop } from './shop.ts';
 
 type ObjectEdit = (object: KubeObject) => object;
 
@@ -79,7 +79,7 @@ describe.concurrent('the stable Deployment', () => {
     'rejects a stable that is stuck in a rolling update, and shows its pod counts',
     inShop({ pace: { startDelayMs: 100 } }, async (shop) => {
       shop.cluster.pace.startDelayMs = 60_000;
-      shop.cluster.apply(shopObjects({ image: 'registry.example/checkout:1.4.0' }));
+      shop.cluster.apply(buildShopObjects({ image: 'registry.example/checkout:1.4.0' }));
       const release = await shop.release({}, { timeoutMs: 200_000 });
 
       expectRejected(shop, release, 'stable-not-healthy');
@@ -99,7 +99,7 @@ describe.concurrent('the stable Deployment', () => {
       });
       expect(release.result).toMatchObject({ schemaVersion: 1, status: 'unchanged', rollout: null, steps: [] });
       expect(release.code).toBe(0);
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 });
@@ -108,13 +108,13 @@ describe.concurrent('the Service', () => {
   test(
     'rejects a Service that selects the pods of several Deployments',
     inShop({}, async (shop) => {
-      const [other] = shopObjects({ name: 'search', route: null }) as KubeObject[];
+      const [other] = buildShopObjects({ name: 'search', route: null }) as KubeObject[];
       const labels = { app: 'search', tier: 'web' };
       const ports = [{ name: 'http', containerPort: 8080 }];
-      const template = { metadata: { labels }, spec: { containers: [{ name: 'search', image: GOOD, ports }] } };
+      const template = { metadata: { labels }, spec: { containers: [{ name: 'search', image: GOOD_IMAGE, ports }] } };
       shop.cluster.apply([
         { ...other, spec: { replicas: 1, selector: { matchLabels: { app: 'search' } }, template } },
-        ...shopObjects({ route: null }).map((object) => structuredClone(object)),
+        ...buildShopObjects({ route: null }).map((object) => structuredClone(object)),
       ]);
       editShopObject(shop, 'Deployment', (object) => {
         const spec = structuredClone(object.spec) as { template: { metadata: { labels: object } } };
@@ -196,7 +196,7 @@ describe.concurrent('the route', () => {
   test(
     "rejects a route that its gateway has not accepted, and quotes the gateway's reason",
     inShop({}, async (shop) => {
-      const route = shopObjects().at(-1) as KubeObject;
+      const route = buildShopObjects().at(-1) as KubeObject;
       shop.cluster.delete(route.apiVersion, 'HTTPRoute', 'shop', 'checkout');
       const annotations = { 'sandbox/not-accepted': 'NoMatchingListenerHostname' };
       shop.cluster.apply([{ ...route, metadata: { ...route.metadata, annotations } }]);
@@ -214,7 +214,7 @@ describe.concurrent('the route', () => {
       const plan = await shop.release({ route: '', command: 'plan' });
       expect(plan.outputs).toMatchObject({ status: 'planned' });
 
-      shop.cluster.apply(shopObjects({ route: 'checkout-api' }).slice(-1));
+      shop.cluster.apply(buildShopObjects({ route: 'checkout-api' }).slice(-1));
       const release = await shop.release({ route: '' });
 
       expectRejected(shop, release, 'ambiguous-route');
@@ -261,7 +261,7 @@ describe.concurrent('the cluster', () => {
       expect(release.outputs['status']).toBe('rejected');
       expect(release.everything).toMatch(/401|Unauthorized|unauthori[sz]ed/i);
       expect(release.everything).not.toContain(shop.cluster.adminToken);
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 

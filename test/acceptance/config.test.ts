@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { expectFinding } from './findings.ts';
-import type { Inputs, Release, Shop } from './shop.ts';
+import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
 import { expectRejected, inShop } from './shop.ts';
 
 /** Runs the body in a temporary workspace that contains these files. */
@@ -24,11 +24,11 @@ const inWorkspace = async (
   }
 };
 
-const listErrorMessages = ({ annotations }: Release): string[] =>
+const listErrorMessages = ({ annotations }: ReleaseRun): string[] =>
   annotations.filter(({ level }) => level === 'error').map(({ message }) => message);
 
 /** Asserts that the run was rejected as `invalid-config` before any request to the cluster or Prometheus. */
-const expectInvalidConfig = (shop: Shop, release: Release): void => {
+const expectInvalidConfig = (shop: Shop, release: ReleaseRun): void => {
   expectRejected(shop, release, 'invalid-config');
   expect(shop.cluster.calls).toEqual([]);
   expect(shop.prometheus.requests).toEqual([]);
@@ -115,7 +115,7 @@ describe.concurrent('configuration errors', () => {
     ],
   ])('reports the valid values for the invalid inputs %j', async (inputs, expected) => {
     await inShop({}, async (shop) => {
-      const release = await shop.release(inputs as Inputs);
+      const release = await shop.release(inputs as StepInputs);
 
       expectInvalidConfig(shop, release);
       for (const pattern of expected) expect(listErrorMessages(release).join('\n')).toMatch(pattern);

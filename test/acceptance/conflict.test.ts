@@ -1,9 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
-import { shopObjects } from '../sandbox/shop.ts';
-import { HOLDING, SETTING_WEIGHT_20, SETTING_WEIGHT_50 } from './log-lines.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { HOLDING_WEIGHT, SETTING_WEIGHT_20, SETTING_WEIGHT_50 } from './log-lines.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, STABLE, specOf, weightsIn, when } from './shop.ts';
+import {
+  cloneSpec,
+  expectCleanedUp,
+  GOOD_IMAGE,
+  inShop,
+  listWeightOperations,
+  onFirstMatchingLine,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 interface Backend {
   readonly name: string;
@@ -68,7 +76,8 @@ describe.concurrent('another writer during a release', () => {
       const state = { changed: false };
       shop.cluster.faults.push({
         matches: (call) => {
-          const isShift = call.resource === 'httproutes' && weightsIn(call).some(({ value }) => value === 50);
+          const isShift =
+            call.resource === 'httproutes' && listWeightOperations(call).some(({ value }) => value === 50);
           if (isShift && !call.dryRun && !state.changed) {
             state.changed = true;
             editRouteRules(shop, (rules) => rules.map((rule) => ({ ...rule, filters: [HEADER_FILTER] })));
@@ -82,19 +91,21 @@ describe.concurrent('another writer during a release', () => {
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       const shifts = shop.cluster
         .writes()
-        .filter((call) => call.resource === 'httproutes' && weightsIn(call).some(({ value }) => value === 50));
+        .filter(
+          (call) => call.resource === 'httproutes' && listWeightOperations(call).some(({ value }) => value === 50),
+        );
       expect(shifts.map(({ code }) => code)).toEqual([422, 200]);
       expect(readRouteRules(shop)).toMatchObject([{ filters: [HEADER_FILTER], backendRefs: [{ name: 'checkout' }] }]);
       expect(readRouteRules(shop)[0]?.backendRefs).toHaveLength(1);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'rolls back if another writer changes the weights during a step',
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => editRouteRules(shop, withOverwrittenWeights));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => editRouteRules(shop, withOverwrittenWeights));
       const release = await shop.release({ interval: '30s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({
@@ -103,7 +114,7 @@ describe.concurrent('another writer during a release', () => {
         'final-weight': '0',
       });
       expect(readRouteRules(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -113,7 +124,7 @@ describe.concurrent('another writer during a release', () => {
   ] as const)('rolls back without overwriting the change if another writer %s %s', (_what, _when, line, change) =>
     inShop({ rps: 50 }, async (shop) => {
       const changed: { writes?: number } = {};
-      const onLine = when(line, () => {
+      const onLine = onFirstMatchingLine(line, () => {
         editRouteRules(shop, change);
         changed.writes = shop.cluster.writes().length;
       });
@@ -125,10 +136,10 @@ describe.concurrent('another writer during a release', () => {
         'final-weight': '0',
       });
       expect(release.outputs['reason']).toMatch(/^The route was changed by .* during the rollout: /);
-      const laterWeights = shop.cluster.writes().slice(changed.writes).flatMap(weightsIn);
+      const laterWeights = shop.cluster.writes().slice(changed.writes).flatMap(listWeightOperations);
       expect(laterWeights.filter(({ value }) => value === 20 || value === 50)).toEqual([]);
       expect(readRouteRules(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     })(),
   );
 
@@ -136,32 +147,32 @@ describe.concurrent('another writer during a release', () => {
     'keeps a route rule that is added during the release, and warns about it',
     inShop({ rps: 50 }, async (shop) => {
       const before = readRouteRules(shop);
-      const onLine = when(HOLDING, () => editRouteRules(shop, (rules) => [...rules, ADDED_RULE]));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => editRouteRules(shop, (rules) => [...rules, ADDED_RULE]));
       const release = await shop.release({ weights: '20, 50', interval: '6s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(readRouteRules(shop)[1]).toMatchObject(ADDED_RULE);
       expect(readRouteRules(shop)[0]).toEqual(before[0]);
       expect(release.result.warnings.join('\n')).toContain('was added during the rollout. Its traffic stays on stable');
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     "rolls back if stable's template is edited during a step, and keeps the edit",
     inShop({ rps: 50 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release(
         { interval: '30s' },
-        { onLine: when(HOLDING, () => editStableTemplate(shop)) },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => editStableTemplate(shop)) },
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'stable-changed' });
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-        template: { spec: { containers: [{ image: STABLE, env: [{ name: 'LEVEL' }] }] } },
+        template: { spec: { containers: [{ image: STABLE_IMAGE, env: [{ name: 'LEVEL' }] }] } },
       });
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      await expectClean(shop);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      await expectCleanedUp(shop);
     }),
   );
 });
@@ -172,7 +183,7 @@ describe.concurrent('two concurrent releases', () => {
     inShop({}, async (shop) => {
       const stop = new AbortController();
       const second: { release?: ReturnType<Shop['release']> } = {};
-      const onLine = when(HOLDING, () => {
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => {
         second.release = shop.release({}, { env: { GITHUB_RUN_ID: '4712' } });
         void second.release.finally(() => stop.abort());
       });
@@ -194,8 +205,8 @@ describe.concurrent('two concurrent releases', () => {
     inShop(
       {
         objects: [
-          ...shopObjects().slice(0, 2),
-          ...shopObjects({ name: 'search', image: 'registry.example/search:2.0.0', route: null }),
+          ...buildShopObjects().slice(0, 2),
+          ...buildShopObjects({ name: 'search', image: 'registry.example/search:2.0.0', route: null }),
           {
             apiVersion: 'gateway.networking.k8s.io/v1',
             kind: 'HTTPRoute',
@@ -215,7 +226,7 @@ describe.concurrent('two concurrent releases', () => {
         await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/search')?.length === 3);
         await shop.until('the gateway', () => shop.cluster.dataPlane.rules.size > 0);
         shop.traffic.start({ rps: 100, target: 'httproute/checkout' });
-        const before = specOf(shop.object('HTTPRoute', 'checkout'));
+        const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
         const [checkout, search] = await Promise.all([
           shop.release({ weights: '10, 50' }),
           shop.release({ weights: '20, 40', deployment: 'search', image: 'registry.example/search:2.1.0' }),
@@ -223,12 +234,12 @@ describe.concurrent('two concurrent releases', () => {
 
         expect(checkout.outputs, checkout.stdout).toMatchObject({ status: 'promoted' });
         expect(search.outputs, search.stdout).toMatchObject({ status: 'promoted' });
-        expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+        expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
         expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-          template: { spec: { containers: [{ image: GOOD }] } },
+          template: { spec: { containers: [{ image: GOOD_IMAGE }] } },
         });
         expect(shop.traffic.report().lostBy).toEqual({});
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       },
     ),
   );

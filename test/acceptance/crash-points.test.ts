@@ -1,15 +1,23 @@
 import { describe, expect, test } from 'vitest';
-import { everySecond } from '../many.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
-import { atFirstWriteOf, STAGES, TWO_WEIGHTS } from './stages.ts';
-import { annotate, begin, entriesOf, expectStatus, give, imageOfStable } from './steering.ts';
+import { sampleEverySecond } from '../many.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import { onFirstWriteInStage, TWO_WEIGHTS, WRITING_STAGES } from './stages.ts';
+import {
+  expectStatus,
+  getRolloutEntries,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+const runSweep = (shop: Shop): Promise<ReleaseRun> =>
+  runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
 /**
  * Kills the runner as it sends the stage's first write. The saved state records the write, but the API server never
@@ -17,24 +25,24 @@ const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deploym
  */
 const killRunnerInStage = async (shop: Shop, stage: string): Promise<void> => {
   const die = new AbortController();
-  atFirstWriteOf(shop, stage, true, () => die.abort());
+  onFirstWriteInStage(shop, stage, true, () => die.abort());
   const killedRun = await shop.release(TWO_WEIGHTS, { die: die.signal });
   expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
 const withRecoveryChecks = (body: (shop: Shop) => Promise<void>) =>
   inShop({ rps: 50 }, async (shop) => {
-    const route = specOf(shop.object('HTTPRoute', 'checkout'));
+    const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
     await body(shop);
-    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+    expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     expect(shop.traffic.report().lostBy).toEqual({});
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   });
 
 describe.concurrent('a runner that dies', () => {
-  const crashCases = STAGES.map(([stage, where], index) => ({ stage, where, isSwept: index % 2 === 0 }));
-  const sweepCases = everySecond(crashCases.filter(({ isSwept }) => isSwept));
-  const rerunCases = everySecond(crashCases.filter(({ isSwept }) => !isSwept));
+  const crashCases = WRITING_STAGES.map(([stage, where], index) => ({ stage, where, isSwept: index % 2 === 0 }));
+  const sweepCases = sampleEverySecond(crashCases.filter(({ isSwept }) => isSwept));
+  const rerunCases = sampleEverySecond(crashCases.filter(({ isSwept }) => !isSwept));
 
   test.each(sweepCases)(
     'after a crash at the first write of $stage, a sweep takes the release $where and loses no request',
@@ -44,10 +52,10 @@ describe.concurrent('a runner that dies', () => {
         const sweepRun = await runSweep(shop);
 
         expectStatus(sweepRun, 'accepted', 'swept', 0);
-        expect(entriesOf(sweepRun), sweepRun.stdout).toMatchObject([
+        expect(getRolloutEntries(sweepRun), sweepRun.stdout).toMatchObject([
           { phase: where === 'on' ? 'promoted' : 'rolled-back' },
         ]);
-        expect(imageOfStable(shop)).toBe(where === 'on' ? GOOD : STABLE);
+        expect(readShopStableImage(shop)).toBe(where === 'on' ? GOOD_IMAGE : STABLE_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -60,7 +68,7 @@ describe.concurrent('a runner that dies', () => {
         const next = await shop.release(TWO_WEIGHTS);
 
         expect(next.code, next.stdout).toBe(0);
-        expect(imageOfStable(shop)).toBe(GOOD);
+        expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -70,15 +78,15 @@ describe.concurrent('a runner that dies', () => {
     (stage) =>
       withRecoveryChecks(async (shop) => {
         const die = new AbortController();
-        atFirstWriteOf(shop, `rolling-back/${stage}`, true, () => die.abort());
-        const run = begin(shop, { interval: '60s' }, { die: die.signal });
-        await run.said(HOLDING);
-        await annotate(shop, 'abort');
+        onFirstWriteInStage(shop, `rolling-back/${stage}`, true, () => die.abort());
+        const run = startShopRelease(shop, { interval: '60s' }, { die: die.signal });
+        await run.said(HOLDING_WEIGHT);
+        await sendCommandByAnnotation(shop, 'abort');
         expect((await run.ended).signal).toBe('SIGKILL');
         const sweepRun = await runSweep(shop);
 
         expectStatus(sweepRun, 'accepted', 'swept', 0);
-        expect(imageOfStable(shop)).toBe(STABLE);
+        expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );

@@ -2,21 +2,33 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { change, hashOf, merged, templateIn } from '../sandbox/engines/player.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import { expectFinding, rulesIn } from './findings.ts';
-import { expectOver, type Followed, pass, under } from './followed.ts';
+import {
+  getWorkloadTemplate,
+  hashWorkloadTemplate,
+  patchClusterObject,
+  withMergePatch,
+} from '../sandbox/engines/player.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectFinding, listFindingRuleIds } from './findings.ts';
+import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './followed.ts';
 import { REFUSED_OTHER_RELEASE } from './log-lines.ts';
-import { BAD, canaryWeight, expectClean, expectRejected, GOOD, STABLE } from './shop.ts';
-import { entriesOf, expectStatus, imageOfStable } from './steering.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectRejected,
+  findPatchedCanaryWeight,
+  GOOD_IMAGE,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { expectStatus, getRolloutEntries, readShopStableImage } from './steering.ts';
 
 describe('pre-flight checks under Flagger or Argo Rollouts', () => {
   test(
     'rejects inputs that the Flagger Canary owns and `engine: none`, and writes nothing',
-    under('Flagger', async (shop) => {
+    inControllerShop('Flagger', async (shop) => {
       const release = await shop.start({ weights: '10', route: 'httproute/checkout' }).ended;
       expectStatus(release, 'rejected', 'invalid-config', 1);
-      expect(rulesIn(release)).toEqual(['input-owned-by-controller', 'input-owned-by-controller']);
+      expect(listFindingRuleIds(release)).toEqual(['input-owned-by-controller', 'input-owned-by-controller']);
       for (const input of ['`weights`', '`route`'])
         expectFinding(release, 'input-owned-by-controller', 'error', 'Canary shop/checkout', input);
       expectFinding(
@@ -35,7 +47,7 @@ describe('pre-flight checks under Flagger or Argo Rollouts', () => {
 
   test(
     'reports missing RBAC permissions for Argo Rollouts with their Role',
-    under('Argo', async (shop) => {
+    inControllerShop('Argo', async (shop) => {
       const buildRbacInputs = (apiGroups: string[], verbs: string[]) => ({
         kubeconfig: shop.cluster.kubeconfig(shop.cluster.token('deployer', [{ apiGroups, resources: ['*'], verbs }])),
       });
@@ -51,8 +63,8 @@ describe('pre-flight checks under Flagger or Argo Rollouts', () => {
 
   test(
     'does not mistake a Deployment for the Argo Rollout of the same name',
-    under('Argo', async (shop) => {
-      shop.cluster.apply(shopObjects({ replicas: 0 }));
+    inControllerShop('Argo', async (shop) => {
+      shop.cluster.apply(buildShopObjects({ replicas: 0 }));
       expectStatus(await shop.start().ended, 'rejected', 'stable-not-healthy', 1);
       expectStatus(
         await shop.start({ command: 'plan', deployment: 'rollout/checkout' }).ended,
@@ -65,7 +77,7 @@ describe('pre-flight checks under Flagger or Argo Rollouts', () => {
 
   test(
     'rejects a metric whose selector matches both stable and the canary',
-    under('Argo', async (shop) => {
+    inControllerShop('Argo', async (shop) => {
       await shop.users();
       const release = await shop.start({ metrics: ERRORS_METRIC.replaceAll('{{pods}}', '{{deployment}}-.*') }).ended;
       expectFinding(release, 'controller-query-selector', 'error');
@@ -77,43 +89,43 @@ describe('pre-flight checks under Flagger or Argo Rollouts', () => {
 describe('a release that Argo Rollouts runs', () => {
   test(
     "takes an Argo Rollout's pod template from `manifest`",
-    under('Argo', async (shop) => {
+    inControllerShop('Argo', async (shop) => {
       const workspace = mkdtempSync(join(tmpdir(), 'followed-'));
       onTestFinished(() => rmSync(workspace, { recursive: true }));
-      const [app = {}] = shopObjects({ replicas: 4, templateAnnotations: { colour: 'green' } });
+      const [app = {}] = buildShopObjects({ replicas: 4, templateAnnotations: { colour: 'green' } });
       writeFileSync(
         join(workspace, 'app.json'),
-        JSON.stringify(merged(app, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' })),
+        JSON.stringify(withMergePatch(app, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' })),
       );
       const runRelease = () => shop.start({ image: '', manifest: 'app.json' }, { workspace }).ended;
       expect((await runRelease()).outputs).toMatchObject({ status: 'promoted', 'steps-completed': '2' });
-      expect(templateIn(shop.engine.holder()).metadata?.annotations).toMatchObject({ colour: 'green' });
+      expect(getWorkloadTemplate(shop.engine.holder()).metadata?.annotations).toMatchObject({ colour: 'green' });
       expectStatus(await runRelease(), 'unchanged', 'already-running', 0);
     }),
   );
 
   test(
     'an Argo release survives a cancellation and a `timeout`, and `resume` analyses it again',
-    under('Argo with workloadRef', async (shop) => {
+    inControllerShop('Argo with workloadRef', async (shop) => {
       await shop.users();
       expectStatus(await (await shop.underWay({ 'on-cancel': 'keep' })).cancel(), 'paused', 'paused', 0);
-      const hash = hashOf(shop.engine.holder());
+      const hash = hashWorkloadTemplate(shop.engine.holder());
       expectStatus(await shop.start({ timeout: '3s', metrics: ERRORS_METRIC }).ended, 'paused', 'paused', 0);
-      expect(hashOf(shop.engine.holder())).toBe(hash);
+      expect(hashWorkloadTemplate(shop.engine.holder())).toBe(hash);
       const resumed = await shop.give('resume');
       expectStatus(resumed, 'promoted', 'completed', 0);
       expect(resumed.result.steps[1]?.metrics).toMatchObject([{ name: 'errors', verdict: 'pass' }]);
-      expectOver(shop, GOOD);
+      expectControllerRolloutEnded(shop, GOOD_IMAGE);
     }),
   );
 
   test(
     '`resume` reports the outcome of an Argo release that ended before the job started',
-    under('Argo', async (shop) => {
-      await shop.start({ image: BAD, until: '20' }).ended;
-      await pass(40_000);
+    inControllerShop('Argo', async (shop) => {
+      await shop.start({ image: BAD_IMAGE, until: '20' }).ended;
+      await letTimePass(40_000);
       expectStatus(await shop.give('resume'), 'rolled-back', 'metric-failed', 1);
-      expect((await shop.start({ image: STABLE }).ended).outputs).toMatchObject({
+      expect((await shop.start({ image: STABLE_IMAGE }).ended).outputs).toMatchObject({
         status: 'promoted',
         'steps-completed': '0',
       });
@@ -122,29 +134,29 @@ describe('a release that Argo Rollouts runs', () => {
 
   test(
     'obeys a command annotation on the Rollout, unless it names another release',
-    under('Argo', async (shop) => {
+    inControllerShop('Argo', async (shop) => {
       const running = await shop.underWay();
       const annotate = (command: string): void =>
-        change(shop.cluster, shop.engine.object(), {
+        patchClusterObject(shop.cluster, shop.engine.object(), {
           metadata: { annotations: { 'canary-rollout.github.io/command': command } },
         });
       annotate('promote@other');
       await running.said(REFUSED_OTHER_RELEASE);
       annotate(/command=(abort@\w+)/.exec(shop.comment())?.[1] ?? '');
       expectStatus(await running.ended, 'aborted', 'aborted-by-user', 1);
-      expectOver(shop, STABLE);
+      expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
 
   test(
     'halts if the controller is down, and a later sweep reports the outcome once GitHub accepts it',
-    under('Argo', async (shop) => {
+    inControllerShop('Argo', async (shop) => {
       shop.engine.isDown = true;
       expectStatus(await shop.start({ 'ready-timeout': '10s' }).ended, 'halted', 'engine-failed', 1);
       expectStatus(await shop.give('sweep'), 'accepted', 'sweep-failed', 1);
       shop.engine.isDown = false;
-      await pass(60_000);
-      expect(entriesOf(await shop.give('sweep', { 'github-token': 'ghs_revoked0000' }))[0]?.note).toContain(
+      await letTimePass(60_000);
+      expect(getRolloutEntries(await shop.give('sweep', { 'github-token': 'ghs_revoked0000' }))[0]?.note).toContain(
         'tries again',
       );
       await shop.give('sweep');
@@ -154,9 +166,12 @@ describe('a release that Argo Rollouts runs', () => {
 
   test(
     'rolls back an Argo release whose metrics have no data for `no-data-timeout`, across steps',
-    under('Argo', async (shop) => {
+    inControllerShop('Argo', async (shop) => {
       await shop.users();
-      const metrics = ERRORS_METRIC.replaceAll('pod=~', `pod=~"checkout-${hashOf(shop.engine.holder())}-.*", pod=~`);
+      const metrics = ERRORS_METRIC.replaceAll(
+        'pod=~',
+        `pod=~"checkout-${hashWorkloadTemplate(shop.engine.holder())}-.*", pod=~`,
+      );
       expectStatus(await shop.start({ metrics, 'no-data-timeout': '30s' }).ended, 'rolled-back', 'metric-no-data', 1);
       const unanalysedRelease = await shop.start({ metrics }).ended;
       expect(unanalysedRelease.result.warnings).toContain(
@@ -167,15 +182,15 @@ describe('a release that Argo Rollouts runs', () => {
 
   test(
     'aborts an Argo release that the action did not start, even if its release annotation is corrupt',
-    under('Argo', async (shop) => {
-      change(shop.cluster, shop.engine.object(), {
+    inControllerShop('Argo', async (shop) => {
+      patchClusterObject(shop.cluster, shop.engine.object(), {
         metadata: { annotations: { 'canary-rollout.github.io/release': '{"id":' } },
       });
-      shop.setImage(GOOD);
-      await pass(8_000);
+      shop.setImage(GOOD_IMAGE);
+      await letTimePass(8_000);
       expectStatus(await shop.give('abort'), 'accepted', 'handed-over', 0);
       expect(shop.engine.object().status).toMatchObject({ abort: true });
-      expectOver(shop, STABLE);
+      expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
 });
@@ -184,13 +199,13 @@ describe('a Canary and primary left by an uninstalled Flagger', () => {
   /**
    * Stops Flagger, scales the Deployment up again, and applies a route and a Service that selects the pods of `app`.
    */
-  const simulateUninstalledFlagger = async (shop: Followed, app: string): Promise<void> => {
+  const simulateUninstalledFlagger = async (shop: ControllerShop, app: string): Promise<void> => {
     shop.engine.isDown = true;
     shop.cluster.delete('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop', 'checkout');
     shop.cluster.delete('v1', 'Service', 'shop', 'checkout-canary');
-    const [, service = {}, route = {}] = shopObjects();
-    change(shop.cluster, shop.engine.holder(), { spec: { replicas: 3 } });
-    shop.cluster.apply([merged(service, { spec: { selector: { app } } }), route]);
+    const [, service = {}, route = {}] = buildShopObjects();
+    patchClusterObject(shop.cluster, shop.engine.holder(), { spec: { replicas: 3 } });
+    shop.cluster.apply([withMergePatch(service, { spec: { selector: { app } } }), route]);
     await shop.ready('shop', 'checkout');
     await shop.until('the gateway', () => (shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length ?? 0) > 0);
     await shop.users();
@@ -199,7 +214,7 @@ describe('a Canary and primary left by an uninstalled Flagger', () => {
 
   test(
     "ignores Flagger's leftovers and releases natively if the Service selects the Deployment again",
-    under('Flagger', async (shop) => {
+    inControllerShop('Flagger', async (shop) => {
       await simulateUninstalledFlagger(shop, 'checkout');
       const readLeftovers = () => [shop.engine.object(), shop.object('Deployment', 'checkout-primary')];
       const before = structuredClone(readLeftovers());
@@ -210,18 +225,18 @@ describe('a Canary and primary left by an uninstalled Flagger', () => {
         { weight: 20, verdict: 'passed', metrics: [{ name: 'errors', verdict: 'pass' }] },
         { weight: 50, verdict: 'passed', metrics: [{ name: 'errors', verdict: 'pass' }] },
       ]);
-      const weights = shop.cluster.writes().map(canaryWeight);
+      const weights = shop.cluster.writes().map(findPatchedCanaryWeight);
       expect(weights.filter((weight) => weight !== undefined).slice(0, 3)).toEqual([20, 50, 100]);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(readLeftovers()).toEqual(before);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     "treats the Deployment as Flagger's while the Service still selects the primary",
-    under('Flagger', async (shop) => {
+    inControllerShop('Flagger', async (shop) => {
       await simulateUninstalledFlagger(shop, 'checkout-primary');
       const release = await shop.release(NATIVE_INPUTS);
 

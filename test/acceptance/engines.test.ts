@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { change } from '../sandbox/engines/player.ts';
-import { commentEvent, pullRequestEvent } from '../sandbox/github/events.ts';
+import { patchClusterObject } from '../sandbox/engines/player.ts';
+import { buildCommentEvent, buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { expectOver, OTHER_HEAD, pass, under } from './followed.ts';
-import { FOLLOWING } from './log-lines.ts';
-import { BAD, GOOD, STABLE } from './shop.ts';
-import { entriesOf, expectStatus, lastWord } from './steering.ts';
+import { expectControllerRolloutEnded, inControllerShop, letTimePass, OTHER_HEAD_SHA } from './followed.ts';
+import { FOLLOWING_CONTROLLER } from './log-lines.ts';
+import { BAD_IMAGE, GOOD_IMAGE, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, getFinalStepOutcome, getRolloutEntries } from './steering.ts';
 
 const CONTROLLERS = (['Flagger', 'Argo', 'Argo with workloadRef'] as const).slice(
   0,
@@ -13,15 +13,15 @@ const CONTROLLERS = (['Flagger', 'Argo', 'Argo with workloadRef'] as const).slic
 );
 const NEXT_IMAGE = 'registry.example/checkout:1.4.3';
 const NEXT_PULL_REQUEST_RUN = {
-  event: pullRequestEvent({ number: 8, headSha: OTHER_HEAD }),
+  event: buildPullRequestEvent({ number: 8, headSha: OTHER_HEAD_SHA }),
   env: { GITHUB_RUN_ID: '10' },
 };
 
 describe.each(CONTROLLERS)('a release that %s runs', (name) => {
   test(
     "fails the job with the controller's reason, and does not blame the next release for it",
-    under(name, async (shop) => {
-      const badRelease = await shop.start({ image: BAD }).ended;
+    inControllerShop(name, async (shop) => {
+      const badRelease = await shop.start({ image: BAD_IMAGE }).ended;
       expectStatus(badRelease, 'rolled-back', 'metric-failed', 1);
       expect(badRelease.outputs).toMatchObject({
         'final-weight': '0',
@@ -37,113 +37,115 @@ describe.each(CONTROLLERS)('a release that %s runs', (name) => {
       expect(goodRelease.annotations).toEqual([]);
       expect(shop.cluster.writes().filter(({ verb }) => verb !== 'patch')).toEqual([]);
       expectStatus(await shop.start().ended, 'unchanged', 'already-running', 0);
-      expectOver(shop, GOOD);
+      expectControllerRolloutEnded(shop, GOOD_IMAGE);
     }),
   );
 
   test(
     "other jobs can pause, list, resume and promote a controller's release",
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       const running = await shop.underWay();
       expectStatus(await shop.give('resume'), 'rejected', 'command-refused', 1);
       expectStatus(await shop.give('pause'), 'accepted', 'handed-over', 0);
-      await pass(45_000);
+      await letTimePass(45_000);
       expect(shop.comment()).toMatch(/is at 20%, paused by mona/);
-      expect(entriesOf(await shop.give('status'))).toMatchObject([{ weight: 20, waits: ['paused'], until: null }]);
+      expect(getRolloutEntries(await shop.give('status'))).toMatchObject([
+        { weight: 20, waits: ['paused'], until: null },
+      ]);
       expectStatus(await shop.give('resume'), 'accepted', 'handed-over', 0);
       expectStatus(await shop.give('promote'), 'accepted', 'handed-over', 0);
       expect((await running.ended).result).toMatchObject({ status: 'promoted', steps: [{}, { verdict: 'skipped' }] });
-      expectOver(shop, GOOD);
+      expectControllerRolloutEnded(shop, GOOD_IMAGE);
     }),
   );
 
   test(
     "aborts a controller's release only for a comment on that release's pull request",
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       const running = await shop.underWay();
       const abortOn = (issue: number) =>
         shop.give(
           'abort',
           {},
-          { event: commentEvent(shop.github.say({ issue, body: '/canary abort', author: 'mona' })) },
+          { event: buildCommentEvent(shop.github.say({ issue, body: '/canary abort', author: 'mona' })) },
         );
       expectStatus(await abortOn(8), 'rejected', 'command-refused', 1);
       expectStatus(await abortOn(7), 'accepted', 'handed-over', 0);
       expectStatus(await running.ended, 'aborted', 'aborted-by-user', 1);
-      expectOver(shop, STABLE);
+      expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
 
   test(
     "a cancellation aborts a controller's release, even before the controller has noticed it",
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       const running = shop.start({}, { skipPost: false });
-      await running.said(FOLLOWING);
-      const ended = lastWord(await running.cancel());
+      await running.said(FOLLOWING_CONTROLLER);
+      const ended = getFinalStepOutcome(await running.cancel());
       expectStatus(ended, 'aborted', 'cancelled', 1);
       expect(JSON.parse(ended.outputs['result'] ?? '').harm.canaryRequests).toBeNull();
-      expectOver(shop, STABLE);
+      expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
 
   test(
     "rolls back a canary that is within the controller's thresholds but worse than stable",
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       await shop.users();
       const release = await shop.start({ image: 'registry.example/checkout:2-bad25', metrics: ERRORS_METRIC }).ended;
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(release.result.reason).toMatch(/^errors: .*Evidence score/);
       expect(release.result.harm.canaryFailures).toBeGreaterThan(2);
-      expectOver(shop, STABLE);
+      expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
 
   test(
     'the controller continues after `until`, and a sweep reports the outcome on the pull request once',
-    under(name, async (shop) => {
-      expectStatus(await shop.start({ image: BAD, until: '20' }).ended, 'paused', 'paused', 0);
-      await pass(90_000);
+    inControllerShop(name, async (shop) => {
+      expectStatus(await shop.start({ image: BAD_IMAGE, until: '20' }).ended, 'paused', 'paused', 0);
+      await letTimePass(90_000);
       expectStatus(await shop.give('sweep', { deployment: '' }), 'accepted', 'swept', 0);
       expect(shop.comment()).toMatch(/🔴.*rolled back: .*(success rate 50|assessed Failed)/);
       expect(shop.github.statuses.at(-1)?.state).toBe('failure');
-      expect(entriesOf(await shop.give('sweep'))).toEqual([]);
-      expectOver(shop, STABLE);
+      expect(getRolloutEntries(await shop.give('sweep'))).toEqual([]);
+      expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
 
   test(
     'a new release supersedes a paused one whose runner died, and reports that on its pull request',
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       await (await shop.underWay()).die();
       await shop.give('pause');
       expectStatus(await shop.start({ image: NEXT_IMAGE }, NEXT_PULL_REQUEST_RUN).ended, 'promoted', 'completed', 0);
       expect(shop.comment(7)).toMatch(/superseded: Replaced by a release of .*1\.4\.3/);
-      expectOver(shop, NEXT_IMAGE);
+      expectControllerRolloutEnded(shop, NEXT_IMAGE);
     }),
   );
 
   test(
     "reports a controller's release as superseded, not promoted, when the image is reverted",
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       const running = await shop.underWay();
-      shop.setImage(STABLE);
+      shop.setImage(STABLE_IMAGE);
       expectStatus(await running.ended, 'rolled-back', 'superseded', 1);
     }),
   );
 
   test(
     'under GitOps, waits for its own image despite an earlier failure, and writes nothing',
-    under(name, async (shop) => {
-      change(shop.cluster, shop.engine.holder(), {
+    inControllerShop(name, async (shop) => {
+      patchClusterObject(shop.cluster, shop.engine.holder(), {
         metadata: { labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } },
       });
-      shop.setImage(BAD);
-      await pass(110_000);
-      expectStatus(await shop.give('run', { image: BAD }), 'rolled-back', 'metric-failed', 1);
-      expectStatus(await shop.give('run', { image: GOOD, timeout: '20s' }), 'rejected', 'timeout', 1);
-      const ended = shop.give('run', { image: GOOD });
-      await pass(15_000);
-      shop.setImage(GOOD);
+      shop.setImage(BAD_IMAGE);
+      await letTimePass(110_000);
+      expectStatus(await shop.give('run', { image: BAD_IMAGE }), 'rolled-back', 'metric-failed', 1);
+      expectStatus(await shop.give('run', { image: GOOD_IMAGE, timeout: '20s' }), 'rejected', 'timeout', 1);
+      const ended = shop.give('run', { image: GOOD_IMAGE });
+      await letTimePass(15_000);
+      shop.setImage(GOOD_IMAGE);
       expectStatus(await ended, 'promoted', 'completed', 0);
       expect((await ended).stdout).toContain('Waiting for the Flux Kustomization apps');
       expect(shop.cluster.writes()).toEqual([]);

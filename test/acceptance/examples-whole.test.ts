@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { SCENARIOS } from '../sandbox/app/scenarios.ts';
-import { runJobs } from '../sandbox/application.ts';
+import { APP_SCENARIOS } from '../sandbox/app/scenarios.ts';
+import { simulateJobs } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { type Example, readExample } from '../sandbox/examples/folder.ts';
-import { COMMIT, NEW_IMAGE, withExample } from '../sandbox/examples/play.ts';
-import { pushEvent } from '../sandbox/github/events.ts';
-import { mockHelm } from '../sandbox/helm.ts';
-import { provideProgram } from '../sandbox/virtual/programs.ts';
-import type { Result } from './shop.ts';
-import { imageIn } from './whole.ts';
+import { EXAMPLE_COMMIT, EXAMPLE_IMAGE, runWithExample } from '../sandbox/examples/play.ts';
+import { buildPushEvent } from '../sandbox/github/events.ts';
+import { createMockHelm } from '../sandbox/helm.ts';
+import { registerMockProgram } from '../sandbox/virtual/programs.ts';
+import type { ResultOutput } from './shop.ts';
+import { getFirstContainerImage } from './whole.ts';
 
 const OLD_IMAGE = 'ghcr.io/acme/checkout:1.4.1';
 
@@ -40,27 +40,27 @@ const buildInstalledObjects = ({ name, manifests }: Example): readonly KubeObjec
 
 const runExampleRelease = (name: string, behaviour: string) => {
   const example = readExample(name);
-  const scenario = SCENARIOS.find((candidate) => candidate.name === behaviour);
+  const scenario = APP_SCENARIOS.find((candidate) => candidate.name === behaviour);
   if (scenario === undefined) throw new Error(`There is no scenario ${behaviour}`);
-  return withExample(
+  return runWithExample(
     { ...example, manifests: buildInstalledObjects(example) },
     scenario,
     async ({ sandbox: { cluster }, trigger }) => {
       const workspace = mkdtempSync(join(tmpdir(), 'canary-example-'));
       cpSync(example.path, workspace, { recursive: true });
-      const helm = name === 'helm' ? mockHelm(cluster, renderExampleChart, {}) : null;
-      const removeHelm = helm && provideProgram(process.env['PATH'] ?? '', 'helm', helm.program);
+      const helm = name === 'helm' ? createMockHelm(cluster, renderExampleChart, {}) : null;
+      const removeHelm = helm && registerMockProgram(process.env['PATH'] ?? '', 'helm', helm.program);
       const migrations: string[] = [];
-      runJobs(cluster, migrations);
-      const [run] = await trigger(pushEvent(COMMIT), { workspace }).finally(() => {
+      simulateJobs(cluster, migrations);
+      const [run] = await trigger(buildPushEvent(EXAMPLE_COMMIT), { workspace }).finally(() => {
         removeHelm?.();
         rmSync(workspace, { recursive: true });
       });
-      const { findings } = JSON.parse(run?.outputs['result'] ?? 'null') as Result;
+      const { findings } = JSON.parse(run?.outputs['result'] ?? 'null') as ResultOutput;
       const outcome = {
         status: run?.outputs['status'],
         warnings: findings.filter(({ severity }) => severity !== 'note').map(({ rule }) => rule),
-        images: cluster.list('apps/v1', 'Deployment', 'shop').map(imageIn),
+        images: cluster.list('apps/v1', 'Deployment', 'shop').map(getFirstContainerImage),
         migrations,
       };
       return { found: outcome, revisions: helm?.history.length, log: run?.stdout };
@@ -75,8 +75,8 @@ describe.each(['helm', 'apply'])('examples/%s', (name) => {
     expect(outcome, log).toEqual({
       status: 'promoted',
       warnings: [],
-      images: [NEW_IMAGE, NEW_IMAGE],
-      migrations: [NEW_IMAGE],
+      images: [EXAMPLE_IMAGE, EXAMPLE_IMAGE],
+      migrations: [EXAMPLE_IMAGE],
     });
     expect(revisions).toBe(name === 'helm' ? 2 : undefined);
   });

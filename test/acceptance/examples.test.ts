@@ -1,23 +1,29 @@
 // Runs every folder of examples/ unmodified. The first three tests pick up a new folder automatically.
 import { describe, expect, test } from 'vitest';
 import type { Scenario } from '../sandbox/app/scenario.ts';
-import { SCENARIOS } from '../sandbox/app/scenarios.ts';
+import { APP_SCENARIOS } from '../sandbox/app/scenarios.ts';
 import { type PodTemplate, viewSpec } from '../sandbox/cluster/objects.ts';
-import { allExamples, readExample } from '../sandbox/examples/folder.ts';
+import { readAllExamples, readExample } from '../sandbox/examples/folder.ts';
 import type { StepRun } from '../sandbox/examples/jobs.ts';
-import { COMMIT, NEW_IMAGE, type Playing, PULL, withExample } from '../sandbox/examples/play.ts';
-import { commentEvent, pushEvent } from '../sandbox/github/events.ts';
-import type { Result } from './shop.ts';
+import {
+  EXAMPLE_COMMIT,
+  EXAMPLE_IMAGE,
+  EXAMPLE_PULL_NUMBER,
+  type RunningExample,
+  runWithExample,
+} from '../sandbox/examples/play.ts';
+import { buildCommentEvent, buildPushEvent } from '../sandbox/github/events.ts';
+import type { ResultOutput } from './shop.ts';
 
 const OLD_IMAGE = 'ghcr.io/acme/checkout:1.4.1';
-const PUSH_EVENT = pushEvent(COMMIT);
+const PUSH_EVENT = buildPushEvent(EXAMPLE_COMMIT);
 const MINUTE = 60_000;
 
 /** The rule ids of the warnings that a healthy release gets, by example. All other examples get none. */
 const EXPECTED_WARNINGS: Readonly<Record<string, readonly string[]>> = { 'ingress-nginx': ['router-end-of-life'] };
 
 const getScenario = (name: string): Scenario => {
-  const scenario = SCENARIOS.find((candidate) => candidate.name === name);
+  const scenario = APP_SCENARIOS.find((candidate) => candidate.name === name);
   if (scenario === undefined) throw new Error(`There is no scenario ${name}`);
   return scenario;
 };
@@ -28,10 +34,10 @@ const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeou
 const joinLogs = (runs: readonly StepRun[]): string => runs.map(({ stdout }) => stdout).join('\n');
 const listJobStatuses = (runs: readonly StepRun[]): string[] =>
   runs.map(({ job, outputs }) => `${job}: ${outputs['status']}`);
-const parseResultOutput = ({ outputs }: StepRun): Result => JSON.parse(outputs['result'] ?? 'null');
+const parseResultOutput = ({ outputs }: StepRun): ResultOutput => JSON.parse(outputs['result'] ?? 'null');
 
 /** Asserts that only stable remains, that it runs this image, and that no request violated GitHub's API contract. */
-const expectOnlyStableRuns = ({ sandbox: { cluster, github } }: Playing, image: string): void => {
+const expectOnlyStableRuns = ({ sandbox: { cluster, github } }: RunningExample, image: string): void => {
   const images = cluster
     .list('apps/v1', 'Deployment', 'shop')
     .map(
@@ -44,11 +50,11 @@ const expectOnlyStableRuns = ({ sandbox: { cluster, github } }: Playing, image: 
 /** These examples release several Deployments, and are tested in monorepo.test.ts and examples-whole.test.ts. */
 const MULTI_DEPLOYMENT_EXAMPLES = ['monorepo', 'helm', 'apply'];
 
-describe.each(allExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.includes(name)))(
+describe.each(readAllExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.includes(name)))(
   'examples/$name',
   (example) => {
     test('the example workflow promotes a good version', () =>
-      withExample(example, GOOD_SCENARIO, async (session) => {
+      runWithExample(example, GOOD_SCENARIO, async (session) => {
         const runs = await session.trigger(PUSH_EVENT);
 
         expect(runs.at(-1), joinLogs(runs)).toMatchObject({ code: 0, outputs: { status: 'promoted' } });
@@ -60,11 +66,11 @@ describe.each(allExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.incl
         ).toEqual(EXPECTED_WARNINGS[example.name] ?? []);
         expect(session.app.totals().onNew).toBeGreaterThan(1_000);
         expect(session.sandbox.github.statuses.at(-1)?.state).toBe('success');
-        expectOnlyStableRuns(session, NEW_IMAGE);
+        expectOnlyStableRuns(session, EXAMPLE_IMAGE);
       }));
 
     test('the example workflow rolls back a version that fails 5% of its requests', () =>
-      withExample(example, BAD_SCENARIO, async (session) => {
+      runWithExample(example, BAD_SCENARIO, async (session) => {
         const runs = await session.trigger(PUSH_EVENT);
 
         expect(runs, joinLogs(runs)).toMatchObject([
@@ -76,7 +82,7 @@ describe.each(allExamples().filter(({ name }) => !MULTI_DEPLOYMENT_EXAMPLES.incl
 
     test('the example workflow is rejected without its RoleBindings', () => {
       const rbac = example.rbac.filter(({ kind }) => kind !== 'RoleBinding');
-      return withExample({ ...example, rbac }, GOOD_SCENARIO, async ({ trigger, sandbox }) => {
+      return runWithExample({ ...example, rbac }, GOOD_SCENARIO, async ({ trigger, sandbox }) => {
         const runs = await trigger(PUSH_EVENT);
 
         expect(runs[0]?.outputs, joinLogs(runs)).toMatchObject({ status: 'rejected', 'reason-code': 'forbidden' });
@@ -91,7 +97,7 @@ describe('examples/approval', () => {
   const SCHEDULE = { name: 'schedule', payload: {} };
 
   test('keeps a healthy canary through a sweep, and promotes it after the approval', () =>
-    withExample(example, GOOD_SCENARIO, async (session) => {
+    runWithExample(example, GOOD_SCENARIO, async (session) => {
       const sweeps: StepRun[] = [];
       const review = async (): Promise<boolean> => {
         await waitMs(10 * MINUTE);
@@ -102,7 +108,7 @@ describe('examples/approval', () => {
 
       expect(listJobStatuses(runs), joinLogs(runs)).toEqual(['canary: paused', 'promote: promoted']);
       expect(sweeps, joinLogs(sweeps)).toMatchObject([{ code: 0 }]);
-      expectOnlyStableRuns(session, NEW_IMAGE);
+      expectOnlyStableRuns(session, EXAMPLE_IMAGE);
     }));
 
   test('a scheduled sweep rolls back a canary that starts failing while it waits for approval', () => {
@@ -111,7 +117,7 @@ describe('examples/approval', () => {
       ...GOOD_SCENARIO,
       change: (_, { isNew }) => (isNew && state.isFailing ? { code: 500 } : null),
     };
-    return withExample(example, lateFailure, async (session) => {
+    return runWithExample(example, lateFailure, async (session) => {
       const runs = await session.trigger(PUSH_EVENT, { review: async () => false });
       state.isFailing = true;
       await waitMs(10 * MINUTE);
@@ -126,11 +132,11 @@ describe('examples/approval', () => {
 
 describe('examples/chatops', () => {
   const example = readExample('chatops');
-  const postComment = ({ sandbox, trigger }: Playing, body: string): Promise<readonly StepRun[]> =>
-    trigger(commentEvent(sandbox.github.say({ issue: PULL, body, author: 'mona' })));
+  const postComment = ({ sandbox, trigger }: RunningExample, body: string): Promise<readonly StepRun[]> =>
+    trigger(buildCommentEvent(sandbox.github.say({ issue: EXAMPLE_PULL_NUMBER, body, author: 'mona' })));
 
   test('aborts on `/canary abort`, and ignores other comments', () =>
-    withExample(example, GOOD_SCENARIO, async (session) => {
+    runWithExample(example, GOOD_SCENARIO, async (session) => {
       const release = session.trigger(PUSH_EVENT);
       await waitMs(2 * MINUTE);
       const commands = [
@@ -146,7 +152,7 @@ describe('examples/chatops', () => {
     }));
 
   test('pauses and promotes on comments, and rolls back from "Run workflow"', () =>
-    withExample(example, GOOD_SCENARIO, async (session) => {
+    runWithExample(example, GOOD_SCENARIO, async (session) => {
       const release = session.trigger(PUSH_EVENT);
       await waitMs(2 * MINUTE);
       const commands = [
@@ -159,7 +165,7 @@ describe('examples/chatops', () => {
         'advance: accepted',
         'release: promoted',
       ]);
-      expectOnlyStableRuns(session, NEW_IMAGE);
+      expectOnlyStableRuns(session, EXAMPLE_IMAGE);
 
       await waitMs(2 * MINUTE);
       const rollback = await session.trigger({

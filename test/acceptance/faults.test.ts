@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { CASES, nameOf, runCase, wrongIn } from '../e2e/faults/cases.ts';
-import { openSandboxWorld } from '../e2e/faults/sandbox-world.ts';
-import { scheduleOf, scheduleText } from '../e2e/faults/schedule.ts';
-import { dossierOf, problemsOf, runTrial } from '../e2e/faults/trial.ts';
+import { FAULT_CASES, formatFaultCaseName, listFaultCaseProblems, runFaultCase } from '../e2e/faults/cases.ts';
+import { openSandboxEnvironment } from '../e2e/faults/sandbox-world.ts';
+import { buildRandomFaultSchedule, describeFaultSchedule } from '../e2e/faults/schedule.ts';
+import { formatTrialDiagnostics, listTrialProblems, runFaultTrial } from '../e2e/faults/trial.ts';
 
 /** These seeds combine many faults in a short run. `npm run e2e -- schedules --full` runs hundreds of seeds. */
 const SEEDS = ['1', '11', '34', '53'];
@@ -15,15 +15,15 @@ const SAMPLED_CASES = ['api 422 while committed', 'metrics missing arm while pro
 
 describe.concurrent('a failing API server or metrics provider', () => {
   test.each(
-    CASES.filter((faultCase) => SAMPLED_CASES.includes(nameOf(faultCase))).map(
-      (faultCase) => [nameOf(faultCase), faultCase] as const,
+    FAULT_CASES.filter((faultCase) => SAMPLED_CASES.includes(formatFaultCaseName(faultCase))).map(
+      (faultCase) => [formatFaultCaseName(faultCase), faultCase] as const,
     ),
   )('ends with the expected outcome under a server fault: %s', async (_name, faultCase) => {
-    const { world: environment, close } = await openSandboxWorld(1);
+    const { world: environment, close } = await openSandboxEnvironment(1);
     try {
-      const trial = await runCase(environment, faultCase, { gitHubIsDead: false });
+      const trial = await runFaultCase(environment, faultCase, { gitHubIsDead: false });
 
-      expect(wrongIn(environment, faultCase, trial), dossierOf(trial)).toEqual([]);
+      expect(listFaultCaseProblems(environment, faultCase, trial), formatTrialDiagnostics(trial)).toEqual([]);
     } finally {
       await close();
     }
@@ -31,14 +31,14 @@ describe.concurrent('a failing API server or metrics provider', () => {
 });
 
 describe.concurrent('random faults', () => {
-  test.each(SEEDS.map((seed) => [seed, scheduleText(scheduleOf(seed))]))(
+  test.each(SEEDS.map((seed) => [seed, describeFaultSchedule(buildRandomFaultSchedule(seed))]))(
     'a release ends safely under the random faults of seed %s: %s',
     async (seed) => {
-      const { world: environment, close } = await openSandboxWorld(1);
+      const { world: environment, close } = await openSandboxEnvironment(1);
       try {
-        const trial = await runTrial(environment, scheduleOf(seed));
+        const trial = await runFaultTrial(environment, buildRandomFaultSchedule(seed));
 
-        expect(problemsOf(environment, trial), dossierOf(trial)).toEqual([]);
+        expect(listTrialProblems(environment, trial), formatTrialDiagnostics(trial)).toEqual([]);
       } finally {
         await close();
       }

@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { pushEvent } from '../sandbox/github/events.ts';
+import { buildPushEvent } from '../sandbox/github/events.ts';
 import type { GitHubFault } from '../sandbox/github/index.ts';
-import { HOLDING, RETRYING } from './log-lines.ts';
-import { HEAD, inShop, type Release, type Shop } from './shop.ts';
-import { begin } from './steering.ts';
+import { HOLDING_WEIGHT, RETRY_SCHEDULED } from './log-lines.ts';
+import { HEAD_SHA, inShop, type ReleaseRun, type Shop } from './shop.ts';
+import { startShopRelease } from './steering.ts';
 
 const MINUTE = 60_000;
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto', interval: '10s' };
-const RUN_OPTIONS = { event: pushEvent(HEAD), timeoutMs: 30 * MINUTE };
+const RUN_OPTIONS = { event: buildPushEvent(HEAD_SHA), timeoutMs: 30 * MINUTE };
 const SHOP_OPTIONS = {
   post: true,
   prometheus: { scrapeIntervalMs: 3_000 },
-  github: { pulls: [{ number: 7, headSha: HEAD }] },
+  github: { pulls: [{ number: 7, headSha: HEAD_SHA }] },
 };
 
 /** Returns the latest state of each commit status. */
@@ -22,7 +22,7 @@ const listLatestStatusStates = ({ github }: Shop): readonly string[] => [
 
 const listCommentBodies = ({ github }: Shop): readonly string[] => github.comments.map(({ body }) => body);
 
-const listPostStepWarnings = ({ post }: Release): readonly string[] =>
+const listPostStepWarnings = ({ post }: ReleaseRun): readonly string[] =>
   post?.annotations.map(({ message }) => message) ?? [];
 
 /** Makes GitHub return this response for `ms`, starting with the first request that reports the promotion. */
@@ -39,8 +39,8 @@ const buildFaultAtFinalReport = (answer: GitHubFault['answer'], ms: number): Git
 
 /** Starts a release, and exhausts GitHub's rate limit while the first weight is held. */
 const startRateLimitedRelease = async (shop: Shop, inputs: Readonly<Record<string, string>>, resetsInMs: number) => {
-  const running = begin(shop, { ...REPORTING_INPUTS, ...inputs }, RUN_OPTIONS);
-  await running.said(HOLDING);
+  const running = startShopRelease(shop, { ...REPORTING_INPUTS, ...inputs }, RUN_OPTIONS);
+  await running.said(HOLDING_WEIGHT);
   await sleep(1_000);
   shop.github.rateLimit.drain(resetsInMs);
   return running;
@@ -103,11 +103,11 @@ describe('a final report that the main step could not send', () => {
   test(
     'the post step does not overwrite the report of a later job',
     inShop(SHOP_OPTIONS, async (shop) => {
-      const running = begin(shop, { ...REPORTING_INPUTS, until: '50' }, RUN_OPTIONS);
-      await running.said(HOLDING);
+      const running = startShopRelease(shop, { ...REPORTING_INPUTS, until: '50' }, RUN_OPTIONS);
+      await running.said(HOLDING_WEIGHT);
       await sleep(1_000);
       shop.github.faults.push({ answer: { kind: 'status', code: 429, retryAfterSeconds: 300 } });
-      await running.said(RETRYING);
+      await running.said(RETRY_SCHEDULED);
       shop.github.faults.length = 0;
       await shop.release({ ...REPORTING_INPUTS, command: 'resume', image: '' }, RUN_OPTIONS);
       const paused = await running.ended;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { expectFinding } from './findings.ts';
-import { expectRejected, expectUntouched, inShop } from './shop.ts';
+import { expectClusterUntouched, expectRejected, inShop } from './shop.ts';
 
 const WORKLOAD_API_GROUPS = ['', 'apps', 'autoscaling', 'discovery.k8s.io', 'coordination.k8s.io', 'keda.sh'];
 const ALL_GROUPS_RULE = { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'watch', 'create', 'delete'] };
@@ -39,7 +39,7 @@ describe.concurrent('route auto-detection', () => {
       expect(deployerCalls.filter(({ verb, resource }) => verb === 'list' && resource === 'httproutes')).toHaveLength(
         1,
       );
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 

@@ -1,15 +1,15 @@
 import { expect } from 'vitest';
-import type { Release } from './shop.ts';
+import type { ReleaseRun } from './shop.ts';
 
 /** Returns the rule ids in `result.findings`, in order. */
-export const rulesIn = ({ result }: Release): string[] => result.findings.map(({ rule }) => rule);
+export const listFindingRuleIds = ({ result }: ReleaseRun): string[] => result.findings.map(({ rule }) => rule);
 
 /**
  * Asserts that `result.findings` has a finding with this rule and severity, whose location or message contains all of
  * `data`.
  */
 export const expectFinding = (
-  { result }: Release,
+  { result }: ReleaseRun,
   rule: string,
   severity: 'error' | 'warning' | 'note',
   ...data: readonly (string | RegExp)[]

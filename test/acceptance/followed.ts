@@ -1,29 +1,29 @@
 import { expect } from 'vitest';
-import type { Cluster } from '../sandbox/cluster/index.ts';
-import { playArgo } from '../sandbox/engines/argo.ts';
-import { playFlagger } from '../sandbox/engines/flagger.ts';
-import { change, type Player, templateIn } from '../sandbox/engines/player.ts';
-import { pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
-import type { RunOptions } from '../sandbox/runner/index.ts';
+import type { SandboxCluster } from '../sandbox/cluster/index.ts';
+import { startMockArgoRollouts } from '../sandbox/engines/argo.ts';
+import { startMockFlagger } from '../sandbox/engines/flagger.ts';
+import { getWorkloadTemplate, type MockRolloutController, patchClusterObject } from '../sandbox/engines/player.ts';
+import { buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
+import type { ActionBundleOptions } from '../sandbox/runner/index.ts';
 import { CONTROLLER_AT_WEIGHT_20 } from './log-lines.ts';
-import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
-import { begin, type Running } from './steering.ts';
+import { HEAD_SHA, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
+import { type RunningRelease, startShopRelease } from './steering.ts';
 
-export const PLAYERS = {
-  Flagger: (cluster: Cluster) => playFlagger(cluster),
-  'Flagger with -mesh-provider=kubernetes': (cluster: Cluster) => playFlagger(cluster, 'kubernetes'),
-  Argo: (cluster: Cluster) => playArgo(cluster),
-  'Argo with workloadRef': (cluster: Cluster) => playArgo(cluster, true),
+export const MOCK_CONTROLLERS = {
+  Flagger: (cluster: SandboxCluster) => startMockFlagger(cluster),
+  'Flagger with -mesh-provider=kubernetes': (cluster: SandboxCluster) => startMockFlagger(cluster, 'kubernetes'),
+  Argo: (cluster: SandboxCluster) => startMockArgoRollouts(cluster),
+  'Argo with workloadRef': (cluster: SandboxCluster) => startMockArgoRollouts(cluster, true),
 } as const;
 
-export interface Followed extends Shop {
-  readonly engine: Player;
+export interface ControllerShop extends Shop {
+  readonly engine: MockRolloutController;
   /** Starts a run for pull request 7. */
-  start(inputs?: Inputs, run?: Partial<RunOptions>): Running;
+  start(inputs?: StepInputs, run?: Partial<ActionBundleOptions>): RunningRelease;
   /** Starts a run, and resolves when the controller has reached its first weight. */
-  underWay(inputs?: Inputs, run?: Partial<RunOptions>): Promise<Running>;
+  underWay(inputs?: StepInputs, run?: Partial<ActionBundleOptions>): Promise<RunningRelease>;
   /** Sends a command from another run, which belongs to no pull request. */
-  give(command: string, inputs?: Inputs, run?: Partial<RunOptions>): Promise<Release>;
+  give(command: string, inputs?: StepInputs, run?: Partial<ActionBundleOptions>): Promise<ReleaseRun>;
   comment(issue?: number): string;
   /** Changes the image directly, as kubectl or a delivery tool does. */
   setImage(image: string): void;
@@ -31,12 +31,12 @@ export interface Followed extends Shop {
   users(): Promise<void>;
 }
 
-export const OTHER_HEAD = 'abad1dea'.repeat(5);
+export const OTHER_HEAD_SHA = 'abad1dea'.repeat(5);
 const PULL_REQUESTS = [
-  { number: 7, headSha: HEAD },
-  { number: 8, headSha: OTHER_HEAD },
+  { number: 7, headSha: HEAD_SHA },
+  { number: 8, headSha: OTHER_HEAD_SHA },
 ];
-const CONTROLLER_INPUTS: Inputs = {
+const CONTROLLER_INPUTS: StepInputs = {
   route: '',
   weights: '',
   interval: '',
@@ -47,14 +47,14 @@ const CONTROLLER_INPUTS: Inputs = {
 const timeoutMs = 1_000_000;
 const LAST_RELEASE = 'canary-rollout.github.io/last-release';
 
-export const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+export const letTimePass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-const createControllerShop = (shop: Shop, controller: Player): Followed => {
-  const start: Followed['start'] = (inputs, run) =>
-    begin(
+const createControllerShop = (shop: Shop, controller: MockRolloutController): ControllerShop => {
+  const start: ControllerShop['start'] = (inputs, run) =>
+    startShopRelease(
       shop,
       { ...CONTROLLER_INPUTS, ...inputs },
-      { timeoutMs, event: pullRequestEvent({ number: 7, headSha: HEAD }), ...run },
+      { timeoutMs, event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }), ...run },
     );
   return {
     ...shop,
@@ -70,7 +70,7 @@ const createControllerShop = (shop: Shop, controller: Player): Followed => {
         { ...CONTROLLER_INPUTS, command, image: '', ...inputs },
         {
           timeoutMs,
-          event: pushEvent('c0ffee00'.repeat(5)),
+          event: buildPushEvent('c0ffee00'.repeat(5)),
           env: { GITHUB_RUN_ID: '9', GITHUB_ACTOR: 'mona', GITHUB_TRIGGERING_ACTOR: 'mona' },
           ...run,
         },
@@ -78,18 +78,24 @@ const createControllerShop = (shop: Shop, controller: Player): Followed => {
     comment: (number = 7) =>
       shop.github.comments.find(({ issue, body }) => issue === number && body.startsWith('<!--'))?.body ?? '',
     setImage: (image) => {
-      const containers = templateIn(controller.holder()).spec.containers.map((container) => ({ ...container, image }));
-      change(shop.cluster, controller.holder(), { spec: { template: { spec: { containers } } } });
+      const containers = getWorkloadTemplate(controller.holder()).spec.containers.map((container) => ({
+        ...container,
+        image,
+      }));
+      patchClusterObject(shop.cluster, controller.holder(), { spec: { template: { spec: { containers } } } });
     },
     users: async () => {
       shop.traffic.start({ rps: 20, target: 'httproute/checkout' });
-      await pass(15_000);
+      await letTimePass(15_000);
     },
   };
 };
 
 /** Wraps a test body in a shop whose app is managed by a mock Flagger or Argo Rollouts controller. */
-export const under = (name: keyof typeof PLAYERS, body: (shop: Followed) => Promise<void>): (() => Promise<void>) =>
+export const inControllerShop = (
+  name: keyof typeof MOCK_CONTROLLERS,
+  body: (shop: ControllerShop) => Promise<void>,
+): (() => Promise<void>) =>
   inShop(
     {
       objects: [],
@@ -97,8 +103,8 @@ export const under = (name: keyof typeof PLAYERS, body: (shop: Followed) => Prom
       prometheus: { scrapeIntervalMs: 3_000 },
     },
     async (shop) => {
-      const controller = PLAYERS[name](shop.cluster);
-      await pass(1_000);
+      const controller = MOCK_CONTROLLERS[name](shop.cluster);
+      await letTimePass(1_000);
       await body(createControllerShop(shop, controller));
     },
   );
@@ -107,7 +113,7 @@ export const under = (name: keyof typeof PLAYERS, body: (shop: Followed) => Prom
  * Asserts that stable runs this image, that only the last-release annotation remains, and that no flag set by a command
  * is still on.
  */
-export const expectOver = ({ engine }: Followed, image: string): void => {
+export const expectControllerRolloutEnded = ({ engine }: ControllerShop, image: string): void => {
   expect(Object.keys(engine.object().metadata.annotations ?? {}).filter((key) => key !== LAST_RELEASE)).toEqual([]);
   expect(Object.values(engine.object().spec ?? {})).not.toContain(true);
   expect(engine.stableImage()).toBe(image);

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectUntouched, HEAD, openShop } from './shop.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { expectClusterUntouched, HEAD_SHA, openShop } from './shop.ts';
 
 interface ForecastOutput {
   readonly placebo: { readonly releases: number; readonly rolledBack: number } | null;
@@ -14,25 +14,25 @@ interface ForecastOutput {
   }[];
 }
 
-const getForecast = ({ result }: Release): ForecastOutput =>
+const getForecast = ({ result }: ReleaseRun): ForecastOutput =>
   (result as unknown as { readonly foresight: ForecastOutput }).foresight;
 
 describe('`plan` with metrics history', () => {
   let shop: Shop;
-  let release: Release;
+  let release: ReleaseRun;
 
   beforeAll(async () => {
     shop = await openShop({
       rps: 100,
       app: { templateAnnotations: { 'farm/error-rate': '0.01' } },
       prometheus: { scrapeIntervalMs: 1_000 },
-      github: { pulls: [{ number: 7, headSha: HEAD }] },
+      github: { pulls: [{ number: 7, headSha: HEAD_SHA }] },
     });
     // The history keeps growing until `plan` queries it, and then rounds to 20 minutes.
     shop.past({ app: 'checkout', ms: 20 * 60_000 - 20_000, rps: 100 });
     release = await shop.release(
       { command: 'plan', weights: '5, 20, 50', interval: '60s', metrics: ERRORS_METRIC, comment: 'true' },
-      { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+      { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
     );
   });
 
@@ -63,6 +63,6 @@ describe('`plan` with metrics history', () => {
   });
 
   test('`plan` writes nothing to the cluster', () => {
-    expectUntouched(shop);
+    expectClusterUntouched(shop);
   });
 });

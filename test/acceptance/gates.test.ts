@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
+import { BAD_IMAGE, expectRejected, inShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
 const PODS_MATCHER = 'pod=~"{{pods}}"';
@@ -27,7 +27,7 @@ describe('5xx responses that `failures` does not count', () => {
     inShopWithTraffic(async (shop) => {
       const release = await shop.release({
         ...STEPS,
-        image: BAD,
+        image: BAD_IMAGE,
         metrics: toMetricsInput(buildCountedMetric(failures)),
       });
 
@@ -53,7 +53,7 @@ describe('5xx responses that `failures` does not count', () => {
   ])('does not roll back for 5xx responses outside `failures` when %s', (_, metrics) =>
     inShopWithTraffic(async (shop) => {
       expectStatus(
-        await shop.release({ ...STEPS, image: BAD, metrics: toMetricsInput(...metrics) }),
+        await shop.release({ ...STEPS, image: BAD_IMAGE, metrics: toMetricsInput(...metrics) }),
         'promoted',
         'completed',
         0,
@@ -63,8 +63,8 @@ describe('5xx responses that `failures` does not count', () => {
 
   test(
     'does not roll back for uncounted 5xx responses if stable has as many',
-    inShop({ rps: 100, app: { image: BAD }, prometheus: { scrapeIntervalMs: 1_000 } }, async (shop) => {
-      const image = BAD.replace(':', ':9');
+    inShop({ rps: 100, app: { image: BAD_IMAGE }, prometheus: { scrapeIntervalMs: 1_000 } }, async (shop) => {
+      const image = BAD_IMAGE.replace(':', ':9');
       const release = await shop.release({
         ...STEPS,
         weights: '10, 50',
@@ -104,7 +104,7 @@ describe('an errors-only query whose selector has no series yet', () => {
     'a query that starts without series still rolls back a bad version in one short step',
     inShopWithTraffic(async (shop) => {
       const metrics = toMetricsInput({ name: 'errors', query, max: 0.5 });
-      const release = await shop.release({ weights: '50', interval: '3s', image: BAD, metrics });
+      const release = await shop.release({ weights: '50', interval: '3s', image: BAD_IMAGE, metrics });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
     }),

@@ -1,24 +1,24 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { commentEvent, pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
-import type { GitHubRequest, PlayedRun } from '../sandbox/github/index.ts';
-import { FIRST_WORKFLOW_RUNNING, HOLDING, SECOND_WORKFLOW_RUNNING } from './log-lines.ts';
-import { expectClean, HEAD, inShop, type Release, type Shop, type ShopOptions } from './shop.ts';
-import { begin, type Running, spoilCanary, weightsOf } from './steering.ts';
+import { buildCommentEvent, buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
+import type { GitHubRequest, MockWorkflowRun } from '../sandbox/github/index.ts';
+import { FIRST_WORKFLOW_RUNNING, HOLDING_WEIGHT, SECOND_WORKFLOW_RUNNING } from './log-lines.ts';
+import { expectCleanedUp, HEAD_SHA, inShop, type ReleaseRun, type Shop, type ShopOptions } from './shop.ts';
+import { injectCanaryErrors, type RunningRelease, readRouteWeights, startShopRelease } from './steering.ts';
 
 const MINUTE = 60_000;
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto' };
 const WORKFLOW_CHECK_INPUTS = { checks: '- workflow: t.yml\n  within: 3m' };
-const RUN_OPTIONS = { event: pushEvent(HEAD), timeoutMs: 180 * MINUTE };
+const RUN_OPTIONS = { event: buildPushEvent(HEAD_SHA), timeoutMs: 180 * MINUTE };
 const WORKFLOW_YAML = `run-name: t \${{ inputs.check-id }}\non: { workflow_dispatch: { inputs: { check-id: {}, weight: {} } } }`;
 
 const buildShopOptions = (
-  customizeRun: (run: PlayedRun) => Partial<PlayedRun> = () => ({}),
+  customizeRun: (run: MockWorkflowRun) => Partial<MockWorkflowRun> = () => ({}),
   github: ShopOptions['github'] = {},
 ): ShopOptions => ({
   prometheus: { scrapeIntervalMs: 3_000 },
   github: {
-    pulls: [{ number: 7, headSha: HEAD }],
+    pulls: [{ number: 7, headSha: HEAD_SHA }],
     roles: { mona: 'write' },
     workflows: [{ file: 't.yml', text: WORKFLOW_YAML, plays: customizeRun }],
     ...github,
@@ -73,7 +73,11 @@ describe('an exhausted rate limit', () => {
     ['while a weight is held', SECOND_WORKFLOW_RUNNING],
   ])('a rate limit reached %s delays a check beyond `within`, and the release is promoted', (_, line) =>
     inShop(buildShopOptions(), async (shop) => {
-      const running = begin(shop, { ...REPORTING_INPUTS, ...WORKFLOW_CHECK_INPUTS, weights: '20, 50' }, RUN_OPTIONS);
+      const running = startShopRelease(
+        shop,
+        { ...REPORTING_INPUTS, ...WORKFLOW_CHECK_INPUTS, weights: '20, 50' },
+        RUN_OPTIONS,
+      );
       if (line !== null) await running.said(line);
       const start = Date.now();
       shop.github.rateLimit.drain(20 * MINUTE);
@@ -95,7 +99,7 @@ describe('an exhausted rate limit', () => {
     inShop(
       buildShopOptions(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'failure' } : {})),
       async (shop) => {
-        const running = begin(shop, WORKFLOW_CHECK_INPUTS, RUN_OPTIONS);
+        const running = startShopRelease(shop, WORKFLOW_CHECK_INPUTS, RUN_OPTIONS);
         await running.said(SECOND_WORKFLOW_RUNNING);
         shop.github.rateLimit.drain(5 * MINUTE);
 
@@ -107,7 +111,7 @@ describe('an exhausted rate limit', () => {
   test(
     'an exhausted rate limit does not delay the rollback of a canary with bad metrics',
     inShop({ ...buildShopOptions(), rps: 50 }, async (shop) => {
-      const running = begin(
+      const running = startShopRelease(
         shop,
         { ...WORKFLOW_CHECK_INPUTS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
         RUN_OPTIONS,
@@ -115,7 +119,7 @@ describe('an exhausted rate limit', () => {
       await running.said(SECOND_WORKFLOW_RUNNING);
       const start = Date.now();
       shop.github.rateLimit.drain(50 * MINUTE);
-      spoilCanary(shop);
+      injectCanaryErrors(shop);
 
       expect((await running.ended).outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
       expect(Date.now() - start).toBeLessThan(2 * MINUTE);
@@ -125,7 +129,7 @@ describe('an exhausted rate limit', () => {
   test(
     'retries a permanent rate limit with backoff until `timeout`, without passing or failing the check',
     inShop(buildShopOptions(), async (shop) => {
-      const running = begin(shop, { ...WORKFLOW_CHECK_INPUTS, timeout: '20m' }, RUN_OPTIONS);
+      const running = startShopRelease(shop, { ...WORKFLOW_CHECK_INPUTS, timeout: '20m' }, RUN_OPTIONS);
       await running.said(SECOND_WORKFLOW_RUNNING);
       shop.github.faults.push({
         answer: { kind: 'status', code: 403, message: 'You have exceeded a secondary rate limit.' },
@@ -135,7 +139,7 @@ describe('an exhausted rate limit', () => {
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'timeout' });
       const times = listForbiddenRequests(shop).map(({ at }) => at);
       expect(times.slice(1).map((at, index) => Math.round((at - (times[index] ?? 0)) / MINUTE))).toEqual([1, 2, 4, 8]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });
@@ -152,19 +156,19 @@ test(
 );
 
 describe('`/canary abort` while the rate limit is exhausted', () => {
-  const startAndHoldRelease = async (shop: Shop): Promise<Running> => {
-    const running = begin(
+  const startAndHoldRelease = async (shop: Shop): Promise<RunningRelease> => {
+    const running = startShopRelease(
       shop,
       { interval: '15m' },
-      { ...RUN_OPTIONS, event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+      { ...RUN_OPTIONS, event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
     );
-    await running.said(HOLDING);
+    await running.said(HOLDING_WEIGHT);
     // GitHub's timestamps are whole seconds, and a comment must be newer than the rollout.
     await sleep(2_000);
     return running;
   };
-  const abortBy = (shop: Shop, author: string): Promise<Release> => {
-    const event = commentEvent(shop.github.say({ issue: 7, body: '/canary abort', author }));
+  const abortBy = (shop: Shop, author: string): Promise<ReleaseRun> => {
+    const event = buildCommentEvent(shop.github.say({ issue: 7, body: '/canary abort', author }));
     return shop.release({ command: 'abort', image: '' }, { ...RUN_OPTIONS, event, skipPost: false });
   };
 
@@ -186,7 +190,7 @@ describe('`/canary abort` while the rate limit is exhausted', () => {
       shop.github.rateLimit.drain(MINUTE);
 
       expect((await abortBy(shop, 'visitor')).outputs).toMatchObject({ 'reason-code': 'command-refused' });
-      expect(weightsOf(shop)).toEqual([50, 50]);
+      expect(readRouteWeights(shop)).toEqual([50, 50]);
       await running.cancel();
     }),
   );
@@ -198,7 +202,11 @@ describe('`/canary abort` while the rate limit is exhausted', () => {
       shop.github.rateLimit.drain(5 * MINUTE);
       const abort = await abortBy(shop, 'mona');
 
-      expect([abort.code, abort.outputs['reason-code'], weightsOf(shop)]).toEqual([1, 'command-refused', [50, 50]]);
+      expect([abort.code, abort.outputs['reason-code'], readRouteWeights(shop)]).toEqual([
+        1,
+        'command-refused',
+        [50, 50],
+      ]);
       expect(abort.durationMs).toBeLessThan(5_000);
       expect(abort.outputs['reason']).toMatch(/rate limit .* until \d\d:\d\d:\d\d UTC.*workflow_dispatch/);
       expect(shop.github.reactions.map(({ content }) => content)).toEqual(['-1']);

@@ -3,18 +3,23 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { commentEvent, mergeGroupEvent, pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import {
+  buildCommentEvent,
+  buildMergeGroupEvent,
+  buildPullRequestEvent,
+  buildPushEvent,
+} from '../sandbox/github/events.ts';
 import type { GitHubFault, GitHubRequest } from '../sandbox/github/index.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Release } from './shop.ts';
-import { expectClean, HEAD, inShop } from './shop.ts';
-import { begin } from './steering.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { ReleaseRun } from './shop.ts';
+import { expectCleanedUp, HEAD_SHA, inShop } from './shop.ts';
+import { startShopRelease } from './steering.ts';
 
-const EVENT = pullRequestEvent({ number: 7, headSha: HEAD });
+const EVENT = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto' };
-const PULL_REQUESTS = [{ number: 7, headSha: HEAD }];
+const PULL_REQUESTS = [{ number: 7, headSha: HEAD_SHA }];
 
-const listMatchingWarnings = ({ annotations }: Release, topic: RegExp): string[] =>
+const listMatchingWarnings = ({ annotations }: ReleaseRun, topic: RegExp): string[] =>
   annotations.flatMap(({ level, message }) => (level === 'warning' && topic.test(message) ? [message] : []));
 
 const FAILURE_RESPONSES: readonly (readonly [what: string, answer: GitHubFault['answer'], words: RegExp])[] = [
@@ -41,7 +46,7 @@ describe.concurrent('a release whose reports GitHub does not accept', () => {
           expect(listMatchingWarnings(release, topic)[0]).toMatch(warningPattern);
         }
         expect(release.summary).toContain('🟢 checkout: `1.4.2`');
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })();
     },
   );
@@ -73,7 +78,7 @@ describe.concurrent('reporting to GitHub', () => {
   test(
     'comments on the pull request that a merge queue is testing',
     inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      const queueEvent = mergeGroupEvent(7, 'a1'.repeat(20));
+      const queueEvent = buildMergeGroupEvent(7, 'a1'.repeat(20));
       const release = await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: queueEvent });
 
       expect(release.outputs['status'], release.stdout).toBe('planned');
@@ -84,7 +89,7 @@ describe.concurrent('reporting to GitHub', () => {
   test(
     "looks up the commit's pull request if the event does not name it",
     inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
-      await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: pushEvent(HEAD) });
+      await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: buildPushEvent(HEAD_SHA) });
 
       expect(shop.github.comments.map(({ issue }) => issue)).toEqual([7]);
     }),
@@ -124,7 +129,7 @@ describe.concurrent('reporting to GitHub', () => {
         response.on('close', () => requestSpans.push([from, Date.now()]));
       });
       const release = await shop.release(REPORTING_INPUTS, {
-        event: pushEvent(HEAD),
+        event: buildPushEvent(HEAD_SHA),
         env: { GITHUB_API_URL: silentServer.url },
       });
       await silentServer.stop();
@@ -152,7 +157,7 @@ describe.concurrent('reporting to GitHub', () => {
         await proxyRequest(shop.github.url, request, body, response);
       });
       const release = await shop.release(REPORTING_INPUTS, {
-        event: pushEvent(HEAD),
+        event: buildPushEvent(HEAD_SHA),
         env: { GITHUB_API_URL: slowServer.url },
       });
       await slowServer.stop();
@@ -167,8 +172,8 @@ describe.concurrent('reporting to GitHub', () => {
   test(
     'a comment can still abort a release if each GitHub response takes six seconds',
     inShop({ rps: 20, github: { pulls: PULL_REQUESTS, roles: { mona: 'write' } } }, async (shop) => {
-      const run = begin(shop, { interval: '120s' }, { event: EVENT });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { interval: '120s' }, { event: EVENT });
+      await run.said(HOLDING_WEIGHT);
       // GitHub's timestamps are whole seconds, and a comment that is older than the rollout is rejected.
       await sleep(2_000);
       const slowServer = await startHttpServer(async (request, response) => {
@@ -183,7 +188,7 @@ describe.concurrent('reporting to GitHub', () => {
         GITHUB_WORKFLOW_REF: 'acme/checkout/.github/workflows/chatops.yml@refs/heads/main',
         GITHUB_API_URL: slowServer.url,
       };
-      const abort = await shop.release({ command: 'abort', image: '' }, { event: commentEvent(comment), env });
+      const abort = await shop.release({ command: 'abort', image: '' }, { event: buildCommentEvent(comment), env });
       await slowServer.stop();
 
       expect(abort.outputs, abort.stdout).toMatchObject({ status: 'accepted' });

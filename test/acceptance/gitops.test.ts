@@ -2,8 +2,16 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, expectRejected, GOOD, inShop, outsideFences, STABLE, specOf } from './shop.ts';
-import { deploy, expectLeft, expectStatus, give, imageOfStable } from './steering.ts';
+import {
+  cloneSpec,
+  expectCleanedUp,
+  expectRejected,
+  GOOD_IMAGE,
+  inShop,
+  STABLE_IMAGE,
+  stripFencedBlocks,
+} from './shop.ts';
+import { deployToStable, expectPausedAtWeight, expectStatus, readShopStableImage, runCommandJob } from './steering.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 
@@ -45,8 +53,8 @@ describe.concurrent('a stable Deployment owned by Argo CD or Helm', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expectFinding(release, 'gitops-owns-stable', 'warning', 'shop-prod', '`allow: drift`');
-      expect(imageOfStable(shop)).toBe(GOOD);
-      await expectClean(shop);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -54,21 +62,21 @@ describe.concurrent('a stable Deployment owned by Argo CD or Helm', () => {
     '`until: promotion` leaves stable to Argo CD, and the canary does not inherit its tracking id',
     inShop({ app: ARGO_CD_APP, rps: 20 }, async (shop) => {
       const release = await shop.release({ until: 'promotion' });
-      expectLeft(shop, release, 100);
+      expectPausedAtWeight(shop, release, 100);
       expect(joinWarnings(release)).not.toContain('Argo CD');
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       const copies = [shop.object('Deployment', 'checkout-canary'), shop.object('Service', 'checkout-canary')];
       expect(
         copies.flatMap((copy) => Object.keys(getLabelsAndAnnotations(copy))).filter((key) => key.includes('argo')),
       ).toEqual([]);
-      await deploy(shop, GOOD);
-      const resume = await give(shop, 'resume');
+      await deployToStable(shop, GOOD_IMAGE);
+      const resume = await runCommandJob(shop, 'resume');
 
       expectStatus(resume, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(getLabelsAndAnnotations(shop.object('Deployment', 'checkout'))).toMatchObject(ARGO_CD_APP.annotations);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -88,7 +96,7 @@ describe.concurrent('a route owned by Argo CD', () => {
   test(
     'prints `ignoreDifferences` for a route that Argo CD owns, and waits to see if the change is reverted',
     inShop({ rps: 20 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       setRouteAnnotations(shop, buildArgoTrackingAnnotation('shop-prod', 'gateway.networking.k8s.io/HTTPRoute'));
       const release = await shop.release();
 
@@ -97,9 +105,9 @@ describe.concurrent('a route owned by Argo CD', () => {
         ['spec:', '  ignoreDifferences:', '    - group: gateway.networking.k8s.io', '      kind: HTTPRoute'].join('\n'),
       );
       expect(release.summary).toContain(`'.spec.rules[]?.backendRefs[]? | select(.name == "checkout-canary")'`);
-      expect(outsideFences(release.summary)).not.toContain('ignoreDifferences');
+      expect(stripFencedBlocks(release.summary)).not.toContain('ignoreDifferences');
       expect(release.stdout).toContain('Waiting 15s to check that the route change is not reverted');
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
     }),
   );
 

@@ -1,21 +1,31 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Call } from '../sandbox/cluster/requests.ts';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectClean, GOOD, HEAD, of, openShop, operationsOf, STABLE, specOf, weightsIn } from './shop.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import {
+  cloneSpec,
+  expectCleanedUp,
+  filterApiCalls,
+  GOOD_IMAGE,
+  getPatchOperations,
+  HEAD_SHA,
+  listWeightOperations,
+  openShop,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 describe('a good release', () => {
   let shop: Shop;
-  let release: Release;
+  let release: ReleaseRun;
   let routeBefore: unknown;
 
   beforeAll(async () => {
-    shop = await openShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD }] } });
-    routeBefore = specOf(shop.object('HTTPRoute', 'checkout'));
+    shop = await openShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } });
+    routeBefore = cloneSpec(shop.object('HTTPRoute', 'checkout'));
     release = await shop.release(
       { weights: '20, 50', metrics: ERRORS_METRIC, comment: 'auto', 'commit-status': 'auto' },
-      { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+      { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
     );
   });
 
@@ -65,8 +75,8 @@ describe('a good release', () => {
         namespace: 'shop',
         deployment: 'checkout',
         routes: ['httproute/checkout'],
-        fromImages: [STABLE],
-        toImages: [GOOD],
+        fromImages: [STABLE_IMAGE],
+        toImages: [GOOD_IMAGE],
         startedAt: time,
         finishedAt: time,
       },
@@ -88,14 +98,14 @@ describe('a good release', () => {
   test("ends with all traffic on the new version, in the stable Deployment's pods", () => {
     expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
       replicas: 3,
-      template: { spec: { containers: [{ image: GOOD }] } },
+      template: { spec: { containers: [{ image: GOOD_IMAGE }] } },
     });
     expect(shop.traffic.records.slice(-50).map(({ version }) => version)).toEqual(Array(50).fill('1.4.2'));
   });
 
   test('cleans up after the promotion, and restores the route', async () => {
-    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(routeBefore);
-    await expectClean(shop);
+    expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(routeBefore);
+    await expectCleanedUp(shop);
   });
 
   test('writes nothing until the pre-flight checks have ended', () => {
@@ -114,21 +124,21 @@ describe('a good release', () => {
   });
 
   test('sets both route weights in a single patch with a `test` precondition', () => {
-    const listWeightPaths = (call: Call): string[] =>
-      weightsIn(call).map(({ path }) => path.replace(/.*backendRefs/, ''));
-    const shifts = of(shop.cluster.calls, 'patch', 'httproutes').filter((call) =>
+    const listWeightPaths = (call: AuditEntry): string[] =>
+      listWeightOperations(call).map(({ path }) => path.replace(/.*backendRefs/, ''));
+    const shifts = filterApiCalls(shop.cluster.calls, 'patch', 'httproutes').filter((call) =>
       listWeightPaths(call).includes('/1/weight'),
     );
 
     expect(shifts.map(listWeightPaths)).toEqual(Array(5).fill(['/0/weight', '/1/weight']));
-    for (const shift of shifts) expect(operationsOf(shift)[0]?.op).toBe('test');
+    for (const shift of shifts) expect(getPatchOperations(shift)[0]?.op).toBe('test');
   });
 
   test('annotates the objects that it creates with the workflow run and the commit', () => {
     const runUrl = `${shop.github.serverUrl}/acme/checkout/actions/runs/4711/attempts/1`;
     const createCalls = [
-      ...of(shop.cluster.calls, 'create', 'deployments'),
-      ...of(shop.cluster.calls, 'create', 'services'),
+      ...filterApiCalls(shop.cluster.calls, 'create', 'deployments'),
+      ...filterApiCalls(shop.cluster.calls, 'create', 'services'),
     ];
 
     expect(createCalls.map(({ body }) => body)).toHaveLength(2);
@@ -136,7 +146,7 @@ describe('a good release', () => {
       expect(body).toMatchObject({
         metadata: {
           labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-          annotations: { 'canary-rollout.github.io/run': runUrl, 'canary-rollout.github.io/commit': HEAD },
+          annotations: { 'canary-rollout.github.io/run': runUrl, 'canary-rollout.github.io/commit': HEAD_SHA },
         },
       });
   });
@@ -156,7 +166,7 @@ describe('a good release', () => {
     const states = statuses.map(({ state }) => state);
 
     expect(new Set(statuses.map(({ sha, context }) => `${sha} ${context}`)).size).toBe(1);
-    expect(statuses[0]?.sha).toBe(HEAD);
+    expect(statuses[0]?.sha).toBe(HEAD_SHA);
     expect(new Set(states.slice(0, -1))).toEqual(new Set(['pending']));
     expect(states.at(-1)).toBe('success');
   });

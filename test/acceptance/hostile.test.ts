@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
-import type { Release } from './shop.ts';
-import { BAD, HEAD, inShop, outsideFences } from './shop.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
+import type { ReleaseRun } from './shop.ts';
+import { BAD_IMAGE, HEAD_SHA, inShop, stripFencedBlocks } from './shop.ts';
 
 const HOSTILE_NAME = 'a|b `c` <img src=x onerror=alert(1)> ::error::d ##[error]e @everyone';
 const selector = 'http_requests_total{pod=~"{{pods}}"';
 
 /** Asserts that no hostile text became HTML, a mention, a table cell or a workflow command. */
-const expectNoInjection = (release: Release, texts: readonly string[]): void => {
+const expectNoInjection = (release: ReleaseRun, texts: readonly string[]): void => {
   for (const text of texts) {
-    const rendered = outsideFences(text).replace(/<code>.*?<\/code>|`[^`\n]*`/g, '');
+    const rendered = stripFencedBlocks(text).replace(/<code>.*?<\/code>|`[^`\n]*`/g, '');
     expect(rendered).not.toMatch(/<img|@everyone/);
     const rows = rendered.split('\n').filter((line) => line.startsWith('| '));
     const cells = rows.map((row) => row.split('|').length);
@@ -22,11 +22,11 @@ const expectNoInjection = (release: Release, texts: readonly string[]): void => 
 describe.concurrent('untrusted text', () => {
   test(
     'escapes a hostile metric name in the log, the summary and the comment',
-    inShop({ rps: 200, github: { pulls: [{ number: 7, headSha: HEAD }] } }, async (shop) => {
+    inShop({ rps: 200, github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } }, async (shop) => {
       const metrics = `- name: ${JSON.stringify(HOSTILE_NAME)}\n  requests: ${selector}}\n  failures: ${selector},code=~"5.."}\n`;
       const release = await shop.release(
-        { image: BAD, metrics, comment: 'auto', 'commit-status': 'auto' },
-        { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+        { image: BAD_IMAGE, metrics, comment: 'auto', 'commit-status': 'auto' },
+        { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
       );
 
       expect(release.outputs).toMatchObject({ status: 'rolled-back', 'failed-metric': HOSTILE_NAME });
@@ -127,7 +127,7 @@ describe.concurrent('an event from a fork', () => {
   test(
     'rejects a pull request from a fork before any request to the cluster or Prometheus',
     inShop({}, async (shop) => {
-      const event = pullRequestEvent({ number: 7, headSha: HEAD, headRepository: 'mallory/checkout' });
+      const event = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA, headRepository: 'mallory/checkout' });
       const release = await shop.release({}, { event });
 
       expect(release.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'untrusted-event' });

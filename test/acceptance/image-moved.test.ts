@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { COMMITTING } from './log-lines.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, when } from './shop.ts';
+import { PAST_POINT_OF_NO_RETURN } from './log-lines.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, onFirstMatchingLine } from './shop.ts';
 
 const MIRROR_REPOSITORY = 'docker.io/acme/checkout';
 
 /** Runs a release, and changes the nodes' images once the canary has passed its analysis. */
-const runReleaseWithChangeAtCommit = (shop: Shop, change: () => void): Promise<Release> =>
-  shop.release({}, { onLine: when(COMMITTING, change) });
+const runReleaseWithChangeAtCommit = (shop: Shop, change: () => void): Promise<ReleaseRun> =>
+  shop.release({}, { onLine: onFirstMatchingLine(PAST_POINT_OF_NO_RETURN, change) });
 
 const listStableImageIds = (shop: Shop): string[] =>
   shop.cluster
@@ -20,13 +20,13 @@ describe.concurrent('the image of the updated stable', () => {
     "matches stable's image to the canary's by digest, even if the nodes report another repository",
     inShop({ rps: 50 }, async (shop) => {
       const release = await runReleaseWithChangeAtCommit(shop, () =>
-        shop.cluster.namedImages.set(GOOD, MIRROR_REPOSITORY),
+        shop.cluster.namedImages.set(GOOD_IMAGE, MIRROR_REPOSITORY),
       );
 
       expect(listStableImageIds(shop)[0]).toMatch(/^docker\.io\/acme\/checkout@sha256:/);
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
       expect(release.result.warnings.filter((text) => /not compared/.test(text))).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -34,7 +34,7 @@ describe.concurrent('the image of the updated stable', () => {
     'halts if the tag moves to another digest, and promotes once stable runs the analysed one',
     inShop({ rps: 50 }, async (shop) => {
       const release = await runReleaseWithChangeAtCommit(shop, () =>
-        shop.cluster.movedImages.set(GOOD, 'another build'),
+        shop.cluster.movedImages.set(GOOD_IMAGE, 'another build'),
       );
       const retry = await shop.release({ command: 'promote', image: '' });
 
@@ -42,8 +42,8 @@ describe.concurrent('the image of the updated stable', () => {
         expect(run.outputs, run.stdout).toMatchObject({ status: 'halted', 'reason-code': 'image-moved' });
       expect(shop.traffic.report().lostBy).toEqual({});
 
-      shop.cluster.movedImages.delete(GOOD);
-      shop.cluster.namedImages.set(GOOD, MIRROR_REPOSITORY);
+      shop.cluster.movedImages.delete(GOOD_IMAGE);
+      shop.cluster.namedImages.set(GOOD_IMAGE, MIRROR_REPOSITORY);
       const wrongIds = listStableImageIds(shop);
       for (const { metadata } of shop.cluster.list('v1', 'Pod', 'shop'))
         if (metadata.labels?.['app'] === 'checkout') shop.cluster.delete('v1', 'Pod', 'shop', metadata.name);
@@ -54,7 +54,7 @@ describe.concurrent('the image of the updated stable', () => {
       const finished = await shop.release({ command: 'promote', image: '' });
 
       expect(finished.outputs, finished.stdout).toMatchObject({ status: 'promoted' });
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

@@ -2,12 +2,21 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { endJob } from '../sandbox/cluster/jobs.ts';
+import { finishJob } from '../sandbox/cluster/jobs.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
 import { JOB_RUNNING } from './log-lines.ts';
-import { expectClean, expectRejected, expectUntouched, GOOD, inShop, of, type Release, type Shop } from './shop.ts';
-import { begin, expectStatus, give, stateOf, weightsOf } from './steering.ts';
+import {
+  expectCleanedUp,
+  expectClusterUntouched,
+  expectRejected,
+  filterApiCalls,
+  GOOD_IMAGE,
+  inShop,
+  type ReleaseRun,
+  type Shop,
+} from './shop.ts';
+import { expectStatus, readRouteWeights, readSavedState, runCommandJob, startShopRelease } from './steering.ts';
 
 const JOB_YAML = `
 apiVersion: batch/v1
@@ -42,16 +51,16 @@ const finishNextJob = async (shop: Shop, exitCode: number): Promise<KubeObject> 
     listJobs(shop).find(({ status }) => (status as { ready?: number } | undefined)?.ready === 1);
   await shop.until('a Job that runs', () => findRunningJob() !== undefined);
   const job = findRunningJob() as KubeObject;
-  endJob(shop.cluster.context, job, exitCode);
+  finishJob(shop.cluster.context, job, exitCode);
   return job;
 };
 
 const expectJobsCleanedUp = async (shop: Shop): Promise<void> => {
-  await expectClean(shop);
+  await expectCleanedUp(shop);
   expect(listJobs(shop)).toEqual([]);
 };
 
-const expectCheckRollback = async (shop: Shop, release: Release, reason: string): Promise<void> => {
+const expectCheckRollback = async (shop: Shop, release: ReleaseRun, reason: string): Promise<void> => {
   expectStatus(release, 'rolled-back', 'check-failed', 1);
   expect(release.outputs['reason']).toContain(reason);
   await expectJobsCleanedUp(shop);
@@ -61,10 +70,10 @@ describe('a Job check', () => {
   test(
     'runs the check Job before the first traffic and at each weight, with its placeholders filled in',
     inShop({}, async (shop) => {
-      const { ended, said } = begin(shop, { checks }, createJobWorkspace());
+      const { ended, said } = startShopRelease(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
-      expect(weightsOf(shop)[1]).toBe(0);
-      expect(JSON.stringify(stateOf(shop))).not.toContain('/orders');
+      expect(readRouteWeights(shop)[1]).toBe(0);
+      expect(JSON.stringify(readSavedState(shop))).not.toContain('/orders');
       const jobs = [await finishNextJob(shop, 0), await finishNextJob(shop, 0)];
       const release = await ended;
 
@@ -72,7 +81,9 @@ describe('a Job check', () => {
       expect(jobs.map(({ spec }) => spec)).toMatchObject(
         ['0', '50'].map((weight) => ({
           template: {
-            spec: { containers: [{ image: GOOD, args: ['http://checkout-canary/orders', weight, '{{.status}}'] }] },
+            spec: {
+              containers: [{ image: GOOD_IMAGE, args: ['http://checkout-canary/orders', weight, '{{.status}}'] }],
+            },
           },
         })),
       );
@@ -87,7 +98,7 @@ describe('a Job check', () => {
     'rolls back when the check Job fails, and shows or hides its log according to `pod-logs: %s`',
     (logs) =>
       inShop({}, async (shop) => {
-        const { ended } = begin(shop, { checks, 'pod-logs': logs }, createJobWorkspace());
+        const { ended } = startShopRelease(shop, { checks, 'pod-logs': logs }, createJobWorkspace());
         await finishNextJob(shop, 0);
         await finishNextJob(shop, 22);
         const release = await ended;
@@ -109,7 +120,7 @@ describe('a Job check', () => {
   test(
     'rolls back if the check Job is deleted',
     inShop({}, async (shop) => {
-      const { ended, said } = begin(shop, { checks }, createJobWorkspace());
+      const { ended, said } = startShopRelease(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       shop.cluster.delete('batch/v1', 'Job', 'shop', listJobs(shop)[0]?.metadata.name ?? '');
 
@@ -120,11 +131,11 @@ describe('a Job check', () => {
   test(
     'a cancellation deletes the running check Job',
     inShop({ post: true }, async (shop) => {
-      const { said, cancel } = begin(shop, { checks }, createJobWorkspace());
+      const { said, cancel } = startShopRelease(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       await cancel();
 
-      expect(of(shop.cluster.calls, 'delete', 'jobs')).toHaveLength(1);
+      expect(filterApiCalls(shop.cluster.calls, 'delete', 'jobs')).toHaveLength(1);
       await expectJobsCleanedUp(shop);
     }),
   );
@@ -132,12 +143,12 @@ describe('a Job check', () => {
   test(
     'a sweep without `checks` deletes the check Job of a killed run',
     inShop({}, async (shop) => {
-      const { said, die } = begin(shop, { checks }, createJobWorkspace());
+      const { said, die } = startShopRelease(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       await die();
       expect(listJobs(shop)).toHaveLength(1);
 
-      expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
+      expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
       await expectJobsCleanedUp(shop);
     }),
   );
@@ -145,28 +156,28 @@ describe('a Job check', () => {
   test(
     'the next run does not retry a check Job that failed while the runner was lost',
     inShop({}, async (shop) => {
-      const { said, die } = begin(shop, { checks }, createJobWorkspace());
+      const { said, die } = startShopRelease(shop, { checks }, createJobWorkspace());
       await said(JOB_RUNNING);
       await die();
       await finishNextJob(shop, 1);
 
       await expectCheckRollback(shop, await shop.release({ checks }, createJobWorkspace()), 'exited with code 1');
-      expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
+      expect(filterApiCalls(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
     }),
   );
 
   test(
     '`resume` requires the same `checks`, and then runs the check Job',
     inShop({}, async (shop) => {
-      const first = begin(shop, { checks, weights: '20, 50', until: '20' }, createJobWorkspace());
+      const first = startShopRelease(shop, { checks, weights: '20, 50', until: '20' }, createJobWorkspace());
       await finishNextJob(shop, 0);
       await finishNextJob(shop, 0);
       expectStatus(await first.ended, 'paused', 'paused', 0);
 
-      const rejectedResume = await give(shop, 'resume');
+      const rejectedResume = await runCommandJob(shop, 'resume');
       expectStatus(rejectedResume, 'rejected', 'command-refused', 1);
       expect(rejectedResume.outputs['reason']).toContain('the same `checks`');
-      const second = begin(shop, { command: 'resume', checks }, createJobWorkspace());
+      const second = startShopRelease(shop, { command: 'resume', checks }, createJobWorkspace());
       await finishNextJob(shop, 0);
       expect((await second.ended).outputs['status']).toBe('promoted');
     }),
@@ -183,7 +194,7 @@ describe('a Job check', () => {
       expect(summary).toContain('The Job `k8s/smoke.yaml` is started before the canary gets traffic');
       expect(summary).toContain('resources: ["jobs"]');
       expect(stdout).toContain('Did you mean `{{service}}`?');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 

@@ -1,10 +1,10 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { scratchFolder } from '../sandbox/scratch.ts';
-import { HOLDING } from './log-lines.ts';
-import { expectRejected, GOOD, inShop, type Release } from './shop.ts';
-import { begin } from './steering.ts';
+import { createScratchFolder } from '../sandbox/scratch.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectRejected, GOOD_IMAGE, inShop, type ReleaseRun } from './shop.ts';
+import { startShopRelease } from './steering.ts';
 
 const RUNNER_ENV = {
   GITHUB_ACTION_REPOSITORY: 'acme/canary-rollout',
@@ -13,7 +13,7 @@ const RUNNER_ENV = {
 
 /** Creates a checkout whose release step has this line under `with:`. Another action and another job set `version`. */
 const createWorkspaceWithWorkflow = (line: string): string => {
-  const workspace = scratchFolder('canary-job-variables-');
+  const workspace = createScratchFolder('canary-job-variables-');
   onTestFinished(() => rmSync(workspace, { recursive: true }));
   mkdirSync(join(workspace, '.github/workflows'), { recursive: true });
   writeFileSync(
@@ -31,7 +31,7 @@ const createWorkspaceWithWorkflow = (line: string): string => {
   return workspace;
 };
 
-const listIgnoredInputWarnings = ({ annotations }: Release): readonly string[] =>
+const listIgnoredInputWarnings = ({ annotations }: ReleaseRun): readonly string[] =>
   annotations.flatMap(({ level, message }) =>
     level === 'warning' && message.startsWith('Ignoring unknown inputs') ? [message] : [],
   );
@@ -60,15 +60,15 @@ describe('an `INPUT_*` environment variable of the job', () => {
       const release = await shop.release({}, { env: { INPUT_IMAGE: 'other:1', input_command: 'plan' } });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(JSON.stringify(shop.object('Deployment', 'checkout'))).toContain(GOOD);
+      expect(JSON.stringify(shop.object('Deployment', 'checkout'))).toContain(GOOD_IMAGE);
     }),
   );
 
   test(
     "a job's `INPUT_*` variables do not block an abort",
     inShop({}, async (shop) => {
-      const running = begin(shop, { interval: '60s' });
-      await running.said(HOLDING);
+      const running = startShopRelease(shop, { interval: '60s' });
+      await running.said(HOLDING_WEIGHT);
       await shop.release({ command: 'abort', image: '' }, { env: { INPUT_CONTEXTS: 'a', INPUT_ENV: 'prod' } });
 
       expect((await running.ended).outputs).toMatchObject({ status: 'aborted' });

@@ -1,24 +1,36 @@
 import { describe, expect, test } from 'vitest';
-import { HOLDING } from './log-lines.ts';
-import { expectClean, GOOD, inShop } from './shop.ts';
-import { begin, expectStatus, give, holderOf, imageOfStable, stateOf, weightsOf } from './steering.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop } from './shop.ts';
+import {
+  expectStatus,
+  readLockHolder,
+  readRouteWeights,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  startShopRelease,
+} from './steering.ts';
 
 describe.concurrent('`on-cancel: keep`', () => {
   test(
     '`on-cancel: keep` pauses the rollout at its weight, and a later job resumes it',
     inShop({ rps: 20, post: true }, async (shop) => {
-      const run = begin(shop, { interval: '3s', 'on-cancel': 'keep' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { interval: '3s', 'on-cancel': 'keep' });
+      await run.said(HOLDING_WEIGHT);
       const cancelled = await run.cancel();
 
       expectStatus(cancelled, 'paused', 'cancelled', 0);
-      expect([weightsOf(shop), holderOf(shop), stateOf(shop)?.phase]).toEqual([[50, 50], '', 'left']);
+      expect([readRouteWeights(shop), readLockHolder(shop), readSavedState(shop)?.phase]).toEqual([
+        [50, 50],
+        '',
+        'left',
+      ]);
       expect(cancelled.post?.code).toBe(0);
-      const resume = await give(shop, 'resume');
+      const resume = await runCommandJob(shop, 'resume');
       expectStatus(resume, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

@@ -1,46 +1,47 @@
 import { describe, expect, test } from 'vitest';
-import { expectUnharmed, INPUTS, imageIn, inKsvc, specIn } from './ksvc.ts';
-import { BAD, GOOD, type Release, type Shop, STABLE } from './shop.ts';
-import { atFirstWriteOf } from './stages.ts';
-import { expectStatus, give, stateOf } from './steering.ts';
+import { expectKsvcCleanedUp, inKnativeShop, KSVC_INPUTS, readKsvcImage, readKsvcSpec } from './ksvc.ts';
+import { BAD_IMAGE, GOOD_IMAGE, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
+import { onFirstWriteInStage } from './stages.ts';
+import { expectStatus, readSavedState, runCommandJob } from './steering.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+const runSweep = (shop: Shop): Promise<ReleaseRun> =>
+  runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
 /** Kills the runner as it sends the stage's first write. If `isLost`, the API server never applies that write. */
 const killRunnerInStage = async (shop: Shop, stage: string, isLost: boolean, inputs: object = {}): Promise<void> => {
   const die = new AbortController();
-  atFirstWriteOf(shop, stage, isLost, () => die.abort());
-  const killedRun = await shop.release({ ...INPUTS, weights: '50', ...inputs }, { die: die.signal });
+  onFirstWriteInStage(shop, stage, isLost, () => die.abort());
+  const killedRun = await shop.release({ ...KSVC_INPUTS, weights: '50', ...inputs }, { die: die.signal });
   expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
 const withRecoveryChecks = (body: (shop: Shop) => Promise<void>) =>
-  inKsvc({ rps: 30 }, async (shop) => {
-    const { traffic } = specIn(shop);
+  inKnativeShop({ rps: 30 }, async (shop) => {
+    const { traffic } = readKsvcSpec(shop);
     await body(shop);
-    expect(specIn(shop).traffic).toEqual(traffic);
-    await expectUnharmed(shop);
+    expect(readKsvcSpec(shop).traffic).toEqual(traffic);
+    await expectKsvcCleanedUp(shop);
   });
 
 describe('a Knative release whose runner dies', () => {
   test.each([
-    ['preparing/pin', STABLE],
-    ['preparing/canary', STABLE],
-    ['progressing/shift', STABLE],
-    ['promoting/all-traffic', STABLE],
-    ['promoting/commit', GOOD],
-    ['promoting/restore-route', GOOD],
-    ['promoting/unclaim', GOOD],
+    ['preparing/pin', STABLE_IMAGE],
+    ['preparing/canary', STABLE_IMAGE],
+    ['progressing/shift', STABLE_IMAGE],
+    ['promoting/all-traffic', STABLE_IMAGE],
+    ['promoting/commit', GOOD_IMAGE],
+    ['promoting/restore-route', GOOD_IMAGE],
+    ['promoting/unclaim', GOOD_IMAGE],
   ])(
     'after a crash at the first write of %s, a sweep leaves the Knative Service on %s',
     (stage, image) =>
       withRecoveryChecks(async (shop) => {
         await killRunnerInStage(shop, stage, true);
         expectStatus(await runSweep(shop), 'accepted', 'swept', 0);
-        expect(imageIn(shop)).toBe(image);
+        expect(readKsvcImage(shop)).toBe(image);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -50,13 +51,13 @@ describe('a Knative release whose runner dies', () => {
     (stage) =>
       withRecoveryChecks(async (shop) => {
         await killRunnerInStage(shop, stage, false);
-        const { rolloutId } = stateOf(shop)?.plan.target ?? {};
+        const { rolloutId } = readSavedState(shop)?.plan.target ?? {};
 
-        const next = await shop.release({ ...INPUTS, weights: '50' });
+        const next = await shop.release({ ...KSVC_INPUTS, weights: '50' });
 
         expectStatus(next, 'promoted', 'completed', 0);
         expect(next.result.rollout?.id).toBe(rolloutId);
-        expect(imageIn(shop)).toBe(GOOD);
+        expect(readKsvcImage(shop)).toBe(GOOD_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -68,9 +69,9 @@ describe('a Knative release whose runner dies', () => {
         await killRunnerInStage(shop, 'progressing/shift', false);
         const image = 'registry.example/checkout:1.4.3';
 
-        expectStatus(await shop.release({ ...INPUTS, weights: '50', image }), 'promoted', 'completed', 0);
+        expectStatus(await shop.release({ ...KSVC_INPUTS, weights: '50', image }), 'promoted', 'completed', 0);
 
-        expect(imageIn(shop)).toBe(image);
+        expect(readKsvcImage(shop)).toBe(image);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -79,9 +80,9 @@ describe('a Knative release whose runner dies', () => {
     'a sweep finishes a Knative rollback whose runner died at the first write of %s',
     (stage) =>
       withRecoveryChecks(async (shop) => {
-        await killRunnerInStage(shop, stage, true, { image: `${BAD}-crash`, 'ready-timeout': '10s' });
+        await killRunnerInStage(shop, stage, true, { image: `${BAD_IMAGE}-crash`, 'ready-timeout': '10s' });
         expectStatus(await runSweep(shop), 'accepted', 'swept', 0);
-        expect(imageIn(shop)).toBe(STABLE);
+        expect(readKsvcImage(shop)).toBe(STABLE_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );

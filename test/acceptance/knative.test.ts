@@ -1,146 +1,162 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { expectUnharmed, INPUTS, imageIn, inKsvc, isReady, serviceIn, specIn } from './ksvc.ts';
-import { HOLDING } from './log-lines.ts';
-import { BAD, GOOD, type Shop, STABLE, when } from './shop.ts';
-import { expectStatus, give } from './steering.ts';
-import { withWatchdog } from './watchdog-account.ts';
+import {
+  expectKsvcCleanedUp,
+  inKnativeShop,
+  isKsvcReady,
+  KSVC_INPUTS,
+  readCheckoutKsvc,
+  readKsvcImage,
+  readKsvcSpec,
+} from './ksvc.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { BAD_IMAGE, GOOD_IMAGE, onFirstMatchingLine, type Shop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, runCommandJob } from './steering.ts';
+import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const LATENCY_METRIC = `- name: slow
   histogram: http_request_duration_seconds_bucket{namespace="{{namespace}}", pod=~"{{pods}}"}
   bound: 0.5
 `;
-const ANALYSED_INPUTS = { ...INPUTS, metrics: ERRORS_METRIC };
+const ANALYSED_INPUTS = { ...KSVC_INPUTS, metrics: ERRORS_METRIC };
 
 /** Edits the Knative Service's spec, as a user would with kubectl. */
-const editKsvcSpec = (shop: Shop, change: (spec: ReturnType<typeof specIn>) => object): void => {
-  const { apiVersion, kind, metadata } = serviceIn(shop);
+const editKsvcSpec = (shop: Shop, change: (spec: ReturnType<typeof readKsvcSpec>) => object): void => {
+  const { apiVersion, kind, metadata } = readCheckoutKsvc(shop);
   const { name, namespace, annotations } = metadata;
-  shop.cluster.apply([{ apiVersion, kind, metadata: { name, namespace, annotations }, spec: change(specIn(shop)) }]);
+  shop.cluster.apply([
+    { apiVersion, kind, metadata: { name, namespace, annotations }, spec: change(readKsvcSpec(shop)) },
+  ]);
 };
 
 describe('a Knative Service', () => {
   test(
     'promotes a Knative Service step by step, and routes to its latest revision again',
-    inKsvc({ post: true }, async (shop) => {
-      const { traffic } = specIn(shop);
+    inKnativeShop({ post: true }, async (shop) => {
+      const { traffic } = readKsvcSpec(shop);
 
       const release = await shop.release(ANALYSED_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(imageIn(shop)).toBe(GOOD);
-      expect(specIn(shop).traffic).toEqual(traffic);
+      expect(readKsvcImage(shop)).toBe(GOOD_IMAGE);
+      expect(readKsvcSpec(shop).traffic).toEqual(traffic);
       expect(shop.traffic.records.slice(-50).map(({ version }) => version)).toEqual(Array(50).fill('1.4.2'));
       // The template changed only once, so there is only one new Revision.
       expect(shop.cluster.list('serving.knative.dev/v1', 'Revision', 'shop')).toHaveLength(2);
-      await expectUnharmed(shop);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     "restores a Knative Service's spec when the new version is bad",
-    inKsvc({}, async (shop) => {
-      const before = specIn(shop);
+    inKnativeShop({}, async (shop) => {
+      const before = readKsvcSpec(shop);
 
-      const release = await shop.release({ ...ANALYSED_INPUTS, image: BAD });
+      const release = await shop.release({ ...ANALYSED_INPUTS, image: BAD_IMAGE });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(specIn(shop)).toEqual(before);
-      expect(imageIn(shop)).toBe(STABLE);
-      await expectUnharmed(shop);
+      expect(readKsvcSpec(shop)).toEqual(before);
+      expect(readKsvcImage(shop)).toBe(STABLE_IMAGE);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     "keeps the user's Knative traffic tags, and moves a pinned revision name to the new revision",
-    inKsvc({ rps: 50 }, async (shop) => {
+    inKnativeShop({ rps: 50 }, async (shop) => {
       const taggedTraffic = [
         { revisionName: 'checkout-00001', percent: 100, tag: 'current' },
         { latestRevision: true, percent: 0, tag: 'next' },
       ];
       editKsvcSpec(shop, (spec) => ({ ...spec, traffic: taggedTraffic }));
-      await shop.until('the tags', () => isReady(shop));
+      await shop.until('the tags', () => isKsvcReady(shop));
 
-      expectStatus(await shop.release({ ...INPUTS, weights: '50' }), 'promoted', 'completed', 0);
+      expectStatus(await shop.release({ ...KSVC_INPUTS, weights: '50' }), 'promoted', 'completed', 0);
 
-      expect(specIn(shop).traffic).toMatchObject([
+      expect(readKsvcSpec(shop).traffic).toMatchObject([
         { ...taggedTraffic[0], revisionName: 'checkout-00002' },
         taggedTraffic[1],
       ]);
-      await expectUnharmed(shop);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     'restores a Knative Service whose new revision never becomes ready',
-    inKsvc({ rps: 50 }, async (shop) => {
-      const before = specIn(shop);
+    inKnativeShop({ rps: 50 }, async (shop) => {
+      const before = readKsvcSpec(shop);
       const image = 'registry.example/checkout:1.5.0-crash';
 
-      const release = await shop.release({ ...INPUTS, image, 'ready-timeout': '20s' });
+      const release = await shop.release({ ...KSVC_INPUTS, image, 'ready-timeout': '20s' });
 
       expectStatus(release, 'rolled-back', 'canary-not-ready', 1);
       expect(release.everything).toMatch(/CrashLoopBackOff|ExitCode1/);
-      expect(specIn(shop)).toEqual(before);
+      expect(readKsvcSpec(shop)).toEqual(before);
       expect(Object.keys(shop.traffic.report().versions)).toEqual(['1.4.1']);
-      await expectUnharmed(shop);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     "restores a Knative Service's traffic when the run is cancelled",
-    inKsvc({ post: true, rps: 50 }, async (shop) => {
-      const before = specIn(shop);
+    inKnativeShop({ post: true, rps: 50 }, async (shop) => {
+      const before = readKsvcSpec(shop);
       const cancel = new AbortController();
-      const onLine = when(HOLDING, () => cancel.abort());
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => cancel.abort());
 
-      const release = await shop.release({ ...INPUTS, interval: '60s' }, { onLine, cancel: cancel.signal });
+      const release = await shop.release({ ...KSVC_INPUTS, interval: '60s' }, { onLine, cancel: cancel.signal });
 
       expectStatus(release, 'aborted', 'cancelled', 1);
-      expect(specIn(shop)).toEqual(before);
-      await expectUnharmed(shop);
+      expect(readKsvcSpec(shop)).toEqual(before);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     "rolls back when another writer changes the Knative Service's traffic",
-    inKsvc({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () =>
+    inKnativeShop({ rps: 50 }, async (shop) => {
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () =>
         editKsvcSpec(shop, (spec) => ({ ...spec, traffic: [{ latestRevision: true, percent: 100 }] })),
       );
 
-      const release = await shop.release({ ...INPUTS, interval: '60s' }, { onLine });
+      const release = await shop.release({ ...KSVC_INPUTS, interval: '60s' }, { onLine });
 
       expectStatus(release, 'rolled-back', 'route-changed', 1);
-      expect([imageIn(shop), specIn(shop).traffic]).toEqual([STABLE, [{ latestRevision: true, percent: 100 }]]);
-      await expectUnharmed(shop);
+      expect([readKsvcImage(shop), readKsvcSpec(shop).traffic]).toEqual([
+        STABLE_IMAGE,
+        [{ latestRevision: true, percent: 100 }],
+      ]);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     'rolls back and keeps the template that another writer deploys to the Knative Service',
-    inKsvc({ rps: 50 }, async (shop) => {
+    inKnativeShop({ rps: 50 }, async (shop) => {
       const [otherImage] = ['registry.example/checkout:1.4.9'];
       const containers = [{ name: 'user-container', image: otherImage, ports: [{ containerPort: 8080 }] }];
-      const onLine = when(HOLDING, () =>
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () =>
         editKsvcSpec(shop, (spec) => ({ ...spec, template: { spec: { containers } } })),
       );
 
-      const release = await shop.release({ ...INPUTS, interval: '60s' }, { onLine });
+      const release = await shop.release({ ...KSVC_INPUTS, interval: '60s' }, { onLine });
 
       expectStatus(release, 'rolled-back', 'stable-changed', 1);
-      expect([imageIn(shop), specIn(shop).traffic]).toEqual([otherImage, [{ latestRevision: true, percent: 100 }]]);
-      await expectUnharmed(shop);
+      expect([readKsvcImage(shop), readKsvcSpec(shop).traffic]).toEqual([
+        otherImage,
+        [{ latestRevision: true, percent: 100 }],
+      ]);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     'promotes a Knative canary that scales to zero, and loses no request on a cold start',
-    inKsvc(
+    inKnativeShop(
       { rps: 2, annotations: { 'autoscaling.knative.dev/window': '8s', 'sandbox/start-delay': '3s' } },
       async (shop) => {
         const metrics = `${ERRORS_METRIC}${LATENCY_METRIC}`;
-        const inputs = { ...INPUTS, metrics, weights: '5', interval: '60s', 'min-requests': '1' };
+        const inputs = { ...KSVC_INPUTS, metrics, weights: '5', interval: '60s', 'min-requests': '1' };
         const release = await shop.release(inputs, { timeoutMs: 600_000 });
 
         expectStatus(release, 'promoted', 'completed', 0);
@@ -148,14 +164,14 @@ describe('a Knative Service', () => {
         expect(new Set(canary.map(({ pod }) => pod)).size).toBeGreaterThan(1);
         // Some requests waited for a cold start, which the pods' own latency metric does not include.
         expect(Math.max(...canary.map(({ latencyMs }) => latencyMs))).toBeGreaterThan(2_000);
-        await expectUnharmed(shop);
+        await expectKsvcCleanedUp(shop);
       },
     ),
   );
 
   test(
     'releases an idle Knative Service that is scaled to zero',
-    inKsvc({ rps: 50, annotations: { 'autoscaling.knative.dev/window': '2s' } }, async (shop) => {
+    inKnativeShop({ rps: 50, annotations: { 'autoscaling.knative.dev/window': '2s' } }, async (shop) => {
       shop.traffic.stop();
       const countPods = () => shop.cluster.list('v1', 'Pod', 'shop').length;
       await shop.until('no pods', () => countPods() === 0);
@@ -163,53 +179,58 @@ describe('a Knative Service', () => {
       const metricsIgnoringNoData = ERRORS_METRIC.replace(/\n$/, '\n  on-no-data: ignore\n');
 
       const release = await shop.release({
-        ...INPUTS,
+        ...KSVC_INPUTS,
         metrics: metricsIgnoringNoData,
         interval: '10s',
         checks: '/healthz',
       });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect([imageIn(shop), countPods()]).toEqual([GOOD, 0]);
-      await expectUnharmed(shop);
+      expect([readKsvcImage(shop), countPods()]).toEqual([GOOD_IMAGE, 0]);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     'pauses a Knative release at a weight, and a later job aborts or resumes it by name alone',
-    inKsvc({ rps: 50 }, async (shop) => {
-      const before = specIn(shop);
-      const PAUSING_INPUTS = { ...INPUTS, until: '20' };
+    inKnativeShop({ rps: 50 }, async (shop) => {
+      const before = readKsvcSpec(shop);
+      const PAUSING_INPUTS = { ...KSVC_INPUTS, until: '20' };
 
       expectStatus(await shop.release(PAUSING_INPUTS), 'paused', 'paused', 0);
-      expect(specIn(shop).traffic).toMatchObject([{ percent: 80 }, { percent: 20 }]);
-      expectStatus(await give(shop, 'abort', { deployment: 'ksvc/checkout' }), 'aborted', 'aborted-by-user', 1);
-      expect(specIn(shop)).toEqual(before);
+      expect(readKsvcSpec(shop).traffic).toMatchObject([{ percent: 80 }, { percent: 20 }]);
+      expectStatus(
+        await runCommandJob(shop, 'abort', { deployment: 'ksvc/checkout' }),
+        'aborted',
+        'aborted-by-user',
+        1,
+      );
+      expect(readKsvcSpec(shop)).toEqual(before);
 
       expectStatus(await shop.release(PAUSING_INPUTS), 'paused', 'paused', 0);
-      expectStatus(await give(shop, 'resume', { deployment: 'ksvc/checkout' }), 'promoted', 'completed', 0);
-      expect([imageIn(shop), specIn(shop).traffic]).toEqual([GOOD, before.traffic]);
-      await expectUnharmed(shop);
+      expectStatus(await runCommandJob(shop, 'resume', { deployment: 'ksvc/checkout' }), 'promoted', 'completed', 0);
+      expect([readKsvcImage(shop), readKsvcSpec(shop).traffic]).toEqual([GOOD_IMAGE, before.traffic]);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     "creates a watchdog Job that can restore a Knative Service's traffic",
-    inKsvc({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ ...INPUTS, ...withWatchdog(shop) });
+    inKnativeShop({ rps: 50 }, async (shop) => {
+      const release = await shop.release({ ...KSVC_INPUTS, ...setUpWatchdogAccount(shop) });
 
       expectStatus(release, 'promoted', 'completed', 0);
       const [job] = shop.cluster.writes().filter(({ verb, resource }) => verb === 'create' && resource === 'jobs');
       const text = JSON.stringify(job?.body);
       expect(text).toContain('services.v1.serving.knative.dev');
       expect(text).toContain('/spec/traffic/0/percent');
-      await expectUnharmed(shop);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     'a Knative release needs no RBAC permissions on Deployments, and reports those that it lacks',
-    inKsvc({ rps: 50 }, async (shop) => {
+    inKnativeShop({ rps: 50 }, async (shop) => {
       const buildPolicyRules = (verbs: readonly string[]) => [
         { apiGroups: [''], resources: ['configmaps', 'pods', 'pods/log'], verbs: ['*'] },
         { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['*'] },
@@ -219,23 +240,23 @@ describe('a Knative Service', () => {
       const buildKubeconfig = (verbs: readonly string[]) =>
         shop.cluster.kubeconfig(shop.cluster.token('deployer', buildPolicyRules(verbs)));
 
-      const rejected = await shop.release({ ...INPUTS, kubeconfig: buildKubeconfig(['get']) });
+      const rejected = await shop.release({ ...KSVC_INPUTS, kubeconfig: buildKubeconfig(['get']) });
       expectStatus(rejected, 'rejected', 'forbidden', 1);
       expect(rejected.everything).toContain('services: patch');
       expectStatus(
-        await shop.release({ ...INPUTS, kubeconfig: buildKubeconfig(['get', 'patch']) }),
+        await shop.release({ ...KSVC_INPUTS, kubeconfig: buildKubeconfig(['get', 'patch']) }),
         'promoted',
         'completed',
         0,
       );
-      await expectUnharmed(shop);
+      await expectKsvcCleanedUp(shop);
     }),
   );
 
   test(
     "`plan` lists a Knative release's writes and RBAC permissions, and changes nothing",
-    inKsvc({ rps: 50 }, async (shop) => {
-      const plan = await shop.release({ ...INPUTS, ...withWatchdog(shop), command: 'plan' });
+    inKnativeShop({ rps: 50 }, async (shop) => {
+      const plan = await shop.release({ ...KSVC_INPUTS, ...setUpWatchdogAccount(shop), command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
       for (const text of [

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { LAST_RELEASE } from '../sandbox/last-release.ts';
-import type { Inputs, Shop, ShopOptions } from './shop.ts';
-import { expectClean, openShop, STABLE } from './shop.ts';
+import { LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
+import type { Shop, ShopOptions, StepInputs } from './shop.ts';
+import { expectCleanedUp, openShop, STABLE_IMAGE } from './shop.ts';
 
 export interface KsvcOptions extends ShopOptions {
   readonly traffic?: readonly object[];
@@ -12,9 +12,9 @@ export interface KsvcOptions extends ShopOptions {
 
 const KNATIVE_API_VERSION = 'serving.knative.dev/v1';
 
-export const INPUTS: Inputs = { deployment: 'ksvc/checkout', route: '', weights: '20, 50' };
+export const KSVC_INPUTS: StepInputs = { deployment: 'ksvc/checkout', route: '', weights: '20, 50' };
 
-export const ksvc = (
+export const buildKsvc = (
   { metadata: { name, namespace } }: { metadata: { name: string; namespace: string } },
   spec: object,
 ) => ({
@@ -25,18 +25,18 @@ export const ksvc = (
 });
 
 const buildCheckoutKsvc = ({ traffic, annotations = {} }: KsvcOptions): object =>
-  ksvc(
+  buildKsvc(
     { metadata: { name: 'checkout', namespace: 'shop' } },
     {
       template: {
         metadata: { annotations },
-        spec: { containers: [{ name: 'user-container', image: STABLE, ports: [{ containerPort: 8080 }] }] },
+        spec: { containers: [{ name: 'user-container', image: STABLE_IMAGE, ports: [{ containerPort: 8080 }] }] },
       },
       ...(traffic !== undefined && { traffic }),
     },
   );
 
-export const serviceIn = ({ cluster }: Pick<Shop, 'cluster'>): KubeObject => {
+export const readCheckoutKsvc = ({ cluster }: Pick<Shop, 'cluster'>): KubeObject => {
   const service = cluster.get(KNATIVE_API_VERSION, 'Service', 'shop', 'checkout');
   if (service === null) throw new Error('there is no Service');
   return service;
@@ -47,32 +47,33 @@ interface Condition {
   readonly status: string;
 }
 
-export const isReady = (shop: Pick<Shop, 'cluster'>): boolean => {
-  const { observedGeneration, conditions = [] } = (serviceIn(shop).status ?? {}) as {
+export const isKsvcReady = (shop: Pick<Shop, 'cluster'>): boolean => {
+  const { observedGeneration, conditions = [] } = (readCheckoutKsvc(shop).status ?? {}) as {
     observedGeneration?: number;
     conditions?: readonly Condition[];
   };
-  const { generation } = serviceIn(shop).metadata;
+  const { generation } = readCheckoutKsvc(shop).metadata;
   return (
     observedGeneration === generation && conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
   );
 };
 
-export interface Spec {
+export interface KsvcSpec {
   readonly template: { readonly spec: { readonly containers: readonly { readonly image: string }[] } };
   readonly traffic: readonly object[];
 }
 
-export const specIn = (shop: Pick<Shop, 'cluster'>): Spec => structuredClone(serviceIn(shop).spec) as never;
+export const readKsvcSpec = (shop: Pick<Shop, 'cluster'>): KsvcSpec =>
+  structuredClone(readCheckoutKsvc(shop).spec) as never;
 
-export const imageIn = (shop: Pick<Shop, 'cluster'>): string | undefined =>
-  specIn(shop).template.spec.containers[0]?.image;
+export const readKsvcImage = (shop: Pick<Shop, 'cluster'>): string | undefined =>
+  readKsvcSpec(shop).template.spec.containers[0]?.image;
 
 /** Starts a shop in which checkout is a Knative Service, with user traffic unless `rps` is 0. */
-export const openKsvc = async (options: KsvcOptions = {}): Promise<Shop> => {
+export const openKnativeShop = async (options: KsvcOptions = {}): Promise<Shop> => {
   const { rps = 200, ...shopOptions } = options;
   const shop = await openShop({ ...shopOptions, objects: [buildCheckoutKsvc(options)] });
-  await shop.until('the Service', () => isReady(shop));
+  await shop.until('the Service', () => isKsvcReady(shop));
   if (rps > 0) {
     shop.traffic.start({ rps, target: 'ksvc/checkout' });
     await shop.measured();
@@ -80,10 +81,10 @@ export const openKsvc = async (options: KsvcOptions = {}): Promise<Shop> => {
   return shop;
 };
 
-export const inKsvc =
+export const inKnativeShop =
   (options: KsvcOptions, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
   async () => {
-    const shop = await openKsvc(options);
+    const shop = await openKnativeShop(options);
     try {
       await body(shop);
     } finally {
@@ -92,11 +93,11 @@ export const inKsvc =
   };
 
 /** Asserts that no rollout annotation is left on the Knative Service, and that no request was lost. */
-export const expectUnharmed = async (shop: Shop): Promise<void> => {
-  const { annotations = {} } = serviceIn(shop).metadata;
-  expect(Object.keys(annotations).filter((key) => key.startsWith('canary-rollout') && key !== LAST_RELEASE)).toEqual(
-    [],
-  );
+export const expectKsvcCleanedUp = async (shop: Shop): Promise<void> => {
+  const { annotations = {} } = readCheckoutKsvc(shop).metadata;
+  expect(
+    Object.keys(annotations).filter((key) => key.startsWith('canary-rollout') && key !== LAST_RELEASE_KEY),
+  ).toEqual([]);
   expect(shop.traffic.report().lostBy).toEqual({});
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };

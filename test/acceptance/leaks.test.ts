@@ -1,28 +1,28 @@
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { anyCredential, anyMangle, leakFinder, mangled } from '../unit/config/leaks.ts';
-import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
+import { anyCredential, anyMangling, applyMangling, createLeakFinder } from '../unit/config/leaks.ts';
+import { HEAD_SHA, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
 
 const SEED = 20_261_218;
 const NETWORK_GUARD_URL = pathToFileURL(`${import.meta.dirname}/only-sandbox.mjs`).href;
-const ON_PULL_REQUEST = { github: { pulls: [{ number: 7, headSha: HEAD }] } };
+const ON_PULL_REQUEST = { github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } };
 const REPORTING_INPUTS = { comment: 'true', 'commit-status': 'true' };
 
 const getPort = (url: string): string => new URL(url).port;
 
 /** Runs a release on a pull request with all reports enabled. The process can connect only to the sandbox. */
-const runIsolatedRelease = (shop: Shop, inputs: Inputs): Promise<Release> => {
+const runIsolatedRelease = (shop: Shop, inputs: StepInputs): Promise<ReleaseRun> => {
   const ports = [shop.cluster.url, shop.prometheus.url, shop.github.serverUrl].map(getPort).join();
   const env = { NODE_OPTIONS: `--import=${NETWORK_GUARD_URL}`, SANDBOX_PORTS: ports, RUNNER_DEBUG: '1' };
-  const event = pullRequestEvent({ number: 7, headSha: HEAD });
+  const event = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
   return shop.release({ ...REPORTING_INPUTS, ...inputs }, { env: { KUBECONFIG: shop.kubeconfigPath, ...env }, event });
 };
 
 /** Returns all text that left the process, except mask commands and headers, where credentials belong. */
-const collectOutgoingText = (shop: Shop, release: Release): string =>
+const collectOutgoingText = (shop: Shop, release: ReleaseRun): string =>
   [
     release.everything,
     JSON.stringify([release.state, release.exported]),
@@ -59,7 +59,7 @@ const MISPLACEMENT_INPUTS = [
 /** `place` is the input that receives the credential by mistake, or null for the credential's own input. */
 const anyCase = fc.record({
   secret: anyCredential,
-  how: anyMangle,
+  how: anyMangling,
   place: fc.option(fc.constantFrom(...MISPLACEMENT_INPUTS), { freq: 2 }),
 });
 
@@ -72,7 +72,7 @@ describe.concurrent('a credential', () => {
           seed: SEED + name.length,
           numRuns: CASES_PER_INPUT,
         })) {
-          const value = mangled(how, buildCredentialFormatters(shop)[name]?.(secret) ?? '', name);
+          const value = applyMangling(how, buildCredentialFormatters(shop)[name]?.(secret) ?? '', name);
           const release = await runIsolatedRelease(shop, {
             command: 'plan',
             metrics: ERRORS_METRIC,
@@ -80,7 +80,7 @@ describe.concurrent('a credential', () => {
           });
 
           expect(release.stdout).not.toContain('not the sandbox');
-          const leak = leakFinder([secret])(collectOutgoingText(shop, release));
+          const leak = createLeakFinder([secret])(collectOutgoingText(shop, release));
           expect({ name, how, place, value, found: leak }).toMatchObject({ found: null });
         }
       })(),
@@ -99,7 +99,9 @@ describe.concurrent('a credential', () => {
 
       expect(release.outputs['status']).toBe('promoted');
       expect(shop.github.comments).toHaveLength(1);
-      expect(leakFinder([shop.cluster.adminToken, header, parameter])(collectOutgoingText(shop, release))).toBeNull();
+      expect(
+        createLeakFinder([shop.cluster.adminToken, header, parameter])(collectOutgoingText(shop, release)),
+      ).toBeNull();
     }),
   );
 });

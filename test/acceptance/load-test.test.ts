@@ -1,22 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { blocksOn, inputsIn, type Job } from '../sandbox/runner/workflow.ts';
-import { HOLDING } from './log-lines.ts';
-import { BAD, expectClean, GOOD, type Inputs, inShop, type Shop, STABLE } from './shop.ts';
-import { begin, expectStatus, imageOfStable } from './steering.ts';
+import { type DocumentedJob, getActionStepInputs, readDocsYamlBlocks } from '../sandbox/runner/workflow.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE, type StepInputs } from './shop.ts';
+import { expectStatus, readShopStableImage, startShopRelease } from './steering.ts';
 
-const RECIPES = blocksOn<Partial<Job> & { readonly load?: Job }>('guides/smoke-tests.md');
-const backgroundStepJob = RECIPES.find(({ steps }) => steps?.some((step) => 'background' in step)) as Job;
+const RECIPES = readDocsYamlBlocks<Partial<DocumentedJob> & { readonly load?: DocumentedJob }>('guides/smoke-tests.md');
+const backgroundStepJob = RECIPES.find(({ steps }) => steps?.some((step) => 'background' in step)) as DocumentedJob;
 const separateLoadJob = RECIPES.find(({ load }) => load !== undefined)?.load;
 
-const readRecipeInputs = (shop: Shop, job: Job | undefined): Inputs => ({
-  ...inputsIn(job, { 'secrets.KUBECONFIG': shop.cluster.kubeconfig() })[0],
+const readRecipeInputs = (shop: Shop, job: DocumentedJob | undefined): StepInputs => ({
+  ...getActionStepInputs(job, { 'secrets.KUBECONFIG': shop.cluster.kubeconfig() })[0],
   prometheus: shop.prometheus.url,
 });
 
 describe.concurrent("the guide's load test recipes", () => {
   test.each([
-    [GOOD, 'promoted', GOOD],
-    [BAD, 'rolled-back', STABLE],
+    [GOOD_IMAGE, 'promoted', GOOD_IMAGE],
+    [BAD_IMAGE, 'rolled-back', STABLE_IMAGE],
   ])('a background load test lets an app without users be analysed: %s is %s', (image, status, stable) =>
     inShop({ prometheus: { scrapeIntervalMs: 5_000 } }, async (shop) => {
       // Both workflow steps start together, and the load tool takes a few seconds to start.
@@ -25,22 +25,22 @@ describe.concurrent("the guide's load test recipes", () => {
 
       expect(release.outputs['status'], release.stdout).toBe(status);
       expect(release.result.harm.canaryRequests).toBeGreaterThan(0);
-      expect(imageOfStable(shop)).toBe(stable);
+      expect(readShopStableImage(shop)).toBe(stable);
     })(),
   );
 
   test(
     'a load test in a second job aborts the release when it fails',
     inShop({ rps: 20 }, async (shop) => {
-      const release = begin(shop, { interval: '60s' });
-      await release.said(HOLDING);
+      const release = startShopRelease(shop, { interval: '60s' });
+      await release.said(HOLDING_WEIGHT);
       const clearedInputs = { image: '', route: '', weights: '', interval: '', drain: '' };
       const abortStep = await shop.release({ ...clearedInputs, ...readRecipeInputs(shop, separateLoadJob) });
 
       expect(abortStep.code, abortStep.stdout).toBe(0);
       expectStatus(await release.ended, 'aborted', 'aborted-by-user', 1);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

@@ -1,60 +1,69 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { rightsIn } from '../e2e/harness/roles.ts';
-import { type AppOptions, type Served, serveApp } from '../sandbox/pod-app.ts';
-import { blocksOn } from '../sandbox/runner/workflow.ts';
+import { parsePrintedPermissions } from '../e2e/harness/roles.ts';
+import { type PodAppOptions, type ServedRequest, servePodApp } from '../sandbox/pod-app.ts';
+import { readDocsYamlBlocks } from '../sandbox/runner/workflow.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { startServer } from '../unit/system/http/server.ts';
-import { expectFinding, rulesIn } from './findings.ts';
-import { LONG, pass } from './lifecycle.ts';
-import { HOLDING } from './log-lines.ts';
-import { serve } from './serve.ts';
+import { startTestHttpServer } from '../unit/system/http/server.ts';
+import { expectFinding, listFindingRuleIds } from './findings.ts';
+import { LONG_TIMEOUT, waitMs } from './lifecycle.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { startMockServerForTest } from './serve.ts';
 import {
-  canaryWeight,
-  expectClean,
+  expectCleanedUp,
   expectRejected,
-  GOOD,
-  type Inputs,
+  findPatchedCanaryWeight,
+  GOOD_IMAGE,
   inShop,
-  type Release,
-  releaseWithoutCluster,
+  type ReleaseRun,
+  runActionWithoutCluster,
   type Shop,
-  STABLE,
+  STABLE_IMAGE,
+  type StepInputs,
 } from './shop.ts';
-import { annotate, begin, entriesOf, expectStatus, give, imageOfStable, stateOf } from './steering.ts';
+import {
+  expectStatus,
+  getRolloutEntries,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
 
 const API_KEY = 'load-key-7f3c91d2e8';
 const UNDER_LOAD = /Analysing the canary under load/;
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-const [GUIDE_READ_INPUTS = {}, GUIDE_WRITE_INPUTS = {}, GUIDE_URL_INPUTS = {}] = blocksOn<{ with: Inputs }>(
-  'guides/load-testing.md',
-).map((block) =>
+const [GUIDE_READ_INPUTS = {}, GUIDE_WRITE_INPUTS = {}, GUIDE_URL_INPUTS = {}] = readDocsYamlBlocks<{
+  with: StepInputs;
+}>('guides/load-testing.md').map((block) =>
   Object.fromEntries(Object.entries(block.with).map(([name, text]) => [name, text.replace(/\$\{\{.*\}\}/, API_KEY)])),
 );
-const LOAD_INPUTS: Inputs = { load: '/api/orders', prometheus: '', weights: '20, 50', interval: '10s' };
+const LOAD_INPUTS: StepInputs = { load: '/api/orders', prometheus: '', weights: '20, 50', interval: '10s' };
 
 const buildImageWithBehaviour = (behaviour: string): string => `registry.example/checkout:2.0.0-${behaviour}`;
-const isServedByCanary = ({ pod }: Served): boolean => pod.startsWith('checkout-canary-');
+const isServedByCanary = ({ pod }: ServedRequest): boolean => pod.startsWith('checkout-canary-');
 
 interface LoadResult {
   readonly load?: readonly {
     readonly errors: { readonly canary: Readonly<Record<'requests' | 'failures', number>> };
   }[];
 }
-const getLoadResult = (release: Release): LoadResult => release.result as LoadResult;
+const getLoadResult = (release: ReleaseRun): LoadResult => release.result as LoadResult;
 
 /** Returns the time at which the canary first got a weight above 0, or Infinity if it never did. */
 const findFirstShiftTime = ({ cluster }: Shop): number =>
-  cluster.writes().find((call) => !call.dryRun && Number(canaryWeight(call) ?? 0) > 0)?.at ?? Number.POSITIVE_INFINITY;
+  cluster.writes().find((call) => !call.dryRun && Number(findPatchedCanaryWeight(call) ?? 0) > 0)?.at ??
+  Number.POSITIVE_INFINITY;
 
 const limitChangeToCanary =
-  (change: NonNullable<AppOptions['change']>): NonNullable<AppOptions['change']> =>
+  (change: NonNullable<PodAppOptions['change']>): NonNullable<PodAppOptions['change']> =>
   (reply, request, pod) =>
     isServedByCanary(request) ? change(reply, request, pod) : reply;
 
-const expectMetricRollback = (release: Release, metric: string): void =>
+const expectMetricRollback = (release: ReleaseRun, metric: string): void =>
   expect(release.outputs, release.stdout).toMatchObject({
     status: 'rolled-back',
     'reason-code': 'metric-failed',
@@ -65,7 +74,7 @@ describe.concurrent('`load` without metrics', () => {
   test(
     '`load` promotes a good version that has no users, at the request rates in the guide',
     inShop({}, async (shop) => {
-      const served = serveApp(shop);
+      const served = servePodApp(shop);
       const release = await shop.release({ ...LOAD_INPUTS, ...GUIDE_READ_INPUTS });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -91,7 +100,7 @@ describe.concurrent('`load` without metrics', () => {
         { request: 'GET /api/orders', errors: { canary: { failures: 0 } } },
         { request: 'GET /api/search', errors: { canary: { failures: 0 } } },
       ]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -103,7 +112,7 @@ describe.concurrent('`load` without metrics', () => {
     ['slow400', 'load: latency'],
   ])('`load` rolls back a %s version on `%s` before any user reaches it', (behaviour, metric) =>
     inShop({ rps: 50 }, async (shop) => {
-      serveApp(shop);
+      servePodApp(shop);
       const release = await shop.release({ ...LOAD_INPUTS, image: buildImageWithBehaviour(behaviour) });
 
       expectMetricRollback(release, metric);
@@ -112,7 +121,7 @@ describe.concurrent('`load` without metrics', () => {
         new Set(['1.4.1 200']),
       );
       expect(release.result.harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     })(),
   );
 
@@ -120,7 +129,7 @@ describe.concurrent('`load` without metrics', () => {
     '`load` rolls back a version that starts to hang at a later step',
     inShop({}, async (shop) => {
       const hangs = (at: number): boolean => at > findFirstShiftTime(shop) + 12_000;
-      serveApp(shop, {
+      servePodApp(shop, {
         change: limitChangeToCanary((reply, { at }) => (hangs(at) ? { ...reply, afterMs: 1 / 0 } : reply)),
       });
       const release = await shop.release({ ...LOAD_INPUTS, interval: '20s' });
@@ -134,7 +143,7 @@ describe.concurrent('`load` without metrics', () => {
     '`load` does not pass a canary on its fast responses while other requests still hang',
     inShop({}, async (shop) => {
       const hangs = (at: number): boolean => Math.floor(at / 1_000) % 4 === 0;
-      serveApp(shop, {
+      servePodApp(shop, {
         change: limitChangeToCanary((reply, { at }) => (hangs(at) ? { ...reply, afterMs: 1 / 0 } : reply)),
       });
       const release = await shop.release({ ...LOAD_INPUTS, load: '{ path: /api/orders, within: 30s }' });
@@ -147,7 +156,7 @@ describe.concurrent('`load` without metrics', () => {
   test(
     '`load` runs in the first step of `route: selector`, and stops the switch to a bad version',
     inShop({ rps: 20, target: 'service/checkout' }, async (shop) => {
-      serveApp(shop);
+      servePodApp(shop);
       const inputs = { ...LOAD_INPUTS, route: 'selector', weights: '', interval: '2s', 'keep-stable': '2s' };
 
       expectMetricRollback(await shop.release({ ...inputs, image: buildImageWithBehaviour('hang') }), 'load: errors');
@@ -158,7 +167,7 @@ describe.concurrent('`load` without metrics', () => {
     }),
   );
 
-  test.each<[string, NonNullable<AppOptions['change']>]>([
+  test.each<[string, NonNullable<PodAppOptions['change']>]>([
     ['a body of half the size', limitChangeToCanary((reply) => ({ ...reply, body: reply.body.slice(1_000) }))],
     ['a body of ten times the size', limitChangeToCanary((reply) => ({ ...reply, body: reply.body.repeat(10) }))],
     [
@@ -168,7 +177,7 @@ describe.concurrent('`load` without metrics', () => {
     ],
   ])('`load` promotes a version with %s', (_what, change) =>
     inShop({}, async (shop) => {
-      serveApp(shop, { change });
+      servePodApp(shop, { change });
       expectStatus(await shop.release({ ...LOAD_INPUTS, load: '/api/orders /api/new' }), 'promoted', 'completed', 0);
     })(),
   );
@@ -176,7 +185,7 @@ describe.concurrent('`load` without metrics', () => {
   test(
     '`load` never passes a request that fails on both stable and the canary',
     inShop({}, async (shop) => {
-      serveApp(shop, { change: (reply, { path }) => (path === '/api/typo' ? { ...reply, status: 401 } : reply) });
+      servePodApp(shop, { change: (reply, { path }) => (path === '/api/typo' ? { ...reply, status: 401 } : reply) });
       const release = await shop.release({ ...LOAD_INPUTS, load: '/api/orders /api/typo', 'no-data-timeout': '10s' });
 
       expectStatus(release, 'rolled-back', 'metric-no-data', 1);
@@ -191,7 +200,7 @@ describe.concurrent('`load` without metrics', () => {
     { kind: 'status', code: 503, reason: 'ServiceUnavailable', message: 'by order of the test' },
   ] as const)("`load` waits out the API server's own $kind $code, and does not blame the canary", (answer) =>
     inShop({}, async (shop) => {
-      serveApp(shop);
+      servePodApp(shop);
       const fault = { until: 0, hits: 0 };
       shop.cluster.faults.push({
         matches: ({ path }) => {
@@ -214,8 +223,8 @@ describe.concurrent('`load` without metrics', () => {
     '`load` ignores a deleted canary pod, and continues with its replacement',
     inShop({}, async (shop) => {
       const deletedPods = new Set<string>();
-      const served = serveApp(shop, { change: (reply, { pod }) => (deletedPods.has(pod) ? null : reply) });
-      const run = begin(shop, { ...LOAD_INPUTS, interval: '30s' });
+      const served = servePodApp(shop, { change: (reply, { pod }) => (deletedPods.has(pod) ? null : reply) });
+      const run = startShopRelease(shop, { ...LOAD_INPUTS, interval: '30s' });
       await run.said(UNDER_LOAD);
       await shop.until('requests', () => served.filter(isServedByCanary).length > 10);
       const name = served.find(isServedByCanary)?.pod ?? '';
@@ -234,26 +243,26 @@ describe.concurrent('`load` without metrics', () => {
   test(
     'with `route: replicas`, `load` starts at the first weight, reports that, and `promote` cannot skip it',
     inShop({}, async (shop) => {
-      serveApp(shop);
-      const run = begin(shop, {
+      servePodApp(shop);
+      const run = startShopRelease(shop, {
         ...LOAD_INPUTS,
         route: 'replicas',
         weights: '25',
         image: buildImageWithBehaviour('hang'),
       });
-      await run.said(HOLDING);
-      await annotate(shop, 'promote');
+      await run.said(HOLDING_WEIGHT);
+      await sendCommandByAnnotation(shop, 'promote');
       const release = await run.ended;
 
       expectMetricRollback(release, 'load: errors');
-      expect(rulesIn(release)).toContain('load-after-first-user');
+      expect(listFindingRuleIds(release)).toContain('load-after-first-user');
     }),
   );
 
   test(
     'a `load` failure is only a warning with `mode: dry-run`',
     inShop({}, async (shop) => {
-      serveApp(shop);
+      servePodApp(shop);
       const release = await shop.release({
         ...LOAD_INPUTS,
         mode: 'dry-run',
@@ -270,12 +279,12 @@ describe.concurrent('`load` with writes and headers', () => {
   test(
     '`plan` sends no POST load, and requires the `pods/proxy` verb for that method',
     inShop({}, async (shop) => {
-      const served = serveApp(shop);
+      const served = servePodApp(shop);
       const plan = await shop.release({ ...LOAD_INPUTS, ...GUIDE_WRITE_INPUTS, command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
       expect(served).toEqual([]);
-      const permissions = rightsIn(plan.summary);
+      const permissions = parsePrintedPermissions(plan.summary);
       expect(permissions.filter(({ resource }) => resource === 'pods/proxy').map(({ verb }) => verb)).toEqual([
         'create',
       ]);
@@ -292,15 +301,15 @@ describe.concurrent('`load` with writes and headers', () => {
   test(
     'does not save `load` headers or bodies, so `resume` needs those inputs again',
     inShop({}, async (shop) => {
-      const served = serveApp(shop);
+      const served = servePodApp(shop);
       const paused = await shop.release({ ...LOAD_INPUTS, ...GUIDE_WRITE_INPUTS, until: '20' });
 
       expectStatus(paused, 'paused', 'paused', 0);
-      expect(JSON.stringify(stateOf(shop))).not.toMatch(new RegExp(`${API_KEY}|sku`));
+      expect(JSON.stringify(readSavedState(shop))).not.toMatch(new RegExp(`${API_KEY}|sku`));
       expect(paused.everything).not.toContain(API_KEY);
-      expectStatus(await give(shop, 'resume'), 'rejected', 'command-refused', 1);
+      expectStatus(await runCommandJob(shop, 'resume'), 'rejected', 'command-refused', 1);
       const before = served.length;
-      expectStatus(await give(shop, 'resume', GUIDE_WRITE_INPUTS), 'promoted', 'completed', 0);
+      expectStatus(await runCommandJob(shop, 'resume', GUIDE_WRITE_INPUTS), 'promoted', 'completed', 0);
       expect(served.length).toBeGreaterThan(before + 90);
       const requestFields = served.map(({ method, body, headers }) => [
         method,
@@ -316,11 +325,11 @@ describe.concurrent('`load` with writes and headers', () => {
     '`resume` continues a GET-only `load` without repeating its inputs',
     inShop({}, async (shop) => {
       const state = { isBroken: false };
-      serveApp(shop, { change: limitChangeToCanary((reply) => (state.isBroken ? { ...reply, body: '' } : reply)) });
+      servePodApp(shop, { change: limitChangeToCanary((reply) => (state.isBroken ? { ...reply, body: '' } : reply)) });
       expectStatus(await shop.release({ ...LOAD_INPUTS, until: '20' }), 'paused', 'paused', 0);
       state.isBroken = true;
 
-      expectMetricRollback(await give(shop, 'resume'), 'load: size');
+      expectMetricRollback(await runCommandJob(shop, 'resume'), 'load: size');
     }),
   );
 });
@@ -336,7 +345,7 @@ describe.concurrent('`load` and broken connections', () => {
     (cutOff) =>
       inShop({}, async (shop) => {
         const isDue = createEveryThirdTrigger();
-        serveApp(shop, { change: limitChangeToCanary((reply) => (isDue() ? { ...reply, cutOff } : reply)) });
+        servePodApp(shop, { change: limitChangeToCanary((reply) => (isDue() ? { ...reply, cutOff } : reply)) });
 
         expectMetricRollback(await shop.release(LOAD_INPUTS), 'load: errors');
         expect(findFirstShiftTime(shop)).toBe(Number.POSITIVE_INFINITY);
@@ -348,7 +357,7 @@ describe.concurrent('`load` and broken connections', () => {
     (framing) =>
       inShop({}, async (shop) => {
         const isDue = createEveryThirdTrigger();
-        const server = await startServer(({ headers }, response) => {
+        const server = await startTestHttpServer(({ headers }, response) => {
           response.writeHead(200, framing);
           response.write('x');
           if (headers['x-canary'] === 'always' && isDue()) setTimeout(() => response.destroy(), 1);
@@ -370,10 +379,10 @@ describe.concurrent('`load` and broken connections', () => {
     ['every third proxied request for a minute', (path, nth) => path.includes('/proxy') && nth % 3 === 0, 60_000],
   ])('does not blame a slower canary for an API server that resets %s', (_what, isHit, forMs) =>
     inShop({}, async (shop) => {
-      serveApp(shop, { change: limitChangeToCanary((reply) => ({ ...reply, afterMs: 80 })) });
-      const run = begin(shop, LOAD_INPUTS);
+      servePodApp(shop, { change: limitChangeToCanary((reply) => ({ ...reply, afterMs: 80 })) });
+      const run = startShopRelease(shop, LOAD_INPUTS);
       await run.said(UNDER_LOAD);
-      await pass(3_450);
+      await waitMs(3_450);
       const fault = { until: Date.now() + forMs, seen: 0, hits: 0 };
       const matches = ({ path }: { readonly path: string }): boolean => {
         const isReset = Date.now() < fault.until && isHit(path, ++fault.seen);
@@ -390,13 +399,13 @@ describe.concurrent('`load` and broken connections', () => {
   test(
     "rolls back for lack of data if the API server fails only the canary's `load` requests",
     inShop({}, async (shop) => {
-      serveApp(shop);
+      servePodApp(shop);
       const isDue = createEveryThirdTrigger();
       shop.cluster.faults.push({
         matches: ({ path }) => /\/pods\/checkout-canary-.*\/proxy/.test(path) && isDue(),
         answer: { kind: 'status', code: 500, reason: 'InternalError', message: 'by order of the test' },
       });
-      const release = await shop.release(LOAD_INPUTS, LONG);
+      const release = await shop.release(LOAD_INPUTS, LONG_TIMEOUT);
 
       expectStatus(release, 'rolled-back', 'metric-no-data', 1);
       expect(release.outputs['reason']).toMatch(/only the canary's requests.*by order of the test/);
@@ -411,16 +420,16 @@ test.each([
   ['{ path: /api/orders, status: 200 }', ['load-fails-on-stable']],
 ])('`plan` with `load: %s`, which stable redirects, reports %j', (load, rules) =>
   inShop({}, async (shop) => {
-    serveApp(shop, { change: (reply) => ({ ...reply, status: 302, body: '' }) });
+    servePodApp(shop, { change: (reply) => ({ ...reply, status: 302, body: '' }) });
 
-    expect(rulesIn(await shop.release({ ...LOAD_INPUTS, command: 'plan', load }))).toEqual(rules);
+    expect(listFindingRuleIds(await shop.release({ ...LOAD_INPUTS, command: 'plan', load }))).toEqual(rules);
   })(),
 );
 
 test('rejects `rate: 0` with a single error', async () => {
-  expect(rulesIn(await releaseWithoutCluster({ load: '- { path: /, rate: 0 }', interval: '1m' }))).toEqual([
-    'invalid-type',
-  ]);
+  expect(listFindingRuleIds(await runActionWithoutCluster({ load: '- { path: /, rate: 0 }', interval: '1m' }))).toEqual(
+    ['invalid-type'],
+  );
 });
 
 test.each([
@@ -429,7 +438,7 @@ test.each([
 ])('`load-url` reaches the canary through the preview header: %s', (status, body) =>
   inShop({}, async (shop) => {
     const tokens = new Set<unknown>();
-    const origin = await serve(({ headers }) => {
+    const origin = await startMockServerForTest(({ headers }) => {
       tokens.add(headers['authorization']);
       return [200, headers['x-canary'] === 'always' ? body : 'orders'];
     });
@@ -452,7 +461,7 @@ describe.concurrent('`load` together with metrics', () => {
     '$what does not count `load` requests as users (app counts them: $isCounted)',
     ({ inputs, isCounted }) =>
       inShop({ rps: 20, prometheus: { scrapeIntervalMs: 2_000 } }, async (shop) => {
-        const served = serveApp(shop, { isCounted });
+        const served = servePodApp(shop, { isCounted });
         const load = '- { path: /api/orders, rate: 20 }';
         const release = await shop.release({ load, weights: '20, 50', interval: '30s', ...inputs });
 
@@ -474,7 +483,7 @@ describe.concurrent('`load` together with metrics', () => {
       const stop = shop.traffic.start({ rps: 50, target: 'httproute/checkout' });
       await shop.measured();
       stop();
-      serveApp(shop);
+      servePodApp(shop);
       const inputs = { load: '/api/orders', interval: '10s', 'min-requests': '10', 'no-data-timeout': '20s' };
 
       expectStatus(await shop.release({ ...inputs, metrics: ERRORS_METRIC }), 'rolled-back', 'metric-no-data', 1);
@@ -502,28 +511,28 @@ describe.concurrent('`load` together with metrics', () => {
 });
 
 describe.concurrent('a run that is interrupted under load, before the first weight', () => {
-  const killRunnerUnderLoad = async (shop: Shop, inputs: Inputs): Promise<void> => {
-    const run = begin(shop, inputs);
-    await shop.until('the saved stage', () => stateOf(shop)?.stage.name === 'load', 60_000);
+  const killRunnerUnderLoad = async (shop: Shop, inputs: StepInputs): Promise<void> => {
+    const run = startShopRelease(shop, inputs);
+    await shop.until('the saved stage', () => readSavedState(shop)?.stage.name === 'load', 60_000);
     expect((await run.die()).signal).toBe('SIGKILL');
   };
 
   test.each([
-    [GOOD, 'promoted', GOOD],
-    [buildImageWithBehaviour('notfound'), 'rolled-back', STABLE],
+    [GOOD_IMAGE, 'promoted', GOOD_IMAGE],
+    [buildImageWithBehaviour('notfound'), 'rolled-back', STABLE_IMAGE],
   ])(
     'after a runner dies under load, the next run analyses %s again: %s',
     (image, status, stable) =>
       inShop({ rps: 20 }, async (shop) => {
-        serveApp(shop);
+        servePodApp(shop);
         await killRunnerUnderLoad(shop, { ...LOAD_INPUTS, image });
         const next = await shop.release({ ...LOAD_INPUTS, image });
 
         expect(next.outputs['status'], next.stdout).toBe(status);
-        expect(imageOfStable(shop)).toBe(stable);
+        expect(readShopStableImage(shop)).toBe(stable);
         expect(Number.isFinite(findFirstShiftTime(shop))).toBe(status === 'promoted');
         expect(shop.traffic.report().lostBy).toEqual({});
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -531,14 +540,14 @@ describe.concurrent('a run that is interrupted under load, before the first weig
   test(
     'a sweep rolls back a run that died under load, and sends no load itself',
     inShop({ rps: 20 }, async (shop) => {
-      const served = serveApp(shop);
+      const served = servePodApp(shop);
       await killRunnerUnderLoad(shop, LOAD_INPUTS);
       const before = Date.now();
-      const sweep = await give(shop, 'sweep', { deployment: '' });
+      const sweep = await runCommandJob(shop, 'sweep', { deployment: '' });
 
-      expect(entriesOf(sweep), sweep.stdout).toMatchObject([{ phase: 'rolled-back' }]);
+      expect(getRolloutEntries(sweep), sweep.stdout).toMatchObject([{ phase: 'rolled-back' }]);
       expect(served.filter(({ at }) => at > before + 1_000)).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -546,14 +555,14 @@ describe.concurrent('a run that is interrupted under load, before the first weig
   test(
     'a cancellation stops the load and cleans up',
     inShop({ rps: 20, post: true }, async (shop) => {
-      const served = serveApp(shop);
-      const run = begin(shop, { ...LOAD_INPUTS, image: buildImageWithBehaviour('hang') });
+      const served = servePodApp(shop);
+      const run = startShopRelease(shop, { ...LOAD_INPUTS, image: buildImageWithBehaviour('hang') });
       await shop.until('requests', () => served.filter(isServedByCanary).length > 5, 60_000);
       const before = Date.now();
 
       expectStatus(await run.cancel(), 'aborted', 'cancelled', 1);
       expect(served.filter(({ at }) => at > before + 1_000)).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

@@ -1,17 +1,17 @@
 // Set SHOW_LOG=1 to print the logs of these tests.
 import { expect, test } from 'vitest';
 import { createLineReader } from '../sandbox/runner/commands.ts';
-import { type Inputs, openShop } from './shop.ts';
+import { openShop, type StepInputs } from './shop.ts';
 
 const SCRAPE_INTERVAL_MS = 15_000;
 const HOUR_MS = 3_600_000;
-const QUICK_START: Inputs = { weights: '5, 10, 20, 50, 80', interval: '60s', drain: '', metrics: '- preset: auto' };
+const QUICK_START: StepInputs = { weights: '5, 10, 20, 50, 80', interval: '60s', drain: '', metrics: '- preset: auto' };
 
 /**
  * Runs a release. Returns the lines that GitHub shows, including group titles, and the lines that step debug logging
  * adds.
  */
-const runAndCaptureLog = async (inputs: Inputs, rps: number) => {
+const runAndCaptureLog = async (inputs: StepInputs, rps: number) => {
   const pace = { startDelayMs: 5_000, stopDelayMs: 5_000 };
   const shop = await openShop({ prometheus: { scrapeIntervalMs: SCRAPE_INTERVAL_MS }, pace });
   try {

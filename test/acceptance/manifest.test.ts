@@ -4,11 +4,21 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { provideProgram } from '../sandbox/virtual/programs.ts';
+import { registerMockProgram } from '../sandbox/virtual/programs.ts';
 import { expectFinding } from './findings.ts';
 import { POD_PROGRESS } from './log-lines.ts';
-import type { Release, Shop, ShopOptions } from './shop.ts';
-import { BAD, expectClean, expectRejected, expectUntouched, GOOD, inShop, STABLE, specOf, when } from './shop.ts';
+import type { ReleaseRun, Shop, ShopOptions } from './shop.ts';
+import {
+  BAD_IMAGE,
+  cloneSpec,
+  expectCleanedUp,
+  expectClusterUntouched,
+  expectRejected,
+  GOOD_IMAGE,
+  inShop,
+  onFirstMatchingLine,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 const MANIFEST_PATH = 'k8s/checkout.yaml';
 const LABELS = { app: 'checkout' };
@@ -29,7 +39,7 @@ interface DeploymentOverrides {
 
 /** Builds a Deployment as users write it, without the defaults that the API server fills in. */
 const buildDeploymentManifest = ({
-  image = GOOD,
+  image = GOOD_IMAGE,
   config = CONFIG_MAP.metadata.name,
   spec = {},
   metadata = {},
@@ -66,7 +76,7 @@ const runManifestRelease = async (
   text: string,
   inputs: Readonly<Record<string, string>> = {},
   run: Parameters<Shop['release']>[1] = {},
-): Promise<Release> => {
+): Promise<ReleaseRun> => {
   const workspace = mkdtempSync(join(tmpdir(), 'canary-manifest-'));
   try {
     const path = join(workspace, MANIFEST_PATH);
@@ -99,12 +109,12 @@ describe.concurrent('a release with `manifest`', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
       expect(readStableContainer(shop)).toMatchObject({
-        image: GOOD,
+        image: GOOD_IMAGE,
         env: [{ name: 'LEVEL' }],
         readinessProbe: { httpGet: { port: 'http' } },
       });
       expect(shop.traffic.report().lost).toBe(0);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
 
       const secondRelease = await runManifestRelease(shop, toMultiDocumentYaml(CONFIG_MAP, buildDeploymentManifest()));
       expect(secondRelease.outputs, secondRelease.stdout).toMatchObject({
@@ -117,16 +127,16 @@ describe.concurrent('a release with `manifest`', () => {
   test(
     'rolls back a manifest whose canary is worse, and leaves stable unchanged',
     inShopWithConfigMap({ rps: 200 }, async (shop) => {
-      const before = specOf(shop.object('Deployment', 'checkout'));
+      const before = cloneSpec(shop.object('Deployment', 'checkout'));
       const release = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest({ image: 'IMAGE' })), {
-        image: BAD,
+        image: BAD_IMAGE,
         interval: '20s',
         metrics: ERRORS_METRIC,
       });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-      expect(specOf(shop.object('Deployment', 'checkout'))).toEqual(before);
-      await expectClean(shop);
+      expect(cloneSpec(shop.object('Deployment', 'checkout'))).toEqual(before);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -154,7 +164,7 @@ describe.concurrent('a release with `manifest`', () => {
     inShopWithConfigMap({}, async (shop) => {
       const text = `${stringify(buildDeploymentManifest())}unusual: [http:]\n`;
       const calls: (readonly string[])[] = [];
-      const removeKubectl = provideProgram('with-kubectl', 'kubectl', async (args) => {
+      const removeKubectl = registerMockProgram('with-kubectl', 'kubectl', async (args) => {
         calls.push(args);
         return { stdout: JSON.stringify(buildDeploymentManifest()) };
       });
@@ -194,7 +204,7 @@ describe.concurrent('a release with `manifest`', () => {
       expectFinding(release, 'manifest-stale-config', 'warning', /ConfigMap .*checkout-config-7g2k/);
       expectFinding(release, 'manifest-uncompared-objects', 'warning', /Secret.*keys/);
       expect(release.everything).not.toContain('sesame');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 
@@ -211,14 +221,14 @@ describe.concurrent('a release with `manifest`', () => {
         },
       });
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
-      const listApplyHints = ({ annotations }: Release): string[] =>
+      const listApplyHints = ({ annotations }: ReleaseRun): string[] =>
         annotations.map((annotation) => JSON.stringify(annotation)).filter((text) => text.includes('`apply`'));
-      shop.cluster.apply([buildWorker(STABLE)]);
+      shop.cluster.apply([buildWorker(STABLE_IMAGE)]);
 
       for (const status of ['promoted', 'unchanged']) {
         const release = await runManifestRelease(
           shop,
-          toMultiDocumentYaml(buildDeploymentManifest(), buildWorker(GOOD)),
+          toMultiDocumentYaml(buildDeploymentManifest(), buildWorker(GOOD_IMAGE)),
         );
         expect(release.outputs, release.stdout).toMatchObject({ status });
         expect(listApplyHints(release)).toEqual([
@@ -227,7 +237,7 @@ describe.concurrent('a release with `manifest`', () => {
       }
       const sameWorkerRelease = await runManifestRelease(
         shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ image: STABLE }), buildWorker(STABLE), secret),
+        toMultiDocumentYaml(buildDeploymentManifest({ image: STABLE_IMAGE }), buildWorker(STABLE_IMAGE), secret),
       );
       expect([sameWorkerRelease.outputs['status'], listApplyHints(sameWorkerRelease)]).toEqual(['promoted', []]);
     }),
@@ -306,7 +316,7 @@ describe.concurrent('the first release of a Deployment', () => {
       const { metadata } = shop.object('Deployment', 'checkout');
       expect({ ...metadata.labels }).toEqual({});
       expect(Object.keys(metadata.annotations ?? {}).filter((key) => key.includes('canary-rollout'))).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
 
       const next = await runManifestRelease(
         shop,
@@ -321,7 +331,7 @@ describe.concurrent('the first release of a Deployment', () => {
     inShop(NO_DEPLOYMENT, async (shop) => {
       const release = await runManifestRelease(
         shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE}-crash` })),
+        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE_IMAGE}-crash` })),
         {
           'ready-timeout': '3s',
           'pod-logs': 'summary',
@@ -337,7 +347,7 @@ describe.concurrent('the first release of a Deployment', () => {
       expect(release.outputs['reason']).toContain('CrashLoopBackOff');
       expect(release.summary).toContain('panic: DATABASE_URL is not set');
       expect(shop.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')).toBeNull();
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -357,9 +367,9 @@ describe.concurrent('the first release of a Deployment', () => {
       };
       const release = await runManifestRelease(
         shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE}-crash` })),
+        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE_IMAGE}-crash` })),
         { 'ready-timeout': '3s' },
-        { onLine: when(POD_PROGRESS, editDeployment) },
+        { onLine: onFirstMatchingLine(POD_PROGRESS, editDeployment) },
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'canary-not-ready' });
@@ -375,7 +385,7 @@ describe.concurrent('the first release of a Deployment', () => {
       shop,
       toMultiDocumentYaml(buildDeploymentManifest(overrides)),
       {},
-      { die: die.signal, onLine: when(POD_PROGRESS, () => die.abort()) },
+      { die: die.signal, onLine: onFirstMatchingLine(POD_PROGRESS, () => die.abort()) },
     );
     expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
   };
@@ -395,17 +405,17 @@ describe.concurrent('the first release of a Deployment', () => {
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
       expect({ ...shop.object('Deployment', 'checkout').metadata.labels }).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'the next run deletes a crashing Deployment that a lost runner created',
     inShop(NO_DEPLOYMENT, async (shop) => {
-      await killRunnerDuringCreate(shop, { image: `${STABLE}-crash` });
+      await killRunnerDuringCreate(shop, { image: `${STABLE_IMAGE}-crash` });
       const next = await runManifestRelease(
         shop,
-        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE}-crash` })),
+        toMultiDocumentYaml(buildDeploymentManifest({ image: `${STABLE_IMAGE}-crash` })),
         {
           'ready-timeout': '3s',
         },
@@ -413,20 +423,20 @@ describe.concurrent('the first release of a Deployment', () => {
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'canary-not-ready' });
       expect(shop.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')).toBeNull();
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'a fixed version replaces a crashing Deployment that a lost runner created',
     inShop(NO_DEPLOYMENT, async (shop) => {
-      await killRunnerDuringCreate(shop, { image: `${STABLE}-crash` });
-      const next = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest({ image: GOOD })));
+      await killRunnerDuringCreate(shop, { image: `${STABLE_IMAGE}-crash` });
+      const next = await runManifestRelease(shop, toMultiDocumentYaml(buildDeploymentManifest({ image: GOOD_IMAGE })));
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted' });
       expect(next.outputs['reason']).toContain('there was no canary analysis');
-      expect(readStableContainer(shop)).toMatchObject({ image: GOOD });
-      await expectClean(shop);
+      expect(readStableContainer(shop)).toMatchObject({ image: GOOD_IMAGE });
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -439,7 +449,7 @@ describe.concurrent('the first release of a Deployment', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned', 'reason-code': 'planned' });
       expect(release.summary).toContain('would be created');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { AT_WEIGHT_0, COHORT_OVER, SETTING_WEIGHT_20 } from './log-lines.ts';
-import { expectClean, expectRejected, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable } from './steering.ts';
-import { withWatchdog } from './watchdog-account.ts';
+import { AT_WEIGHT_0, MATCH_STEP_OVER, SETTING_WEIGHT_20 } from './log-lines.ts';
+import { cloneSpec, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
+import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const MATCH_INPUTS = {
   match: 'header x-plan=beta',
@@ -30,20 +30,20 @@ const listNewVersionRequests = (shop: Shop) => shop.traffic.records.filter(({ ve
 
 const inShopWithCohort = (body: (shop: Shop) => Promise<void>) =>
   inShop({ rps: 50 }, async (shop) => {
-    const route = specOf(shop.object('HTTPRoute', 'checkout'));
+    const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
     shop.traffic.start(COHORT_TRAFFIC);
     await body(shop);
     expect(listNewVersionRequests(shop).length).toBeGreaterThan(0);
-    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+    expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     expect(shop.traffic.report().lostBy).toEqual({});
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   });
 
 describe.concurrent('a cohort (`match`)', () => {
   test(
     "reports a cohort's higher error rate, but does not count it as evidence at later weights",
     inShopWithCohort(async (shop) => {
-      const run = begin(shop, MATCH_INPUTS);
+      const run = startShopRelease(shop, MATCH_INPUTS);
       await run.said(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout-canary', 0.15);
       await run.said(SETTING_WEIGHT_20);
@@ -59,14 +59,14 @@ describe.concurrent('a cohort (`match`)', () => {
         listNewVersionRequests(shop).filter(({ code }) => code === 500).length,
       );
       expect(release.report).toMatch(/not analysed, because a cohort/);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
     }),
   );
 
   test(
     'rolls back within seconds of a total failure on the cohort, even after a long healthy period',
     inShopWithCohort(async (shop) => {
-      const run = begin(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
+      const run = startShopRelease(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
       await shop.until('many good answers', () => listNewVersionRequests(shop).length > 1_000, 30_000);
       setPodErrorRate(shop, 'checkout-canary', 1);
       const release = await run.ended;
@@ -76,17 +76,17 @@ describe.concurrent('a cohort (`match`)', () => {
       expect(listNewVersionRequests(shop).filter(({ code }) => code === 500).length).toBeLessThan(
         6 * COHORT_TRAFFIC.rps,
       );
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
   );
 
   test(
     'does not roll back the cohort for an outage of both versions',
     inShopWithCohort(async (shop) => {
-      const run = begin(shop, MATCH_INPUTS);
+      const run = startShopRelease(shop, MATCH_INPUTS);
       await run.said(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout', 0.9);
-      await run.said(COHORT_OVER);
+      await run.said(MATCH_STEP_OVER);
       setPodErrorRate(shop, 'checkout', 0);
 
       expectStatus(await run.ended, 'promoted', 'completed', 0);
@@ -101,17 +101,17 @@ describe.concurrent('a cohort (`match`)', () => {
       const before = listNewVersionRequests(shop).length;
       await shop.until('more of the cohort', () => listNewVersionRequests(shop).length > before + 50);
 
-      expect((await give(shop, 'abort')).outputs).toMatchObject({ status: 'aborted' });
+      expect((await runCommandJob(shop, 'abort')).outputs).toMatchObject({ status: 'aborted' });
     }),
   );
 
   test(
     '`promote` during the `match` step moves to the first weight, and does not skip the analysis',
     inShopWithCohort(async (shop) => {
-      const run = begin(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
+      const run = startShopRelease(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
       await run.said(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout-canary', 0.3);
-      await give(shop, 'promote');
+      await runCommandJob(shop, 'promote');
       const release = await run.ended;
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
@@ -122,7 +122,7 @@ describe.concurrent('a cohort (`match`)', () => {
   test(
     "the watchdog's patch returns the cohort to stable, and `resume` analyses the canary again",
     inShopWithCohort(async (shop) => {
-      await shop.release({ ...MATCH_INPUTS, until: '0', ...withWatchdog(shop) });
+      await shop.release({ ...MATCH_INPUTS, until: '0', ...setUpWatchdogAccount(shop) });
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
       const [resource, name, , patch] = JSON.parse(JSON.stringify(job)).spec.template.spec.containers[0].args.slice(-4);
       expect([resource, name]).toEqual(['services', 'checkout-canary']);
@@ -133,7 +133,7 @@ describe.concurrent('a cohort (`match`)', () => {
       );
       setPodErrorRate(shop, 'checkout-canary', 0.3);
 
-      expectStatus(await give(shop, 'resume'), 'rolled-back', 'metric-failed', 1);
+      expectStatus(await runCommandJob(shop, 'resume'), 'rolled-back', 'metric-failed', 1);
     }),
   );
 

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import type { Release, Shop, ShopOptions } from './shop.ts';
+import type { ReleaseRun, Shop, ShopOptions } from './shop.ts';
 import { expectRejected, inShop } from './shop.ts';
 
 const buildQueryMetric = (query: string): string => `- name: load\n  query: ${JSON.stringify(query)}\n  max: 1000\n`;
 
 const WITH_TRAFFIC: ShopOptions = { rps: 100 };
 
-const expectMetricRejected = async (shop: Shop, metrics: string, code: string): Promise<Release> => {
+const expectMetricRejected = async (shop: Shop, metrics: string, code: string): Promise<ReleaseRun> => {
   const release = await shop.release({ metrics });
   expectRejected(shop, release, code);
   return release;

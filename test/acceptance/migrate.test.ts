@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
-import { expectUntouched, HEAD, type Inputs, openShop, type Release, type Shop } from './shop.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
+import { expectClusterUntouched, HEAD_SHA, openShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
 
 let shop: Shop;
 
@@ -12,12 +12,12 @@ const ARGO_ROLLOUT = {
   spec: { workloadRef: { kind: 'Deployment', name: 'checkout' }, strategy: { canary: { steps: [{ setWeight: 25 }] } } },
 };
 
-const runMigrate = (inputs: Inputs): Promise<Release> =>
+const runMigrate = (inputs: StepInputs): Promise<ReleaseRun> =>
   shop.release(
     { command: 'migrate', deployment: '', namespace: '', comment: 'auto', 'commit-status': 'auto', ...inputs },
     {
       workspace: resolve(import.meta.dirname, '../unit/migrate'),
-      event: pullRequestEvent({ number: 7, headSha: HEAD }),
+      event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }),
     },
   );
 
@@ -29,7 +29,7 @@ const buildListOnlyKubeconfig = (resources: readonly string[]): string =>
   );
 
 beforeAll(async () => {
-  shop = await openShop({ github: { pulls: [{ number: 7, headSha: HEAD }] } });
+  shop = await openShop({ github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } });
   shop.cluster.apply([ARGO_ROLLOUT]);
 });
 afterAll(() => shop.stop());
@@ -69,7 +69,7 @@ test('`migrate` from the cluster writes nothing, and reads no Secrets or ConfigM
 
   expect(summary).toContain('image: registry.example/checkout:');
   expect(shop.cluster.calls.filter(({ resource }) => ['secrets', 'configmaps'].includes(resource))).toEqual([]);
-  expectUntouched(shop);
+  expectClusterUntouched(shop);
 });
 
 test('`migrate` prints the files but no cutover script if it may list only Rollouts', async () => {

@@ -1,15 +1,21 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { configOf, fromObjects, ofArgo, ROUTED, rollout } from '../unit/migrate/translated.ts';
+import {
+  ARGO_ISTIO_ROUTING,
+  buildArgoObject,
+  buildArgoRolloutFixture,
+  getMigratedConfig,
+  migrateFromObjects,
+} from '../unit/migrate/translated.ts';
 import { inShop } from './shop.ts';
 
 const migrateArgoMetric = (query: string, successCondition: string): string => {
   const provider = { prometheus: { address: 'http://p.monitoring:9090', query } };
-  const migration = fromObjects(
-    rollout({ ...ROUTED, analysis: { templates: [{ templateName: 'web' }] } }),
-    ofArgo('AnalysisTemplate', { metrics: [{ name: 'm', successCondition, provider }] }),
+  const migration = migrateFromObjects(
+    buildArgoRolloutFixture({ ...ARGO_ISTIO_ROUTING, analysis: { templates: [{ templateName: 'web' }] } }),
+    buildArgoObject('AnalysisTemplate', { metrics: [{ name: 'm', successCondition, provider }] }),
   );
-  return stringify(configOf(migration).metrics);
+  return stringify(getMigratedConfig(migration).metrics);
 };
 
 const PER_POD_QUERY = 'rate(http_requests_total{pod=~"web-.*"}[1m])';

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_0 } from './log-lines.ts';
-import { BAD, expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable } from './steering.ts';
+import { BAD_IMAGE, cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const MIRROR_INPUTS = {
   mirror: '50%',
@@ -28,32 +28,32 @@ const inShopWithMirroring = (body: (shop: Shop) => Promise<void>) =>
     await shop.until('the gateway', () =>
       JSON.stringify(shop.object('HTTPRoute', 'checkout')).includes('istio.io/gateway-controller","'),
     );
-    const route = specOf(shop.object('HTTPRoute', 'checkout'));
+    const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
     await body(shop);
-    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+    expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     expect(shop.traffic.report().lostBy).toEqual({});
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   });
 
 describe.concurrent('traffic mirroring', () => {
   test(
     'mirroring rolls back a bad version before any user reaches it',
     inShopWithMirroring(async (shop) => {
-      const release = await shop.release({ ...MIRROR_INPUTS, image: BAD });
+      const release = await shop.release({ ...MIRROR_INPUTS, image: BAD_IMAGE });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(Object.keys(shop.traffic.report().versions)).toEqual(['1.4.1']);
       expect(shop.traffic.report().versions['1.4.1']?.failures).toBe(0);
       expect(release.result.harm).toMatchObject({ canaryRequests: 0, canaryFailures: 0 });
       expect(release.report).toMatch(/The canary never had traffic/);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
   );
 
   test(
     'a good version passes the mirror step, and then gets user traffic',
     inShopWithMirroring(async (shop) => {
-      const release = await shop.release({ ...MIRROR_INPUTS, image: GOOD });
+      const release = await shop.release({ ...MIRROR_INPUTS, image: GOOD_IMAGE });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([
@@ -61,19 +61,19 @@ describe.concurrent('traffic mirroring', () => {
         [50, 'passed'],
       ]);
       expect(release.report).toMatch(/copies of 50/);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
     }),
   );
 
   test(
     '`abort` stops mirroring and restores the route',
     inShopWithMirroring(async (shop) => {
-      const run = begin(shop, { ...MIRROR_INPUTS, interval: '60s' });
+      const run = startShopRelease(shop, { ...MIRROR_INPUTS, interval: '60s' });
       await run.said(AT_WEIGHT_0);
-      await give(shop, 'abort');
+      await runCommandJob(shop, 'abort');
 
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
   );
 

@@ -6,9 +6,9 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Scenario } from '../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../sandbox/cluster/objects.ts';
 import { readExample } from '../sandbox/examples/folder.ts';
-import { type Playing, withExample } from '../sandbox/examples/play.ts';
-import { pushEvent } from '../sandbox/github/events.ts';
-import { scratchFolder } from '../sandbox/scratch.ts';
+import { type RunningExample, runWithExample } from '../sandbox/examples/play.ts';
+import { buildPushEvent } from '../sandbox/github/events.ts';
+import { createScratchFolder } from '../sandbox/scratch.ts';
 
 const example = readExample('monorepo');
 const GOOD_SCENARIO: Scenario = { name: 'good', expect: 'promoted', rps: 10 };
@@ -34,7 +34,7 @@ interface Repository {
 }
 
 const createGitRepository = (): Repository => {
-  const root = scratchFolder('canary-monorepo-');
+  const root = createScratchFolder('canary-monorepo-');
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const [origin, clone] = [join(root, 'origin'), join(root, 'clone')];
   const env = { PATH: process.env['PATH'], HOME: root };
@@ -69,14 +69,14 @@ const buildExampleAtCommit = (sha: string): typeof example => ({
 });
 
 /** Pushes the commit, and returns the status of each service that was released. */
-const pushAndRelease = async ({ trigger }: Playing, repository: Repository, sha: string): Promise<object> => {
-  const runs = await trigger(pushEvent(sha), { workspace: repository.checkout(sha) });
+const pushAndRelease = async ({ trigger }: RunningExample, repository: Repository, sha: string): Promise<object> => {
+  const runs = await trigger(buildPushEvent(sha), { workspace: repository.checkout(sha) });
   const results = runs.map(({ outputs }): ServiceResult => JSON.parse(outputs['result'] ?? 'null'));
   expect(results.flatMap(({ findings }) => findings.filter(({ severity }) => severity !== 'note'))).toEqual([]);
   return Object.fromEntries(results.map(({ rollout, status }) => [rollout?.deployment, status]));
 };
 
-const readImageTags = ({ sandbox }: Playing): object =>
+const readImageTags = ({ sandbox }: RunningExample): object =>
   Object.fromEntries(
     sandbox.cluster.list('apps/v1', 'Deployment', 'shop').map((deployment) => {
       const [container] = viewSpec<{ template: PodTemplate }>(deployment).template.spec.containers;
@@ -84,7 +84,7 @@ const readImageTags = ({ sandbox }: Playing): object =>
     }),
   );
 
-const summarizeGitHubReport = ({ sandbox: { github } }: Playing): object => ({
+const summarizeGitHubReport = ({ sandbox: { github } }: RunningExample): object => ({
   rows: github.comments.map(({ body }) =>
     [...body.matchAll(/^\| (\S+) \| `(\w+)`/gm)].map(([, sign, name]) => `${name} ${sign}`),
   ),
@@ -96,7 +96,7 @@ describe('examples/monorepo', () => {
   test('releases every service on the first push, with its own weights and one comment', () => {
     const repository = createGitRepository();
     const first = repository.commit(null, {});
-    const body = async (session: Playing): Promise<void> => {
+    const body = async (session: RunningExample): Promise<void> => {
       expect(await pushAndRelease(session, repository, first)).toEqual({ cart: 'promoted', checkout: 'promoted' });
 
       const listStepTotals = (name: string): readonly string[] =>
@@ -112,7 +112,7 @@ describe('examples/monorepo', () => {
       });
       expect(await pushAndRelease(session, repository, repository.commit(first, { 'README.md': 'docs' }))).toEqual({});
     };
-    return withExample(example, GOOD_SCENARIO, body, first);
+    return runWithExample(example, GOOD_SCENARIO, body, first);
   });
 
   test('releases all services when the shared folder changes, and retries a rolled-back one on the next push', () => {
@@ -120,7 +120,7 @@ describe('examples/monorepo', () => {
     const old = repository.commit(null, {});
     const shared = repository.commit(old, { 'shared/log.js': 'v2' });
     const unrelated = repository.commit(shared, { 'README.md': 'docs' });
-    const body = async (session: Playing): Promise<void> => {
+    const body = async (session: RunningExample): Promise<void> => {
       expect(await pushAndRelease(session, repository, shared)).toEqual({ cart: 'promoted', checkout: 'rolled-back' });
       expect(readImageTags(session)).toEqual({ cart: shared, checkout: old });
       expect(summarizeGitHubReport(session)).toEqual({
@@ -132,7 +132,7 @@ describe('examples/monorepo', () => {
       expect(await pushAndRelease(session, repository, unrelated)).toEqual({ checkout: 'promoted' });
       expect(readImageTags(session)).toEqual({ cart: shared, checkout: unrelated });
     };
-    return withExample(buildExampleAtCommit(old), BAD_SCENARIO, body, shared);
+    return runWithExample(buildExampleAtCommit(old), BAD_SCENARIO, body, shared);
   });
 
   test('releases a change whose run was skipped, and reverts it after a force push', () => {
@@ -141,7 +141,7 @@ describe('examples/monorepo', () => {
     const skipped = repository.commit(old, { 'services/cart/app.js': 'v2' });
     const later = repository.commit(skipped, { 'README.md': 'docs' });
     const forced = repository.commit(old, { 'README.md': 'rewritten' });
-    return withExample(buildExampleAtCommit(old), GOOD_SCENARIO, async (session) => {
+    return runWithExample(buildExampleAtCommit(old), GOOD_SCENARIO, async (session) => {
       expect(await pushAndRelease(session, repository, later)).toEqual({ cart: 'promoted' });
       expect(await pushAndRelease(session, repository, forced)).toEqual({ cart: 'promoted' });
 
@@ -151,8 +151,8 @@ describe('examples/monorepo', () => {
 
   test('the monorepo workflow fails, instead of finding no changes, if it cannot read the cluster', () => {
     const rbac = example.rbac.filter(({ kind }) => kind !== 'RoleBinding');
-    return withExample({ ...example, rbac }, GOOD_SCENARIO, async ({ trigger }) => {
-      await expect(trigger(pushEvent('f'.repeat(40)))).rejects.toThrow('exited with 1');
+    return runWithExample({ ...example, rbac }, GOOD_SCENARIO, async ({ trigger }) => {
+      await expect(trigger(buildPushEvent('f'.repeat(40)))).rejects.toThrow('exited with 1');
     });
   });
 });

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import { expectFinding, rulesIn } from './findings.ts';
-import type { Release, Shop, ShopOptions } from './shop.ts';
-import { expectClean, expectUntouched, GOOD, inShop, of, STABLE } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable, spoilCanary } from './steering.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectFinding, listFindingRuleIds } from './findings.ts';
+import type { ReleaseRun, Shop, ShopOptions } from './shop.ts';
+import { expectCleanedUp, expectClusterUntouched, filterApiCalls, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, injectCanaryErrors, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const LATEST_IMAGE = 'registry.example/checkout:latest';
 const LATEST_INPUTS = { image: LATEST_IMAGE } as const;
@@ -16,9 +16,9 @@ interface Deployment {
 }
 
 const buildLatestTagShop = (podSpec: object = {}, spec: object = {}): ShopOptions => {
-  const [deployment, ...rest] = JSON.parse(JSON.stringify(shopObjects()).replaceAll(STABLE, LATEST_IMAGE)) as [
-    Deployment,
-  ];
+  const [deployment, ...rest] = JSON.parse(
+    JSON.stringify(buildShopObjects()).replaceAll(STABLE_IMAGE, LATEST_IMAGE),
+  ) as [Deployment];
   const { template } = deployment.spec;
   const changedSpec = {
     ...deployment.spec,
@@ -55,11 +55,11 @@ const inShopOnLatestTag = (
     await body(shop, listStableDigests(shop)[0] ?? '');
   });
 
-const expectRejectedWithoutRestart = async (shop: Shop, release: Release, rule: string): Promise<void> => {
+const expectRejectedWithoutRestart = async (shop: Shop, release: ReleaseRun, rule: string): Promise<void> => {
   expect([release.outputs['status'], release.code], release.stdout).toEqual(['rejected', 1]);
   expectFinding(release, rule, 'error');
-  expect(of(shop.cluster.writes(), 'patch', 'deployments')).toEqual([]);
-  await expectClean(shop);
+  expect(filterApiCalls(shop.cluster.writes(), 'patch', 'deployments')).toEqual([]);
+  await expectCleanedUp(shop);
 };
 
 describe.concurrent('a mutable tag that stable already uses', () => {
@@ -72,8 +72,8 @@ describe.concurrent('a mutable tag that stable already uses', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(second).not.toBe(oldDigest);
-      expect(imageOfStable(shop)).toBe(`${LATEST_IMAGE}@${second}`);
-      expect(of(shop.cluster.writes(), 'create', 'pods').map(({ body }) => body)).toMatchObject(
+      expect(readShopStableImage(shop)).toBe(`${LATEST_IMAGE}@${second}`);
+      expect(filterApiCalls(shop.cluster.writes(), 'create', 'pods').map(({ body }) => body)).toMatchObject(
         [LATEST_IMAGE, `${LATEST_IMAGE}@${oldDigest}`].map((image) => ({
           spec: {
             imagePullSecrets: [{ name: 'registry' }],
@@ -88,7 +88,7 @@ describe.concurrent('a mutable tag that stable already uses', () => {
       expectStatus(await shop.release({ command: 'rollback', image: '' }), 'promoted', 'completed', 0);
       expect(listStableDigests(shop)).toEqual([second]);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -96,16 +96,19 @@ describe.concurrent('a mutable tag that stable already uses', () => {
     'pins stable to the old digest, so that pods started after a rollback keep the old build',
     inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
       pushLatestTag(shop, 'bad');
-      const running = begin(shop, { ...LATEST_INPUTS, metrics: ERRORS_METRIC, interval: '20s' });
+      const running = startShopRelease(shop, { ...LATEST_INPUTS, metrics: ERRORS_METRIC, interval: '20s' });
       await running.said(/Step 1\/1/);
-      spoilCanary(shop);
+      injectCanaryErrors(shop);
 
       expectStatus(await running.ended, 'rolled-back', 'metric-failed', 1);
       for (const { metadata } of shop.cluster.list('v1', 'Pod', 'shop'))
         shop.cluster.delete('v1', 'Pod', 'shop', metadata.name);
       await shop.until('new pods', () => listStableDigests(shop).some((digest) => digest !== ''));
       await shop.ready('shop', 'checkout');
-      expect([imageOfStable(shop), listStableDigests(shop)]).toEqual([`${LATEST_IMAGE}@${oldDigest}`, [oldDigest]]);
+      expect([readShopStableImage(shop), listStableDigests(shop)]).toEqual([
+        `${LATEST_IMAGE}@${oldDigest}`,
+        [oldDigest],
+      ]);
     }),
   );
 
@@ -115,9 +118,9 @@ describe.concurrent('a mutable tag that stable already uses', () => {
       const release = await shop.release(LATEST_INPUTS);
 
       expectStatus(release, 'unchanged', 'already-running', 0);
-      expect(rulesIn(release)).not.toContain('image-mutable-tag');
-      expect(imageOfStable(shop)).toBe(LATEST_IMAGE);
-      await expectClean(shop);
+      expect(listFindingRuleIds(release)).not.toContain('image-mutable-tag');
+      expect(readShopStableImage(shop)).toBe(LATEST_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -143,7 +146,7 @@ describe.concurrent('a mutable tag that stable already uses', () => {
       const workspace = mkdtempSync(join(tmpdir(), 'moving-tag-'));
       onTestFinished(() => rmSync(workspace, { recursive: true }));
       writeFileSync(join(workspace, 'app.json'), JSON.stringify(buildLatestTagShop().objects?.[0]));
-      const runRelease = (): Promise<Release> => shop.release({ manifest: 'app.json', image: '' }, { workspace });
+      const runRelease = (): Promise<ReleaseRun> => shop.release({ manifest: 'app.json', image: '' }, { workspace });
 
       expectStatus(await runRelease(), 'promoted', 'completed', 0);
       expect(listStableDigests(shop)).not.toContain(oldDigest);
@@ -155,19 +158,19 @@ describe.concurrent('a mutable tag that stable already uses', () => {
     'the next run releases a moved tag after the runner dies while pinning stable or during a step',
     inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
       pushLatestTag(shop, 'second');
-      const first = begin(shop, LATEST_INPUTS);
+      const first = startShopRelease(shop, LATEST_INPUTS);
       await first.said(/Pinning stable/);
-      await shop.until('the pin', () => imageOfStable(shop) !== LATEST_IMAGE);
+      await shop.until('the pin', () => readShopStableImage(shop) !== LATEST_IMAGE);
       await first.die();
-      const second = begin(shop, { ...LATEST_INPUTS, interval: '10s' });
+      const second = startShopRelease(shop, { ...LATEST_INPUTS, interval: '10s' });
       await second.said(/Step 1\/1/);
       await second.die();
       expect(listStableDigests(shop)).toEqual([oldDigest]);
-      const canaryCount = of(shop.cluster.writes(), 'create', 'deployments').length;
+      const canaryCount = filterApiCalls(shop.cluster.writes(), 'create', 'deployments').length;
 
       expectStatus(await shop.release({ ...LATEST_INPUTS, interval: '10s' }), 'promoted', 'completed', 0);
-      expect(of(shop.cluster.writes(), 'create', 'deployments')).toHaveLength(canaryCount);
-      await expectClean(shop);
+      expect(filterApiCalls(shop.cluster.writes(), 'create', 'deployments')).toHaveLength(canaryCount);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -178,7 +181,7 @@ describe.concurrent('a mutable tag that stable already uses', () => {
 
       expectStatus(plan, 'planned', 'planned', 0);
       expectFinding(plan, 'image-mutable-tag', 'warning');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 
@@ -228,12 +231,12 @@ describe.concurrent('a mutable tag that stable already uses', () => {
   test(
     "warns about stable's mutable tag when a unique tag is released, and does not restart stable",
     inShopOnLatestTag(buildLatestTagShop(), async (shop) => {
-      const release = await shop.release({ image: GOOD, until: '50' });
+      const release = await shop.release({ image: GOOD_IMAGE, until: '50' });
 
       expectFinding(release, 'image-stable-mutable-tag', 'warning');
-      expect(imageOfStable(shop)).toBe(LATEST_IMAGE);
-      expect(of(shop.cluster.writes(), 'create', 'pods')).toEqual([]);
-      await give(shop, 'abort');
+      expect(readShopStableImage(shop)).toBe(LATEST_IMAGE);
+      expect(filterApiCalls(shop.cluster.writes(), 'create', 'pods')).toEqual([]);
+      await runCommandJob(shop, 'abort');
     }),
   );
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { shopObjects } from '../sandbox/shop.ts';
-import { expectClean, inShop } from './shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { expectCleanedUp, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
 /** This name has 60 characters. The API server truncates its pod names, and no suffix fits into a label value. */
@@ -15,7 +15,7 @@ interface Template {
 
 /** Builds a shop whose Service selects the pods by a label that is not in the Deployment's selector. */
 const buildLongNamedObjects = (): object[] => {
-  const [deployment, service, route] = shopObjects({
+  const [deployment, service, route] = buildShopObjects({
     name: LONG_APP_NAME,
     image: 'registry.example/storefront:1.0.0',
   }) as {
@@ -58,6 +58,6 @@ test(
     expect(shop.object('Deployment', LONG_APP_NAME).spec).toMatchObject({
       template: { spec: { containers: [{ image: IMAGE }] } },
     });
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   }),
 );

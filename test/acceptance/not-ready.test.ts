@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectClean, HEAD, inShop, outsideFences, weightsIn } from './shop.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { expectCleanedUp, HEAD_SHA, inShop, listWeightOperations, stripFencedBlocks } from './shop.ts';
 
 /** The pod's failure reason must appear before this timeout, even on a busy machine that stalls for seconds. */
 const READY_TIMEOUT = '10s';
@@ -21,13 +21,13 @@ const HOSTILE_LOG = [
 const expectCanaryHadNoTraffic = (shop: Shop): void => {
   const weights = shop.cluster
     .writes()
-    .flatMap((call) => weightsIn(call).filter(({ path }) => path.endsWith('/1/weight')));
+    .flatMap((call) => listWeightOperations(call).filter(({ path }) => path.endsWith('/1/weight')));
   expect(weights.filter(({ value }) => value !== 0)).toEqual([]);
   expect(Object.keys(shop.traffic.report().versions)).toEqual(['1.4.1']);
   expect(shop.traffic.report().lost).toBe(0);
 };
 
-const expectNotReadyRollback = async (shop: Shop, release: Release): Promise<void> => {
+const expectNotReadyRollback = async (shop: Shop, release: ReleaseRun): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({
     status: 'rolled-back',
     'reason-code': 'canary-not-ready',
@@ -36,7 +36,7 @@ const expectNotReadyRollback = async (shop: Shop, release: Release): Promise<voi
   });
   expect(release.code).toBe(1);
   expectCanaryHadNoTraffic(shop);
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
 describe.concurrent('a canary that never becomes ready', () => {
@@ -84,12 +84,12 @@ describe.concurrent('a canary that never becomes ready', () => {
       {
         rps: 50,
         app: { templateAnnotations: { 'sandbox/logs': HOSTILE_LOG } },
-        github: { pulls: [{ number: 7, headSha: HEAD }] },
+        github: { pulls: [{ number: 7, headSha: HEAD_SHA }] },
       },
       async (shop) => {
         const release = await shop.release(
           { image: CRASHING_IMAGE, 'ready-timeout': READY_TIMEOUT, 'pod-logs': 'comment', comment: 'auto' },
-          { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+          { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
         );
 
         await expectNotReadyRollback(shop, release);
@@ -97,7 +97,7 @@ describe.concurrent('a canary that never becomes ready', () => {
         for (const text of [release.summary, comment?.body ?? '']) {
           expect(text).toContain('a command in a log');
           expect(text).not.toContain(ESCAPE);
-          expect(outsideFences(text)).not.toMatch(/<img|a command in a log|@everyone/);
+          expect(stripFencedBlocks(text)).not.toMatch(/<img|a command in a log|@everyone/);
         }
         expect(release.annotations.map(({ message }) => message).join('\n')).not.toContain('a command in a log');
         expect(release.stdout.split('\n').filter((line) => /^\s*(::error::a|##\[)/.test(line))).toEqual([]);

@@ -1,14 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { eventsOf, type Receivers, slackOf, startReceivers } from '../sandbox/receivers.ts';
-import { expectOver, type Followed, pass, under } from './followed.ts';
-import { BAD, GOOD } from './shop.ts';
+import {
+  formatReceivedEventTypes,
+  listSlackThreadTexts,
+  type MockNotificationTargets,
+  startMockNotificationTargets,
+} from '../sandbox/receivers.ts';
+import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './followed.ts';
+import { BAD_IMAGE, GOOD_IMAGE } from './shop.ts';
 
 const inControllerShopWithNotifiers = (
   name: 'Flagger' | 'Argo',
-  body: (shop: Followed, receivers: Receivers) => Promise<void>,
+  body: (shop: ControllerShop, receivers: MockNotificationTargets) => Promise<void>,
 ) =>
-  under(name, async (shop) => {
-    const receivers = await startReceivers();
+  inControllerShop(name, async (shop) => {
+    const receivers = await startMockNotificationTargets();
     await body(shop, receivers).finally(() => receivers.stop());
   });
 
@@ -20,23 +25,23 @@ describe.concurrent('notifications for a release that a controller runs', () => 
       await shop.start({ ...receivers.inputs, until: '20' }, { env }).ended;
       await shop.give('resume', receivers.inputs, { env: { ...env, GITHUB_RUN_ID: '9' } });
 
-      expect(slackOf(receivers)).toEqual([[expect.stringMatching(/^🟢/)]]);
-      expect(eventsOf(receivers)).toBe('started step step promoted');
+      expect(listSlackThreadTexts(receivers)).toEqual([[expect.stringMatching(/^🟢/)]]);
+      expect(formatReceivedEventTypes(receivers)).toBe('started step step promoted');
       const traces = JSON.stringify(receivers.taken('/otlp/v1/traces'));
       expect(new Set(traces.match(/"traceId":"\w+"/g)).size).toBe(1);
       expect(traces).toMatch(/step 1: 20%.*step 2.*verdict: promoted/);
-      expectOver(shop, GOOD);
+      expectControllerRolloutEnded(shop, GOOD_IMAGE);
     }),
   );
 
   test(
     "a sweep reports Flagger's rollback in the Slack message of a lost runner",
     inControllerShopWithNotifiers('Flagger', async (shop, receivers) => {
-      await (await shop.underWay({ ...receivers.inputs, image: BAD })).die();
-      await pass(90_000);
+      await (await shop.underWay({ ...receivers.inputs, image: BAD_IMAGE })).die();
+      await letTimePass(90_000);
       await shop.give('sweep', receivers.inputs);
 
-      expect(slackOf(receivers)).toEqual([Array(2).fill(expect.stringMatching(/rolled back/))]);
+      expect(listSlackThreadTexts(receivers)).toEqual([Array(2).fill(expect.stringMatching(/rolled back/))]);
     }),
   );
 });

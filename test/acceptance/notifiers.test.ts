@@ -1,30 +1,38 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { eventsOf, FAILURES, fail, KEYS, type Receivers, slackOf, startReceivers } from '../sandbox/receivers.ts';
-import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { HOLDING } from './log-lines.ts';
 import {
-  BAD,
-  expectClean,
-  type Inputs,
+  failNotificationTargets,
+  formatReceivedEventTypes,
+  listSlackThreadTexts,
+  type MockNotificationTargets,
+  NOTIFICATION_FAILURE_MODES,
+  NOTIFICATION_SECRETS,
+  startMockNotificationTargets,
+} from '../sandbox/receivers.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
   inShop,
-  type Release,
+  listWritesSince,
+  type ReleaseRun,
   type Shop,
   type ShopOptions,
-  writesSince,
+  type StepInputs,
 } from './shop.ts';
-import { annotate, begin, stateOf } from './steering.ts';
+import { readSavedState, sendCommandByAnnotation, startShopRelease } from './steering.ts';
 
 interface NotifierSetup {
   readonly shop: Shop;
-  readonly told: Receivers;
-  readonly env: Inputs;
-  job(inputs?: Inputs, env?: Inputs): Promise<Release>;
+  readonly told: MockNotificationTargets;
+  readonly env: StepInputs;
+  job(inputs?: StepInputs, env?: StepInputs): Promise<ReleaseRun>;
 }
 
 const inShopWithNotifiers = (options: ShopOptions, body: (setup: NotifierSetup) => Promise<void>) =>
   inShop(options, async (shop) => {
-    const receivers = await startReceivers();
+    const receivers = await startMockNotificationTargets();
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT: `${receivers.url}/otlp`, OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
     const job: NotifierSetup['job'] = (inputs, extraEnv) =>
       shop.release({ ...receivers.inputs, ...inputs }, { env: { ...env, ...extraEnv } });
@@ -35,14 +43,14 @@ type Span = Readonly<
   Record<'traceId' | 'spanId' | 'parentSpanId' | 'name' | 'startTimeUnixNano' | 'endTimeUnixNano', string>
 >;
 
-const listTraceSpans = (receivers: Receivers): Span[] =>
+const listTraceSpans = (receivers: MockNotificationTargets): Span[] =>
   receivers
     .taken<{ resourceSpans: [{ scopeSpans: [{ spans: Span[] }] }] }>('/otlp/v1/traces')
     .flatMap(({ resourceSpans }) => resourceSpans[0].scopeSpans[0].spans);
-const listNotifyWarnings = ({ annotations }: Release): string[] =>
+const listNotifyWarnings = ({ annotations }: ReleaseRun): string[] =>
   annotations.map(({ message }) => message).filter((message) => message.startsWith('Could not notify'));
 const matchText = (pattern: RegExp | string): unknown => expect.stringMatching(pattern);
-const buildCommandInputs = (name: string): Inputs => ({ command: name, image: '' });
+const buildCommandInputs = (name: string): StepInputs => ({ command: name, image: '' });
 const PAUSING_INPUTS = { weights: '20, 60', until: '20', interval: '3s' };
 
 describe.concurrent('all notification targets together', () => {
@@ -50,21 +58,22 @@ describe.concurrent('all notification targets together', () => {
     'a release over three jobs produces one chat message, one trace and each event once',
     inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
       const first = await job(PAUSING_INPUTS, { TRACEPARENT: `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01` });
-      expect(slackOf(receivers)).toEqual([[matchText(/paused at 20% as planned/)]]);
-      for (const key of Object.values(KEYS)) expect(JSON.stringify(stateOf(shop))).not.toContain(key);
+      expect(listSlackThreadTexts(receivers)).toEqual([[matchText(/paused at 20% as planned/)]]);
+      for (const key of Object.values(NOTIFICATION_SECRETS))
+        expect(JSON.stringify(readSavedState(shop))).not.toContain(key);
       await job(buildCommandInputs('sweep'));
       await sleep(30_000);
       const last = await job(buildCommandInputs('resume'), { GITHUB_RUN_ID: '99' });
 
       expect([first, last].flatMap(listNotifyWarnings)).toEqual([]);
-      expect(slackOf(receivers)).toEqual([[last.summary.split('\n')[0]?.replace(/### |`/g, '')]]);
+      expect(listSlackThreadTexts(receivers)).toEqual([[last.summary.split('\n')[0]?.replace(/### |`/g, '')]]);
       expect(receivers.taken('/slack').map(({ text }) => text)).toContainEqual(matchText(/60% of traffic on 1.4.2/));
       expect([...receivers.teams.values()].map(({ replies }) => replies)).toEqual([[]]);
       expect(receivers.taken('/hook').map(({ text }) => text)).toEqual([
         matchText(/starting/),
         matchText(/serves all traffic/),
       ]);
-      expect(eventsOf(receivers)).toBe('started step paused step promoted');
+      expect(formatReceivedEventTypes(receivers)).toBe('started step paused step promoted');
       expect(receivers.taken('/pagerduty')).toHaveLength(2);
       const { startedAt = '', finishedAt = '' } = last.result.rollout ?? {};
       expect(receivers.taken('/grafana').map((annotation) => 'timeEnd' in annotation)).toEqual([
@@ -94,9 +103,16 @@ describe.concurrent('all notification targets together', () => {
   test(
     'a rollback posts one Slack reply, and a Teams flow that cannot edit gets two cards',
     inShopWithNotifiers({ rps: 50 }, async ({ told: receivers, job }) => {
-      await job({ image: BAD, metrics: ERRORS_METRIC, interval: '10s', 'teams-webhook': `${receivers.url}/template` });
+      await job({
+        image: BAD_IMAGE,
+        metrics: ERRORS_METRIC,
+        interval: '10s',
+        'teams-webhook': `${receivers.url}/template`,
+      });
 
-      expect(slackOf(receivers)).toEqual([[matchText(/rolled back at 50%/), matchText(/error rate too high/)]]);
+      expect(listSlackThreadTexts(receivers)).toEqual([
+        [matchText(/rolled back at 50%/), matchText(/error rate too high/)],
+      ]);
       expect(
         receivers.taken('/slack').filter((message) => JSON.stringify(message).includes('"range":"here"')),
       ).toMatchObject([{ reply_broadcast: true }]);
@@ -111,18 +127,22 @@ describe.concurrent('all notification targets together', () => {
     'requests an approval once despite a notification outage, and traces the wait',
     inShopWithNotifiers({}, async ({ shop, told: receivers, env }) => {
       const steps = '- { weight: 50, interval: 3s, approval: true }';
-      const run = begin(shop, { ...receivers.inputs, weights: '', interval: '', steps }, { env });
-      await run.said(HOLDING);
-      await fail(receivers, '500');
+      const run = startShopRelease(shop, { ...receivers.inputs, weights: '', interval: '', steps }, { env });
+      await run.said(HOLDING_WEIGHT);
+      await failNotificationTargets(receivers, '500');
       await sleep(20_000);
       receivers.fault = () => null;
       await sleep(30_000);
-      expect(slackOf(receivers)).toEqual([[matchText(/waiting for approval/), matchText(/waiting for approval/)]]);
-      await annotate(shop, 'resume');
+      expect(listSlackThreadTexts(receivers)).toEqual([
+        [matchText(/waiting for approval/), matchText(/waiting for approval/)],
+      ]);
+      await sendCommandByAnnotation(shop, 'resume');
       await run.ended;
 
-      expect(slackOf(receivers)).toEqual([[matchText(/serves all traffic/), matchText(/waiting for approval/)]]);
-      expect(eventsOf(receivers)).toBe('started step approval promoted');
+      expect(listSlackThreadTexts(receivers)).toEqual([
+        [matchText(/serves all traffic/), matchText(/waiting for approval/)],
+      ]);
+      expect(formatReceivedEventTypes(receivers)).toBe('started step approval promoted');
       const waitSpan = listTraceSpans(receivers).find(({ name }) => name === 'wait for approval');
       expect((Number(waitSpan?.endTimeUnixNano) - Number(waitSpan?.startTimeUnixNano)) / 1e9).toBeCloseTo(47, -1);
     }),
@@ -131,12 +151,12 @@ describe.concurrent('all notification targets together', () => {
   test(
     'a sweep finalises the Slack message of a lost runner',
     inShopWithNotifiers({}, async ({ shop, told: receivers, env, job }) => {
-      const run = begin(shop, { ...receivers.inputs, interval: '60s' }, { env });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { ...receivers.inputs, interval: '60s' }, { env });
+      await run.said(HOLDING_WEIGHT);
       await run.die();
       await job(buildCommandInputs('sweep'));
 
-      expect(slackOf(receivers)).toEqual([
+      expect(listSlackThreadTexts(receivers)).toEqual([
         [matchText(/ended without finishing/), matchText(/ended without finishing/)],
       ]);
     }),
@@ -149,7 +169,7 @@ describe.concurrent('all notification targets together', () => {
       await shop.release(buildCommandInputs('sweep'));
       await job(buildCommandInputs('abort'));
 
-      expect(slackOf(receivers)).toEqual([[matchText(/aborted/), matchText(/aborted/)]]);
+      expect(listSlackThreadTexts(receivers)).toEqual([[matchText(/aborted/), matchText(/aborted/)]]);
     }),
   );
 
@@ -168,7 +188,7 @@ describe.concurrent('all notification targets together', () => {
   );
 });
 
-const summarizeRelease = (shop: Shop, { code, result }: Release) => ({
+const summarizeRelease = (shop: Shop, { code, result }: ReleaseRun) => ({
   how: [
     code,
     result.status,
@@ -176,7 +196,7 @@ const summarizeRelease = (shop: Shop, { code, result }: Release) => ({
     result.warnings,
     result.steps.map(({ weight, verdict }) => [weight, verdict]),
   ],
-  writes: writesSince(shop, 0).map(({ verb, resource, name }) => `${verb} ${resource} ${name}`),
+  writes: listWritesSince(shop, 0).map(({ verb, resource, name }) => `${verb} ${resource} ${name}`),
   ms: Date.parse(result.rollout?.finishedAt ?? '') - Date.parse(result.rollout?.startedAt ?? ''),
   afterMs: Date.now() - Date.parse(result.rollout?.finishedAt ?? ''),
 });
@@ -185,9 +205,9 @@ describe.concurrent('failing notification targets', () => {
   test("failing notifications change neither a release's writes nor its duration, and each warns once", async () => {
     const baselines: ReturnType<typeof summarizeRelease>[] = [];
     await inShop({}, async (shop) => void baselines.push(summarizeRelease(shop, await shop.release())))();
-    for (const failure of FAILURES)
+    for (const failure of NOTIFICATION_FAILURE_MODES)
       await inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
-        await fail(receivers, failure);
+        await failNotificationTargets(receivers, failure);
         const release = await job();
         const { ms, afterMs, ...summary } = summarizeRelease(shop, release);
 
@@ -197,8 +217,9 @@ describe.concurrent('failing notification targets', () => {
         const expectedError = { down: 'ECONNREFUSED', slow: 'no response' }[String(failure)] ?? `HTTP ${failure}`;
         expect(listNotifyWarnings(release)).toEqual(Array(8).fill(matchText(expectedError)));
         if (failure === '429') expect(receivers.requests).toHaveLength(8);
-        for (const key of [...Object.values(KEYS), `${receivers.url}/`]) expect(release.everything).not.toContain(key);
-        await expectClean(shop);
+        for (const key of [...Object.values(NOTIFICATION_SECRETS), `${receivers.url}/`])
+          expect(release.everything).not.toContain(key);
+        await expectCleanedUp(shop);
       })();
   });
 
@@ -209,9 +230,13 @@ describe.concurrent('failing notification targets', () => {
     'slow notifications leave a cancellation with `on-cancel: %s` enough time to set its outputs',
     (onCancel, status) =>
       inShopWithNotifiers({}, async ({ shop, told: receivers, env }) => {
-        await fail(receivers, 'slow');
-        const run = begin(shop, { ...receivers.inputs, interval: '60s', drain: '4s', 'on-cancel': onCancel }, { env });
-        await run.said(HOLDING);
+        await failNotificationTargets(receivers, 'slow');
+        const run = startShopRelease(
+          shop,
+          { ...receivers.inputs, interval: '60s', drain: '4s', 'on-cancel': onCancel },
+          { env },
+        );
+        await run.said(HOLDING_WEIGHT);
 
         expect((await run.cancel()).outputs).toMatchObject({ status });
       })(),

@@ -2,11 +2,20 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_50 } from './log-lines.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, type Shop, STABLE } from './shop.ts';
-import { annotate, begin, entriesOf, expectStatus, give, holderOf, imageOfStable, lastVersions } from './steering.ts';
+import { BAD_IMAGE, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
+import {
+  expectStatus,
+  getRolloutEntries,
+  listRecentVersions,
+  readLockHolder,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
 
 const HOLD_INPUTS = { 'on-failure': 'hold', hold: '2m', metrics: ERRORS_METRIC, interval: '10s' } as const;
-const FAILING_INPUTS = { ...HOLD_INPUTS, image: BAD } as const;
+const FAILING_INPUTS = { ...HOLD_INPUTS, image: BAD_IMAGE } as const;
 
 const countCanaryPods = ({ cluster }: Shop): number =>
   cluster.list('v1', 'Pod', 'shop').filter(({ metadata }) => metadata.name.includes('canary')).length;
@@ -18,7 +27,7 @@ const runFailedReleaseWithHold = async (shop: Shop): Promise<void> => {
   expectStatus(await shop.release(FAILING_INPUTS), 'rolled-back', 'metric-failed', 1);
   expect(countCanaryPods(shop)).toBeGreaterThan(0);
   expect(shop.object('HTTPRoute', 'checkout').spec).toEqual(route);
-  expect(holderOf(shop)).toBe('');
+  expect(readLockHolder(shop)).toBe('');
 };
 
 describe.concurrent('on-failure: hold', () => {
@@ -26,16 +35,16 @@ describe.concurrent('on-failure: hold', () => {
     'returns traffic to stable but keeps the failed canary, which a sweep deletes only after `hold`',
     inShop({ rps: 50 }, async (shop) => {
       await runFailedReleaseWithHold(shop);
-      const earlySweep = await give(shop, 'sweep');
+      const earlySweep = await runCommandJob(shop, 'sweep');
       expectStatus(earlySweep, 'accepted', 'swept', 0);
-      expect(entriesOf(earlySweep)).toMatchObject([{ phase: 'rolled-back', weight: 0, failed: false }]);
+      expect(getRolloutEntries(earlySweep)).toMatchObject([{ phase: 'rolled-back', weight: 0, failed: false }]);
       expect(countCanaryPods(shop)).toBeGreaterThan(0);
-      expect(lastVersions(shop)).toEqual(['1.4.1']);
+      expect(listRecentVersions(shop)).toEqual(['1.4.1']);
 
       await waitMs(120_000);
-      expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
-      expect(imageOfStable(shop)).toBe(STABLE);
-      await expectClean(shop);
+      expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -43,9 +52,9 @@ describe.concurrent('on-failure: hold', () => {
     'rejects `promote` for a held failed canary, and `abort` deletes it',
     inShop({ rps: 50 }, async (shop) => {
       await runFailedReleaseWithHold(shop);
-      expectStatus(await give(shop, 'promote'), 'rejected', 'command-refused', 1);
-      expectStatus(await give(shop, 'abort'), 'rolled-back', 'metric-failed', 1);
-      await expectClean(shop);
+      expectStatus(await runCommandJob(shop, 'promote'), 'rejected', 'command-refused', 1);
+      expectStatus(await runCommandJob(shop, 'abort'), 'rolled-back', 'metric-failed', 1);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -53,9 +62,9 @@ describe.concurrent('on-failure: hold', () => {
     'the next sweep deletes a held canary after an `abort` annotation',
     inShop({ rps: 50 }, async (shop) => {
       await runFailedReleaseWithHold(shop);
-      await annotate(shop, 'abort');
-      expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
-      await expectClean(shop);
+      await sendCommandByAnnotation(shop, 'abort');
+      expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -68,8 +77,8 @@ describe.concurrent('on-failure: hold', () => {
       expect(shop.object('Deployment', 'checkout-canary').metadata.uid).not.toBe(firstUid);
 
       expectStatus(await shop.release(HOLD_INPUTS), 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
-      await expectClean(shop);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -90,11 +99,11 @@ describe.concurrent('on-failure: hold', () => {
   test(
     '`on-failure: hold` does not keep the canary after an abort',
     inShop({ rps: 50 }, async (shop) => {
-      const run = begin(shop, HOLD_INPUTS);
+      const run = startShopRelease(shop, HOLD_INPUTS);
       await run.said(AT_WEIGHT_50);
-      await annotate(shop, 'abort');
+      await sendCommandByAnnotation(shop, 'abort');
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -102,13 +111,13 @@ describe.concurrent('on-failure: hold', () => {
     'a sweep cleans up a held canary if the runner is killed at %s',
     (line) =>
       inShop({ rps: 50 }, async (shop) => {
-        const run = begin(shop, FAILING_INPUTS);
+        const run = startShopRelease(shop, FAILING_INPUTS);
         await run.said(line);
         await run.die();
         await waitMs(120_000);
-        expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
-        expect(imageOfStable(shop)).toBe(STABLE);
-        await expectClean(shop);
+        expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
+        expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+        await expectCleanedUp(shop);
       })(),
   );
 

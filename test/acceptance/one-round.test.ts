@@ -1,13 +1,13 @@
 // A single rejection prints every missing RBAC permission. Once that output is applied, the release is promoted.
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { isAllowed, type Rule } from '../sandbox/cluster/access.ts';
+import { isAllowedByRbac, type RbacRule } from '../sandbox/cluster/access.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { grantedRules, readExample } from '../sandbox/examples/folder.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import { expectUntouched, GOOD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
-import { WATCHDOG } from './watchdog-account.ts';
-import { FORMS, inWholeShop } from './whole.ts';
+import { listGrantedRules, readExample } from '../sandbox/examples/folder.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectClusterUntouched, GOOD_IMAGE, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
+import { SHOP_WATCHDOG_INPUTS } from './watchdog-account.ts';
+import { inWholeReleaseShop, WHOLE_RELEASE_MODES } from './whole.ts';
 
 const metadata = { name: 'checkout', namespace: 'shop' };
 
@@ -75,8 +75,8 @@ const NO_ROUTER: RouterSetup = {
   weights: { group: 'apps', resource: 'deployments' },
 };
 
-const FEATURE_INPUTS: Inputs = {
-  ...WATCHDOG,
+const FEATURE_INPUTS: StepInputs = {
+  ...SHOP_WATCHDOG_INPUTS,
   prometheus: 'service://monitoring/prometheus:9090',
   metrics: ERRORS_METRIC,
   checks: '/metrics',
@@ -86,7 +86,7 @@ const inShopWithRouter = (
   { objects, traffic }: RouterSetup,
   body: (shop: Shop) => Promise<void>,
 ): (() => Promise<void>) =>
-  inShop({ objects: [...shopObjects({ route: null }), ...objects, HPA, NETWORK_POLICY] }, async (shop) => {
+  inShop({ objects: [...buildShopObjects({ route: null }), ...objects, HPA, NETWORK_POLICY] }, async (shop) => {
     shop.cluster.podPages.unshift((_pod, _port, path) => (path.startsWith('/api') ? 'ok' : null));
     await shop.ready('shop', 'checkout');
     shop.traffic.start({ rps: 100, target: traffic });
@@ -94,35 +94,35 @@ const inShopWithRouter = (
     await body(shop);
   });
 
-const buildDeployerKubeconfig = ({ cluster }: Shop, rules: readonly Rule[]): string =>
+const buildDeployerKubeconfig = ({ cluster }: Shop, rules: readonly RbacRule[]): string =>
   cluster.kubeconfig(cluster.token('system:serviceaccount:shop:deployer', rules));
 
-const runWithRbacRules = (shop: Shop, inputs: Inputs, rules: readonly Rule[]): Promise<Release> =>
+const runWithRbacRules = (shop: Shop, inputs: StepInputs, rules: readonly RbacRule[]): Promise<ReleaseRun> =>
   shop.release({ ...FEATURE_INPUTS, ...inputs, kubeconfig: buildDeployerKubeconfig(shop, rules) });
 
 /** Parses the report's only YAML block. */
-const parsePrintedManifests = ({ summary }: Release): readonly KubeObject[] => {
+const parsePrintedManifests = ({ summary }: ReleaseRun): readonly KubeObject[] => {
   const blocks = [...summary.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
   expect(blocks, summary).toHaveLength(1);
   return parseAllDocuments(blocks.join('')).map((document) => document.toJS());
 };
 
-const listServiceAccountRules = (name: string, printed: readonly KubeObject[]): readonly Rule[] =>
-  grantedRules([{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace: 'shop' } }, ...printed]);
+const listServiceAccountRules = (name: string, printed: readonly KubeObject[]): readonly RbacRule[] =>
+  listGrantedRules([{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace: 'shop' } }, ...printed]);
 
 /**
  * Simulates `kubectl apply` of the printed RBAC objects. The sandbox attaches RBAC rules to a token, so the rules are
  * returned.
  */
-const applyPrintedRbac = (shop: Shop, printed: readonly KubeObject[]): readonly Rule[] => {
+const applyPrintedRbac = (shop: Shop, printed: readonly KubeObject[]): readonly RbacRule[] => {
   shop.cluster.apply(printed.filter(({ kind }) => kind === 'ServiceAccount'));
   return listServiceAccountRules('deployer', printed);
 };
 
-const splitRulesByVerb = (rules: readonly Rule[]): readonly Rule[] =>
+const splitRulesByVerb = (rules: readonly RbacRule[]): readonly RbacRule[] =>
   rules.flatMap((rule) => rule.verbs.map((verb) => ({ ...rule, verbs: [verb] })));
 
-const describeRbacRule = ({ verbs, resources }: Rule): string => `${verbs} ${resources}`;
+const describeRbacRule = ({ verbs, resources }: RbacRule): string => `${verbs} ${resources}`;
 
 const ROUTER_SETUPS = [GATEWAY, NGINX, ISTIO];
 const CASES = [
@@ -139,7 +139,7 @@ describe.each(CASES)(
       inShopWithRouter(setup, async (shop) => {
         const rejected = await runWithRbacRules(shop, { route }, []);
         expect(rejected.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'forbidden' });
-        expectUntouched(shop);
+        expectClusterUntouched(shop);
         const printed = parsePrintedManifests(rejected);
 
         const release = await runWithRbacRules(shop, { route }, applyPrintedRbac(shop, printed));
@@ -158,13 +158,13 @@ describe.each(CASES)(
         // The sandbox does not run the watchdog's script, so its Role is checked directly.
         const watchdog = { user: 'watchdog', rules: listServiceAccountRules('watchdog', printed) };
         const request = { ...setup.weights, verb: 'patch', name: 'checkout', namespace: 'shop' };
-        expect(isAllowed(watchdog, request)).toBe(true);
+        expect(isAllowedByRbac(watchdog, request)).toBe(true);
       }),
     );
   },
 );
 
-test.each<{ readonly setup: RouterSetup; readonly inputs: Inputs }>([
+test.each<{ readonly setup: RouterSetup; readonly inputs: StepInputs }>([
   { setup: GATEWAY, inputs: { route: '', load: '- { path: /api, method: POST }', checks: '', interval: '10s' } },
   { setup: ISTIO, inputs: { route: '', sticky: 'true' } },
   { setup: NO_ROUTER, inputs: { route: 'selector', strategy: 'blue-green', weights: '', 'keep-stable': '5s' } },
@@ -181,15 +181,17 @@ test.each<{ readonly setup: RouterSetup; readonly inputs: Inputs }>([
   })(),
 );
 
-test.each(FORMS)('applying the Role of one rejection is enough to promote a whole application with %s', (mode) =>
-  inWholeShop(mode, async (shop) => {
-    const deploy = (rules: readonly Rule[]): Promise<Release> =>
-      shop.deploy(GOOD, { kubeconfig: buildDeployerKubeconfig(shop, rules) });
+test.each(WHOLE_RELEASE_MODES)(
+  'applying the Role of one rejection is enough to promote a whole application with %s',
+  (mode) =>
+    inWholeReleaseShop(mode, async (shop) => {
+      const deploy = (rules: readonly RbacRule[]): Promise<ReleaseRun> =>
+        shop.deploy(GOOD_IMAGE, { kubeconfig: buildDeployerKubeconfig(shop, rules) });
 
-    const release = await deploy(applyPrintedRbac(shop, parsePrintedManifests(await deploy([]))));
+      const release = await deploy(applyPrintedRbac(shop, parsePrintedManifests(await deploy([]))));
 
-    expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-  }),
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
+    }),
 );
 
 /** Each case takes about 80 runs, so all cases run only with `FULL=1`. */
@@ -206,7 +208,7 @@ describe.each(MISSING_VERB_CASES)('$setup.name with route $route', ({ setup, rou
       const plan = await runWithRbacRules(shop, inputs, allRules);
       const [, role = ''] = /```yaml\n([\s\S]*?)```/.exec(plan.summary) ?? [];
       const required = role.split('\n').filter((line) => line.endsWith('}'));
-      const isRequired = ({ verbs: [verb], resources }: Rule): boolean =>
+      const isRequired = ({ verbs: [verb], resources }: RbacRule): boolean =>
         required.some(
           (line) => line.includes(`resources: ["${resources}"]`) && new RegExp(`verbs: .*\\b${verb}\\b`).test(line),
         );

@@ -2,16 +2,16 @@
 import { describe, expect, test } from 'vitest';
 import { installApplication, type WholeApp } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { change } from '../sandbox/engines/player.ts';
-import { shopObjects } from '../sandbox/shop.ts';
+import { patchClusterObject } from '../sandbox/engines/player.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { evict, LONG, only, pass } from './lifecycle.ts';
-import { HOLDING } from './log-lines.ts';
-import { GOOD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
-import { begin, expectStatus, imageOfStable, LOCK } from './steering.ts';
+import { buildCommandInputs, evictAppPods, LONG_TIMEOUT, waitMs } from './lifecycle.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { GOOD_IMAGE, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
+import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, startShopRelease } from './steering.ts';
 
 const metadata = { name: 'checkout', namespace: 'shop' };
-const [DEPLOYMENT = {}, SERVICE = {}, HTTP_ROUTE = {}] = shopObjects();
+const [DEPLOYMENT = {}, SERVICE = {}, HTTP_ROUTE = {}] = buildShopObjects();
 const backend = { service: { name: 'checkout', port: { number: 80 } } };
 const INGRESS = {
   apiVersion: 'networking.k8s.io/v1',
@@ -73,7 +73,7 @@ interface Setup {
   readonly written?: object;
 }
 
-type Deploy = (inputs?: Inputs) => Promise<Release>;
+type Deploy = (inputs?: StepInputs) => Promise<ReleaseRun>;
 
 const installShop = (shop: Shop, { router, plan, live, written = live }: Setup): WholeApp | null => {
   const routes = ROUTERS[router].objects;
@@ -98,25 +98,25 @@ const inShopWithTraffic = (setup: Setup, body: (shop: Shop, deploy: Deploy) => P
   inShop({ objects: [] }, async (shop) => {
     const app = installShop(shop, setup);
     const { users, inputs: routeInputs } = ROUTERS[setup.router];
-    change(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { strategy: setup.live } });
+    patchClusterObject(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { strategy: setup.live } });
     await shop.ready('shop', 'checkout');
-    await pass(2_000);
+    await waitMs(2_000);
     shop.cluster.pace.startDelayMs = 5_000;
     shop.traffic.start({ rps: 10, target: users });
-    const planInputs = app?.inputs(GOOD) ?? (setup.plan === 'last-step' ? { 'promote-at': 'last-step' } : {});
+    const planInputs = app?.inputs(GOOD_IMAGE) ?? (setup.plan === 'last-step' ? { 'promote-at': 'last-step' } : {});
     try {
       await body(shop, (inputs) =>
-        shop.release({ ...routeInputs, ...planInputs, ...inputs }, { ...app?.run, ...LONG }),
+        shop.release({ ...routeInputs, ...planInputs, ...inputs }, { ...app?.run, ...LONG_TIMEOUT }),
       );
     } finally {
       app?.close();
     }
   })();
 
-const listSuggestedAllowEntries = ({ summary }: Release): readonly string[] =>
+const listSuggestedAllowEntries = ({ summary }: ReleaseRun): readonly string[] =>
   [...summary.matchAll(/set `allow: (\w+)`/g)].map(([, entry = '']) => entry);
 
-const expectPromotedWithoutLoss = (shop: Shop, release: Release): void => {
+const expectPromotedWithoutLoss = (shop: Shop, release: ReleaseRun): void => {
   expectStatus(release, 'promoted', 'completed', 0);
   expect(shop.traffic.report().lostBy).toEqual({});
 };
@@ -198,7 +198,7 @@ describe('a release that changes the update strategy', () => {
       async (shop, deploy) => {
         const rejected = await deploy();
         const [, patch = ''] = /patch deployment checkout -p '([^']+)'/.exec(rejected.summary) ?? [];
-        change(shop.cluster, shop.object('Deployment', 'checkout'), JSON.parse(patch));
+        patchClusterObject(shop.cluster, shop.object('Deployment', 'checkout'), JSON.parse(patch));
 
         expectFinding(rejected, 'strategy-recreate', 'error');
         expectPromotedWithoutLoss(shop, await deploy());
@@ -216,13 +216,14 @@ describe('ingress-nginx while stable has no ready pod', () => {
   const SETUP: Setup = { router: 'nginx', plan: 'image', live: SAFE_STRATEGY };
   const INPUTS = { route: 'nginx/checkout', 'ready-timeout': '20s' };
   const NEVER_MS = 3_600_000;
-  const getHeadline = ({ summary }: Release): string => summary.split('\n').find((line) => line.startsWith('#')) ?? '';
+  const getHeadline = ({ summary }: ReleaseRun): string =>
+    summary.split('\n').find((line) => line.startsWith('#')) ?? '';
 
   test('a halt reports that users get 503, and does not claim that the canary serves them', () =>
     inShopWithTraffic(SETUP, async (shop) => {
-      const run = begin(shop, INPUTS, LONG);
-      await shop.until('the update of stable', () => imageOfStable(shop) === GOOD, 600_000);
-      evict(shop, 'checkout', NEVER_MS);
+      const run = startShopRelease(shop, INPUTS, LONG_TIMEOUT);
+      await shop.until('the update of stable', () => readShopStableImage(shop) === GOOD_IMAGE, 600_000);
+      evictAppPods(shop, 'checkout', NEVER_MS);
       const release = await run.ended;
 
       expectStatus(release, 'halted', 'promote-failed', 1);
@@ -233,9 +234,9 @@ describe('ingress-nginx while stable has no ready pod', () => {
 
   test('a promotion that recovers from an outage warns about the 503s', () =>
     inShopWithTraffic(SETUP, async (shop) => {
-      const run = begin(shop, INPUTS, LONG);
-      await shop.until('the update of stable', () => imageOfStable(shop) === GOOD, 600_000);
-      evict(shop, 'checkout', 10_000);
+      const run = startShopRelease(shop, INPUTS, LONG_TIMEOUT);
+      await shop.until('the update of stable', () => readShopStableImage(shop) === GOOD_IMAGE, 600_000);
+      evictAppPods(shop, 'checkout', 10_000);
       const release = await run.ended;
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -245,9 +246,9 @@ describe('ingress-nginx while stable has no ready pod', () => {
 
   test('rolls back and reports 503s if stable is scaled to zero behind ingress-nginx', () =>
     inShopWithTraffic(SETUP, async (shop) => {
-      const run = begin(shop, { ...INPUTS, interval: '1m' }, LONG);
-      await run.said(HOLDING);
-      change(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { replicas: 0 } });
+      const run = startShopRelease(shop, { ...INPUTS, interval: '1m' }, LONG_TIMEOUT);
+      await run.said(HOLDING_WEIGHT);
+      patchClusterObject(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { replicas: 0 } });
       const release = await run.ended;
 
       expectStatus(release, 'rolled-back', 'stable-changed', 1);
@@ -257,13 +258,13 @@ describe('ingress-nginx while stable has no ready pod', () => {
 
   test('reports the outage even for a rollout that an older version of the action saved', () =>
     inShopWithTraffic(SETUP, async (shop) => {
-      await shop.release({ ...INPUTS, until: 'promotion' }, LONG);
-      const stateConfigMap = shop.object('ConfigMap', LOCK);
+      await shop.release({ ...INPUTS, until: 'promotion' }, LONG_TIMEOUT);
+      const stateConfigMap = shop.object('ConfigMap', CHECKOUT_LOCK_NAME);
       const state = JSON.parse((stateConfigMap['data'] as { state: string }).state);
       delete state.plan.abilities.needsReadyStable;
-      change(shop.cluster, stateConfigMap, { data: { state: JSON.stringify(state) } });
-      evict(shop, 'checkout', NEVER_MS);
-      const resume = await shop.release(only('resume'), LONG);
+      patchClusterObject(shop.cluster, stateConfigMap, { data: { state: JSON.stringify(state) } });
+      evictAppPods(shop, 'checkout', NEVER_MS);
+      const resume = await shop.release(buildCommandInputs('resume'), LONG_TIMEOUT);
 
       expectStatus(resume, 'halted', 'stable-not-updated', 1);
       expect(getHeadline(resume)).toContain('503');

@@ -2,18 +2,19 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { pushEvent } from '../sandbox/github/events.ts';
-import { documented, inputsIn } from '../sandbox/runner/workflow.ts';
-import { under } from './followed.ts';
-import { BAD, GOOD, HEAD, type Inputs, inShop } from './shop.ts';
+import { buildPushEvent } from '../sandbox/github/events.ts';
+import { getActionStepInputs, readDocumentedWorkflow } from '../sandbox/runner/workflow.ts';
+import { inControllerShop } from './followed.ts';
+import { BAD_IMAGE, GOOD_IMAGE, HEAD_SHA, inShop, type StepInputs } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'canary-page-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-const [EU_INPUTS = {}, US_INPUTS = {}] = inputsIn(documented('guides/status-page.md', 'page').jobs['page'], {}).map(
-  (inputs): Inputs => ({ ...inputs, deployment: '' }),
-);
+const [EU_INPUTS = {}, US_INPUTS = {}] = getActionStepInputs(
+  readDocumentedWorkflow('guides/status-page.md', 'page').jobs['page'],
+  {},
+).map((inputs): StepInputs => ({ ...inputs, deployment: '' }));
 const createTempFolder = (): string => mkdtempSync(join(root, 'folder-'));
 const readStatusPage = (workspace: string): string => readFileSync(join(workspace, 'site/index.html'), 'utf8');
 const listElementTexts = (page: string, tag: string): readonly string[] =>
@@ -24,11 +25,11 @@ const listElementTexts = (page: string, tag: string): readonly string[] =>
 describe.concurrent('the status page', () => {
   test(
     "the status page lists all clusters' rollouts and versions, with one request for the commits",
-    inShop({ github: { commits: [{ sha: HEAD, message: '<img src=x> faster\n\nwhy' }] } }, (eu) =>
+    inShop({ github: { commits: [{ sha: HEAD_SHA, message: '<img src=x> faster\n\nwhy' }] } }, (eu) =>
       inShop({}, async (us) => {
-        const run = { event: pushEvent(HEAD), github: eu.github, workspace: createTempFolder() };
+        const run = { event: buildPushEvent(HEAD_SHA), github: eu.github, workspace: createTempFolder() };
         const clusterInputs = { 'commit-status': 'auto', clusters: 'eu-west, us-east', 'cluster-name': 'eu-west' };
-        await eu.release({ ...clusterInputs, image: `${GOOD}-crash`, 'ready-timeout': '2s' }, run);
+        await eu.release({ ...clusterInputs, image: `${GOOD_IMAGE}-crash`, 'ready-timeout': '2s' }, run);
         await eu.release(clusterInputs, run);
         await us.release({ ...clusterInputs, 'cluster-name': 'us-east', until: '50' }, run);
         const writeCount = us.cluster.writes().length;
@@ -87,10 +88,10 @@ describe.concurrent('the status page', () => {
 test.each(['Flagger', 'Argo'] as const)(
   'after a rollback by %s, the comment, deployment record and status page agree on the old version',
   (name) =>
-    under(name, async (shop) => {
+    inControllerShop(name, async (shop) => {
       const workspace = createTempFolder();
       const clusterInputs = { 'cluster-name': 'eu-west', clusters: 'eu-west', environment: 'production' };
-      const { stdout } = await shop.start({ ...clusterInputs, image: BAD, 'deployment-record': 'true' }).ended;
+      const { stdout } = await shop.start({ ...clusterInputs, image: BAD_IMAGE, 'deployment-record': 'true' }).ended;
       await shop.give('status', EU_INPUTS, { workspace });
 
       expect(shop.comment()).toContain('### 🔴 checkout: rolled back in eu-west');

@@ -1,10 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Inputs, Shop, ShopOptions } from './shop.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, of, STABLE, specOf } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable, lastWord } from './steering.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { Shop, ShopOptions, StepInputs } from './shop.ts';
+import {
+  BAD_IMAGE,
+  cloneSpec,
+  expectCleanedUp,
+  expectRejected,
+  filterApiCalls,
+  GOOD_IMAGE,
+  inShop,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { expectStatus, getFinalStepOutcome, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 interface ObjectShape {
   readonly metadata: { readonly labels: Readonly<Record<string, string>> };
@@ -29,7 +38,7 @@ const buildDeploymentPair = (
   pods: number,
   route: string | null,
 ): ShopOptions => {
-  const [deployment, service, ...rest] = shopObjects({ route }) as [ObjectShape, ObjectShape, ...object[]];
+  const [deployment, service, ...rest] = buildShopObjects({ route }) as [ObjectShape, ObjectShape, ...object[]];
   return {
     objects: [
       buildTrackDeployment(deployment, 'checkout', 'primary', 3),
@@ -43,8 +52,8 @@ const PAIR_BEHIND_SERVICE = buildDeploymentPair({ app: 'checkout' }, 1, null);
 const PAIR_WITH_ROUTE = buildDeploymentPair(buildTrackLabels('primary'), 1, 'checkout');
 
 const PAIR_INPUTS = { 'canary-deployment': 'checkout-b' } as const;
-const REPLICAS_INPUTS: Inputs = { ...PAIR_INPUTS, route: 'replicas', weights: '25, 50', metrics: ERRORS_METRIC };
-const ROUTE_INPUTS: Inputs = { ...PAIR_INPUTS, metrics: ERRORS_METRIC };
+const REPLICAS_INPUTS: StepInputs = { ...PAIR_INPUTS, route: 'replicas', weights: '25, 50', metrics: ERRORS_METRIC };
+const ROUTE_INPUTS: StepInputs = { ...PAIR_INPUTS, metrics: ERRORS_METRIC };
 
 const startPairTraffic = async (shop: Shop, endpoints: number, target: string): Promise<unknown> => {
   await shop.ready('shop', 'checkout');
@@ -53,7 +62,7 @@ const startPairTraffic = async (shop: Shop, endpoints: number, target: string): 
   if (target.startsWith('httproute')) await shop.until('the gateway', () => shop.cluster.dataPlane.rules.size > 0);
   shop.traffic.start({ rps: 200, target });
   await shop.until('metrics of stable', () => shop.traffic.records.length > 240);
-  return specOf(shop.object('Deployment', 'checkout-b'));
+  return cloneSpec(shop.object('Deployment', 'checkout-b'));
 };
 const startServiceTraffic = (shop: Shop): Promise<unknown> => startPairTraffic(shop, 4, 'service/checkout');
 const startRouteTraffic = (shop: Shop): Promise<unknown> => startPairTraffic(shop, 3, 'httproute/checkout');
@@ -62,14 +71,14 @@ const startRouteTraffic = (shop: Shop): Promise<unknown> => startPairTraffic(sho
  * Asserts that `checkout-b` is unchanged apart from `image`, that no Deployment was created or deleted, and that no
  * request was lost.
  */
-const expectPairRestored = async (shop: Shop, before: unknown, image = STABLE): Promise<void> => {
-  const spec = JSON.parse(JSON.stringify(before).replaceAll(STABLE, image)) as unknown;
-  expect(specOf(shop.object('Deployment', 'checkout-b'))).toEqual(spec);
-  expect(of(shop.cluster.calls, 'delete', 'deployments')).toEqual([]);
-  expect(of(shop.cluster.calls, 'create', 'deployments')).toEqual([]);
+const expectPairRestored = async (shop: Shop, before: unknown, image = STABLE_IMAGE): Promise<void> => {
+  const spec = JSON.parse(JSON.stringify(before).replaceAll(STABLE_IMAGE, image)) as unknown;
+  expect(cloneSpec(shop.object('Deployment', 'checkout-b'))).toEqual(spec);
+  expect(filterApiCalls(shop.cluster.calls, 'delete', 'deployments')).toEqual([]);
+  expect(filterApiCalls(shop.cluster.calls, 'create', 'deployments')).toEqual([]);
   await shop.ready('shop', 'checkout-b');
   expect(shop.traffic.report().lostBy).toEqual({});
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
 describe.concurrent.each([
@@ -80,10 +89,10 @@ describe.concurrent.each([
     "rolls back a bad version, and restores the user's canary Deployment",
     inShop(objects, async (shop) => {
       const before = await open(shop);
-      const release = await shop.release({ ...inputs, image: BAD });
+      const release = await shop.release({ ...inputs, image: BAD_IMAGE });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       await expectPairRestored(shop, before);
     }),
   );
@@ -92,11 +101,11 @@ describe.concurrent.each([
     "restores the user's canary Deployment when the run is cancelled",
     inShop({ ...objects, post: true }, async (shop) => {
       const before = await open(shop);
-      const run = begin(shop, { ...inputs, interval: '60s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { ...inputs, interval: '60s' });
+      await run.said(HOLDING_WEIGHT);
       const release = await run.cancel();
 
-      expectStatus(lastWord(release), 'aborted', 'cancelled', 1);
+      expectStatus(getFinalStepOutcome(release), 'aborted', 'cancelled', 1);
       await expectPairRestored(shop, before);
     }),
   );
@@ -105,12 +114,12 @@ describe.concurrent.each([
     "a sweep restores the user's canary Deployment after the runner dies",
     inShop(objects, async (shop) => {
       const before = await open(shop);
-      const run = begin(shop, { ...inputs, interval: '60s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { ...inputs, interval: '60s' });
+      await run.said(HOLDING_WEIGHT);
       await run.die();
-      await give(shop, 'sweep', { deployment: '' });
+      await runCommandJob(shop, 'sweep', { deployment: '' });
 
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       await expectPairRestored(shop, before);
     }),
     180_000,
@@ -126,8 +135,8 @@ describe.concurrent('`canary-deployment` with `route: replicas`', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps).toMatchObject([{ weight: 25 }, { weight: 50 }]);
-      expect(imageOfStable(shop)).toBe(GOOD);
-      await expectPairRestored(shop, before, GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      await expectPairRestored(shop, before, GOOD_IMAGE);
     }),
   );
 
@@ -157,13 +166,13 @@ describe.concurrent('`canary-deployment` with a router', () => {
     "promotes through the route, and leaves the user's canary Deployment on the new version",
     inShop(PAIR_WITH_ROUTE, async (shop) => {
       const before = await startRouteTraffic(shop);
-      const route = specOf(shop.object('HTTPRoute', 'checkout'));
+      const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release(ROUTE_INPUTS);
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
-      await expectPairRestored(shop, before, GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+      await expectPairRestored(shop, before, GOOD_IMAGE);
     }),
   );
 
@@ -171,8 +180,8 @@ describe.concurrent('`canary-deployment` with a router', () => {
     "rolls back if another writer changes the canary Deployment's image, and keeps that image",
     inShop(PAIR_WITH_ROUTE, async (shop) => {
       await startRouteTraffic(shop);
-      const run = begin(shop, { ...ROUTE_INPUTS, interval: '60s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { ...ROUTE_INPUTS, interval: '60s' });
+      await run.said(HOLDING_WEIGHT);
       const otherImage = 'registry.example/checkout:1.4.3';
       const patch = { spec: { template: { spec: { containers: [{ name: 'checkout', image: otherImage }] } } } };
       await fetch(new URL('/apis/apps/v1/namespaces/shop/deployments/checkout-b', shop.cluster.url), {
@@ -188,7 +197,7 @@ describe.concurrent('`canary-deployment` with a router', () => {
       expectStatus(release, 'rolled-back', 'canary-not-ready', 1);
       expect(release.result.reason).toContain('The image of Deployment checkout-b was changed');
       expect(JSON.stringify(shop.object('Deployment', 'checkout-b').spec)).toContain(otherImage);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
+import { BAD_IMAGE, expectRejected, inShop, type Shop } from './shop.ts';
 
 const STORE_DOWN_WARNING = 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable';
 
@@ -20,7 +20,7 @@ describe.concurrent('a partial response from the metrics provider', () => {
     'does not promote a bad release whose failures are missing from a partial response',
     inShop({ rps: 200 }, async (shop) => {
       dropFailureSeries(shop, /canary/);
-      const release = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'no-data-timeout': '2s' });
+      const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC, 'no-data-timeout': '2s' });
 
       expect(release.outputs).toMatchObject({
         status: 'rolled-back',

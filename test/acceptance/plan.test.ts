@@ -1,26 +1,26 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectUntouched, GOOD, HEAD, openShop, STABLE, specOf } from './shop.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectClusterUntouched, GOOD_IMAGE, HEAD_SHA, openShop, STABLE_IMAGE } from './shop.ts';
 
 describe('`command: plan`', () => {
   let shop: Shop;
-  let release: Release;
+  let release: ReleaseRun;
   let before: readonly unknown[];
 
   const snapshotObjects = (): readonly unknown[] => [
     shop.object('Deployment', 'checkout').metadata.resourceVersion,
-    specOf(shop.object('Deployment', 'checkout')),
-    specOf(shop.object('HTTPRoute', 'checkout')),
+    cloneSpec(shop.object('Deployment', 'checkout')),
+    cloneSpec(shop.object('HTTPRoute', 'checkout')),
   ];
 
   beforeAll(async () => {
-    shop = await openShop({ rps: 100, github: { pulls: [{ number: 7, headSha: HEAD }] } });
+    shop = await openShop({ rps: 100, github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } });
     before = snapshotObjects();
     release = await shop.release(
       { command: 'plan', weights: '5, 20, 50', interval: '30s', metrics: ERRORS_METRIC, 'commit-status': 'auto' },
-      { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+      { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
     );
   });
 
@@ -29,7 +29,7 @@ describe('`command: plan`', () => {
   test('`plan` writes nothing and succeeds', () => {
     expect(release.outputs).toMatchObject({ status: 'planned', 'reason-code': 'planned', 'steps-completed': '0' });
     expect(release.code).toBe(0);
-    expectUntouched(shop);
+    expectClusterUntouched(shop);
     expect(snapshotObjects()).toEqual(before);
   });
 
@@ -70,7 +70,7 @@ describe('`command: plan`', () => {
     expect(release.result).toMatchObject({
       schemaVersion: 1,
       status: 'planned',
-      rollout: { routes: ['httproute/checkout'], fromImages: [STABLE], toImages: [GOOD], startedAt: null },
+      rollout: { routes: ['httproute/checkout'], fromImages: [STABLE_IMAGE], toImages: [GOOD_IMAGE], startedAt: null },
       steps: [],
     });
   });

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { pass, under } from './followed.ts';
-import { HOLDING } from './log-lines.ts';
-import { BAD, expectRejected, GOOD, inShop, type Shop, when } from './shop.ts';
-import { expectStatus, give } from './steering.ts';
+import { inControllerShop, letTimePass } from './followed.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { BAD_IMAGE, expectRejected, GOOD_IMAGE, inShop, onFirstMatchingLine, type Shop } from './shop.ts';
+import { expectStatus, runCommandJob } from './steering.ts';
 
 const NO_METRICS_PROVIDER = { prometheus: '' } as const;
 
@@ -19,9 +19,9 @@ const restartPodsThreeTimes = (shop: Shop, pods = listPodMetadata(shop).filter(i
 describe('pods that restart', () => {
   test(
     "a crash loop rolls back a Flagger release, and the report shows the pods' errors",
-    under('Flagger', async (shop) => {
-      const running = await shop.underWay({ image: `${GOOD}-noisy`, 'pod-logs': 'summary' });
-      await pass(3_000);
+    inControllerShop('Flagger', async (shop) => {
+      const running = await shop.underWay({ image: `${GOOD_IMAGE}-noisy`, 'pod-logs': 'summary' });
+      await letTimePass(3_000);
       restartPodsThreeTimes(
         shop,
         listPodMetadata(shop).filter(({ name }) => !name.includes('primary')),
@@ -38,7 +38,7 @@ describe('pods that restart', () => {
     inShop({}, async (shop) => {
       const release = await shop.release(
         { ...NO_METRICS_PROVIDER, interval: '30m' },
-        { onLine: when(HOLDING, () => restartPodsThreeTimes(shop)) },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => restartPodsThreeTimes(shop)) },
       );
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
@@ -55,7 +55,7 @@ describe('pods that restart', () => {
       inShop({}, async (shop) => {
         const release = await shop.release(
           { ...NO_METRICS_PROVIDER, ...inputs },
-          { onLine: when(HOLDING, () => restartPodsThreeTimes(shop)) },
+          { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => restartPodsThreeTimes(shop)) },
         );
 
         expectStatus(release, 'rolled-back', 'metric-failed', 1);
@@ -68,7 +68,7 @@ describe('pods that restart', () => {
       await shop.release({ ...NO_METRICS_PROVIDER, weights: '20, 50', until: '20' });
       restartPodsThreeTimes(shop);
 
-      expectStatus(await give(shop, 'resume'), 'rolled-back', 'metric-failed', 1);
+      expectStatus(await runCommandJob(shop, 'resume'), 'rolled-back', 'metric-failed', 1);
     }),
   );
 
@@ -76,7 +76,7 @@ describe('pods that restart', () => {
     "only reports canary restarts if stable's pods restart as often",
     inShop({}, async (shop) => {
       const release = await shop.release(NO_METRICS_PROVIDER, {
-        onLine: when(HOLDING, () => restartPodsThreeTimes(shop, listPodMetadata(shop))),
+        onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => restartPodsThreeTimes(shop, listPodMetadata(shop))),
       });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -93,7 +93,7 @@ describe('pods that restart', () => {
       const metrics = '- preset: pods\n  dry-run: true';
       const release = await shop.release(
         { ...NO_METRICS_PROVIDER, metrics },
-        { onLine: when(HOLDING, () => restartPodsThreeTimes(shop)) },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => restartPodsThreeTimes(shop)) },
       );
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -109,7 +109,10 @@ describe('pod logs and resource usage in the report', () => {
     "a rollback report shows the canary's first errors above the steps, and links to an existing page",
     inShop({ rps: 100 }, async (shop) => {
       const env = { GITHUB_ACTION_REPOSITORY: 'platform/canary', GITHUB_ACTION_REF: 'v1' };
-      const { summary } = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'pod-logs': 'summary' }, { env });
+      const { summary } = await shop.release(
+        { image: BAD_IMAGE, metrics: ERRORS_METRIC, 'pod-logs': 'summary' },
+        { env },
+      );
 
       const [aboveSteps] = summary.split('\n|');
       expect(aboveSteps).toContain(ERROR_LOG_LINE);
@@ -136,8 +139,8 @@ describe('pod logs and resource usage in the report', () => {
           }),
         );
       const release = await shop.release(
-        { image: `${GOOD}-noisy`, 'pod-logs': 'summary' },
-        { onLine: when(HOLDING, applyPodMetrics) },
+        { image: `${GOOD_IMAGE}-noisy`, 'pod-logs': 'summary' },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, applyPodMetrics) },
       );
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -150,7 +153,7 @@ describe('pod logs and resource usage in the report', () => {
   test(
     'reads no pod logs with `pod-logs: off`',
     inShop({}, async (shop) => {
-      await shop.release({ image: `${GOOD}-noisy`, 'pod-logs': 'off' });
+      await shop.release({ image: `${GOOD_IMAGE}-noisy`, 'pod-logs': 'off' });
 
       expect(shop.cluster.calls.filter(({ resource }) => resource === 'pods/log')).toEqual([]);
     }),

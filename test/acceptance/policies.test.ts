@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../sandbox/cluster/requests.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_50_S } from './log-lines.ts';
-import type { Release, Shop } from './shop.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, of } from './shop.ts';
-import { begin } from './steering.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { BAD_IMAGE, expectCleanedUp, expectRejected, filterApiCalls, GOOD_IMAGE, inShop } from './shop.ts';
+import { startShopRelease } from './steering.ts';
 
 const API_VERSION_BY_KIND = {
   NetworkPolicy: 'networking.k8s.io/v1',
@@ -71,7 +71,7 @@ const inShopWithPolicies = (options: Parameters<typeof inShop>[0], body: (shop: 
   });
 
 /** A create request has the object's name only in its body. */
-const getObjectName = ({ name, body }: Call): string =>
+const getObjectName = ({ name, body }: AuditEntry): string =>
   name || String((body as { metadata?: { name?: unknown } } | null)?.metadata?.name ?? '');
 
 const listPolicyWrites = (shop: Shop, verb: string): string[] =>
@@ -81,7 +81,7 @@ const listPolicyWrites = (shop: Shop, verb: string): string[] =>
     .map((call) => `${call.resource} ${getObjectName(call)}`)
     .sort();
 
-const expectCopiesCreatedAndDeleted = (shop: Shop, { stdout }: Release): void => {
+const expectCopiesCreatedAndDeleted = (shop: Shop, { stdout }: ReleaseRun): void => {
   expect([listPolicyWrites(shop, 'create'), listPolicyWrites(shop, 'delete')], stdout).toEqual([
     EXPECTED_COPIES,
     EXPECTED_COPIES,
@@ -120,19 +120,24 @@ describe.concurrent('policies that select stable but not the canary', () => {
   test(
     'copies policies for the canary by default, and deletes the copies after the promotion',
     inShopWithPolicies({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ image: GOOD, metrics: ERRORS_METRIC });
+      const release = await shop.release({ image: GOOD_IMAGE, metrics: ERRORS_METRIC });
 
       expect(release.outputs['status'], release.stdout).toBe('promoted');
       expect(shop.traffic.report().lost).toBe(0);
       expectCopiesCreatedAndDeleted(shop, release);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'creates policy copies before the canary, and deletes them after it in a rollback',
     inShopWithPolicies({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ copy: COPIED_KINDS, image: BAD, metrics: ERRORS_METRIC, interval: '20s' });
+      const release = await shop.release({
+        copy: COPIED_KINDS,
+        image: BAD_IMAGE,
+        metrics: ERRORS_METRIC,
+        interval: '20s',
+      });
 
       expect(release.outputs['status'], release.stdout).toBe('rolled-back');
       expectCopiesCreatedAndDeleted(shop, release);
@@ -142,14 +147,14 @@ describe.concurrent('policies that select stable but not the canary', () => {
         .map(({ verb, resource }) => `${verb} ${resource}`);
       expect(order.indexOf('create networkpolicies')).toBeLessThan(order.indexOf('create deployments'));
       expect(order.indexOf('delete networkpolicies')).toBeGreaterThan(order.indexOf('delete deployments'));
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'the next run deletes and recreates the policy copies that a dead runner left',
     inShopWithPolicies({}, async (shop) => {
-      const run = begin(shop, { copy: COPIED_KINDS, interval: '50s' });
+      const run = startShopRelease(shop, { copy: COPIED_KINDS, interval: '50s' });
       await run.said(HOLDING_50_S);
       await run.die();
       expect(listPolicyWrites(shop, 'delete')).toEqual([]);
@@ -159,7 +164,7 @@ describe.concurrent('policies that select stable but not the canary', () => {
       expect(next.outputs['status'], next.stdout).toBe('promoted');
       expect(listPolicyWrites(shop, 'create')).toEqual([...EXPECTED_COPIES, ...EXPECTED_COPIES].sort());
       expect(listPolicyWrites(shop, 'delete')).toEqual([...EXPECTED_COPIES, ...EXPECTED_COPIES].sort());
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     180_000,
   );
@@ -172,7 +177,7 @@ describe.concurrent('policies that select stable but not the canary', () => {
       const release = await shop.release({ copy: COPIED_KINDS });
 
       expect(release.outputs['reason-code'], release.stdout).toBe('object-exists');
-      expect(of(shop.cluster.writes(), 'create', 'podmonitors')).toEqual([]);
+      expect(filterApiCalls(shop.cluster.writes(), 'create', 'podmonitors')).toEqual([]);
     }),
   );
 });

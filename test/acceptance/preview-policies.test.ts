@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { expectFinding } from './findings.ts';
-import { expectRejected, inShop, of, type Shop } from './shop.ts';
+import { expectRejected, filterApiCalls, inShop, type Shop } from './shop.ts';
 
 const PREVIEW_INPUTS = { preview: 'header x-canary=always' };
 const buildObject = (apiVersion: string, kind: string, name: string, spec: object) => ({
@@ -18,7 +18,7 @@ const buildAuthorizationPolicy = (name: string, app: string) =>
     rules: [{ from: [{ source: { requestPrincipals: ['*'] } }] }],
   });
 const listCreatedObjects = (shop: Shop, resource: string) =>
-  of(shop.cluster.writes(), 'create', resource).map(({ body }) => body);
+  filterApiCalls(shop.cluster.writes(), 'create', resource).map(({ body }) => body);
 
 describe('an authentication policy on the route', () => {
   test.each([PREVIEW_INPUTS, { match: 'header x-plan=beta', 'match-for': '10s' }])(

@@ -1,8 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_50, AWAITING_APPROVAL, STEPS_PASSED } from './log-lines.ts';
-import { expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable, stateOf, weightsOf } from './steering.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
+import {
+  expectStatus,
+  readRouteWeights,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  startShopRelease,
+} from './steering.ts';
 
 const PREVIEW_INPUTS = { preview: 'header x-canary=always' } as const;
 /** Users get the new version only after a tester has approved the preview. */
@@ -31,25 +38,25 @@ const testWithTraffic = (name: string, body: (shop: Shop) => Promise<void>): voi
   test(
     name,
     inShop({ rps: 200 }, async (shop) => {
-      const route = specOf(shop.object('HTTPRoute', 'checkout'));
+      const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       await body(shop);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
 describe.concurrent('a preview', () => {
   testWithTraffic('shows testers the new version, and no user meets it before its first weight', async (shop) => {
-    const release = begin(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
+    const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
     await release.said(AWAITING_APPROVAL);
     const stop = shop.traffic.start({ rps: 20, target: 'httproute/preview-checkout' });
     await shop.until('testers', () => shop.traffic.records.filter(isTesterRequest).length > 40);
     stop();
     const before = [...shop.traffic.records];
-    expect(weightsOf(shop)).toEqual([100, 0]);
-    const status = await give(shop, 'status');
-    await give(shop, 'resume');
+    expect(readRouteWeights(shop)).toEqual([100, 0]);
+    const status = await runCommandJob(shop, 'status');
+    await runCommandJob(shop, 'resume');
     const ended = await release.ended;
 
     expect(new Set(before.filter(isTesterRequest).map(({ version }) => version))).toEqual(new Set(['1.4.2']));
@@ -62,11 +69,16 @@ describe.concurrent('a preview', () => {
       [0, 'passed'],
       [50, 'passed'],
     ]);
-    expect(imageOfStable(shop)).toBe(GOOD);
+    expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
   });
 
   testWithTraffic('is no evidence: whatever testers break, the users decide', async (shop) => {
-    const release = begin(shop, { ...PREVIEW_INPUTS, weights: '50', interval: '20s', metrics: ERRORS_METRIC });
+    const release = startShopRelease(shop, {
+      ...PREVIEW_INPUTS,
+      weights: '50',
+      interval: '20s',
+      metrics: ERRORS_METRIC,
+    });
     await release.said(AT_WEIGHT_50);
     injectPreviewErrors(shop);
     const stop = shop.traffic.start({ rps: 200, target: 'httproute/preview-checkout' });
@@ -81,20 +93,20 @@ describe.concurrent('a preview', () => {
   });
 
   testWithTraffic('is closed at once when the release is aborted, before anybody met it', async (shop) => {
-    const release = begin(shop, PREVIEW_APPROVAL_INPUTS);
+    const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
     await release.said(AWAITING_APPROVAL);
-    await give(shop, 'abort');
+    await runCommandJob(shop, 'abort');
     const ended = await release.ended;
 
     expectStatus(ended, 'aborted', 'aborted-by-user', 1);
     expect(ended.report).toMatch(/The canary never had traffic/);
-    expect(imageOfStable(shop)).toBe(STABLE);
+    expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
   });
 
   testWithTraffic('does not spare the canary the judgement when it is promoted at weight 0', async (shop) => {
-    const release = begin(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
+    const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
     await release.said(AWAITING_APPROVAL);
-    await give(shop, 'promote');
+    await runCommandJob(shop, 'promote');
     const ended = await release.ended;
 
     expectStatus(ended, 'promoted', 'completed', 0);
@@ -103,25 +115,25 @@ describe.concurrent('a preview', () => {
 
   testWithTraffic('stays open when the job ends at weight 0, until another job lets the users in', async (shop) => {
     const paused = await shop.release({ ...PREVIEW_INPUTS, weights: '0, 50', until: '0' });
-    const previewRouteSpec = specOf(shop.object('HTTPRoute', 'preview-checkout'));
-    const resumed = await give(shop, 'resume');
+    const previewRouteSpec = cloneSpec(shop.object('HTTPRoute', 'preview-checkout'));
+    const resumed = await runCommandJob(shop, 'resume');
 
     expectStatus(paused, 'paused', 'paused', 0);
     expect(paused.report).toMatch(/Try the new version.*curl -L -H 'x-canary: always'/);
     expect(previewRouteSpec).toMatchObject({ rules: [{ backendRefs: [{ name: 'preview-checkout' }] }] });
     expectStatus(resumed, 'promoted', 'completed', 0);
-    expect(imageOfStable(shop)).toBe(GOOD);
+    expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
   });
 
   testWithTraffic('of a runner that died is removed by the sweep', async (shop) => {
-    const release = begin(shop, PREVIEW_APPROVAL_INPUTS);
+    const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
     await release.said(AWAITING_APPROVAL);
     const killedRun = await release.die();
     expect(killedRun.signal).toBe('SIGKILL');
-    expect(stateOf(shop)?.phase).toBe('progressing');
-    const sweep = await give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+    expect(readSavedState(shop)?.phase).toBe('progressing');
+    const sweep = await runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
     expectStatus(sweep, 'accepted', 'swept', 0);
-    expect(imageOfStable(shop)).toBe(STABLE);
+    expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
   });
 });

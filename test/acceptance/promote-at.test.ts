@@ -3,14 +3,24 @@ import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import {
   ANALYSING_STABLE,
   AWAITING_STABLE,
-  COMMITTING,
+  PAST_POINT_OF_NO_RETURN,
   RESTORING_ROUTE,
   RETURNING_TRAFFIC,
   UPDATING_IN_PLACE,
 } from './log-lines.ts';
-import type { Release, Shop } from './shop.ts';
-import { BAD, expectClean, expectUntouched, GOOD, inShop, of, operationsOf, STABLE, weightsIn } from './shop.ts';
-import { begin, expectStatus, imageOfStable } from './steering.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectClusterUntouched,
+  filterApiCalls,
+  GOOD_IMAGE,
+  getPatchOperations,
+  inShop,
+  listWeightOperations,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { expectStatus, readShopStableImage, startShopRelease } from './steering.ts';
 
 const IN_PLACE_INPUTS = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
@@ -18,14 +28,14 @@ const DEAD_RUN_TIMEOUT_MS = 180_000;
 
 /** Returns the weights that the canary was given, in order. */
 const listCanaryWeights = (shop: Shop): unknown[] =>
-  of(shop.cluster.writes(), 'patch', 'httproutes').flatMap((call) =>
-    weightsIn(call).flatMap(({ path, value }) => (path.endsWith('/backendRefs/1/weight') ? [value] : [])),
+  filterApiCalls(shop.cluster.writes(), 'patch', 'httproutes').flatMap((call) =>
+    listWeightOperations(call).flatMap(({ path, value }) => (path.endsWith('/backendRefs/1/weight') ? [value] : [])),
   );
 
 const listCanarySizes = (shop: Shop): unknown[] =>
-  of(shop.cluster.writes(), 'patch', 'deployments')
+  filterApiCalls(shop.cluster.writes(), 'patch', 'deployments')
     .filter(({ name }) => name === 'checkout-canary')
-    .flatMap(operationsOf)
+    .flatMap(getPatchOperations)
     .filter(({ op, path }) => op !== 'test' && path === '/spec/replicas')
     .map(({ value }) => value);
 
@@ -62,20 +72,20 @@ describe.concurrent('promote-at: last-step', () => {
       expect(minReadyPods).toBe(3);
       expect(listCanarySizes(shop)).toEqual([2]);
       expect(listCanaryWeights(shop).filter((weight) => weight === 100)).toEqual([]);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`promote-at: last-step` rolls back a bad version before stable is changed',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...IN_PLACE_INPUTS, image: BAD, interval: '20s' });
+      const release = await shop.release({ ...IN_PLACE_INPUTS, image: BAD_IMAGE, interval: '20s' });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(imageOfStable(shop)).toBe(STABLE);
-      await expectClean(shop);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -87,13 +97,13 @@ describe.concurrent('promote-at: last-step', () => {
       expectStatus(release, 'planned', 'planned', 0);
       expect(release.report).toContain('After the last step stable is updated in place');
       expect(release.report).toContain('up to 6 canary and stable pods at a time');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 });
 
 const CRASH_POINTS: readonly (readonly [stage: string, line: RegExp])[] = [
-  ['the point of no return', COMMITTING],
+  ['the point of no return', PAST_POINT_OF_NO_RETURN],
   ["stable's update", UPDATING_IN_PLACE],
   ['the wait for stable', AWAITING_STABLE],
   ['the judgement of the updated stable', ANALYSING_STABLE],
@@ -106,15 +116,15 @@ describe.concurrent('`promote-at: last-step` after a runner dies', () => {
     'after a crash at %s, the next run finishes the in-place promotion and loses no request',
     (_, line) =>
       inShop({ rps: 20 }, async (shop) => {
-        const run = begin(shop, { ...IN_PLACE_INPUTS, weights: '50' });
+        const run = startShopRelease(shop, { ...IN_PLACE_INPUTS, weights: '50' });
         await run.said(line);
         expect((await run.die()).signal).toBe('SIGKILL');
-        const next: Release = await shop.release({ ...IN_PLACE_INPUTS, weights: '50' });
+        const next: ReleaseRun = await shop.release({ ...IN_PLACE_INPUTS, weights: '50' });
 
         expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted' });
-        expect(imageOfStable(shop)).toBe(GOOD);
+        expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
         expectNoLostRequests(shop);
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );

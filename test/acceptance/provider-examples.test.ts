@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { DROPS, HANGS } from '../sandbox/app/scenario.ts';
-import type { Hit } from '../sandbox/stores/counting.ts';
-import { startStandIn } from '../sandbox/stores/index.ts';
-import { ALB_UNANSWERED, AWS_KEYS, storeInputs, usageOf } from '../sandbox/stores/usages.ts';
-import { BAD, type Inputs, inShop } from './shop.ts';
+import { STATUS_DROPS, STATUS_HANGS } from '../sandbox/app/scenario.ts';
+import type { RecordedRequest } from '../sandbox/stores/counting.ts';
+import { startMockMetricsProvider } from '../sandbox/stores/index.ts';
+import { ALB_UNANSWERED_METRIC, AWS_KEYS, buildProviderInputs, getProviderExample } from '../sandbox/stores/usages.ts';
+import { BAD_IMAGE, inShop, type StepInputs } from './shop.ts';
 
 const DATA_DELAY_MS = 180_000;
 const PROMOTED = 'promoted completed';
@@ -11,8 +11,8 @@ const ROLLED_BACK = 'rolled-back metric-failed';
 
 interface ProviderCase {
   readonly name: string;
-  readonly inputs: Inputs;
-  readonly shown?: (hit: Hit) => Hit;
+  readonly inputs: StepInputs;
+  readonly shown?: (hit: RecordedRequest) => RecordedRequest;
   /** How long stable has had traffic before the release. */
   readonly historyMs?: number;
   readonly end: string;
@@ -33,13 +33,13 @@ const buildProviderReleaseTest = ({
 }: ProviderCase) =>
   inShop({ prometheus: { scrapeIntervalMs: 3_600_000 } }, async (shop) => {
     shop.traffic.start({ rps: 10, target: 'httproute/checkout' });
-    const provider = await startStandIn(name, shop, DATA_DELAY_MS);
+    const provider = await startMockMetricsProvider(name, shop, DATA_DELAY_MS);
     provider.control.shown = shown;
     await new Promise((resolve) => setTimeout(resolve, DATA_DELAY_MS + historyMs));
     const run = await shop
       .release(
         {
-          ...storeInputs(name, provider.url),
+          ...buildProviderInputs(name, provider.url),
           weights: '20, 50',
           interval: '60s',
           'no-data-timeout': '5m',
@@ -55,21 +55,21 @@ const buildProviderReleaseTest = ({
   });
 
 describe.concurrent("CloudWatch's example behind an ALB", () => {
-  const { requests, failures } = usageOf('cloudwatch');
-  const metrics = JSON.stringify([{ name: 'errors', requests, failures }, ALB_UNANSWERED]);
-  const badCase = { name: 'cloudwatch', inputs: { metrics, image: BAD }, end: ROLLED_BACK, weights: [20] };
+  const { requests, failures } = getProviderExample('cloudwatch');
+  const metrics = JSON.stringify([{ name: 'errors', requests, failures }, ALB_UNANSWERED_METRIC]);
+  const badCase = { name: 'cloudwatch', inputs: { metrics, image: BAD_IMAGE }, end: ROLLED_BACK, weights: [20] };
   const goodCase = { name: 'cloudwatch', inputs: { metrics }, end: PROMOTED, weights: [20, 50] };
 
   test(
     'rolls back a canary that hangs instead of failing, at the first weight',
-    buildProviderReleaseTest({ ...badCase, shown: (hit) => (hit.code === 500 ? { ...hit, code: HANGS } : hit) }),
+    buildProviderReleaseTest({ ...badCase, shown: (hit) => (hit.code === 500 ? { ...hit, code: STATUS_HANGS } : hit) }),
   );
 
   test(
     'rolls back a canary that drops every connection, at the first weight',
     buildProviderReleaseTest({
       ...badCase,
-      shown: (hit) => (hit.pod.includes('canary') ? { ...hit, code: DROPS } : hit),
+      shown: (hit) => (hit.pod.includes('canary') ? { ...hit, code: STATUS_DROPS } : hit),
     }),
   );
 
@@ -83,7 +83,7 @@ describe.concurrent("CloudWatch's example behind an ALB", () => {
     'promotes a good release whose clients cancel some requests on both versions',
     buildProviderReleaseTest({
       ...goodCase,
-      shown: (hit) => (Math.abs(Math.sin(hit.at) * 1e4) % 1 < 0.03 ? { ...hit, code: HANGS } : hit),
+      shown: (hit) => (Math.abs(Math.sin(hit.at) * 1e4) % 1 < 0.03 ? { ...hit, code: STATUS_HANGS } : hit),
     }),
   );
 });
@@ -96,6 +96,6 @@ describe.concurrent('Azure Monitor with data a minute later than its default `de
 
   test(
     'rolls back a bad release at the first weight on late Azure Monitor data',
-    buildProviderReleaseTest({ name: 'azure', inputs: { image: BAD }, end: ROLLED_BACK, weights: [20] }),
+    buildProviderReleaseTest({ name: 'azure', inputs: { image: BAD_IMAGE }, end: ROLLED_BACK, weights: [20] }),
   );
 });

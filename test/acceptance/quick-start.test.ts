@@ -1,17 +1,17 @@
 // Runs the README's quick start on a healthy application, with the Role from docs/account.yaml.
 import { expect, test } from 'vitest';
-import { type Played, withApp } from '../sandbox/app/release.ts';
+import { type AppReleaseResult, runWithRealisticApp } from '../sandbox/app/release.ts';
 import type { Exporter, Scenario } from '../sandbox/app/scenario.ts';
-import type { Result } from './shop.ts';
+import type { ResultOutput } from './shop.ts';
 
 const buildHealthyScenario = (exporter: Exporter): Scenario => ({ name: 'quick start', expect: 'promoted', exporter });
 
 /** The sandbox turns comments and commit statuses off, but the quick start leaves them at their defaults. */
 const DEFAULT_REPORTING_INPUTS = { comment: '', 'commit-status': '' };
 
-const parseResultOutput = ({ run }: Played): Result => JSON.parse(run.outputs['result'] ?? 'null');
+const parseResultOutput = ({ run }: AppReleaseResult): ResultOutput => JSON.parse(run.outputs['result'] ?? 'null');
 
-const expectNoWarning = (outcome: Played, status: string): void => {
+const expectNoWarning = (outcome: AppReleaseResult, status: string): void => {
   const { warnings, findings } = parseResultOutput(outcome);
   expect(outcome.run.outputs['status']).toBe(status);
   expect(warnings).toEqual([]);
@@ -23,7 +23,7 @@ const expectNoWarning = (outcome: Played, status: string): void => {
 test.each<Exporter>(['pods', 'express', 'traefik', 'istio'])(
   "the quick start's plan has notes but no warning: %s",
   (exporter) =>
-    withApp(buildHealthyScenario(exporter), 1, async (app) => {
+    runWithRealisticApp(buildHealthyScenario(exporter), 1, async (app) => {
       const plan = await app.release({ ...DEFAULT_REPORTING_INPUTS, command: 'plan' });
 
       expectNoWarning(plan, 'planned');
@@ -34,12 +34,12 @@ test.each<Exporter>(['pods', 'express', 'traefik', 'istio'])(
 );
 
 test("the quick start's release is promoted without a warning", () =>
-  withApp(buildHealthyScenario('pods'), 1, async (app) =>
+  runWithRealisticApp(buildHealthyScenario('pods'), 1, async (app) =>
     expectNoWarning(await app.release(DEFAULT_REPORTING_INPUTS), 'promoted'),
   ));
 
 test("rejects the quick start if a NetworkPolicy selects only stable's pods", () =>
-  withApp(buildHealthyScenario('pods'), 1, async (app) => {
+  runWithRealisticApp(buildHealthyScenario('pods'), 1, async (app) => {
     app.sandbox.cluster.apply([
       {
         apiVersion: 'networking.k8s.io/v1',

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { optionalIn, type Right, rightsIn } from '../e2e/harness/roles.ts';
-import type { Rule } from '../sandbox/cluster/access.ts';
+import { parseOptionalPermissions, parsePrintedPermissions, type RbacGrant } from '../e2e/harness/roles.ts';
+import type { RbacRule } from '../sandbox/cluster/access.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectRejected, expectUntouched, inShop } from './shop.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { expectClusterUntouched, expectRejected, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
-const describePermission = ({ verb, resource }: Right): string => `${verb} ${resource}`;
+const describePermission = ({ verb, resource }: RbacGrant): string => `${verb} ${resource}`;
 
 /** Returns a kubeconfig for a user with exactly these RBAC permissions. */
-const buildKubeconfigWithPermissions = ({ cluster }: Shop, user: string, permissions: readonly Right[]): string => {
-  const rules: readonly Rule[] = permissions.map(({ group, resource, verb }) => ({
+const buildKubeconfigWithPermissions = ({ cluster }: Shop, user: string, permissions: readonly RbacGrant[]): string => {
+  const rules: readonly RbacRule[] = permissions.map(({ group, resource, verb }) => ({
     apiGroups: [group],
     resources: [resource],
     verbs: [verb],
@@ -24,11 +24,11 @@ const buildKubeconfigWithPermissions = ({ cluster }: Shop, user: string, permiss
 
 const readPlannedPermissions = async (
   shop: Shop,
-): Promise<{ readonly all: readonly Right[]; readonly needed: readonly Right[] }> => {
+): Promise<{ readonly all: readonly RbacGrant[]; readonly needed: readonly RbacGrant[] }> => {
   const plan = await shop.release({ command: 'plan', metrics: ERRORS_METRIC });
   expectStatus(plan, 'planned', 'planned', 0);
-  const optional = optionalIn(plan.summary);
-  const allPermissions = rightsIn(plan.summary);
+  const optional = parseOptionalPermissions(plan.summary);
+  const allPermissions = parsePrintedPermissions(plan.summary);
   return {
     all: allPermissions,
     needed: allPermissions.filter(
@@ -38,7 +38,7 @@ const readPlannedPermissions = async (
 };
 
 /** Parses the RBAC objects from a job's log, as a user would copy them from there. */
-const parseManifestsFromLog = ({ shown }: Release): readonly KubeObject[] => {
+const parseManifestsFromLog = ({ shown }: ReleaseRun): readonly KubeObject[] => {
   const lines = shown.join('\n').split('\n');
   const yaml = lines.slice(lines.indexOf('apiVersion: rbac.authorization.k8s.io/v1'));
   return parseAllDocuments(yaml.slice(0, yaml.indexOf('')).join('\n')).map((document) => document.toJS());
@@ -95,7 +95,7 @@ describe.concurrent('the Role that `plan` prints', () => {
     inShop({ rps: 50 }, async (shop) => {
       const { all, needed } = await readPlannedPermissions(shop);
       const queue = [...needed];
-      const releases = new Map<string, Release>();
+      const releases = new Map<string, ReleaseRun>();
       const runWorker = async (): Promise<void> => {
         for (let missing = queue.shift(); missing !== undefined; missing = queue.shift()) {
           const name = describePermission(missing);
@@ -129,7 +129,7 @@ describe.concurrent('the Role that `plan` prints', () => {
 
       expectStatus(plan, 'planned', 'planned', 0);
       expectFinding(plan, 'rbac-unreadable', 'warning', 'NetworkPolicy');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 });

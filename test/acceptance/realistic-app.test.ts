@@ -1,23 +1,23 @@
 // Releases the realistic application with the quick start's inputs. `npm run bench:releases` runs every scenario with
 // ten seeds.
 import { describe, expect, test } from 'vitest';
-import { type Played, play, withApp } from '../sandbox/app/release.ts';
+import { type AppReleaseResult, runAppScenario, runWithRealisticApp } from '../sandbox/app/release.ts';
 import type { Scenario } from '../sandbox/app/scenario.ts';
-import { SCENARIOS, VARIANTS } from '../sandbox/app/scenarios.ts';
+import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../sandbox/app/scenarios.ts';
 
 const getScenario = (name: string, overrides: Partial<Scenario> = {}): Scenario => {
-  const scenario = [...SCENARIOS, ...VARIANTS].find((candidate) => candidate.name === name);
+  const scenario = [...APP_SCENARIOS, ...EXPORTER_SCENARIOS].find((candidate) => candidate.name === name);
   if (scenario === undefined) throw new Error(`no scenario ${name}`);
   return { ...scenario, ...overrides };
 };
 
-const parseResultWithLastWeight = ({ run }: Played) => {
+const parseResultWithLastWeight = ({ run }: AppReleaseResult) => {
   const result = JSON.parse(run.outputs['result'] ?? 'null');
   return { ...result, weight: result.steps.at(-1)?.weight };
 };
 
 /** Returns the part of the summary above the table of steps. */
-const getSummaryAboveSteps = ({ run }: Played): string => run.summary.split('\n|')[0] ?? '';
+const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.split('\n|')[0] ?? '';
 
 const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
 
@@ -37,7 +37,7 @@ describe('a bad release of the realistic application', () => {
     ['bound-500ms/450ms-to-550ms', 2, 'metric-failed', 20],
     ['500-for-all-0.05rps', 2, 'metric-no-data', 80],
   ])('rolls back %s (seed %i) with %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
-    const result = parseResultWithLastWeight(await play(getScenario(name), seed));
+    const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), seed));
 
     expect(result).toMatchObject({ status: 'rolled-back', reasonCode });
     expect(result.weight).toBeLessThanOrEqual(weight);
@@ -46,7 +46,7 @@ describe('a bad release of the realistic application', () => {
   test.each(['route-2%-500-base-2%', 'route-2%-400', 'route-2%-10x-slower'])(
     'names the failing route when it rolls back %s',
     async (name) => {
-      const result = parseResultWithLastWeight(await play(getScenario(name), 2));
+      const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), 2));
 
       expect(result).toMatchObject({ status: 'rolled-back', reason: expect.stringContaining('`/checkout`') });
     },
@@ -69,7 +69,9 @@ describe('a good release of the realistic application', () => {
     ['new-slow-route', 2],
     ['other-buckets', 2],
   ])('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
-    expect(parseResultWithLastWeight(await play(getScenario(name), seed))).toMatchObject({ status: 'promoted' });
+    expect(parseResultWithLastWeight(await runAppScenario(getScenario(name), seed))).toMatchObject({
+      status: 'promoted',
+    });
   });
 });
 
@@ -81,12 +83,12 @@ describe('preset keys that turn a signal off', () => {
   ])('the preset key %s lets %s be promoted', async (key, name, overrides) => {
     const scenario = getScenario(name, { inputs: { ...buildPresetOverride(key).inputs, ...overrides } });
 
-    expect(parseResultWithLastWeight(await play(scenario, 1))).toMatchObject({ status: 'promoted' });
+    expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({ status: 'promoted' });
   });
 
   test('`overload: false` lets an overloaded canary pass every step', async () => {
     const { steps } = parseResultWithLastWeight(
-      await play(getScenario('traefik/overloads-errors', buildPresetOverride('overload: false')), 1),
+      await runAppScenario(getScenario('traefik/overloads-errors', buildPresetOverride('overload: false')), 1),
     );
 
     expect(steps.map((step: { verdict: string }) => step.verdict)).toEqual(Array(5).fill('passed'));
@@ -95,8 +97,8 @@ describe('preset keys that turn a signal off', () => {
   test('`per-route: false` leaves a failing route to the overall error rate, which fails more requests', async () => {
     const name = 'route-2%-500-base-2%';
     const [withPerRoute, withoutPerRoute] = [
-      await play(getScenario(name), 2),
-      await play(getScenario(name, buildPresetOverride('per-route: false')), 2),
+      await runAppScenario(getScenario(name), 2),
+      await runAppScenario(getScenario(name, buildPresetOverride('per-route: false')), 2),
     ];
 
     expect(withoutPerRoute.harmed).toBeGreaterThan(withPerRoute.harmed);
@@ -108,7 +110,7 @@ describe('an application without users', () => {
   const staging = getScenario('express/no-users');
 
   test('without users, `plan` predicts a rollback, and the run suggests `on-no-data: ignore`', () =>
-    withApp(staging, 2, async ({ release }) => {
+    runWithRealisticApp(staging, 2, async ({ release }) => {
       const [plan, run] = [await release({ command: 'plan' }), await release()];
 
       expect(plan.run.summary.split('\n')[0]).toContain('would be rolled back');
@@ -117,7 +119,7 @@ describe('an application without users', () => {
     }));
 
   test('`on-no-data: ignore` promotes, and does not claim an analysis', async () => {
-    const outcome = await play({ ...staging, ...buildPresetOverride('on-no-data: ignore') }, 2);
+    const outcome = await runAppScenario({ ...staging, ...buildPresetOverride('on-no-data: ignore') }, 2);
 
     expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
     expect(outcome.run.summary.split('\n')[0]).toContain('not analysed');
@@ -127,14 +129,14 @@ describe('an application without users', () => {
 
 test('an explicit `min-requests` applies to every step', async () => {
   const result = parseResultWithLastWeight(
-    await play(getScenario('traefik/equal-0.2rps', { inputs: { 'min-requests': '20' } }), 1),
+    await runAppScenario(getScenario('traefik/equal-0.2rps', { inputs: { 'min-requests': '20' } }), 1),
   );
 
   expect(result).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data', weight: 5 });
 });
 
 test("saves a preset's per-route counts, so that the job that resumes the rollout rolls back on them", () =>
-  withApp(getScenario('pods/404-for-30%'), 1, async ({ release }) => {
+  runWithRealisticApp(getScenario('pods/404-for-30%'), 1, async ({ release }) => {
     const paused = await release({ until: '10' });
     const resumed = parseResultWithLastWeight(
       await release({ command: 'resume', image: '', weights: '', interval: '', metrics: '' }),
@@ -148,7 +150,7 @@ describe('the harm in the report', () => {
   test.each(['pods', 'express', 'traefik'] as const)(
     "reports only this rollout's failed requests as harm, with the %s exporter",
     (exporter) =>
-      withApp(getScenario('500-for-all', { exporter, rps: 20 }), 1, async ({ release }) => {
+      runWithRealisticApp(getScenario('500-for-all', { exporter, rps: 20 }), 1, async ({ release }) => {
         for (const outcome of [await release(), await release()]) {
           const { harm } = parseResultWithLastWeight(outcome);
 
@@ -159,7 +161,7 @@ describe('the harm in the report', () => {
   );
 
   test('reports the harm of a hang as a lower bound, with an estimate of unanswered requests', async () => {
-    const outcome = await play(getScenario('hangs-all'), 1);
+    const outcome = await runAppScenario(getScenario('hangs-all'), 1);
     const { harm } = parseResultWithLastWeight(outcome);
 
     expect(harm).toMatchObject({ canaryFailures: 0, isLowerBound: true });
@@ -174,6 +176,6 @@ describe('anomalies that request counts cannot decide', () => {
     ['retry-storm-sticks', /single client/],
     ['renamed-metrics', /renamed/],
   ])('the summary points out the anomaly in %s', async (name, remark) => {
-    expect(getSummaryAboveSteps(await play(getScenario(name), 2))).toMatch(remark);
+    expect(getSummaryAboveSteps(await runAppScenario(getScenario(name), 2))).toMatch(remark);
   });
 });

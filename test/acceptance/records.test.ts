@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import { everySecond } from '../many.ts';
-import { imageIdOf } from '../sandbox/cluster/behaviour.ts';
+import { sampleEverySecond } from '../many.ts';
+import { resolveImageId } from '../sandbox/cluster/behaviour.ts';
 import type { GitHubFault } from '../sandbox/github/index.ts';
-import { inKsvc, INPUTS as KSVC } from './ksvc.ts';
-import { GOOD, inShop, type Shop, STABLE } from './shop.ts';
-import { expectStatus, give } from './steering.ts';
+import { inKnativeShop, KSVC_INPUTS } from './ksvc.ts';
+import { GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, runCommandJob } from './steering.ts';
 
 const RECORD_INPUTS = { 'deployment-record': 'true', environment: 'production', 'cluster-name': 'eu' };
 
 const getImageDigest = (image: string): string | undefined =>
-  imageIdOf(image, { moved: new Map(), named: new Map(), gone: new Set() }).split('@')[1];
+  resolveImageId(image, { moved: new Map(), named: new Map(), gone: new Set() }).split('@')[1];
 const listDeploymentRecords = ({ github }: Shop): readonly object[] => [...github.records.values()];
 
 describe.concurrent('the deployment record', () => {
   test(
     'records the old digest after a rollback, and the new one once a later job promotes it',
     inShop({}, async (shop) => {
-      await shop.release({ ...RECORD_INPUTS, image: `${GOOD}-crash`, 'ready-timeout': '2s' });
+      await shop.release({ ...RECORD_INPUTS, image: `${GOOD_IMAGE}-crash`, 'ready-timeout': '2s' });
       await shop.release({ ...RECORD_INPUTS, until: '50' });
-      expect(listDeploymentRecords(shop)).toMatchObject([{ digest: getImageDigest(STABLE), version: '1.4.1' }]);
+      expect(listDeploymentRecords(shop)).toMatchObject([{ digest: getImageDigest(STABLE_IMAGE), version: '1.4.1' }]);
 
-      await give(shop, 'resume');
+      await runCommandJob(shop, 'resume');
       expect(shop.github.requests.filter(({ path }) => path.startsWith('/orgs/acme/'))).toHaveLength(2);
       expect(listDeploymentRecords(shop)).toEqual([
         {
           name: 'registry.example/checkout',
           version: '1.4.2',
-          digest: getImageDigest(GOOD),
+          digest: getImageDigest(GOOD_IMAGE),
           status: 'deployed',
           logical_environment: 'production',
           cluster: 'eu',
@@ -40,27 +40,32 @@ describe.concurrent('the deployment record', () => {
   test(
     'sends a deployment record for an unchanged release, but not for `plan` or by default',
     inShop({}, async (shop) => {
-      await shop.release({ environment: 'production', image: STABLE });
-      await shop.release({ ...RECORD_INPUTS, command: 'plan', image: STABLE });
+      await shop.release({ environment: 'production', image: STABLE_IMAGE });
+      await shop.release({ ...RECORD_INPUTS, command: 'plan', image: STABLE_IMAGE });
       expect(listDeploymentRecords(shop)).toEqual([]);
 
-      await shop.release({ ...RECORD_INPUTS, image: STABLE });
-      expect(listDeploymentRecords(shop)).toMatchObject([{ digest: getImageDigest(STABLE) }]);
+      await shop.release({ ...RECORD_INPUTS, image: STABLE_IMAGE });
+      expect(listDeploymentRecords(shop)).toMatchObject([{ digest: getImageDigest(STABLE_IMAGE) }]);
     }),
   );
 
   test(
     "records a Knative Service's serving revision only if its digest is known",
-    inKsvc({ rps: 0 }, async (shop) => {
-      const { stdout } = await shop.release({ ...KSVC, ...RECORD_INPUTS, weights: '50' });
+    inKnativeShop({ rps: 0 }, async (shop) => {
+      const { stdout } = await shop.release({ ...KSVC_INPUTS, ...RECORD_INPUTS, weights: '50' });
 
       expect([listDeploymentRecords(shop), stdout]).toEqual([
         [],
-        expect.stringContaining(`no node reports the digest of ${GOOD}`),
+        expect.stringContaining(`no node reports the digest of ${GOOD_IMAGE}`),
       ]);
 
-      await shop.release({ ...KSVC, ...RECORD_INPUTS, weights: '50', image: `${GOOD}@${getImageDigest(GOOD)}` });
-      expect(listDeploymentRecords(shop)).toMatchObject([{ version: '1.4.2', digest: getImageDigest(GOOD) }]);
+      await shop.release({
+        ...KSVC_INPUTS,
+        ...RECORD_INPUTS,
+        weights: '50',
+        image: `${GOOD_IMAGE}@${getImageDigest(GOOD_IMAGE)}`,
+      });
+      expect(listDeploymentRecords(shop)).toMatchObject([{ version: '1.4.2', digest: getImageDigest(GOOD_IMAGE) }]);
     }),
   );
 
@@ -90,7 +95,7 @@ describe.concurrent('the deployment record', () => {
     }),
   );
 
-  test.each(everySecond(GITHUB_FAILURES))(
+  test.each(sampleEverySecond(GITHUB_FAILURES))(
     'only warns if the deployment record cannot be written: %s',
     (message, answer) =>
       inShop({}, async (shop) => {

@@ -1,31 +1,31 @@
 // Tests the current version against the cluster state that whole releases by version bbafa646 left behind.
 import { expect, test } from 'vitest';
-import { readSnapshot, restoreSnapshot } from '../released/snapshot.ts';
-import { installApplication, type Via, type WholeApp } from '../sandbox/application.ts';
-import { tagOf } from '../sandbox/cluster/behaviour.ts';
-import { shopObjects } from '../sandbox/shop.ts';
-import { GOOD, inShop, openShop, type Shop } from './shop.ts';
+import { readReleasedSnapshot, restoreReleasedSnapshot } from '../released/snapshot.ts';
+import { installApplication, type ReleaseMethod, type WholeApp } from '../sandbox/application.ts';
+import { getImageTag } from '../sandbox/cluster/behaviour.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { GOOD_IMAGE, inShop, openShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
-import { expectNothingLeft, imageIn, settingsOf } from './whole.ts';
+import { expectWholeReleaseCleanedUp, getFirstContainerImage, readSettingsVersion } from './whole.ts';
 
 /** Writes the release's files by installing the application in a second, temporary shop. */
-const writeApplicationFiles = async (via: Via): Promise<WholeApp> => {
+const writeApplicationFiles = async (via: ReleaseMethod): Promise<WholeApp> => {
   const scratchShop = await openShop({ objects: [] });
-  const app = installApplication(scratchShop.cluster, via, shopObjects());
+  const app = installApplication(scratchShop.cluster, via, buildShopObjects());
   await scratchShop.stop();
   return app;
 };
 
 const inRestoredShop = (name: string, body: (shop: Shop) => Promise<void>) =>
   inShop({ objects: [] }, async (shop) => {
-    await restoreSnapshot(shop, readSnapshot('bbafa646', name));
+    await restoreReleasedSnapshot(shop, readReleasedSnapshot('bbafa646', name));
     await shop.ready('shop', 'checkout');
     await body(shop);
   })();
 
 const readVersions = (shop: Shop): readonly string[] => [
-  ...['checkout', 'worker'].map((name) => tagOf(imageIn(shop.object('Deployment', name)))),
-  settingsOf(shop),
+  ...['checkout', 'worker'].map((name) => getImageTag(getFirstContainerImage(shop.object('Deployment', name)))),
+  readSettingsVersion(shop),
 ];
 
 test('resumes and promotes an `apply` release that an older version paused', async () => {
@@ -33,9 +33,14 @@ test('resumes and promotes an `apply` release that an older version paused', asy
   await inRestoredShop('apply-paused-at-20', async (shop) => {
     await shop.ready('shop', 'checkout-canary');
 
-    expectStatus(await shop.release({ ...app.inputs(GOOD), command: 'resume' }, app.run), 'promoted', 'completed', 0);
+    expectStatus(
+      await shop.release({ ...app.inputs(GOOD_IMAGE), command: 'resume' }, app.run),
+      'promoted',
+      'completed',
+      0,
+    );
     expect(readVersions(shop)).toEqual(['1.4.2', '1.4.2', '1.4.2']);
-    expectNothingLeft(shop);
+    expectWholeReleaseCleanedUp(shop);
   }).finally(app.close);
 });
 

@@ -1,9 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { readSnapshot, restoreSnapshot } from '../released/snapshot.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
-import { begin, entriesOf, expectStatus, give, imageOfStable, stateOf, weightsOf } from './steering.ts';
+import { readReleasedSnapshot, restoreReleasedSnapshot } from '../released/snapshot.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import {
+  expectStatus,
+  getRolloutEntries,
+  readRouteWeights,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  startShopRelease,
+} from './steering.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
@@ -15,7 +23,7 @@ const inRestoredSnapshot = (
   body: (shop: Shop) => Promise<void>,
 ): (() => Promise<void>) =>
   inShop({ objects: [] }, async (shop) => {
-    await restoreSnapshot(shop, readSnapshot(version, name));
+    await restoreReleasedSnapshot(shop, readReleasedSnapshot(version, name));
     const { rules, endpoints } = shop.cluster.dataPlane;
     const isServed = (service: string): boolean => (endpoints.get(`shop/${service}`)?.length ?? 0) > 0;
     await shop.until('both versions serve', () => ['checkout', 'checkout-canary'].every(isServed));
@@ -29,23 +37,23 @@ const inRestoredSnapshot = (
   });
 
 const expectEndedOnImage = async (shop: Shop, image: string): Promise<void> => {
-  expect(imageOfStable(shop)).toBe(image);
+  expect(readShopStableImage(shop)).toBe(image);
   expect(shop.traffic.report().lostBy).toEqual({});
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
-const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '' });
+const runSweep = (shop: Shop): Promise<ReleaseRun> => runCommandJob(shop, 'sweep', { deployment: '' });
 
 test.each(['8f64e29', 'bbafa646'])('resumes and promotes a rollout with a preset that version %s paused', (version) =>
   inRestoredSnapshot(version, 'preset-paused-at-20', async (shop) => {
-    const resumed = await give(shop, 'resume');
+    const resumed = await runCommandJob(shop, 'resume');
 
     expectStatus(resumed, 'promoted', 'completed', 0);
     expect(resumed.result.steps.at(-1)?.metrics).toMatchObject([
       { name: 'http: failures', verdict: 'pass' },
       { name: 'http: latency', verdict: 'pass' },
     ]);
-    await expectEndedOnImage(shop, GOOD);
+    await expectEndedOnImage(shop, GOOD_IMAGE);
   })(),
 );
 
@@ -57,16 +65,16 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
     test(
       "the next run continues an older version's rollout whose runner died",
       inSnapshot('dead-at-20', async (shop) => {
-        const id = stateOf(shop)?.plan.target.rolloutId;
-        const next = begin(shop, { weights: '20, 60' });
-        await next.said(HOLDING);
-        await give(shop, 'promote');
+        const id = readSavedState(shop)?.plan.target.rolloutId;
+        const next = startShopRelease(shop, { weights: '20, 60' });
+        await next.said(HOLDING_WEIGHT);
+        await runCommandJob(shop, 'promote');
         const ended = await next.ended;
 
         expectStatus(ended, 'promoted', 'completed', 0);
         expect(ended.result.rollout?.id).toBe(id);
         expect(ended.result.steps).toMatchObject([{ weight: 20, metrics: [{ name: 'errors' }] }]);
-        await expectEndedOnImage(shop, GOOD);
+        await expectEndedOnImage(shop, GOOD_IMAGE);
       }),
       DEAD_RUN_TIMEOUT_MS,
     );
@@ -77,8 +85,8 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
         const sweepRun = await runSweep(shop);
 
         expectStatus(sweepRun, 'accepted', 'swept', 0);
-        expect(entriesOf(sweepRun)).toMatchObject([{ phase: 'rolled-back', weight: 0, failed: false }]);
-        await expectEndedOnImage(shop, STABLE);
+        expect(getRolloutEntries(sweepRun)).toMatchObject([{ phase: 'rolled-back', weight: 0, failed: false }]);
+        await expectEndedOnImage(shop, STABLE_IMAGE);
       }),
       DEAD_RUN_TIMEOUT_MS,
     );
@@ -89,8 +97,8 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
         const sweepRun = await runSweep(shop);
 
         expectStatus(sweepRun, 'accepted', 'swept', 0);
-        expect(entriesOf(sweepRun)).toMatchObject([{ phase: 'promoted', weight: 100, failed: false }]);
-        await expectEndedOnImage(shop, GOOD);
+        expect(getRolloutEntries(sweepRun)).toMatchObject([{ phase: 'promoted', weight: 100, failed: false }]);
+        await expectEndedOnImage(shop, GOOD_IMAGE);
       }),
       DEAD_RUN_TIMEOUT_MS,
     );
@@ -98,40 +106,42 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
     test(
       'resumes and promotes a rollout that an older version paused',
       inSnapshot('paused-at-20', async (shop) => {
-        const resumed = await give(shop, 'resume');
+        const resumed = await runCommandJob(shop, 'resume');
 
         expectStatus(resumed, 'promoted', 'completed', 0);
         expect(resumed.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([
           [20, 'passed'],
           [60, 'passed'],
         ]);
-        await expectEndedOnImage(shop, GOOD);
+        await expectEndedOnImage(shop, GOOD_IMAGE);
       }),
     );
 
     test(
       'aborts a rollout that an older version paused',
       inSnapshot('paused-at-20', async (shop) => {
-        expectStatus(await give(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
-        await expectEndedOnImage(shop, STABLE);
+        expectStatus(await runCommandJob(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
+        await expectEndedOnImage(shop, STABLE_IMAGE);
       }),
     );
 
     test(
       "a sweep leaves an older version's `until: promotion` rollout paused, and `abort` ends it",
       inSnapshot('until-promotion', async (shop) => {
-        expect(entriesOf(await runSweep(shop))).toMatchObject([{ phase: 'paused', weight: 100, failed: false }]);
-        expect(weightsOf(shop)).toEqual([0, 100]);
-        expectStatus(await give(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
-        await expectEndedOnImage(shop, STABLE);
+        expect(getRolloutEntries(await runSweep(shop))).toMatchObject([
+          { phase: 'paused', weight: 100, failed: false },
+        ]);
+        expect(readRouteWeights(shop)).toEqual([0, 100]);
+        expectStatus(await runCommandJob(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
+        await expectEndedOnImage(shop, STABLE_IMAGE);
       }),
     );
 
     test(
       "promotes an older version's halted rollout once the tag points to the analysed image again",
       inSnapshot('halted-image-moved', async (shop) => {
-        expectStatus(await give(shop, 'promote'), 'promoted', 'completed', 0);
-        await expectEndedOnImage(shop, GOOD);
+        expectStatus(await runCommandJob(shop, 'promote'), 'promoted', 'completed', 0);
+        await expectEndedOnImage(shop, GOOD_IMAGE);
       }),
     );
 
@@ -140,14 +150,14 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
       async (command) =>
         inSnapshot('ingress-paused-at-0.5', async (shop) => {
           const readIngressSpec = (): unknown =>
-            specOf(shop.cluster.get('networking.k8s.io/v1', 'Ingress', 'shop', 'checkout') as never);
+            cloneSpec(shop.cluster.get('networking.k8s.io/v1', 'Ingress', 'shop', 'checkout') as never);
           const before = readIngressSpec();
-          const ended = await give(shop, command);
+          const ended = await runCommandJob(shop, command);
 
           expect(ended.outputs['status'], ended.stdout).toBe(command === 'abort' ? 'aborted' : 'promoted');
           expect(shop.cluster.list('networking.k8s.io/v1', 'Ingress', 'shop')).toHaveLength(1);
           expect(readIngressSpec()).toEqual(before);
-          await expectEndedOnImage(shop, command === 'abort' ? STABLE : GOOD);
+          await expectEndedOnImage(shop, command === 'abort' ? STABLE_IMAGE : GOOD_IMAGE);
         })(),
     );
   },

@@ -1,13 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop, ShopOptions } from './shop.ts';
-import { BAD, expectClean, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
-import { as } from './steering.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  filterApiCalls,
+  GOOD_IMAGE,
+  getPatchOperations,
+  inShop,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { asActor } from './steering.ts';
 
-const WORKER_SHOP: ShopOptions = { objects: shopObjects({ route: null }).slice(0, 1) };
+const WORKER_SHOP: ShopOptions = { objects: buildShopObjects({ route: null }).slice(0, 1) };
 /** Builds a Deployment whose Service has a broader selector, so that it can select the canary's pods too. */
 const buildObjectsWithSharedService = (): object[] => {
-  const [deployment, service] = shopObjects({ route: null }) as [Deployment, object];
+  const [deployment, service] = buildShopObjects({ route: null }) as [Deployment, object];
   const labels = { app: 'checkout', role: 'web' };
   const template = { ...deployment.spec.template, metadata: { labels } };
   const spec = { ...deployment.spec, selector: { matchLabels: labels }, template };
@@ -22,12 +30,12 @@ const REPLICAS_INPUTS = { route: 'replicas', weights: '25, 50' };
 
 /** Returns the replica counts that were set on the canary, in order. */
 const listCanarySizes = (shop: Shop): unknown[] => [
-  ...of(shop.cluster.calls, 'create', 'deployments').map(
+  ...filterApiCalls(shop.cluster.calls, 'create', 'deployments').map(
     ({ body }) => (body as { spec: { replicas: number } }).spec.replicas,
   ),
-  ...of(shop.cluster.calls, 'patch', 'deployments')
+  ...filterApiCalls(shop.cluster.calls, 'patch', 'deployments')
     .filter(({ name }) => name === 'checkout-canary')
-    .flatMap((call) => operationsOf(call).filter(({ op, path }) => op !== 'test' && path === '/spec/replicas'))
+    .flatMap((call) => getPatchOperations(call).filter(({ op, path }) => op !== 'test' && path === '/spec/replicas'))
     .map(({ value }) => value),
 ];
 
@@ -39,7 +47,7 @@ const readStableImage = (shop: Shop): unknown => {
 
 /** Returns the options for a shop whose pods take this long to exit. */
 const buildSlowStoppingShop = (delay: string): ShopOptions => ({
-  objects: shopObjects({ route: null, templateAnnotations: { 'sandbox/stop-delay': delay } }).slice(0, 2),
+  objects: buildShopObjects({ route: null, templateAnnotations: { 'sandbox/stop-delay': delay } }).slice(0, 2),
 });
 
 const abortAtFirstStep = async (shop: Shop) => {
@@ -47,7 +55,7 @@ const abortAtFirstStep = async (shop: Shop) => {
   await shop.release({ ...REPLICAS_INPUTS, until: '25' });
   return shop.release(
     { command: 'abort', image: '', weights: '', interval: '', drain: '', route: '' },
-    { ...as('mona'), timeoutMs: 600_000 },
+    { ...asActor('mona'), timeoutMs: 600_000 },
   );
 };
 
@@ -87,9 +95,9 @@ describe.concurrent('a release with `route: replicas`', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'final-weight': '100' });
       expect(listCanarySizes(shop).filter((size) => size !== 0)).toEqual([1, 3]);
-      expect(readStableImage(shop)).toBe(GOOD);
-      expect(of(shop.cluster.calls, 'create', 'services')).toEqual([]);
-      await expectClean(shop);
+      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(filterApiCalls(shop.cluster.calls, 'create', 'services')).toEqual([]);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -106,8 +114,8 @@ describe.concurrent('a release with `route: replicas`', () => {
         'final-weight': '0',
       });
       expect(release.outputs['reason']).toContain('CrashLoopBackOff');
-      expect(readStableImage(shop)).toBe(STABLE);
-      await expectClean(shop);
+      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -118,12 +126,12 @@ describe.concurrent('a release with `route: replicas`', () => {
       await shop.until('endpoints', () => shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
       shop.traffic.start({ rps: 200, target: 'service/checkout' });
       await shop.until('metrics of stable', () => shop.traffic.records.length > 240);
-      const release = await shop.release({ ...REPLICAS_INPUTS, image: BAD, metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...REPLICAS_INPUTS, image: BAD_IMAGE, metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
-      expect(readStableImage(shop)).toBe(STABLE);
+      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -131,7 +139,7 @@ describe.concurrent('a release with `route: replicas`', () => {
    * The Deployment and the Service share one label, as after `kubectl expose`. Only owner references distinguish
    * stable's pods from the canary's.
    */
-  const EXPOSED_SHOP: ShopOptions = { objects: shopObjects({ route: null }) };
+  const EXPOSED_SHOP: ShopOptions = { objects: buildShopObjects({ route: null }) };
 
   const startServiceTraffic = async (shop: Shop): Promise<void> => {
     await shop.ready('shop', 'checkout');
@@ -146,12 +154,12 @@ describe.concurrent('a release with `route: replicas`', () => {
   ] as const)("tells stable's pods from the canary's despite identical labels, with metrics from %s", ([, source]) =>
     inShop(EXPOSED_SHOP, async (shop) => {
       await startServiceTraffic(shop);
-      const release = await shop.release({ ...REPLICAS_INPUTS, ...source, image: BAD, metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...REPLICAS_INPUTS, ...source, image: BAD_IMAGE, metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'failed-metric': 'errors' });
-      expect(readStableImage(shop)).toBe(STABLE);
+      expect(readStableImage(shop)).toBe(STABLE_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     })(),
   );
 
@@ -176,9 +184,9 @@ describe.concurrent('a release with `route: replicas`', () => {
       const release = await shop.release({ ...REPLICAS_INPUTS, command: 'resume', metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(readStableImage(shop)).toBe(GOOD);
+      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

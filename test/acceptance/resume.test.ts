@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { AWAITING_LOCK, HOLDING, HOLDING_50_S } from './log-lines.ts';
+import { AWAITING_LOCK, HOLDING_50_S, HOLDING_WEIGHT } from './log-lines.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, of, STABLE, weightsIn } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable, stateOf } from './steering.ts';
+import { expectCleanedUp, filterApiCalls, GOOD_IMAGE, inShop, listWeightOperations, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, readSavedState, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const OTHER_IMAGE = 'registry.example/checkout:1.4.3';
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
@@ -11,13 +11,13 @@ const DEAD_RUN_TIMEOUT_MS = 180_000;
 
 /** Returns the weights that the canary was given, starting at write number `from`. */
 const listCanaryWeights = (shop: Shop, from = 0): unknown[] =>
-  of(shop.cluster.writes().slice(from), 'patch', 'httproutes').flatMap((call) =>
-    weightsIn(call).flatMap(({ path, value }) => (path.endsWith('/backendRefs/1/weight') ? [value] : [])),
+  filterApiCalls(shop.cluster.writes().slice(from), 'patch', 'httproutes').flatMap((call) =>
+    listWeightOperations(call).flatMap(({ path, value }) => (path.endsWith('/backendRefs/1/weight') ? [value] : [])),
   );
 
 /** Kills the runner while it holds its last weight. Returns the number of writes up to then. */
 const killRunnerAtLastWeight = async (shop: Shop, inputs: Record<string, string>): Promise<number> => {
-  const run = begin(shop, inputs);
+  const run = startShopRelease(shop, inputs);
   await run.said(HOLDING_50_S);
   const killedRun = await run.die();
   expect(killedRun.signal).toBe('SIGKILL');
@@ -38,10 +38,10 @@ describe.concurrent('the next run after a runner dies', () => {
     "a re-run continues a dead run's rollout with its evidence, and repeats no step",
     inShop({ rps: 100 }, async (shop) => {
       const writeCount = await killRunnerAtLastWeight(shop, { ...TWO_STEPS, metrics: ERRORS_METRIC });
-      const id = stateOf(shop)?.plan.target.rolloutId;
-      const next = begin(shop, { ...TWO_STEPS, metrics: ERRORS_METRIC });
-      await next.said(HOLDING);
-      await give(shop, 'promote');
+      const id = readSavedState(shop)?.plan.target.rolloutId;
+      const next = startShopRelease(shop, { ...TWO_STEPS, metrics: ERRORS_METRIC });
+      await next.said(HOLDING_WEIGHT);
+      await runCommandJob(shop, 'promote');
       const ended = await next.ended;
 
       expectStatus(ended, 'promoted', 'completed', 0);
@@ -52,9 +52,9 @@ describe.concurrent('the next run after a runner dies', () => {
       ]);
       expect(listCanaryWeights(shop, writeCount)).toEqual([100, 80, 0]);
       expect(ended.report).toMatch(/not analysed\W+from \d/);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -68,9 +68,9 @@ describe.concurrent('the next run after a runner dies', () => {
       expectStatus(next, 'promoted', 'completed', 0);
       expect(next.everything).toContain(`Replaced by a release of ${OTHER_IMAGE}`);
       expect(listCanaryWeights(shop, writeCount).slice(0, 2)).toEqual([0, 50]);
-      expect(imageOfStable(shop)).toBe(OTHER_IMAGE);
+      expect(readShopStableImage(shop)).toBe(OTHER_IMAGE);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -79,14 +79,14 @@ describe.concurrent('the next run after a runner dies', () => {
     "a re-run restarts a dead run's rollout with `on-expired: rollback`",
     inShop({ rps: 20 }, async (shop) => {
       const writeCount = await killRunnerAtLastWeight(shop, LONG_STEP_INPUTS);
-      const id = stateOf(shop)?.plan.target.rolloutId;
+      const id = readSavedState(shop)?.plan.target.rolloutId;
       const next = await shop.release({ 'on-expired': 'rollback' });
 
       expectStatus(next, 'promoted', 'completed', 0);
       expect(listCanaryWeights(shop, writeCount).slice(0, 2)).toEqual([0, 50]);
       expect(next.result.rollout?.id).not.toBe(id);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
@@ -96,30 +96,30 @@ describe.concurrent('two releases of one Deployment', () => {
   test(
     'a second release waits for the lock up to `lock-wait`, and then runs',
     inShop({ rps: 20 }, async (shop) => {
-      const first = begin(shop, { interval: '3s' });
-      await first.said(HOLDING);
-      const second = begin(shop, { image: OTHER_IMAGE, 'lock-wait': '60s' });
+      const first = startShopRelease(shop, { interval: '3s' });
+      await first.said(HOLDING_WEIGHT);
+      const second = startShopRelease(shop, { image: OTHER_IMAGE, 'lock-wait': '60s' });
       await second.said(AWAITING_LOCK);
       const [firstRelease, secondRelease] = [await first.ended, await second.ended];
 
       expectStatus(firstRelease, 'promoted', 'completed', 0);
       expectStatus(secondRelease, 'promoted', 'completed', 0);
-      expect(secondRelease.result.rollout).toMatchObject({ fromImages: [GOOD], toImages: [OTHER_IMAGE] });
-      expect(imageOfStable(shop)).toBe(OTHER_IMAGE);
+      expect(secondRelease.result.rollout).toMatchObject({ fromImages: [GOOD_IMAGE], toImages: [OTHER_IMAGE] });
+      expect(readShopStableImage(shop)).toBe(OTHER_IMAGE);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     "rejects a second release with `lock-wait: 0s`, and names the lock holder's run, step and start time",
     inShop({ rps: 20 }, async (shop) => {
-      const first = begin(shop, { weights: '20, 60', interval: '60s' });
-      await first.said(HOLDING);
+      const first = startShopRelease(shop, { weights: '20, 60', interval: '60s' });
+      await first.said(HOLDING_WEIGHT);
       const writersBefore = shop.cluster.writes().map(({ userAgent }) => userAgent);
       const second = await shop.release({ image: OTHER_IMAGE, 'lock-wait': '0s' });
       const writersAfter = shop.cluster.writes().map(({ userAgent }) => userAgent);
-      await give(shop, 'abort');
+      await runCommandJob(shop, 'abort');
       const firstRelease = await first.ended;
 
       expectStatus(second, 'rejected', 'lock-held', 1);
@@ -128,7 +128,7 @@ describe.concurrent('two releases of one Deployment', () => {
       expect(second.outputs['reason']).toMatch(/step 1|20%/);
       expect(new Set(writersAfter)).toEqual(new Set(writersBefore));
       expectStatus(firstRelease, 'aborted', 'aborted-by-user', 1);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
   );
 });

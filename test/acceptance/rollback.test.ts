@@ -3,7 +3,16 @@ import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectRejected,
+  filterApiCalls,
+  GOOD_IMAGE,
+  getPatchOperations,
+  inShop,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 const ROLLBACK_INPUTS = { command: 'rollback', image: '' } as const;
 
@@ -42,15 +51,15 @@ describe.concurrent('`command: rollback` after a promotion', () => {
         'final-weight': '100',
         'steps-completed': '1',
       });
-      expect(rollback.result.rollout).toMatchObject({ fromImages: [GOOD], toImages: [STABLE] });
+      expect(rollback.result.rollout).toMatchObject({ fromImages: [GOOD_IMAGE], toImages: [STABLE_IMAGE] });
       expect(rollback.result.steps).toMatchObject([{ weight: 50, metrics: [{ name: 'errors', verdict: 'pass' }] }]);
       expect(readStableTemplate(shop)).toEqual(before);
-      const updates = of(shop.cluster.writes().slice(writeCount), 'patch', 'deployments').filter((call) =>
-        operationsOf(call).some(({ op, path }) => op !== 'test' && path.startsWith('/spec/template')),
+      const updates = filterApiCalls(shop.cluster.writes().slice(writeCount), 'patch', 'deployments').filter((call) =>
+        getPatchOperations(call).some(({ op, path }) => op !== 'test' && path.startsWith('/spec/template')),
       );
       expect(updates).toHaveLength(1);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -67,15 +76,15 @@ describe.concurrent('`command: rollback` after a promotion', () => {
       expect(readStableTemplate(shop)).toEqual(before);
       expectFinding(release, 'rollback-changes-config', 'warning', ': template.spec.containers[checkout].env.');
       expect(release.everything).not.toContain('confidential');
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'a `rollback` to a worse version is itself rolled back',
-    inShop({ app: { image: BAD }, rps: 100 }, async (shop) => {
+    inShop({ app: { image: BAD_IMAGE }, rps: 100 }, async (shop) => {
       await deployEditedStable(shop, (_spec, container) => {
-        container.image = GOOD;
+        container.image = GOOD_IMAGE;
       });
       const release = await shop.release({ ...ROLLBACK_INPUTS, metrics: ERRORS_METRIC, interval: '30s' });
 
@@ -84,8 +93,8 @@ describe.concurrent('`command: rollback` after a promotion', () => {
         'reason-code': 'metric-failed',
         'final-weight': '0',
       });
-      expect(readStableTemplate(shop).spec.containers.map(({ image }) => image)).toEqual([GOOD]);
-      await expectClean(shop);
+      expect(readStableTemplate(shop).spec.containers.map(({ image }) => image)).toEqual([GOOD_IMAGE]);
+      await expectCleanedUp(shop);
     }),
   );
 });
@@ -107,7 +116,7 @@ describe.concurrent('`command: rollback` without an earlier version', () => {
     inShop({}, async (shop) => {
       await deployEditedStable(shop, (spec, container) => {
         spec.revisionHistoryLimit = 0;
-        container.image = GOOD;
+        container.image = GOOD_IMAGE;
       });
       const countReplicaSets = (): number => shop.cluster.list('apps/v1', 'ReplicaSet', 'shop').length;
       await shop.until('the old ReplicaSet to go', () => countReplicaSets() === 1);

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, of } from './shop.ts';
-import { expectStatus, give, imageOfStable, LOCK } from './steering.ts';
+import { BAD_IMAGE, expectCleanedUp, expectRejected, filterApiCalls, GOOD_IMAGE, inShop } from './shop.ts';
+import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, runCommandJob } from './steering.ts';
 
 const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 const EDGE_ROUTE_INPUTS = { route: 'httproute/edge/checkout' } as const;
@@ -37,7 +37,7 @@ const inShopWithEdgeRoute = (
   extraObjects: readonly object[],
   body: (shop: Shop) => Promise<void>,
 ): (() => Promise<void>) =>
-  inShop({ objects: [EDGE_NAMESPACE, ...shopObjects({ route: null }), ROUTE, ...extraObjects] }, async (shop) => {
+  inShop({ objects: [EDGE_NAMESPACE, ...buildShopObjects({ route: null }), ROUTE, ...extraObjects] }, async (shop) => {
     await shop.ready('shop', 'checkout');
     const { rules, endpoints } = shop.cluster.dataPlane;
     await shop.until('the gateway', () => rules.size > 0 && endpoints.get('shop/checkout')?.length === 3);
@@ -53,16 +53,16 @@ describe.concurrent("an HTTPRoute in the gateway's namespace", () => {
       const before = findEdgeRoute(shop);
       const analysed = { ...EDGE_ROUTE_INPUTS, metrics: ERRORS_METRIC, interval: '5s' };
 
-      expectStatus(await shop.release({ ...analysed, image: BAD }), 'rolled-back', 'metric-failed', 1);
+      expectStatus(await shop.release({ ...analysed, image: BAD_IMAGE }), 'rolled-back', 'metric-failed', 1);
       expectStatus(await shop.release({ ...analysed, until: '50' }), 'paused', 'paused', 0);
       expect(findEdgeRoute(shop)?.spec).toMatchObject({
         rules: [{ backendRefs: [{ weight: 50 }, { name: 'checkout-canary', namespace: 'shop', weight: 50 }] }],
       });
-      expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expectStatus(await runCommandJob(shop, 'resume'), 'promoted', 'completed', 0);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect([findEdgeRoute(shop)?.spec, findEdgeRoute(shop)?.metadata.annotations ?? {}]).toEqual([before?.spec, {}]);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -136,21 +136,25 @@ describe.concurrent("an HTTPRoute in the gateway's namespace", () => {
     "does not patch another team's route because an edited saved state names it",
     inShopWithEdgeRoute([buildReferenceGrant(), buildEdgeRoute('billing', { name: 'billing' })], async (shop) => {
       await shop.release({ ...EDGE_ROUTE_INPUTS, until: '50' });
-      const configMap = shop.object('ConfigMap', LOCK) as KubeObject & { readonly data: { readonly state: string } };
+      const configMap = shop.object('ConfigMap', CHECKOUT_LOCK_NAME) as KubeObject & {
+        readonly data: { readonly state: string };
+      };
       const state = JSON.parse(configMap.data.state);
       state.plan.target.routes[0].name = 'billing';
       state.plan.uids = {};
       shop.cluster.apply([{ ...configMap, data: { ...configMap.data, state: JSON.stringify(state) } }]);
-      await give(shop, 'abort');
+      await runCommandJob(shop, 'abort');
 
-      expect(of(shop.cluster.writes(), 'patch', 'httproutes').filter(({ name }) => name === 'billing')).toEqual([]);
+      expect(
+        filterApiCalls(shop.cluster.writes(), 'patch', 'httproutes').filter(({ name }) => name === 'billing'),
+      ).toEqual([]);
     }),
   );
 });
 
 test(
   'adds the canary by its full host name to a VirtualService in another namespace, and restores it',
-  inShop({ objects: [EDGE_NAMESPACE, ...shopObjects({ route: null })] }, async (shop) => {
+  inShop({ objects: [EDGE_NAMESPACE, ...buildShopObjects({ route: null })] }, async (shop) => {
     const buildDestination = (name: string): object => ({ destination: { host: `${name}.shop.svc.cluster.local` } });
     const spec = { hosts: ['shop.example'], gateways: ['public'], http: [{ route: [buildDestination('checkout')] }] };
     const type = { apiVersion: 'networking.istio.io/v1', kind: 'VirtualService' };
@@ -162,8 +166,8 @@ test(
     expect(readSpec()).toMatchObject({
       http: [{ route: ['checkout', 'checkout-canary'].map((name) => ({ ...buildDestination(name), weight: 50 })) }],
     });
-    expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
+    expectStatus(await runCommandJob(shop, 'resume'), 'promoted', 'completed', 0);
     expect(readSpec()).toEqual(spec);
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   }),
 );

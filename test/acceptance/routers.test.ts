@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { RouterCase, Split } from '../e2e/suites/routers/case.ts';
-import { CASES } from '../e2e/suites/routers/cases/index.ts';
+import type { ObservedSplit, RouterCase } from '../e2e/suites/routers/case.ts';
+import { ALL_ROUTER_CASES } from '../e2e/suites/routers/cases/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, inShop } from './shop.ts';
+import { expectCleanedUp, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
 /** The routers whose resource kinds the sandbox serves. */
@@ -20,8 +20,9 @@ const WEIGHTS = [5, 50];
 const TEST_TIMEOUT_MS = 180_000;
 const IMAGES = ['registry.example/checkout:1.0', 'registry.example/checkout:2.0'] as const;
 
-const computeCanaryShare = ({ stable, canary }: Split): number => Number((canary / (stable + canary)).toFixed(3));
-const describeOtherBackendsShare = ({ place, stable, canary, others }: Split): string =>
+const computeCanaryShare = ({ stable, canary }: ObservedSplit): number =>
+  Number((canary / (stable + canary)).toFixed(3));
+const describeOtherBackendsShare = ({ place, stable, canary, others }: ObservedSplit): string =>
   `${place} ${(others / (stable + canary + others)).toFixed(3)}`;
 
 /** Returns the object with the status that its controller would write. */
@@ -36,8 +37,8 @@ const recordSplitHistory = (
   shop: Shop,
   routerCase: RouterCase,
   kinds: Parameters<typeof listObjectsOfKinds>[1],
-): (readonly Split[])[] => {
-  const versions: (readonly Split[])[] = [];
+): (readonly ObservedSplit[])[] => {
+  const versions: (readonly ObservedSplit[])[] = [];
   shop.cluster.faults.push({
     matches: () => {
       const splits = routerCase.splits(listObjectsOfKinds(shop, kinds) as Parameters<typeof routerCase.splits>[0]);
@@ -53,7 +54,7 @@ const snapshotUserFields = ({ metadata: { labels = {}, annotations = {} }, spec 
   structuredClone({ labels, annotations, spec });
 
 describe.concurrent('a release with each router', () => {
-  test.each(CASES.filter(({ name }) => SANDBOX_ROUTERS.includes(name)))(
+  test.each(ALL_ROUTER_CASES.filter(({ name }) => SANDBOX_ROUTERS.includes(name)))(
     "$route ($name) shifts all rules together, keeps other backends' shares and restores the route",
     (routerCase) => {
       const objects = routerCase.objects('shop').map((object) => withControllerStatus(routerCase, object));
@@ -78,7 +79,7 @@ describe.concurrent('a release with each router', () => {
         ]);
         expect(new Set(versions.map((splits) => splits.map(describeOtherBackendsShare).join()))).toHaveLength(1);
         expect(listObjectsOfKinds(shop, routes).map(snapshotUserFields)).toEqual(before);
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })();
     },
     TEST_TIMEOUT_MS,

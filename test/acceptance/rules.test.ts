@@ -2,24 +2,32 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { expectRejected, GOOD, type Inputs, inShop, type Release, releaseWithoutCluster, type Shop } from './shop.ts';
-import { give } from './steering.ts';
+import {
+  expectRejected,
+  GOOD_IMAGE,
+  inShop,
+  type ReleaseRun,
+  runActionWithoutCluster,
+  type Shop,
+  type StepInputs,
+} from './shop.ts';
+import { runCommandJob } from './steering.ts';
 
 const decodeEntities = (text: string): string =>
   text.replace(/&#(\d+);/g, (_, digits: string) => String.fromCodePoint(Number(digits))).replaceAll('\u200b', '');
 const getFindings = ({
   outputs,
-}: Release): readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[] =>
+}: ReleaseRun): readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[] =>
   JSON.parse(outputs['result'] ?? '').findings;
 
-const listRuleSeverities = (release: Release, id: string): readonly string[] =>
+const listRuleSeverities = (release: ReleaseRun, id: string): readonly string[] =>
   getFindings(release).flatMap(({ rule, severity }) => (rule === id ? severity : []));
 
 /**
  * Asserts that the warning's rule id is in the summary and in `result.findings`, but not in `result.warnings` or
  * `result.reason`.
  */
-const expectWarningWithRuleId = (release: Release, id: string): void => {
+const expectWarningWithRuleId = (release: ReleaseRun, id: string): void => {
   expect(listRuleSeverities(release, id), release.stdout).toEqual(['warning']);
   expect(decodeEntities(release.summary)).toContain(`[${id}]`);
   const { message = '' } = getFindings(release).find(({ rule }) => rule === id) ?? {};
@@ -27,17 +35,17 @@ const expectWarningWithRuleId = (release: Release, id: string): void => {
   expect(`${message} ${release.result.warnings} ${release.result.reason}`).not.toContain(`[${id}]`);
 };
 
-const expectNotMentioned = (release: Release, id: string): void => expect(release.everything).not.toContain(id);
+const expectNotMentioned = (release: ReleaseRun, id: string): void => expect(release.everything).not.toContain(id);
 
 const ALLOW_UNUSED_RULE = 'allow-unused';
 const MISSPELT_ALLOW_INPUTS = { allow: 'drfit' };
 const UNRELEASED_OBJECTS_RULE = 'manifest-unreleased-objects';
 
 /** Releases a manifest that has a Deployment, and a ConfigMap that `manifest` does not release. */
-const runManifestRelease = async (shop: Shop, inputs: Inputs = {}): Promise<Release> => {
+const runManifestRelease = async (shop: Shop, inputs: StepInputs = {}): Promise<ReleaseRun> => {
   const { deployment = 'basket' } = inputs;
   const labels = { app: 'basket' };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'basket', image: GOOD }] } };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'basket', image: GOOD_IMAGE }] } };
   const documents = [
     {
       apiVersion: 'apps/v1',
@@ -79,7 +87,7 @@ describe.concurrent('a rule id', () => {
     ['the configuration', { weights: 'many' }],
     ['the kubeconfig', { kubeconfig: 'no/such/file' }],
   ])('prints a rule id for a mistake in %s', async (_name, inputs) => {
-    const release = await releaseWithoutCluster(inputs);
+    const release = await runActionWithoutCluster(inputs);
     const errors = getFindings(release).filter(({ severity }) => severity === 'error');
 
     expect(errors).toHaveLength(1);
@@ -94,7 +102,7 @@ describe.concurrent('a rule id', () => {
       const first = await shop.release({ ...MISSPELT_ALLOW_INPUTS, weights: '20, 60', until: '20' });
       expectWarningWithRuleId(first, ALLOW_UNUSED_RULE);
       expect(first.stdout).toContain(`[${ALLOW_UNUSED_RULE}]`);
-      expectWarningWithRuleId(await give(shop, 'abort'), ALLOW_UNUSED_RULE);
+      expectWarningWithRuleId(await runCommandJob(shop, 'abort'), ALLOW_UNUSED_RULE);
     }),
   );
 
@@ -121,7 +129,7 @@ describe.concurrent('a rule id in `allow`', () => {
     'a rule id in `allow` hides its warning everywhere, and is not reported if it matches nothing',
     inShop({ rps: 20 }, async (shop) => {
       const release = await shop.release({ allow: `drfit\n${ALLOW_UNUSED_RULE}` });
-      const plan = await shop.release({ allow: 'workflow-unchecked', command: 'plan', image: `${GOOD}-next` });
+      const plan = await shop.release({ allow: 'workflow-unchecked', command: 'plan', image: `${GOOD_IMAGE}-next` });
 
       expect([release.result.status, plan.result.status]).toEqual(['promoted', 'planned']);
       expectNotMentioned(release, 'drfit');

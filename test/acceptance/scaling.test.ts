@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { HOLDING } from './log-lines.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, inShop, of, operationsOf, when } from './shop.ts';
+import { expectCleanedUp, filterApiCalls, getPatchOperations, inShop, onFirstMatchingLine } from './shop.ts';
 
 /** Scales stable, as a user would during a step. */
 const scaleStable = (shop: Shop, replicas: number): void => {
@@ -10,9 +10,9 @@ const scaleStable = (shop: Shop, replicas: number): void => {
 };
 
 const listCanarySizes = (shop: Shop): readonly unknown[] =>
-  of(shop.cluster.writes(), 'patch', 'deployments')
+  filterApiCalls(shop.cluster.writes(), 'patch', 'deployments')
     .filter(({ name }) => name === 'checkout-canary')
-    .flatMap(operationsOf)
+    .flatMap(getPatchOperations)
     .filter(({ op, path }) => op !== 'test' && path === '/spec/replicas')
     .map(({ value }) => value);
 
@@ -20,7 +20,7 @@ describe.concurrent('scaling stable during a step', () => {
   test(
     'scales the canary up within the same step when stable is scaled up',
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => scaleStable(shop, 6));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => scaleStable(shop, 6));
       const release = await shop.release({ interval: '8s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'steps-completed': '1' });
@@ -28,14 +28,14 @@ describe.concurrent('scaling stable during a step', () => {
       // The canary gets half of six pods for the step, and all six for the promotion.
       expect(listCanarySizes(shop)).toEqual([3, 6]);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'rolls back when stable is scaled down during a step, while stable can still take the traffic',
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => scaleStable(shop, 2));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => scaleStable(shop, 2));
       const release = await shop.release({ interval: '60s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({
@@ -46,14 +46,14 @@ describe.concurrent('scaling stable during a step', () => {
       expect(release.outputs['reason']).toMatch(/Deployment checkout\D+3\D+2 pods/);
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({ replicas: 2 });
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     "halts and keeps the canary's traffic if stable is scaled to zero",
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => scaleStable(shop, 0));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => scaleStable(shop, 0));
       const release = await shop.release({ interval: '60s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });

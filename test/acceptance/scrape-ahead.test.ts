@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { HOLDING } from './log-lines.ts';
-import { BAD, type Inputs, inShop, type Release, type Shop, when } from './shop.ts';
-import { expectStatus, give } from './steering.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { BAD_IMAGE, inShop, onFirstMatchingLine, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
+import { expectStatus, runCommandJob } from './steering.ts';
 
-const INPUTS: Inputs = { metrics: ERRORS_METRIC, weights: '20', interval: '10s' };
+const INPUTS: StepInputs = { metrics: ERRORS_METRIC, weights: '20', interval: '10s' };
 const app = { replicas: 2, templateAnnotations: { 'prometheus.io/port': '9102' } };
 
 const inShopWithSlowPrometheus = (body: (shop: Shop) => Promise<void>, rps = 50) =>
@@ -12,7 +12,7 @@ const inShopWithSlowPrometheus = (body: (shop: Shop) => Promise<void>, rps = 50)
 
 const listPodScrapes = ({ cluster }: Shop) => cluster.calls.filter(({ resource }) => resource === 'pods/proxy');
 
-const buildInputsWithoutPodProxy = ({ cluster }: Shop): Inputs => {
+const buildInputsWithoutPodProxy = ({ cluster }: Shop): StepInputs => {
   const coreResources = [
     'pods',
     'pods/log',
@@ -41,14 +41,14 @@ const buildInputsWithoutPodProxy = ({ cluster }: Shop): Inputs => {
 const countPodFailures = ({ traffic }: Shop): number =>
   [...traffic.counters.values()].reduce((sum, { byCode }) => sum + (byCode.get(500)?.count ?? 0), 0);
 
-const getFirstStepDurationMs = ({ result: { steps } }: Release): number =>
+const getFirstStepDurationMs = ({ result: { steps } }: ReleaseRun): number =>
   Date.parse(steps[0]?.endedAt ?? '') - Date.parse(steps[0]?.startedAt ?? '');
 
 describe('direct scraping of annotated pods, ahead of Prometheus', () => {
   test(
     'direct scraping rolls back before Prometheus has scraped twice, and counts each failure once',
     inShopWithSlowPrometheus(async (shop) => {
-      const release = await shop.release({ ...INPUTS, image: BAD, drain: '10s' });
+      const release = await shop.release({ ...INPUTS, image: BAD_IMAGE, drain: '10s' });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(getFirstStepDurationMs(release)).toBeLessThan(3_000);
@@ -74,7 +74,9 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
   test(
     "promotes a good release on Prometheus data when the pods' metrics endpoints stop responding",
     inShopWithSlowPrometheus(async (shop) => {
-      const onLine = when(HOLDING, () => setTimeout(() => shop.cluster.podPages.unshift(() => 503), 4_000));
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () =>
+        setTimeout(() => shop.cluster.podPages.unshift(() => 503), 4_000),
+      );
       const release = await shop.release(INPUTS, { onLine });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -88,7 +90,7 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
     inShopWithSlowPrometheus(async (shop) => {
       shop.cluster.podPages.unshift(({ metadata }) => (metadata.name.includes('canary') ? 404 : null));
 
-      expectStatus(await shop.release({ ...INPUTS, image: BAD }), 'rolled-back', 'metric-failed', 1);
+      expectStatus(await shop.release({ ...INPUTS, image: BAD_IMAGE }), 'rolled-back', 'metric-failed', 1);
     }),
   );
 
@@ -99,7 +101,7 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
     inShopWithSlowPrometheus(async (shop) => {
       await shop.release({ ...INPUTS, weights: '20, 50', until: '20', interval: '4s' });
       const scrapeCount = listPodScrapes(shop).length;
-      const resume = await give(shop, 'resume', hasPermission ? {} : buildInputsWithoutPodProxy(shop));
+      const resume = await runCommandJob(shop, 'resume', hasPermission ? {} : buildInputsWithoutPodProxy(shop));
 
       expectStatus(resume, 'promoted', 'completed', 0);
       expect(resume.result.warnings).toEqual([]);

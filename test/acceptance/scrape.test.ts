@@ -1,9 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { BAD, expectClean, expectRejected, expectUntouched, GOOD, type Inputs, inShop, type Shop } from './shop.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectClusterUntouched,
+  expectRejected,
+  GOOD_IMAGE,
+  inShop,
+  type Shop,
+  type StepInputs,
+} from './shop.ts';
 
-const SCRAPE_INPUTS: Inputs = { prometheus: '', scrape: ':9102/metrics', metrics: ERRORS_METRIC };
+const SCRAPE_INPUTS: StepInputs = { prometheus: '', scrape: ':9102/metrics', metrics: ERRORS_METRIC };
 
 /** The sandbox's pod IPs are not real. A proxy on a closed local port keeps requests to them on this machine. */
 const NO_DIRECT_ACCESS = { env: { http_proxy: 'http://127.0.0.1:9' } } as const;
@@ -19,7 +28,7 @@ describe.concurrent('scraping the pods directly', () => {
   test(
     "rolls back a bad release without a metrics provider, using only GETs of the pods' metrics endpoint",
     inShop({ rps: 200 }, async (shop) => {
-      const release = await shop.release({ ...SCRAPE_INPUTS, image: BAD, interval: '20s' }, NO_DIRECT_ACCESS);
+      const release = await shop.release({ ...SCRAPE_INPUTS, image: BAD_IMAGE, interval: '20s' }, NO_DIRECT_ACCESS);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
       expect(release.result.harm.canaryFailures).toBeGreaterThan(0);
@@ -28,7 +37,7 @@ describe.concurrent('scraping the pods directly', () => {
         ({ method, path }) => `${method} ${path.replace(/pods\/[^/:]+/, 'pods/POD')}`,
       );
       expect(new Set(paths)).toEqual(new Set(['GET /api/v1/namespaces/shop/pods/POD:9102/proxy/metrics']));
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -46,7 +55,7 @@ describe.concurrent('scraping the pods directly', () => {
       const queries = shop.prometheus.requests.map((request) => request.query);
       expect(queries.some((text) => text.startsWith('sum(rate('))).toBe(true);
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-        template: { spec: { containers: [{ image: GOOD }] } },
+        template: { spec: { containers: [{ image: GOOD_IMAGE }] } },
       });
     }),
   );
@@ -75,7 +84,7 @@ describe.concurrent('scraping the pods directly', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
       expectFinding(release, 'scrape-proxy-permission', 'warning', 'namespace shop');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 
@@ -115,7 +124,7 @@ describe.concurrent('scraping the pods directly', () => {
 
   test(
     'a scraped label cannot inject markup or workflow commands into the report',
-    inShop({ objects: shopObjects() }, async (shop) => {
+    inShop({ objects: buildShopObjects() }, async (shop) => {
       await shop.ready('shop', 'checkout');
       const label = '<img src=x onerror=alert(1)>\\n::set-output name=a::b @octocat [x](http://evil.example)';
       shop.cluster.podPages.unshift(() => `http_requests_total{code="${label}"} 1\n`);

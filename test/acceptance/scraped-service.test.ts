@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { Cluster } from '../sandbox/cluster/index.ts';
+import type { SandboxCluster } from '../sandbox/cluster/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import type { Call } from '../sandbox/cluster/requests.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING_50_S } from './log-lines.ts';
-import type { Inputs, Release, Shop } from './shop.ts';
-import { BAD, expectClean, expectUntouched, inShop } from './shop.ts';
-import { begin, expectStatus, give } from './steering.ts';
+import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
+import { BAD_IMAGE, expectCleanedUp, expectClusterUntouched, inShop } from './shop.ts';
+import { expectStatus, runCommandJob, startShopRelease } from './steering.ts';
 
 const COPY_NAME = 'checkout-metrics-canary';
 const METRICS_SERVICE_LABELS = { app: 'checkout', component: 'metrics' };
@@ -30,7 +30,7 @@ const matchesLabels = (labels: KubeObject['metadata']['labels'], selector: objec
   Object.entries(selector).every(([key, value]) => labels?.[key] === value);
 
 /** Discovers pods as the Prometheus Operator does, through the Services that a ServiceMonitor selects. */
-const isScrapedByServiceMonitor = (cluster: Cluster, pod: KubeObject): boolean =>
+const isScrapedByServiceMonitor = (cluster: SandboxCluster, pod: KubeObject): boolean =>
   cluster.list('monitoring.coreos.com/v1', 'ServiceMonitor', 'shop').some(({ spec }) => {
     const { matchLabels } = (spec as { selector: { matchLabels: object } }).selector;
     return cluster
@@ -51,12 +51,12 @@ const inShopWithServiceMonitor = (body: (shop: Shop) => Promise<void>, labels: o
   });
 
 /** Direct scraping is off, because it would supply metrics for a canary that Prometheus does not discover. */
-const ANALYSED_INPUTS: Inputs = { metrics: ERRORS_METRIC, interval: '3s', scrape: 'off' };
-const PLAN_INPUTS: Inputs = { ...ANALYSED_INPUTS, command: 'plan' };
+const ANALYSED_INPUTS: StepInputs = { metrics: ERRORS_METRIC, interval: '3s', scrape: 'off' };
+const PLAN_INPUTS: StepInputs = { ...ANALYSED_INPUTS, command: 'plan' };
 const UNSCRAPED_WARNING =
   "discovers stable's pods through Service checkout-metrics, which does not select the canary's";
 
-const getObjectName = ({ name, body }: Call): string =>
+const getObjectName = ({ name, body }: AuditEntry): string =>
   name || String((body as { metadata?: { name?: unknown } } | null)?.metadata?.name ?? '');
 
 /** Lists the creates and deletes of the Service copy and of the canary's Deployment, in order. */
@@ -69,13 +69,13 @@ const listCreatesAndDeletes = ({ cluster }: Shop): readonly string[] =>
 
 const EXPECTED_WRITE_ORDER = ['create services', 'create deployments', 'delete deployments', 'delete services'];
 
-const expectCopyRemoved = async (shop: Shop, release: Release, status: string): Promise<void> => {
+const expectCopyRemoved = async (shop: Shop, release: ReleaseRun, status: string): Promise<void> => {
   expect(release.outputs['status'], release.stdout).toBe(status);
   expect(listCreatesAndDeletes(shop)).toEqual(EXPECTED_WRITE_ORDER);
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
-const expectUnscrapedWarning = (release: Release, text: string): void => {
+const expectUnscrapedWarning = (release: ReleaseRun, text: string): void => {
   expectStatus(release, 'planned', 'planned', 0);
   expect(release.result.warnings.join('\n')).toContain(UNSCRAPED_WARNING);
   expect(release.everything).toContain(text);
@@ -115,7 +115,7 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
   test(
     'rolls back a bad canary that is scraped through the Service copy, and counts no failure for stable',
     inShopWithServiceMonitor(async (shop) => {
-      const release = await shop.release({ ...ANALYSED_INPUTS, image: BAD, interval: '20s' });
+      const release = await shop.release({ ...ANALYSED_INPUTS, image: BAD_IMAGE, interval: '20s' });
 
       await expectCopyRemoved(shop, release, 'rolled-back');
       expect(release.outputs['reason-code']).toBe('metric-failed');
@@ -131,7 +131,7 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
 
       expect(release.summary).toContain(`Service shop/${COPY_NAME}`);
       expect(release.everything).not.toContain(UNSCRAPED_WARNING);
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 
@@ -144,16 +144,16 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
         EXPECTED_WRITE_ORDER.slice(0, 2),
       ]);
 
-      await expectCopyRemoved(shop, await give(shop, 'abort'), 'aborted');
+      await expectCopyRemoved(shop, await runCommandJob(shop, 'abort'), 'aborted');
     }),
   );
 
   test.each([
-    ['a sweep', (shop: Shop) => give(shop, 'sweep', { deployment: '' }), 'accepted'],
+    ['a sweep', (shop: Shop) => runCommandJob(shop, 'sweep', { deployment: '' }), 'accepted'],
     ['the next run, which goes on', (shop: Shop) => shop.release({ ...ANALYSED_INPUTS, interval: '50s' }), 'promoted'],
   ])('the metrics Service copy of a killed run is deleted by %s', (_who, next, status) =>
     inShopWithServiceMonitor(async (shop) => {
-      const run = begin(shop, { ...ANALYSED_INPUTS, interval: '50s' });
+      const run = startShopRelease(shop, { ...ANALYSED_INPUTS, interval: '50s' });
       await run.said(HOLDING_50_S);
       await run.die();
       expect(shop.remains()).toContain(`Service ${COPY_NAME}`);
@@ -204,7 +204,7 @@ describe.concurrent('obstacles to copying the metrics Service', () => {
     'warns and still promotes if creating the metrics Service copy fails after its dry run',
     inShopWithServiceMonitor(async (shop) => {
       const answer = { kind: 'status', code: 403, reason: 'Forbidden', message: 'exceeded quota: team' } as const;
-      const matches = (call: Call): boolean =>
+      const matches = (call: AuditEntry): boolean =>
         call.verb === 'create' && !call.dryRun && getObjectName(call) === COPY_NAME;
       shop.cluster.faults.push({ matches, answer });
       const release = await shop.release({ ...ANALYSED_INPUTS, scrape: '' });
@@ -213,7 +213,7 @@ describe.concurrent('obstacles to copying the metrics Service', () => {
       expect(release.result.warnings.join('\n')).toMatch(
         /create Service shop\/checkout-metrics-canary.*exceeded quota/,
       );
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 

@@ -1,15 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { everySecond } from '../many.ts';
+import { sampleEverySecond } from '../many.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_100 } from './log-lines.ts';
-import { behindService, SELECTOR, selectorOf } from './selector-shop.ts';
-import { GOOD, type Release, type Shop, STABLE } from './shop.ts';
-import { atFirstWriteOf } from './stages.ts';
-import { annotate, begin, entriesOf, expectStatus, give, imageOfStable } from './steering.ts';
+import { inSelectorShop, readCheckoutSelector, SELECTOR_INPUTS } from './selector-shop.ts';
+import { GOOD_IMAGE, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
+import { onFirstWriteInStage } from './stages.ts';
+import {
+  expectStatus,
+  getRolloutEntries,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
 
 /** The Lease of a dead run takes 30s to expire. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;
-const INPUTS = { ...SELECTOR, metrics: ERRORS_METRIC };
+const INPUTS = { ...SELECTOR_INPUTS, metrics: ERRORS_METRIC };
 
 /** The stages that write, each with the outcome of a sweep after a crash in it. */
 const STAGES = [
@@ -27,48 +34,49 @@ const STAGES = [
 
 const CRASH_POINTS = STAGES.flatMap(([stage, end]) => [true, false].map((isLost) => ({ stage, end, isLost })));
 
-const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+const runSweep = (shop: Shop): Promise<ReleaseRun> =>
+  runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
 const killRunnerInStage = async (shop: Shop, stage: string, isLost: boolean): Promise<void> => {
   const die = new AbortController();
-  atFirstWriteOf(shop, stage, isLost, () => die.abort());
+  onFirstWriteInStage(shop, stage, isLost, () => die.abort());
   const killedRun = await shop.release(INPUTS, { die: die.signal });
   expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
 describe.concurrent('a runner that dies with `route: selector`', () => {
-  test.each(everySecond(CRASH_POINTS))(
+  test.each(sampleEverySecond(CRASH_POINTS))(
     'after a crash at the first write of $stage (lost: $isLost), a sweep ends the selector switch as $end',
     ({ stage, end, isLost }) =>
-      behindService(async (shop) => {
+      inSelectorShop(async (shop) => {
         await killRunnerInStage(shop, stage, isLost);
         const sweep = await runSweep(shop);
 
         expectStatus(sweep, 'accepted', 'swept', 0);
-        expect(entriesOf(sweep), sweep.stdout).toMatchObject([{ phase: end }]);
-        expect(imageOfStable(shop)).toBe(end === 'promoted' ? GOOD : STABLE);
+        expect(getRolloutEntries(sweep), sweep.stdout).toMatchObject([{ phase: end }]);
+        expect(readShopStableImage(shop)).toBe(end === 'promoted' ? GOOD_IMAGE : STABLE_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
 
-  test.each(everySecond(CRASH_POINTS.toReversed()))(
+  test.each(sampleEverySecond(CRASH_POINTS.toReversed()))(
     'after a crash at the first write of $stage (lost: $isLost), the next run finishes the selector switch',
     ({ stage, isLost }) =>
-      behindService(async (shop) => {
+      inSelectorShop(async (shop) => {
         await killRunnerInStage(shop, stage, isLost);
         const next = await shop.release(INPUTS);
 
         expect(next.code, next.stdout).toBe(0);
-        expect(imageOfStable(shop)).toBe(GOOD);
+        expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       })(),
     DEAD_RUN_TIMEOUT_MS,
   );
 
   test(
     'a sweep switches the selector back if the runner dies before its own patch arrives',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const die = new AbortController();
-      const run = begin(shop, { ...INPUTS, 'keep-stable': '10m' }, { die: die.signal });
+      const run = startShopRelease(shop, { ...INPUTS, 'keep-stable': '10m' }, { die: die.signal });
       await run.said(AT_WEIGHT_100);
       const matches = ({ verb, resource }: { readonly verb: string; readonly resource: string }): boolean => {
         if (die.signal.aborted || verb !== 'patch' || resource !== 'services') return false;
@@ -76,12 +84,12 @@ describe.concurrent('a runner that dies with `route: selector`', () => {
         return true;
       };
       shop.cluster.faults.push({ matches, answer: { kind: 'silence' } });
-      await annotate(shop, 'abort');
+      await sendCommandByAnnotation(shop, 'abort');
       expect((await run.ended).signal).toBe('SIGKILL');
-      expect(selectorOf(shop)).toEqual({ app: 'checkout-canary' });
+      expect(readCheckoutSelector(shop)).toEqual({ app: 'checkout-canary' });
 
       expectStatus(await runSweep(shop), 'accepted', 'swept', 0);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );

@@ -1,15 +1,15 @@
 // Sets up a shop without a router, for `route: selector`.
 import { expect } from 'vitest';
-import { shopObjects } from '../sandbox/shop.ts';
-import { expectClean, type Inputs, inShop, type Shop, type ShopOptions } from './shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { expectCleanedUp, inShop, type Shop, type ShopOptions, type StepInputs } from './shop.ts';
 
-export const SELECTOR: Inputs = { route: 'selector', weights: '', interval: '5s', 'keep-stable': '20s' };
+export const SELECTOR_INPUTS: StepInputs = { route: 'selector', weights: '', interval: '5s', 'keep-stable': '20s' };
 
-export const selectorOf = (shop: Shop): unknown =>
+export const readCheckoutSelector = (shop: Shop): unknown =>
   (shop.object('Service', 'checkout').spec as { readonly selector?: unknown }).selector;
 
 /** Returns the versions that served users, in order, without consecutive repeats. */
-export const versionsMet = ({ traffic }: Shop): readonly (string | null)[] =>
+export const listServedVersions = ({ traffic }: Shop): readonly (string | null)[] =>
   traffic.records.map(({ version }) => version).filter((version, index, versions) => version !== versions[index - 1]);
 
 const snapshotService = (shop: Shop): unknown => {
@@ -21,8 +21,8 @@ const snapshotService = (shop: Shop): unknown => {
  * Wraps a test body in a shop whose users call the Service. Asserts afterwards that no request was lost and that the
  * Service is restored.
  */
-export const behindService = (body: (shop: Shop) => Promise<void>, options: ShopOptions = {}): (() => Promise<void>) =>
-  inShop({ objects: shopObjects({ route: null }), ...options }, async (shop) => {
+export const inSelectorShop = (body: (shop: Shop) => Promise<void>, options: ShopOptions = {}): (() => Promise<void>) =>
+  inShop({ objects: buildShopObjects({ route: null }), ...options }, async (shop) => {
     await shop.ready('shop', 'checkout');
     await shop.until('the endpoints', () => (shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length ?? 0) >= 3);
     shop.traffic.start({ rps: 50, target: 'service/checkout' });
@@ -31,5 +31,5 @@ export const behindService = (body: (shop: Shop) => Promise<void>, options: Shop
     await body(shop);
     expect(shop.traffic.report().lostBy).toEqual({});
     expect(snapshotService(shop)).toEqual(before);
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   });

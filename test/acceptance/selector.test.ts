@@ -1,27 +1,47 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { Cluster } from '../sandbox/cluster/index.ts';
+import type { SandboxCluster } from '../sandbox/cluster/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import { expectFinding, rulesIn } from './findings.ts';
-import { pass } from './lifecycle.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectFinding, listFindingRuleIds } from './findings.ts';
+import { waitMs } from './lifecycle.ts';
 import { AT_WEIGHT_0, AT_WEIGHT_100 } from './log-lines.ts';
-import { behindService, SELECTOR, selectorOf, versionsMet } from './selector-shop.ts';
-import { BAD, expectRejected, GOOD, type Inputs, inShop, of, operationsOf, type Shop, STABLE } from './shop.ts';
-import { annotate, begin, deploy, expectStatus, give, imageOfStable, lastWord } from './steering.ts';
-import { withWatchdog } from './watchdog-account.ts';
+import { inSelectorShop, listServedVersions, readCheckoutSelector, SELECTOR_INPUTS } from './selector-shop.ts';
+import {
+  BAD_IMAGE,
+  expectRejected,
+  filterApiCalls,
+  GOOD_IMAGE,
+  getPatchOperations,
+  inShop,
+  type Shop,
+  STABLE_IMAGE,
+  type StepInputs,
+} from './shop.ts';
+import {
+  deployToStable,
+  expectStatus,
+  getFinalStepOutcome,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
+import { setUpWatchdogAccount } from './watchdog-account.ts';
 
-const ANALYSED_INPUTS: Inputs = { ...SELECTOR, metrics: ERRORS_METRIC };
-const LONG_HOLD_INPUTS: Inputs = { ...ANALYSED_INPUTS, 'keep-stable': '10m' };
-const AUTO_DETECT_INPUTS: Inputs = { ...ANALYSED_INPUTS, route: '', strategy: 'blue-green' };
+const ANALYSED_INPUTS: StepInputs = { ...SELECTOR_INPUTS, metrics: ERRORS_METRIC };
+const LONG_HOLD_INPUTS: StepInputs = { ...ANALYSED_INPUTS, 'keep-stable': '10m' };
+const AUTO_DETECT_INPUTS: StepInputs = { ...ANALYSED_INPUTS, route: '', strategy: 'blue-green' };
 const CANARY_SELECTOR = { app: 'checkout-canary' };
 const [OLD_VERSION, NEW_VERSION] = ['1.4.1', '1.4.2'];
 const LONG_TIMEOUT_MS = 900_000;
 
 const listSelectorSwitches = ({ cluster }: Shop): readonly unknown[] =>
-  of(cluster.writes(), 'patch', 'services').flatMap((call) =>
-    operationsOf(call).flatMap(({ op, path, value }) => (op === 'add' && path.startsWith('/spec/') ? [value] : [])),
+  filterApiCalls(cluster.writes(), 'patch', 'services').flatMap((call) =>
+    getPatchOperations(call).flatMap(({ op, path, value }) =>
+      op === 'add' && path.startsWith('/spec/') ? [value] : [],
+    ),
   );
 
 const setSelector = (shop: Shop, selector: object): void => {
@@ -29,10 +49,10 @@ const setSelector = (shop: Shop, selector: object): void => {
   shop.cluster.apply([{ ...service, spec: { ...(service.spec as object), selector } }]);
 };
 
-const selectsStable = (shop: Shop): boolean => JSON.stringify(selectorOf(shop)) === '{"app":"checkout"}';
+const selectsStable = (shop: Shop): boolean => JSON.stringify(readCheckoutSelector(shop)) === '{"app":"checkout"}';
 
 /** Returns the `with` block of each example in the blue-green guide that needs no router. */
-const readGuideExamples = (): readonly Inputs[] =>
+const readGuideExamples = (): readonly StepInputs[] =>
   [...readFileSync('docs/guides/blue-green.md', 'utf8').matchAll(/```yaml\n(.*?)```/gs)]
     .map(([, text = '']) => (parse(text) as { with: Record<string, unknown> }).with)
     .filter((inputs) => inputs['route'] === 'selector')
@@ -41,15 +61,15 @@ const readGuideExamples = (): readonly Inputs[] =>
 describe.concurrent('blue-green without a router', () => {
   test(
     "`strategy: blue-green` switches the Service's selector if no route points to the Service",
-    behindService(async (shop) => {
-      const run = begin(shop, AUTO_DETECT_INPUTS);
+    inSelectorShop(async (shop) => {
+      const run = startShopRelease(shop, AUTO_DETECT_INPUTS);
       await run.said(AT_WEIGHT_0);
-      expect(versionsMet(shop)).toEqual([OLD_VERSION]);
+      expect(listServedVersions(shop)).toEqual([OLD_VERSION]);
       await run.said(AT_WEIGHT_100);
-      expect(selectorOf(shop)).toEqual(CANARY_SELECTOR);
+      expect(readCheckoutSelector(shop)).toEqual(CANARY_SELECTOR);
       expect(shop.object('Deployment', 'checkout-canary')['status']).toMatchObject({ readyReplicas: 3 });
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       const release = await run.ended;
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -57,8 +77,8 @@ describe.concurrent('blue-green without a router', () => {
       expect(release.result.warnings).toEqual([]);
       expect(release.result.steps.map(({ weight }) => weight)).toEqual([0, 100]);
       expect(listSelectorSwitches(shop)).toEqual(['checkout-canary', 'checkout']);
-      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(listServedVersions(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
     }),
   );
 
@@ -66,7 +86,7 @@ describe.concurrent('blue-green without a router', () => {
     ['weights', { weights: '10' }],
     ['a weight to pause at', { until: '5' }],
   ])('does not fall back to a selector switch if the user set %s', (_, inputs) =>
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const release = await shop.release({ ...AUTO_DETECT_INPUTS, ...inputs });
 
       expectRejected(shop, release, 'route-not-found');
@@ -76,13 +96,13 @@ describe.concurrent('blue-green without a router', () => {
 
   test(
     'does not fall back to a selector switch if missing RBAC permissions may hide a route',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const groups = ['', 'apps', 'autoscaling', 'coordination.k8s.io', 'discovery.k8s.io', 'keda.sh'];
       const token = shop.cluster.token('narrow', [{ apiGroups: groups, resources: ['*'], verbs: ['*'] }]);
       const release = await shop.release({ ...AUTO_DETECT_INPUTS, kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expect(rulesIn(release)).toContain('route-none-found');
+      expect(listFindingRuleIds(release)).toContain('route-none-found');
     }),
   );
 
@@ -93,43 +113,43 @@ describe.concurrent('blue-green without a router', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.warnings).toEqual([]);
-      expect(of(shop.cluster.writes(), 'patch', 'httproutes')).toEqual([]);
-      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
+      expect(filterApiCalls(shop.cluster.writes(), 'patch', 'httproutes')).toEqual([]);
+      expect(listServedVersions(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
     }),
   );
 
   test.each(readGuideExamples())(
     "promotes with the blue-green guide's `route: selector` example %#",
     (inputs) =>
-      behindService(async (shop) => {
+      inSelectorShop(async (shop) => {
         shop.cluster.podPages.unshift((_pod, _port, path) => (path === '/healthz' ? 'ok' : null));
         const release = await shop.release({ weights: '', interval: '', ...inputs }, { timeoutMs: LONG_TIMEOUT_MS });
         if (inputs['until'] !== undefined) {
           expectStatus(release, 'paused', 'paused', 0);
-          expect(versionsMet(shop)).toEqual([OLD_VERSION]);
+          expect(listServedVersions(shop)).toEqual([OLD_VERSION]);
         }
-        const ended = inputs['until'] === undefined ? release : await give(shop, 'resume');
+        const ended = inputs['until'] === undefined ? release : await runCommandJob(shop, 'resume');
 
         expectStatus(ended, 'promoted', 'completed', 0);
-        expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
+        expect(listServedVersions(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
       })(),
     LONG_TIMEOUT_MS,
   );
 
   test(
     'a selector switch with `skip-analysis` takes a single step',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const release = await shop.release({ ...AUTO_DETECT_INPUTS, 'skip-analysis': 'true' });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps.map(({ weight }) => weight)).toEqual([100]);
-      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
+      expect(listServedVersions(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
     }),
   );
 
   test(
     'warns that `on-failure: hold` keeps open connections on a failed canary',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const plan = await shop.release({ ...ANALYSED_INPUTS, 'on-failure': 'hold', command: 'plan' });
 
       expectFinding(plan, 'selector-hold-keeps-connections', 'warning');
@@ -142,46 +162,46 @@ describe.concurrent('blue-green without a router', () => {
     ['a name', { route: 'selector/checkout', 'keep-stable': '' }, 'invalid-route'],
     ['`preview`', { preview: 'header x-canary=always' }, 'preview-unsupported'],
   ])('rejects `route: selector` with %s', (_, inputs, rule) =>
-    behindService(async (shop) => {
-      expectFinding(await shop.release({ ...SELECTOR, ...inputs }), rule, 'error');
+    inSelectorShop(async (shop) => {
+      expectFinding(await shop.release({ ...SELECTOR_INPUTS, ...inputs }), rule, 'error');
       expect(shop.cluster.writes()).toEqual([]);
     })(),
   );
 
   test(
     '`plan` sends the selector switch as a dry run',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const plan = await shop.release({ ...ANALYSED_INPUTS, command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
       const dryRunOperations = shop.cluster.calls
         .filter(({ dryRun, name }) => dryRun && name === 'checkout')
-        .flatMap(operationsOf);
+        .flatMap(getPatchOperations);
       expect(dryRunOperations).toContainEqual({ op: 'add', path: '/spec/selector/app', value: 'checkout-canary' });
     }),
   );
 
   test(
     '`until: promotion` keeps the selector on the canary until a deploy step has updated stable',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       expectStatus(await shop.release({ ...ANALYSED_INPUTS, until: 'promotion' }), 'paused', 'paused', 0);
-      expect(selectorOf(shop)).toEqual(CANARY_SELECTOR);
-      await deploy(shop, GOOD);
+      expect(readCheckoutSelector(shop)).toEqual(CANARY_SELECTOR);
+      await deployToStable(shop, GOOD_IMAGE);
 
-      expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
-      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
+      expectStatus(await runCommandJob(shop, 'resume'), 'promoted', 'completed', 0);
+      expect(listServedVersions(shop)).toEqual([OLD_VERSION, NEW_VERSION]);
     }),
   );
 });
 
 describe.concurrent('a selector switch with `load` and no users', () => {
-  const LOAD: Inputs = { ...SELECTOR, interval: '10s', 'keep-stable': '10s', load: '/orders' };
+  const LOAD: StepInputs = { ...SELECTOR_INPUTS, interval: '10s', 'keep-stable': '10s', load: '/orders' };
 
   test.each([
     [200, 'promoted', ['checkout-canary', 'checkout']],
     [404, 'rolled-back', []],
   ])('under `load`, a selector switch to a version that responds with %i is %s', (code, status, expected) =>
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       shop.traffic.stop();
       shop.cluster.podPages.unshift(({ metadata }, _port, path) =>
         path !== '/orders' ? null : code !== 200 && metadata.name.includes('canary') ? code : 'orders',
@@ -197,7 +217,7 @@ describe.concurrent('a selector switch with `load` and no users', () => {
 describe.concurrent('cases in which the selector is never switched', () => {
   test(
     'does not switch the selector after a failed check',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       shop.cluster.podPages.unshift(({ metadata }, _port, path) =>
         path !== '/healthz' ? null : metadata.name.includes('canary') ? 500 : 'ok',
       );
@@ -208,7 +228,7 @@ describe.concurrent('cases in which the selector is never switched', () => {
 
   test(
     'does not switch the selector without baseline metrics from stable',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       shop.traffic.stop();
       const release = await shop.release({ ...ANALYSED_INPUTS, 'no-data-timeout': '20s' });
 
@@ -219,9 +239,9 @@ describe.concurrent('cases in which the selector is never switched', () => {
 
   test(
     'rejects a selector switch with a threshold that is relative to stable',
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const metrics = `- { name: rate, query: 'sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))', max-increase: 20% }`;
-      const release = await shop.release({ ...SELECTOR, metrics });
+      const release = await shop.release({ ...SELECTOR_INPUTS, metrics });
 
       expectFinding(release, 'weights-without-baseline', 'error', 'rate');
       expect(shop.cluster.writes()).toEqual([]);
@@ -234,32 +254,32 @@ describe.concurrent('switching the selector back', () => {
     ['abort', 'aborted-by-user'],
     ['cancel', 'cancelled'],
   ])('switches the selector back within a second of %s', (trigger, code) =>
-    behindService(async (shop) => {
-      const run = begin(shop, LONG_HOLD_INPUTS);
+    inSelectorShop(async (shop) => {
+      const run = startShopRelease(shop, LONG_HOLD_INPUTS);
       await run.said(AT_WEIGHT_100);
-      await pass(1_000);
+      await waitMs(1_000);
       const requestTime = Date.now();
-      void (trigger === 'abort' ? annotate(shop, 'abort') : run.cancel());
+      void (trigger === 'abort' ? sendCommandByAnnotation(shop, 'abort') : run.cancel());
       await shop.until('the switch back', () => selectsStable(shop));
 
       expect(Date.now() - requestTime).toBeLessThan(1_000);
-      expect(lastWord(await run.ended).outputs['reason-code']).toBe(code);
-      expect(versionsMet(shop)).toEqual([OLD_VERSION, NEW_VERSION, OLD_VERSION]);
+      expect(getFinalStepOutcome(await run.ended).outputs['reason-code']).toBe(code);
+      expect(listServedVersions(shop)).toEqual([OLD_VERSION, NEW_VERSION, OLD_VERSION]);
     })(),
   );
 
   const ERROR_RATIO_QUERY = `sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))`;
 
   test.each([
-    ['errors against the baseline', BAD, ERRORS_METRIC, 10_000],
+    ['errors against the baseline', BAD_IMAGE, ERRORS_METRIC, 10_000],
     ['a few more errors', 'registry.example/checkout:1.5.0-bad10', '- preset: auto', 30_000],
-    ['a threshold', BAD, `- { name: errors, query: '${ERROR_RATIO_QUERY}', max: 0.05, every: 2s }`, 30_000],
+    ['a threshold', BAD_IMAGE, `- { name: errors, query: '${ERROR_RATIO_QUERY}', max: 0.05, every: 2s }`, 30_000],
     ['latency against the baseline', 'registry.example/checkout:1.5.0-slow400', '- preset: auto', 90_000],
   ])(
     'switches the selector back for %s, long before `keep-stable` ends',
     (_, image, metrics, withinMs) =>
-      behindService(async (shop) => {
-        const run = begin(
+      inSelectorShop(async (shop) => {
+        const run = startShopRelease(
           shop,
           { ...LONG_HOLD_INPUTS, interval: '20s', image, metrics },
           { timeoutMs: LONG_TIMEOUT_MS },
@@ -269,15 +289,15 @@ describe.concurrent('switching the selector back', () => {
         const release = await run.ended;
 
         expectStatus(release, 'rolled-back', 'metric-failed', 1);
-        expect(imageOfStable(shop)).toBe(STABLE);
+        expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       })(),
     LONG_TIMEOUT_MS,
   );
 
   test(
     'switches the selector back if the canary gets no requests, long before `keep-stable` ends',
-    behindService(async (shop) => {
-      const run = begin(shop, LONG_HOLD_INPUTS, { timeoutMs: LONG_TIMEOUT_MS });
+    inSelectorShop(async (shop) => {
+      const run = startShopRelease(shop, LONG_HOLD_INPUTS, { timeoutMs: LONG_TIMEOUT_MS });
       await shop.until('the switch', () => !selectsStable(shop), 60_000);
       shop.traffic.stop();
       await shop.until('the switch back', () => selectsStable(shop), 90_000);
@@ -289,8 +309,8 @@ describe.concurrent('switching the selector back', () => {
 
   test(
     "the watchdog's patch switches the selector back, and touches no other Service",
-    behindService(async (shop) => {
-      const run = begin(shop, { ...LONG_HOLD_INPUTS, ...withWatchdog(shop) });
+    inSelectorShop(async (shop) => {
+      const run = startShopRelease(shop, { ...LONG_HOLD_INPUTS, ...setUpWatchdogAccount(shop) });
       await run.said(AT_WEIGHT_100);
       await run.die();
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
@@ -305,16 +325,16 @@ describe.concurrent('switching the selector back', () => {
 
       expect([response.status, selectsStable(shop), others]).toEqual([200, true, []]);
       expect(env).toContainEqual({ name: 'LAST_NAME', value: '' });
-      expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
     180_000,
   );
 
   test(
     'retries switching the selector back after the API server rejects it several times',
-    behindService(async (shop) => {
-      const run = begin(shop, LONG_HOLD_INPUTS);
+    inSelectorShop(async (shop) => {
+      const run = startShopRelease(shop, LONG_HOLD_INPUTS);
       await run.said(AT_WEIGHT_100);
       const refusals = { left: 5 };
       shop.cluster.faults.push({
@@ -322,7 +342,7 @@ describe.concurrent('switching the selector back', () => {
           verb === 'patch' && resource === 'services' && name === 'checkout' && refusals.left-- > 0,
         answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'denied by an admission webhook' },
       });
-      await annotate(shop, 'abort');
+      await sendCommandByAnnotation(shop, 'abort');
 
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
       expect(listSelectorSwitches(shop).at(-1)).toBe('checkout');
@@ -332,8 +352,8 @@ describe.concurrent('switching the selector back', () => {
 
   test(
     'rolls back without a second switch if Helm or GitOps resets the selector',
-    behindService(async (shop) => {
-      const run = begin(shop, LONG_HOLD_INPUTS);
+    inSelectorShop(async (shop) => {
+      const run = startShopRelease(shop, LONG_HOLD_INPUTS);
       await run.said(AT_WEIGHT_100);
       setSelector(shop, { app: 'checkout' });
 
@@ -345,13 +365,13 @@ describe.concurrent('switching the selector back', () => {
 
 describe.concurrent('the Service of a selector switch', () => {
   const withService = (change: (service: KubeObject) => object): readonly object[] => {
-    const [deployment = {}, service] = shopObjects({ route: null });
+    const [deployment = {}, service] = buildShopObjects({ route: null });
     return [deployment, change(service as KubeObject)];
   };
 
   test(
     'warns about a selector switch on a Service that Argo CD manages',
-    behindService(
+    inSelectorShop(
       async (shop) => {
         const plan = await shop.release({ ...ANALYSED_INPUTS, command: 'plan' });
 
@@ -372,18 +392,18 @@ describe.concurrent('the Service of a selector switch', () => {
 
   test(
     "adds no new key to the Service's selector, because a re-apply would leave it behind",
-    behindService(
+    inSelectorShop(
       async (shop) => {
-        const run = begin(shop, { ...ANALYSED_INPUTS, service: 'checkout' });
+        const run = startShopRelease(shop, { ...ANALYSED_INPUTS, service: 'checkout' });
         await run.said(AT_WEIGHT_100);
         expect(shop.object('Service', 'checkout-canary').spec).toMatchObject({ selector: { tier: 'web-canary' } });
-        expect(selectorOf(shop)).toEqual(CANARY_SELECTOR);
+        expect(readCheckoutSelector(shop)).toEqual(CANARY_SELECTOR);
         expectStatus(await run.ended, 'promoted', 'completed', 0);
       },
       {
         objects: JSON.parse(
           JSON.stringify([
-            ...shopObjects({ route: null }),
+            ...buildShopObjects({ route: null }),
             {
               apiVersion: 'v1',
               kind: 'Service',
@@ -398,7 +418,7 @@ describe.concurrent('the Service of a selector switch', () => {
 
   test(
     "promotes although the switch removes stable from Prometheus's service discovery",
-    behindService(
+    inSelectorShop(
       async (shop) => {
         const inputs = { ...ANALYSED_INPUTS, scrape: 'off', 'keep-stable': '40s', 'no-data-timeout': '15s' };
         const release = await shop.release(inputs, { timeoutMs: LONG_TIMEOUT_MS });
@@ -408,7 +428,7 @@ describe.concurrent('the Service of a selector switch', () => {
       },
       {
         prometheus: { scrapeIntervalMs: 3_000 },
-        isScraped: (cluster: Cluster, pod: KubeObject) =>
+        isScraped: (cluster: SandboxCluster, pod: KubeObject) =>
           cluster
             .list('v1', 'Service', 'shop')
             .some(({ spec }) => (spec as { selector: { app: string } }).selector.app === pod.metadata.labels?.['app']),
@@ -419,11 +439,11 @@ describe.concurrent('the Service of a selector switch', () => {
 
   test(
     "warns about a selector switch if a metric selects by the Service's name",
-    behindService(async (shop) => {
+    inSelectorShop(async (shop) => {
       const metrics = ERRORS_METRIC.replaceAll('pod=~"{{pods}}"', 'app="{{service}}"');
 
       expectFinding(
-        await shop.release({ ...SELECTOR, metrics, command: 'plan' }),
+        await shop.release({ ...SELECTOR_INPUTS, metrics, command: 'plan' }),
         'selector-metric-by-service',
         'warning',
       );

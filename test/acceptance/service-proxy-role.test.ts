@@ -2,19 +2,19 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { EVERYTHING, isAllowed, type Rule } from '../sandbox/cluster/access.ts';
+import { CLUSTER_ADMIN_RULES, isAllowedByRbac, type RbacRule } from '../sandbox/cluster/access.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { expectRejected, inShop, type Release, type Shop } from './shop.ts';
+import { expectRejected, inShop, type ReleaseRun, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
-const parseMonitoringRoleRules = (yaml: string): readonly Rule[] =>
+const parseMonitoringRoleRules = (yaml: string): readonly RbacRule[] =>
   parseAllDocuments(yaml)
-    .map((document) => document.toJS() as { kind: string; metadata: { namespace: string }; rules: readonly Rule[] })
+    .map((document) => document.toJS() as { kind: string; metadata: { namespace: string }; rules: readonly RbacRule[] })
     .filter(({ kind, metadata }) => kind === 'Role' && metadata.namespace === 'monitoring')
     .flatMap(({ rules }) => rules.map((rule) => ({ ...rule, namespaces: ['monitoring'] })));
 
-const runPlanWithRules = (shop: Shop, user: string, rules: readonly Rule[]): Promise<Release> => {
-  const shopAdminRules = EVERYTHING.map((rule) => ({ ...rule, namespaces: ['shop'] }));
+const runPlanWithRules = (shop: Shop, user: string, rules: readonly RbacRule[]): Promise<ReleaseRun> => {
+  const shopAdminRules = CLUSTER_ADMIN_RULES.map((rule) => ({ ...rule, namespaces: ['shop'] }));
   return shop.release({
     command: 'plan',
     metrics: ERRORS_METRIC,
@@ -23,8 +23,8 @@ const runPlanWithRules = (shop: Shop, user: string, rules: readonly Rule[]): Pro
   });
 };
 
-const canProxyToService = (rules: readonly Rule[], name: string): boolean =>
-  isAllowed(
+const canProxyToService = (rules: readonly RbacRule[], name: string): boolean =>
+  isAllowedByRbac(
     { user: 'ci', rules },
     { verb: 'get', group: '', resource: 'services/proxy', name, namespace: 'monitoring' },
   );

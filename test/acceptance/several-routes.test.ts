@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { HOLDING } from './log-lines.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, expectUntouched, inShop, of, weightsIn } from './shop.ts';
-import { begin, expectStatus } from './steering.ts';
+import { expectCleanedUp, expectClusterUntouched, filterApiCalls, inShop, listWeightOperations } from './shop.ts';
+import { expectStatus, startShopRelease } from './steering.ts';
 
 /** A second HTTPRoute to stable's pods. */
 const ADMIN_ROUTE = {
@@ -34,7 +34,7 @@ describe.concurrent('several routes to one Service', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'ambiguous-route' });
       expect(release.report).toContain('route: |\n  httproute/admin\n  httproute/checkout');
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 
@@ -61,15 +61,15 @@ describe.concurrent('several routes to one Service', () => {
       expect(release.outputs['reason']).toBe('The new version serves all traffic');
       expect(listPatchedWeights(shop, 'admin')).toEqual(listPatchedWeights(shop, 'checkout'));
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'rolls back and cleans up if one of two routes is deleted during a step',
     inShopWithTwoRoutes(async (shop) => {
-      const run = begin(shop, { route: 'httproute/checkout\nhttproute/admin', interval: '30s' });
-      await run.said(HOLDING);
+      const run = startShopRelease(shop, { route: 'httproute/checkout\nhttproute/admin', interval: '30s' });
+      await run.said(HOLDING_WEIGHT);
       await fetch(new URL('/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes/admin', shop.cluster.url), {
         method: 'DELETE',
         headers: { authorization: `Bearer ${shop.cluster.adminToken}` },
@@ -78,12 +78,12 @@ describe.concurrent('several routes to one Service', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'route-changed' });
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });
 
 const listPatchedWeights = (shop: Shop, route: string): unknown[] =>
-  of(shop.cluster.writes(), 'patch', 'httproutes')
+  filterApiCalls(shop.cluster.writes(), 'patch', 'httproutes')
     .filter(({ name }) => name === route)
-    .flatMap((call) => weightsIn(call).map(({ value }) => value));
+    .flatMap((call) => listWeightOperations(call).map(({ value }) => value));

@@ -3,7 +3,7 @@ import type { RelabelRule } from '../sandbox/prometheus/relabel.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_25 } from './log-lines.ts';
 import { inShop, type Shop } from './shop.ts';
-import { begin, expectStatus } from './steering.ts';
+import { expectStatus, startShopRelease } from './steering.ts';
 
 const WEIGHT_25_INPUTS = { weights: '25', interval: '10s', metrics: ERRORS_METRIC, scrape: 'off' } as const;
 const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -29,7 +29,7 @@ describe.concurrent('confirmation of a weight that the router applies correctly'
   test(
     "confirms the weight when a late Prometheus response spans the canary's scale-up",
     inShop({ rps: 100, pace: { startDelayMs: 7_000 } }, async (shop) => {
-      const release = begin(shop, WEIGHT_25_INPUTS);
+      const release = startShopRelease(shop, WEIGHT_25_INPUTS);
       await release.said(AT_WEIGHT_25);
       await waitMs(1_500);
       const outageEnd = Date.now() + 7_000;
@@ -43,7 +43,7 @@ describe.concurrent('confirmation of a weight that the router applies correctly'
 test(
   'rolls back if the router sends far more than the weight, even if some stable pods have no metrics',
   withUnknownPods(async (shop) => {
-    const release = begin(shop, WEIGHT_25_INPUTS);
+    const release = startShopRelease(shop, WEIGHT_25_INPUTS);
     await release.said(AT_WEIGHT_25);
     const { rules } = shop.cluster.dataPlane;
     const rule = rules.get('httproute/shop/checkout')?.[0] ?? expect.fail('no rule');

@@ -2,24 +2,24 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import type { Call } from '../sandbox/cluster/requests.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { Sandbox, SandboxOptions } from '../sandbox/index.ts';
 import { startSandbox } from '../sandbox/index.ts';
-import { LAST_RELEASE } from '../sandbox/last-release.ts';
-import { type RunOptions, type RunResult, runAction } from '../sandbox/runner/index.ts';
+import { LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
+import { type ActionBundleOptions, type RunResult, runActionBundle } from '../sandbox/runner/index.ts';
 import type { ShopOptions as AppOptions } from '../sandbox/shop.ts';
-import { shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
 
 /** The bundle that users run. Set `ACCEPTANCE_BUNDLE` to test another build during development. */
 const BUNDLE_PATH = resolve(import.meta.dirname, '../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');
 const ACTION_FILE = resolve(import.meta.dirname, '../../action.yml');
 
-export const HEAD = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
-export const STABLE = 'registry.example/checkout:1.4.1';
-export const GOOD = 'registry.example/checkout:1.4.2';
-export const BAD = 'registry.example/checkout:1.5.0-bad50';
+export const HEAD_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
+export const STABLE_IMAGE = 'registry.example/checkout:1.4.1';
+export const GOOD_IMAGE = 'registry.example/checkout:1.4.2';
+export const BAD_IMAGE = 'registry.example/checkout:1.5.0-bad50';
 
-export type Inputs = Readonly<Record<string, string>>;
+export type StepInputs = Readonly<Record<string, string>>;
 
 interface MetricResult {
   readonly name: string;
@@ -30,7 +30,7 @@ interface MetricResult {
 }
 
 /** The fields of the `result` output that the tests read. */
-export interface Result {
+export interface ResultOutput {
   readonly schemaVersion: number;
   readonly status: string;
   readonly reasonCode: string;
@@ -50,8 +50,8 @@ export interface Result {
   readonly findings: readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[];
 }
 
-export interface Release extends RunResult {
-  readonly result: Result;
+export interface ReleaseRun extends RunResult {
+  readonly result: ResultOutput;
   /** The content of the file at `report-path`. */
   readonly report: string;
   /** All text that a user can see: the log, summary, report, annotations and outputs. */
@@ -62,7 +62,7 @@ export interface Shop extends Sandbox {
   /**
    * Runs the action once. Asserts that it masks secrets, follows GitHub's API contract and exits before the timeout.
    */
-  release(inputs?: Inputs, options?: Partial<RunOptions>): Promise<Release>;
+  release(inputs?: StepInputs, options?: Partial<ActionBundleOptions>): Promise<ReleaseRun>;
   /**
    * Lists the canary objects, labels and annotations that a rollout left. Pods and ReplicaSets are garbage-collected
    * later.
@@ -95,11 +95,11 @@ const API_VERSION_BY_KIND = {
 // A pod stops only after the data plane has learned of its deletion, as in a real cluster.
 const POD_DELAYS = { startDelayMs: 100, stopDelayMs: 300 } as const;
 
-export const INPUTS: Inputs = {
+export const DEFAULT_SHOP_INPUTS: StepInputs = {
   deployment: 'checkout',
   namespace: 'shop',
   route: 'httproute/checkout',
-  image: GOOD,
+  image: GOOD_IMAGE,
   weights: '50',
   interval: '1s',
   drain: '1s',
@@ -111,14 +111,14 @@ const listRolloutLeftovers = ({ cluster }: Sandbox): string[] =>
   Object.entries(API_VERSION_BY_KIND).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
       const rolloutKeys = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
-        (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE,
+        (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE_KEY,
       );
       const canaryObjects = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
       return [...canaryObjects, ...rolloutKeys.map((key) => `${key} on ${kind} ${metadata.name}`)];
     }),
   );
 
-const parseResultOutput = (text: string | undefined): Result => JSON.parse(text ?? 'null') as Result;
+const parseResultOutput = (text: string | undefined): ResultOutput => JSON.parse(text ?? 'null') as ResultOutput;
 
 /** Returns stdout before masking, so that the runner's masks hide nothing from the tests. */
 const listUnmaskedLines = ({ stdout }: { readonly stdout: string }): string[] =>
@@ -134,7 +134,7 @@ const collectVisibleText = (result: RunResult): string =>
     ...Object.values(result.outputs),
   ].join('\n');
 
-const toCheckedRelease = (violations: readonly unknown[], result: RunResult): Release => {
+const toCheckedRelease = (violations: readonly unknown[], result: RunResult): ReleaseRun => {
   const path = result.outputs['report-path'] ?? '';
   const report = path !== '' && existsSync(path) ? readFileSync(path, 'utf8') : '';
   rmSync(result.temp, { recursive: true, force: true });
@@ -160,7 +160,7 @@ export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
     pace: { ...POD_DELAYS, ...options.pace },
     prometheus: { scrapeIntervalMs: 200, ...options.prometheus },
   });
-  sandbox.cluster.apply(options.objects ?? shopObjects(options.app));
+  sandbox.cluster.apply(options.objects ?? buildShopObjects(options.app));
   if (options.objects === undefined) await waitUntilReadyForTraffic(sandbox, options.app?.replicas ?? 3);
   if (options.rps !== undefined) {
     sandbox.traffic.start({ rps: options.rps, target: options.target ?? 'httproute/checkout' });
@@ -175,7 +175,7 @@ export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
       return object;
     },
     release: async (inputs = {}, runOptions = {}) => {
-      const allInputs = { ...INPUTS, prometheus: sandbox.prometheus.url, ...inputs };
+      const allInputs = { ...DEFAULT_SHOP_INPUTS, prometheus: sandbox.prometheus.url, ...inputs };
       const skipPost = options.post !== true;
       const result = await sandbox.run({
         bundle: BUNDLE_PATH,
@@ -190,15 +190,15 @@ export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
 };
 
 /** Runs the action once without a kubeconfig, Prometheus or GitHub. */
-export const releaseWithoutCluster: Shop['release'] = async (inputs = {}, runOptions = {}) =>
+export const runActionWithoutCluster: Shop['release'] = async (inputs = {}, runOptions = {}) =>
   toCheckedRelease(
     [],
-    await runAction({
+    await runActionBundle({
       bundle: BUNDLE_PATH,
       actionFile: ACTION_FILE,
       skipPost: true,
       ...runOptions,
-      inputs: { ...INPUTS, ...inputs },
+      inputs: { ...DEFAULT_SHOP_INPUTS, ...inputs },
     }),
   );
 
@@ -215,58 +215,58 @@ export const inShop =
   };
 
 /** Asserts that the run wrote nothing to the cluster. */
-export const expectUntouched = (shop: Shop): void => {
+export const expectClusterUntouched = (shop: Shop): void => {
   expect(shop.cluster.writes().map(({ verb, resource, name }) => `${verb} ${resource} ${name}`)).toEqual([]);
   expect(shop.remains()).toEqual([]);
 };
 
-export const expectRejected = (shop: Shop, release: Release, code: string): void => {
+export const expectRejected = (shop: Shop, release: ReleaseRun, code: string): void => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': code });
   expect(release.code).toBe(1);
-  expectUntouched(shop);
+  expectClusterUntouched(shop);
 };
 
 /** Asserts that the rollout left nothing behind. Only pods and ReplicaSets may wait for the garbage collector. */
-export const expectClean = async (shop: Shop): Promise<void> => {
+export const expectCleanedUp = async (shop: Shop): Promise<void> => {
   const leftovers = shop.remains().filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
   expect(leftovers).toEqual([]);
   await shop.until('the collector', () => shop.remains().length === 0);
 };
 
-export interface Operation {
+export interface JsonPatchStep {
   readonly op: string;
   readonly path: string;
   readonly value?: unknown;
 }
 
-export const operationsOf = ({ body }: Call): readonly Operation[] =>
-  Array.isArray(body) ? (body as unknown as readonly Operation[]) : [];
+export const getPatchOperations = ({ body }: AuditEntry): readonly JsonPatchStep[] =>
+  Array.isArray(body) ? (body as unknown as readonly JsonPatchStep[]) : [];
 
 /** Returns the operations of a route patch that set a backend's weight. */
-export const weightsIn = (call: Call): readonly Operation[] =>
-  operationsOf(call).filter(({ op, path }) => op !== 'test' && path.endsWith('/weight'));
+export const listWeightOperations = (call: AuditEntry): readonly JsonPatchStep[] =>
+  getPatchOperations(call).filter(({ op, path }) => op !== 'test' && path.endsWith('/weight'));
 
 /** Returns the canary weight that a route patch sets, or undefined for any other request. */
-export const canaryWeight = (call: Call): unknown =>
-  weightsIn(call).find(({ path }) => path.endsWith('/1/weight'))?.value;
+export const findPatchedCanaryWeight = (call: AuditEntry): unknown =>
+  listWeightOperations(call).find(({ path }) => path.endsWith('/1/weight'))?.value;
 
 /**
  * Returns the writes from index `from` on, except those to ConfigMaps and Leases, which hold the rollout's state and
  * lock.
  */
-export const writesSince = ({ cluster }: Shop, from: number): Call[] =>
+export const listWritesSince = ({ cluster }: Shop, from: number): AuditEntry[] =>
   cluster
     .writes()
     .slice(from)
     .filter(({ resource }) => resource !== 'configmaps' && resource !== 'leases');
 
-export const of = (calls: readonly Call[], verb: string, resource: string): Call[] =>
+export const filterApiCalls = (calls: readonly AuditEntry[], verb: string, resource: string): AuditEntry[] =>
   calls.filter((call) => call.verb === verb && call.resource === resource && !call.dryRun);
 
-export const specOf = (object: KubeObject): unknown => structuredClone(object.spec);
+export const cloneSpec = (object: KubeObject): unknown => structuredClone(object.spec);
 
 /** Returns a log handler that runs the callback once, at the first line that matches the pattern. */
-export const when = (pattern: RegExp, callback: () => void): ((line: string) => void) =>
+export const onFirstMatchingLine = (pattern: RegExp, callback: () => void): ((line: string) => void) =>
   (() => {
     const state = { done: false };
     return (line: string): void => {
@@ -277,7 +277,7 @@ export const when = (pattern: RegExp, callback: () => void): ((line: string) => 
   })();
 
 /** Removes fenced code blocks from Markdown, following CommonMark's rules for fences. */
-export const outsideFences = (markdown: string): string => {
+export const stripFencedBlocks = (markdown: string): string => {
   const state = { fence: '' };
   return markdown
     .split('\n')

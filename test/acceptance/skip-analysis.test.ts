@@ -1,8 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
-import { canaryWeight, expectClean, GOOD, inShop, type Shop, STABLE, writesSince } from './shop.ts';
-import { expectStatus, imageOfStable, lastVersions } from './steering.ts';
+import {
+  expectCleanedUp,
+  findPatchedCanaryWeight,
+  GOOD_IMAGE,
+  inShop,
+  listWritesSince,
+  type Shop,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { expectStatus, listRecentVersions, readShopStableImage } from './steering.ts';
 
 /** The inputs of a slow release, which stay in the workflow when `skip-analysis` is added. */
 const SLOW_RELEASE_INPUTS = {
@@ -37,12 +45,12 @@ describe.concurrent('skip-analysis', () => {
 
       expectStatus(rollback, 'promoted', 'completed', 0);
       expect(rollback.result.warnings).toEqual([]);
-      const weights = writesSince(shop, writeCount).map(canaryWeight);
+      const weights = listWritesSince(shop, writeCount).map(findPatchedCanaryWeight);
       expect(weights.find((weight) => Number(weight) > 0)).toBe(100);
       expect(rollback.result.steps).toMatchObject([{ weight: 100, metrics: [] }]);
-      expect([imageOfStable(shop), lastVersions(shop)]).toEqual([STABLE, ['1.4.1']]);
+      expect([readShopStableImage(shop), listRecentVersions(shop)]).toEqual([STABLE_IMAGE, ['1.4.1']]);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -51,8 +59,8 @@ describe.concurrent('skip-analysis', () => {
     inShop({}, async (shop) => {
       await shop.release();
       expectStatus(await shop.release({ ...FAST_ROLLBACK_INPUTS, route: 'replicas' }), 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(STABLE);
-      await expectClean(shop);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -63,7 +71,7 @@ describe.concurrent('skip-analysis', () => {
       expectStatus(await shop.release({ command: 'rollback', image: '' }), 'rejected', 'stable-not-healthy', 1);
       expectStatus(await shop.release(FAST_ROLLBACK_INPUTS), 'promoted', 'completed', 0);
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -73,7 +81,7 @@ describe.concurrent('skip-analysis', () => {
       const release = await shop.release({ ...SLOW_RELEASE_INPUTS, 'skip-analysis': 'true' });
       expectStatus(release, 'promoted', 'completed', 0);
       expectFinding(release, 'analysis-skipped', 'warning');
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
     }),
   );
 });

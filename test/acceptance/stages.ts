@@ -1,14 +1,14 @@
-import type { Call } from '../sandbox/cluster/requests.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { Shop } from './shop.ts';
-import { stateOf } from './steering.ts';
+import { readSavedState } from './steering.ts';
 
 /** True if a request changes anything other than the rollout's state and lock. */
-const isClusterChange = ({ verb, dryRun, resource }: Call): boolean =>
+const isClusterChange = ({ verb, dryRun, resource }: AuditEntry): boolean =>
   ['create', 'update', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases)$|reviews$/.test(resource);
 
 /** Returns the saved phase and stage, such as `progressing/shift`. The rollout saves them before it acts. */
 const readCurrentStage = (shop: Shop): string => {
-  const state = stateOf(shop);
+  const state = readSavedState(shop);
   return state === null ? '' : `${state.phase}/${state.stage.name}`;
 };
 
@@ -16,7 +16,7 @@ const readCurrentStage = (shop: Shop): string => {
  * Calls back once, when the first write of a stage reaches the API server and before it is answered. If `isLost`, the
  * write is dropped.
  */
-export const atFirstWriteOf = (shop: Shop, stage: string, isLost: boolean, callback: () => void): void => {
+export const onFirstWriteInStage = (shop: Shop, stage: string, isLost: boolean, callback: () => void): void => {
   const state = { done: false };
   shop.cluster.faults.push({
     matches: (call) => {
@@ -33,7 +33,7 @@ export const atFirstWriteOf = (shop: Shop, stage: string, isLost: boolean, callb
  * The stages in which a good release writes. If it is interrupted there, it rolls back (`back`) or, from `commit` on,
  * goes forward (`on`).
  */
-export const STAGES = [
+export const WRITING_STAGES = [
   ['preparing/claim', 'back'],
   ['preparing/canary-service', 'back'],
   ['preparing/canary', 'back'],

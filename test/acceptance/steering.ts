@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import type { RunOptions } from '../sandbox/runner/index.ts';
-import type { Inputs, Release, Shop } from './shop.ts';
+import type { ActionBundleOptions } from '../sandbox/runner/index.ts';
+import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
 
-export const LOCK = 'canary-rollout-checkout';
+export const CHECKOUT_LOCK_NAME = 'canary-rollout-checkout';
 
 /** The fields of an entry in `result.rollouts` that the tests read. */
-export interface Entry {
+export interface ResultRolloutEntry {
   readonly namespace: string;
   readonly deployment: string;
   readonly id: string | null;
@@ -18,17 +18,21 @@ export interface Entry {
 }
 
 /** A handle on a run of the action that is still in progress. */
-export interface Running {
-  readonly ended: Promise<Release>;
+export interface RunningRelease {
+  readonly ended: Promise<ReleaseRun>;
   /** Resolves when a log line matches. Fails if the run ends without such a line. */
   said(pattern: RegExp): Promise<void>;
   /** Simulates a lost runner: the process gets no catchable signal, and the post step does not run. */
-  readonly die: () => Promise<Release>;
+  readonly die: () => Promise<ReleaseRun>;
   /** Cancels the workflow run. */
-  readonly cancel: () => Promise<Release>;
+  readonly cancel: () => Promise<ReleaseRun>;
 }
 
-export const begin = (shop: Shop, inputs: Inputs = {}, run: Partial<RunOptions> = {}): Running => {
+export const startShopRelease = (
+  shop: Shop,
+  inputs: StepInputs = {},
+  run: Partial<ActionBundleOptions> = {},
+): RunningRelease => {
   const [die, cancel] = [new AbortController(), new AbortController()];
   const lines: string[] = [];
   const listeners = new Set<() => void>();
@@ -48,7 +52,7 @@ export const begin = (shop: Shop, inputs: Inputs = {}, run: Partial<RunOptions> 
     listeners.delete(resolveIfLogged);
     expect(first === 'said' ? '' : first.stdout, `never said ${pattern}`).toBe('');
   };
-  const stopWith = (controller: AbortController) => (): Promise<Release> => {
+  const stopWith = (controller: AbortController) => (): Promise<ReleaseRun> => {
     controller.abort();
     return ended;
   };
@@ -56,17 +60,22 @@ export const begin = (shop: Shop, inputs: Inputs = {}, run: Partial<RunOptions> 
 };
 
 /** Returns run options that make this GitHub user the actor of the run. */
-export const as = (login: string): Partial<RunOptions> => ({
+export const asActor = (login: string): Partial<ActionBundleOptions> => ({
   env: { GITHUB_ACTOR: login, GITHUB_TRIGGERING_ACTOR: login },
 });
 
 /** Runs a separate job that only sends a command. The job names the Deployment, but no weights, image or route. */
-export const give = (shop: Shop, command: string, inputs: Inputs = {}, login = 'mona'): Promise<Release> =>
-  shop.release({ command, image: '', weights: '', interval: '', drain: '', route: '', ...inputs }, as(login));
+export const runCommandJob = (
+  shop: Shop,
+  command: string,
+  inputs: StepInputs = {},
+  login = 'mona',
+): Promise<ReleaseRun> =>
+  shop.release({ command, image: '', weights: '', interval: '', drain: '', route: '', ...inputs }, asActor(login));
 
 /** Sends a command like `kubectl annotate --overwrite configmap` does, and returns the HTTP status. */
-export const annotate = async (shop: Shop, command: string): Promise<number> => {
-  const response = await fetch(new URL(`/api/v1/namespaces/shop/configmaps/${LOCK}`, shop.cluster.url), {
+export const sendCommandByAnnotation = async (shop: Shop, command: string): Promise<number> => {
+  const response = await fetch(new URL(`/api/v1/namespaces/shop/configmaps/${CHECKOUT_LOCK_NAME}`, shop.cluster.url), {
     method: 'PATCH',
     headers: { authorization: `Bearer ${shop.cluster.adminToken}`, 'content-type': 'application/merge-patch+json' },
     body: JSON.stringify({ metadata: { annotations: { 'canary-rollout.github.io/command': command } } }),
@@ -83,19 +92,21 @@ interface SavedState {
 }
 
 /** Returns the rollout's saved state, or null if there is none. */
-export const stateOf = (shop: Shop): SavedState | null => {
-  const configMap = shop.cluster.get('v1', 'ConfigMap', 'shop', LOCK) as { data?: { state?: string } } | null;
+export const readSavedState = (shop: Shop): SavedState | null => {
+  const configMap = shop.cluster.get('v1', 'ConfigMap', 'shop', CHECKOUT_LOCK_NAME) as {
+    data?: { state?: string };
+  } | null;
   return configMap?.data?.state === undefined ? null : (JSON.parse(configMap.data.state) as SavedState);
 };
 
 /** Returns the lock's holder, '' if the lock is free, or null if the Lease does not exist. */
-export const holderOf = (shop: Shop): string | null => {
-  const lease = shop.cluster.get('coordination.k8s.io/v1', 'Lease', 'shop', LOCK);
+export const readLockHolder = (shop: Shop): string | null => {
+  const lease = shop.cluster.get('coordination.k8s.io/v1', 'Lease', 'shop', CHECKOUT_LOCK_NAME);
   return lease === null ? null : ((lease.spec as { holderIdentity?: string }).holderIdentity ?? '');
 };
 
-export const entriesOf = (release: Release): readonly Entry[] =>
-  (release.result as unknown as { readonly rollouts?: readonly Entry[] }).rollouts ?? [];
+export const getRolloutEntries = (release: ReleaseRun): readonly ResultRolloutEntry[] =>
+  (release.result as unknown as { readonly rollouts?: readonly ResultRolloutEntry[] }).rollouts ?? [];
 
 interface Backend {
   readonly name: string;
@@ -103,7 +114,7 @@ interface Backend {
 }
 
 /** Returns the route's weights for stable and the canary. The canary's is null if the route has no canary backend. */
-export const weightsOf = (shop: Shop): readonly [number | null, number | null] => {
+export const readRouteWeights = (shop: Shop): readonly [number | null, number | null] => {
   const spec = shop.object('HTTPRoute', 'checkout').spec as { rules?: { backendRefs?: Backend[] }[] };
   const backends = spec.rules?.[0]?.backendRefs ?? [];
   const findWeight = (name: string): number | null => backends.find((backend) => backend.name === name)?.weight ?? null;
@@ -118,11 +129,11 @@ interface Container {
 const getContainers = (object: KubeObject): Container[] =>
   (object.spec as unknown as { template: { spec: { containers: Container[] } } }).template.spec.containers;
 
-export const imageOfStable = (shop: Shop): string | undefined =>
+export const readShopStableImage = (shop: Shop): string | undefined =>
   getContainers(shop.object('Deployment', 'checkout'))[0]?.image;
 
 /** Simulates the user's own deploy step, such as Helm, Kustomize or a GitOps commit. */
-export const deploy = async (shop: Shop, image: string): Promise<void> => {
+export const deployToStable = async (shop: Shop, image: string): Promise<void> => {
   const object = structuredClone(shop.object('Deployment', 'checkout'));
   for (const container of getContainers(object)) container.image = image;
   shop.cluster.apply([object]);
@@ -130,11 +141,11 @@ export const deploy = async (shop: Shop, image: string): Promise<void> => {
 };
 
 /** Returns the distinct versions that served the last ten requests. */
-export const lastVersions = (shop: Shop): readonly (string | null)[] => [
+export const listRecentVersions = (shop: Shop): readonly (string | null)[] => [
   ...new Set(shop.traffic.records.slice(-10).map(({ version }) => version)),
 ];
 
-type StepOutcome = Pick<Release, 'outputs' | 'stdout' | 'code'>;
+type StepOutcome = Pick<ReleaseRun, 'outputs' | 'stdout' | 'code'>;
 
 export const expectStatus = (release: StepOutcome, status: string, reasonCode: string, exitCode: number): void => {
   expect(release.outputs, release.stdout).toMatchObject({ status, 'reason-code': reasonCode });
@@ -145,18 +156,22 @@ export const expectStatus = (release: StepOutcome, status: string, reasonCode: s
  * Returns the outcome of a cancelled run. The runner kills the main step after ten seconds, and the post step then
  * finishes its work.
  */
-export const lastWord = (release: Release): StepOutcome =>
+export const getFinalStepOutcome = (release: ReleaseRun): StepOutcome =>
   release.signal === 'SIGKILL' && release.post !== null ? release.post : release;
 
 /** Asserts that the job ended as paused: the weight stays, the state is saved and the lock is free. */
-export const expectLeft = (shop: Shop, release: Release, weight: number): void => {
+export const expectPausedAtWeight = (shop: Shop, release: ReleaseRun, weight: number): void => {
   expectStatus(release, 'paused', 'paused', 0);
   expect(release.outputs['final-weight']).toBe(String(weight));
-  expect([weightsOf(shop), holderOf(shop), stateOf(shop)?.phase]).toEqual([[100 - weight, weight], '', 'left']);
+  expect([readRouteWeights(shop), readLockHolder(shop), readSavedState(shop)?.phase]).toEqual([
+    [100 - weight, weight],
+    '',
+    'left',
+  ]);
 };
 
 /** Makes the canary's pods fail half of their requests, to simulate a version that degrades later. */
-export const spoilCanary = (shop: Shop): void =>
+export const injectCanaryErrors = (shop: Shop): void =>
   shop.cluster.apply(
     shop.cluster
       .list('v1', 'Pod', 'shop')

@@ -4,11 +4,26 @@ import { parse } from 'yaml';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { versionsByClient } from '../sandbox/traffic-report.ts';
 import { expectFinding } from './findings.ts';
-import { AT_WEIGHT_50, HOLDING } from './log-lines.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
-import { atFirstWriteOf } from './stages.ts';
-import { annotate, begin, expectStatus, give, imageOfStable } from './steering.ts';
-import { withWatchdog } from './watchdog-account.ts';
+import { AT_WEIGHT_50, HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  BAD_IMAGE,
+  cloneSpec,
+  expectCleanedUp,
+  expectRejected,
+  GOOD_IMAGE,
+  inShop,
+  type Shop,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { onFirstWriteInStage } from './stages.ts';
+import {
+  expectStatus,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './steering.ts';
+import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const CLIENTS = 100;
 const STICKY_INPUTS = { sticky: 'true', weights: '20, 50', interval: '5s' } as const;
@@ -52,11 +67,11 @@ const inShopWithClients = (body: (shop: Shop) => Promise<void>) =>
     shop.traffic.start({ rps: 100, clients: CLIENTS, target: 'httproute/checkout' });
     await waitMs(2_000);
     await shop.measured();
-    const route = specOf(shop.object('HTTPRoute', 'checkout'));
+    const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
     await body(shop);
-    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
+    expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     expect(shop.traffic.report().lostBy).toEqual({});
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   });
 
 const expectAtMostOneCanaryVisit = (shop: Shop): void =>
@@ -69,7 +84,7 @@ describe.concurrent('sticky: true', () => {
       const guide = readFileSync(new URL('../../docs/guides/session-affinity.md', import.meta.url), 'utf8');
       const guideInputs: object = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '').with;
       const inputs = Object.fromEntries(Object.entries(guideInputs).map(([name, value]) => [name, String(value)]));
-      const release = await shop.release({ ...inputs, image: GOOD, interval: '5s', metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...inputs, image: GOOD_IMAGE, interval: '5s', metrics: ERRORS_METRIC });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
@@ -93,7 +108,7 @@ describe.concurrent('sticky: true', () => {
     inShopWithClients(async (shop) => {
       const badRelease = await shop.release({
         ...STICKY_INPUTS,
-        image: BAD,
+        image: BAD_IMAGE,
         weights: '50',
         interval: '30s',
         metrics: ERRORS_METRIC,
@@ -101,13 +116,13 @@ describe.concurrent('sticky: true', () => {
       expectStatus(badRelease, 'rolled-back', 'metric-failed', 1);
       expectAtMostOneCanaryVisit(shop);
 
-      const next = begin(shop, { ...STICKY_INPUTS, weights: '50', interval: '60s' });
-      await next.said(HOLDING);
+      const next = startShopRelease(shop, { ...STICKY_INPUTS, weights: '50', interval: '60s' });
+      await next.said(HOLDING_WEIGHT);
       await waitMs(3_000);
       const visits = [...versionsByClient(shop.traffic.records).values()].map(({ length }) => length);
       // The four lengths are for clients that reached no canary, only the second, only the first, or both.
       expect([...new Set(visits)].toSorted()).toEqual([1, 2, 3, 4]);
-      await annotate(shop, 'abort');
+      await sendCommandByAnnotation(shop, 'abort');
       expectStatus(await next.ended, 'aborted', 'aborted-by-user', 1);
     }),
   );
@@ -115,7 +130,12 @@ describe.concurrent('sticky: true', () => {
   test(
     "the watchdog's patch returns all sticky clients to stable",
     inShopWithClients(async (shop) => {
-      const run = begin(shop, { ...STICKY_INPUTS, ...withWatchdog(shop), weights: '50', interval: '60s' });
+      const run = startShopRelease(shop, {
+        ...STICKY_INPUTS,
+        ...setUpWatchdogAccount(shop),
+        weights: '50',
+        interval: '60s',
+      });
       await run.said(AT_WEIGHT_50);
       await waitMs(3_000);
       await run.die();
@@ -139,30 +159,30 @@ describe.concurrent('sticky: true', () => {
 
       expect(countClientsByVersionPath(shop, patchedAt + 1_000)).toEqual({ old: CLIENTS });
       expectAtMostOneCanaryVisit(shop);
-      expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
+      expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
     }),
     DEAD_RUN_TIMEOUT_MS,
   );
 
   test.for([
-    ['progressing/shift', STABLE],
-    ['progressing/bake', STABLE],
-    ['promoting/all-traffic', STABLE],
-    ['promoting/update-stable', GOOD],
-    ['promoting/return-some', GOOD],
-    ['promoting/restore-route', GOOD],
+    ['progressing/shift', STABLE_IMAGE],
+    ['progressing/bake', STABLE_IMAGE],
+    ['promoting/all-traffic', STABLE_IMAGE],
+    ['promoting/update-stable', GOOD_IMAGE],
+    ['promoting/return-some', GOOD_IMAGE],
+    ['promoting/restore-route', GOOD_IMAGE],
   ] as const)(
     'clients stay sticky when the runner dies at %s and a sweep ends the rollout',
     { timeout: DEAD_RUN_TIMEOUT_MS },
     ([stage, image]) =>
       inShopWithClients(async (shop) => {
         const die = new AbortController();
-        atFirstWriteOf(shop, stage, true, () => die.abort());
+        onFirstWriteInStage(shop, stage, true, () => die.abort());
         expect((await shop.release(STICKY_INPUTS, { die: die.signal })).signal).toBe('SIGKILL');
-        expectStatus(await give(shop, 'sweep'), 'accepted', 'swept', 0);
+        expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);
 
-        expect(imageOfStable(shop)).toBe(image);
-        if (image === GOOD) expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
+        expect(readShopStableImage(shop)).toBe(image);
+        if (image === GOOD_IMAGE) expect(countClientsByVersionPath(shop)).toEqual({ 'old new': CLIENTS });
         else
           expect(['old', 'old new old']).toEqual(expect.arrayContaining(Object.keys(countClientsByVersionPath(shop))));
       })(),
@@ -171,7 +191,7 @@ describe.concurrent('sticky: true', () => {
   test(
     'keeps the affinity cookie when the next run resumes the rollout',
     inShopWithClients(async (shop) => {
-      const run = begin(shop, STICKY_INPUTS);
+      const run = startShopRelease(shop, STICKY_INPUTS);
       await run.said(AT_WEIGHT_50);
       await run.die();
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { shopObjects } from '../sandbox/shop.ts';
-import { BAD, expectClean, expectRejected, inShop, type Shop } from './shop.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { BAD_IMAGE, expectCleanedUp, expectRejected, inShop, type Shop } from './shop.ts';
 
 const ISTIO_API_VERSION = 'networking.istio.io/v1';
 const metadata = { name: 'checkout', namespace: 'shop' };
@@ -33,7 +33,7 @@ const inShopWithSubsets = (routes: readonly object[][], body: (shop: Shop) => Pr
   const objects = [
     buildVersionedDeployment('checkout', 'v1', '1.4.1'),
     buildVersionedDeployment('other', 'v2', 'other'),
-    ...shopObjects().slice(1),
+    ...buildShopObjects().slice(1),
     { apiVersion: ISTIO_API_VERSION, kind: 'DestinationRule', metadata, spec: { host: 'checkout', subsets } },
     {
       apiVersion: ISTIO_API_VERSION,
@@ -71,7 +71,7 @@ describe('one of two Istio subsets behind a Service', () => {
         expect(run.outputs['status'], run.stdout).toBe('promoted');
         expect(Math.abs(computeOtherDeploymentShare(shop) - 0.6)).toBeLessThan(0.02);
         expect(readVirtualServiceSpec(shop)).toEqual(before);
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       },
     ),
   );
@@ -101,7 +101,7 @@ describe('one of two Istio subsets behind a Service', () => {
         matches: ({ verb, resource }) => verb === 'patch' && resource === 'virtualservices' && hasFailed(),
         answer,
       });
-      await shop.release({ ...INPUTS, image: BAD });
+      await shop.release({ ...INPUTS, image: BAD_IMAGE });
       const lastRequests = shop.traffic.records.filter(({ service }) => service === 'shop/checkout-canary').slice(-20);
 
       expect([...new Set(lastRequests.map(({ version }) => version))]).toEqual(['1.4.1']);

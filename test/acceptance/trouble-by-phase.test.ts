@@ -1,19 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import { diagonal } from '../many.ts';
-import type { Call } from '../sandbox/cluster/requests.ts';
+import { sampleCombinations } from '../many.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { ClusterFault } from '../sandbox/cluster/server.ts';
 import type { PrometheusFault } from '../sandbox/prometheus/index.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
-import { expectStatus, imageOfStable, stateOf } from './steering.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, readSavedState, readShopStableImage } from './steering.ts';
 
 /** The phase `committed` means past the point of no return. */
 const PHASES = ['preparing', 'progressing', 'promoting', 'committed'] as const;
 type Phase = (typeof PHASES)[number];
 
 const readRolloutPhase = (shop: Shop): string => {
-  const state = stateOf(shop) as (ReturnType<typeof stateOf> & { readonly committedAt?: number | null }) | null;
+  const state = readSavedState(shop) as
+    | (ReturnType<typeof readSavedState> & { readonly committedAt?: number | null })
+    | null;
   return typeof state?.committedAt === 'number' ? 'committed' : (state?.phase ?? '');
 };
 
@@ -41,16 +43,16 @@ const API_FAULTS: readonly ApiFault[] = [
   { what: 'says nothing', answer: { kind: 'silence' }, times: 1 },
 ];
 
-const isObjectWrite = ({ verb, resource, dryRun }: Call): boolean =>
+const isObjectWrite = ({ verb, resource, dryRun }: AuditEntry): boolean =>
   ['create', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases)$|reviews$/.test(resource);
 
 describe.concurrent('a temporary API server fault', () => {
-  const cases = diagonal(API_FAULTS, PHASES, (apiFault, phase) => ({ ...apiFault, phase }));
+  const cases = sampleCombinations(API_FAULTS, PHASES, (apiFault, phase) => ({ ...apiFault, phase }));
 
   test.each(cases)('promotes although the API server $what while the release is $phase', (apiFault) =>
     inShop({ rps: 50 }, async (shop) => {
       const { answer, times, phase, isWriteOnly } = apiFault;
-      const matches = (call: Call): boolean =>
+      const matches = (call: AuditEntry): boolean =>
         readRolloutPhase(shop) === phase && (isWriteOnly !== true || isObjectWrite(call));
       const fault: ClusterFault = { matches, answer, times };
       shop.cluster.faults.push(fault);
@@ -58,9 +60,9 @@ describe.concurrent('a temporary API server fault', () => {
 
       expect(fault.times, 'requests that it did not meet').toBe(0);
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     })(),
   );
 });
@@ -88,11 +90,15 @@ const LONG_STEP_INPUTS = { metrics: ERRORS_METRIC, interval: '20s', 'no-data-tim
 const SHORT_STEP_INPUTS = { metrics: ERRORS_METRIC, 'no-data-timeout': '5s' };
 
 describe.concurrent('a lasting metrics provider outage', () => {
-  const cases = diagonal(PROVIDER_OUTAGES, ['progressing', 'committed'] as const, ([what, answer], phase) => ({
-    what,
-    answer,
-    phase,
-  }));
+  const cases = sampleCombinations(
+    PROVIDER_OUTAGES,
+    ['progressing', 'committed'] as const,
+    ([what, answer], phase) => ({
+      what,
+      answer,
+      phase,
+    }),
+  );
 
   test.each(cases.filter(({ phase }) => phase === 'progressing'))(
     'rolls back for lack of data if the metrics provider $what during a step',
@@ -102,9 +108,9 @@ describe.concurrent('a lasting metrics provider outage', () => {
         const release = await shop.release(LONG_STEP_INPUTS);
 
         expectStatus(release, 'rolled-back', 'metric-no-data', 1);
-        expect(imageOfStable(shop)).toBe(STABLE);
+        expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
         expect(shop.traffic.report().lostBy).toEqual({});
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })(),
   );
 
@@ -116,9 +122,9 @@ describe.concurrent('a lasting metrics provider outage', () => {
         const release = await shop.release(SHORT_STEP_INPUTS);
 
         expectStatus(release, 'promoted', 'completed', 0);
-        expect(imageOfStable(shop)).toBe(GOOD);
+        expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
         expect(shop.traffic.report().lostBy).toEqual({});
-        await expectClean(shop);
+        await expectCleanedUp(shop);
       })(),
   );
 });

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import { HOLDING } from './log-lines.ts';
-import type { Inputs, Release, Shop } from './shop.ts';
-import { BAD, expectClean, GOOD, HEAD, inShop, STABLE } from './shop.ts';
-import { begin, expectStatus } from './steering.ts';
+import { buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
+import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, HEAD_SHA, inShop, STABLE_IMAGE } from './shop.ts';
+import { expectStatus, startShopRelease } from './steering.ts';
 
-const GITHUB_OPTIONS = { pulls: [{ number: 7, headSha: HEAD }] };
-const REPORTING_INPUTS: Inputs = { comment: 'auto', 'commit-status': 'auto', metrics: ERRORS_METRIC };
-const event = pullRequestEvent({ number: 7, headSha: HEAD });
+const GITHUB_OPTIONS = { pulls: [{ number: 7, headSha: HEAD_SHA }] };
+const REPORTING_INPUTS: StepInputs = { comment: 'auto', 'commit-status': 'auto', metrics: ERRORS_METRIC };
+const event = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
 
 /** Wraps a test body in two clusters with the same Deployment. Both report to the first one's GitHub. */
 const inTwoShops = (body: (eu: Shop, us: Shop) => Promise<void>): (() => Promise<void>) =>
@@ -18,11 +18,11 @@ const inTwoShops = (body: (eu: Shop, us: Shop) => Promise<void>): (() => Promise
 const releaseInBothClusters = (
   eu: Shop,
   us: Shop,
-  names: readonly [Inputs, Inputs],
-): Promise<readonly [Release, Release]> =>
+  names: readonly [StepInputs, StepInputs],
+): Promise<readonly [ReleaseRun, ReleaseRun]> =>
   Promise.all([
-    eu.release({ ...REPORTING_INPUTS, ...names[0], image: GOOD }, { event }),
-    us.release({ ...REPORTING_INPUTS, ...names[1], image: BAD }, { event, github: eu.github }),
+    eu.release({ ...REPORTING_INPUTS, ...names[0], image: GOOD_IMAGE }, { event }),
+    us.release({ ...REPORTING_INPUTS, ...names[1], image: BAD_IMAGE }, { event, github: eu.github }),
   ]);
 
 const listCommentHeadlines = ({ github }: Shop): readonly string[] =>
@@ -79,7 +79,7 @@ describe.concurrent('reports without `cluster-name`', () => {
     inShop({ github: GITHUB_OPTIONS }, (eu) =>
       inShop({}, async (us) => {
         const rejected = await us.release({ ...reportingInputs, service: 'nowhere' }, { event, github: eu.github });
-        const unchanged = await eu.release({ ...reportingInputs, image: STABLE }, { event });
+        const unchanged = await eu.release({ ...reportingInputs, image: STABLE_IMAGE }, { event });
 
         expectStatus(rejected, 'rejected', 'service-not-found', 1);
         expectStatus(unchanged, 'unchanged', 'already-running', 0);
@@ -96,11 +96,11 @@ describe.concurrent('reports without `cluster-name`', () => {
   test(
     'does not mistake a recreated Deployment for one in another cluster',
     inShop({ github: GITHUB_OPTIONS }, async (shop) => {
-      await shop.release({ ...reportingInputs, image: STABLE }, { event });
+      await shop.release({ ...reportingInputs, image: STABLE_IMAGE }, { event });
       shop.cluster.delete('apps/v1', 'Deployment', 'shop', 'checkout');
-      shop.cluster.apply(shopObjects());
+      shop.cluster.apply(buildShopObjects());
       await shop.ready('shop', 'checkout');
-      const secondRun = await shop.release({ ...reportingInputs, image: STABLE }, { event });
+      const secondRun = await shop.release({ ...reportingInputs, image: STABLE_IMAGE }, { event });
 
       expectStatus(secondRun, 'unchanged', 'already-running', 0);
       expect([listCommentHeadlines(shop).length, Object.keys(getLatestStatuses(shop)).length]).toEqual([1, 1]);
@@ -114,16 +114,19 @@ describe.concurrent('a rollout with `cluster-name`', () => {
     "an `abort` job without `cluster-name` updates the named cluster's comment and status",
     inShop({ github: GITHUB_OPTIONS }, async (shop) => {
       const reports = { comment: 'auto', 'commit-status': 'auto' };
-      const release = begin(shop, { ...reports, interval: '60s', 'cluster-name': 'eu' }, { event });
-      await release.said(HOLDING);
+      const release = startShopRelease(shop, { ...reports, interval: '60s', 'cluster-name': 'eu' }, { event });
+      await release.said(HOLDING_WEIGHT);
       await release.die();
-      const abort = await shop.release({ ...reports, command: 'abort', image: '' }, { event: pushEvent(HEAD) });
+      const abort = await shop.release(
+        { ...reports, command: 'abort', image: '' },
+        { event: buildPushEvent(HEAD_SHA) },
+      );
 
       expectStatus(abort, 'aborted', 'aborted-by-user', 1);
       expect(listCommentHeadlines(shop)).toEqual([expect.stringMatching(/^⏹️ checkout in eu: .* aborted/)]);
       expect(getLatestStatuses(shop)).toEqual({ 'canary-rollout/shop/checkout (eu)': 'failure' });
       expect(JSON.parse(abort.outputs['result'] ?? '').rollout.cluster).toBe('eu');
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });

@@ -1,10 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop, ShopOptions } from './shop.ts';
-import { BAD, expectClean, expectRejected, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
-import { deploy, expectStatus, give, imageOfStable, stateOf } from './steering.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectRejected,
+  filterApiCalls,
+  GOOD_IMAGE,
+  getPatchOperations,
+  inShop,
+  STABLE_IMAGE,
+} from './shop.ts';
+import { deployToStable, expectStatus, readSavedState, readShopStableImage, runCommandJob } from './steering.ts';
 
-const [deployment, service] = shopObjects({ route: null }) as [{ readonly metadata: object }, object];
+const [deployment, service] = buildShopObjects({ route: null }) as [{ readonly metadata: object }, object];
 const annotations = { 'argocd.argoproj.io/tracking-id': 'checkout:apps/Deployment:shop/checkout' };
 /** Argo CD manages stable, and there is no router in front of its Service. */
 const GITOPS_SHOP: ShopOptions = {
@@ -23,8 +32,12 @@ const inGitOpsShopWithTraffic = (body: (shop: Shop) => Promise<void>): (() => Pr
   });
 
 const expectStableNeverWritten = (shop: Shop): void => {
-  const patches = of(shop.cluster.writes(), 'patch', 'deployments').filter(({ name }) => name === 'checkout');
-  expect(patches.flatMap(operationsOf).filter(({ op, path }) => op !== 'test' && path.startsWith('/spec'))).toEqual([]);
+  const patches = filterApiCalls(shop.cluster.writes(), 'patch', 'deployments').filter(
+    ({ name }) => name === 'checkout',
+  );
+  expect(
+    patches.flatMap(getPatchOperations).filter(({ op, path }) => op !== 'test' && path.startsWith('/spec')),
+  ).toEqual([]);
 };
 
 const runUntilPromotion = async (shop: Shop, inputs: Readonly<Record<string, string>> = {}): Promise<void> => {
@@ -33,7 +46,7 @@ const runUntilPromotion = async (shop: Shop, inputs: Readonly<Record<string, str
   expect(release.outputs['final-weight']).toBe('50');
   expect(release.summary).not.toMatch(/serves all users|no traffic meanwhile/);
   expect(shop.object('Deployment', 'checkout-canary').spec).toMatchObject({ replicas: 3 });
-  expect(imageOfStable(shop)).toBe(STABLE);
+  expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
 };
 
 describe.concurrent('`until: promotion` with `route: replicas`', () => {
@@ -41,13 +54,13 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
     "keeps the canary's pods while a GitOps commit updates stable, and `resume` removes them",
     inGitOpsShopWithTraffic(async (shop) => {
       await runUntilPromotion(shop, { metrics: ERRORS_METRIC, interval: '2s' });
-      await deploy(shop, GOOD);
+      await deployToStable(shop, GOOD_IMAGE);
 
-      const resume = await give(shop, 'resume');
+      const resume = await runCommandJob(shop, 'resume');
       expectStatus(resume, 'promoted', 'completed', 0);
       expectStableNeverWritten(shop);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -56,14 +69,14 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
     inGitOpsShopWithTraffic(async (shop) => {
       const release = await shop.release({
         ...UNTIL_PROMOTION_INPUTS,
-        image: BAD,
+        image: BAD_IMAGE,
         metrics: ERRORS_METRIC,
         interval: '5s',
       });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back' });
       expectStableNeverWritten(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -72,11 +85,11 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
     inGitOpsShopWithTraffic(async (shop) => {
       await runUntilPromotion(shop);
 
-      expectStatus(await give(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
-      expect(imageOfStable(shop)).toBe(STABLE);
+      expectStatus(await runCommandJob(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       expectStableNeverWritten(shop);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -84,15 +97,15 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
     'halts when stable is not updated in time, and a later `resume` finishes',
     inGitOpsShopWithTraffic(async (shop) => {
       await runUntilPromotion(shop, { 'ready-timeout': '20s' });
-      const earlyResume = await give(shop, 'resume');
+      const earlyResume = await runCommandJob(shop, 'resume');
       expectStatus(earlyResume, 'halted', 'stable-not-updated', 1);
-      await deploy(shop, GOOD);
+      await deployToStable(shop, GOOD_IMAGE);
 
-      expectStatus(await give(shop, 'resume'), 'promoted', 'completed', 0);
-      expect(stateOf(shop)).toBeNull();
+      expectStatus(await runCommandJob(shop, 'resume'), 'promoted', 'completed', 0);
+      expect(readSavedState(shop)).toBeNull();
       expectStableNeverWritten(shop);
       expect(shop.traffic.report().lostBy).toEqual({});
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -100,7 +113,7 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
     '`resume` with `until: promotion` pauses a rollout again at its last weight',
     inGitOpsShopWithTraffic(async (shop) => {
       expectStatus(await shop.release({ ...REPLICAS_INPUTS, until: '25', allow: 'drift' }), 'paused', 'paused', 0);
-      const resume = await give(shop, 'resume', { until: 'promotion' });
+      const resume = await runCommandJob(shop, 'resume', { until: 'promotion' });
 
       expectStatus(resume, 'paused', 'paused', 0);
       expect(resume.outputs['final-weight']).toBe('50');
@@ -122,8 +135,8 @@ describe.concurrent('`until: promotion` with `route: replicas`', () => {
     'suggests `until: promotion` if stable was updated while the rollout was paused at a weight',
     inGitOpsShopWithTraffic(async (shop) => {
       await shop.release({ ...REPLICAS_INPUTS, until: '50', allow: 'drift' });
-      await deploy(shop, GOOD);
-      const resume = await give(shop, 'resume');
+      await deployToStable(shop, GOOD_IMAGE);
+      const resume = await runCommandJob(shop, 'resume');
 
       expect(resume.outputs['reason-code']).toBe('stable-changed');
       expect(resume.result.reason).toContain('until: promotion');

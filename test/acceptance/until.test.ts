@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop } from './shop.ts';
-import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import {
-  deploy,
-  expectLeft,
+  CHECKOUT_LOCK_NAME,
+  deployToStable,
+  expectPausedAtWeight,
   expectStatus,
-  give,
-  imageOfStable,
-  LOCK,
-  lastVersions,
-  stateOf,
-  weightsOf,
+  listRecentVersions,
+  readRouteWeights,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
 } from './steering.ts';
 
 const UNTIL_20_INPUTS = { weights: '20, 60', until: '20' } as const;
@@ -27,12 +27,12 @@ describe.concurrent('`until` with a weight', () => {
   test(
     '`until: 20` ends the job as paused, and a later job resumes and promotes the rollout',
     inShop({ rps: 100, post: true }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' });
-      expectLeft(shop, release, 20);
+      expectPausedAtWeight(shop, release, 20);
       expect(release.outputs['steps-completed']).toBe('1');
       expect(release.summary).toMatch(/canary is not being analysed/);
-      const resume = await give(shop, 'resume');
+      const resume = await runCommandJob(shop, 'resume');
 
       expectStatus(resume, 'promoted', 'completed', 0);
       expect(resume.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([
@@ -40,66 +40,70 @@ describe.concurrent('`until` with a weight', () => {
         [60, 'passed'],
       ]);
       expect(resume.result.rollout?.id).toBe(release.result.rollout?.id);
-      expect(imageOfStable(shop)).toBe(GOOD);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'a later job aborts a rollout that is paused at a weight',
     inShop({ rps: 20 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      expectLeft(shop, await shop.release(UNTIL_20_INPUTS), 20);
-      const abort = await give(shop, 'abort');
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
+      const abort = await runCommandJob(shop, 'abort');
 
       expectStatus(abort, 'aborted', 'aborted-by-user', 1);
-      expect(imageOfStable(shop)).toBe(STABLE);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'running the same release again resumes a paused rollout past its `until`',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(UNTIL_20_INPUTS), 20);
+      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
       const secondRun = await shop.release(UNTIL_20_INPUTS);
 
       expectStatus(secondRun, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`resume` with a later `until` pauses again at that weight',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(UNTIL_20_INPUTS), 20);
-      const resumeTo60 = await give(shop, 'resume', { until: '60' });
-      expectLeft(shop, resumeTo60, 60);
-      const last = await give(shop, 'resume');
+      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
+      const resumeTo60 = await runCommandJob(shop, 'resume', { until: '60' });
+      expectPausedAtWeight(shop, resumeTo60, 60);
+      const last = await runCommandJob(shop, 'resume');
 
       expectStatus(last, 'promoted', 'completed', 0);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'a paused rollout rejects `pause`, and `resume` without its metrics provider, and stays paused',
     inShop({ rps: 100 }, async (shop) => {
-      expectLeft(shop, await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' }), 20);
-      const pause = await give(shop, 'pause');
-      const resumeWithoutMetrics = await give(shop, 'resume', { prometheus: '' });
+      expectPausedAtWeight(
+        shop,
+        await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' }),
+        20,
+      );
+      const pause = await runCommandJob(shop, 'pause');
+      const resumeWithoutMetrics = await runCommandJob(shop, 'resume', { prometheus: '' });
 
       expectStatus(pause, 'rejected', 'command-refused', 1);
       expect(pause.outputs['reason']).toMatch(/already paused/);
       expectStatus(resumeWithoutMetrics, 'rejected', 'command-refused', 1);
       expect(resumeWithoutMetrics.outputs['reason']).toMatch(/`prometheus`/);
-      expect([weightsOf(shop), stateOf(shop)?.phase]).toEqual([[80, 20], 'left']);
+      expect([readRouteWeights(shop), readSavedState(shop)?.phase]).toEqual([[80, 20], 'left']);
     }),
   );
 });
@@ -108,94 +112,98 @@ describe.concurrent('`until: promotion`', () => {
   test(
     '`until: promotion` pauses with all traffic on the canary, and `resume` finishes after the deploy step',
     inShop({ rps: 20, post: true }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release(UNTIL_PROMOTION_INPUTS);
-      expectLeft(shop, release, 100);
-      await shop.until('the canary to have it all', () => lastVersions(shop).join() === '1.4.2');
-      expect(imageOfStable(shop)).toBe(STABLE);
-      await deploy(shop, GOOD);
-      const resume = await give(shop, 'resume');
+      expectPausedAtWeight(shop, release, 100);
+      await shop.until('the canary to have it all', () => listRecentVersions(shop).join() === '1.4.2');
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      await deployToStable(shop, GOOD_IMAGE);
+      const resume = await runCommandJob(shop, 'resume');
 
       expectStatus(resume, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`resume` accepts a route that the deploy step has already reset',
     inShop({ rps: 20 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      expectLeft(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      await deploy(shop, GOOD);
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      await deployToStable(shop, GOOD_IMAGE);
       resetRoute(shop, before);
-      const resume = await give(shop, 'resume');
+      const resume = await runCommandJob(shop, 'resume');
 
       expectStatus(resume, 'promoted', 'completed', 0);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`resume` halts if the deploy step does not come within `ready-timeout`, and a later `resume` finishes',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, 'ready-timeout': '3s' }), 100);
-      const resume = await give(shop, 'resume');
+      expectPausedAtWeight(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, 'ready-timeout': '3s' }), 100);
+      const resume = await runCommandJob(shop, 'resume');
       expectStatus(resume, 'halted', 'stable-not-updated', 1);
-      expect([weightsOf(shop), lastVersions(shop), imageOfStable(shop)]).toEqual([[0, 100], ['1.4.2'], STABLE]);
+      expect([readRouteWeights(shop), listRecentVersions(shop), readShopStableImage(shop)]).toEqual([
+        [0, 100],
+        ['1.4.2'],
+        STABLE_IMAGE,
+      ]);
       expect(resume.summary).toContain('**What to do.**');
-      await deploy(shop, GOOD);
-      const secondResume = await give(shop, 'resume');
+      await deployToStable(shop, GOOD_IMAGE);
+      const secondResume = await runCommandJob(shop, 'resume');
 
       expectStatus(secondResume, 'promoted', 'completed', 0);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`promote` updates stable itself after `until: promotion`, without a deploy step',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      const promote = await give(shop, 'promote');
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      const promote = await runCommandJob(shop, 'promote');
 
       expectStatus(promote, 'promoted', 'completed', 0);
-      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`abort` after `until: promotion` returns all traffic to the old version',
     inShop({ rps: 20 }, async (shop) => {
-      const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      expectLeft(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      const abort = await give(shop, 'abort');
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      const abort = await runCommandJob(shop, 'abort');
 
       expectStatus(abort, 'aborted', 'aborted-by-user', 1);
       expect(abort.outputs['final-weight']).toBe('0');
-      expect([imageOfStable(shop), lastVersions(shop)]).toEqual([STABLE, ['1.4.1']]);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expect([readShopStableImage(shop), listRecentVersions(shop)]).toEqual([STABLE_IMAGE, ['1.4.1']]);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expectNoLostRequests(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     '`abort` halts and keeps the canary serving if the deploy step installed another image',
     inShop({ rps: 20 }, async (shop) => {
-      expectLeft(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
-      await deploy(shop, 'registry.example/checkout:1.6.0');
-      const abort = await give(shop, 'abort');
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      await deployToStable(shop, 'registry.example/checkout:1.6.0');
+      const abort = await runCommandJob(shop, 'abort');
 
       expectStatus(abort, 'halted', 'stable-not-updated', 1);
-      expect([weightsOf(shop), lastVersions(shop)]).toEqual([[0, 100], ['1.4.2']]);
-      expect(shop.object('ConfigMap', LOCK)).toBeDefined();
+      expect([readRouteWeights(shop), listRecentVersions(shop)]).toEqual([[0, 100], ['1.4.2']]);
+      expect(shop.object('ConfigMap', CHECKOUT_LOCK_NAME)).toBeDefined();
       expectNoLostRequests(shop);
     }),
   );

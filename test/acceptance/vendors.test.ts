@@ -1,16 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { RETRY_AFTER_MS, type StandIn, startStandIn } from '../sandbox/stores/index.ts';
-import { AWS_KEYS, STORE_KEY, storeInputs, usageOf } from '../sandbox/stores/usages.ts';
+import {
+  type MockMetricsProvider,
+  PROVIDER_RETRY_AFTER_MS,
+  startMockMetricsProvider,
+} from '../sandbox/stores/index.ts';
+import { AWS_KEYS, buildProviderInputs, getProviderExample, PROVIDER_API_KEY } from '../sandbox/stores/usages.ts';
 import { expectFinding } from './findings.ts';
-import { BAD, expectRejected, type Inputs, inShop, type Release, type Shop } from './shop.ts';
+import { BAD_IMAGE, expectRejected, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
 
 const [BUCKET_MS, DELAY_MS] = [10_000, 20_000];
 const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 interface ProviderSetup {
   readonly shop: Shop;
-  readonly store: StandIn;
-  release(inputs?: Inputs): Promise<Release>;
+  readonly store: MockMetricsProvider;
+  release(inputs?: StepInputs): Promise<ReleaseRun>;
   /** Returns the time of the canary's first request. */
   firstAt(): number;
 }
@@ -18,13 +22,13 @@ interface ProviderSetup {
 const inShopWithDelayedProvider = (body: (setup: ProviderSetup) => Promise<void>, name = 'datadog') =>
   inShop({ prometheus: { scrapeIntervalMs: 3_600_000 } }, async (shop) => {
     shop.traffic.start({ rps: 10, target: 'httproute/checkout' });
-    const store = await startStandIn(name, shop, DELAY_MS);
+    const store = await startMockMetricsProvider(name, shop, DELAY_MS);
     // An ALB reports once a minute.
     const bucketMs = name === 'cloudwatch' ? 60_000 : BUCKET_MS;
     await waitMs(bucketMs + DELAY_MS + 1_000);
     // `no-data-timeout` is shorter than the provider's delay.
     const defaultInputs = {
-      ...storeInputs(name, store.url, `bucket: ${bucketMs / 1000}s\ndelay: 20s`),
+      ...buildProviderInputs(name, store.url, `bucket: ${bucketMs / 1000}s\ndelay: 20s`),
       interval: '15s',
       'no-data-timeout': '15s',
     };
@@ -38,8 +42,8 @@ const inShopWithDelayedProvider = (body: (setup: ProviderSetup) => Promise<void>
     await body({ shop, store, release, firstAt: getFirstCanaryRequestTime }).finally(store.stop);
   });
 
-const formatOutcome = ({ outputs }: Release): string => `${outputs['status']} ${outputs['reason-code']}`;
-const { requests, failures, query } = usageOf('datadog');
+const formatOutcome = ({ outputs }: ReleaseRun): string => `${outputs['status']} ${outputs['reason-code']}`;
+const { requests, failures, query } = getProviderExample('datadog');
 const ERROR_METRIC = { name: 'errors', requests, failures };
 const LATENCY_METRIC = { name: 'latency', query, max: 200 };
 
@@ -61,7 +65,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
       expect(store.asked.length - queryCount).toBeLessThanOrEqual(
         Number(/1 request every 10s: about (\d+)/.exec(summary)?.[1]),
       );
-      expect(run.everything).not.toMatch(new RegExp(`not analysed|${STORE_KEY}`));
+      expect(run.everything).not.toMatch(new RegExp(`not analysed|${PROVIDER_API_KEY}`));
       await shop.until('the end of the canary', () => shop.remains().length === 0);
     }),
   );
@@ -69,7 +73,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
   test(
     "rolls back on an ALB's CloudWatch metrics, and reports the failure count as a lower bound",
     inShopWithDelayedProvider(async ({ release }) => {
-      const run = await release({ image: BAD });
+      const run = await release({ image: BAD_IMAGE });
 
       expect(formatOutcome(run), run.stdout).toBe('rolled-back metric-failed');
       expect(run.summary).toContain('these numbers do not include');
@@ -177,7 +181,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
     "direct scraping rolls back a bad release before the provider's delayed data arrives",
     inShopWithDelayedProvider(async ({ release, firstAt }) => {
       const run = await release({
-        image: BAD,
+        image: BAD_IMAGE,
         scrape: ':8080/metrics',
         metrics: JSON.stringify([{ preset: 'auto' }, ERROR_METRIC]),
       });
@@ -202,7 +206,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
   test(
     "does not count the previous canary's delayed failures as evidence or harm",
     inShopWithDelayedProvider(async ({ release }) => {
-      await release({ image: BAD });
+      await release({ image: BAD_IMAGE });
       await waitMs(5_000);
       const run = await release({ weights: '40, 50', until: '40' });
 
@@ -214,7 +218,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
   test(
     "an early `promote` still waits for the provider's first data about the canary",
     inShopWithDelayedProvider(async ({ shop, release, firstAt }) => {
-      const running = release({ image: BAD, interval: '5s' });
+      const running = release({ image: BAD_IMAGE, interval: '5s' });
       await waitMs(10_000);
       expect(firstAt()).toBeLessThan(Date.now());
       const promoted = await shop.release({ command: 'promote' }, { timeoutMs: 120_000 });
@@ -242,7 +246,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
         shop.traffic.records.filter(({ pod, at }) => pod?.includes('canary') && at < firstAt() + 15_000).length,
       );
       expect((store.asked[queryCount] ?? 0) - (store.asked[queryCount - 1] ?? 0)).toBeGreaterThanOrEqual(
-        RETRY_AFTER_MS,
+        PROVIDER_RETRY_AFTER_MS,
       );
     }),
   );

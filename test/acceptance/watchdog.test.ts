@@ -2,8 +2,16 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
-import { BAD, expectClean, expectRejected, expectUntouched, inShop, of, weightsIn } from './shop.ts';
-import { WATCHDOG, withWatchdog } from './watchdog-account.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  expectClusterUntouched,
+  expectRejected,
+  filterApiCalls,
+  inShop,
+  listWeightOperations,
+} from './shop.ts';
+import { SHOP_WATCHDOG_INPUTS, setUpWatchdogAccount } from './watchdog-account.ts';
 
 const listJobNames = (shop: Shop): readonly string[] =>
   shop.cluster.list('batch/v1', 'Job', 'shop').map(({ metadata }) => metadata.name);
@@ -12,26 +20,26 @@ describe.concurrent('a release with a watchdog', () => {
   test(
     'starts the watchdog Job before the canary gets traffic, and deletes it after the promotion',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...withWatchdog(shop), metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...setUpWatchdogAccount(shop), metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       const calls = shop.cluster.calls.filter(({ dryRun, code }) => !dryRun && code < 300);
       const jobIndex = calls.findIndex(({ verb, resource }) => verb === 'create' && resource === 'jobs');
       const shiftIndex = calls.findIndex((call) =>
-        weightsIn(call).some(({ path, value }) => /\/1\//.test(path) && value !== 0),
+        listWeightOperations(call).some(({ path, value }) => /\/1\//.test(path) && value !== 0),
       );
       expect(jobIndex).toBeGreaterThan(-1);
       expect(jobIndex).toBeLessThan(shiftIndex);
-      expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
+      expect(filterApiCalls(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
       expect(listJobNames(shop)).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'shifts no traffic when the watchdog never reads the Lease, and names the cause',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...WATCHDOG, metrics: ERRORS_METRIC, 'ready-timeout': '20s' });
+      const release = await shop.release({ ...SHOP_WATCHDOG_INPUTS, metrics: ERRORS_METRIC, 'ready-timeout': '20s' });
 
       expect(release.outputs, release.stdout).toMatchObject({
         status: 'rolled-back',
@@ -41,7 +49,7 @@ describe.concurrent('a release with a watchdog', () => {
       expect(release.summary).toContain('The canary never had traffic');
       expect(new Set(shop.traffic.records.map(({ version }) => version))).toEqual(new Set(['1.4.1']));
       expect(listJobNames(shop)).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -49,23 +57,23 @@ describe.concurrent('a release with a watchdog', () => {
     'deletes the watchdog Job after a rollback',
     inShop({ rps: 200 }, async (shop) => {
       const release = await shop.release({
-        ...withWatchdog(shop),
-        image: BAD,
+        ...setUpWatchdogAccount(shop),
+        image: BAD_IMAGE,
         metrics: ERRORS_METRIC,
         interval: '20s',
       });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-      expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
+      expect(filterApiCalls(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
       expect(listJobNames(shop)).toEqual([]);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     "`plan` prints the watchdog's Role, and creates its Job only as a dry run",
     inShop({ rps: 100 }, async (shop) => {
-      const plan = await shop.release({ ...withWatchdog(shop), metrics: ERRORS_METRIC, command: 'plan' });
+      const plan = await shop.release({ ...setUpWatchdogAccount(shop), metrics: ERRORS_METRIC, command: 'plan' });
 
       expect(plan.outputs, plan.stdout).toMatchObject({ status: 'planned' });
       for (const text of [
@@ -81,7 +89,7 @@ describe.concurrent('a release with a watchdog', () => {
       expect(shop.cluster.calls.filter(({ dryRun, resource }) => dryRun && resource === 'jobs')).toMatchObject([
         { verb: 'create', code: 201 },
       ]);
-      expectUntouched(shop);
+      expectClusterUntouched(shop);
     }),
   );
 
@@ -98,7 +106,7 @@ describe.concurrent('a release with a watchdog', () => {
         'policy',
       ];
       const token = shop.cluster.token('deployer', [{ apiGroups: groups, resources: ['*'], verbs: ['*'] }]);
-      const release = await shop.release({ ...withWatchdog(shop), kubeconfig: shop.cluster.kubeconfig(token) });
+      const release = await shop.release({ ...setUpWatchdogAccount(shop), kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
       expectFinding(release, 'rbac-missing', 'error', 'jobs: get, create, delete', 'namespace shop');

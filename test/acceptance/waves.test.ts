@@ -1,15 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import { pushEvent } from '../sandbox/github/events.ts';
-import { documented, playWorkflow } from '../sandbox/runner/workflow.ts';
-import { HOLDING } from './log-lines.ts';
-import { expectClean, expectUntouched, GOOD, HEAD, type Inputs, inShop, type Shop, STABLE } from './shop.ts';
-import { begin, expectStatus, give, imageOfStable } from './steering.ts';
+import { buildPushEvent } from '../sandbox/github/events.ts';
+import { readDocumentedWorkflow, runDocumentedWorkflow } from '../sandbox/runner/workflow.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  expectCleanedUp,
+  expectClusterUntouched,
+  GOOD_IMAGE,
+  HEAD_SHA,
+  inShop,
+  type Shop,
+  STABLE_IMAGE,
+  type StepInputs,
+} from './shop.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
-const github = { pulls: [{ number: 7, headSha: HEAD }] };
-const event = pushEvent(HEAD);
-const REPORTING_INPUTS: Inputs = { comment: 'auto', 'commit-status': 'auto' };
+const github = { pulls: [{ number: 7, headSha: HEAD_SHA }] };
+const event = buildPushEvent(HEAD_SHA);
+const REPORTING_INPUTS: StepInputs = { comment: 'auto', 'commit-status': 'auto' };
 const CLUSTER_NAMES = ['eu-west', 'us-east', 'ap-south'];
-const CRASHING_INPUTS: Inputs = { image: `${GOOD}-crash`, 'ready-timeout': '10s' };
+const CRASHING_INPUTS: StepInputs = { image: `${GOOD_IMAGE}-crash`, 'ready-timeout': '10s' };
 
 type Shops = readonly [Shop, Shop, Shop];
 
@@ -19,12 +28,12 @@ const inThreeShops = (body: (shops: Shops) => Promise<void>): (() => Promise<voi
 const runGuideWorkflow = (
   name: string,
   shops: Shops,
-  inputsByCluster: Readonly<Record<string, Inputs>>,
-): ReturnType<typeof playWorkflow> =>
-  playWorkflow(documented('guides/multiple-clusters.md', name), (cluster, inputs, cancel) => {
+  inputsByCluster: Readonly<Record<string, StepInputs>>,
+): ReturnType<typeof runDocumentedWorkflow> =>
+  runDocumentedWorkflow(readDocumentedWorkflow('guides/multiple-clusters.md', name), (cluster, inputs, cancel) => {
     const overrides = {
       ...REPORTING_INPUTS,
-      image: GOOD,
+      image: GOOD_IMAGE,
       weights: '20',
       metrics: '',
       prometheus: '',
@@ -53,7 +62,7 @@ describe.concurrent("the guide's multi-cluster workflows", () => {
       ]);
       expect(getAllClustersStatus(shops[0])).toBe('failure');
       expect(shops[0].github.comments[0]?.body).toContain('rolled-back.md');
-      shops.slice(1).forEach(expectUntouched);
+      shops.slice(1).forEach(expectClusterUntouched);
     }),
   );
 
@@ -69,8 +78,8 @@ describe.concurrent("the guide's multi-cluster workflows", () => {
       });
       expect(listCommentHeadlines(shops[0])).toEqual(['🔴 checkout: rolled back in us-east · done in 0 of 3 clusters']);
       expect(shops[0].github.comments[0]?.body.match(/1\.4\.2 aborted at 20%/g)).toHaveLength(2);
-      expect(shops.map(imageOfStable)).toEqual([STABLE, STABLE, STABLE]);
-      for (const shop of shops) await expectClean(shop);
+      expect(shops.map(readShopStableImage)).toEqual([STABLE_IMAGE, STABLE_IMAGE, STABLE_IMAGE]);
+      for (const shop of shops) await expectCleanedUp(shop);
     }),
   );
 });
@@ -81,10 +90,10 @@ describe.concurrent('one of several `clusters`', () => {
   test(
     'a sweep writes the final comment row of a cluster whose runner was lost',
     inShop({ github }, async (shop) => {
-      const release = begin(shop, { ...EU_INPUTS, interval: '60s' }, { event });
-      await release.said(HOLDING);
+      const release = startShopRelease(shop, { ...EU_INPUTS, interval: '60s' }, { event });
+      await release.said(HOLDING_WEIGHT);
       await release.die();
-      await give(shop, 'sweep', REPORTING_INPUTS);
+      await runCommandJob(shop, 'sweep', REPORTING_INPUTS);
 
       expect(shop.github.comments.map(({ body }) => body)).toEqual([
         expect.stringMatching(/`eu` \| 1\.4\.2 (aborted|rolled back) at 50%/),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { serve } from './serve.ts';
-import { BAD, expectClean, GOOD, type Inputs, inShop, type Shop } from './shop.ts';
-import { expectStatus, give, stateOf } from './steering.ts';
+import { startMockServerForTest } from './serve.ts';
+import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, type StepInputs } from './shop.ts';
+import { expectStatus, readSavedState, runCommandJob } from './steering.ts';
 
 const API_KEY = 'key-4f9a7c21e0b3';
 const COUNTED_METRIC = '- { name: errors, url: "/{{arm}}", requests: $.all, failures: $.failed }';
@@ -10,13 +10,13 @@ const MEASURED_METRIC = '- { name: errors, url: "/{{arm}}", query: $.ratio, max:
 /**
  * Serves a JSON endpoint that sums the counters of a version's pods. Stable's total drops when its pods are replaced.
  */
-const serveCountersEndpoint = async (shop: Shop): Promise<Inputs> => {
+const serveCountersEndpoint = async (shop: Shop): Promise<StepInputs> => {
   const sumRequests = async (labels: string): Promise<number> => {
     const query = new URLSearchParams({ query: `sum(http_requests_total{${labels}})` });
     const response = await fetch(`${shop.prometheus.url}/api/v1/query?${query}`);
     return Number(JSON.parse(await response.text()).data.result[0]?.value[1] ?? 0);
   };
-  const web = await serve(async ({ url, headers }) => {
+  const web = await startMockServerForTest(async ({ url, headers }) => {
     const names = shop.cluster.list('v1', 'Pod', 'shop').map(({ metadata }) => metadata.name);
     const pods = `pod=~"${names.filter((name) => name.includes('canary') === (url.pathname === '/canary')).join('|')}"`;
     const [failed, total] = [await sumRequests(`${pods}, code=~"5.."`), await sumRequests(pods)];
@@ -28,17 +28,17 @@ const serveCountersEndpoint = async (shop: Shop): Promise<Inputs> => {
 };
 
 test.each([
-  ['counters', GOOD, 'completed', COUNTED_METRIC, '10s'],
+  ['counters', GOOD_IMAGE, 'completed', COUNTED_METRIC, '10s'],
   ['counters', 'registry.example/checkout:2-bad5', 'metric-failed', COUNTED_METRIC, '60s'],
-  ['one number', GOOD, 'completed', MEASURED_METRIC, '10s'],
-  ['one number', BAD, 'metric-failed', MEASURED_METRIC, '10s'],
+  ['one number', GOOD_IMAGE, 'completed', MEASURED_METRIC, '10s'],
+  ['one number', BAD_IMAGE, 'metric-failed', MEASURED_METRIC, '10s'],
 ])('with only %s from a web endpoint, %s ends as %s', (_name, image, code, metrics, interval) =>
   inShop({ rps: 30 }, async (shop) => {
     const release = await shop.release({ ...(await serveCountersEndpoint(shop)), image, metrics, interval });
 
     expect(release.outputs['reason-code'], release.stdout).toBe(code);
     expect(release.stdout).toContain(`::add-mask::${API_KEY}`);
-    await expectClean(shop);
+    await expectCleanedUp(shop);
   })(),
 );
 
@@ -53,11 +53,13 @@ test(
       'paused',
       0,
     );
-    expect(JSON.stringify(stateOf(shop))).not.toContain(API_KEY);
+    expect(JSON.stringify(readSavedState(shop))).not.toContain(API_KEY);
 
-    expect((await give(shop, 'resume')).outputs['reason']).toContain('need `web`');
-    expect((await give(shop, 'resume', { ...web, prometheus: '' })).outputs['reason']).toContain('need `prometheus`');
-    const resumed = await give(shop, 'resume', web);
+    expect((await runCommandJob(shop, 'resume')).outputs['reason']).toContain('need `web`');
+    expect((await runCommandJob(shop, 'resume', { ...web, prometheus: '' })).outputs['reason']).toContain(
+      'need `prometheus`',
+    );
+    const resumed = await runCommandJob(shop, 'resume', web);
     expectStatus(resumed, 'promoted', 'completed', 0);
     expect(resumed.result.steps.at(-1)?.metrics).toContainEqual(
       expect.objectContaining({ name: 'errors', verdict: 'pass' }),
@@ -68,7 +70,9 @@ test(
 test(
   'rolls back if the web endpoint has no data for the canary',
   inShop({}, async (shop) => {
-    const web = await serve(({ url }) => (url.pathname === '/stable' ? [200, '{"ratio": 0}'] : [404, '']));
+    const web = await startMockServerForTest(({ url }) =>
+      url.pathname === '/stable' ? [200, '{"ratio": 0}'] : [404, ''],
+    );
 
     expectStatus(
       await shop.release({ web, metrics: MEASURED_METRIC, 'no-data-timeout': '10s' }),

@@ -1,28 +1,34 @@
 // Sets up the shop for whole releases, which use `helm`, `apply` or `followers`.
 import { expect } from 'vitest';
-import { installApplication, KEPT_ANNOTATIONS, MAIL_KEY, type Via, type WholeApp } from '../sandbox/application.ts';
-import { tagOf } from '../sandbox/cluster/behaviour.ts';
+import {
+  installApplication,
+  KEPT_ANNOTATIONS,
+  MAIL_KEY,
+  type ReleaseMethod,
+  type WholeApp,
+} from '../sandbox/application.ts';
+import { getImageTag } from '../sandbox/cluster/behaviour.ts';
 import { type KubeObject, viewSpec, type WorkloadSpec } from '../sandbox/cluster/objects.ts';
-import { HELM_RECORD } from '../sandbox/helm.ts';
-import type { RunOptions } from '../sandbox/runner/index.ts';
-import { shopObjects } from '../sandbox/shop.ts';
-import { type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
+import { HELM_SECRET_PREFIX } from '../sandbox/helm.ts';
+import type { ActionBundleOptions } from '../sandbox/runner/index.ts';
+import { buildShopObjects } from '../sandbox/shop.ts';
+import { inShop, type ReleaseRun, type Shop, STABLE_IMAGE, type StepInputs } from './shop.ts';
 
 /** How the application is released. With `helm-route`, the chart also contains the route. */
-export type Form = Via | 'helm-route';
-export const FORMS: readonly Form[] = ['apply', 'helm', 'helm-route', 'followers'];
+export type WholeReleaseMode = ReleaseMethod | 'helm-route';
+export const WHOLE_RELEASE_MODES: readonly WholeReleaseMode[] = ['apply', 'helm', 'helm-route', 'followers'];
 
-export interface Whole extends Shop {
+export interface WholeReleaseShop extends Shop {
   readonly app: WholeApp;
-  deploy(image: string, inputs?: Inputs, run?: Partial<RunOptions>): Promise<Release>;
+  deploy(image: string, inputs?: StepInputs, run?: Partial<ActionBundleOptions>): Promise<ReleaseRun>;
   /** Returns the image tags of the web and worker Deployments, and the ConfigMap's version. */
   versions(): readonly string[];
 }
 
-export const imageIn = (workload: KubeObject): string =>
+export const getFirstContainerImage = (workload: KubeObject): string =>
   viewSpec<WorkloadSpec>(workload).template.spec.containers[0]?.image ?? '';
 
-export const settingsOf = ({ cluster }: Shop, name = 'settings'): string =>
+export const readSettingsVersion = ({ cluster }: Shop, name = 'settings'): string =>
   (cluster.get('v1', 'ConfigMap', 'shop', name)?.['data'] as { VERSION?: string } | undefined)?.VERSION ?? '';
 
 const SECRET_VALUES = [MAIL_KEY, btoa(MAIL_KEY)];
@@ -30,7 +36,11 @@ const SECRET_VALUES = [MAIL_KEY, btoa(MAIL_KEY)];
 /** Also puts the secret into a plain environment variable of the new version, as some charts do. */
 const withPlainSecret: WholeApp['edit'] = (objects) =>
   objects.map((object) => {
-    if (object.kind !== 'Deployment' || object.metadata.name !== 'checkout' || imageIn(object) === STABLE)
+    if (
+      object.kind !== 'Deployment' ||
+      object.metadata.name !== 'checkout' ||
+      getFirstContainerImage(object) === STABLE_IMAGE
+    )
       return object;
     return JSON.parse(
       JSON.stringify(object).replace('"envFrom"', `"env":[{"name":"TOKEN","value":"${MAIL_KEY}"}],"envFrom"`),
@@ -41,9 +51,12 @@ const withPlainSecret: WholeApp['edit'] = (objects) =>
  * Runs a test body against a whole application. Then asserts that no request was lost, and that the Secret's value is
  * in no output or ConfigMap.
  */
-export const inWholeShop = (mode: Form, body: (shop: Whole) => Promise<void>): Promise<void> =>
+export const inWholeReleaseShop = (
+  mode: WholeReleaseMode,
+  body: (shop: WholeReleaseShop) => Promise<void>,
+): Promise<void> =>
   inShop({ objects: [] }, async (shop) => {
-    const objects = shopObjects();
+    const objects = buildShopObjects();
     if (mode === 'helm') shop.cluster.apply(objects.slice(2));
     const app = installApplication(
       shop.cluster,
@@ -52,7 +65,7 @@ export const inWholeShop = (mode: Form, body: (shop: Whole) => Promise<void>): P
     );
     app.edit = withPlainSecret;
     const visibleTexts: string[] = [];
-    const deploy: Whole['deploy'] = async (image, inputs = {}, run = {}) => {
+    const deploy: WholeReleaseShop['deploy'] = async (image, inputs = {}, run = {}) => {
       const release = await shop.release(
         { ...app.inputs(image), ...inputs },
         { ...app.run, timeoutMs: 600_000, ...run },
@@ -61,8 +74,8 @@ export const inWholeShop = (mode: Form, body: (shop: Whole) => Promise<void>): P
       return release;
     };
     const versions = (): readonly string[] => [
-      ...['checkout', 'worker'].map((name) => tagOf(imageIn(shop.object('Deployment', name)))),
-      settingsOf(shop),
+      ...['checkout', 'worker'].map((name) => getImageTag(getFirstContainerImage(shop.object('Deployment', name)))),
+      readSettingsVersion(shop),
     ];
     try {
       await shop.ready('shop', 'checkout');
@@ -80,12 +93,12 @@ export const inWholeShop = (mode: Form, body: (shop: Whole) => Promise<void>): P
   })();
 
 /** Asserts that the release left nothing behind. `secrets` names the application's own Secrets, which must remain. */
-export const expectNothingLeft = (shop: Shop, secrets: readonly string[] = ['mail']): void => {
+export const expectWholeReleaseCleanedUp = (shop: Shop, secrets: readonly string[] = ['mail']): void => {
   const leftovers = shop
     .remains()
     .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
   expect(leftovers).toEqual([]);
   const names = shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name);
-  const appSecrets = names.filter((name) => !name.startsWith(HELM_RECORD) && !name.endsWith('-rollback-key'));
+  const appSecrets = names.filter((name) => !name.startsWith(HELM_SECRET_PREFIX) && !name.endsWith('-rollback-key'));
   expect(appSecrets.toSorted()).toEqual(secrets);
 };

@@ -1,12 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
-import type { PlayedRun, PlayedWorkflow } from '../sandbox/github/index.ts';
-import { HOLDING, SECOND_SMOKE_TEST_RUNNING } from './log-lines.ts';
-import { expectClean, expectRejected, HEAD, inShop, type Release, type Shop, type ShopOptions } from './shop.ts';
-import { begin, give, lastWord, spoilCanary, weightsOf } from './steering.ts';
+import { buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
+import type { MockWorkflow, MockWorkflowRun } from '../sandbox/github/index.ts';
+import { HOLDING_WEIGHT, SECOND_SMOKE_TEST_RUNNING } from './log-lines.ts';
+import {
+  expectCleanedUp,
+  expectRejected,
+  HEAD_SHA,
+  inShop,
+  type ReleaseRun,
+  type Shop,
+  type ShopOptions,
+} from './shop.ts';
+import {
+  getFinalStepOutcome,
+  injectCanaryErrors,
+  readRouteWeights,
+  runCommandJob,
+  startShopRelease,
+} from './steering.ts';
 
 const CHECKS = '- workflow: smoke-test.yml';
-const PUSH_TO_MAIN = pushEvent(HEAD);
+const PUSH_TO_MAIN = buildPushEvent(HEAD_SHA);
 
 const WORKFLOW_YAML = `
 name: smoke test
@@ -22,33 +36,30 @@ on:
 jobs: {}
 `;
 
-const buildSmokeTestWorkflow = (
-  plays: PlayedWorkflow['plays'],
-  changes: Partial<PlayedWorkflow> = {},
-): PlayedWorkflow => ({
+const buildSmokeTestWorkflow = (plays: MockWorkflow['plays'], changes: Partial<MockWorkflow> = {}): MockWorkflow => ({
   ...{ file: 'smoke-test.yml', text: WORKFLOW_YAML, ...changes },
   ...(plays === undefined ? {} : { plays }),
 });
 
 /** Returns the options for a shop whose repository has a smoke test workflow. `plays` controls how its runs behave. */
-const buildShopWithSmokeTest = (plays?: PlayedWorkflow['plays'], options: ShopOptions['github'] = {}): ShopOptions => ({
+const buildShopWithSmokeTest = (plays?: MockWorkflow['plays'], options: ShopOptions['github'] = {}): ShopOptions => ({
   rps: 50,
   github: { workflows: [buildSmokeTestWorkflow(plays)], ...options },
 });
 
 const overrideRunAtWeight =
-  (weight: string, overrides: Partial<PlayedRun>) =>
-  ({ inputs }: PlayedRun): Partial<PlayedRun> =>
+  (weight: string, overrides: Partial<MockWorkflowRun>) =>
+  ({ inputs }: MockWorkflowRun): Partial<MockWorkflowRun> =>
     inputs['weight'] === weight ? overrides : {};
 
 const listTestedWeights = ({ github }: Shop): readonly (string | undefined)[] =>
   github.runs.map(({ inputs }) => inputs['weight']);
 
-const expectRolledBack = async (shop: Shop, release: Release, reasonPattern: RegExp): Promise<void> => {
+const expectRolledBack = async (shop: Shop, release: ReleaseRun, reasonPattern: RegExp): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'check-failed' });
   expect(release.outputs['reason']).toMatch(reasonPattern);
   expect(shop.traffic.report().lostBy).toEqual({});
-  await expectClean(shop);
+  await expectCleanedUp(shop);
 };
 
 describe.concurrent('a workflow check', () => {
@@ -67,7 +78,7 @@ describe.concurrent('a workflow check', () => {
         inputs: { deployment: 'checkout', service: 'checkout-canary', weight: '20' },
       });
       expect(release.stdout).toContain('The workflow smoke-test.yml passed after');
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -115,13 +126,13 @@ describe.concurrent('a workflow check', () => {
   test(
     'rolls back on bad metrics without waiting for the check workflow, and cancels it',
     inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 3_600_000 })), async (shop) => {
-      const running = begin(
+      const running = startShopRelease(
         shop,
         { checks: CHECKS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
         { event: PUSH_TO_MAIN },
       );
-      await running.said(HOLDING);
-      spoilCanary(shop);
+      await running.said(HOLDING_WEIGHT);
+      injectCanaryErrors(shop);
       const release = await running.ended;
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
@@ -158,7 +169,11 @@ describe.concurrent("GitHub's API during a workflow check", () => {
   test(
     'rolls back after `within` if GitHub goes down during a workflow check',
     inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 20_000 })), async (shop) => {
-      const running = begin(shop, { checks: `${CHECKS}\n  within: 3m` }, { event: PUSH_TO_MAIN, timeoutMs: 600_000 });
+      const running = startShopRelease(
+        shop,
+        { checks: `${CHECKS}\n  within: 3m` },
+        { event: PUSH_TO_MAIN, timeoutMs: 600_000 },
+      );
       await running.said(SECOND_SMOKE_TEST_RUNNING);
       const start = Date.now();
       shop.github.faults.push({ answer: { kind: 'stall' } });
@@ -176,8 +191,8 @@ describe.concurrent("GitHub's API during a workflow check", () => {
   test(
     'keeps polling a check workflow through a short GitHub outage',
     inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 5_000 })), async (shop) => {
-      const running = begin(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.said(HOLDING);
+      const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
+      await running.said(HOLDING_WEIGHT);
       shop.github.faults.push({ answer: { kind: 'status', code: 502 }, times: 6 });
 
       expect((await running.ended).outputs).toMatchObject({ status: 'promoted' });
@@ -199,20 +214,20 @@ describe.concurrent('a release job that ends while it has workflow checks', () =
   test(
     'cancelling the release also cancels the running check workflow',
     inShop({ ...buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 600_000 })), post: true }, async (shop) => {
-      const running = begin(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.said(HOLDING);
-      const release = lastWord(await running.cancel());
+      const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
+      await running.said(HOLDING_WEIGHT);
+      const release = getFinalStepOutcome(await running.cancel());
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted', 'reason-code': 'cancelled' });
       expect(shop.github.runs.at(-1)?.cancelledAt).not.toBeNull();
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'after a runner dies, the next run follows the same check workflow run instead of starting another',
     inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 60_000 })), async (shop) => {
-      const running = begin(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
+      const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
       await running.said(SECOND_SMOKE_TEST_RUNNING);
       await new Promise((resolve) => setTimeout(resolve, 3_000));
       await running.die();
@@ -227,8 +242,8 @@ describe.concurrent('a release job that ends while it has workflow checks', () =
     '`resume` runs the check workflow for the remaining weights',
     inShop(buildShopWithSmokeTest(), async (shop) => {
       const first = await shop.release({ checks: CHECKS, weights: '20, 50', until: '20' }, { event: PUSH_TO_MAIN });
-      expect([first.outputs['status'], weightsOf(shop)]).toEqual(['paused', [80, 20]]);
-      const release = await give(shop, 'resume');
+      expect([first.outputs['status'], readRouteWeights(shop)]).toEqual(['paused', [80, 20]]);
+      const release = await runCommandJob(shop, 'resume');
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(listTestedWeights(shop)).toEqual(['0', '20', '50']);
@@ -290,7 +305,7 @@ describe.concurrent('pre-flight checks of a check workflow', () => {
   test(
     'a pull request runs the check workflow from the default branch',
     inShop(buildShopWithSmokeTest(), async (shop) => {
-      const event = pullRequestEvent({ number: 7, headSha: HEAD });
+      const event = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
       const release = await shop.release({ checks: `${CHECKS}\n  at: start` }, { event });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });

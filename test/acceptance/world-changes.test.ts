@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { ARGO_CD_REVERTED, DEPLOYMENT_DELETED, HOLDING, NO_STABLE_PODS, ROUTE_MISSING } from './log-lines.ts';
-import type { Release, Shop } from './shop.ts';
-import { expectClean, inShop, STABLE, specOf, when } from './shop.ts';
+import { ARGO_CD_REVERTED, DEPLOYMENT_DELETED, HOLDING_WEIGHT, NO_STABLE_PODS, ROUTE_MISSING } from './log-lines.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, inShop, onFirstMatchingLine, STABLE_IMAGE } from './shop.ts';
 
 const API_VERSION_BY_KIND = {
   Deployment: 'apps/v1',
@@ -13,7 +13,8 @@ const deleteShopObject = (shop: Shop, kind: keyof typeof API_VERSION_BY_KIND, na
   shop.cluster.delete(API_VERSION_BY_KIND[kind], kind, 'shop', name);
 
 const readRouteBackends = (shop: Shop): readonly unknown[] =>
-  (specOf(shop.object('HTTPRoute', 'checkout')) as { rules: { backendRefs: unknown[] }[] }).rules[0]?.backendRefs ?? [];
+  (cloneSpec(shop.object('HTTPRoute', 'checkout')) as { rules: { backendRefs: unknown[] }[] }).rules[0]?.backendRefs ??
+  [];
 
 /** Reverts the route to its state in Git, as Argo CD does when it finds drift. */
 const revertRouteAsArgoCd = async (shop: Shop): Promise<number> => {
@@ -35,7 +36,7 @@ const revertRouteAsArgoCd = async (shop: Shop): Promise<number> => {
 const MAX_POLLS_TO_DETECT = 3;
 
 interface DetectionResult {
-  readonly release: Release;
+  readonly release: ReleaseRun;
   /** The number of route reads between the change and the log line that reports it. */
   readonly looks: number;
 }
@@ -50,11 +51,11 @@ const runWithChangeDuringStep = async (
   detectionLine: RegExp,
 ): Promise<DetectionResult> => {
   const reads = { before: 0, after: Number.POSITIVE_INFINITY };
-  const onHolding = when(HOLDING, () => {
+  const onHolding = onFirstMatchingLine(HOLDING_WEIGHT, () => {
     reads.before = countRoutePolls(shop);
     change();
   });
-  const onDetected = when(detectionLine, () => {
+  const onDetected = onFirstMatchingLine(detectionLine, () => {
     reads.after = countRoutePolls(shop);
   });
   const onLine = (line: string): void => {
@@ -65,7 +66,7 @@ const runWithChangeDuringStep = async (
   return { release, looks: reads.after - reads.before };
 };
 
-const expectRolledBack = (release: Release, code: string, reason: string): void => {
+const expectRolledBack = (release: ReleaseRun, code: string, reason: string): void => {
   expect(release.outputs, release.stdout).toMatchObject({
     status: 'rolled-back',
     'reason-code': code,
@@ -76,7 +77,7 @@ const expectRolledBack = (release: Release, code: string, reason: string): void 
 
 const expectStableRestored = (shop: Shop): void => {
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
-    template: { spec: { containers: [{ image: STABLE }] } },
+    template: { spec: { containers: [{ image: STABLE_IMAGE }] } },
   });
   expect(readRouteBackends(shop)).toHaveLength(1);
 };
@@ -96,7 +97,7 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
       expect(release.result.harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
       expect(shop.traffic.report().lostBy).toEqual({});
       expectStableRestored(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -113,7 +114,7 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
       expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expect(shop.traffic.report().lostBy).toEqual({});
       expectStableRestored(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 });
@@ -131,7 +132,7 @@ describe.concurrent('an object that is deleted during a step', () => {
       expectRolledBack(release, 'canary-not-ready', 'Deployment checkout-canary was deleted');
       expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expectStableRestored(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -147,7 +148,7 @@ describe.concurrent('an object that is deleted during a step', () => {
       expectRolledBack(release, 'canary-not-ready', 'Service checkout-canary has no endpoints');
       expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expectStableRestored(shop);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -162,7 +163,7 @@ describe.concurrent('an object that is deleted during a step', () => {
 
       expectRolledBack(release, 'route-changed', 'HTTPRoute shop/checkout does not exist');
       expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 

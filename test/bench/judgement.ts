@@ -1,9 +1,9 @@
 import { parseArgs } from 'node:util';
-import { equalVersions } from './judgement/app/equal.ts';
-import { cellsOf, FULL, SHORT } from './judgement/cells.ts';
-import { type Goal, goalsOf } from './judgement/goals.ts';
-import { simulateAll } from './judgement/pool.ts';
-import { badTables, goalTable, goodTables } from './judgement/table.ts';
+import { measureFalsePositives } from './judgement/app/equal.ts';
+import { FULL_RUNS_PER_CELL, listSimulationCells, SHORT_RUNS_PER_CELL } from './judgement/cells.ts';
+import { type BenchmarkGoal, evaluateBenchmarkGoals } from './judgement/goals.ts';
+import { simulateCellsInParallel } from './judgement/pool.ts';
+import { formatBadReleaseTables, formatGoalTable, formatGoodReleaseTables } from './judgement/table.ts';
 
 /**
  * This benchmark runs simulated releases through the real canary analysis and through models of Flagger and Argo
@@ -11,7 +11,7 @@ import { badTables, goalTable, goodTables } from './judgement/table.ts';
  */
 const DEFAULT_SEED = 'canary-rollout';
 
-const VERDICTS = ['met', 'missed', 'open', 'impossible'] as const satisfies readonly Goal['verdict'][];
+const VERDICTS = ['met', 'missed', 'open', 'impossible'] as const satisfies readonly BenchmarkGoal['verdict'][];
 
 const OPTIONS = {
   short: { type: 'boolean', default: false },
@@ -24,21 +24,21 @@ const OPTIONS = {
 const REALISTIC_APP_RUNS = { short: 1, full: 60 } as const;
 
 const runNoiseSimulations = async (isShort: boolean, seed: string, only: string): Promise<void> => {
-  const runs = isShort ? SHORT : FULL;
-  const cells = cellsOf(runs).filter(({ noise }) => noise.includes(only));
+  const runs = isShort ? SHORT_RUNS_PER_CELL : FULL_RUNS_PER_CELL;
+  const cells = listSimulationCells(runs).filter(({ noise }) => noise.includes(only));
   if (cells.length === 0)
     throw new Error(`--only: no noise has "${only}" in its name; test/bench/judgement.md lists them`);
   const startedAt = performance.now();
-  const totals = await simulateAll(cells, seed);
+  const totals = await simulateCellsInParallel(cells, seed);
   const results = cells.map((cell, index) => ({ cell, totals: totals[index] ?? {} }));
-  const goals = goalsOf(results, isShort);
+  const goals = evaluateBenchmarkGoals(results, isShort);
   const seconds = Math.round((performance.now() - startedAt) / 1_000);
   const { user, system } = process.cpuUsage();
   const cpuSeconds = Math.round((user + system) / 1e6);
   const sampleSizeText = `${runs.good} good and ${runs.bad} bad releases a cell, ${runs.unasked} good ones in noise beyond the goals, a fifth where the past is short`;
   process.stdout.write(
     `## Judgement, simulated\n\n${isShort ? 'Short' : 'Full'} form: ${sampleSizeText}; seed \`${seed}\`; ${seconds} s, ${cpuSeconds} s of processor time.\n\n` +
-      [goalTable(goals), goodTables(results), badTables(results)].join('\n'),
+      [formatGoalTable(goals), formatGoodReleaseTables(results), formatBadReleaseTables(results)].join('\n'),
   );
   const counts = VERDICTS.map((name) => `${goals.filter(({ verdict }) => verdict === name).length} ${name}`);
   process.stdout.write(`\nOf ${goals.length} goals: ${counts.join(', ')}.\n`);
@@ -47,4 +47,4 @@ const runNoiseSimulations = async (isShort: boolean, seed: string, only: string)
 const { short, seed, only } = parseArgs({ options: OPTIONS }).values;
 if (only !== 'realistic') await runNoiseSimulations(short, seed, only);
 if (only === '' || only === 'realistic')
-  process.stdout.write(`\n${await equalVersions(REALISTIC_APP_RUNS[short ? 'short' : 'full'])}`);
+  process.stdout.write(`\n${await measureFalsePositives(REALISTIC_APP_RUNS[short ? 'short' : 'full'])}`);

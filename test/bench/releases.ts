@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { markdownTable } from 'markdown-table';
 import type { Scenario } from '../sandbox/app/scenario.ts';
-import { SCENARIOS, VARIANTS } from '../sandbox/app/scenarios.ts';
-import type { Outcome, Task } from './releases/worker.ts';
+import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../sandbox/app/scenarios.ts';
+import type { BenchReleaseOutcome, BenchReleaseTask } from './releases/worker.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const CACHE_FOLDER = join(ROOT, '.cache/releases');
@@ -50,16 +50,20 @@ const createCacheFolder = (source: string): string => {
   return cache;
 };
 
-const runUncachedReleases = async (source: string, tasks: readonly Task[]): Promise<readonly Outcome[]> => {
+const runUncachedReleases = async (
+  source: string,
+  tasks: readonly BenchReleaseTask[],
+): Promise<readonly BenchReleaseOutcome[]> => {
   const cache = createCacheFolder(source);
-  const getCachePath = ({ scenario, seed }: Task): string => join(cache, `${scenario.replace('/', '.')}.${seed}`);
+  const getCachePath = ({ scenario, seed }: BenchReleaseTask): string =>
+    join(cache, `${scenario.replace('/', '.')}.${seed}`);
   const queue = tasks.filter((task) => !existsSync(`${getCachePath(task)}.json`));
   process.stderr.write(`${queue.length} releases to play; job summaries are kept in ${cache}\n`);
   const runWorker = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const worker = fork(join(import.meta.dirname, 'releases/worker.ts'), [source]);
       worker.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a worker ended with ${code}`))));
-      worker.on('message', (outcome: Outcome | null) => {
+      worker.on('message', (outcome: BenchReleaseOutcome | null) => {
         if (outcome !== null) writeFileSync(`${getCachePath(outcome)}.md`, outcome.summary);
         if (outcome !== null)
           writeFileSync(`${getCachePath(outcome)}.json`, JSON.stringify({ ...outcome, summary: '' }));
@@ -69,14 +73,14 @@ const runUncachedReleases = async (source: string, tasks: readonly Task[]): Prom
       });
     });
   await Promise.all(Array.from({ length: Math.min(Number(options.jobs), queue.length) }, runWorker));
-  return tasks.map((task) => JSON.parse(readFileSync(`${getCachePath(task)}.json`, 'utf8')) as Outcome);
+  return tasks.map((task) => JSON.parse(readFileSync(`${getCachePath(task)}.json`, 'utf8')) as BenchReleaseOutcome);
 };
 
 const formatMean = (numbers: readonly number[]): string =>
   String(Math.round(numbers.reduce((sum, value) => sum + value, 0) / numbers.length));
 
 /** Formats outcomes as in `8 rolled-back at 5-20%, 2 promoted`. */
-const formatStatusCounts = (outcomes: readonly Outcome[]): string =>
+const formatStatusCounts = (outcomes: readonly BenchReleaseOutcome[]): string =>
   [...Map.groupBy(outcomes, ({ status }) => status)]
     .sort(([, a], [, b]) => b.length - a.length)
     .map(([status, group]) => {
@@ -86,7 +90,7 @@ const formatStatusCounts = (outcomes: readonly Outcome[]): string =>
     })
     .join(', ');
 
-const buildScenarioCells = ({ name }: Scenario, allOutcomes: readonly Outcome[]): readonly string[] => {
+const buildScenarioCells = ({ name }: Scenario, allOutcomes: readonly BenchReleaseOutcome[]): readonly string[] => {
   const outcomes = allOutcomes.filter(({ scenario }) => scenario === name);
   return [
     formatStatusCounts(outcomes),
@@ -95,7 +99,9 @@ const buildScenarioCells = ({ name }: Scenario, allOutcomes: readonly Outcome[])
   ];
 };
 
-const scenarios = (options.variants ? VARIANTS : SCENARIOS).filter(({ name }) => new RegExp(options.only).test(name));
+const scenarios = (options.variants ? EXPORTER_SCENARIOS : APP_SCENARIOS).filter(({ name }) =>
+  new RegExp(options.only).test(name),
+);
 if (scenarios.length === 0)
   throw new Error(`--only: no scenario matches ${options.only}; see test/sandbox/app/scenarios.ts`);
 const seeds = Array.from({ length: Number(options.seeds) }, (_, index) => index + 1);
@@ -114,7 +120,7 @@ const rows = scenarios.map((scenario) => [
 ]);
 process.stdout.write(`${markdownTable([header, ...rows], { alignDelimiters: false })}\n`);
 for (const [name, outcomes] of versions) {
-  const getExpectedStatus = (outcome: Outcome): string =>
+  const getExpectedStatus = (outcome: BenchReleaseOutcome): string =>
     scenarios.find(({ name }) => name === outcome.scenario)?.expect ?? '';
   const decidable = outcomes.filter((outcome) => getExpectedStatus(outcome) !== 'limit');
   const asExpected = decidable.filter((outcome) => outcome.status === getExpectedStatus(outcome));

@@ -14,33 +14,50 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { keepBundle } from '../e2e/harness/bundle.ts';
-import { createLedger } from '../e2e/harness/claims.ts';
-import { startGitHub } from '../e2e/harness/github.ts';
-import { createKube } from '../e2e/harness/kube.ts';
-import { type Context, untilMeasured } from '../e2e/harness/shop.ts';
-import { enterNamespace, isInside } from '../e2e/stack/namespace.ts';
-import { RIVAL_DEFINITIONS, startRivals } from '../e2e/stack/rivals.ts';
+import { pinBundleCopy } from '../e2e/harness/bundle.ts';
+import { createResultRecorder } from '../e2e/harness/claims.ts';
+import { startE2eGitHubMock } from '../e2e/harness/github.ts';
+import { createE2eKubeClient } from '../e2e/harness/kube.ts';
+import { type SuiteContext, waitForPrometheusSamples } from '../e2e/harness/shop.ts';
+import { enterLinuxNamespace, isInLinuxNamespace } from '../e2e/stack/namespace.ts';
+import { RIVAL_DEFINITIONS, startFlaggerAndArgoRollouts } from '../e2e/stack/rivals.ts';
 import { startStack } from '../e2e/stack/stack.ts';
-import { defineRoutes, startPlanes } from '../e2e/suites/routers/definitions.ts';
-import { argo } from './rivals/argo.ts';
-import { withOurJudge } from './rivals/beside.ts';
-import { type Analysed, type Contender, type Installed, RPS } from './rivals/contender.ts';
-import { flagger } from './rivals/flagger.ts';
-import { watchMachine } from './rivals/machine.ts';
-import { byDefault, withMirror, withScrape, withVendor } from './rivals/ours.ts';
-import { goalsOf, KINDS, type Kind, lineOf, type Result, tableOf } from './rivals/results.ts';
-import { startUsers, type Users } from './rivals/users.ts';
+import { installRouterCrds, startDataPlanes } from '../e2e/suites/routers/definitions.ts';
+import { createArgoContender } from './rivals/argo.ts';
+import { withActionAnalysis } from './rivals/beside.ts';
+import {
+  CONTENDER_RPS,
+  type Contender,
+  type ContenderOutcome,
+  type InstalledContenderApp,
+} from './rivals/contender.ts';
+import { flaggerContender } from './rivals/flagger.ts';
+import { startCpuLoadMeasurement } from './rivals/machine.ts';
+import {
+  defaultActionContender,
+  directScrapeContender,
+  mirroringContender,
+  prometheusOnlyContender,
+} from './rivals/ours.ts';
+import {
+  BENCH_RELEASE_KINDS,
+  type BenchReleaseKind,
+  type ContenderResult,
+  formatContenderGoals,
+  formatContenderResult,
+  formatContenderTable,
+} from './rivals/results.ts';
+import { type ContenderTraffic, startContenderTraffic } from './rivals/users.ts';
 
 const CONTENDERS: readonly Contender[] = [
-  flagger,
-  argo(10),
-  argo(2),
-  ...[flagger, argo(10)].map(withOurJudge),
-  byDefault,
-  withVendor,
-  withScrape,
-  withMirror,
+  flaggerContender,
+  createArgoContender(10),
+  createArgoContender(2),
+  ...[flaggerContender, createArgoContender(10)].map(withActionAnalysis),
+  defaultActionContender,
+  prometheusOnlyContender,
+  directScrapeContender,
+  mirroringContender,
 ];
 
 /** The wait after a verdict, until the canary's last responses have arrived and its pods are gone. */
@@ -50,7 +67,7 @@ const WARM_UP_MS = 30_000;
 
 interface BenchmarkOptions {
   readonly contenders: readonly Contender[];
-  readonly bad: readonly Kind[];
+  readonly bad: readonly BenchReleaseKind[];
   readonly runs: number;
   readonly good: number;
   readonly lanes: number;
@@ -75,7 +92,7 @@ const readBenchmarkOptions = (): BenchmarkOptions => {
   }
   const contenders = CONTENDERS.filter(({ key }) => keys.includes(key));
   const [runs, good, lanes] = [Number(values.runs), Number(values.good), Number(values.lanes)];
-  const bad = KINDS.filter(({ key }) => key !== 'good' && values.bad.split(',').includes(key));
+  const bad = BENCH_RELEASE_KINDS.filter(({ key }) => key !== 'good' && values.bad.split(',').includes(key));
   if (bad.length !== values.bad.split(',').length)
     throw new Error(`--bad takes fifty, five or both, not ${values.bad}`);
   return { contenders, bad, runs, good, lanes, seed: values.seed };
@@ -84,21 +101,21 @@ const readBenchmarkOptions = (): BenchmarkOptions => {
 /** One contender's app in its own namespace, with the traffic sent to it. */
 interface Lane {
   readonly contender: Contender;
-  readonly installed: Installed;
-  readonly users: Users;
+  readonly installed: InstalledContenderApp;
+  readonly users: ContenderTraffic;
 }
 
-const setUpAppWithTraffic = async (context: Context, contender: Contender, laneNumber: number): Promise<Lane> => {
+const setUpAppWithTraffic = async (context: SuiteContext, contender: Contender, laneNumber: number): Promise<Lane> => {
   const namespace = `${contender.key}-${laneNumber}`;
   const installed = await contender.install(context, namespace);
-  const users = await startUsers(installed, `${context.seed} ${namespace}`);
-  await untilMeasured({ namespace });
+  const users = await startContenderTraffic(installed, `${context.seed} ${namespace}`);
+  await waitForPrometheusSamples({ namespace });
   return { contender, installed, users };
 };
 
 /** Sets up one app for each contender, and waits until stable has warmed up. */
 const setUpAppPerContender = async (
-  context: Context,
+  context: SuiteContext,
   { contenders }: BenchmarkOptions,
   laneNumber: number,
 ): Promise<readonly Lane[]> => {
@@ -111,29 +128,37 @@ const setUpAppPerContender = async (
 interface PendingRelease {
   /** Resolves when the contender promotes the version, rolls it back, or gives no verdict in time. */
   readonly verdict: Promise<unknown>;
-  readonly result: Promise<Result>;
+  readonly result: Promise<ContenderResult>;
 }
 
-const startLaneRelease = ({ contender, installed, users }: Lane, kind: Kind, turn: number): PendingRelease => {
+const startLaneRelease = (
+  { contender, installed, users }: Lane,
+  kind: BenchReleaseKind,
+  turn: number,
+): PendingRelease => {
   const version = `${kind.key}${turn}${kind.tag}`;
   const lostBefore = users.lost();
   const verdict = installed
     .release(version)
-    .catch((error): Analysed => ({ verdict: 'no verdict', reason: String(error) }));
-  const collectResult = async (): Promise<Result> => {
+    .catch((error): ContenderOutcome => ({ verdict: 'no verdict', reason: String(error) }));
+  const collectResult = async (): Promise<ContenderResult> => {
     const outcome = await verdict;
     await sleep(SETTLE_MS);
     const result = { contender, kind, ...outcome, ...users.of(version), lost: users.lost() - lostBefore };
-    console.log(`${kind.what} (${turn}): ${lineOf(result)}`);
+    console.log(`${kind.what} (${turn}): ${formatContenderResult(result)}`);
     return result;
   };
   return { verdict, result: collectResult() };
 };
 
 /** Runs one release in each lane, starting each when the previous one has its verdict. */
-const releaseSequentially = async (lanes: readonly Lane[], kind: Kind, turn: number): Promise<readonly Result[]> => {
-  const describeCpuLoad = watchMachine();
-  const results: Promise<Result>[] = [];
+const releaseSequentially = async (
+  lanes: readonly Lane[],
+  kind: BenchReleaseKind,
+  turn: number,
+): Promise<readonly ContenderResult[]> => {
+  const describeCpuLoad = startCpuLoadMeasurement();
+  const results: Promise<ContenderResult>[] = [];
   for (const lane of lanes) {
     const pending = startLaneRelease(lane, kind, turn);
     results.push(pending.result);
@@ -145,8 +170,12 @@ const releaseSequentially = async (lanes: readonly Lane[], kind: Kind, turn: num
 };
 
 /** Runs one release in each lane, all at the same time. */
-const releaseConcurrently = async (lanes: readonly Lane[], kind: Kind, turn: number): Promise<readonly Result[]> => {
-  const describeCpuLoad = watchMachine();
+const releaseConcurrently = async (
+  lanes: readonly Lane[],
+  kind: BenchReleaseKind,
+  turn: number,
+): Promise<readonly ContenderResult[]> => {
+  const describeCpuLoad = startCpuLoadMeasurement();
   const results = await Promise.all(lanes.map((lane) => startLaneRelease(lane, kind, turn).result));
   console.log(`      ${lanes.length} releases side by side: ${describeCpuLoad()}`);
   return results;
@@ -160,14 +189,17 @@ const stopAllTraffic = async (lanes: readonly Lane[]): Promise<void> => {
   console.log(`      the load: late by at most ${maxDelayMs} ms, p99 at most ${p99} ms, ${notSent} not sent`);
 };
 
-const runAllReleases = async (context: Context, options: BenchmarkOptions): Promise<readonly Result[]> => {
-  const results: Result[] = [];
+const runAllReleases = async (
+  context: SuiteContext,
+  options: BenchmarkOptions,
+): Promise<readonly ContenderResult[]> => {
+  const results: ContenderResult[] = [];
   const lanes = [...(await setUpAppPerContender(context, options, 1))];
   for (const kind of options.bad) {
     for (let turn = 1; turn <= options.runs; turn += 1) results.push(...(await releaseSequentially(lanes, kind, turn)));
-    console.log(`\n${tableOf(results)}\n`);
+    console.log(`\n${formatContenderTable(results)}\n`);
   }
-  const [good] = KINDS.filter(({ key }) => key === 'good');
+  const [good] = BENCH_RELEASE_KINDS.filter(({ key }) => key === 'good');
   for (let laneNumber = 2; good && options.good > 0 && laneNumber <= options.lanes; laneNumber += 1) {
     lanes.push(...(await setUpAppPerContender(context, options, laneNumber)));
   }
@@ -186,19 +218,28 @@ const needsRivalControllers = ({ contenders }: BenchmarkOptions): boolean =>
 
 const runRivalsBenchmark = async (options: BenchmarkOptions): Promise<void> => {
   const { seed } = options;
-  console.log(`seed ${seed}, ${RPS} requests/s to each app, both versions fail 0.5 % of them by themselves`);
+  console.log(`seed ${seed}, ${CONTENDER_RPS} requests/s to each app, both versions fail 0.5 % of them by themselves`);
   const stack = await startStack(seed, { definitions: needsRivalControllers(options) ? RIVAL_DEFINITIONS : [] });
-  if (needsRivalControllers(options)) await startRivals(stack);
-  const github = await startGitHub();
-  const assertions = createLedger(console.log).of('rivals');
-  const kube = createKube(stack.certificate, stack.token);
-  const context: Context = { stack, github, kube, seed, claims: assertions, full: true, only: [], opened: new Set() };
+  if (needsRivalControllers(options)) await startFlaggerAndArgoRollouts(stack);
+  const github = await startE2eGitHubMock();
+  const assertions = createResultRecorder(console.log).of('rivals');
+  const kube = createE2eKubeClient(stack.certificate, stack.token);
+  const context: SuiteContext = {
+    stack,
+    github,
+    kube,
+    seed,
+    claims: assertions,
+    full: true,
+    only: [],
+    opened: new Set(),
+  };
   const planes = options.contenders.flatMap(({ plane }) => plane ?? []);
-  if (planes.length > 0) await defineRoutes(context);
-  await startPlanes(context, planes);
+  if (planes.length > 0) await installRouterCrds(context);
+  await startDataPlanes(context, planes);
   try {
     const results = await runAllReleases(context, options);
-    console.log(`\n${tableOf(results)}\n\n${goalsOf(results).join('\n')}`);
+    console.log(`\n${formatContenderTable(results)}\n\n${formatContenderGoals(results).join('\n')}`);
     const ended = stack.processes.ended();
     console.log(ended.length === 0 ? '' : `ended before their time: ${ended.join(', ')}`);
     await stack.stop({ keepLogs: ended.length > 0 });
@@ -210,7 +251,7 @@ const runRivalsBenchmark = async (options: BenchmarkOptions): Promise<void> => {
 };
 
 const buildStackBinaries = (options: BenchmarkOptions): void => {
-  keepBundle();
+  pinBundleCopy();
   const build = join(import.meta.dirname, '../e2e/stack/build.sh');
   const rivals = needsRivalControllers(options) ? ['rivals'] : [];
   const meshes = options.contenders.some(({ plane }) => plane !== undefined) ? ['meshes'] : [];
@@ -219,8 +260,8 @@ const buildStackBinaries = (options: BenchmarkOptions): void => {
 
 try {
   const options = readBenchmarkOptions();
-  if (!isInside()) buildStackBinaries(options);
-  if (enterNamespace(import.meta.filename)) await runRivalsBenchmark(options);
+  if (!isInLinuxNamespace()) buildStackBinaries(options);
+  if (enterLinuxNamespace(import.meta.filename)) await runRivalsBenchmark(options);
 } catch (error) {
   console.error(error);
   process.exit(1);

@@ -8,9 +8,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runAction } from '../../src/action/program.ts';
 import { startActionProcess } from '../../src/action/start.ts';
-import { startVirtual, type Virtual } from '../sandbox/virtual/index.ts';
-import { PLAN, type Played, RPS, release } from './sources/release.ts';
-import { WAYS, type Way } from './sources/ways.ts';
+import { startVirtualTime, type VirtualEnvironment } from '../sandbox/virtual/index.ts';
+import {
+  PROVIDER_BENCH_PLAN,
+  PROVIDER_BENCH_RPS,
+  type ProviderReleaseResult,
+  runProviderBenchRelease,
+} from './sources/release.ts';
+import { BENCH_PROVIDERS, type BenchProvider } from './sources/ways.ts';
 
 const SEEDS = [1, 2, 3];
 
@@ -19,7 +24,7 @@ interface TestFileReport {
   readonly assertionResults: readonly { readonly fullName: string; readonly status: string }[];
 }
 
-const runConformanceTests = (ways: readonly Way[]): readonly TestFileReport[] => {
+const runConformanceTests = (ways: readonly BenchProvider[]): readonly TestFileReport[] => {
   const folder = mkdtempSync(join(tmpdir(), 'canary-sources-'));
   const file = join(folder, 'tests.json');
   const paths = new Set(ways.map(({ tests: [path] }) => path));
@@ -33,7 +38,10 @@ const runConformanceTests = (ways: readonly Way[]): readonly TestFileReport[] =>
 
 const FAILURE_MARKER = 'WRONG';
 
-const formatConformanceResult = ({ tests: [path, title = ''] }: Way, files: readonly TestFileReport[]): string => {
+const formatConformanceResult = (
+  { tests: [path, title = ''] }: BenchProvider,
+  files: readonly TestFileReport[],
+): string => {
   const assertions = files
     .filter(({ name }) => name.includes(path))
     .flatMap(({ assertionResults }) => assertionResults)
@@ -42,14 +50,14 @@ const formatConformanceResult = ({ tests: [path, title = ''] }: Way, files: read
   return `${passedCount}/${assertions.length}${passedCount > 0 && passedCount === assertions.length ? '' : ` ${FAILURE_MARKER}`}`;
 };
 
-const measureProvider = async (virtual: Virtual, { open }: Way): Promise<readonly string[]> => {
+const measureProvider = async (virtual: VirtualEnvironment, { open }: BenchProvider): Promise<readonly string[]> => {
   if (typeof open === 'string') return [open, '', '', ''];
-  const runRelease = async (percent: number, seed: number): Promise<Played> => {
+  const runRelease = async (percent: number, seed: number): Promise<ProviderReleaseResult> => {
     await virtual.restart(seed);
-    return virtual.during(() => release(open, percent, seed));
+    return virtual.during(() => runProviderBenchRelease(open, percent, seed));
   };
   const measureHarm = async (percent: number): Promise<string> => {
-    const releases: Played[] = [];
+    const releases: ProviderReleaseResult[] = [];
     for (const seed of SEEDS) releases.push(await runRelease(percent, seed));
     const missed = releases.find(({ end }) => end !== 'rolled-back metric-failed');
     return missed === undefined
@@ -68,15 +76,16 @@ const measureProvider = async (virtual: Virtual, { open }: Way): Promise<readonl
 const printTableRow = (cells: readonly string[]): number => writeSync(1, `| ${cells.join(' | ')} |\n`);
 
 const nameFilters = process.argv.slice(2);
-const providers = WAYS.filter(
+const providers = BENCH_PROVIDERS.filter(
   ({ name }) => nameFilters.length === 0 || nameFilters.some((part) => name.includes(part)),
 );
-if (providers.length === 0) throw new Error(`no such source; there are ${WAYS.map(({ name }) => name).join(', ')}`);
+if (providers.length === 0)
+  throw new Error(`no such source; there are ${BENCH_PROVIDERS.map(({ name }) => name).join(', ')}`);
 const files = runConformanceTests(providers);
-const virtual = await startVirtual(() => runAction(startActionProcess()));
+const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 writeSync(
   1,
-  `${RPS} requests/s, weights ${PLAN.weights} for ${PLAN.interval} each; harm: failed requests of users, mean of ${SEEDS.length} releases\n\n`,
+  `${PROVIDER_BENCH_RPS} requests/s, weights ${PROVIDER_BENCH_PLAN.weights} for ${PROVIDER_BENCH_PLAN.interval} each; harm: failed requests of users, mean of ${SEEDS.length} releases\n\n`,
 );
 const header = [
   'Source',

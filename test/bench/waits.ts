@@ -3,9 +3,19 @@
 //
 // Usage: `node test/bench/waits.ts [counted query …]`. `--stages` shows what each stage waited for.
 import { dirname, join } from 'node:path';
-import { startVirtual, type Virtual } from '../sandbox/virtual/index.ts';
-import { type Played, release, WAYS, type Way } from './waits/release.ts';
-import { plantHook, recordTurns, type Spent, timelineOf } from './waits/timeline.ts';
+import { startVirtualTime, type VirtualEnvironment } from '../sandbox/virtual/index.ts';
+import {
+  BENCH_METRICS_SETUPS,
+  type BenchMetricsSetup,
+  runTimedGoodRelease,
+  type TimedGoodRelease,
+} from './waits/release.ts';
+import {
+  buildStageTimeline,
+  injectReconcileHook,
+  recordReconcileSnapshots,
+  type StageTiming,
+} from './waits/timeline.ts';
 
 /**
  * The number of releases per metrics setup. Each starts at a different offset within the scrape and discovery
@@ -20,27 +30,35 @@ const formatSeconds = (ms: number): string => (ms / 1000).toFixed(1);
 const printLines = (...lines: readonly string[]): void =>
   void process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 
-const formatStageRow = ({ stage, at, ms, waits }: Spent, startedAt: number): string => {
+const formatStageRow = ({ stage, at, ms, waits }: StageTiming, startedAt: number): string => {
   const longWaits = [...waits].filter(([, waited]) => waited >= MIN_REPORTED_WAIT_MS);
   const waitsText = longWaits.map(([wait, waited]) => `${wait} ${formatSeconds(waited)}`).join(', ');
   return `${formatSeconds(at - startedAt).padStart(7)} ${formatSeconds(ms).padStart(6)}  ${stage.padEnd(26)} ${waitsText}`;
 };
 
 interface TimedRelease {
-  readonly played: Played;
-  readonly spent: readonly Spent[];
+  readonly played: TimedGoodRelease;
+  readonly spent: readonly StageTiming[];
 }
 
-const runTimedRelease = async (virtual: Virtual, setup: Way, index: number): Promise<TimedRelease> => {
+const runTimedRelease = async (
+  virtual: VirtualEnvironment,
+  setup: BenchMetricsSetup,
+  index: number,
+): Promise<TimedRelease> => {
   await virtual.restart(index + 1);
   virtual.latency(() => LATENCY_MS);
-  const turns = recordTurns();
+  const turns = recordReconcileSnapshots();
   const startDelayMs = Math.round((index * Math.max(5, setup.scrapeSeconds) * 1000) / RELEASES_PER_SETUP);
-  const result = await virtual.during(() => release(setup, startDelayMs));
-  return { played: result, spent: timelineOf(turns, result.startedAt, result.endedAt) };
+  const result = await virtual.during(() => runTimedGoodRelease(setup, startDelayMs));
+  return { played: result, spent: buildStageTimeline(turns, result.startedAt, result.endedAt) };
 };
 
-const printOverheadReport = async (virtual: Virtual, setup: Way, hasStages: boolean): Promise<void> => {
+const printOverheadReport = async (
+  virtual: VirtualEnvironment,
+  setup: BenchMetricsSetup,
+  hasStages: boolean,
+): Promise<void> => {
   const releases: TimedRelease[] = [];
   for (let index = 0; index < RELEASES_PER_SETUP; index += 1)
     releases.push(await runTimedRelease(virtual, setup, index));
@@ -64,16 +82,16 @@ const printOverheadReport = async (virtual: Virtual, setup: Way, hasStages: bool
   printLines(...medianRelease.spent.map((stageTime) => formatStageRow(stageTime, medianRelease.played.startedAt)), '');
 };
 
-const { source, uproot } = plantHook();
+const { source, uproot } = injectReconcileHook();
 try {
   const { runAction } = (await import(source)) as { readonly runAction: (run: unknown) => Promise<void> };
   const { startActionProcess } = (await import(join(dirname(source), 'start.ts'))) as {
     readonly startActionProcess: () => unknown;
   };
-  const virtual = await startVirtual(() => runAction(startActionProcess()));
+  const virtual = await startVirtualTime(() => runAction(startActionProcess()));
   const args = process.argv.slice(2);
   const names = args.filter((word) => word !== '--stages');
-  for (const [name, setup] of Object.entries(WAYS))
+  for (const [name, setup] of Object.entries(BENCH_METRICS_SETUPS))
     if (names.length === 0 || names.includes(name))
       await printOverheadReport(virtual, setup, args.includes('--stages'));
 } finally {

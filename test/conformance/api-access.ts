@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { ApiClient } from './api-client.ts';
-import { at, failure } from './api-client.ts';
+import { buildFailureStatus, getBodyField } from './api-client.ts';
 
 interface AccessTestContext {
   client: ApiClient;
@@ -11,7 +11,7 @@ const defineAuthTests = (context: AccessTestContext): void => {
     const path = `/api/v1/namespaces/${context.client.namespace}/configmaps`;
     const { body } = await context.client.get(path, { authorization: 'Bearer nobody' });
 
-    expect(body).toEqual(failure(401, 'Unauthorized', 'Unauthorized'));
+    expect(body).toEqual(buildFailureStatus(401, 'Unauthorized', 'Unauthorized'));
   });
 
   test.each([
@@ -58,7 +58,7 @@ const defineAuthTests = (context: AccessTestContext): void => {
       const { body } = await context.client.get(path.replace('NS', namespace), {});
 
       const message = `${subject} is forbidden: User "system:anonymous" cannot ${deniedAction} in the namespace "${namespace}"`;
-      expect(body).toEqual(failure(403, 'Forbidden', message, details));
+      expect(body).toEqual(buildFailureStatus(403, 'Forbidden', message, details));
     },
   );
 
@@ -67,7 +67,7 @@ const defineAuthTests = (context: AccessTestContext): void => {
 
     const message =
       'deployments.apps is forbidden: User "system:anonymous" cannot list resource "deployments" in API group "apps" at the cluster scope';
-    expect(body).toEqual(failure(403, 'Forbidden', message, { group: 'apps', kind: 'deployments' }));
+    expect(body).toEqual(buildFailureStatus(403, 'Forbidden', message, { group: 'apps', kind: 'deployments' }));
   });
 
   test('answers a SelfSubjectAccessReview for the calling user', async () => {
@@ -84,9 +84,9 @@ const defineAuthTests = (context: AccessTestContext): void => {
     });
 
     expect(code).toBe(201);
-    expect(at(body, 'kind')).toBe('SelfSubjectAccessReview');
-    expect(at(body, 'spec', 'resourceAttributes')).toEqual(resourceAttributes);
-    expect(at(body, 'status', 'allowed')).toBe(true);
+    expect(getBodyField(body, 'kind')).toBe('SelfSubjectAccessReview');
+    expect(getBodyField(body, 'spec', 'resourceAttributes')).toEqual(resourceAttributes);
+    expect(getBodyField(body, 'status', 'allowed')).toBe(true);
   });
 };
 
@@ -99,13 +99,13 @@ const defineDiscoveryAndNotFoundTests = (context: AccessTestContext): void => {
     const version = await context.client.get('/version', {});
 
     expect([ready.code, ready.text]).toEqual([200, 'ok']);
-    expect(at(version.body, 'gitVersion')).toMatch(/^v\d+\.\d+/);
+    expect(getBodyField(version.body, 'gitVersion')).toMatch(/^v\d+\.\d+/);
   });
 
   test('responds with a 404 Status for an unknown resource of a known API group', async () => {
     const { body } = await getPath('/apis/apps/v1/namespaces/x/bogus/y');
 
-    expect(body).toEqual(failure(404, 'NotFound', 'the server could not find the requested resource', {}));
+    expect(body).toEqual(buildFailureStatus(404, 'NotFound', 'the server could not find the requested resource', {}));
   });
 
   test.each([
@@ -121,17 +121,17 @@ const defineDiscoveryAndNotFoundTests = (context: AccessTestContext): void => {
 
   test('lists API groups, versions and resources in discovery', async () => {
     const roots = await getPath('/api');
-    const groups = at((await getPath('/apis')).body, 'groups') as { name: string }[];
+    const groups = getBodyField((await getPath('/apis')).body, 'groups') as { name: string }[];
     const group = await getPath('/apis/gateway.networking.k8s.io');
-    const resources = at((await getPath('/apis/gateway.networking.k8s.io/v1')).body, 'resources') as object[];
-    const core = at((await getPath('/api/v1')).body, 'resources') as object[];
+    const resources = getBodyField((await getPath('/apis/gateway.networking.k8s.io/v1')).body, 'resources') as object[];
+    const core = getBodyField((await getPath('/api/v1')).body, 'resources') as object[];
 
-    expect(at(roots.body, 'versions')).toEqual(['v1']);
+    expect(getBodyField(roots.body, 'versions')).toEqual(['v1']);
     expect(groups.map(({ name }) => name)).toEqual(
       expect.arrayContaining(['apps', 'autoscaling', 'gateway.networking.k8s.io']),
     );
-    expect(at(group.body, 'preferredVersion', 'version')).toBe('v1');
-    expect(at(group.body, 'versions')).toContainEqual({
+    expect(getBodyField(group.body, 'preferredVersion', 'version')).toBe('v1');
+    expect(getBodyField(group.body, 'versions')).toContainEqual({
       groupVersion: 'gateway.networking.k8s.io/v1beta1',
       version: 'v1beta1',
     });
@@ -147,7 +147,7 @@ const defineDiscoveryAndNotFoundTests = (context: AccessTestContext): void => {
     const { body } = await getPath(`/apis/apps/v1/namespaces/${namespace}/deployments/none`);
 
     const details = { name: 'none', group: 'apps', kind: 'deployments' };
-    expect(body).toEqual(failure(404, 'NotFound', 'deployments.apps "none" not found', details));
+    expect(body).toEqual(buildFailureStatus(404, 'NotFound', 'deployments.apps "none" not found', details));
   });
 
   test('names the missing Service or Pod in the 404 for a proxy or log request', async () => {
@@ -156,13 +156,15 @@ const defineDiscoveryAndNotFoundTests = (context: AccessTestContext): void => {
     const log = await getPath(`/api/v1/namespaces/${namespace}/pods/none/log`);
 
     expect(proxied.body).toEqual(
-      failure(404, 'NotFound', 'services "none" not found', { name: 'none', kind: 'services' }),
+      buildFailureStatus(404, 'NotFound', 'services "none" not found', { name: 'none', kind: 'services' }),
     );
-    expect(log.body).toEqual(failure(404, 'NotFound', 'pods "none" not found', { name: 'none', kind: 'pods' }));
+    expect(log.body).toEqual(
+      buildFailureStatus(404, 'NotFound', 'pods "none" not found', { name: 'none', kind: 'pods' }),
+    );
   });
 };
 
-export const accessRules = (connect: () => Promise<ApiClient>): void => {
+export const defineApiAccessTests = (connect: () => Promise<ApiClient>): void => {
   const context = {} as AccessTestContext;
   beforeAll(async () => {
     context.client = await connect();

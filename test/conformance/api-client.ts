@@ -2,7 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 
 /** An RBAC rule, as written in a Role. */
-export interface Rule {
+export interface GrantedRbacRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
   readonly verbs: readonly string[];
@@ -10,31 +10,31 @@ export interface Rule {
 }
 
 /** The address and credentials of an API server. The namespace exists and is empty. */
-export interface Connection {
+export interface ApiServerConnection {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly ca?: string;
   readonly namespace: string;
 }
 
-export interface Entrance extends Connection {
+export interface AdminConnection extends ApiServerConnection {
   /** Creates an identity that has only these RBAC permissions in the namespace, and returns its token. */
-  grant(rules: readonly Rule[]): Promise<string>;
+  grant(rules: readonly GrantedRbacRule[]): Promise<string>;
 }
 
-export interface Reply {
+export interface ApiReply {
   readonly code: number;
   readonly contentType: string;
   readonly text: string;
   /** The parsed body, or null if the body is not JSON. */
-  readonly body: Tree;
+  readonly body: JsonTree;
 }
 
 /** An unvalidated JSON response body. Read its fields with `getBodyField`. */
-export type Tree = unknown;
+export type JsonTree = unknown;
 
-export const at = (tree: Tree, ...path: readonly (string | number)[]): Tree =>
-  path.reduce<Tree>(
+export const getBodyField = (tree: JsonTree, ...path: readonly (string | number)[]): JsonTree =>
+  path.reduce<JsonTree>(
     (node, key) =>
       typeof node === 'object' && node !== null ? (node as Record<string | number, unknown>)[key] : undefined,
     tree,
@@ -42,18 +42,18 @@ export const at = (tree: Tree, ...path: readonly (string | number)[]): Tree =>
 
 export interface ApiClient {
   readonly namespace: string;
-  get(path: string, headers?: Readonly<Record<string, string>>): Promise<Reply>;
-  post(path: string, body: unknown): Promise<Reply>;
-  put(path: string, body: unknown): Promise<Reply>;
-  jsonPatch(path: string, operations: unknown): Promise<Reply>;
-  mergePatch(path: string, patch: unknown): Promise<Reply>;
-  patchAs(contentType: string, path: string, text: string): Promise<Reply>;
-  delete(path: string, options?: unknown): Promise<Reply>;
+  get(path: string, headers?: Readonly<Record<string, string>>): Promise<ApiReply>;
+  post(path: string, body: unknown): Promise<ApiReply>;
+  put(path: string, body: unknown): Promise<ApiReply>;
+  jsonPatch(path: string, operations: unknown): Promise<ApiReply>;
+  mergePatch(path: string, patch: unknown): Promise<ApiReply>;
+  patchAs(contentType: string, path: string, text: string): Promise<ApiReply>;
+  delete(path: string, options?: unknown): Promise<ApiReply>;
   /** Reads watch events until `enough` returns true. After `timeoutMs`, returns the events received so far. */
-  watch(path: string, enough: (events: readonly Tree[]) => boolean, timeoutMs?: number): Promise<Tree[]>;
+  watch(path: string, enough: (events: readonly JsonTree[]) => boolean, timeoutMs?: number): Promise<JsonTree[]>;
 }
 
-const parseJsonOrNull = (text: string): Tree => {
+const parseJsonOrNull = (text: string): JsonTree => {
   try {
     return JSON.parse(text);
   } catch {
@@ -62,7 +62,7 @@ const parseJsonOrNull = (text: string): Tree => {
 };
 
 const openHttpRequest = (
-  connection: Connection,
+  connection: ApiServerConnection,
   method: string,
   path: string,
   headers: Readonly<Record<string, string>>,
@@ -80,12 +80,12 @@ const openHttpRequest = (
   });
 
 const sendApiRequest = async (
-  connection: Connection,
+  connection: ApiServerConnection,
   method: string,
   path: string,
   headers: Readonly<Record<string, string>>,
   body: string | null,
-): Promise<Reply> => {
+): Promise<ApiReply> => {
   const response = await openHttpRequest(connection, method, path, headers, body);
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);
@@ -95,12 +95,12 @@ const sendApiRequest = async (
 };
 
 const collectWatchEvents = async (
-  connection: Connection,
+  connection: ApiServerConnection,
   path: string,
-  hasEnoughEvents: (events: readonly Tree[]) => boolean,
+  hasEnoughEvents: (events: readonly JsonTree[]) => boolean,
   timeoutMs: number,
-): Promise<Tree[]> => {
-  const events: Tree[] = [];
+): Promise<JsonTree[]> => {
+  const events: JsonTree[] = [];
   const response = await openHttpRequest(connection, 'GET', path, connection.headers, null);
   const timer = setTimeout(() => response.destroy(), timeoutMs);
   let partialLine = '';
@@ -120,8 +120,8 @@ const collectWatchEvents = async (
   return events;
 };
 
-export const apiClient = (connection: Connection): ApiClient => {
-  const send = (method: string, path: string, contentType: string, body: unknown): Promise<Reply> =>
+export const createRawApiClient = (connection: ApiServerConnection): ApiClient => {
+  const send = (method: string, path: string, contentType: string, body: unknown): Promise<ApiReply> =>
     sendApiRequest(
       connection,
       method,
@@ -145,7 +145,7 @@ export const apiClient = (connection: Connection): ApiClient => {
 };
 
 /** Builds the Status object that the API server returns for a failed request. */
-export const failure = (code: number, reason: string, message: string, details?: object): object => ({
+export const buildFailureStatus = (code: number, reason: string, message: string, details?: object): object => ({
   kind: 'Status',
   apiVersion: 'v1',
   metadata: {},
@@ -156,7 +156,7 @@ export const failure = (code: number, reason: string, message: string, details?:
   code,
 });
 
-export const deployment = (name: string, spec: object = {}): object => ({
+export const buildMinimalDeployment = (name: string, spec: object = {}): object => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name },
@@ -170,7 +170,7 @@ export const deployment = (name: string, spec: object = {}): object => ({
   },
 });
 
-export const route = (name: string, rules: object[]): object => ({
+export const buildMinimalHttpRoute = (name: string, rules: object[]): object => ({
   apiVersion: 'gateway.networking.k8s.io/v1',
   kind: 'HTTPRoute',
   metadata: { name },

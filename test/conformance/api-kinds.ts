@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { ApiClient, Reply } from './api-client.ts';
-import { at, deployment, failure, route } from './api-client.ts';
+import type { ApiClient, ApiReply } from './api-client.ts';
+import { buildFailureStatus, buildMinimalDeployment, buildMinimalHttpRoute, getBodyField } from './api-client.ts';
 
 interface KindTestContext {
   client: ApiClient;
@@ -10,25 +10,25 @@ interface KindTestContext {
   leases: string;
 }
 
-const getGeneration = ({ body }: Reply): unknown => at(body, 'metadata', 'generation');
+const getGeneration = ({ body }: ApiReply): unknown => getBodyField(body, 'metadata', 'generation');
 
 const defineDeploymentTests = (context: KindTestContext): void => {
-  const create = (name: string, spec: object = {}, query = ''): Promise<Reply> =>
-    context.client.post(`${context.deployments}${query}`, deployment(name, { replicas: 0, ...spec }));
-  const patch = (name: string, body: object, query = ''): Promise<Reply> =>
+  const create = (name: string, spec: object = {}, query = ''): Promise<ApiReply> =>
+    context.client.post(`${context.deployments}${query}`, buildMinimalDeployment(name, { replicas: 0, ...spec }));
+  const patch = (name: string, body: object, query = ''): Promise<ApiReply> =>
     context.client.mergePatch(`${context.deployments}/${name}${query}`, body);
 
   test('fills in the defaults of a Deployment', async () => {
-    const { body } = await context.client.post(context.deployments, deployment('defaults'));
+    const { body } = await context.client.post(context.deployments, buildMinimalDeployment('defaults'));
 
-    expect(getGeneration({ body } as Reply)).toBe(1);
-    expect(at(body, 'spec')).toMatchObject({
+    expect(getGeneration({ body } as ApiReply)).toBe(1);
+    expect(getBodyField(body, 'spec')).toMatchObject({
       replicas: 1,
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%', maxSurge: '25%' } },
       revisionHistoryLimit: 10,
       progressDeadlineSeconds: 600,
     });
-    expect(at(body, 'spec', 'template', 'spec')).toEqual({
+    expect(getBodyField(body, 'spec', 'template', 'spec')).toEqual({
       containers: [
         {
           name: 'app',
@@ -70,9 +70,9 @@ const defineDeploymentTests = (context: KindTestContext): void => {
     const ignored = await patch('statuses', { status: { replicas: 7 } });
     const written = await patch('statuses/status', { status: { collisionCount: 3 }, spec: { replicas: 9 } });
 
-    expect(at(ignored.body, 'status', 'replicas')).not.toBe(7);
-    expect(at(written.body, 'status', 'collisionCount')).toBe(3);
-    expect(at(written.body, 'spec', 'replicas')).toBe(0);
+    expect(getBodyField(ignored.body, 'status', 'replicas')).not.toBe(7);
+    expect(getBodyField(written.body, 'status', 'collisionCount')).toBe(3);
+    expect(getBodyField(written.body, 'spec', 'replicas')).toBe(0);
     expect(getGeneration(written)).toBe(1);
   });
 
@@ -87,7 +87,7 @@ const defineDeploymentTests = (context: KindTestContext): void => {
     const causes = [{ reason: 'FieldValueInvalid', message, field: 'spec.selector' }];
     const details = { name: 'selector', group: 'apps', kind: 'Deployment', causes };
     expect(body).toEqual(
-      failure(422, 'Invalid', `Deployment.apps "selector" is invalid: spec.selector: ${message}`, details),
+      buildFailureStatus(422, 'Invalid', `Deployment.apps "selector" is invalid: spec.selector: ${message}`, details),
     );
   });
 
@@ -95,7 +95,7 @@ const defineDeploymentTests = (context: KindTestContext): void => {
     const { code, body } = await create('mismatch', { selector: { matchLabels: { app: 'other' } } });
 
     expect(code).toBe(422);
-    expect(at(body, 'details', 'causes')).toEqual([
+    expect(getBodyField(body, 'details', 'causes')).toEqual([
       {
         reason: 'FieldValueInvalid',
         message: 'Invalid value: {"app":"mismatch"}: `selector` does not match template `labels`',
@@ -108,7 +108,7 @@ const defineDeploymentTests = (context: KindTestContext): void => {
     await create('negative');
     const { body } = await patch('negative', { spec: { replicas: -1 } });
 
-    expect(at(body, 'details', 'causes', 0)).toEqual({
+    expect(getBodyField(body, 'details', 'causes', 0)).toEqual({
       reason: 'FieldValueInvalid',
       message: 'Invalid value: -1: must be greater than or equal to 0',
       field: 'spec.replicas',
@@ -122,10 +122,10 @@ const defineDeploymentTests = (context: KindTestContext): void => {
 
     const message =
       'Deployment in version "v1" cannot be handled as a Deployment: strict decoding error: unknown field "spec.bogus"';
-    expect(created.body).toEqual(failure(400, 'BadRequest', message));
+    expect(created.body).toEqual(buildFailureStatus(400, 'BadRequest', message));
     expect(patched.code).toBe(422);
-    expect(at(patched.body, 'message')).toMatch(/strict decoding error: unknown field "spec.bogus"$/);
-    expect(at(patched.body, 'details', 'causes', 0, 'field')).toBe('patch');
+    expect(getBodyField(patched.body, 'message')).toMatch(/strict decoding error: unknown field "spec.bogus"$/);
+    expect(getBodyField(patched.body, 'details', 'causes', 0, 'field')).toBe('patch');
   });
 
   test("changes a Deployment's replicas through the scale subresource", async () => {
@@ -133,7 +133,7 @@ const defineDeploymentTests = (context: KindTestContext): void => {
     const { body } = await context.client.mergePatch(`${context.deployments}/scale/scale`, { spec: { replicas: 2 } });
 
     expect(body).toMatchObject({ kind: 'Scale', apiVersion: 'autoscaling/v1', spec: { replicas: 2 } });
-    expect(at((await context.client.get(`${context.deployments}/scale`)).body, 'spec', 'replicas')).toBe(2);
+    expect(getBodyField((await context.client.get(`${context.deployments}/scale`)).body, 'spec', 'replicas')).toBe(2);
   });
 
   test('returns the Deployment with its finalizer from a foreground deletion', async () => {
@@ -141,24 +141,26 @@ const defineDeploymentTests = (context: KindTestContext): void => {
     const options = { propagationPolicy: 'Foreground' };
     const { body } = await context.client.delete(`${context.deployments}/foreground`, options);
 
-    expect(at(body, 'kind')).toBe('Deployment');
-    expect(at(body, 'metadata', 'finalizers')).toEqual(['foregroundDeletion']);
-    expect(getGeneration({ body } as Reply)).toBe(2);
+    expect(getBodyField(body, 'kind')).toBe('Deployment');
+    expect(getBodyField(body, 'metadata', 'finalizers')).toEqual(['foregroundDeletion']);
+    expect(getGeneration({ body } as ApiReply)).toBe(2);
   });
 };
 
 const defineHttpRouteTests = (context: KindTestContext): void => {
-  const create = (name: string, rules: object[] = [{ backendRefs: [{ name: 'stable', port: 80 }] }]): Promise<Reply> =>
-    context.client.post(context.routes, route(name, rules));
-  const patch = (name: string, operations: object[], query = ''): Promise<Reply> =>
+  const create = (
+    name: string,
+    rules: object[] = [{ backendRefs: [{ name: 'stable', port: 80 }] }],
+  ): Promise<ApiReply> => context.client.post(context.routes, buildMinimalHttpRoute(name, rules));
+  const patch = (name: string, operations: object[], query = ''): Promise<ApiReply> =>
     context.client.jsonPatch(`${context.routes}/${name}${query}`, operations);
   const weightPath = '/spec/rules/0/backendRefs/0/weight';
 
   test('fills in the defaults of an HTTPRoute', async () => {
     const { body } = await create('defaults');
 
-    expect(getGeneration({ body } as Reply)).toBe(1);
-    expect(at(body, 'spec')).toEqual({
+    expect(getGeneration({ body } as ApiReply)).toBe(1);
+    expect(getBodyField(body, 'spec')).toEqual({
       parentRefs: [{ group: 'gateway.networking.k8s.io', kind: 'Gateway', name: 'nowhere' }],
       rules: [
         {
@@ -172,7 +174,7 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
   test('changes two HTTPRoute weights in one JSON Patch guarded by `test` operations', async () => {
     const { body: before } = await create('weights');
     const { code, body } = await patch('weights', [
-      { op: 'test', path: '/metadata/uid', value: at(before, 'metadata', 'uid') },
+      { op: 'test', path: '/metadata/uid', value: getBodyField(before, 'metadata', 'uid') },
       { op: 'test', path: '/metadata/generation', value: 1 },
       { op: 'test', path: '/spec/rules/0/backendRefs/0/name', value: 'stable' },
       { op: 'replace', path: weightPath, value: 95 },
@@ -180,8 +182,8 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
     ]);
 
     expect(code).toBe(200);
-    expect(getGeneration({ body } as Reply)).toBe(2);
-    expect(at(body, 'spec', 'rules', 0, 'backendRefs')).toEqual([
+    expect(getGeneration({ body } as ApiReply)).toBe(2);
+    expect(getBodyField(body, 'spec', 'rules', 0, 'backendRefs')).toEqual([
       { group: '', kind: 'Service', name: 'stable', port: 80, weight: 95 },
       { group: '', kind: 'Service', name: 'canary', port: 80, weight: 5 },
     ]);
@@ -192,7 +194,9 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
     await patch('moved', [{ op: 'replace', path: weightPath, value: 2 }]);
     const { body } = await patch('moved', [{ op: 'test', path: '/metadata/generation', value: 1 }]);
 
-    expect(body).toEqual(failure(422, 'Invalid', 'the server rejected our request due to an error in our request', {}));
+    expect(body).toEqual(
+      buildFailureStatus(422, 'Invalid', 'the server rejected our request due to an error in our request', {}),
+    );
   });
 
   test("keeps an HTTPRoute's generation when its annotations and labels change", async () => {
@@ -201,7 +205,7 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
       metadata: { annotations: { a: 'b' }, labels: { a: 'b' } },
     });
 
-    expect(getGeneration({ body } as Reply)).toBe(1);
+    expect(getGeneration({ body } as ApiReply)).toBe(1);
   });
 
   test('rejects an HTTPRoute weight above 1,000,000, and gives the cause', async () => {
@@ -210,14 +214,14 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
 
     const field = 'spec.rules[0].backendRefs[0].weight';
     const message = `Invalid value: 2000000: ${field} in body should be less than or equal to 1000000`;
-    expect(at(body, 'details', 'causes')).toEqual([{ reason: 'FieldValueInvalid', message, field }]);
+    expect(getBodyField(body, 'details', 'causes')).toEqual([{ reason: 'FieldValueInvalid', message, field }]);
   });
 
   test('rejects an HTTPRoute weight that is a string, and gives the cause', async () => {
     await create('text');
     const { body } = await patch('text', [{ op: 'replace', path: weightPath, value: '5' }]);
 
-    expect(at(body, 'details', 'causes', 0)).toMatchObject({
+    expect(getBodyField(body, 'details', 'causes', 0)).toMatchObject({
       reason: 'FieldValueTypeInvalid',
       field: 'spec.rules[0].backendRefs[0].weight',
     });
@@ -229,7 +233,7 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
     const { code, body } = await patch('strict', operations, '?fieldValidation=Strict');
 
     expect(code).toBe(422);
-    expect(at(body, 'message')).toMatch(
+    expect(getBodyField(body, 'message')).toMatch(
       /strict decoding error: unknown field "spec.rules\[0\].backendRefs\[0\].weigth"$/,
     );
   });
@@ -238,14 +242,14 @@ const defineHttpRouteTests = (context: KindTestContext): void => {
     const { code, body } = await context.client.post(context.routes, { metadata: { name: 'kindless' } });
 
     expect(code).toBe(400);
-    expect(at(body, 'message')).toMatch(/^the object provided is unrecognized \(must be of type HTTPRoute\)/);
+    expect(getBodyField(body, 'message')).toMatch(/^the object provided is unrecognized \(must be of type HTTPRoute\)/);
   });
 
   test('serves a v1 HTTPRoute as v1beta1 too', async () => {
     await create('older');
     const { body } = await context.client.get(`${context.routes.replace('/v1/', '/v1beta1/')}/older`);
 
-    expect(at(body, 'apiVersion')).toBe('gateway.networking.k8s.io/v1beta1');
+    expect(getBodyField(body, 'apiVersion')).toBe('gateway.networking.k8s.io/v1beta1');
   });
 };
 
@@ -255,17 +259,21 @@ const defineServiceLeaseJobAndPodTests = (context: KindTestContext): void => {
     const { body } = await context.client.post(context.services, { metadata: { name: 'plain' }, spec });
     const deleted = await context.client.delete(`${context.services}/plain`, { propagationPolicy: 'Background' });
 
-    expect(at(body, 'spec')).toMatchObject({ type: 'ClusterIP', sessionAffinity: 'None', selector: { app: 'x' } });
-    expect(at(body, 'spec', 'ports')).toEqual([{ protocol: 'TCP', port: 80, targetPort: 80 }]);
-    expect(at(body, 'spec', 'clusterIP')).toMatch(/^10\.96\./);
-    expect(at(deleted.body, 'kind')).toBe('Service');
+    expect(getBodyField(body, 'spec')).toMatchObject({
+      type: 'ClusterIP',
+      sessionAffinity: 'None',
+      selector: { app: 'x' },
+    });
+    expect(getBodyField(body, 'spec', 'ports')).toEqual([{ protocol: 'TCP', port: 80, targetPort: 80 }]);
+    expect(getBodyField(body, 'spec', 'clusterIP')).toMatch(/^10\.96\./);
+    expect(getBodyField(deleted.body, 'kind')).toBe('Service');
   });
 
   test('requires port names on a Service with several ports', async () => {
     const spec = { ports: [{ port: 80 }, { name: 'b', port: 81 }] };
     const { body } = await context.client.post(context.services, { metadata: { name: 'ports' }, spec });
 
-    expect(at(body, 'details', 'causes')).toEqual([
+    expect(getBodyField(body, 'details', 'causes')).toEqual([
       { reason: 'FieldValueRequired', message: 'Required value', field: 'spec.ports[0].name' },
     ]);
   });
@@ -278,7 +286,7 @@ const defineServiceLeaseJobAndPodTests = (context: KindTestContext): void => {
     });
 
     expect(code).toBe(422);
-    expect(at(body, 'details', 'causes', 0, 'field')).toBe('metadata.name');
+    expect(getBodyField(body, 'details', 'causes', 0, 'field')).toBe('metadata.name');
   });
 
   test("stores a Lease's renewTime to the microsecond, and rejects a duration of 0", async () => {
@@ -290,8 +298,8 @@ const defineServiceLeaseJobAndPodTests = (context: KindTestContext): void => {
     });
 
     expect(code).toBe(201);
-    expect(at(body, 'spec')).toEqual(spec);
-    expect(at(empty.body, 'details', 'causes', 0, 'field')).toBe('spec.leaseDurationSeconds');
+    expect(getBodyField(body, 'spec')).toEqual(spec);
+    expect(getBodyField(empty.body, 'details', 'causes', 0, 'field')).toBe('spec.leaseDurationSeconds');
   });
 
   const buildJob = (name: string, spec: object = {}): object => ({
@@ -308,15 +316,20 @@ const defineServiceLeaseJobAndPodTests = (context: KindTestContext): void => {
     });
 
     expect(withoutRestartPolicy.code).toBe(422);
-    expect(at(withoutRestartPolicy.body, 'details', 'causes')).toEqual([
+    expect(getBodyField(withoutRestartPolicy.body, 'details', 'causes')).toEqual([
       {
         reason: 'FieldValueRequired',
         message: 'Required value: valid values: "OnFailure", "Never"',
         field: 'spec.template.spec.restartPolicy',
       },
     ]);
-    expect(at(created.body, 'spec')).toMatchObject({ parallelism: 1, completions: 1, backoffLimit: 6, suspend: false });
-    expect([changed.code, at(changed.body, 'details', 'causes', 0, 'field')]).toEqual([422, 'spec.template']);
+    expect(getBodyField(created.body, 'spec')).toMatchObject({
+      parallelism: 1,
+      completions: 1,
+      backoffLimit: 6,
+      suspend: false,
+    });
+    expect([changed.code, getBodyField(changed.body, 'details', 'causes', 0, 'field')]).toEqual([422, 'spec.template']);
     expect((await context.client.delete(`${jobs}/said`, { propagationPolicy: 'Background' })).code).toBe(200);
   });
 
@@ -330,7 +343,7 @@ const defineServiceLeaseJobAndPodTests = (context: KindTestContext): void => {
   });
 };
 
-export const kindRules = (connect: () => Promise<ApiClient>): void => {
+export const defineApiKindTests = (connect: () => Promise<ApiClient>): void => {
   const context = {} as KindTestContext;
   beforeAll(async () => {
     context.client = await connect();

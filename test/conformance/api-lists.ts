@@ -1,21 +1,21 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { ApiClient, Tree } from './api-client.ts';
-import { at, route } from './api-client.ts';
+import type { ApiClient, JsonTree } from './api-client.ts';
+import { buildMinimalHttpRoute, getBodyField } from './api-client.ts';
 
 interface ListTestContext {
   client: ApiClient;
   path: string;
 }
 
-const listItemNames = (body: Tree): unknown[] => {
-  const items = at(body, 'items');
-  return Array.isArray(items) ? items.map((item) => at(item, 'metadata', 'name')) : [];
+const listItemNames = (body: JsonTree): unknown[] => {
+  const items = getBodyField(body, 'items');
+  return Array.isArray(items) ? items.map((item) => getBodyField(item, 'metadata', 'name')) : [];
 };
 
-const listEventTypesAndNames = (events: readonly Tree[]): unknown[] =>
+const listEventTypesAndNames = (events: readonly JsonTree[]): unknown[] =>
   events
-    .filter((event) => at(event, 'type') !== 'BOOKMARK')
-    .map((event) => [at(event, 'type'), at(event, 'object', 'metadata', 'name')]);
+    .filter((event) => getBodyField(event, 'type') !== 'BOOKMARK')
+    .map((event) => [getBodyField(event, 'type'), getBodyField(event, 'object', 'metadata', 'name')]);
 
 const defineSelectorTests = (context: ListTestContext): void => {
   const listNamesBySelector = async (query: string): Promise<unknown[]> =>
@@ -57,27 +57,33 @@ const defineListTests = (context: ListTestContext): void => {
     const { body } = await context.client.get(`${context.path}?labelSelector=set%3Dlist`);
 
     expect(body).toMatchObject({ kind: 'ConfigMapList', apiVersion: 'v1' });
-    expect(at(body, 'metadata', 'resourceVersion')).toMatch(/^\d+$/);
-    expect(at(body, 'items', 0, 'kind')).toBeUndefined();
+    expect(getBodyField(body, 'metadata', 'resourceVersion')).toMatch(/^\d+$/);
+    expect(getBodyField(body, 'items', 0, 'kind')).toBeUndefined();
   });
 
   test('includes `kind` in the items of a custom resource list', async () => {
     const routesPath = `/apis/gateway.networking.k8s.io/v1/namespaces/${context.client.namespace}/httproutes`;
-    await context.client.post(routesPath, route('listed', [{ backendRefs: [{ name: 'stable', port: 80 }] }]));
+    await context.client.post(
+      routesPath,
+      buildMinimalHttpRoute('listed', [{ backendRefs: [{ name: 'stable', port: 80 }] }]),
+    );
     const { body } = await context.client.get(`${routesPath}?fieldSelector=metadata.name%3Dlisted`);
 
-    expect(at(body, 'kind')).toBe('HTTPRouteList');
-    expect(at(body, 'items', 0)).toMatchObject({ kind: 'HTTPRoute', apiVersion: 'gateway.networking.k8s.io/v1' });
+    expect(getBodyField(body, 'kind')).toBe('HTTPRouteList');
+    expect(getBodyField(body, 'items', 0)).toMatchObject({
+      kind: 'HTTPRoute',
+      apiVersion: 'gateway.networking.k8s.io/v1',
+    });
   });
 
   test('paginates a list with `limit` and `continue`', async () => {
     const first = await context.client.get(`${context.path}?labelSelector=set%3Dlist&limit=2`);
-    const token = encodeURIComponent(String(at(first.body, 'metadata', 'continue')));
+    const token = encodeURIComponent(String(getBodyField(first.body, 'metadata', 'continue')));
     const second = await context.client.get(`${context.path}?labelSelector=set%3Dlist&limit=2&continue=${token}`);
 
     expect(listItemNames(first.body)).toEqual(['one', 'three']);
     expect(listItemNames(second.body)).toEqual(['two']);
-    expect(at(second.body, 'metadata', 'continue') ?? '').toBe('');
+    expect(getBodyField(second.body, 'metadata', 'continue') ?? '').toBe('');
   });
 
   test('returns an empty list for a namespace that does not exist', async () => {
@@ -91,7 +97,7 @@ const defineWatchTests = (context: ListTestContext): void => {
   test("replays the events since a watch's resourceVersion, in order", async () => {
     const query = 'labelSelector=set%3Dwatch';
     const { body } = await context.client.get(`${context.path}?${query}`);
-    const version = at(body, 'metadata', 'resourceVersion');
+    const version = getBodyField(body, 'metadata', 'resourceVersion');
     await context.client.post(context.path, { metadata: { name: 'seen', labels: { set: 'watch' } } });
     await context.client.post(context.path, { metadata: { name: 'unseen', labels: { set: 'other' } } });
     await context.client.mergePatch(`${context.path}/seen`, { data: { k: 'v' } });
@@ -105,12 +111,12 @@ const defineWatchTests = (context: ListTestContext): void => {
       ['MODIFIED', 'seen'],
       ['DELETED', 'seen'],
     ]);
-    expect(at(events[1], 'object')).toMatchObject({ kind: 'ConfigMap', apiVersion: 'v1', data: { k: 'v' } });
+    expect(getBodyField(events[1], 'object')).toMatchObject({ kind: 'ConfigMap', apiVersion: 'v1', data: { k: 'v' } });
   });
 
   test("sends DELETED when an object stops matching a watch's selector, and ADDED when it matches again", async () => {
     const { body } = await context.client.post(context.path, { metadata: { name: 'moving', labels: { set: 'here' } } });
-    const version = at(body, 'metadata', 'resourceVersion');
+    const version = getBodyField(body, 'metadata', 'resourceVersion');
     await context.client.mergePatch(`${context.path}/moving`, { metadata: { labels: { set: 'there' } } });
     await context.client.mergePatch(`${context.path}/moving`, { metadata: { labels: { set: 'here' } } });
 
@@ -141,7 +147,7 @@ const defineWatchTests = (context: ListTestContext): void => {
   });
 };
 
-export const listAndWatchRules = (connect: () => Promise<ApiClient>): void => {
+export const defineApiListAndWatchTests = (connect: () => Promise<ApiClient>): void => {
   const context = {} as ListTestContext;
   beforeAll(async () => {
     context.client = await connect();

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { ApiClient, Entrance, Tree } from './api-client.ts';
-import { apiClient, at, failure } from './api-client.ts';
+import type { AdminConnection, ApiClient, JsonTree } from './api-client.ts';
+import { buildFailureStatus, createRawApiClient, getBodyField } from './api-client.ts';
 
 interface ResourceNamesTestContext {
   admin: ApiClient;
@@ -9,10 +9,10 @@ interface ResourceNamesTestContext {
   path: string;
 }
 
-const listEventTypesAndNames = (events: readonly Tree[]): unknown[] =>
+const listEventTypesAndNames = (events: readonly JsonTree[]): unknown[] =>
   events
-    .filter((event) => at(event, 'type') !== 'BOOKMARK')
-    .map((event) => [at(event, 'type'), at(event, 'object', 'metadata', 'name')]);
+    .filter((event) => getBodyField(event, 'type') !== 'BOOKMARK')
+    .map((event) => [getBodyField(event, 'type'), getBodyField(event, 'object', 'metadata', 'name')]);
 
 const ALLOWED_NAME_SELECTOR = 'fieldSelector=metadata.name%3Dmine';
 
@@ -20,14 +20,14 @@ const ALLOWED_NAME_SELECTOR = 'fieldSelector=metadata.name%3Dmine';
  * RBAC's resourceNames also apply to lists and watches that select a single name:
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources
  */
-export const namedRights = (connect: () => Promise<Entrance>): void => {
+export const defineRbacResourceNamesTests = (connect: () => Promise<AdminConnection>): void => {
   const context = {} as ResourceNamesTestContext;
   beforeAll(async () => {
     const connection = await connect();
     const rule = { apiGroups: [''], resources: ['configmaps'], resourceNames: ['mine'] };
     const token = await connection.grant([{ ...rule, verbs: ['get', 'list', 'watch', 'patch'] }]);
-    context.admin = apiClient(connection);
-    context.limited = apiClient({ ...connection, headers: { authorization: `Bearer ${token}` } });
+    context.admin = createRawApiClient(connection);
+    context.limited = createRawApiClient({ ...connection, headers: { authorization: `Bearer ${token}` } });
     context.path = `/api/v1/namespaces/${connection.namespace}/configmaps`;
     await context.admin.post(context.path, { metadata: { name: 'other' } });
     await context.admin.post(context.path, { metadata: { name: 'mine' } });
@@ -36,8 +36,8 @@ export const namedRights = (connect: () => Promise<Entrance>): void => {
   test('resourceNames allow a list that selects the permitted name', async () => {
     const { code, body } = await context.limited.get(`${context.path}?${ALLOWED_NAME_SELECTOR}`);
 
-    expect([code, at(body, 'items', 0, 'metadata', 'name')]).toEqual([200, 'mine']);
-    expect(at(body, 'items')).toHaveLength(1);
+    expect([code, getBodyField(body, 'items', 0, 'metadata', 'name')]).toEqual([200, 'mine']);
+    expect(getBodyField(body, 'items')).toHaveLength(1);
   });
 
   test('resourceNames allow a watch of the permitted name, which reports no other object', async () => {
@@ -67,11 +67,11 @@ export const namedRights = (connect: () => Promise<Entrance>): void => {
   ])('resourceNames do not allow %s', async (_description, query, verb, name) => {
     const { body } = await context.limited.get(`${context.path}${query}`);
 
-    const message = String(at(body, 'message'));
+    const message = String(getBodyField(body, 'message'));
     expect(message).toContain(`configmaps${name === '' ? '' : ` "${name}"`} is forbidden: `);
     expect(message).toContain(`cannot ${verb} resource "configmaps" in API group ""`);
     const details = { ...(name === '' ? {} : { name }), kind: 'configmaps' };
-    expect(body).toEqual(failure(403, 'Forbidden', message, details));
+    expect(body).toEqual(buildFailureStatus(403, 'Forbidden', message, details));
   });
 
   test('an access review reports a resourceNames permission only if it names the permitted object', async () => {
@@ -82,7 +82,7 @@ export const namedRights = (connect: () => Promise<Entrance>): void => {
         kind: 'SelfSubjectAccessReview',
         spec: { resourceAttributes: { ...attributes, ...(name === null ? {} : { name }) } },
       });
-      return at(body, 'status', 'allowed');
+      return getBodyField(body, 'status', 'allowed');
     };
 
     expect([await isWatchAllowed('mine'), await isWatchAllowed('other'), await isWatchAllowed(null)]).toEqual([

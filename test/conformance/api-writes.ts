@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { ApiClient, Reply } from './api-client.ts';
-import { at, failure } from './api-client.ts';
+import type { ApiClient, ApiReply } from './api-client.ts';
+import { buildFailureStatus, getBodyField } from './api-client.ts';
 
-const PATCH_REJECTED_STATUS = failure(
+const PATCH_REJECTED_STATUS = buildFailureStatus(
   422,
   'Invalid',
   'the server rejected our request due to an error in our request',
@@ -16,22 +16,22 @@ interface WriteTestContext {
 }
 
 const defineCreateTests = (context: WriteTestContext): void => {
-  const create = (body: object, query = ''): Promise<Reply> => context.client.post(`${context.path}${query}`, body);
+  const create = (body: object, query = ''): Promise<ApiReply> => context.client.post(`${context.path}${query}`, body);
 
   test('responds to a create with 201 and the server-set uid, resourceVersion and creationTimestamp', async () => {
     const { code, body } = await create({ metadata: { name: 'new', labels: { a: 'b' } }, data: { k: 'v' } });
 
     expect(code).toBe(201);
     expect(body).toMatchObject({ apiVersion: 'v1', kind: 'ConfigMap', data: { k: 'v' } });
-    expect(at(body, 'metadata')).toMatchObject({
+    expect(getBodyField(body, 'metadata')).toMatchObject({
       name: 'new',
       namespace: context.client.namespace,
       labels: { a: 'b' },
     });
-    expect(at(body, 'metadata', 'uid')).toMatch(/^[0-9a-f-]{36}$/);
-    expect(at(body, 'metadata', 'resourceVersion')).toMatch(/^\d+$/);
-    expect(at(body, 'metadata', 'creationTimestamp')).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
-    expect(at(body, 'metadata', 'generation')).toBeUndefined();
+    expect(getBodyField(body, 'metadata', 'uid')).toMatch(/^[0-9a-f-]{36}$/);
+    expect(getBodyField(body, 'metadata', 'resourceVersion')).toMatch(/^\d+$/);
+    expect(getBodyField(body, 'metadata', 'creationTimestamp')).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
+    expect(getBodyField(body, 'metadata', 'generation')).toBeUndefined();
   });
 
   test('responds with 409 AlreadyExists to the creation of an existing object', async () => {
@@ -39,13 +39,13 @@ const defineCreateTests = (context: WriteTestContext): void => {
     const { body } = await create({ metadata: { name: 'twice' } });
 
     const details = { name: 'twice', kind: 'configmaps' };
-    expect(body).toEqual(failure(409, 'AlreadyExists', 'configmaps "twice" already exists', details));
+    expect(body).toEqual(buildFailureStatus(409, 'AlreadyExists', 'configmaps "twice" already exists', details));
   });
 
   test('appends five characters to a generateName', async () => {
     const { body } = await create({ metadata: { generateName: 'some-' } });
 
-    expect(at(body, 'metadata', 'name')).toMatch(/^some-[a-z0-9]{5}$/);
+    expect(getBodyField(body, 'metadata', 'name')).toMatch(/^some-[a-z0-9]{5}$/);
   });
 
   test('rejects an invalid object name with a 422 and its cause', async () => {
@@ -53,8 +53,8 @@ const defineCreateTests = (context: WriteTestContext): void => {
 
     expect(code).toBe(422);
     expect(body).toMatchObject({ reason: 'Invalid', details: { name: 'A_b', kind: 'ConfigMap' } });
-    expect(at(body, 'message')).toMatch(/^ConfigMap "A_b" is invalid: metadata.name: Invalid value: "A_b": /);
-    expect(at(body, 'details', 'causes')).toEqual([
+    expect(getBodyField(body, 'message')).toMatch(/^ConfigMap "A_b" is invalid: metadata.name: Invalid value: "A_b": /);
+    expect(getBodyField(body, 'details', 'causes')).toEqual([
       {
         reason: 'FieldValueInvalid',
         field: 'metadata.name',
@@ -69,7 +69,9 @@ const defineCreateTests = (context: WriteTestContext): void => {
     const message = 'Required value: name or generateName is required';
     const causes = [{ reason: 'FieldValueRequired', message, field: 'metadata.name' }];
     const details = { kind: 'ConfigMap', causes };
-    expect(body).toEqual(failure(422, 'Invalid', `ConfigMap "" is invalid: metadata.name: ${message}`, details));
+    expect(body).toEqual(
+      buildFailureStatus(422, 'Invalid', `ConfigMap "" is invalid: metadata.name: ${message}`, details),
+    );
   });
 
   test('rejects a label value longer than 63 characters, with a 422 and its cause', async () => {
@@ -82,14 +84,16 @@ const defineCreateTests = (context: WriteTestContext): void => {
       kind: 'ConfigMap',
       causes: [{ reason: 'FieldValueInvalid', message, field: 'metadata.labels' }],
     };
-    expect(body).toEqual(failure(422, 'Invalid', `ConfigMap "long" is invalid: metadata.labels: ${message}`, details));
+    expect(body).toEqual(
+      buildFailureStatus(422, 'Invalid', `ConfigMap "long" is invalid: metadata.labels: ${message}`, details),
+    );
   });
 
   test("responds with the namespace's 404 to a create in a missing namespace", async () => {
     const { body } = await context.client.post('/api/v1/namespaces/no-such/configmaps', { metadata: { name: 'a' } });
 
     const details = { name: 'no-such', kind: 'namespaces' };
-    expect(body).toEqual(failure(404, 'NotFound', 'namespaces "no-such" not found', details));
+    expect(body).toEqual(buildFailureStatus(404, 'NotFound', 'namespaces "no-such" not found', details));
   });
 
   test('drops an unknown field by default, and rejects it under strict validation', async () => {
@@ -97,17 +101,17 @@ const defineCreateTests = (context: WriteTestContext): void => {
     const strict = await create({ metadata: { name: 'strict' }, bogus: 1 }, '?fieldValidation=Strict');
 
     expect(lenient.code).toBe(201);
-    expect(at(lenient.body, 'bogus')).toBeUndefined();
+    expect(getBodyField(lenient.body, 'bogus')).toBeUndefined();
     const message =
       'ConfigMap in version "v1" cannot be handled as a ConfigMap: strict decoding error: unknown field "bogus"';
-    expect(strict.body).toEqual(failure(400, 'BadRequest', message));
+    expect(strict.body).toEqual(buildFailureStatus(400, 'BadRequest', message));
   });
 
   test('responds to a dry-run create with 201, and stores nothing', async () => {
     const dryRun = await create({ metadata: { name: 'dry' } }, '?dryRun=All');
 
     expect(dryRun.code).toBe(201);
-    expect(at(dryRun.body, 'metadata', 'uid')).toBeDefined();
+    expect(getBodyField(dryRun.body, 'metadata', 'uid')).toBeDefined();
     expect((await context.client.get(`${context.path}/dry`)).code).toBe(404);
   });
 
@@ -119,15 +123,15 @@ const defineCreateTests = (context: WriteTestContext): void => {
 };
 
 const defineJsonPatchTests = (context: WriteTestContext): void => {
-  const createConfigMap = async (name: string): Promise<Reply> =>
+  const createConfigMap = async (name: string): Promise<ApiReply> =>
     context.client.post(context.path, { metadata: { name, labels: { 'a/b': '1' } }, data: { k: 'v', list: '[]' } });
-  const patch = (name: string, operations: unknown, query = ''): Promise<Reply> =>
+  const patch = (name: string, operations: unknown, query = ''): Promise<ApiReply> =>
     context.client.jsonPatch(`${context.path}/${name}${query}`, operations);
 
   test('applies a whole JSON Patch if its `test` operations pass', async () => {
     const { body: before } = await createConfigMap('patched');
     const { code, body } = await patch('patched', [
-      { op: 'test', path: '/metadata/uid', value: at(before, 'metadata', 'uid') },
+      { op: 'test', path: '/metadata/uid', value: getBodyField(before, 'metadata', 'uid') },
       { op: 'test', path: '/metadata/labels/a~1b', value: '1' },
       { op: 'test', path: '/metadata/annotations', value: null },
       { op: 'replace', path: '/data/k', value: 'w' },
@@ -136,8 +140,10 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     ]);
 
     expect(code).toBe(200);
-    expect(at(body, 'data')).toEqual({ k: 'w', new: 'x' });
-    expect(at(body, 'metadata', 'resourceVersion')).not.toBe(at(before, 'metadata', 'resourceVersion'));
+    expect(getBodyField(body, 'data')).toEqual({ k: 'w', new: 'x' });
+    expect(getBodyField(body, 'metadata', 'resourceVersion')).not.toBe(
+      getBodyField(before, 'metadata', 'resourceVersion'),
+    );
   });
 
   test.each([
@@ -155,14 +161,14 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     const { body } = await patch(name, [{ op: 'replace', path: '/data/list', value: 'changed' }, ...operations]);
 
     expect(body).toEqual(PATCH_REJECTED_STATUS);
-    expect(at((await context.client.get(`${context.path}/${name}`)).body, 'data', 'list')).toBe('[]');
+    expect(getBodyField((await context.client.get(`${context.path}/${name}`)).body, 'data', 'list')).toBe('[]');
   });
 
   test('adds a missing member on a JSON Patch `replace`, so only `test` can guard a write', async () => {
     await createConfigMap('replacing');
     const { body } = await patch('replacing', [{ op: 'replace', path: '/data/nope', value: 'x' }]);
 
-    expect(at(body, 'data', 'nope')).toBe('x');
+    expect(getBodyField(body, 'data', 'nope')).toBe('x');
   });
 
   test('returns the same 422 for a failed JSON Patch `test` in a dry run', async () => {
@@ -178,8 +184,8 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     const { body } = await patch('dry-patch', [{ op: 'replace', path: '/data/k', value: 'w' }], '?dryRun=All');
     const { body: after } = await context.client.get(`${context.path}/dry-patch`);
 
-    expect(at(body, 'data', 'k')).toBe('w');
-    expect(at(body, 'metadata', 'resourceVersion')).toBe(at(before, 'metadata', 'resourceVersion'));
+    expect(getBodyField(body, 'data', 'k')).toBe('w');
+    expect(getBodyField(body, 'metadata', 'resourceVersion')).toBe(getBodyField(before, 'metadata', 'resourceVersion'));
     expect(after).toEqual(before);
   });
 
@@ -187,14 +193,14 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     const { body: before } = await createConfigMap('same');
     const { body } = await patch('same', [{ op: 'replace', path: '/data/k', value: 'v' }]);
 
-    expect(at(body, 'metadata', 'resourceVersion')).toBe(at(before, 'metadata', 'resourceVersion'));
+    expect(getBodyField(body, 'metadata', 'resourceVersion')).toBe(getBodyField(before, 'metadata', 'resourceVersion'));
   });
 
   test('responds with 404 to a patch of a missing object', async () => {
     const { body } = await patch('absent', [{ op: 'add', path: '/data/k', value: '1' }]);
 
     const details = { name: 'absent', kind: 'configmaps' };
-    expect(body).toEqual(failure(404, 'NotFound', 'configmaps "absent" not found', details));
+    expect(body).toEqual(buildFailureStatus(404, 'NotFound', 'configmaps "absent" not found', details));
   });
 
   test('responds with 400 to a JSON Patch that is not an array, and with 415 to an unknown content type', async () => {
@@ -208,7 +214,7 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     await createConfigMap('managed');
     const { body } = await patch('managed', [{ op: 'replace', path: '/data/k', value: 'w' }], '?fieldManager=somebody');
 
-    expect(at(body, 'metadata', 'managedFields')).toContainEqual(
+    expect(getBodyField(body, 'metadata', 'managedFields')).toContainEqual(
       expect.objectContaining({ manager: 'somebody', operation: 'Update' }),
     );
   });
@@ -218,15 +224,15 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     const { code, body } = await patch('half-dry', [], '?dryRun=Maybe');
 
     expect(code).toBe(422);
-    expect(at(body, 'details', 'causes', 0, 'field')).toBe('dryRun');
+    expect(getBodyField(body, 'details', 'causes', 0, 'field')).toBe('dryRun');
   });
 };
 
 const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
-  const createConfigMap = (name: string): Promise<Reply> =>
+  const createConfigMap = (name: string): Promise<ApiReply> =>
     context.client.post(context.path, { metadata: { name, annotations: { x: '1', y: '2' } }, data: { k: 'v' } });
   const buildConflictStatus = (name: string): object =>
-    failure(
+    buildFailureStatus(
       409,
       'Conflict',
       `Operation cannot be fulfilled on configmaps "${name}": the object has been modified; please apply your changes to the latest version and try again`,
@@ -239,8 +245,8 @@ const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
       metadata: { annotations: { x: null, z: '3' } },
     });
 
-    expect(at(body, 'metadata', 'annotations')).toEqual({ y: '2', z: '3' });
-    expect(at(body, 'data')).toEqual({ k: 'v' });
+    expect(getBodyField(body, 'metadata', 'annotations')).toEqual({ y: '2', z: '3' });
+    expect(getBodyField(body, 'data')).toEqual({ k: 'v' });
   });
 
   test('responds with 409 Conflict to a stale resourceVersion in a merge patch or PUT', async () => {
@@ -254,14 +260,14 @@ const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
   test('replaces the whole object on PUT, and keeps its uid', async () => {
     const { body: before } = await createConfigMap('replaced');
     const { code, body } = await context.client.put(`${context.path}/replaced`, {
-      metadata: { name: 'replaced', resourceVersion: at(before, 'metadata', 'resourceVersion') },
+      metadata: { name: 'replaced', resourceVersion: getBodyField(before, 'metadata', 'resourceVersion') },
       data: { other: '1' },
     });
 
     expect(code).toBe(200);
-    expect(at(body, 'data')).toEqual({ other: '1' });
-    expect(at(body, 'metadata', 'annotations')).toBeUndefined();
-    expect(at(body, 'metadata', 'uid')).toBe(at(before, 'metadata', 'uid'));
+    expect(getBodyField(body, 'data')).toEqual({ other: '1' });
+    expect(getBodyField(body, 'metadata', 'annotations')).toBeUndefined();
+    expect(getBodyField(body, 'metadata', 'uid')).toBe(getBodyField(before, 'metadata', 'uid'));
   });
 
   test("rejects a PUT with a 400 if the object's name differs from the URL's", async () => {
@@ -270,7 +276,7 @@ const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
 
     const { body } = await context.client.put(`${context.path}/url`, { metadata: { name: 'other' } });
 
-    expect(body).toEqual(failure(400, 'BadRequest', message));
+    expect(body).toEqual(buildFailureStatus(400, 'BadRequest', message));
   });
 
   test("rejects a change to an object's uid", async () => {
@@ -278,7 +284,7 @@ const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
     const { code, body } = await context.client.mergePatch(`${context.path}/uid`, { metadata: { uid: 'other' } });
 
     expect(code).toBe(422);
-    expect(at(body, 'details', 'causes', 0)).toEqual({
+    expect(getBodyField(body, 'details', 'causes', 0)).toEqual({
       reason: 'FieldValueInvalid',
       message: 'Invalid value: "other": field is immutable',
       field: 'metadata.uid',
@@ -287,15 +293,16 @@ const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
 };
 
 const defineDeleteTests = (context: WriteTestContext): void => {
-  const createConfigMap = (name: string): Promise<Reply> => context.client.post(context.path, { metadata: { name } });
-  const remove = (name: string, options?: object, query = ''): Promise<Reply> =>
+  const createConfigMap = (name: string): Promise<ApiReply> =>
+    context.client.post(context.path, { metadata: { name } });
+  const remove = (name: string, options?: object, query = ''): Promise<ApiReply> =>
     context.client.delete(`${context.path}/${name}${query}`, options);
 
   test('deletes an object, and returns a Status that names it', async () => {
     const { body: before } = await createConfigMap('gone');
     const { code, body } = await remove('gone');
 
-    const details = { name: 'gone', kind: 'configmaps', uid: at(before, 'metadata', 'uid') };
+    const details = { name: 'gone', kind: 'configmaps', uid: getBodyField(before, 'metadata', 'uid') };
     expect(code).toBe(200);
     expect(body).toEqual({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details });
     expect((await context.client.get(`${context.path}/gone`)).code).toBe(404);
@@ -305,13 +312,13 @@ const defineDeleteTests = (context: WriteTestContext): void => {
     const { body } = await remove('never');
 
     const details = { name: 'never', kind: 'configmaps' };
-    expect(body).toEqual(failure(404, 'NotFound', 'configmaps "never" not found', details));
+    expect(body).toEqual(buildFailureStatus(404, 'NotFound', 'configmaps "never" not found', details));
   });
 
   test('responds with 409 and deletes nothing if a precondition fails', async () => {
     const { body: before } = await createConfigMap('guarded');
-    const uid = at(before, 'metadata', 'uid');
-    const version = at(before, 'metadata', 'resourceVersion');
+    const uid = getBodyField(before, 'metadata', 'uid');
+    const version = getBodyField(before, 'metadata', 'resourceVersion');
     const byUid = await remove('guarded', { preconditions: { uid: 'other' } });
     const byVersion = await remove('guarded', { preconditions: { uid, resourceVersion: '1' } });
 
@@ -319,16 +326,16 @@ const defineDeleteTests = (context: WriteTestContext): void => {
     const details = { name: 'guarded', kind: 'ConfigMap' };
     const uidMessage = `${prefix} UID in the precondition (other) does not match the UID in record (${uid}). The object might have been deleted and then recreated`;
     const versionMessage = `${prefix} ResourceVersion in the precondition (1) does not match the ResourceVersion in record (${version}). The object might have been modified`;
-    expect(byUid.body).toEqual(failure(409, 'Conflict', uidMessage, details));
-    expect(byVersion.body).toEqual(failure(409, 'Conflict', versionMessage, details));
+    expect(byUid.body).toEqual(buildFailureStatus(409, 'Conflict', uidMessage, details));
+    expect(byVersion.body).toEqual(buildFailureStatus(409, 'Conflict', versionMessage, details));
     expect((await context.client.get(`${context.path}/guarded`)).code).toBe(200);
   });
 
   test('accepts a deletion whose preconditions match', async () => {
     const { body } = await createConfigMap('matching');
     const preconditions = {
-      uid: at(body, 'metadata', 'uid'),
-      resourceVersion: at(body, 'metadata', 'resourceVersion'),
+      uid: getBodyField(body, 'metadata', 'uid'),
+      resourceVersion: getBodyField(body, 'metadata', 'resourceVersion'),
     };
 
     expect((await remove('matching', { preconditions })).code).toBe(200);
@@ -353,10 +360,10 @@ const defineDeleteTests = (context: WriteTestContext): void => {
     const { code, body } = await remove('foreground', { propagationPolicy: 'Foreground' });
 
     expect(code).toBe(200);
-    expect(at(body, 'kind')).toBe('ConfigMap');
-    expect(at(body, 'metadata', 'finalizers')).toEqual(['foregroundDeletion']);
-    expect(at(body, 'metadata', 'deletionTimestamp')).toBeDefined();
-    expect(at(body, 'metadata', 'deletionGracePeriodSeconds')).toBe(0);
+    expect(getBodyField(body, 'kind')).toBe('ConfigMap');
+    expect(getBodyField(body, 'metadata', 'finalizers')).toEqual(['foregroundDeletion']);
+    expect(getBodyField(body, 'metadata', 'deletionTimestamp')).toBeDefined();
+    expect(getBodyField(body, 'metadata', 'deletionGracePeriodSeconds')).toBe(0);
   });
 
   test('keeps a deleted object until its finalizer is removed', async () => {
@@ -364,13 +371,13 @@ const defineDeleteTests = (context: WriteTestContext): void => {
     const { body } = await remove('held');
     const released = await context.client.mergePatch(`${context.path}/held`, { metadata: { finalizers: null } });
 
-    expect(at(body, 'metadata', 'deletionTimestamp')).toBeDefined();
+    expect(getBodyField(body, 'metadata', 'deletionTimestamp')).toBeDefined();
     expect(released.code).toBe(200);
     expect((await context.client.get(`${context.path}/held`)).code).toBe(404);
   });
 };
 
-export const writeRules = (connect: () => Promise<ApiClient>): void => {
+export const defineApiWriteTests = (connect: () => Promise<ApiClient>): void => {
   const context = {} as WriteTestContext;
   beforeAll(async () => {
     context.client = await connect();

@@ -8,32 +8,38 @@ import type { Http, HttpOptions } from '../../src/ports/http.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { createMetricsProvider, type MetricsProviderOptions } from '../../src/providers/index.ts';
 import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
-import type { Hit } from '../sandbox/stores/counting.ts';
-import { answerOf, bindingOf, type Call, type Reply, type Trouble } from '../sandbox/stores/index.ts';
-import { AWS_KEYS, storeInputs, usageOf } from '../sandbox/stores/usages.ts';
+import type { RecordedRequest } from '../sandbox/stores/counting.ts';
+import {
+  buildTargetGroupBinding,
+  handleProviderCall,
+  type ProviderCall,
+  type ProviderFault,
+  type ProviderResponse,
+} from '../sandbox/stores/index.ts';
+import { AWS_KEYS, buildProviderInputs, getProviderExample } from '../sandbox/stores/usages.ts';
 
-export const STABLE = 'checkout-7d9f8-b2c4d';
-export const CANARY = 'checkout-canary-5c6b7-x8z9w';
+export const STABLE_POD_NAME = 'checkout-7d9f8-b2c4d';
+export const CANARY_POD_NAME = 'checkout-canary-5c6b7-x8z9w';
 
 type Inputs = Readonly<Record<string, string>>;
 
 /** The vendor API behind a metrics provider: a mock, a recording or a real server. */
-export interface Behind {
+export interface VendorBackend {
   readonly name: string;
   readonly url: string;
   readonly namespace: string;
   /** The start time of the first bucket, which is a whole minute. */
   readonly origin: number;
   readonly inputs?: Inputs;
-  answer(call: Call): Promise<Reply>;
-  add(hits: readonly Hit[]): Promise<void>;
+  answer(call: ProviderCall): Promise<ProviderResponse>;
+  add(hits: readonly RecordedRequest[]): Promise<void>;
 }
 
 /**
  * A vendor's metrics provider, configured from workflow inputs. Each query method runs at the last moment at which
  * exactly `buckets` buckets are old enough to be trusted.
  */
-export interface Opened extends Pick<Behind, 'origin' | 'add'> {
+export interface VendorUnderTest extends Pick<VendorBackend, 'origin' | 'add'> {
   readonly bucketMs: number;
   readonly hasPods: boolean;
   /** Milliseconds per latency unit. An ALB reports latency in seconds. */
@@ -47,7 +53,7 @@ export interface Opened extends Pick<Behind, 'origin' | 'add'> {
   check(buckets: number): Promise<readonly Finding[]>;
 }
 
-export const readInputs = (inputs: Inputs, file: string | null = null): ConfigResult =>
+export const parseVendorInputs = (inputs: Inputs, file: string | null = null): ConfigResult =>
   parseConfigToSpec(
     {
       inputs: { image: 'registry.example/checkout:2.0.0', deployment: 'checkout', ...inputs },
@@ -57,8 +63,8 @@ export const readInputs = (inputs: Inputs, file: string | null = null): ConfigRe
     { routeKinds: [], wordsInstead: [], presets: [], stores: METRICS_VENDORS },
   );
 
-export const specOf = (inputs: Inputs): Spec => {
-  const result = readInputs(inputs);
+export const buildVendorSpec = (inputs: Inputs): Spec => {
+  const result = parseVendorInputs(inputs);
   assert('spec' in result, JSON.stringify(result));
   return result.spec;
 };
@@ -67,7 +73,7 @@ const bindVendorQueries = ({ metrics }: Spec, namespace: string): readonly Bound
   metrics.flatMap((metric) =>
     (['stable', 'canary'] as const).map((arm) => {
       assert(metric.store !== undefined && (metric.kind === 'counted' || metric.kind === 'measured'));
-      const [name, pod] = arm === 'stable' ? ['checkout', STABLE] : ['checkout-canary', CANARY];
+      const [name, pod] = arm === 'stable' ? ['checkout', STABLE_POD_NAME] : ['checkout-canary', CANARY_POD_NAME];
       const values = {
         namespace,
         deployment: name,
@@ -88,11 +94,16 @@ const bindVendorQueries = ({ metrics }: Spec, namespace: string): readonly Bound
   );
 
 const createProviderOptions = (
-  answer: Behind['answer'],
+  answer: VendorBackend['answer'],
   namespace: string,
   now: () => number,
 ): MetricsProviderOptions => {
-  const callBackend = (method: string, url: string, body: string, headers: HttpOptions['headers']): Promise<Reply> =>
+  const callBackend = (
+    method: string,
+    url: string,
+    body: string,
+    headers: HttpOptions['headers'],
+  ): Promise<ProviderResponse> =>
     answer({
       method,
       url: new URL(url, 'http://service'),
@@ -110,7 +121,7 @@ const createProviderOptions = (
   const cluster: MetricsProviderOptions['cluster'] = {
     list: async () => ({
       kind: 'ok',
-      value: ['checkout', 'checkout-canary'].map((service) => bindingOf(namespace, service)),
+      value: ['checkout', 'checkout-canary'].map((service) => buildTargetGroupBinding(namespace, service)),
     }),
     proxy: async (_service, path, _signal, headers = []) => ({
       kind: 'ok',
@@ -127,15 +138,23 @@ const createProviderOptions = (
   };
 };
 
-export const openStore = ({ name, url, namespace, origin, answer, add, inputs: extraInputs }: Behind): Opened => {
-  const inputs = { ...storeInputs(name, url), ...extraInputs };
-  const spec = specOf(inputs);
-  const measuredSpec = specOf({
+export const createVendorUnderTest = ({
+  name,
+  url,
+  namespace,
+  origin,
+  answer,
+  add,
+  inputs: extraInputs,
+}: VendorBackend): VendorUnderTest => {
+  const inputs = { ...buildProviderInputs(name, url), ...extraInputs };
+  const spec = buildVendorSpec(inputs);
+  const measuredSpec = buildVendorSpec({
     ...inputs,
-    metrics: JSON.stringify([{ name: 'latency', query: usageOf(name).query, max: 500 }]),
+    metrics: JSON.stringify([{ name: 'latency', query: getProviderExample(name).query, max: 500 }]),
   });
   let [now, requests] = [origin, 0];
-  const countAndAnswer: Behind['answer'] = (call) => {
+  const countAndAnswer: VendorBackend['answer'] = (call) => {
     requests += 1;
     return answer(call);
   };
@@ -166,22 +185,23 @@ export const openStore = ({ name, url, namespace, origin, answer, add, inputs: e
   };
 };
 
-export const standIn = (name: string, trouble: Trouble | null = null): Behind => {
-  const hits: Hit[] = [];
+export const createMockVendorBackend = (name: string, trouble: ProviderFault | null = null): VendorBackend => {
+  const hits: RecordedRequest[] = [];
   return {
     name,
     url: 'http://127.0.0.1:9',
     namespace: 'shop',
     origin: Date.parse('2026-03-01T10:00:00Z'),
-    answer: async (call) => answerOf(name, call, hits, trouble),
+    answer: async (call) => handleProviderCall(name, call, hits, trouble),
     add: async (newHits) => void hits.push(...newHits),
   };
 };
 
 /** The recorded requests to a real vendor API and its responses, by conformance case. */
-export interface Recording {
+export interface VendorRecording {
   readonly origin: number;
-  readonly shapes: Readonly<Record<string, readonly (Reply & { readonly request: string })[]>>;
+  readonly shapes: Readonly<Record<string, readonly (ProviderResponse & { readonly request: string })[]>>;
 }
 
-export const requestText = ({ method, url, body }: Call): string => `${method} ${url.pathname}${url.search} ${body}`;
+export const formatVendorRequest = ({ method, url, body }: ProviderCall): string =>
+  `${method} ${url.pathname}${url.search} ${body}`;

@@ -2,19 +2,19 @@
 // run against mocks, recorded responses and real servers.
 import assert from 'node:assert/strict';
 import type { Sample } from '../../src/model/sample.ts';
-import type { Hit } from '../sandbox/stores/counting.ts';
-import { RETRY_AFTER_MS, type Trouble } from '../sandbox/stores/index.ts';
-import { STORE_KEY } from '../sandbox/stores/usages.ts';
-import { CANARY, type Opened, STABLE } from './count-store-subject.ts';
+import type { RecordedRequest } from '../sandbox/stores/counting.ts';
+import { PROVIDER_RETRY_AFTER_MS, type ProviderFault } from '../sandbox/stores/index.ts';
+import { PROVIDER_API_KEY } from '../sandbox/stores/usages.ts';
+import { CANARY_POD_NAME, STABLE_POD_NAME, type VendorUnderTest } from './count-store-subject.ts';
 
 const buildHits = (
-  { origin, bucketMs }: Opened,
+  { origin, bucketMs }: VendorUnderTest,
   pod: string,
   bucket: number,
   successes: number,
   failures = 0,
   afterMs = 0,
-): readonly Hit[] =>
+): readonly RecordedRequest[] =>
   Array.from({ length: successes + failures }, (_, index) => ({
     at: origin + bucket * bucketMs + afterMs,
     pod,
@@ -23,7 +23,7 @@ const buildHits = (
   }));
 
 /** Formats `requests/failures` at each bucket boundary from the first on, summed over all pods. */
-const formatRunningTotals = ({ origin, bucketMs }: Opened, sample: Sample | undefined): string => {
+const formatRunningTotals = ({ origin, bucketMs }: VendorUnderTest, sample: Sample | undefined): string => {
   assert(sample?.kind === 'counters', JSON.stringify(sample));
   const boundaries = [...new Set(sample.requests.flatMap(({ points }) => points.map(([at]) => at)))].sort(
     (a, b) => a - b,
@@ -44,20 +44,20 @@ const getErrorMessage = (sample: Sample | undefined): string => {
   return sample.message;
 };
 
-export interface Shape {
+export interface VendorConformanceCase {
   readonly name: string;
   readonly says: string;
   /** The fault that the mock must inject. A real server cannot be made to fail on demand. */
-  readonly trouble?: Trouble;
-  run(vendor: Opened): Promise<void>;
+  readonly trouble?: ProviderFault;
+  run(vendor: VendorUnderTest): Promise<void>;
 }
 
-const buildFaultCase = (trouble: Trouble, says: string, expectedMessage: RegExp): Shape => ({
+const buildFaultCase = (trouble: ProviderFault, says: string, expectedMessage: RegExp): VendorConformanceCase => ({
   name: trouble,
   says,
   trouble,
   run: async (vendor) => {
-    await vendor.add([...buildHits(vendor, STABLE, 0, 9, 1), ...buildHits(vendor, CANARY, 0, 3)]);
+    await vendor.add([...buildHits(vendor, STABLE_POD_NAME, 0, 9, 1), ...buildHits(vendor, CANARY_POD_NAME, 0, 3)]);
     const [samples, findings] = [await vendor.counts(1), await vendor.check(1)];
     assert.equal(samples.length, 2);
     for (const sample of samples) assert.match(getErrorMessage(sample), expectedMessage);
@@ -65,25 +65,25 @@ const buildFaultCase = (trouble: Trouble, says: string, expectedMessage: RegExp)
       findings.map(({ severity }) => severity),
       ['error'],
     );
-    assert(!JSON.stringify([samples, findings]).includes(STORE_KEY));
+    assert(!JSON.stringify([samples, findings]).includes(PROVIDER_API_KEY));
   },
 });
 
-export const SHAPES: readonly Shape[] = [
+export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   {
     name: 'value',
     says: 'gives running totals of each version from the first bucket on, with its first and last second',
     run: async (vendor) => {
       await vendor.add([
-        ...buildHits(vendor, STABLE, 0, 40),
-        ...buildHits(vendor, STABLE, 1, 48, 2, vendor.bucketMs - 1_000),
-        ...buildHits(vendor, CANARY, 0, 5),
+        ...buildHits(vendor, STABLE_POD_NAME, 0, 40),
+        ...buildHits(vendor, STABLE_POD_NAME, 1, 48, 2, vendor.bucketMs - 1_000),
+        ...buildHits(vendor, CANARY_POD_NAME, 0, 5),
       ]);
       const [stable, canary] = await vendor.counts(2);
       assert.equal(vendor.requests(), vendor.planned);
       assert.equal(formatRunningTotals(vendor, stable), '0/0 40/0 90/2');
       assert.equal(formatRunningTotals(vendor, canary), '0/0 5/0');
-      assert.equal(stable?.kind === 'counters' && stable.requests[0]?.pod, vendor.hasPods ? STABLE : null);
+      assert.equal(stable?.kind === 'counters' && stable.requests[0]?.pod, vendor.hasPods ? STABLE_POD_NAME : null);
       assert.equal(formatRunningTotals(vendor, await vendor.history(2)), '0/0 40/0 90/2');
       assert.deepEqual(await vendor.check(2), []);
     },
@@ -92,7 +92,7 @@ export const SHAPES: readonly Shape[] = [
     name: 'number',
     says: 'answers a query with the newest bucket that is trusted',
     run: async (vendor) => {
-      await vendor.add([0, 1, 2].flatMap((bucket) => buildHits(vendor, STABLE, bucket, 2)));
+      await vendor.add([0, 1, 2].flatMap((bucket) => buildHits(vendor, STABLE_POD_NAME, bucket, 2)));
       const [stable, canary] = await vendor.values(2);
       assert.deepEqual(stable, {
         metric: 'latency',
@@ -109,7 +109,9 @@ export const SHAPES: readonly Shape[] = [
     says: "counts no pod whose name only holds that of a version's",
     run: async (vendor) => {
       await vendor.add(
-        [STABLE, `old-${STABLE}`, `${STABLE}-job-x2x4z`, CANARY].flatMap((pod) => buildHits(vendor, pod, 0, 2, 1)),
+        [STABLE_POD_NAME, `old-${STABLE_POD_NAME}`, `${STABLE_POD_NAME}-job-x2x4z`, CANARY_POD_NAME].flatMap((pod) =>
+          buildHits(vendor, pod, 0, 2, 1),
+        ),
       );
       assert.deepEqual(
         (await vendor.counts(1)).map((sample) => formatRunningTotals(vendor, sample)),
@@ -135,9 +137,9 @@ export const SHAPES: readonly Shape[] = [
     name: 'late',
     says: 'tells neither a bucket that is too young nor one that has not arrived, and both when they are there',
     run: async (vendor) => {
-      await vendor.add([...buildHits(vendor, STABLE, 0, 10), ...buildHits(vendor, STABLE, 2, 30)]);
+      await vendor.add([...buildHits(vendor, STABLE_POD_NAME, 0, 10), ...buildHits(vendor, STABLE_POD_NAME, 2, 30)]);
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(2))[0]), '0/0 10/0');
-      await vendor.add(buildHits(vendor, STABLE, 1, 16, 4));
+      await vendor.add(buildHits(vendor, STABLE_POD_NAME, 1, 16, 4));
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(3))[0]), '0/0 10/0 30/4 60/4');
     },
   },
@@ -145,12 +147,12 @@ export const SHAPES: readonly Shape[] = [
     name: 'corrected',
     says: 'counts what is added to an earlier bucket once, with the next one',
     run: async (vendor) => {
-      await vendor.add(buildHits(vendor, STABLE, 0, 100));
+      await vendor.add(buildHits(vendor, STABLE_POD_NAME, 0, 100));
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(1))[0]), '0/0 100/0');
       await vendor.add([
-        ...buildHits(vendor, STABLE, 0, 0, 3),
-        ...buildHits(vendor, STABLE, 1, 10),
-        ...buildHits(vendor, STABLE, 2, 10),
+        ...buildHits(vendor, STABLE_POD_NAME, 0, 0, 3),
+        ...buildHits(vendor, STABLE_POD_NAME, 1, 10),
+        ...buildHits(vendor, STABLE_POD_NAME, 2, 10),
       ]);
       await vendor.counts(2);
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(3))[0]), '0/0 100/0 113/3 123/3');
@@ -177,7 +179,7 @@ export const SHAPES: readonly Shape[] = [
     says: 'stays away for as long as the store asks',
     trouble: 'limited',
     run: async (vendor) => {
-      const retryAfterBuckets = Math.ceil(RETRY_AFTER_MS / vendor.bucketMs);
+      const retryAfterBuckets = Math.ceil(PROVIDER_RETRY_AFTER_MS / vendor.bucketMs);
       for (const buckets of [1, 2, retryAfterBuckets])
         assert.match(getErrorMessage((await vendor.counts(buckets))[0]), /rate limiting requests \(429\)/);
       assert.equal(vendor.requests(), vendor.planned);

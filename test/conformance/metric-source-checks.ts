@@ -1,18 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../src/model/sample.ts';
 import {
-  type Asking,
-  countedOf,
-  FROM,
-  HISTOGRAM,
-  latencyOf,
-  type MetricSourceSubject,
-  measuredOf,
-  type Scripted,
+  buildCountedQuery,
+  buildLatencyQuery,
+  buildMeasuredQuery,
+  HISTOGRAM_SERIES,
+  POLL_FROM,
+  type ProviderFixture,
+  type ProviderHarness,
+  type ScriptedResponse,
 } from './metric-source-subject.ts';
 
 /** Defines the tests of a metrics provider's pre-flight check. */
-export const checkRules = (name: string, { signal, subject, checkOf, playable }: Asking): void => {
+export const defineProviderCheckTests = (
+  name: string,
+  { signal, subject, checkOf, playable }: ProviderHarness,
+): void => {
   describe(`${name}: pre-flight check`, () => {
     test('reports no findings for a query that returns a value', async () => {
       expect((await checkOf({ kind: 'value', value: 1 })).findings).toEqual([]);
@@ -44,7 +47,10 @@ export const checkRules = (name: string, { signal, subject, checkOf, playable }:
         () => ({ kind: 'status', status: 503 }),
         (fixture) =>
           fixture.source.check(
-            [measuredOf(fixture), fixture.endpoint?.kind === 'external' ? measuredOf(fixture) : countedOf(fixture)],
+            [
+              buildMeasuredQuery(fixture),
+              fixture.endpoint?.kind === 'external' ? buildMeasuredQuery(fixture) : buildCountedQuery(fixture),
+            ],
             signal,
           ),
       );
@@ -59,35 +65,35 @@ export const checkRules = (name: string, { signal, subject, checkOf, playable }:
 };
 
 /** Defines the pre-flight check tests for a metrics provider that stores time series and has a query language. */
-export const storedCheckRules = (name: string, { signal, subject, checkOf }: Asking): void => {
+export const defineSeriesCheckTests = (name: string, { signal, subject, checkOf }: ProviderHarness): void => {
   describe(`${name}: pre-flight check of time series`, () => {
     test("derives the scrape interval from a counter's raw points", async () => {
-      const points = [0, 15, 30, 45].map((second): [number, number] => [FROM + second * 1_000, second]);
+      const points = [0, 15, 30, 45].map((second): [number, number] => [POLL_FROM + second * 1_000, second]);
 
-      const { scrapeIntervalMs } = await checkOf({ kind: 'counter', points }, countedOf);
+      const { scrapeIntervalMs } = await checkOf({ kind: 'counter', points }, buildCountedQuery);
 
       expect(scrapeIntervalMs).toBe(15_000);
     });
 
     test('accepts a histogram, and derives the scrape interval from its points', async () => {
-      const series = HISTOGRAM.map(({ labels }) => ({
+      const series = HISTOGRAM_SERIES.map(({ labels }) => ({
         labels,
-        points: [0, 15, 30, 45].map((second) => [FROM + second * 1_000, second] as const),
+        points: [0, 15, 30, 45].map((second) => [POLL_FROM + second * 1_000, second] as const),
       }));
 
-      expect(await checkOf({ kind: 'series', series }, latencyOf)).toMatchObject({
+      expect(await checkOf({ kind: 'series', series }, buildLatencyQuery)).toMatchObject({
         findings: [],
         scrapeIntervalMs: 15_000,
       });
     });
 
-    test.each<[string, Scripted, string, string]>([
+    test.each<[string, ScriptedResponse, string, string]>([
       ['without data', { kind: 'empty' }, 'metric-not-found', 'no data'],
       ['that is native', { kind: 'native-histogram' }, 'metric-invalid', 'native'],
-      ['without bounds', { kind: 'counter', points: [[FROM, 1]] }, 'metric-invalid', '`le`'],
-      ['without +Inf', { kind: 'series', series: HISTOGRAM.slice(0, -1) }, 'metric-invalid', '+Inf'],
+      ['without bounds', { kind: 'counter', points: [[POLL_FROM, 1]] }, 'metric-invalid', '`le`'],
+      ['without +Inf', { kind: 'series', series: HISTOGRAM_SERIES.slice(0, -1) }, 'metric-invalid', '+Inf'],
     ])('reports an error for a histogram %s', async (_name, scripted, code, expectedText) => {
-      expect((await checkOf(scripted, latencyOf)).findings).toMatchObject([
+      expect((await checkOf(scripted, buildLatencyQuery)).findings).toMatchObject([
         { severity: 'error', code, message: expect.stringContaining(expectedText) },
       ]);
     });
@@ -95,14 +101,14 @@ export const storedCheckRules = (name: string, { signal, subject, checkOf }: Ask
     test('suggests the nearest bounds if the histogram lacks the configured `bound`', async () => {
       const buildQueryWithBound =
         (bound: number | null) =>
-        (fixture: MetricSourceSubject): BoundQuery => ({
-          ...latencyOf(fixture),
+        (fixture: ProviderFixture): BoundQuery => ({
+          ...buildLatencyQuery(fixture),
           kind: 'latency',
           histogram: fixture.histogram,
           bound,
         });
       const checkBound = async (bound: number | null) =>
-        (await checkOf({ kind: 'series', series: HISTOGRAM }, buildQueryWithBound(bound))).findings;
+        (await checkOf({ kind: 'series', series: HISTOGRAM_SERIES }, buildQueryWithBound(bound))).findings;
 
       expect(await checkBound(0.5)).toEqual([]);
       expect(await checkBound(null)).toEqual([]);
@@ -115,8 +121,8 @@ export const storedCheckRules = (name: string, { signal, subject, checkOf }: Ask
     test('reports no findings if the failure counter has no series', async () => {
       const { findings } = await subject(
         (query, getFixture) =>
-          query.includes(getFixture().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[FROM, 1]] },
-        (fixture) => fixture.source.check([countedOf(fixture)], signal),
+          query.includes(getFixture().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[POLL_FROM, 1]] },
+        (fixture) => fixture.source.check([buildCountedQuery(fixture)], signal),
       );
 
       expect(findings).toEqual([]);

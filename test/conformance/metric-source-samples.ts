@@ -1,23 +1,26 @@
 import { describe, expect, test } from 'vitest';
 import {
-  type Asking,
-  countedOf,
-  FROM,
-  HISTOGRAM,
-  latencyOf,
-  measuredOf,
-  type QueryOf,
-  type Scripted,
-  TO,
+  buildCountedQuery,
+  buildLatencyQuery,
+  buildMeasuredQuery,
+  HISTOGRAM_SERIES,
+  POLL_FROM,
+  POLL_TO,
+  type ProviderHarness,
+  type QueryBuilder,
+  type ScriptedResponse,
 } from './metric-source-subject.ts';
 
 /** Defines the tests of the samples that one poll returns, and that they contain no secrets. */
-export const sampleRules = (name: string, { signal, subject, sampleOf, playable }: Asking): void => {
+export const defineProviderSampleTests = (
+  name: string,
+  { signal, subject, sampleOf, playable }: ProviderHarness,
+): void => {
   describe(`${name}: samples`, () => {
     test("returns a query's value with its timestamp", async () => {
       const [sample] = await sampleOf({ kind: 'value', value: 0.25 });
 
-      expect(sample).toMatchObject({ metric: 'latency', arm: 'canary', kind: 'value', value: 0.25, at: TO });
+      expect(sample).toMatchObject({ metric: 'latency', arm: 'canary', kind: 'value', value: 0.25, at: POLL_TO });
     });
 
     test.each(['empty', 'nan', 'several'] as const)(
@@ -67,7 +70,7 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
           controller.abort();
           return { kind: 'silent' };
         },
-        (fixture) => fixture.source.sample([measuredOf(fixture)], FROM, TO, controller.signal),
+        (fixture) => fixture.source.sample([buildMeasuredQuery(fixture)], POLL_FROM, POLL_TO, controller.signal),
       );
 
       expect(samples).toMatchObject([{ kind: 'error', code: 'metrics-unreachable' }]);
@@ -75,7 +78,7 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
   });
 
   describe(`${name}: secrets`, () => {
-    test.each<[string, Scripted]>([
+    test.each<[string, ScriptedResponse]>([
       ['a refused query', { kind: 'invalid' }],
       ['refused credentials', { kind: 'status', status: 401 }],
       ['a server error', { kind: 'status', status: 500 }],
@@ -86,8 +89,10 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
         () => scripted,
         async (fixture) => ({
           secret: fixture.secret,
-          sample: JSON.stringify(await fixture.source.sample([measuredOf(fixture)], FROM, TO, signal)),
-          check: JSON.stringify(await fixture.source.check([measuredOf(fixture)], signal)),
+          sample: JSON.stringify(
+            await fixture.source.sample([buildMeasuredQuery(fixture)], POLL_FROM, POLL_TO, signal),
+          ),
+          check: JSON.stringify(await fixture.source.check([buildMeasuredQuery(fixture)], signal)),
         }),
       );
 
@@ -99,15 +104,15 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
 };
 
 /** Defines the sample tests for a metrics provider that stores time series and has a query language. */
-export const storedSampleRules = (name: string, { signal, subject, sampleOf }: Asking): void => {
+export const defineSeriesSampleTests = (name: string, { signal, subject, sampleOf }: ProviderHarness): void => {
   describe(`${name}: samples of time series`, () => {
     test("returns a counter's raw points with their own timestamps", async () => {
       const points = [
-        [FROM - 5_000, 7],
-        [FROM + 5_250, 9],
+        [POLL_FROM - 5_000, 7],
+        [POLL_FROM + 5_250, 9],
       ] as const;
 
-      const [sample] = await sampleOf({ kind: 'counter', points }, countedOf);
+      const [sample] = await sampleOf({ kind: 'counter', points }, buildCountedQuery);
 
       expect(sample).toMatchObject({ metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ points }] });
     });
@@ -115,22 +120,22 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
     test('returns requests and no failures if the failure counter has no series', async () => {
       const [sample] = await subject(
         (query, getFixture) =>
-          query.includes(getFixture().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[FROM, 1]] },
-        (fixture) => fixture.source.sample([countedOf(fixture)], FROM, TO, signal),
+          query.includes(getFixture().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[POLL_FROM, 1]] },
+        (fixture) => fixture.source.sample([buildCountedQuery(fixture)], POLL_FROM, POLL_TO, signal),
       );
 
-      expect(sample).toMatchObject({ kind: 'counters', requests: [{ points: [[FROM, 1]] }], failures: [] });
+      expect(sample).toMatchObject({ kind: 'counters', requests: [{ points: [[POLL_FROM, 1]] }], failures: [] });
     });
 
     test('returns no data if the counters match no series', async () => {
-      expect(await sampleOf({ kind: 'empty' }, countedOf)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
+      expect(await sampleOf({ kind: 'empty' }, buildCountedQuery)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     });
 
-    test.each<[string, QueryOf, Scripted]>([
-      ['of a value', measuredOf, { kind: 'value', value: 1 }],
-      ['of counters', countedOf, { kind: 'counter', points: [[FROM, 1]] }],
-      ['of counters that match nothing', countedOf, { kind: 'empty' }],
-      ['of a histogram', latencyOf, { kind: 'series', series: HISTOGRAM }],
+    test.each<[string, QueryBuilder, ScriptedResponse]>([
+      ['of a value', buildMeasuredQuery, { kind: 'value', value: 1 }],
+      ['of counters', buildCountedQuery, { kind: 'counter', points: [[POLL_FROM, 1]] }],
+      ['of counters that match nothing', buildCountedQuery, { kind: 'empty' }],
+      ['of a histogram', buildLatencyQuery, { kind: 'series', series: HISTOGRAM_SERIES }],
     ])('treats a partial response as an error in a sample %s', async (_name, query, answer) => {
       expect(await sampleOf({ kind: 'partial', answer }, query)).toMatchObject([
         { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('partial response') },
@@ -138,13 +143,13 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
     });
 
     test('returns an error if only the response for the failure counter is partial', async () => {
-      const points = [[FROM, 1]] as const;
+      const points = [[POLL_FROM, 1]] as const;
       const [sample] = await subject(
         (query, getFixture) =>
           query.includes(getFixture().failures)
             ? { kind: 'partial', answer: { kind: 'empty' } }
             : { kind: 'counter', points },
-        (fixture) => fixture.source.sample([countedOf(fixture)], FROM, TO, signal),
+        (fixture) => fixture.source.sample([buildCountedQuery(fixture)], POLL_FROM, POLL_TO, signal),
       );
 
       expect(sample).toMatchObject({ kind: 'error', code: 'metrics-unreachable' });
@@ -164,7 +169,8 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
       const samples = await subject(
         (query, getFixture) =>
           query.includes(getFixture().measured) ? { kind: 'value', value: 1 } : { kind: 'invalid' },
-        (fixture) => fixture.source.sample([countedOf(fixture), measuredOf(fixture)], FROM, TO, signal),
+        (fixture) =>
+          fixture.source.sample([buildCountedQuery(fixture), buildMeasuredQuery(fixture)], POLL_FROM, POLL_TO, signal),
       );
 
       expect(samples.map(({ kind }) => kind)).toEqual(['error', 'value']);

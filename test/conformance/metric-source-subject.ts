@@ -7,7 +7,7 @@ type Points = readonly (readonly [at: number, value: number])[];
 type Labels = Readonly<Record<string, string>>;
 
 /** Describes how the mock server responds to a query, in terms that every provider's mock can implement. */
-export type Scripted =
+export type ScriptedResponse =
   | { readonly kind: 'value'; readonly value: number }
   | { readonly kind: 'counter'; readonly points: Points }
   /** Several counters, or histogram buckets that differ in their `le` label. */
@@ -15,11 +15,11 @@ export type Scripted =
   | { readonly kind: 'native-histogram' }
   | { readonly kind: 'empty' | 'nan' | 'several' | 'invalid' }
   /** The server returns a result, but flags it as a partial response. */
-  | { readonly kind: 'partial'; readonly answer: Scripted }
+  | { readonly kind: 'partial'; readonly answer: ScriptedResponse }
   | { readonly kind: 'status'; readonly status: number; readonly headers?: Readonly<Record<string, string>> }
   | { readonly kind: 'silent' | 'broken' };
 
-export interface MetricSourceSubject {
+export interface ProviderFixture {
   readonly source: MetricsProvider;
   /** A secret in the provider's headers or URL. The mock server echoes it where it can. */
   readonly secret: string;
@@ -35,14 +35,14 @@ export interface MetricSourceSubject {
  * Starts a metrics provider against a mock server with scripted responses. Its timeout is short, because tests wait for
  * it.
  */
-export type StartMetricSource = (script: (query: string) => Scripted) => Promise<MetricSourceSubject>;
+export type StartProviderFixture = (script: (query: string) => ScriptedResponse) => Promise<ProviderFixture>;
 
-export const FROM = Date.parse('2026-03-01T10:00:00Z');
-export const TO = FROM + 10_000;
+export const POLL_FROM = Date.parse('2026-03-01T10:00:00Z');
+export const POLL_TO = POLL_FROM + 10_000;
 
 const COMMON_QUERY_FIELDS = { replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
 
-export const measuredOf = ({ measured, endpoint }: MetricSourceSubject): BoundQuery => ({
+export const buildMeasuredQuery = ({ measured, endpoint }: ProviderFixture): BoundQuery => ({
   ...(endpoint && { endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'latency',
@@ -50,7 +50,7 @@ export const measuredOf = ({ measured, endpoint }: MetricSourceSubject): BoundQu
   kind: 'measured',
   query: measured,
 });
-export const countedOf = ({ requests, failures, endpoint }: MetricSourceSubject): BoundQuery => ({
+export const buildCountedQuery = ({ requests, failures, endpoint }: ProviderFixture): BoundQuery => ({
   ...(endpoint && { endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'errors',
@@ -59,7 +59,7 @@ export const countedOf = ({ requests, failures, endpoint }: MetricSourceSubject)
   requests,
   failures,
 });
-export const latencyOf = ({ histogram }: MetricSourceSubject): BoundQuery => ({
+export const buildLatencyQuery = ({ histogram }: ProviderFixture): BoundQuery => ({
   ...COMMON_QUERY_FIELDS,
   metric: 'slow',
   arm: 'stable',
@@ -67,44 +67,47 @@ export const latencyOf = ({ histogram }: MetricSourceSubject): BoundQuery => ({
   histogram,
 });
 
-export const HISTOGRAM = (
+export const HISTOGRAM_SERIES = (
   [
     ['0.1', 2],
     ['0.5', 5],
     ['+Inf', 6],
   ] as const
-).map(([le, value]) => ({ labels: { pod: 'a-1', le }, points: [[FROM, value]] as const }));
+).map(([le, value]) => ({ labels: { pod: 'a-1', le }, points: [[POLL_FROM, value]] as const }));
 
-export const idsOf = (sample: Sample | undefined): readonly string[] => {
+export const listSeriesIds = (sample: Sample | undefined): readonly string[] => {
   if (sample?.kind === 'counters') return sample.requests.map(({ id }) => id);
   return sample?.kind === 'buckets' ? sample.buckets.map(({ id }) => id) : [];
 };
 
-export type QueryOf = (subject: MetricSourceSubject) => BoundQuery;
+export type QueryBuilder = (subject: ProviderFixture) => BoundQuery;
 
-type ResponseCase = [name: string, scripted: Scripted, expected: string];
+type ResponseCase = [name: string, scripted: ScriptedResponse, expected: string];
 
 /** Helpers that start a metrics provider, make one call to it, and close it. */
-export interface Asking {
+export interface ProviderHarness {
   readonly signal: AbortSignal;
   /** Filters out the responses that this kind of metrics provider cannot receive. */
   playable(rows: readonly ResponseCase[]): readonly ResponseCase[];
   subject<Value>(
-    script: (query: string, subject: () => MetricSourceSubject) => Scripted,
-    act: (subject: MetricSourceSubject) => Promise<Value>,
+    script: (query: string, subject: () => ProviderFixture) => ScriptedResponse,
+    act: (subject: ProviderFixture) => Promise<Value>,
   ): Promise<Value>;
-  sampleOf(scripted: Scripted, query?: QueryOf): Promise<readonly Sample[]>;
-  historyOf(scripted: Scripted, query?: QueryOf, from?: number): Promise<readonly Sample[]>;
-  checkOf(scripted: Scripted, query?: QueryOf): Promise<ProviderCheckResult>;
+  sampleOf(scripted: ScriptedResponse, query?: QueryBuilder): Promise<readonly Sample[]>;
+  historyOf(scripted: ScriptedResponse, query?: QueryBuilder, from?: number): Promise<readonly Sample[]>;
+  checkOf(scripted: ScriptedResponse, query?: QueryBuilder): Promise<ProviderCheckResult>;
 }
 
-export const asking = (start: StartMetricSource, impossibleResponses: readonly string[] = []): Asking => {
+export const createProviderHarness = (
+  start: StartProviderFixture,
+  impossibleResponses: readonly string[] = [],
+): ProviderHarness => {
   const runWithFixture = async <Value>(
-    script: (query: string, subject: () => MetricSourceSubject) => Scripted,
-    act: (subject: MetricSourceSubject) => Promise<Value>,
+    script: (query: string, subject: () => ProviderFixture) => ScriptedResponse,
+    act: (subject: ProviderFixture) => Promise<Value>,
   ): Promise<Value> => {
-    let fixture: MetricSourceSubject | null = null;
-    const getFixture = (): MetricSourceSubject => {
+    let fixture: ProviderFixture | null = null;
+    const getFixture = (): ProviderFixture => {
       if (fixture === null) throw new Error('asked before it was started');
       return fixture;
     };
@@ -116,17 +119,21 @@ export const asking = (start: StartMetricSource, impossibleResponses: readonly s
     }
   };
   const signal = new AbortController().signal;
-  const runSample = (scripted: Scripted, buildQuery = measuredOf): Promise<readonly Sample[]> =>
+  const runSample = (scripted: ScriptedResponse, buildQuery = buildMeasuredQuery): Promise<readonly Sample[]> =>
     runWithFixture(
       () => scripted,
-      (fixture) => fixture.source.sample([buildQuery(fixture)], FROM, TO, signal),
+      (fixture) => fixture.source.sample([buildQuery(fixture)], POLL_FROM, POLL_TO, signal),
     );
-  const runHistory = (scripted: Scripted, buildQuery = countedOf, from = FROM): Promise<readonly Sample[]> =>
+  const runHistory = (
+    scripted: ScriptedResponse,
+    buildQuery = buildCountedQuery,
+    from = POLL_FROM,
+  ): Promise<readonly Sample[]> =>
     runWithFixture(
       () => scripted,
-      (fixture) => fixture.source.history([buildQuery(fixture)], from, TO, signal),
+      (fixture) => fixture.source.history([buildQuery(fixture)], from, POLL_TO, signal),
     );
-  const runCheck = (scripted: Scripted, buildQuery = measuredOf) =>
+  const runCheck = (scripted: ScriptedResponse, buildQuery = buildMeasuredQuery) =>
     runWithFixture(
       () => scripted,
       (fixture) => fixture.source.check([buildQuery(fixture)], signal),

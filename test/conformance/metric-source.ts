@@ -1,28 +1,28 @@
-import { checkRules, storedCheckRules } from './metric-source-checks.ts';
-import { sampleRules, storedSampleRules } from './metric-source-samples.ts';
-import { seriesRules } from './metric-source-series.ts';
-import { asking, type StartMetricSource } from './metric-source-subject.ts';
+import { defineProviderCheckTests, defineSeriesCheckTests } from './metric-source-checks.ts';
+import { defineProviderSampleTests, defineSeriesSampleTests } from './metric-source-samples.ts';
+import { defineReplicaHistogramAndHistoryTests } from './metric-source-series.ts';
+import { createProviderHarness, type StartProviderFixture } from './metric-source-subject.ts';
 
 /** Defines the tests that every metrics provider with time series must pass, whatever it reads from. */
-export const metricSourceConformance = (name: string, start: StartMetricSource): void => {
-  const harness = asking(start);
-  sampleRules(name, harness);
-  storedSampleRules(name, harness);
-  seriesRules(name, harness);
-  storedCheckRules(name, harness);
-  checkRules(name, harness);
+export const defineSeriesProviderConformanceTests = (name: string, start: StartProviderFixture): void => {
+  const harness = createProviderHarness(start);
+  defineProviderSampleTests(name, harness);
+  defineSeriesSampleTests(name, harness);
+  defineReplicaHistogramAndHistoryTests(name, harness);
+  defineSeriesCheckTests(name, harness);
+  defineProviderCheckTests(name, harness);
 };
 
 /**
  * Defines the subset of the tests for a metrics provider that returns single values. `impossibleResponses` names the
  * cases to skip.
  */
-export const oneNumberConformance = (
+export const defineSingleValueProviderConformanceTests = (
   name: string,
   impossibleResponses: readonly string[],
-  start: StartMetricSource,
+  start: StartProviderFixture,
 ): void => {
-  const harness = asking(start, impossibleResponses);
-  sampleRules(name, harness);
-  checkRules(name, harness);
+  const harness = createProviderHarness(start, impossibleResponses);
+  defineProviderSampleTests(name, harness);
+  defineProviderCheckTests(name, harness);
 };

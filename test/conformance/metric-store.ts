@@ -10,14 +10,14 @@ import { createHttpClient } from '../../src/system/http/http.ts';
  * few times. The histogram has the bounds 0.25 and 0.5, and the labels are `namespace`, `pod` and `code`. The
  * application still gets traffic.
  */
-export interface LiveStore {
+export interface LivePrometheus {
   readonly url: string;
   readonly namespace: string;
   readonly scrapeIntervalMs: number;
 }
 
 interface PrometheusTestContext {
-  store: LiveStore;
+  store: LivePrometheus;
   source: MetricsProvider;
   /** A time up to which all points have been ingested. */
   now: number;
@@ -39,7 +39,7 @@ const indexSeriesById = <One extends Series>(seriesList: readonly One[]): Readon
  * Defines tests that run against both a real Prometheus-compatible server and the sandbox's. The provider must read
  * both alike.
  */
-export const metricStoreConformance = (open: () => Promise<LiveStore>): void => {
+export const definePrometheusServerConformanceTests = (open: () => Promise<LivePrometheus>): void => {
   const context = {} as PrometheusTestContext;
   const common = {
     metric: 'm',

@@ -2,12 +2,12 @@ import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { routers } from '../../src/routers/index.ts';
 import type { BasisPoints } from '../../src/util/units.ts';
-import { targetOf } from '../unit/routers/routes.ts';
-import { driverOf, unmark } from './router-fixture.ts';
-import { objectAt, type Placed, type World, worldOf } from './world.ts';
+import { buildRouterTarget } from '../unit/routers/routes.ts';
+import { createRouterDriver, removeFencingTokens } from './router-fixture.ts';
+import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject, type SnapshotEntry } from './world.ts';
 
 /** A snapshot of the user's objects at one stage of a release. */
-export interface Stage {
+export interface RouteStage {
   /** A label for the stage, such as `at 25 %`. */
   readonly what: string;
   /** The canary's share of traffic, from 0 to 1. */
@@ -15,10 +15,10 @@ export interface Stage {
   readonly objects: readonly KubeObject[];
 }
 
-export interface Release {
+export interface SimulatedRouteRelease {
   /** The router's findings before the first write. */
   readonly findings: readonly { readonly severity: string; readonly message: string }[];
-  readonly stages: readonly Stage[];
+  readonly stages: readonly RouteStage[];
 }
 
 const WEIGHTS: readonly BasisPoints[] = [0, 500, 2500, 10_000];
@@ -27,17 +27,21 @@ const WEIGHTS: readonly BasisPoints[] = [0, 500, 2500, 10_000];
  * Simulates a router's writes to a route of the Service `shop/checkout`, from before the release until after it. It
  * runs even if the router's check rejects the route.
  */
-export const releaseOf = (name: string, route: ObjectRef, entries: readonly Placed[]): Release => {
+export const simulateRouteRelease = (
+  name: string,
+  route: ObjectRef,
+  entries: readonly SnapshotEntry[],
+): SimulatedRouteRelease => {
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
-  const target = targetOf([route], { router: name });
+  const target = buildRouterTarget([route], { router: name });
   const guard = createFencingGuard('shop', 'checkout', 'token', 'r-1');
-  const driver = driverOf({ router, target, written: [route] }, guard);
-  const before = worldOf(entries);
-  const captureStage = (label: string, weight: BasisPoints, world: World): Stage => ({
+  const driver = createRouterDriver({ router, target, written: [route] }, guard);
+  const before = createClusterSnapshot(entries);
+  const captureStage = (label: string, weight: BasisPoints, world: ClusterSnapshot): RouteStage => ({
     what: label,
     canary: weight / 10_000,
-    objects: entries.map(({ ref }) => objectAt(world, ref)),
+    objects: entries.map(({ ref }) => getSnapshotObject(world, ref)),
   });
   const stages = [captureStage('before', 0, before)];
   const { world, original } = driver.start(before);
@@ -48,7 +52,7 @@ export const releaseOf = (name: string, route: ObjectRef, entries: readonly Plac
   }
   snapshot = driver.back(snapshot, original);
   stages.push(captureStage('back at 0 %', 0, snapshot));
-  snapshot = unmark(driver.restore(snapshot, original), [route], [guard.holder.key, guard.wayBack.key]);
+  snapshot = removeFencingTokens(driver.restore(snapshot, original), [route], [guard.holder.key, guard.wayBack.key]);
   stages.push(captureStage('after', 0, snapshot));
   return { findings: router.check(driver.read(before), target), stages };
 };

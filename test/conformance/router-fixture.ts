@@ -9,8 +9,15 @@ import type { ReasonCode } from '../../src/model/reason.ts';
 import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
-import type { OneBackend } from './router-one-backend.ts';
-import { type OnWrite, objectAt, seenOf, sendAll, type World, write } from './world.ts';
+import type { SecondBackendEffects } from './router-one-backend.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  readSnapshotIntoCache,
+  type WriteHook,
+  withUpdatedObject,
+} from './world.ts';
 
 /** Describes a router and its objects for the conformance suite, independently of the router's own code. */
 export interface RouterFixture {
@@ -28,26 +35,26 @@ export interface RouterFixture {
   /**
    * A snapshot that is ready for a rollout. The controller has accepted the routes, and they have no fencing tokens.
    */
-  readonly world: World;
+  readonly world: ClusterSnapshot;
   /** Generates random snapshots that are ready for a rollout, like `world`. */
-  readonly worlds: fc.Arbitrary<World>;
+  readonly worlds: fc.Arbitrary<ClusterSnapshot>;
   /** Weights that the router can express exactly, in ascending order and in basis points. */
   readonly weights: readonly BasisPoints[];
-  readonly onWrite?: OnWrite;
+  readonly onWrite?: WriteHook;
   /**
    * Returns a sentence for each reason why the real controller or its schema would reject a written object. The suite
    * calls it after every write. Base it on the controller's source or documentation, and cite that in a comment.
    */
   readonly faults: (object: KubeObject) => readonly string[];
   /** Simulates the controller catching up with the spec. */
-  readonly settle: (world: World) => World;
+  readonly settle: (world: ClusterSnapshot) => ClusterSnapshot;
   /**
    * Simulates the controller rejecting the route, and gives the expected reason code. Null if the router cannot detect
    * a rejection.
    */
-  readonly refuse: { readonly world: (world: World) => World; readonly code: ReasonCode } | null;
+  readonly refuse: { readonly world: (world: ClusterSnapshot) => ClusterSnapshot; readonly code: ReasonCode } | null;
   /** Returns the native weights of stable and the canary, for each place that splits traffic. */
-  readonly splits: (world: World) => readonly { readonly stable: number; readonly canary: number }[];
+  readonly splits: (world: ClusterSnapshot) => readonly { readonly stable: number; readonly canary: number }[];
   /** Returns the object without the fields that the router owns. The router must never change this part. */
   readonly foreign: (object: KubeObject) => unknown;
   /**
@@ -69,15 +76,15 @@ export interface RouterFixture {
    */
   readonly wholeText?: boolean;
   /** Describes how adding the canary backend affects each of the user's route settings. */
-  readonly oneBackend?: OneBackend;
+  readonly oneBackend?: SecondBackendEffects;
 }
 
 /**
  * Creates a write hook that applies the API server's defaults, and fails the test if the controller would reject the
  * result.
  */
-export const checkedWrite =
-  ({ onWrite, faults }: Partial<Pick<RouterFixture, 'onWrite' | 'faults'>>): OnWrite =>
+export const createValidatingWriteHook =
+  ({ onWrite, faults }: Partial<Pick<RouterFixture, 'onWrite' | 'faults'>>): WriteHook =>
   (object) => {
     const written = onWrite?.(object) ?? object;
     const violations = faults?.(written) ?? [];
@@ -89,40 +96,43 @@ type RouterDriverOptions = Pick<RouterFixture, 'router' | 'target' | 'written' |
   Partial<Pick<RouterFixture, 'onWrite' | 'faults'>>;
 
 /** Creates helpers that call a router as a rollout would, and apply its requests to an in-memory snapshot. */
-export const driverOf = ({ router, target, written, kept, ...fixture }: RouterDriverOptions, guard: FencingGuard) => {
-  const onWrite = checkedWrite(fixture);
-  const readCache = (world: World) => seenOf(world, router.reads(target));
-  const addFencingTokens = (world: World): World =>
+export const createRouterDriver = (
+  { router, target, written, kept, ...fixture }: RouterDriverOptions,
+  guard: FencingGuard,
+) => {
+  const onWrite = createValidatingWriteHook(fixture);
+  const readCache = (world: ClusterSnapshot) => readSnapshotIntoCache(world, router.reads(target));
+  const addFencingTokens = (world: ClusterSnapshot): ClusterSnapshot =>
     filterExistingRefs(world, [...(kept ?? []), ...written]).reduce((snapshot, ref) => {
-      const object = objectAt(snapshot, ref);
+      const object = getSnapshotObject(snapshot, ref);
       const field = getFencingTokenField(object.kind);
       const tokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-      return write(snapshot, ref, {
+      return withUpdatedObject(snapshot, ref, {
         ...object,
         metadata: { ...object.metadata, [field]: { ...object.metadata[field], ...tokens } },
       });
     }, world);
-  const planWeight = (world: World, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
+  const planWeight = (world: ClusterSnapshot, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
     const result = router.plan(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
-  const setWeight = (world: World, weight: BasisPoints, original: Json): World =>
-    sendAll(world, planWeight(world, weight, original), onWrite);
-  const rollBack = (world: World, original: Json): World =>
-    sendAll(world, router.planRollback(readCache(world), target, guard, original), onWrite);
-  const restoreRoutes = (world: World, original: Json): World =>
-    sendAll(world, router.restore(readCache(world), target, original, guard), onWrite);
-  const readWeight = (world: World, original: Json): BasisPoints | string => {
+  const setWeight = (world: ClusterSnapshot, weight: BasisPoints, original: Json): ClusterSnapshot =>
+    applyRequestsOrThrow(world, planWeight(world, weight, original), onWrite);
+  const rollBack = (world: ClusterSnapshot, original: Json): ClusterSnapshot =>
+    applyRequestsOrThrow(world, router.planRollback(readCache(world), target, guard, original), onWrite);
+  const restoreRoutes = (world: ClusterSnapshot, original: Json): ClusterSnapshot =>
+    applyRequestsOrThrow(world, router.restore(readCache(world), target, original, guard), onWrite);
+  const readWeight = (world: ClusterSnapshot, original: Json): BasisPoints | string => {
     const current = router.current(readCache(world), target, original);
     return current.ok ? current.value.canary : current.problem;
   };
-  const startRollout = (world: World) => ({
+  const startRollout = (world: ClusterSnapshot) => ({
     original: router.original(readCache(world), target),
     world: addFencingTokens(world),
   });
   /** Starts a rollout. If the router creates its own objects, also creates them at weight 0. */
-  const startWithRouterObjects = (world: World) => {
+  const startWithRouterObjects = (world: ClusterSnapshot) => {
     const started = startRollout(world);
     return kept === undefined ? started : { ...started, world: setWeight(started.world, 0, started.original) };
   };
@@ -139,16 +149,20 @@ export const driverOf = ({ router, target, written, kept, ...fixture }: RouterDr
   };
 };
 
-const filterExistingRefs = (world: World, refs: readonly ObjectRef[]): readonly ObjectRef[] =>
+const filterExistingRefs = (world: ClusterSnapshot, refs: readonly ObjectRef[]): readonly ObjectRef[] =>
   refs.filter((ref) => world.has(toCacheKey(ref)));
 
 /** Removes fencing tokens from the objects, as the end of a rollout does. */
-export const unmark = (world: World, written: readonly ObjectRef[], keys: readonly string[]): World =>
+export const removeFencingTokens = (
+  world: ClusterSnapshot,
+  written: readonly ObjectRef[],
+  keys: readonly string[],
+): ClusterSnapshot =>
   filterExistingRefs(world, written).reduce((snapshot, ref) => {
-    const object = objectAt(snapshot, ref);
+    const object = getSnapshotObject(snapshot, ref);
     const field = getFencingTokenField(object.kind);
     const remaining = Object.entries(object.metadata[field] ?? {}).filter(([key]) => !keys.includes(key));
-    return write(snapshot, ref, {
+    return withUpdatedObject(snapshot, ref, {
       ...object,
       metadata: { ...object.metadata, [field]: Object.fromEntries(remaining) },
     });
@@ -158,10 +172,10 @@ export const unmark = (world: World, written: readonly ObjectRef[], keys: readon
  * Returns the parts of each object that the router's `restore` must reproduce: everything but the status, server-set
  * metadata and the rollout's annotations. A missing object yields null.
  */
-export const specs = (world: World, refs: readonly ObjectRef[]): unknown =>
+export const getRestorableContent = (world: ClusterSnapshot, refs: readonly ObjectRef[]): unknown =>
   refs.map((ref) => {
     if (!world.has(toCacheKey(ref))) return null;
-    const { metadata, status: _status, ...content } = objectAt(world, ref);
+    const { metadata, status: _status, ...content } = getSnapshotObject(world, ref);
     const annotations = Object.entries(metadata.annotations ?? {}).filter(
       ([key]) => !key.startsWith(ANNOTATION_PREFIX),
     );
@@ -169,22 +183,28 @@ export const specs = (world: World, refs: readonly ObjectRef[]): unknown =>
   });
 
 /** A finding's expected rule id, and a pattern for the objects, fields or numbers in its message. */
-export interface Expected {
+export interface ExpectedRouteFinding {
   readonly rule: RuleId;
   readonly data?: RegExp | undefined;
 }
 
-type InvalidRouteCase = Expected & { readonly name: string; readonly world: World };
+type InvalidRouteCase = ExpectedRouteFinding & { readonly name: string; readonly world: ClusterSnapshot };
 
-export const wrong = (name: string, world: World, rule: RuleId, data?: RegExp): InvalidRouteCase => ({
+export const buildInvalidRouteCase = (
+  name: string,
+  world: ClusterSnapshot,
+  rule: RuleId,
+  data?: RegExp,
+): InvalidRouteCase => ({
   name,
   world,
   rule,
   data,
 });
 
-export const findingOf = ({ rule, data }: Expected): unknown =>
+export const buildFindingMatcher = ({ rule, data }: ExpectedRouteFinding): unknown =>
   expect.objectContaining({ rule, message: expect.stringMatching(data ?? /./) });
 
 /** Formats a finding as `warning rule-id message`, so that one pattern can match both its rule and its message. */
-export const lineOf = (finding?: Finding): string => `${finding?.severity} ${finding?.rule} ${finding?.message}`;
+export const formatRouteFindingLine = (finding?: Finding): string =>
+  `${finding?.severity} ${finding?.rule} ${finding?.message}`;

@@ -4,18 +4,24 @@ import type { ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/model/plan.ts';
 import type { Traffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
-import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
-import { send, sendAll, type World } from './world.ts';
+import {
+  createRouterDriver,
+  createValidatingWriteHook,
+  getRestorableContent,
+  type RouterFixture,
+  removeFencingTokens,
+} from './router-fixture.ts';
+import { applyRequestsOrThrow, type ClusterSnapshot, tryApplyRequest } from './world.ts';
 
 const buildMirrorTraffic = (canary: number, mirror: number): Traffic => ({ canary, cohort: null, mirror });
 
 /** Defines the conformance tests for a router that can mirror requests to the canary. */
-export const mirrorConformance = (fixture: RouterFixture): void => {
+export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
   const { router, world, weights, written } = fixture;
   const target: Target = { ...fixture.target, mirrors: true };
-  const onWrite = checkedWrite(fixture);
+  const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf({ ...fixture, target }, guard);
+  const driver = createRouterDriver({ ...fixture, target }, guard);
   const userRefs: readonly ObjectRef[] = fixture.kept ?? written;
   const [firstWeight = 0] = weights;
   const errors = router.check(driver.read(world), target).filter(({ severity }) => severity === 'error');
@@ -26,12 +32,12 @@ export const mirrorConformance = (fixture: RouterFixture): void => {
     });
     return;
   }
-  const setTraffic = (snapshot: World, traffic: Traffic, original: Json): World => {
+  const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot => {
     const planned = router.plan(driver.read(snapshot), target, traffic, guard, original);
     if (!planned.ok) throw new Error(planned.problem);
-    return sendAll(snapshot, planned.value, onWrite);
+    return applyRequestsOrThrow(snapshot, planned.value, onWrite);
   };
-  const readTraffic = (snapshot: World, original: Json): unknown => {
+  const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {
     const current = router.current(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
@@ -60,9 +66,11 @@ export const mirrorConformance = (fixture: RouterFixture): void => {
 
       for (const requests of [deferredRollback, rollback]) {
         expect(requests.length).toBeGreaterThan(0);
-        expect(readTraffic(sendAll(snapshot, requests, onWrite), original)).toEqual(buildMirrorTraffic(0, 0));
-        const committed = unmark(snapshot, userRefs, [guard.wayBack.key]);
-        for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
+        expect(readTraffic(applyRequestsOrThrow(snapshot, requests, onWrite), original)).toEqual(
+          buildMirrorTraffic(0, 0),
+        );
+        const committed = removeFencingTokens(snapshot, userRefs, [guard.wayBack.key]);
+        for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
       }
     });
 
@@ -70,9 +78,11 @@ export const mirrorConformance = (fixture: RouterFixture): void => {
       const { world: started, original } = driver.start(world);
       const snapshot = setTraffic(started, buildMirrorTraffic(0, 2000), original);
 
-      expect(specs(driver.restore(snapshot, original), userRefs)).toEqual(specs(started, userRefs));
-      expect(specs(driver.restore(driver.back(snapshot, original), original), userRefs)).toEqual(
-        specs(started, userRefs),
+      expect(getRestorableContent(driver.restore(snapshot, original), userRefs)).toEqual(
+        getRestorableContent(started, userRefs),
+      );
+      expect(getRestorableContent(driver.restore(driver.back(snapshot, original), original), userRefs)).toEqual(
+        getRestorableContent(started, userRefs),
       );
     });
   });

@@ -1,13 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
-import { driverOf, type Expected, findingOf, type RouterFixture } from './router-fixture.ts';
-import type { World } from './world.ts';
+import {
+  buildFindingMatcher,
+  createRouterDriver,
+  type ExpectedRouteFinding,
+  type RouterFixture,
+} from './router-fixture.ts';
+import type { ClusterSnapshot } from './world.ts';
 
 /**
  * A route setting that users may have made while stable was the only backend. Adding the canary backend must not change
  * its effect.
  */
-export type Setting =
+export type BackendSetting =
   | 'authentication'
   | 'rewrites'
   | 'stickiness'
@@ -22,7 +27,7 @@ export type Setting =
  * Describes the effect of adding the canary backend on one setting. `source` cites the file and version, or the page,
  * that shows it.
  */
-export type Fares =
+export type SecondBackendEffect =
   /** The router lacks the setting, or the setting does not depend on the number or names of the backends. */
   | { readonly how: 'not touched'; readonly source: string }
   /**
@@ -32,44 +37,44 @@ export type Fares =
   | {
       readonly how: 'with each backend';
       readonly source: string;
-      readonly world: World;
-      readonly read: (world: World, service: string) => unknown;
+      readonly world: ClusterSnapshot;
+      readonly read: (world: ClusterSnapshot, service: string) => unknown;
     }
   /**
    * The setting would change for stable's users or be missing on the canary, so the route is rejected before the first
    * write.
    */
-  | ({ readonly how: 'refused'; readonly source: string; readonly world: World } & Expected)
+  | ({ readonly how: 'refused'; readonly source: string; readonly world: ClusterSnapshot } & ExpectedRouteFinding)
   /** Users will notice an unavoidable change, so the pre-flight check warns about it. */
-  | ({ readonly how: 'warned of'; readonly source: string; readonly world: World } & Expected);
+  | ({ readonly how: 'warned of'; readonly source: string; readonly world: ClusterSnapshot } & ExpectedRouteFinding);
 
-export type OneBackend = Readonly<Record<Setting, Fares>>;
+export type SecondBackendEffects = Readonly<Record<BackendSetting, SecondBackendEffect>>;
 
 /** Defines tests that adding the canary backend does not change how stable is served. */
-export const oneBackendConformance = (fixture: RouterFixture): void => {
+export const defineSecondBackendTests = (fixture: RouterFixture): void => {
   const { oneBackend } = fixture;
   // Vitest fails a `describe` block that has no tests.
   if (oneBackend !== undefined && Object.values(oneBackend).some(({ how }) => how !== 'not touched'))
     describe('adding the canary as a second backend', () => defineBackendSettingTests(fixture, oneBackend));
 };
 
-const defineBackendSettingTests = (fixture: RouterFixture, settings: OneBackend): void => {
+const defineBackendSettingTests = (fixture: RouterFixture, settings: SecondBackendEffects): void => {
   const { router, target, weights } = fixture;
   const { service, canaryService } = target;
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf(fixture, guard);
-  const listFindings = (world: World, severity: 'error' | 'warning') =>
+  const driver = createRouterDriver(fixture, guard);
+  const listFindings = (world: ClusterSnapshot, severity: 'error' | 'warning') =>
     router.check(driver.read(world), target).filter((finding) => finding.severity === severity);
 
   for (const [setting, effect] of Object.entries(settings)) {
     if (effect.how === 'refused')
       test(`rejects a route whose ${setting} would change with a second backend`, () => {
-        expect(listFindings(effect.world, 'error')).toContainEqual(findingOf(effect));
+        expect(listFindings(effect.world, 'error')).toContainEqual(buildFindingMatcher(effect));
       });
     if (effect.how === 'warned of')
       test(`warns that a second backend changes the route's ${setting}`, () => {
         expect(listFindings(effect.world, 'error')).toEqual([]);
-        expect(listFindings(effect.world, 'warning')).toContainEqual(findingOf(effect));
+        expect(listFindings(effect.world, 'warning')).toContainEqual(buildFindingMatcher(effect));
       });
     if (effect.how === 'with each backend')
       test(`copies stable's ${setting} to the canary at every weight, and leaves stable's unchanged`, () => {

@@ -4,8 +4,20 @@ import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/ob
 import type { Target } from '../../src/model/plan.ts';
 import type { Cohort, Traffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
-import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
-import { objectAt, send, sendAll, type World, write } from './world.ts';
+import {
+  createRouterDriver,
+  createValidatingWriteHook,
+  getRestorableContent,
+  type RouterFixture,
+  removeFencingTokens,
+} from './router-fixture.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  tryApplyRequest,
+  withUpdatedObject,
+} from './world.ts';
 
 const COHORTS: readonly Cohort[] = [
   { kind: 'header', name: 'x-canary', value: 'always' },
@@ -28,9 +40,9 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
         ? { cohort, own: null, match: true }
         : { cohort, own: router.preview?.ownPod === true ? PREVIEW_POD : null },
   };
-  const onWrite = checkedWrite(fixture);
+  const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf({ ...fixture, target }, guard);
+  const driver = createRouterDriver({ ...fixture, target }, guard);
   const createdRefs: readonly ObjectRef[] = router.creates?.(target) ?? [];
   const userRefs: readonly ObjectRef[] = kept ?? written;
   const fencedRefs = [...userRefs, ...createdRefs];
@@ -40,14 +52,14 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
     cohort: isOpen ? cohort : null,
     mirror: 0,
   });
-  const planTraffic = (snapshot: World, traffic: Traffic, original: Json): readonly WriteRequest[] => {
+  const planTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): readonly WriteRequest[] => {
     const result = router.plan(driver.read(snapshot), target, traffic, guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
-  const setTraffic = (snapshot: World, traffic: Traffic, original: Json): World =>
-    sendAll(snapshot, planTraffic(snapshot, traffic, original), onWrite);
-  const readTraffic = (snapshot: World, original: Json): unknown => {
+  const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot =>
+    applyRequestsOrThrow(snapshot, planTraffic(snapshot, traffic, original), onWrite);
+  const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {
     const current = router.current(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
@@ -64,7 +76,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
         ];
 
         expect([...after.keys()].sort()).toEqual([...neverMatched.keys()].sort());
-        expect(specs(after, userRefs)).toEqual(specs(neverMatched, userRefs));
+        expect(getRestorableContent(after, userRefs)).toEqual(getRestorableContent(neverMatched, userRefs));
       });
 
     test('routes the cohort to the new version at weight 0 and at higher weights', () => {
@@ -92,11 +104,11 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
       const { world: started, original } = driver.start(world);
       for (const weight of [0, firstWeight]) {
         const open = setTraffic(started, buildTraffic(weight), original);
-        const takenOver = driverOf(
+        const takenOver = createRouterDriver(
           { ...fixture, target },
           { ...guard, holder: { ...guard.holder, value: 'token-2' } },
         ).claim(open);
-        const committed = unmark(open, fencedRefs, [guard.wayBack.key]);
+        const committed = removeFencingTokens(open, fencedRefs, [guard.wayBack.key]);
         for (const requests of [
           router.planRollback(driver.read(open), target, guard, original),
           // The deferred rollback is skipped at weight 0, because some routers add the canary backend only with the
@@ -106,10 +118,10 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
           expect(requests.length).toBeGreaterThan(0);
           // Each object gets one write, so no proxy sees a route with rolled-back weights and an open preview.
           expect(new Set(requests.map(({ ref }) => toCacheKey(ref))).size).toBe(requests.length);
-          const rolledBack = sendAll(takenOver, requests, onWrite);
+          const rolledBack = applyRequestsOrThrow(takenOver, requests, onWrite);
           expect(readTraffic(rolledBack, original)).toEqual(buildTraffic(0, false));
           expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
-          for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
+          for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
         }
       }
     });
@@ -120,7 +132,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
 
       for (const snapshot of [open, driver.back(open, original)]) {
         const restored = driver.restore(snapshot, original);
-        expect(specs(restored, userRefs)).toEqual(specs(started, userRefs));
+        expect(getRestorableContent(restored, userRefs)).toEqual(getRestorableContent(started, userRefs));
         for (const ref of createdRefs) expect(restored.has(toCacheKey(ref))).toBe(false);
         expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
       }
@@ -128,8 +140,9 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
 
     test("does not mistake the cohort's rule or route for one that the user added", () => {
       const { world: started, original } = driver.start(world);
-      const listFindings = (snapshot: World): unknown => router.check(driver.read(snapshot), target, original);
-      const listCandidateRoutes = (snapshot: World): unknown =>
+      const listFindings = (snapshot: ClusterSnapshot): unknown =>
+        router.check(driver.read(snapshot), target, original);
+      const listCandidateRoutes = (snapshot: ClusterSnapshot): unknown =>
         router.candidates([...snapshot.values()], { namespace: target.namespace, name: target.service ?? '' });
 
       for (const weight of [0, firstWeight]) {
@@ -146,22 +159,24 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
 
     test("lets the next run restore the user's objects after a kill between any two writes", () => {
       const { world: started, original } = driver.start(world);
-      const nextRunDriver = driverOf(
+      const nextRunDriver = createRouterDriver(
         { ...fixture, target, written: [...written, ...createdRefs] },
         { ...guard, holder: { ...guard.holder, value: 'token-2' } },
       );
       const steps = [buildTraffic(0), buildTraffic(firstWeight), buildTraffic(secondWeight, false), buildTraffic(0)];
-      const crashPoints: World[] = [started];
+      const crashPoints: ClusterSnapshot[] = [started];
       for (const step of steps)
         for (const request of planTraffic(crashPoints.at(-1) ?? started, step, original))
-          crashPoints.push(sendAll(crashPoints.at(-1) ?? started, [request], onWrite));
+          crashPoints.push(applyRequestsOrThrow(crashPoints.at(-1) ?? started, [request], onWrite));
 
       for (const crashPoint of crashPoints) {
         const rolledBack = nextRunDriver.back(nextRunDriver.claim(crashPoint), original);
-        expect(specs(nextRunDriver.restore(rolledBack, original), userRefs)).toEqual(specs(started, userRefs));
-        expect(specs(nextRunDriver.restore(nextRunDriver.claim(crashPoint), original), userRefs)).toEqual(
-          specs(started, userRefs),
+        expect(getRestorableContent(nextRunDriver.restore(rolledBack, original), userRefs)).toEqual(
+          getRestorableContent(started, userRefs),
         );
+        expect(
+          getRestorableContent(nextRunDriver.restore(nextRunDriver.claim(crashPoint), original), userRefs),
+        ).toEqual(getRestorableContent(started, userRefs));
         for (const ref of createdRefs)
           expect(nextRunDriver.restore(rolledBack, original).has(toCacheKey(ref))).toBe(false);
       }
@@ -170,10 +185,13 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
     for (const [index, insert] of inserts.entries())
       test(`removes the cohort's rule after another writer's insertion ${index}, and keeps the insertion`, () => {
         const { world: started, original } = driver.start(world);
-        const applyInsertion = (snapshot: World): World =>
-          written.reduce((updated, ref) => write(updated, ref, insert(objectAt(updated, ref)), onWrite), snapshot);
-        const getUserOwnedParts = (snapshot: World): unknown =>
-          userRefs.map((ref) => fixture.foreign(objectAt(snapshot, ref)));
+        const applyInsertion = (snapshot: ClusterSnapshot): ClusterSnapshot =>
+          written.reduce(
+            (updated, ref) => withUpdatedObject(updated, ref, insert(getSnapshotObject(updated, ref)), onWrite),
+            snapshot,
+          );
+        const getUserOwnedParts = (snapshot: ClusterSnapshot): unknown =>
+          userRefs.map((ref) => fixture.foreign(getSnapshotObject(snapshot, ref)));
         const [closed, open] = [false, true].map((isOpen) =>
           applyInsertion(setTraffic(started, buildTraffic(firstWeight, isOpen), original)),
         );
@@ -190,13 +208,13 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
     test('does not let a run that lost the lock start cohort routing', () => {
       const { world: started, original } = driver.start(world);
       const entered = setTraffic(started, buildTraffic(0, false), original);
-      const takenOver = driverOf(
+      const takenOver = createRouterDriver(
         { ...fixture, target },
         { ...guard, holder: { ...guard.holder, value: 'token-2' } },
       ).claim(entered);
 
       for (const request of planTraffic(entered, buildTraffic(0), original)) {
-        const after = send(takenOver, request, onWrite) ?? takenOver;
+        const after = tryApplyRequest(takenOver, request, onWrite) ?? takenOver;
         expect(readTraffic(after, original)).toEqual(buildTraffic(0, false));
       }
     });
@@ -207,14 +225,14 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
  * Defines the `preview` and `match` tests for a router. If the route cannot match a cohort, tests only that it is
  * rejected.
  */
-export const previewConformance = (fixture: RouterFixture): void => {
+export const defineRouterPreviewTests = (fixture: RouterFixture): void => {
   const { router, target, world } = fixture;
   if (router.preview === undefined) return;
   const previewPod = router.preview.ownPod ? PREVIEW_POD : null;
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   for (const cohort of COHORTS) {
     const previewTarget = { ...target, preview: { cohort, own: previewPod } };
-    const cache = driverOf({ ...fixture, target: previewTarget }, guard).read(world);
+    const cache = createRouterDriver({ ...fixture, target: previewTarget }, guard).read(world);
     if (router.check(cache, previewTarget).every(({ severity }) => severity !== 'error'))
       for (const use of ['preview', 'match'] as const) defineCohortRoutingTests(fixture, cohort, use);
     else
@@ -222,7 +240,9 @@ export const previewConformance = (fixture: RouterFixture): void => {
         const errors = router.check(cache, previewTarget).filter(({ severity }) => severity === 'error');
         expect(errors.map(({ rule }) => rule)).toContain('preview-route-unsupported');
         expect(
-          router.check(driverOf(fixture, guard).read(world), target).filter(({ severity }) => severity === 'error'),
+          router
+            .check(createRouterDriver(fixture, guard).read(world), target)
+            .filter(({ severity }) => severity === 'error'),
         ).toEqual([]);
       });
   }

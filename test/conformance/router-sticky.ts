@@ -4,44 +4,50 @@ import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { Target } from '../../src/model/plan.ts';
 import { type Traffic, toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
-import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
-import { send, sendAll, type World } from './world.ts';
+import {
+  createRouterDriver,
+  createValidatingWriteHook,
+  getRestorableContent,
+  type RouterFixture,
+  removeFencingTokens,
+} from './router-fixture.ts';
+import { applyRequestsOrThrow, type ClusterSnapshot, tryApplyRequest } from './world.ts';
 
-export const COOKIE = { name: 'canary-0123456789', maxAge: 90_000 } as const;
+export const TEST_STICKY_COOKIE = { name: 'canary-0123456789', maxAge: 90_000 } as const;
 
-export const pinned = (canary: number): Traffic => ({ ...toWeightOnlyTraffic(canary), sticky: true });
+export const buildStickyTraffic = (canary: number): Traffic => ({ ...toWeightOnlyTraffic(canary), sticky: true });
 
 /** Defines the conformance tests for a router that supports `sticky`. */
-export const stickyConformance = (fixture: RouterFixture): void => {
+export const defineRouterStickyTests = (fixture: RouterFixture): void => {
   const { router, world, worlds, weights, written } = fixture;
   if (router.sticky === undefined) return;
-  const target: Target = { ...fixture.target, sticky: COOKIE };
-  const onWrite = checkedWrite(fixture);
+  const target: Target = { ...fixture.target, sticky: TEST_STICKY_COOKIE };
+  const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf({ ...fixture, target }, guard);
+  const driver = createRouterDriver({ ...fixture, target }, guard);
   const [firstWeight = 0, secondWeight = 0] = weights;
-  const listErrorRules = (snapshot: World): readonly string[] =>
+  const listErrorRules = (snapshot: ClusterSnapshot): readonly string[] =>
     router.check(driver.read(snapshot), target).flatMap(({ severity, rule }) => (severity === 'error' ? [rule] : []));
   if (listErrorRules(world).length > 0) {
     test('rejects `sticky` on an unsupported route with only `sticky-*` rules', () => {
       expect(listErrorRules(world).filter((rule) => !rule.startsWith('sticky-'))).toEqual([]);
     });
   }
-  const planTraffic = (snapshot: World, traffic: Traffic, original: Json) =>
+  const planTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json) =>
     router.plan(driver.read(snapshot), target, traffic, guard, original);
-  const setTraffic = (snapshot: World, traffic: Traffic, original: Json): World => {
+  const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot => {
     const planned = planTraffic(snapshot, traffic, original);
     if (!planned.ok) throw new Error(planned.problem);
     expect(planned.value.length, 'one write for weights and cookies').toBeLessThanOrEqual(written.length);
-    return sendAll(snapshot, planned.value, onWrite);
+    return applyRequestsOrThrow(snapshot, planned.value, onWrite);
   };
-  const readTraffic = (snapshot: World, original: Json): unknown => {
+  const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {
     const current = router.current(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
   /** Runs the body on the fixture's snapshot, and on each random snapshot that the router accepts. */
-  const runOnValidSnapshots = (body: (started: World, original: Json) => void): void => {
-    const runIfValid = (snapshot: World): void => {
+  const runOnValidSnapshots = (body: (started: ClusterSnapshot, original: Json) => void): void => {
+    const runIfValid = (snapshot: ClusterSnapshot): void => {
       if (listErrorRules(snapshot).length > 0) return;
       const { world: started, original } = driver.start(snapshot);
       body(started, original);
@@ -56,8 +62,8 @@ export const stickyConformance = (fixture: RouterFixture): void => {
         let snapshot = started;
         for (const traffic of [
           toWeightOnlyTraffic(0),
-          pinned(firstWeight),
-          pinned(secondWeight),
+          buildStickyTraffic(firstWeight),
+          buildStickyTraffic(secondWeight),
           toWeightOnlyTraffic(10_000),
           toWeightOnlyTraffic(firstWeight),
         ]) {
@@ -74,41 +80,41 @@ export const stickyConformance = (fixture: RouterFixture): void => {
       runOnValidSnapshots((started, original) => {
         const entered = setTraffic(started, toWeightOnlyTraffic(0), original);
         const deferredRollback = router.planDeferredRollback(driver.read(entered), target, guard);
-        const split = setTraffic(entered, pinned(firstWeight), original);
+        const split = setTraffic(entered, buildStickyTraffic(firstWeight), original);
         for (const snapshot of [split, setTraffic(split, toWeightOnlyTraffic(10_000), original)]) {
           for (const requests of [
             deferredRollback,
             router.planRollback(driver.read(snapshot), target, guard, original),
           ]) {
-            const rolledBack = sendAll(snapshot, requests, onWrite);
+            const rolledBack = applyRequestsOrThrow(snapshot, requests, onWrite);
             expect(readTraffic(rolledBack, original)).toEqual(toWeightOnlyTraffic(0));
             expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
-            const committed = unmark(snapshot, written, [guard.wayBack.key]);
-            for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
+            const committed = removeFencingTokens(snapshot, written, [guard.wayBack.key]);
+            for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
           }
         }
       }));
 
     test("removes all traces of sticky sessions from the user's objects on restore", () =>
       runOnValidSnapshots((started, original) => {
-        const snapshot = setTraffic(started, pinned(firstWeight), original);
+        const snapshot = setTraffic(started, buildStickyTraffic(firstWeight), original);
         for (const end of [
           snapshot,
           driver.back(snapshot, original),
           setTraffic(snapshot, toWeightOnlyTraffic(0), original),
         ]) {
           const restored = driver.restore(end, original);
-          expect(specs(restored, written)).toEqual(specs(started, written));
+          expect(getRestorableContent(restored, written)).toEqual(getRestorableContent(started, written));
           expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
         }
       }));
 
     test('does not confirm sticky traffic if only the weights are set', () =>
       runOnValidSnapshots((started, original) => {
-        const getVerificationKind = (snapshot: World): string =>
-          router.verify(driver.read(fixture.settle(snapshot)), target, pinned(firstWeight), original).kind;
+        const getVerificationKind = (snapshot: ClusterSnapshot): string =>
+          router.verify(driver.read(fixture.settle(snapshot)), target, buildStickyTraffic(firstWeight), original).kind;
         expect(getVerificationKind(setTraffic(started, toWeightOnlyTraffic(firstWeight), original))).toBe('pending');
-        expect(getVerificationKind(setTraffic(started, pinned(firstWeight), original))).toBe('reached');
+        expect(getVerificationKind(setTraffic(started, buildStickyTraffic(firstWeight), original))).toBe('reached');
       }));
   });
 };

@@ -9,30 +9,45 @@ import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { asArray, asRecord } from '../../src/util/shape.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
-import { patched } from '../fakes/json-patch.ts';
-import { cases } from '../many.ts';
-import { checkedWrite, driverOf, findingOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
-import { mirrorConformance } from './router-mirror.ts';
-import { oneBackendConformance } from './router-one-backend.ts';
-import { previewConformance } from './router-preview.ts';
-import { stickyConformance } from './router-sticky.ts';
-import { objectAt, operationsOf, send, sendAll, type World, without, write } from './world.ts';
+import { applyJsonPatchLikeApiServer } from '../fakes/json-patch.ts';
+import { chooseCaseCount } from '../many.ts';
+import {
+  buildFindingMatcher,
+  createRouterDriver,
+  createValidatingWriteHook,
+  getRestorableContent,
+  type RouterFixture,
+  removeFencingTokens,
+} from './router-fixture.ts';
+import { defineRouterMirrorTests } from './router-mirror.ts';
+import { defineSecondBackendTests } from './router-one-backend.ts';
+import { defineRouterPreviewTests } from './router-preview.ts';
+import { defineRouterStickyTests } from './router-sticky.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  tryApplyRequest,
+  withDeletedObjects,
+  withUpdatedObject,
+} from './world.ts';
 
 /** Defines the extra tests for a router that creates the objects which hold its weights. */
 const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly ObjectRef[]): void => {
   const { router, target, written, world, weights } = fixture;
-  const onWrite = checkedWrite(fixture);
+  const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf(fixture, guard);
+  const driver = createRouterDriver(fixture, guard);
   const [firstWeight = 0] = weights;
   const filterCreateRequests = (requests: readonly WriteRequest[]) => requests.filter(({ verb }) => verb === 'create');
   /** Makes the router's objects look like someone else's objects with the same names. */
-  const withForeignOwnership = (snapshot: World): World =>
-    unmark(
+  const withForeignOwnership = (snapshot: ClusterSnapshot): ClusterSnapshot =>
+    removeFencingTokens(
       written.reduce((updated, ref) => {
-        const object = objectAt(updated, ref);
+        const object = getSnapshotObject(updated, ref);
         const labels = { app: 'other' };
-        return write(updated, ref, { ...object, metadata: { ...object.metadata, labels } });
+        return withUpdatedObject(updated, ref, { ...object, metadata: { ...object.metadata, labels } });
       }, snapshot),
       written,
       [guard.holder.key, guard.wayBack.key],
@@ -51,8 +66,8 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
         const created = filterCreateRequests(driver.planned(snapshot, weight, original));
         expect(created.map(({ ref }) => ref)).toEqual(written);
         for (const request of created) {
-          const after = send(snapshot, request, onWrite) ?? snapshot;
-          const object = objectAt(after, request.ref);
+          const after = tryApplyRequest(snapshot, request, onWrite) ?? snapshot;
+          const object = getSnapshotObject(after, request.ref);
           expect(object.metadata.labels?.[MANAGED_BY_LABEL]).toBe(MANAGED_BY_VALUE);
           expect(readFencingToken(object, guard.holder)).toBe(guard.holder.value);
           expect(readFencingToken(object, guard.wayBack)).toBe(guard.wayBack.value);
@@ -64,22 +79,26 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
     test('fails a repeated create request, and plans no further write', () => {
       const { world: started, original } = driver.start(world);
       const created = filterCreateRequests(driver.planned(started, 0, original));
-      const snapshot = sendAll(started, created, onWrite);
+      const snapshot = applyRequestsOrThrow(started, created, onWrite);
 
-      for (const request of created) expect(send(snapshot, request, onWrite)).toBeNull();
+      for (const request of created) expect(tryApplyRequest(snapshot, request, onWrite)).toBeNull();
       expect(driver.planned(snapshot, 0, original)).toEqual([]);
     });
 
     test('recreates an object deleted after the point of no return without the rollback token', () => {
       const { world: started, original } = driver.start(world);
-      const committed = unmark(driver.set(started, firstWeight, original), [...kept, ...written], [guard.wayBack.key]);
+      const committed = removeFencingTokens(
+        driver.set(started, firstWeight, original),
+        [...kept, ...written],
+        [guard.wayBack.key],
+      );
 
-      const recreated = driver.set(without(committed, written), firstWeight, original);
+      const recreated = driver.set(withDeletedObjects(committed, written), firstWeight, original);
 
       expect(driver.share(recreated, original)).toBe(firstWeight);
-      for (const ref of written) expect(readFencingToken(objectAt(recreated, ref), guard.wayBack)).toBeNull();
+      for (const ref of written) expect(readFencingToken(getSnapshotObject(recreated, ref), guard.wayBack)).toBeNull();
       for (const request of router.planDeferredRollback(driver.read(recreated), target, guard))
-        expect(send(recreated, request, onWrite)).toBeNull();
+        expect(tryApplyRequest(recreated, request, onWrite)).toBeNull();
     });
 
     test("neither changes nor deletes someone else's object with the same name", () => {
@@ -90,7 +109,8 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
       expect(router.planRollback(cache, target, guard, original)).toEqual([]);
       expect(router.planDeferredRollback(cache, target, guard)).toEqual([]);
       expect(router.restore(cache, target, original, guard)).toEqual([]);
-      for (const request of driver.planned(snapshot, 0, original)) expect(send(snapshot, request, onWrite)).toBeNull();
+      for (const request of driver.planned(snapshot, 0, original))
+        expect(tryApplyRequest(snapshot, request, onWrite)).toBeNull();
     });
 
     test('fails to delete an object that changed after it was read', () => {
@@ -100,14 +120,14 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
       const changed = driver.back(snapshot, original);
 
       expect(requests.map(({ verb }) => verb)).toEqual(written.map(() => 'delete'));
-      for (const request of requests) expect(send(changed, request, onWrite)).toBeNull();
+      for (const request of requests) expect(tryApplyRequest(changed, request, onWrite)).toBeNull();
       const restored = driver.restore(changed, original);
       for (const ref of written) expect(restored.has(toCacheKey(ref))).toBe(false);
     });
 
     test("can set weight 0 even after the user's routes are deleted", () => {
       const { world: started, original } = driver.start(world);
-      const snapshot = without(driver.set(started, firstWeight, original), kept);
+      const snapshot = withDeletedObjects(driver.set(started, firstWeight, original), kept);
 
       expect(router.current(driver.read(snapshot), target, original).ok).toBe(false);
       expect(
@@ -135,14 +155,14 @@ const REASON_CODE_BY_RULE: Partial<Record<RuleId, ReasonCode>> = {
 const defineRouteRejectionTests = (fixture: RouterFixture): void => {
   const { router, target, world, weights } = fixture;
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf(fixture, guard);
+  const driver = createRouterDriver(fixture, guard);
   const [firstWeight = 0] = weights;
 
   describe('rejected routes and unsupported features', () => {
     test.each(fixture.broken)('rejects the route ($name) with $rule', ({ world: broken, ...expected }) => {
       const errors = router.check(driver.read(broken), target).filter(({ severity }) => severity === 'error');
 
-      expect(errors).toContainEqual(findingOf(expected));
+      expect(errors).toContainEqual(buildFindingMatcher(expected));
       expect(errors.find(({ rule }) => rule === expected.rule)?.code).toBe(
         REASON_CODE_BY_RULE[expected.rule] ?? 'route-unsupported',
       );
@@ -190,7 +210,7 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
 };
 
 /** The seed is fixed, so every run generates the same cases. A failure message includes it. */
-const PROPERTY_TEST_OPTIONS = { seed: 20_261_121, numRuns: cases(25, 150) };
+const PROPERTY_TEST_OPTIONS = { seed: 20_261_121, numRuns: chooseCaseCount(25, 150) };
 
 /** Replaces each number that a patch writes with a string, including numbers inside an annotation's value. */
 const withNonNumericWeights = (body: unknown): readonly unknown[] =>
@@ -206,23 +226,23 @@ const withNonNumericWeights = (body: unknown): readonly unknown[] =>
   );
 
 /** Defines the tests that every router must pass. Behaviour that is specific to one router has its own tests. */
-export const routerConformance = (fixture: RouterFixture): void => {
+export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
   const { router, target, written, kept, world, weights, refuse } = fixture;
-  const onWrite = checkedWrite(fixture);
+  const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf(fixture, guard);
+  const driver = createRouterDriver(fixture, guard);
   const [firstWeight = 0, secondWeight = 0] = weights;
   const lastWeight = weights.at(-1) ?? 0;
-  const expectNeverEmpty = (snapshot: World): void => {
+  const expectNeverEmpty = (snapshot: ClusterSnapshot): void => {
     for (const { stable, canary } of fixture.splits(snapshot)) expect(stable + canary).toBeGreaterThan(0);
   };
-  const getUserOwnedParts = (snapshot: World): unknown =>
-    (kept ?? written).map((ref) => fixture.foreign(objectAt(snapshot, ref)));
+  const getUserOwnedParts = (snapshot: ClusterSnapshot): unknown =>
+    (kept ?? written).map((ref) => fixture.foreign(getSnapshotObject(snapshot, ref)));
 
   describe(`router ${fixture.title}`, () => {
-    previewConformance(fixture);
-    mirrorConformance(fixture);
-    stickyConformance(fixture);
+    defineRouterPreviewTests(fixture);
+    defineRouterMirrorTests(fixture);
+    defineRouterStickyTests(fixture);
 
     describe('setting a weight', () => {
       test('reports no errors and weight 0 for a valid route', () => {
@@ -234,8 +254,10 @@ export const routerConformance = (fixture: RouterFixture): void => {
         const { world: snapshot, original } = driver.enter(world);
 
         for (const { ref, body } of driver.planned(snapshot, lastWeight, original)) {
-          expect(fixture.faults(objectAt(snapshot, ref))).toEqual([]);
-          expect(fixture.faults(patched(objectAt(snapshot, ref), withNonNumericWeights(body)))).not.toEqual([]);
+          expect(fixture.faults(getSnapshotObject(snapshot, ref))).toEqual([]);
+          expect(
+            fixture.faults(applyJsonPatchLikeApiServer(getSnapshotObject(snapshot, ref), withNonNumericWeights(body))),
+          ).not.toEqual([]);
         }
       });
 
@@ -290,10 +312,15 @@ export const routerConformance = (fixture: RouterFixture): void => {
       test('detects a reverted canary backend, and can set the weight again', () => {
         const { world: snapshot, original } = driver.start(world);
         let reverted = driver.set(snapshot, firstWeight, original);
-        if (kept !== undefined) reverted = without(reverted, written);
+        if (kept !== undefined) reverted = withDeletedObjects(reverted, written);
         else
           for (const ref of written)
-            reverted = write(reverted, ref, fixture.revert(objectAt(reverted, ref), objectAt(snapshot, ref)), onWrite);
+            reverted = withUpdatedObject(
+              reverted,
+              ref,
+              fixture.revert(getSnapshotObject(reverted, ref), getSnapshotObject(snapshot, ref)),
+              onWrite,
+            );
 
         expect(driver.share(reverted, original)).not.toBe(firstWeight);
         expect(driver.share(driver.set(reverted, firstWeight, original), original)).toBe(firstWeight);
@@ -303,35 +330,38 @@ export const routerConformance = (fixture: RouterFixture): void => {
     describe('fencing', () => {
       test('a weight patch fails after another run takes over the rollout', () => {
         const { world: snapshot, original } = driver.enter(world);
-        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
-          snapshot,
-        );
+        const takenOver = createRouterDriver(fixture, {
+          ...guard,
+          holder: { ...guard.holder, value: 'token-2' },
+        }).claim(snapshot);
 
         for (const request of driver.planned(snapshot, firstWeight, original))
-          expect(send(takenOver, request, onWrite)).toBeNull();
+          expect(tryApplyRequest(takenOver, request, onWrite)).toBeNull();
       });
 
       test('a restore request fails after another run takes over the rollout', () => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
-        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
-          snapshot,
-        );
+        const takenOver = createRouterDriver(fixture, {
+          ...guard,
+          holder: { ...guard.holder, value: 'token-2' },
+        }).claim(snapshot);
 
         const requests = router.restore(driver.read(snapshot), target, original, guard);
 
         expect(requests.length > 0).toBe(fixture.restores);
-        for (const request of requests) expect(send(takenOver, request, onWrite)).toBeNull();
+        for (const request of requests) expect(tryApplyRequest(takenOver, request, onWrite)).toBeNull();
       });
 
       test('a rollback patch still works after another run takes over the rollout', () => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
-        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
-          snapshot,
-        );
+        const takenOver = createRouterDriver(fixture, {
+          ...guard,
+          holder: { ...guard.holder, value: 'token-2' },
+        }).claim(snapshot);
 
-        const rolledBack = sendAll(
+        const rolledBack = applyRequestsOrThrow(
           takenOver,
           router.planRollback(driver.read(snapshot), target, guard, original),
           onWrite,
@@ -344,17 +374,17 @@ export const routerConformance = (fixture: RouterFixture): void => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
         const requests = router.planRollback(driver.read(snapshot), target, guard, original);
-        const committed = unmark(snapshot, written, [guard.wayBack.key]);
+        const committed = removeFencingTokens(snapshot, written, [guard.wayBack.key]);
 
         expect(requests.length).toBeGreaterThan(0);
-        for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
+        for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
       });
 
       test('weight patches test the uid and holder token, and rollback patches test the rollback token', () => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
         const listTestedPaths = (request: WriteRequest) =>
-          operationsOf(request).flatMap(({ op, path }) => (op === 'test' ? [path.replaceAll('~1', '/')] : []));
+          listPatchOperations(request).flatMap(({ op, path }) => (op === 'test' ? [path.replaceAll('~1', '/')] : []));
 
         for (const request of driver.planned(snapshot, secondWeight, original)) {
           expect(listTestedPaths(request)).toContain('/metadata/uid');
@@ -374,7 +404,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
           const stale = driver.planned(snapshot, firstWeight, original);
           const changed = driver.set(snapshot, secondWeight, original);
 
-          for (const request of stale) expect(send(changed, request, onWrite)).toBeNull();
+          for (const request of stale) expect(tryApplyRequest(changed, request, onWrite)).toBeNull();
           expect(driver.share(driver.set(changed, firstWeight, original), original)).toBe(firstWeight);
         });
     });
@@ -403,8 +433,10 @@ export const routerConformance = (fixture: RouterFixture): void => {
         const requests = router.planRollback(driver.read(low), target, guard, original);
         const high = driver.set(low, secondWeight, original);
 
-        if (fixture.wholeText === true) for (const request of requests) expect(send(high, request, onWrite)).toBeNull();
-        const rolledBack = fixture.wholeText === true ? driver.back(high, original) : sendAll(high, requests, onWrite);
+        if (fixture.wholeText === true)
+          for (const request of requests) expect(tryApplyRequest(high, request, onWrite)).toBeNull();
+        const rolledBack =
+          fixture.wholeText === true ? driver.back(high, original) : applyRequestsOrThrow(high, requests, onWrite);
 
         expect(driver.share(rolledBack, original)).toBe(0);
         expectNeverEmpty(rolledBack);
@@ -416,13 +448,13 @@ export const routerConformance = (fixture: RouterFixture): void => {
           const snapshot = driver.set(started, firstWeight, original);
           const staleRollback = router.planRollback(driver.read(snapshot), target, guard, original);
           const changed = written.reduce(
-            (updated, ref) => write(updated, ref, insert(objectAt(updated, ref)), onWrite),
+            (updated, ref) => withUpdatedObject(updated, ref, insert(getSnapshotObject(updated, ref)), onWrite),
             snapshot,
           );
           const before = getUserOwnedParts(changed);
 
           for (const request of staleRollback)
-            expect(getUserOwnedParts(send(changed, request, onWrite) ?? changed)).toEqual(before);
+            expect(getUserOwnedParts(tryApplyRequest(changed, request, onWrite) ?? changed)).toEqual(before);
           const rolledBack = driver.back(changed, original);
 
           expect(driver.share(rolledBack, original)).toBe(0);
@@ -445,26 +477,31 @@ export const routerConformance = (fixture: RouterFixture): void => {
 
         expect(requests.map(({ ref }) => ref.name)).toEqual(written.map(({ name }) => name));
         for (const weight of [initialWeight, ...weights]) {
-          const rolledBack = sendAll(driver.set(snapshot, weight, original), requests, onWrite);
+          const rolledBack = applyRequestsOrThrow(driver.set(snapshot, weight, original), requests, onWrite);
           expect(driver.share(rolledBack, original)).toBe(0);
           expectNeverEmpty(rolledBack);
           expect(getUserOwnedParts(rolledBack)).toEqual(getUserOwnedParts(snapshot));
           if (keepsEntry)
-            expect(specs(sendAll(rolledBack, requests, onWrite), written)).toEqual(specs(rolledBack, written));
-          else for (const request of requests) expect(send(rolledBack, request, onWrite)).toBeNull();
+            expect(getRestorableContent(applyRequestsOrThrow(rolledBack, requests, onWrite), written)).toEqual(
+              getRestorableContent(rolledBack, written),
+            );
+          else for (const request of requests) expect(tryApplyRequest(rolledBack, request, onWrite)).toBeNull();
         }
       });
 
       test('a deferred rollback patch tests the rollback token, but not the holder token', () => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
-        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
-          snapshot,
-        );
+        const takenOver = createRouterDriver(fixture, {
+          ...guard,
+          holder: { ...guard.holder, value: 'token-2' },
+        }).claim(snapshot);
 
         for (const request of router.planDeferredRollback(driver.read(snapshot), target, guard)) {
-          expect(send(unmark(snapshot, written, [guard.wayBack.key]), request, onWrite)).toBeNull();
-          sendAll(takenOver, [request], onWrite);
+          expect(
+            tryApplyRequest(removeFencingTokens(snapshot, written, [guard.wayBack.key]), request, onWrite),
+          ).toBeNull();
+          applyRequestsOrThrow(takenOver, [request], onWrite);
         }
       });
     });
@@ -475,7 +512,8 @@ export const routerConformance = (fixture: RouterFixture): void => {
 
         for (const weight of [0, ...weights]) {
           const restored = driver.restore(driver.set(snapshot, weight, original), original);
-          if (fixture.restores) expect(specs(restored, written)).toEqual(specs(world, written));
+          if (fixture.restores)
+            expect(getRestorableContent(restored, written)).toEqual(getRestorableContent(world, written));
           expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
         }
       });
@@ -492,7 +530,8 @@ export const routerConformance = (fixture: RouterFixture): void => {
 
         const restored = driver.restore(driver.set(snapshot, lastWeight, saved), saved);
 
-        if (fixture.restores) expect(specs(restored, written)).toEqual(specs(world, written));
+        if (fixture.restores)
+          expect(getRestorableContent(restored, written)).toEqual(getRestorableContent(world, written));
         expect(driver.share(driver.set(snapshot, lastWeight, saved), saved)).toBe(lastWeight);
       });
 
@@ -531,7 +570,8 @@ export const routerConformance = (fixture: RouterFixture): void => {
               }
               if (shouldRollBack) snapshot = driver.back(snapshot, original);
               const restored = driver.restore(snapshot, original);
-              if (fixture.restores) expect(specs(restored, written)).toEqual(specs(random, written));
+              if (fixture.restores)
+                expect(getRestorableContent(restored, written)).toEqual(getRestorableContent(random, written));
               expect(getUserOwnedParts(restored)).toEqual(getUserOwnedParts(started));
             },
           ),
@@ -541,7 +581,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
     });
 
     describe('verifying a weight', () => {
-      const verifyWeight = (snapshot: World, weight: BasisPoints, original: Json) =>
+      const verifyWeight = (snapshot: ClusterSnapshot, weight: BasisPoints, original: Json) =>
         router.verify(driver.read(snapshot), target, toWeightOnlyTraffic(weight), original);
 
       test('reports `pending` until the weight is written', () => {
@@ -578,7 +618,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
     });
 
     if (kept !== undefined) defineObjectCreationTests(fixture, kept);
-    oneBackendConformance(fixture);
+    defineSecondBackendTests(fixture);
 
     defineRouteRejectionTests(fixture);
   });

@@ -4,9 +4,9 @@ import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import type { VersionRole } from '../../src/util/units.ts';
 
 /** The request counters that a pod or the router exposes, by version and status code. */
-export type Shown = Readonly<Record<VersionRole, Readonly<Record<string, number>>>>;
+export type CountsByStatusCode = Readonly<Record<VersionRole, Readonly<Record<string, number>>>>;
 
-export interface ScrapeSubject {
+export interface ScrapeProviderFixture {
   readonly source: MetricsProvider;
   readonly counted: (arm: VersionRole) => BoundQuery;
   readonly latency: (arm: VersionRole) => BoundQuery;
@@ -17,7 +17,7 @@ export interface ScrapeSubject {
    * Sets the counters that pods expose in the Prometheus text format, with a histogram of one bound. With null, the
    * pods stop responding.
    */
-  show(shown: Shown | null): void;
+  show(shown: CountsByStatusCode | null): void;
   /** Sets the raw response body of every pod's metrics endpoint. */
   answer(text: string): void;
   /** Advances the clock. */
@@ -27,15 +27,15 @@ export interface ScrapeSubject {
 
 const { signal } = new AbortController();
 const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
-const TYPICAL_COUNTS: Shown = { stable: { 200: 90, 500: 10 }, canary: { 200: 5 } };
+const TYPICAL_COUNTS: CountsByStatusCode = { stable: { 200: 90, 500: 10 }, canary: { 200: 5 } };
 
 const sumLatestValues = (series: readonly { readonly points: readonly (readonly [number, number])[] }[]): number =>
   series.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
 
 /** Defines the tests for a metrics provider that scrapes pods, whether the application's or the router's. */
-export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject): void => {
+export const defineScrapeProviderConformanceTests = (name: string, start: () => ScrapeProviderFixture): void => {
   const sampleBoth = (
-    subject: ScrapeSubject,
+    subject: ScrapeProviderFixture,
     queries = VERSION_ROLES.map(subject.counted),
   ): Promise<readonly Sample[]> => subject.source.sample(queries, subject.now() - 5_000, subject.now(), signal);
 

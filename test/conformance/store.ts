@@ -6,11 +6,11 @@ import type { Cluster } from '../../src/ports/cluster.ts';
 import type { StateStore } from '../../src/ports/state-store.ts';
 import { listOpenRollouts } from '../../src/rollout/state/open-rollouts.ts';
 import { createStateStore } from '../../src/rollout/state/state-store.ts';
-import { aPlan, aRollout } from '../fakes/rollout.ts';
-import type { Entrance, Rule } from './api-client.ts';
+import { buildTestPlan, buildTestRollout } from '../fakes/rollout.ts';
+import type { AdminConnection, GrantedRbacRule } from './api-client.ts';
 
 interface StateStoreTestContext {
-  entrance: Entrance;
+  entrance: AdminConnection;
   admin: Cluster;
 }
 
@@ -42,7 +42,7 @@ const realClock: Clock = {
 const nonWaitingClock: Clock = { now: realClock.now, sleepUntil: () => Promise.reject(new Error('no time')) };
 
 const createClusterWithToken = (
-  connection: Entrance,
+  connection: AdminConnection,
   token: string,
   onRequest: () => void = () => undefined,
 ): Cluster => {
@@ -85,20 +85,21 @@ const createTestStateStore = (
   });
 
 const buildRolloutForDeployment = (namespace: string, deployment: string) => {
-  const plan = aPlan();
-  return aRollout({ plan: { ...plan, target: { ...plan.target, namespace, deployment, routes: [] } } });
+  const plan = buildTestPlan();
+  return buildTestRollout({ plan: { ...plan, target: { ...plan.target, namespace, deployment, routes: [] } } });
 };
 
 const getLeaseHolder = (lease: Awaited<ReturnType<Cluster['read']>>): unknown =>
   lease.kind === 'ok' ? Object(lease.value['spec'])['holderIdentity'] : lease.kind;
 
-const getBearerToken = ({ headers }: Entrance): string => (headers['authorization'] ?? '').replace('Bearer ', '');
+const getBearerToken = ({ headers }: AdminConnection): string =>
+  (headers['authorization'] ?? '').replace('Bearer ', '');
 
 /**
  * Builds the RBAC rules that a run needs on its ConfigMap and Lease. They are limited by name, except for `create`,
  * which RBAC cannot limit by name.
  */
-const buildStateStoreRbacRules = (name: string, withWatch: boolean): readonly Rule[] => [
+const buildStateStoreRbacRules = (name: string, withWatch: boolean): readonly GrantedRbacRule[] => [
   {
     apiGroups: [''],
     resources: ['configmaps'],
@@ -299,7 +300,7 @@ const defineRolloutListingTests = (context: StateStoreTestContext): void => {
 /**
  * Tests the state store through the project's own Kubernetes client. Both the sandbox and a real API server must pass.
  */
-export const storeConformance = (connect: () => Promise<Entrance>): void => {
+export const defineStateStoreConformanceTests = (connect: () => Promise<AdminConnection>): void => {
   const context = {} as StateStoreTestContext;
   beforeAll(async () => {
     context.entrance = await connect();

@@ -8,11 +8,11 @@ import {
   type PatchOperation,
 } from '../../src/kube/objects/json-patch.ts';
 import { createObjectRef } from '../../src/kube/objects/objects.ts';
-import { checkedWrite } from './router-fixture.ts';
-import { sendAll, type World, worldOf } from './world.ts';
+import { createValidatingWriteHook } from './router-fixture.ts';
+import { applyRequestsOrThrow, type ClusterSnapshot, createClusterSnapshot } from './world.ts';
 
 const routeRef = createObjectRef({ apiVersion: 'example.com/v1', kind: 'Route', plural: 'routes' }, 'shop', 'checkout');
-const snapshot: World = worldOf([
+const snapshot: ClusterSnapshot = createClusterSnapshot([
   {
     ref: routeRef,
     object: {
@@ -26,7 +26,7 @@ const snapshot: World = worldOf([
 const buildPatchAttempt =
   (...operations: readonly PatchOperation[]) =>
   () =>
-    sendAll(snapshot, [buildJsonPatchRequest(routeRef, operations)]);
+    applyRequestsOrThrow(snapshot, [buildJsonPatchRequest(routeRef, operations)]);
 
 test('names the failing operation and the actual value when a JSON Patch is rejected', () => {
   const passingTest = buildTestOperation('/spec/backends/0/name', 'search');
@@ -46,9 +46,9 @@ test('names the failing operation and the actual value when a JSON Patch is reje
 });
 
 test('throws if the API server accepts a write that the controller would reject', () => {
-  const onWrite = checkedWrite({ faults: () => ['the sum is 99'] });
+  const onWrite = createValidatingWriteHook({ faults: () => ['the sum is 99'] });
 
   expect(() =>
-    sendAll(snapshot, [buildJsonPatchRequest(routeRef, [buildAddOperation('/spec/weight', 99)])], onWrite),
+    applyRequestsOrThrow(snapshot, [buildJsonPatchRequest(routeRef, [buildAddOperation('/spec/weight', 99)])], onWrite),
   ).toThrow('Route would be refused: the sum is 99');
 });

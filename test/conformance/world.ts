@@ -8,23 +8,23 @@ import {
   type WriteRequest,
 } from '../../src/kube/objects/objects.ts';
 import { toCanonicalJson } from '../../src/util/shape.ts';
-import { patched } from '../fakes/json-patch.ts';
+import { applyJsonPatchLikeApiServer } from '../fakes/json-patch.ts';
 
 /** An immutable set of objects, as an API server would store them. Every change returns a new snapshot. */
-export type World = ReadonlyMap<string, KubeObject>;
+export type ClusterSnapshot = ReadonlyMap<string, KubeObject>;
 
-export interface Placed {
+export interface SnapshotEntry {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
 }
 
 /** Simulates the API server's processing of an object on every write, such as applying the CRD's defaults. */
-export type OnWrite = (object: KubeObject) => KubeObject;
+export type WriteHook = (object: KubeObject) => KubeObject;
 
-export const worldOf = (entries: readonly Placed[]): World =>
+export const createClusterSnapshot = (entries: readonly SnapshotEntry[]): ClusterSnapshot =>
   new Map(entries.map(({ ref, object }) => [toCacheKey(ref), object]));
 
-export const objectAt = (snapshot: World, ref: ObjectRef): KubeObject => {
+export const getSnapshotObject = (snapshot: ClusterSnapshot, ref: ObjectRef): KubeObject => {
   const object = snapshot.get(toCacheKey(ref));
   if (object === undefined) throw new Error(`the test's world has no ${toCacheKey(ref)}`);
   return object;
@@ -40,7 +40,7 @@ const matchesLabelSelector = (object: KubeObject, selector: string): boolean =>
     });
 
 /** Builds an object cache from the objects and lists that the router asked to read. */
-export const seenOf = (snapshot: World, reads: readonly ReadRef[]): ObjectCache => ({
+export const readSnapshotIntoCache = (snapshot: ClusterSnapshot, reads: readonly ReadRef[]): ObjectCache => ({
   objects: new Map(
     reads.filter((ref) => !isListRef(ref)).map((ref) => [toCacheKey(ref), snapshot.get(toCacheKey(ref)) ?? null]),
   ),
@@ -61,13 +61,13 @@ export const seenOf = (snapshot: World, reads: readonly ReadRef[]): ObjectCache 
 });
 
 /** Updates an object. Every write increments its resourceVersion, and a changed spec also increments its generation. */
-export const write = (
-  snapshot: World,
+export const withUpdatedObject = (
+  snapshot: ClusterSnapshot,
   ref: ObjectRef,
   next: KubeObject,
-  onWrite: OnWrite = (object) => object,
-): World => {
-  const before = objectAt(snapshot, ref);
+  onWrite: WriteHook = (object) => object,
+): ClusterSnapshot => {
+  const before = getSnapshotObject(snapshot, ref);
   const written = onWrite(next);
   const bump = toCanonicalJson(before['spec']) === toCanonicalJson(written['spec']) ? 0 : 1;
   const metadata = {
@@ -79,13 +79,13 @@ export const write = (
 };
 
 /** The outcome of a request: the new snapshot, or the reason why it was rejected. */
-type RequestOutcome = { readonly world: World } | { readonly refused: string };
+type RequestOutcome = { readonly world: ClusterSnapshot } | { readonly refused: string };
 
 /** Creates an object with a new uid. Rejects the request if the object exists. */
 const handleCreateRequest = (
-  snapshot: World,
+  snapshot: ClusterSnapshot,
   { ref, body }: WriteRequest,
-  onWrite: OnWrite = (object) => object,
+  onWrite: WriteHook = (object) => object,
 ): RequestOutcome => {
   if (snapshot.has(toCacheKey(ref))) return { refused: 'the object is there already (409)' };
   const object = onWrite(structuredClone(body) as never);
@@ -96,25 +96,25 @@ const handleCreateRequest = (
 };
 
 /** Removes objects from the snapshot, as `kubectl delete` would. */
-export const without = (snapshot: World, refs: readonly ObjectRef[]): World => {
+export const withDeletedObjects = (snapshot: ClusterSnapshot, refs: readonly ObjectRef[]): ClusterSnapshot => {
   const deletedKeys = new Set(refs.map(toCacheKey));
   return new Map([...snapshot].filter(([key]) => !deletedKeys.has(key)));
 };
 
 /** Deletes an object if the preconditions match. Deleting a missing object (404) counts as success. */
-const handleDeleteRequest = (snapshot: World, { ref, body }: WriteRequest): RequestOutcome => {
+const handleDeleteRequest = (snapshot: ClusterSnapshot, { ref, body }: WriteRequest): RequestOutcome => {
   const object = snapshot.get(toCacheKey(ref));
   if (object === undefined) return { world: snapshot };
   const { preconditions } = body as { preconditions: { uid: string; resourceVersion: string } };
   const { uid, resourceVersion } = object.metadata;
   const isSame = uid === preconditions.uid && resourceVersion === preconditions.resourceVersion;
-  return isSame ? { world: without(snapshot, [ref]) } : { refused: 'a precondition does not hold (409)' };
+  return isSame ? { world: withDeletedObjects(snapshot, [ref]) } : { refused: 'a precondition does not hold (409)' };
 };
 
 /**
  * Rejects a patch if a `test` fails, or if its path or object is missing. An error from `onWrite` is thrown instead.
  */
-const handleWriteRequest = (snapshot: World, request: WriteRequest, onWrite?: OnWrite): RequestOutcome => {
+const handleWriteRequest = (snapshot: ClusterSnapshot, request: WriteRequest, onWrite?: WriteHook): RequestOutcome => {
   if (request.verb === 'create') return handleCreateRequest(snapshot, request, onWrite);
   if (request.verb === 'delete') return handleDeleteRequest(snapshot, request);
   if (request.contentType !== 'application/json-patch+json')
@@ -123,21 +123,29 @@ const handleWriteRequest = (snapshot: World, request: WriteRequest, onWrite?: On
   if (object === undefined) return { refused: 'the object is not there (404)' };
   let next: KubeObject;
   try {
-    next = patched(object, request.body);
+    next = applyJsonPatchLikeApiServer(object, request.body);
   } catch (error) {
     return { refused: error instanceof Error ? error.message : String(error) };
   }
-  return { world: write(snapshot, request.ref, next, onWrite) };
+  return { world: withUpdatedObject(snapshot, request.ref, next, onWrite) };
 };
 
 /** Applies a request to the snapshot. Returns null if the API server would reject it. */
-export const send = (snapshot: World, request: WriteRequest, onWrite?: OnWrite): World | null => {
+export const tryApplyRequest = (
+  snapshot: ClusterSnapshot,
+  request: WriteRequest,
+  onWrite?: WriteHook,
+): ClusterSnapshot | null => {
   const outcome = handleWriteRequest(snapshot, request, onWrite);
   return 'world' in outcome ? outcome.world : null;
 };
 
 /** Applies the requests in order. If one is rejected, fails the test with the reason. */
-export const sendAll = (snapshot: World, requests: readonly WriteRequest[], onWrite?: OnWrite): World =>
+export const applyRequestsOrThrow = (
+  snapshot: ClusterSnapshot,
+  requests: readonly WriteRequest[],
+  onWrite?: WriteHook,
+): ClusterSnapshot =>
   requests.reduce((current, request) => {
     const outcome = handleWriteRequest(current, request, onWrite);
     if ('world' in outcome) return outcome.world;
@@ -145,7 +153,7 @@ export const sendAll = (snapshot: World, requests: readonly WriteRequest[], onWr
     throw new Error(`${request.verb} refused: ${outcome.refused}\n${JSON.stringify(request.body)}\non ${object}`);
   }, snapshot);
 
-export type Operations = readonly { readonly op: string; readonly path: string; readonly value?: unknown }[];
+export type PatchOperationList = readonly { readonly op: string; readonly path: string; readonly value?: unknown }[];
 
-export const operationsOf = (request: WriteRequest): Operations =>
-  structuredClone(request.body) as unknown as Operations;
+export const listPatchOperations = (request: WriteRequest): PatchOperationList =>
+  structuredClone(request.body) as unknown as PatchOperationList;

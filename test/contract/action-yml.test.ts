@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { actionYml } from '../../scripts/action.ts';
+import { renderActionYml } from '../../scripts/action.ts';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
 import { NOTIFIER_INPUTS } from '../../src/config/inputs/notifier-inputs.ts';
 import { ACTION_OUTPUTS } from '../../src/config/inputs/outputs.ts';
@@ -36,7 +36,7 @@ const action = ACTION_SCHEMA.parse(parse(actionYmlText));
 
 describe('action.yml', () => {
   test('action.yml matches the output of scripts/action.ts', () => {
-    expect(actionYmlText).toBe(actionYml());
+    expect(actionYmlText).toBe(renderActionYml());
   });
 
   test('action.yml lists every input in order, with its description', () => {

@@ -1,6 +1,11 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { codeOf, files, importsOf, textOf } from '../../scripts/sources.ts';
+import {
+  listImportSpecifiers,
+  listRepositoryFiles,
+  readRepositoryFile,
+  stripCommentsAndLiterals,
+} from '../../scripts/sources.ts';
 
 // The layers of docs/architecture.md, from the bottom. A folder may import only from lower layers, and not from other
 // folders in its own layer.
@@ -89,7 +94,7 @@ const IMPURE_PATTERNS: readonly (readonly [what: string, pattern: RegExp])[] = [
   ['the network', /\bfetch\s*\(/],
 ];
 
-const sources = files('src/**/*.ts');
+const sources = listRepositoryFiles('src/**/*.ts');
 const getLayerFolder = (file: string): string =>
   LAYERS.flat().find((folder) => `${file}/`.startsWith(`src/${folder}/`)) ?? '';
 const getLayerIndex = (folder: string): number => LAYERS.findIndex((layer) => layer.includes(folder));
@@ -101,7 +106,7 @@ const getPackageName = (specifier: string): string =>
     .slice(0, specifier.startsWith('@') ? 2 : 1)
     .join('/');
 
-const specifiersByFile = new Map(sources.map((file) => [file, importsOf(textOf(file))]));
+const specifiersByFile = new Map(sources.map((file) => [file, listImportSpecifiers(readRepositoryFile(file))]));
 const importsByFile = new Map(
   [...specifiersByFile].map(([file, specifiers]) => [
     file,
@@ -117,7 +122,7 @@ const listImportsWhere = (isWrong: (file: string, target: string) => boolean): r
 
 /** Lists a folder's files, and every file that they import directly or indirectly. */
 const listTransitiveImports = (folder: string): readonly string[] => {
-  const reached = new Set(files(`src/${folder}/**/*.ts`));
+  const reached = new Set(listRepositoryFiles(`src/${folder}/**/*.ts`));
   for (const file of reached) for (const target of importsByFile.get(file) ?? []) reached.add(target);
   return [...reached];
 };
@@ -157,12 +162,14 @@ describe('the source scanner', () => {
       "/* import { g } from './g.ts'; */",
     ].join('\n');
 
-    expect([...importsOf(text)].sort()).toEqual(['./a.ts', './b.ts', './c.ts', './d.ts', './e.ts']);
+    expect([...listImportSpecifiers(text)].sort()).toEqual(['./a.ts', './b.ts', './c.ts', './d.ts', './e.ts']);
   });
 
   test('ignores comments, strings and regular expressions when it scans for impure code', () => {
     const template = '`x $' + '{process.pid} setTimeout`';
-    const code = codeOf(`// Date.now\nconst a = 'Date.now'; const b = /Date.now'/; const c = ${template};`);
+    const code = stripCommentsAndLiterals(
+      `// Date.now\nconst a = 'Date.now'; const b = /Date.now'/; const c = ${template};`,
+    );
 
     expect(listImpurities(code)).toEqual(['the process']);
   });
@@ -178,7 +185,7 @@ describe('the source scanner', () => {
     ['console.log(1)', 'output'],
     ["fetch('x')", 'the network'],
   ])('the source scanner flags `%s` as impure', (code, impurity) => {
-    expect(listImpurities(codeOf(code))).toContain(impurity);
+    expect(listImpurities(stripCommentsAndLiterals(code))).toContain(impurity);
   });
 
   test('treats `new Date(at)` as pure', () => {
@@ -197,8 +204,10 @@ describe('the source scanner', () => {
 });
 
 test('docs/architecture.md names only files that exist', () => {
-  const named = [...textOf('docs/architecture.md').matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g)].map(([, file = '']) => file);
-  const known = files('src/**/*.ts', 'test/contract/*.ts');
+  const named = [...readRepositoryFile('docs/architecture.md').matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g)].map(
+    ([, file = '']) => file,
+  );
+  const known = listRepositoryFiles('src/**/*.ts', 'test/contract/*.ts');
 
   expect(named.length).toBeGreaterThan(10);
   expect(named.filter((file) => !known.includes(`src/${file}`) && !known.includes(file))).toEqual([]);
@@ -249,7 +258,7 @@ describe('imports', () => {
   test('each library is imported only in the folders that may use it', () => {
     const isTypeOnly = (file: string, specifier: string): boolean =>
       FOLDERS_BY_TYPE_LIBRARY[getPackageName(specifier)]?.includes(getLayerFolder(file)) === true &&
-      !importsOf(textOf(file).replace(/^import type [^;]*;/gm, '')).includes(specifier);
+      !listImportSpecifiers(readRepositoryFile(file).replace(/^import type [^;]*;/gm, '')).includes(specifier);
     const violations = [...specifiersByFile].flatMap(([file, specifiers]) =>
       specifiers
         .filter((specifier) => !isRelative(specifier) && !specifier.startsWith('node:'))
@@ -265,8 +274,10 @@ describe('imports', () => {
   });
 
   test('src/ports exports only types', () => {
-    const values = files('src/ports/*.ts').filter((file) =>
-      /\bexport\s+(?:async\s+)?(?:const|let|var|function|class)\b/.test(codeOf(textOf(file))),
+    const values = listRepositoryFiles('src/ports/*.ts').filter((file) =>
+      /\bexport\s+(?:async\s+)?(?:const|let|var|function|class)\b/.test(
+        stripCommentsAndLiterals(readRepositoryFile(file)),
+      ),
     );
 
     expect(values).toEqual([]);
@@ -275,8 +286,10 @@ describe('imports', () => {
   test.each(['test/sandbox', 'test/e2e', 'test/explore', 'test/acceptance'])(
     '%s imports nothing from src/',
     (folder) => {
-      const violations = files(`${folder}/**/${folder === 'test/acceptance' ? '*' : '!(*.test)'}.ts`).flatMap((file) =>
-        importsOf(textOf(file))
+      const violations = listRepositoryFiles(
+        `${folder}/**/${folder === 'test/acceptance' ? '*' : '!(*.test)'}.ts`,
+      ).flatMap((file) =>
+        listImportSpecifiers(readRepositoryFile(file))
           .filter((specifier) => isRelative(specifier) && resolveImport(file, specifier).startsWith('src/'))
           .map((specifier) => `${file} -> ${specifier}`),
       );
@@ -289,7 +302,7 @@ describe('imports', () => {
 describe('purity', () => {
   test.each(PURE_FOLDERS)('%s has no clock, randomness, timer, environment, output or network', (folder) => {
     const violations = listTransitiveImports(folder).flatMap((file) =>
-      listImpurities(codeOf(textOf(file))).map((impurity) => `${file}: ${impurity}`),
+      listImpurities(stripCommentsAndLiterals(readRepositoryFile(file))).map((impurity) => `${file}: ${impurity}`),
     );
 
     expect(violations).toEqual([]);
@@ -298,12 +311,12 @@ describe('purity', () => {
   // `createHash` is allowed, because a hash is a pure function.
   test.each(PURE_FOLDERS)('%s imports nothing from Node except `createHash`', (folder) => {
     const violations = listTransitiveImports(folder).flatMap((file) =>
-      importsOf(textOf(file))
+      listImportSpecifiers(readRepositoryFile(file))
         .filter((specifier) => specifier.startsWith('node:') && specifier !== 'node:crypto')
         .map((specifier) => `${file} -> ${specifier}`),
     );
     const cryptoViolations = listTransitiveImports(folder).filter((file) =>
-      [...textOf(file).matchAll(/^import\s+(.*?)\s+from\s+'node:crypto'/gms)].some(
+      [...readRepositoryFile(file).matchAll(/^import\s+(.*?)\s+from\s+'node:crypto'/gms)].some(
         ([, names]) => names !== '{ createHash }',
       ),
     );
@@ -314,9 +327,9 @@ describe('purity', () => {
 
 describe('code conventions', () => {
   const tools = ['test/sandbox/**/*.ts', 'test/e2e/**/*.ts', 'test/explore/**/*.ts', 'scripts/*.ts'];
-  const allFiles = files('src/**/*.ts', 'scripts/*.ts', 'test/**/*.ts');
+  const allFiles = listRepositoryFiles('src/**/*.ts', 'scripts/*.ts', 'test/**/*.ts');
   // Vitest requires a custom runner to be a subclass and a default export.
-  const plugins = [...textOf('vitest.config.ts').matchAll(/\brunner: '([^']+)'/g)].map(([, file]) => file);
+  const plugins = [...readRepositoryFile('vitest.config.ts').matchAll(/\brunner: '([^']+)'/g)].map(([, file]) => file);
 
   const forbidden: readonly (readonly [what: string, pattern: RegExp, example: string])[] = [
     ['a default export', /\bexport\s+default\b/, 'export default 1;'],
@@ -326,19 +339,29 @@ describe('code conventions', () => {
   ];
 
   test.each(forbidden)('no file has %s', (_, pattern, example) => {
-    expect(pattern.test(codeOf(example))).toBe(true);
-    expect(pattern.test(codeOf('class LockError extends Error {}'))).toBe(false);
-    expect(allFiles.filter((file) => !plugins.includes(file) && pattern.test(codeOf(textOf(file))))).toEqual([]);
+    expect(pattern.test(stripCommentsAndLiterals(example))).toBe(true);
+    expect(pattern.test(stripCommentsAndLiterals('class LockError extends Error {}'))).toBe(false);
+    expect(
+      allFiles.filter(
+        (file) => !plugins.includes(file) && pattern.test(stripCommentsAndLiterals(readRepositoryFile(file))),
+      ),
+    ).toEqual([]);
   });
 
   test('no module in src/ has a top-level `let` or `var`', () => {
-    expect(sources.filter((file) => /^(?:export\s+)?(?:let|var)\s/m.test(codeOf(textOf(file))))).toEqual([]);
+    expect(
+      sources.filter((file) =>
+        /^(?:export\s+)?(?:let|var)\s/m.test(stripCommentsAndLiterals(readRepositoryFile(file))),
+      ),
+    ).toEqual([]);
   });
 
   test('no source or tool file suppresses compiler or linter errors', () => {
     const suppressionPattern = new RegExp(`@ts-(?:ignore|nocheck|expect-error)|${'biome'}-ignore`);
 
-    expect(files('src/**/*.ts', ...tools).filter((file) => suppressionPattern.test(textOf(file)))).toEqual([]);
+    expect(
+      listRepositoryFiles('src/**/*.ts', ...tools).filter((file) => suppressionPattern.test(readRepositoryFile(file))),
+    ).toEqual([]);
   });
 
   test('file names are kebab-case', () => {

@@ -1,12 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { textOf } from '../../scripts/sources.ts';
+import { readRepositoryFile } from '../../scripts/sources.ts';
 import { COMMENT_COMMANDS } from '../../src/github/chatops.ts';
-import { examples, isOurs, listOf, mapOf, usesIn, workflows } from './examples.ts';
+import {
+  asYamlList,
+  asYamlMap,
+  documentedExamples,
+  isCanaryRolloutAction,
+  listWorkflowUses,
+  repositoryWorkflows,
+} from './examples.ts';
 
 const WORKFLOW_FILE = 'examples/chatops/workflows/chatops.yml';
-const workflow = mapOf(parse(textOf(WORKFLOW_FILE)));
-const jobs = Object.entries(mapOf(workflow['jobs'])).map(([name, job]) => [name, mapOf(job)] as const);
+const workflow = asYamlMap(parse(readRepositoryFile(WORKFLOW_FILE)));
+const jobs = Object.entries(asYamlMap(workflow['jobs'])).map(([name, job]) => [name, asYamlMap(job)] as const);
 
 /** The parts of a triggering event that a workflow expression can read. */
 interface TriggerEvent {
@@ -36,12 +43,12 @@ const evaluateExpression = (expression: string, { inputs = {}, body, isIssue = f
   return run(inputs, { event }, startsWith, contains, JSON.parse);
 };
 
-const getJobCommand = (job: ReturnType<typeof mapOf>): string =>
+const getJobCommand = (job: ReturnType<typeof asYamlMap>): string =>
   String(
-    listOf(job['steps'])
-      .map(mapOf)
-      .filter((step) => isOurs(String(step['uses'])))
-      .map((step) => mapOf(step['with'])['command'])[0],
+    asYamlList(job['steps'])
+      .map(asYamlMap)
+      .filter((step) => isCanaryRolloutAction(String(step['uses'])))
+      .map((step) => asYamlMap(step['with'])['command'])[0],
   );
 
 /** Lists the jobs that an event would start, each with the command that it passes to the action. */
@@ -88,8 +95,8 @@ describe('the example ChatOps workflow', () => {
   });
 
   test('offers the same commands in `workflow_dispatch` as in comments', () => {
-    const dispatch = mapOf(mapOf(workflow['on'])['workflow_dispatch']);
-    const options = listOf(mapOf(mapOf(dispatch['inputs'])['command'])['options']);
+    const dispatch = asYamlMap(asYamlMap(workflow['on'])['workflow_dispatch']);
+    const options = asYamlList(asYamlMap(asYamlMap(dispatch['inputs'])['command'])['options']);
 
     expect([...options].sort()).toEqual([...COMMENT_COMMANDS].sort());
   });
@@ -107,16 +114,16 @@ describe('the example ChatOps workflow', () => {
   });
 
   test('the ChatOps workflow runs only on new comments and manual dispatch, and checks out no code', () => {
-    expect(Object.keys(mapOf(workflow['on']))).toEqual(['issue_comment', 'workflow_dispatch']);
-    expect(mapOf(mapOf(workflow['on'])['issue_comment'])['types']).toEqual(['created']);
-    const checkouts = usesIn({ where: WORKFLOW_FILE, document: workflow }).filter((use) =>
+    expect(Object.keys(asYamlMap(workflow['on']))).toEqual(['issue_comment', 'workflow_dispatch']);
+    expect(asYamlMap(asYamlMap(workflow['on'])['issue_comment'])['types']).toEqual(['created']);
+    const checkouts = listWorkflowUses({ where: WORKFLOW_FILE, document: workflow }).filter((use) =>
       use.uses.startsWith('actions/checkout@'),
     );
     expect(checkouts).toEqual([]);
   });
 
   test('the ChatOps workflow has no `run` step, and defaults to `contents: read`', () => {
-    const steps = jobs.flatMap(([, job]) => listOf(job['steps']).map(mapOf));
+    const steps = jobs.flatMap(([, job]) => asYamlList(job['steps']).map(asYamlMap));
 
     expect(steps.filter((step) => 'run' in step)).toEqual([]);
     expect(workflow['permissions']).toEqual({ contents: 'read' });
@@ -131,7 +138,7 @@ describe('untrusted input in workflows and examples', () => {
     text
       .replaceAll(/startsWith\(github\.event\.comment\.body, '[^']*'\)/g, '')
       .replaceAll(/github\.event\.issue\.pull_request\b/g, '');
-  const untrustedUsers = [...workflows, ...examples]
+  const untrustedUsers = [...repositoryWorkflows, ...documentedExamples]
     .map(({ where, document }) => ({ where, text: JSON.stringify(document) }))
     .filter(({ text }) => UNTRUSTED_CONTEXT.test(text));
 
@@ -144,11 +151,13 @@ describe('untrusted input in workflows and examples', () => {
 });
 
 describe('the ChatOps guide', () => {
-  const page = textOf('docs/guides/chatops.md');
+  const page = readRepositoryFile('docs/guides/chatops.md');
 
   test('the ChatOps guide links a workflow that can be copied without changing `uses`', () => {
     const [, file = ''] = /\]\(\.\.\/\.\.\/([^)]+\.yml)\)/.exec(page) ?? [];
-    const actionSteps = usesIn({ where: file, document: parse(textOf(file)) }).filter(({ uses }) => isOurs(uses));
+    const actionSteps = listWorkflowUses({ where: file, document: parse(readRepositoryFile(file)) }).filter(
+      ({ uses }) => isCanaryRolloutAction(uses),
+    );
 
     expect(actionSteps.length).toBeGreaterThan(0);
     expect(actionSteps.filter(({ uses }) => uses === './')).toEqual([]);

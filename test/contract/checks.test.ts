@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { files, textOf } from '../../scripts/sources.ts';
+import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { CLUSTER_CHECKS } from '../../src/rules/index.ts';
 
-const e2eSuiteText = files('test/e2e/suites/clusters/*.ts', 'test/e2e/real-node/*.ts').map(textOf).join('\n');
+const e2eSuiteText = listRepositoryFiles('test/e2e/suites/clusters/*.ts', 'test/e2e/real-node/*.ts')
+  .map(readRepositoryFile)
+  .join('\n');
 const names = CLUSTER_CHECKS.map(({ name }) => name);
 
 describe('the cluster checks', () => {

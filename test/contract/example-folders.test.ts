@@ -1,19 +1,19 @@
 // Static checks of examples/. test/acceptance/examples.test.ts runs the examples.
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { files, root, textOf } from '../../scripts/sources.ts';
-import { isAllowed } from '../sandbox/cluster/access.ts';
-import { allExamples, grantedRules, objectsIn } from '../sandbox/examples/folder.ts';
+import { listRepositoryFiles, REPOSITORY_ROOT, readRepositoryFile } from '../../scripts/sources.ts';
+import { isAllowedByRbac } from '../sandbox/cluster/access.ts';
+import { listGrantedRules, readAllExamples, readYamlObjects } from '../sandbox/examples/folder.ts';
 
-const DEFAULT_RULES = grantedRules(objectsIn(join(root, 'docs/account.yaml')));
+const DEFAULT_RULES = listGrantedRules(readYamlObjects(join(REPOSITORY_ROOT, 'docs/account.yaml')));
 /** These resources depend on the router and on where Prometheus runs. */
 const SETUP_SPECIFIC_RESOURCES = ['httproutes', 'services/proxy'];
 
-describe.each(allExamples())('examples/$name', ({ name, rbac, workflows }) => {
-  const rules = grantedRules(rbac);
+describe.each(readAllExamples())('examples/$name', ({ name, rbac, workflows }) => {
+  const rules = listGrantedRules(rbac);
 
   test('the example is listed in the index, and has one workflow that runs on a push', () => {
-    expect(textOf('examples/README.md')).toContain(`](${name}/`);
+    expect(readRepositoryFile('examples/README.md')).toContain(`](${name}/`);
     expect(workflows.filter(({ on }) => 'push' in on)).toHaveLength(1);
   });
 
@@ -25,7 +25,7 @@ describe.each(allExamples())('examples/$name', ({ name, rbac, workflows }) => {
     );
 
     expect(requests.length).toBeGreaterThan(20);
-    expect(requests.filter((request) => !isAllowed({ user: name, rules }, request))).toEqual([]);
+    expect(requests.filter((request) => !isAllowedByRbac({ user: name, rules }, request))).toEqual([]);
   });
 
   test("the example's RBAC has no wildcard, and allows proxying only to named Services", () => {
@@ -35,19 +35,21 @@ describe.each(allExamples())('examples/$name', ({ name, rbac, workflows }) => {
 });
 
 describe.each(['gateway-api', 'ingress-nginx', 'istio', 'no-router'])('the tutorial %s', (name) => {
-  const page = textOf(`docs/get-started/${name}.md`);
+  const page = readRepositoryFile(`docs/get-started/${name}.md`);
 
   test('the tutorial refers only to example files that exist', () => {
     const referencedFiles = page.match(/examples\/[\w/-]+\.(?:ya?ml|sh)/g) ?? [];
 
     expect(referencedFiles.length).toBeGreaterThan(2);
-    expect(referencedFiles.filter((file) => files(file).length === 0)).toEqual([]);
+    expect(referencedFiles.filter((file) => listRepositoryFiles(file).length === 0)).toEqual([]);
   });
 
   test('the tutorial quotes the workflow step of its example', () => {
     const removeIndentation = (text: string): string => text.replaceAll(/^ +/gm, '');
     const [, step = 'no step'] = /^```yaml\n(- uses:.*?)^```$/ms.exec(page) ?? [];
 
-    expect(removeIndentation(textOf(`examples/${name}/workflows/release.yml`))).toContain(removeIndentation(step));
+    expect(removeIndentation(readRepositoryFile(`examples/${name}/workflows/release.yml`))).toContain(
+      removeIndentation(step),
+    );
   });
 });

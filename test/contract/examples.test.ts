@@ -5,7 +5,14 @@ import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
 import { routeKinds } from '../../src/routers/index.ts';
-import { type Example, examples, isOurs, mapOf, usesIn, workflows } from './examples.ts';
+import {
+  asYamlMap,
+  documentedExamples,
+  isCanaryRolloutAction,
+  listWorkflowUses,
+  repositoryWorkflows,
+  type YamlExample,
+} from './examples.ts';
 
 const catalogue = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
@@ -54,7 +61,9 @@ spec:
     spec: { containers: [{ name: app, image: "a/b:2" }] }
 `;
 
-const SMOKE_TEST_JOB = JSON.stringify(examples.find(({ document }) => mapOf(document)['kind'] === 'Job')?.document);
+const SMOKE_TEST_JOB = JSON.stringify(
+  documentedExamples.find(({ document }) => asYamlMap(document)['kind'] === 'Job')?.document,
+);
 
 const listConfigErrors = (inputs: Readonly<Record<string, string>>, file: string | null): readonly string[] => {
   const parsed = parseConfigToSpec(
@@ -69,12 +78,16 @@ const listConfigErrors = (inputs: Readonly<Record<string, string>>, file: string
   return 'issues' in parsed ? parsed.issues.map(formatFindingWithPosition) : [];
 };
 
-const isConfigFile = ({ document }: Example): boolean => 'deployment' in mapOf(document);
-const hasEnvironments = ({ document }: Example): boolean => 'environments' in mapOf(document);
-const configFiles = examples.filter((example) => isConfigFile(example) && !hasEnvironments(example));
-const actionSteps = [...workflows, ...examples].flatMap(usesIn).filter((use) => isOurs(use.uses));
-const inputFragments = examples.filter(({ document }) => 'with' in mapOf(document));
-const metricLists = examples.filter(({ document }) => Array.isArray(document) && 'name' in mapOf(document[0]));
+const isConfigFile = ({ document }: YamlExample): boolean => 'deployment' in asYamlMap(document);
+const hasEnvironments = ({ document }: YamlExample): boolean => 'environments' in asYamlMap(document);
+const configFiles = documentedExamples.filter((example) => isConfigFile(example) && !hasEnvironments(example));
+const actionSteps = [...repositoryWorkflows, ...documentedExamples]
+  .flatMap(listWorkflowUses)
+  .filter((use) => isCanaryRolloutAction(use.uses));
+const inputFragments = documentedExamples.filter(({ document }) => 'with' in asYamlMap(document));
+const metricLists = documentedExamples.filter(
+  ({ document }) => Array.isArray(document) && 'name' in asYamlMap(document[0]),
+);
 
 const BASE_INPUTS = {
   image: 'a/b:2',
@@ -99,7 +112,7 @@ describe('configuration examples in the documentation', () => {
   test.each(inputFragments.map((example) => [example.where, example] as const))(
     'accepts the input fragment in %s',
     (_, { document }) => {
-      const inputs = resolveInputExpressions(mapOf(mapOf(document)['with']));
+      const inputs = resolveInputExpressions(asYamlMap(asYamlMap(document)['with']));
       const needsImage = !('helm' in inputs || 'apply' in inputs || inputs['command'] === 'rollback');
 
       expect(listConfigErrors({ ...BASE_INPUTS, ...(!needsImage && { image: '' }), ...inputs }, null)).toEqual([]);
@@ -113,10 +126,10 @@ describe('configuration examples in the documentation', () => {
     },
   );
 
-  test.each(examples.filter(hasEnvironments))(
+  test.each(documentedExamples.filter(hasEnvironments))(
     'accepts the config file with environments in $where',
     ({ text, document }) => {
-      const [deployment = ''] = Object.keys(mapOf(mapOf(document)['services']));
+      const [deployment = ''] = Object.keys(asYamlMap(asYamlMap(document)['services']));
 
       expect(listConfigErrors({ image: 'a/b:2', deployment }, text)).toEqual([]);
     },

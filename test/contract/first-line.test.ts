@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
-import { importsOf, textOf } from '../../scripts/sources.ts';
+import { listImportSpecifiers, readRepositoryFile } from '../../scripts/sources.ts';
 
 /** Lists a file's imports, except `import type`, which loads nothing. */
 const listRuntimeImports = (file: string): readonly string[] =>
-  importsOf(textOf(file).replaceAll(/^import type [^;]*;/gm, '')).map((name) =>
+  listImportSpecifiers(readRepositoryFile(file).replaceAll(/^import type [^;]*;/gm, '')).map((name) =>
     name.startsWith('.') ? posix.join(posix.dirname(file), name) : name,
   );
 

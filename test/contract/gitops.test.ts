@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { files, textOf } from '../../scripts/sources.ts';
+import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { createObjectRef } from '../../src/kube/objects/objects.ts';
 import type { ManagingTool } from '../../src/kube/objects/owner.ts';
 import { routers } from '../../src/routers/index.ts';
 import { buildGitOpsIgnoreSnippet } from '../../src/rules/gitops/gitops.ts';
-import { aPlan } from '../unit/rollout/plan.ts';
+import { buildThreeStepPlan } from '../unit/rollout/plan.ts';
 
 const PAGE = 'docs/guides/gitops.md';
 const ROUTE = createObjectRef(
@@ -20,7 +20,9 @@ const OWNERS: readonly ManagingTool[] = [
   { tool: 'helm-release', name: 'checkout', namespace: 'shop', set: null },
 ];
 
-const yamlBlocks = [...textOf(PAGE).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, text = '']) => text.trimEnd());
+const yamlBlocks = [...readRepositoryFile(PAGE).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, text = '']) =>
+  text.trimEnd(),
+);
 
 describe(PAGE, () => {
   test.each(OWNERS)('the GitOps guide shows the snippet that the warning prints for $tool', (owner) => {
@@ -42,9 +44,9 @@ describe(PAGE, () => {
   });
 
   test('only the GitOps guide mentions `ignoreDifferences` or `driftDetection`', () => {
-    const others = files('README.md', 'docs/**/*.md').filter((file) => file !== PAGE);
+    const others = listRepositoryFiles('README.md', 'docs/**/*.md').filter((file) => file !== PAGE);
 
-    expect(others.filter((file) => /ignoreDifferences|driftDetection:/.test(textOf(file)))).toEqual([]);
+    expect(others.filter((file) => /ignoreDifferences|driftDetection:/.test(readRepositoryFile(file)))).toEqual([]);
   });
 
   test('the GitOps guide is linked from the README and related pages', () => {
@@ -55,14 +57,14 @@ describe(PAGE, () => {
       'docs/routers/gateway-api.md',
     ];
 
-    expect(linkingPages.filter((file) => !/\]\([\w./]*gitops\.md/.test(textOf(file)))).toEqual([]);
+    expect(linkingPages.filter((file) => !/\]\([\w./]*gitops\.md/.test(readRepositoryFile(file)))).toEqual([]);
   });
 
   test("the GitOps guide's snippets use the field paths that the router reports", () => {
     const rules = [{ backendRefs: [{ name: 'checkout', port: 80 }] }];
     const route = { apiVersion: ROUTE.apiVersion, kind: ROUTE.kind, metadata: { name: 'checkout' }, spec: { rules } };
     const key = `${ROUTE.apiVersion}/${ROUTE.kind}/shop/checkout`;
-    const { target: planTarget } = aPlan();
+    const { target: planTarget } = buildThreeStepPlan();
     const target = { ...planTarget, service: 'checkout', canaryService: 'checkout-canary', routes: [ROUTE] };
     const cache = { objects: new Map([[key, route]]), lists: new Map() };
     const fields = routers

@@ -3,15 +3,15 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { PLACEHOLDER, setOwner } from '../../scripts/set-owner.ts';
-import { files, textOf } from '../../scripts/sources.ts';
+import { OWNER_PLACEHOLDER, replaceOwnerPlaceholder } from '../../scripts/set-owner.ts';
+import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 
 const TRACKED_FILES: Readonly<Record<string, string>> = {
-  'README.md': `Ünï\n\n\`OWNER\` is a placeholder. <!-- placeholder -->\n\nuses: ${PLACEHOLDER}@v1, ${PLACEHOLDER}@v1\n`,
+  'README.md': `Ünï\n\n\`OWNER\` is a placeholder. <!-- placeholder -->\n\nuses: ${OWNER_PLACEHOLDER}@v1, ${OWNER_PLACEHOLDER}@v1\n`,
   'docs/api.md': 'gh api repos/OWNER/REPO, where `OWNER` is yours\n',
-  'examples/a/workflows/release.yml': `- uses: ${PLACEHOLDER}@v1\r\n`,
-  'dist/index.js': PLACEHOLDER,
-  'test/released/state.json': PLACEHOLDER,
+  'examples/a/workflows/release.yml': `- uses: ${OWNER_PLACEHOLDER}@v1\r\n`,
+  'dist/index.js': OWNER_PLACEHOLDER,
+  'test/released/state.json': OWNER_PLACEHOLDER,
 };
 
 const withTempRepository = (body: (root: string, read: (file: string) => string) => void): void => {
@@ -22,7 +22,7 @@ const withTempRepository = (body: (root: string, read: (file: string) => string)
       writeFileSync(join(root, file), text);
     }
     for (const args of [['init'], ['add', '.']]) execFileSync('git', args, { cwd: root, stdio: 'ignore' });
-    writeFileSync(join(root, 'untracked.md'), PLACEHOLDER);
+    writeFileSync(join(root, 'untracked.md'), OWNER_PLACEHOLDER);
     body(root, (file) => readFileSync(join(root, file), 'utf8'));
   } finally {
     rmSync(root, { recursive: true, force: true });
@@ -32,28 +32,30 @@ const withTempRepository = (body: (root: string, read: (file: string) => string)
 describe('npm run set-owner', () => {
   test('set-owner replaces the placeholder in tracked files, removes its notes and changes nothing else', () =>
     withTempRepository((root, read) => {
-      expect(setOwner(root, 'my-org')).toEqual({
+      expect(replaceOwnerPlaceholder(root, 'my-org')).toEqual({
         changed: ['README.md', 'examples/a/workflows/release.yml'],
         toReview: ['docs/api.md'],
       });
       expect(read('README.md')).toBe('Ünï\n\nuses: my-org/canary-rollout@v1, my-org/canary-rollout@v1\n');
       expect(read('examples/a/workflows/release.yml')).toBe('- uses: my-org/canary-rollout@v1\r\n');
-      expect(setOwner(root, 'my-org').changed).toEqual([]);
+      expect(replaceOwnerPlaceholder(root, 'my-org').changed).toEqual([]);
     }));
 
   test.each(['', 'my-org/canary-rollout', '--help', '$&'])('set-owner rejects the invalid owner %j', (owner) =>
     withTempRepository((root, read) => {
-      expect(() => setOwner(root, owner)).toThrow('is not a GitHub user or organization');
+      expect(() => replaceOwnerPlaceholder(root, owner)).toThrow('is not a GitHub user or organization');
       expect(read('README.md')).toBe(TRACKED_FILES['README.md']);
     }),
   );
 });
 
 describe('docs and examples', () => {
-  const texts = files('*.md', 'action.yml', '{docs,examples,.github}/**/*.{md,yml,yaml,sh}').map((file) => ({
-    file,
-    text: textOf(file).replaceAll('\\\n', ' '),
-  }));
+  const texts = listRepositoryFiles('*.md', 'action.yml', '{docs,examples,.github}/**/*.{md,yml,yaml,sh}').map(
+    (file) => ({
+      file,
+      text: readRepositoryFile(file).replaceAll('\\\n', ' '),
+    }),
+  );
   const listFilesMatching = (pattern: RegExp): readonly string[] =>
     texts.filter(({ text }) => pattern.test(text)).map(({ file }) => file);
 

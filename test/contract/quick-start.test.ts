@@ -1,23 +1,34 @@
 // Checks that the snippets that a reader copies from the docs work unchanged.
 import { describe, expect, test } from 'vitest';
-import { files, textOf } from '../../scripts/sources.ts';
+import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { loadKubeconfig } from '../../src/kube/kubeconfig/load.ts';
-import { examples, isMap, isOurs, listOf, mapOf, usesIn, workflowFiles } from './examples.ts';
+import {
+  asYamlList,
+  asYamlMap,
+  documentedExamples,
+  isCanaryRolloutAction,
+  isYamlMap,
+  listWorkflowUses,
+  workflowFiles,
+} from './examples.ts';
 
-const documents = files('*.md', 'docs/**/*.md');
-const readme = textOf('README.md');
+const documents = listRepositoryFiles('*.md', 'docs/**/*.md');
+const readme = readRepositoryFile('README.md');
 
 /** Matches commands that need a cluster. `kubectl kustomize` and `helm template` do not. */
 const NEEDS_CLUSTER = /\b(?:kubectl(?! kustomize)|helm (?:upgrade|install))\b/;
 
 describe('whole workflows in the documentation', () => {
-  const wholeWorkflows = examples.filter(({ document }) => isMap(mapOf(document)['jobs']));
+  const wholeWorkflows = documentedExamples.filter(({ document }) => isYamlMap(asYamlMap(document)['jobs']));
 
   test('documented workflows pass `kubeconfig` to the action, because a hosted runner has none', () => {
     // `migrate` reads the workspace, unless it has `from: cluster`.
     const actionSteps = wholeWorkflows
-      .flatMap(usesIn)
-      .filter((use) => isOurs(use.uses) && (use.with['command'] !== 'migrate' || use.with['from'] === 'cluster'));
+      .flatMap(listWorkflowUses)
+      .filter(
+        (use) =>
+          isCanaryRolloutAction(use.uses) && (use.with['command'] !== 'migrate' || use.with['from'] === 'cluster'),
+      );
 
     expect(actionSteps.length).toBeGreaterThan(10);
     expect(actionSteps.filter((use) => !('kubeconfig' in use.with)).map(({ where }) => where)).toEqual([]);
@@ -25,8 +36,8 @@ describe('whole workflows in the documentation', () => {
 
   test('documented workflows give kubectl and helm a kubeconfig', () => {
     const scripts = wholeWorkflows.flatMap(({ where, document }) =>
-      Object.values(mapOf(mapOf(document)['jobs']))
-        .flatMap((job) => listOf(mapOf(job)['steps']).map((step) => String(mapOf(step)['run'] ?? '')))
+      Object.values(asYamlMap(asYamlMap(document)['jobs']))
+        .flatMap((job) => asYamlList(asYamlMap(job)['steps']).map((step) => String(asYamlMap(step)['run'] ?? '')))
         .filter((run) => NEEDS_CLUSTER.test(run))
         .map((run) => ({ where, run })),
     );
@@ -39,7 +50,7 @@ describe('whole workflows in the documentation', () => {
 
   test("the docs and this repository's workflows use the same version of actions/checkout", () => {
     const versions = [...workflowFiles, ...documents].flatMap((file) =>
-      [...textOf(file).matchAll(/actions\/checkout@.*/g)].map(([version]) => version),
+      [...readRepositoryFile(file).matchAll(/actions\/checkout@.*/g)].map(([version]) => version),
     );
 
     expect(versions.length).toBeGreaterThan(10);
@@ -49,7 +60,7 @@ describe('whole workflows in the documentation', () => {
 
 describe('the quick start', () => {
   test('examples/kubeconfig.sh writes a kubeconfig that the action can load', () => {
-    const [, template = ''] = /cat <<END\n([\s\S]*?)\nEND/.exec(textOf('examples/kubeconfig.sh')) ?? [];
+    const [, template = ''] = /cat <<END\n([\s\S]*?)\nEND/.exec(readRepositoryFile('examples/kubeconfig.sh')) ?? [];
     const values: Readonly<Record<string, string>> = {
       server: 'https://203.0.113.7:6443',
       ca: Buffer.from('-----BEGIN CERTIFICATE-----').toString('base64'),
@@ -64,14 +75,18 @@ describe('the quick start', () => {
 });
 
 describe('the docs index', () => {
-  const links = [...textOf('docs/README.md').matchAll(/\[([^\]]+)\]\(([^)#]+)/g)].map(([, text = '', page]) => ({
-    text: text.toLowerCase(),
-    page: `docs/${page}`,
-  }));
+  const links = [...readRepositoryFile('docs/README.md').matchAll(/\[([^\]]+)\]\(([^)#]+)/g)].map(
+    ([, text = '', page]) => ({
+      text: text.toLowerCase(),
+      page: `docs/${page}`,
+    }),
+  );
 
   test('the docs index is linked from the README, and links every page', () => {
     // The design decisions have their own index.
-    const pages = files('docs/**/*.md').filter((page) => !/^docs\/(README|decisions\/(?!README))/.test(page));
+    const pages = listRepositoryFiles('docs/**/*.md').filter(
+      (page) => !/^docs\/(README|decisions\/(?!README))/.test(page),
+    );
 
     expect(readme).toContain('](docs/README.md)');
     expect(pages.length).toBeGreaterThan(20);
@@ -88,7 +103,7 @@ describe('the docs index', () => {
     ['kube-prometheus-stack', 'docs/get-started/ingress-nginx.md'],
   ])('the docs index links the search term "%s" to %s', (term, page) => {
     expect(links.filter(({ text }) => text.includes(term)).map((link) => link.page)).toEqual([page]);
-    expect(textOf(page).toLowerCase()).toContain(term);
+    expect(readRepositoryFile(page).toLowerCase()).toContain(term);
   });
 });
 
@@ -96,7 +111,9 @@ test('the docs have no word in angle brackets that Markdown would hide as an HTM
   const stripCodeAndComments = (text: string): string =>
     text.replaceAll(/^ *```[\s\S]*?^ *```$|`[^`\n]*`|<!--[\s\S]*?-->/gm, '');
   const tags = documents.flatMap((file) =>
-    [...stripCodeAndComments(textOf(file)).matchAll(/<\/?([a-z][\w-]*)/g)].map(([, tag]) => `${file}: ${tag}`),
+    [...stripCodeAndComments(readRepositoryFile(file)).matchAll(/<\/?([a-z][\w-]*)/g)].map(
+      ([, tag]) => `${file}: ${tag}`,
+    ),
   );
 
   expect(tags.filter((tag) => !/: (?:br|details|summary|sub|sup)$/.test(tag))).toEqual([]);

@@ -1,40 +1,40 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { accountYaml } from '../../scripts/account.ts';
-import { WITH_TABLES, withTables } from '../../scripts/docs.ts';
-import { files, textOf } from '../../scripts/sources.ts';
+import { renderAccountYaml } from '../../scripts/account.ts';
+import { FILES_WITH_GENERATED_TABLES, regenerateTables } from '../../scripts/docs.ts';
+import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { METRIC_KEYS } from '../../src/config/inputs/config-file-shape.ts';
 import { REASONS } from '../../src/model/reason.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { routers } from '../../src/routers/index.ts';
 import { UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 
-const documents = files('*.md', 'docs/**/*.md');
-const troubleshooting = textOf('docs/operate/troubleshooting.md');
-const outputsPage = textOf('docs/reference/outputs.md');
+const documents = listRepositoryFiles('*.md', 'docs/**/*.md');
+const troubleshooting = readRepositoryFile('docs/operate/troubleshooting.md');
+const outputsPage = readRepositoryFile('docs/reference/outputs.md');
 
 describe('generated tables in the README and docs', () => {
-  test.each(WITH_TABLES)('the generated tables in %s are up to date', (file) => {
-    const text = textOf(file);
+  test.each(FILES_WITH_GENERATED_TABLES)('the generated tables in %s are up to date', (file) => {
+    const text = readRepositoryFile(file);
 
     expect(text).toContain('<!-- generated:');
-    expect(text).toBe(withTables(text));
+    expect(text).toBe(regenerateTables(text));
   });
 
   test('the generated docs/account.yaml is up to date', () => {
-    expect(textOf('docs/account.yaml')).toBe(accountYaml());
+    expect(readRepositoryFile('docs/account.yaml')).toBe(renderAccountYaml());
   });
 
   test('regenerates a table that is out of date', () => {
     const outdated = outputsPage.replace('| `metric-failed` |', '| `metric-bad` |');
 
     expect(outdated).not.toBe(outputsPage);
-    expect(withTables(outdated)).toBe(outputsPage);
+    expect(regenerateTables(outdated)).toBe(outputsPage);
   });
 
   test('throws on a generated-table marker with an unknown name', () => {
-    expect(() => withTables('<!-- generated:nothing -->\n<!-- /generated -->')).toThrow('nothing');
+    expect(() => regenerateTables('<!-- generated:nothing -->\n<!-- /generated -->')).toThrow('nothing');
   });
 
   test('the outputs page lists every reason code', () => {
@@ -53,7 +53,7 @@ describe('the troubleshooting page', () => {
 });
 
 describe('action.yml and the documentation', () => {
-  const action = parse(textOf('action.yml'));
+  const action = parse(readRepositoryFile('action.yml'));
 
   /** Returns the first column of a generated table. */
   const listTableKeys = (page: string, table: string): readonly (string | undefined)[] => {
@@ -62,7 +62,9 @@ describe('action.yml and the documentation', () => {
   };
 
   test('the inputs page lists the inputs of action.yml, in the same order', () => {
-    const headings = [...textOf('docs/reference/inputs.md').matchAll(/^### `([\w-]+)`$/gm)].map(([, name]) => name);
+    const headings = [...readRepositoryFile('docs/reference/inputs.md').matchAll(/^### `([\w-]+)`$/gm)].map(
+      ([, name]) => name,
+    );
 
     expect(headings).toEqual(Object.keys(action.inputs));
   });
@@ -74,9 +76,9 @@ describe('action.yml and the documentation', () => {
 
 describe('the documentation', () => {
   test('the docs mention only npm scripts that exist', () => {
-    const scripts = Object.keys(JSON.parse(textOf('package.json')).scripts);
+    const scripts = Object.keys(JSON.parse(readRepositoryFile('package.json')).scripts);
     const mentions = documents.flatMap((file) =>
-      [...textOf(file).matchAll(/npm run ([a-z0-9:-]*[a-z0-9])/g)].map((match) => `${file}: ${match[1]}`),
+      [...readRepositoryFile(file).matchAll(/npm run ([a-z0-9:-]*[a-z0-9])/g)].map((match) => `${file}: ${match[1]}`),
     );
 
     expect(mentions.length).toBeGreaterThan(0);
@@ -84,7 +86,7 @@ describe('the documentation', () => {
   });
 
   test('docs/routers has a page for every router, and no extra pages', () => {
-    const pages = files('docs/routers/*.md').map((file) => posix.basename(file, '.md'));
+    const pages = listRepositoryFiles('docs/routers/*.md').map((file) => posix.basename(file, '.md'));
 
     const unsupportedPages = UNSUPPORTED_ROUTERS.flatMap(({ page }) => (page === undefined ? [] : [page]));
 
@@ -93,7 +95,7 @@ describe('the documentation', () => {
 
   test('the docs explain every metric key, every preset and both scrape sources', () => {
     const listMissingWords = (page: string, words: readonly string[]): readonly string[] =>
-      words.filter((word) => !textOf(page).includes(word)).map((word) => `${page}: ${word}`);
+      words.filter((word) => !readRepositoryFile(page).includes(word)).map((word) => `${page}: ${word}`);
 
     expect([
       ...listMissingWords(
@@ -109,8 +111,8 @@ describe('the documentation', () => {
   });
 
   test('the index of design decisions lists every decision page', () => {
-    const list = textOf('docs/decisions/README.md');
-    const pages = files('docs/decisions/*.md').filter((file) => !file.endsWith('README.md'));
+    const list = readRepositoryFile('docs/decisions/README.md');
+    const pages = listRepositoryFiles('docs/decisions/*.md').filter((file) => !file.endsWith('README.md'));
 
     expect(pages.length).toBeGreaterThan(0);
     expect(pages.filter((file) => !list.includes(posix.basename(file)))).toEqual([]);

@@ -1,17 +1,19 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { files, root, textOf } from '../../scripts/sources.ts';
+import { listRepositoryFiles, REPOSITORY_ROOT, readRepositoryFile } from '../../scripts/sources.ts';
 
-const failureModesPage = textOf('docs/concepts/failure-modes.md');
+const failureModesPage = readRepositoryFile('docs/concepts/failure-modes.md');
 
 /** Reads the names of the registered e2e suites from the files that suites/index.ts imports. */
 const listE2eSuiteNames = (): readonly string[] => {
-  const index = textOf('test/e2e/suites/index.ts');
+  const index = readRepositoryFile('test/e2e/suites/index.ts');
   const list = index.slice(index.indexOf('SUITES'));
   return [...index.matchAll(/^import \{ ([^}]+) \} from '\.\/([\w/-]+)\.ts';$/gm)]
     .filter(([, names = '']) => names.split(', ').some((name) => new RegExp(`\\b${name}\\b`).test(list)))
-    .flatMap(([, , file = '']) => [...textOf(`test/e2e/suites/${file}.ts`).matchAll(/^ {2}name: '([\w-]+)',$/gm)])
+    .flatMap(([, , file = '']) => [
+      ...readRepositoryFile(`test/e2e/suites/${file}.ts`).matchAll(/^ {2}name: '([\w-]+)',$/gm),
+    ])
     .map(([, name = '']) => name);
 };
 
@@ -29,10 +31,12 @@ const parseFailureModeRows = (text: string): readonly (readonly string[])[] =>
     );
 
 const failureModes = parseFailureModeRows(failureModesPage).map(([promise = '']) => promise);
-const testsByFailureMode = parseFailureModeRows(textOf('test/README.md')).map(([promise = '', tests = '']) => ({
-  promise,
-  tests: [...tests.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name),
-}));
+const testsByFailureMode = parseFailureModeRows(readRepositoryFile('test/README.md')).map(
+  ([promise = '', tests = '']) => ({
+    promise,
+    tests: [...tests.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name),
+  }),
+);
 
 describe('the documented failure modes', () => {
   test('test/README.md lists tests for every documented failure mode', () => {
@@ -45,7 +49,9 @@ describe('the documented failure modes', () => {
   test('every test that is listed for a failure mode exists', () => {
     const known = listE2eSuiteNames();
     const exists = (name: string): boolean =>
-      name.startsWith('e2e ') ? known.includes(name.slice(4)) : existsSync(join(root, 'test', `${name}.test.ts`));
+      name.startsWith('e2e ')
+        ? known.includes(name.slice(4))
+        : existsSync(join(REPOSITORY_ROOT, 'test', `${name}.test.ts`));
     const referencedTests = new Set(testsByFailureMode.flatMap(({ tests }) => tests));
 
     expect(known).toEqual(expect.arrayContaining(['good', 'cancel']));
@@ -53,7 +59,9 @@ describe('the documented failure modes', () => {
   });
 
   test('the benchmarks page names only e2e suites that exist', () => {
-    const rows = [...textOf('docs/reference/benchmarks.md').matchAll(/^\| `(?:npm run e2e -- )?([a-z-]+)` \|/gm)];
+    const rows = [
+      ...readRepositoryFile('docs/reference/benchmarks.md').matchAll(/^\| `(?:npm run e2e -- )?([a-z-]+)` \|/gm),
+    ];
     const known = listE2eSuiteNames();
 
     expect(rows.length).toBeGreaterThan(5);
@@ -61,8 +69,8 @@ describe('the documented failure modes', () => {
   });
 
   test('the failure modes page is linked from the README and from how-it-works.md', () => {
-    const linkingPages = ['README.md', ...files('docs/**/*.md')].filter((file) =>
-      /\]\([\w./]*failure-modes\.md/.test(textOf(file)),
+    const linkingPages = ['README.md', ...listRepositoryFiles('docs/**/*.md')].filter((file) =>
+      /\]\([\w./]*failure-modes\.md/.test(readRepositoryFile(file)),
     );
 
     expect(linkingPages).toEqual(expect.arrayContaining(['README.md', 'docs/concepts/how-it-works.md']));

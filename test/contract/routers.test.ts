@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { files, importsOf, textOf } from '../../scripts/sources.ts';
+import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { readRouteChoice } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';
 import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { routeKinds, routers } from '../../src/routers/index.ts';
 import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 import { asRecord } from '../../src/util/shape.ts';
-import { collectionOf, kindName } from '../e2e/harness/kinds.ts';
-import { OWN_DEFINITIONS } from '../e2e/schemas/index.ts';
-import { CASES } from '../e2e/suites/routers/cases/index.ts';
-import { ALL_ROWS, ROWS } from '../e2e/suites/routers/rows.ts';
+import { getCollectionPath, getQualifiedKindName } from '../e2e/harness/kinds.ts';
+import { UNOFFICIAL_CRDS } from '../e2e/schemas/index.ts';
+import { ALL_ROUTER_CASES } from '../e2e/suites/routers/cases/index.ts';
+import { ALL_ROUTER_ROWS, STACK_ROUTER_ROWS } from '../e2e/suites/routers/rows.ts';
 
 const routeAliases = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {
@@ -68,11 +68,13 @@ const ROUTER_PAGE_HEADINGS = ['Setup', 'Header routing', 'Limitations'];
 
 describe('every router', () => {
   test.each(routers.map(({ name }) => name))('the %s router has a docs page with its generated table', (name) => {
-    expect(textOf(`docs/routers/${name}.md`)).toContain(`<!-- generated:router-${name} -->`);
+    expect(readRepositoryFile(`docs/routers/${name}.md`)).toContain(`<!-- generated:router-${name} -->`);
   });
 
   test.each(routers.map(({ name }) => name))("the %s router's page has the standard headings in order", (name) => {
-    const headings = [...textOf(`docs/routers/${name}.md`).matchAll(/^## (.+)$/gm)].map(([, text = '']) => text);
+    const headings = [...readRepositoryFile(`docs/routers/${name}.md`).matchAll(/^## (.+)$/gm)].map(
+      ([, text = '']) => text,
+    );
 
     expect(headings).toEqual(ROUTER_PAGE_HEADINGS.filter((heading) => headings.includes(heading)));
     expect(headings).toContain('Limitations');
@@ -82,7 +84,7 @@ describe('every router', () => {
   });
 
   test.each(routers)("the $name router's page opens with an example of its own route", ({ name, kinds }) => {
-    const [, example = ''] = /^# .+\n\n```yaml\n([^`]+)```/.exec(textOf(`docs/routers/${name}.md`)) ?? [];
+    const [, example = ''] = /^# .+\n\n```yaml\n([^`]+)```/.exec(readRepositoryFile(`docs/routers/${name}.md`)) ?? [];
     const routes = kinds.length === 0 ? [`route: ${name}`] : kinds.map(({ aliases }) => ` ${aliases[0]}/`);
 
     expect(routes.filter((route) => example.includes(route))).not.toEqual([]);
@@ -91,9 +93,9 @@ describe('every router', () => {
   test.each(routers)(
     "the $name router's page says in its first 20 lines what the e2e suite tests it on",
     ({ name }) => {
-      const top = textOf(`docs/routers/${name}.md`).split('\n').slice(0, 20);
+      const top = readRepositoryFile(`docs/routers/${name}.md`).split('\n').slice(0, 20);
       const line = top.find((candidate) => candidate.startsWith('**Tested on:**')) ?? '';
-      const rows = ALL_ROWS.filter(({ router }) => router === name);
+      const rows = ALL_ROUTER_ROWS.filter(({ router }) => router === name);
       const planes = rows.flatMap(({ plane }) => plane ?? []);
       const schemas = rows.filter(({ plane }) => plane === null).map(({ schema }) => schema);
 
@@ -118,17 +120,17 @@ describe('every router', () => {
 
   test('the e2e suite covers every router and every route kind', () => {
     const untested = routeKinds.filter(
-      ({ router, kind }) => !ROWS.some((row) => row.router === router && row.kind === kind.kind),
+      ({ router, kind }) => !STACK_ROUTER_ROWS.some((row) => row.router === router && row.kind === kind.kind),
     );
 
     expect(untested.map(({ router, kind }) => `${router}: ${kind.kind}`)).toEqual([]);
-    expect(routers.filter(({ name }) => !ALL_ROWS.some((row) => row.router === name)).map(({ name }) => name)).toEqual(
-      [],
-    );
+    expect(
+      routers.filter(({ name }) => !ALL_ROUTER_ROWS.some((row) => row.router === name)).map(({ name }) => name),
+    ).toEqual([]);
   });
 
   test("every router and kind in the e2e suite's rows exists", () => {
-    const staleRows = ROWS.filter(
+    const staleRows = STACK_ROUTER_ROWS.filter(
       (row) =>
         row.router !== 'replicas' &&
         !routeKinds.some(({ router, kind }) => router === row.router && kind.kind === row.kind),
@@ -138,7 +140,9 @@ describe('every router', () => {
   });
 
   test.each(routers.map(({ name }) => name))('the %s router has a conformance test file', (name) => {
-    const specifiers = files('test/unit/routers/*.conformance.test.ts').flatMap((file) => importsOf(textOf(file)));
+    const specifiers = listRepositoryFiles('test/unit/routers/*.conformance.test.ts').flatMap((file) =>
+      listImportSpecifiers(readRepositoryFile(file)),
+    );
 
     expect(
       specifiers
@@ -150,23 +154,25 @@ describe('every router', () => {
   test.each(routers.map(({ name }) => name))(
     "the %s router's conformance test covers settings that need a single backend",
     (name) => {
-      const suites = files('test/unit/routers/*.conformance.test.ts').map(textOf);
+      const suites = listRepositoryFiles('test/unit/routers/*.conformance.test.ts').map(readRepositoryFile);
 
       expect(suites.filter((text) => text.includes(`/${name}.ts'`) && text.includes('oneBackend'))).not.toEqual([]);
     },
   );
 
   test.each(routers.map(({ name }) => name))('the README names the %s router', (name) => {
-    const [section = ''] = /^## Routers$[\s\S]*?^## /m.exec(textOf('README.md')) ?? [];
+    const [section = ''] = /^## Routers$[\s\S]*?^## /m.exec(readRepositoryFile('README.md')) ?? [];
     const toAlphanumeric = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
 
     expect(toAlphanumeric(section)).toContain(toAlphanumeric(name));
   });
 
   test('the comparison page counts all routers, and those not tested on a real data plane', () => {
-    const untested = routers.filter(({ name }) => ALL_ROWS.every((row) => row.router !== name || row.plane === null));
+    const untested = routers.filter(({ name }) =>
+      ALL_ROUTER_ROWS.every((row) => row.router !== name || row.plane === null),
+    );
 
-    const [row = ''] = /^\| Routers \|.*$/m.exec(textOf('docs/concepts/comparison.md')) ?? [];
+    const [row = ''] = /^\| Routers \|.*$/m.exec(readRepositoryFile('docs/concepts/comparison.md')) ?? [];
 
     expect(row).toContain(`| ${routers.length}, [${untested.length} of them checked`);
   });
@@ -185,25 +191,26 @@ describe('every router', () => {
 
 describe("the e2e suite's router cases", () => {
   test('every row of suites/routers/rows.ts has an e2e case, with traffic if it names a data plane', () => {
-    const planned = ROWS.map(({ name, plane }) => [name, plane !== null]);
-    const written = CASES.map(({ name, plane }) => [name, plane !== undefined]);
+    const planned = STACK_ROUTER_ROWS.map(({ name, plane }) => [name, plane !== null]);
+    const written = ALL_ROUTER_CASES.map(({ name, plane }) => [name, plane !== undefined]);
 
     expect(written.sort()).toEqual(planned.sort());
   });
 
-  test.each(CASES)(
+  test.each(ALL_ROUTER_CASES)(
     'the e2e case $name uses only kinds that test/e2e/harness/kinds.ts defines',
     ({ objects, watched }) => {
-      const kinds = [...objects('shop').map(kindName), ...watched];
+      const kinds = [...objects('shop').map(getQualifiedKindName), ...watched];
 
-      expect(() => kinds.map((kind) => collectionOf(kind, 'shop'))).not.toThrow();
+      expect(() => kinds.map((kind) => getCollectionPath(kind, 'shop'))).not.toThrow();
     },
   );
 
   test('suites/routers/definitions.ts installs each official CRD that the stack does not have', () => {
-    const [, folders = ''] = /^const FOLDERS = \[(.*)\]/m.exec(textOf('test/e2e/suites/routers/definitions.ts')) ?? [];
+    const [, folders = ''] =
+      /^const FOLDERS = \[(.*)\]/m.exec(readRepositoryFile('test/e2e/suites/routers/definitions.ts')) ?? [];
     const installedByStack = ['gateway-api', 'traefik'];
-    const official = ROWS.filter(
+    const official = STACK_ROUTER_ROWS.filter(
       ({ schema, router }) => schema.startsWith('official') && !installedByStack.includes(router),
     );
 
@@ -211,8 +218,8 @@ describe("the e2e suite's router cases", () => {
   });
 
   test('test/e2e/schemas/index.ts has a CRD for every kind that is tested against an unofficial schema', () => {
-    const defined = OWN_DEFINITIONS.map((crd) => asRecord(asRecord(asRecord(crd)['spec'])['names'])['kind']);
-    const missing = ROWS.filter(({ schema, kind }) => schema === 'own schema' && !defined.includes(kind));
+    const defined = UNOFFICIAL_CRDS.map((crd) => asRecord(asRecord(asRecord(crd)['spec'])['names'])['kind']);
+    const missing = STACK_ROUTER_ROWS.filter(({ schema, kind }) => schema === 'own schema' && !defined.includes(kind));
 
     expect(missing.map(({ name }) => name)).toEqual([]);
   });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { CATALOGS } from '../../scripts/rules.ts';
-import { files, textOf, withoutComments } from '../../scripts/sources.ts';
+import { CATALOGS_BY_HEADING } from '../../scripts/rules.ts';
+import { listRepositoryFiles, readRepositoryFile, stripSourceComments } from '../../scripts/sources.ts';
 import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
 
-const ruleIds = Object.values(CATALOGS).flatMap(Object.keys);
+const ruleIds = Object.values(CATALOGS_BY_HEADING).flatMap(Object.keys);
 
 test('rule ids are kebab-case and unique across the catalogs', () => {
   expect(ruleIds.filter((id) => !/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(id))).toEqual([]);
@@ -12,8 +12,8 @@ test('rule ids are kebab-case and unique across the catalogs', () => {
 });
 
 test('every pre-flight rule id is used in src/', () => {
-  const sources = files('src/**/*.ts').filter((file) => !file.startsWith('src/findings/catalog/'));
-  const code = sources.map((file) => withoutComments(textOf(file))).join('\n');
+  const sources = listRepositoryFiles('src/**/*.ts').filter((file) => !file.startsWith('src/findings/catalog/'));
+  const code = sources.map((file) => stripSourceComments(readRepositoryFile(file))).join('\n');
 
   expect(ruleIds.filter((id) => !code.includes(`'${id}'`))).toEqual([]);
 });

@@ -1,34 +1,45 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { files, textOf } from '../../scripts/sources.ts';
-import { examples, isMap, isOurs, listOf, mapOf, type Use, usesIn, workflowFiles, workflows } from './examples.ts';
+import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
+import {
+  asYamlList,
+  asYamlMap,
+  documentedExamples,
+  isCanaryRolloutAction,
+  isYamlMap,
+  listWorkflowUses,
+  repositoryWorkflows,
+  type WorkflowUse,
+  workflowFiles,
+} from './examples.ts';
 
 const COMMANDS = ['run', 'plan', 'status', 'pause', 'resume', 'promote', 'abort', 'rollback', 'sweep', 'migrate'];
 const CONTROL_COMMANDS = ['status', 'pause', 'resume', 'promote', 'abort', 'rollback', 'sweep'];
 
 /** Lists the values that a step's `command` can have: its literal text, or the string literals in its expression. */
-const listPossibleCommands = (use: Use): readonly string[] => {
+const listPossibleCommands = (use: WorkflowUse): readonly string[] => {
   const commandInput = String(use.with['command'] ?? 'run');
   if (!commandInput.includes('{{')) return [commandInput];
   return [...commandInput.replaceAll(/\w+\([^()]*\)/g, '').matchAll(/'([^']*)'/g)].map(([, word = '']) => word);
 };
 
-const isControlStep = (use: Use): boolean =>
-  isOurs(use.uses) && listPossibleCommands(use).some((word) => CONTROL_COMMANDS.includes(word));
-const isReleaseStep = (use: Use): boolean =>
-  isOurs(use.uses) && listPossibleCommands(use).some((word) => ![...CONTROL_COMMANDS, 'migrate'].includes(word));
+const isControlStep = (use: WorkflowUse): boolean =>
+  isCanaryRolloutAction(use.uses) && listPossibleCommands(use).some((word) => CONTROL_COMMANDS.includes(word));
+const isReleaseStep = (use: WorkflowUse): boolean =>
+  isCanaryRolloutAction(use.uses) &&
+  listPossibleCommands(use).some((word) => ![...CONTROL_COMMANDS, 'migrate'].includes(word));
 
 /** Lists the control commands that share a concurrency group with a release, and so would queue behind it. */
-const listQueuedControlSteps = (uses: readonly Use[]): readonly string[] => {
+const listQueuedControlSteps = (uses: readonly WorkflowUse[]): readonly string[] => {
   const releaseGroups = uses.filter(isReleaseStep).flatMap((use) => use.groups);
   return uses
     .filter((use) => isControlStep(use) && use.groups.some((group) => releaseGroups.includes(group)))
     .map((use) => `${use.where}: ${String(use.with['command'])}`);
 };
 
-const allUses = [...workflows, ...examples].flatMap(usesIn);
+const allUses = [...repositoryWorkflows, ...documentedExamples].flatMap(listWorkflowUses);
 
-const action = mapOf(parse(textOf('action.yml')));
+const action = asYamlMap(parse(readRepositoryFile('action.yml')));
 
 describe('the workflow scanner', () => {
   test('finds a control command that would queue behind its release', () => {
@@ -38,7 +49,7 @@ describe('the workflow scanner', () => {
     );
 
     expect(
-      listQueuedControlSteps([release, control].flatMap((document) => usesIn({ where: 'here', document }))),
+      listQueuedControlSteps([release, control].flatMap((document) => listWorkflowUses({ where: 'here', document }))),
     ).toEqual(['here: abort']);
   });
 
@@ -49,15 +60,17 @@ describe('the workflow scanner', () => {
       parse('concurrency: b\nsteps: [{ uses: ./, with: { command: abort } }]'),
     ];
 
-    expect(listQueuedControlSteps(documents.flatMap((document) => usesIn({ where: 'here', document })))).toEqual([]);
+    expect(
+      listQueuedControlSteps(documents.flatMap((document) => listWorkflowUses({ where: 'here', document }))),
+    ).toEqual([]);
   });
 
   test('finds the commands that a workflow expression can choose from', () => {
     const command = `$${'{{'} inputs.a || startsWith(github.b, '/canary abort') && 'abort' || 'status' }}`;
     const document = { steps: [{ uses: './', with: { command } }] };
 
-    expect(usesIn({ where: 'here', document }).map(listPossibleCommands)).toEqual([['abort', 'status']]);
-    expect(usesIn({ where: 'here', document }).map(isReleaseStep)).toEqual([false]);
+    expect(listWorkflowUses({ where: 'here', document }).map(listPossibleCommands)).toEqual([['abort', 'status']]);
+    expect(listWorkflowUses({ where: 'here', document }).map(isReleaseStep)).toEqual([false]);
   });
 });
 
@@ -70,7 +83,7 @@ describe("this repository's workflows", () => {
 
   test('workflows pin every action by commit SHA, with its version in a comment', () => {
     const lines = workflowFiles.flatMap((file) =>
-      textOf(file)
+      readRepositoryFile(file)
         .split('\n')
         .filter((line) => /^\s*(?:- )?uses:/.test(line))
         .map((line) => `${file}: ${line.trim()}`),
@@ -85,7 +98,7 @@ describe("this repository's workflows", () => {
 
   test('workflows pin each action to the same commit everywhere', () => {
     const commits = new Map<string, Set<string>>();
-    for (const { uses } of workflows.flatMap(usesIn).filter((use) => use.uses !== './')) {
+    for (const { uses } of repositoryWorkflows.flatMap(listWorkflowUses).filter((use) => use.uses !== './')) {
       const repository = uses.split('@')[0]?.split('/').slice(0, 2).join('/') ?? uses;
       commits.set(repository, (commits.get(repository) ?? new Set()).add(uses.split('@')[1] ?? ''));
     }
@@ -94,29 +107,31 @@ describe("this repository's workflows", () => {
   });
 
   test('workflows set top-level `permissions`, which are read-only except in the example releases', () => {
-    const overPrivileged = workflows.filter(({ document }) => {
-      const permissions = mapOf(document)['permissions'];
+    const overPrivileged = repositoryWorkflows.filter(({ document }) => {
+      const permissions = asYamlMap(document)['permissions'];
       const isExample = /example-release|manual-release/.test(
-        JSON.stringify(mapOf(document)['name']).replace(' ', '-'),
+        JSON.stringify(asYamlMap(document)['name']).replace(' ', '-'),
       );
-      const writes = Object.values(mapOf(permissions)).filter((permission) => permission !== 'read');
-      return !isMap(permissions) || (!isExample && writes.length > 0);
+      const writes = Object.values(asYamlMap(permissions)).filter((permission) => permission !== 'read');
+      return !isYamlMap(permissions) || (!isExample && writes.length > 0);
     });
 
     expect(overPrivileged.map(({ where }) => where)).toEqual([]);
   });
 
   test('workflows check out with `persist-credentials: false`', () => {
-    const checkouts = workflows.flatMap(usesIn).filter((use) => use.uses.startsWith('actions/checkout@'));
+    const checkouts = repositoryWorkflows
+      .flatMap(listWorkflowUses)
+      .filter((use) => use.uses.startsWith('actions/checkout@'));
 
     expect(checkouts.length).toBeGreaterThan(0);
     expect(checkouts.filter((use) => use.with['persist-credentials'] !== false)).toEqual([]);
   });
 
   test('workflows put no expression into a `run` script', () => {
-    const withInlineExpressions = workflows.flatMap(({ where, document }) =>
-      Object.values(mapOf(mapOf(document)['jobs']))
-        .flatMap((job) => listOf(mapOf(job)['steps']).map(mapOf))
+    const withInlineExpressions = repositoryWorkflows.flatMap(({ where, document }) =>
+      Object.values(asYamlMap(asYamlMap(document)['jobs']))
+        .flatMap((job) => asYamlList(asYamlMap(job)['steps']).map(asYamlMap))
         .filter((step) => String(step['run'] ?? '').includes('${{'))
         .map(() => where),
     );
@@ -127,8 +142,8 @@ describe("this repository's workflows", () => {
 
 describe('example workflows', () => {
   test('example steps use only inputs that action.yml defines', () => {
-    const known = Object.keys(mapOf(action['inputs']));
-    const actionSteps = allUses.filter((use) => isOurs(use.uses));
+    const known = Object.keys(asYamlMap(action['inputs']));
+    const actionSteps = allUses.filter((use) => isCanaryRolloutAction(use.uses));
     const unknown = actionSteps.flatMap((use) =>
       Object.keys(use.with)
         .filter((input) => !known.includes(input))
@@ -140,9 +155,9 @@ describe('example workflows', () => {
   });
 
   test('workflows and docs use only outputs that action.yml defines', () => {
-    const known = Object.keys(mapOf(action['outputs']));
-    const texts = [...workflowFiles, ...files('README.md', 'docs/**/*.md')].map(
-      (file) => [file, textOf(file)] as const,
+    const known = Object.keys(asYamlMap(action['outputs']));
+    const texts = [...workflowFiles, ...listRepositoryFiles('README.md', 'docs/**/*.md')].map(
+      (file) => [file, readRepositoryFile(file)] as const,
     );
     const named = texts.flatMap(([file, text]) =>
       [...text.matchAll(/steps\.canary\.outputs\.([\w-]+)/g)].map((match) => `${file}: ${match[1]}`),
@@ -153,12 +168,12 @@ describe('example workflows', () => {
   });
 
   test('every whole release workflow has a concurrency group with `cancel-in-progress: false`', () => {
-    const releaseWorkflows = [...workflows, ...examples].filter(
-      (example) => isMap(mapOf(example.document)['jobs']) && usesIn(example).some(isReleaseStep),
+    const releaseWorkflows = [...repositoryWorkflows, ...documentedExamples].filter(
+      (example) => isYamlMap(asYamlMap(example.document)['jobs']) && listWorkflowUses(example).some(isReleaseStep),
     );
     const violations = releaseWorkflows.filter(({ document }) => {
-      const scopes = [mapOf(document), ...Object.values(mapOf(mapOf(document)['jobs'])).map(mapOf)];
-      return !scopes.some((scope) => mapOf(scope['concurrency'])['cancel-in-progress'] === false);
+      const scopes = [asYamlMap(document), ...Object.values(asYamlMap(asYamlMap(document)['jobs'])).map(asYamlMap)];
+      return !scopes.some((scope) => asYamlMap(scope['concurrency'])['cancel-in-progress'] === false);
     });
 
     expect(releaseWorkflows.length).toBeGreaterThan(1);
@@ -167,9 +182,9 @@ describe('example workflows', () => {
 
   test('no example lets a control command queue behind the release that it controls', () => {
     // A run holds its workflow's concurrency group, so its own later jobs do not wait for that group.
-    const steps = [...workflows, ...examples].flatMap((example) => {
-      const uses = usesIn(example);
-      const holdsWorkflowGroup = 'concurrency' in mapOf(example.document) && uses.some(isReleaseStep);
+    const steps = [...repositoryWorkflows, ...documentedExamples].flatMap((example) => {
+      const uses = listWorkflowUses(example);
+      const holdsWorkflowGroup = 'concurrency' in asYamlMap(example.document) && uses.some(isReleaseStep);
       return uses.map((use) =>
         holdsWorkflowGroup && isControlStep(use) ? { ...use, groups: use.groups.slice(1) } : use,
       );
@@ -179,7 +194,7 @@ describe('example workflows', () => {
   });
 
   test('examples use only existing commands, and cover every control command', () => {
-    const commands = allUses.filter((use) => isOurs(use.uses)).flatMap(listPossibleCommands);
+    const commands = allUses.filter((use) => isCanaryRolloutAction(use.uses)).flatMap(listPossibleCommands);
 
     expect(commands.filter((command) => !COMMANDS.includes(command))).toEqual([]);
     expect(CONTROL_COMMANDS.filter((command) => !commands.includes(command))).toEqual([]);
@@ -187,7 +202,7 @@ describe('example workflows', () => {
 });
 
 test('action.yml has expressions only in input defaults, where the runner evaluates them', () => {
-  const lines = textOf('action.yml')
+  const lines = readRepositoryFile('action.yml')
     .split('\n')
     .filter((line) => line.includes('${' + '{'));
 

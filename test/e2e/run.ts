@@ -8,18 +8,18 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { abandon } from './harness/abandon.ts';
-import { keepBundle } from './harness/bundle.ts';
-import { createLedger, type Ledger } from './harness/claims.ts';
-import { startGitHub } from './harness/github.ts';
-import { createKube } from './harness/kube.ts';
-import { runBeside } from './harness/room.ts';
-import type { Context } from './harness/shop.ts';
-import type { Suite } from './harness/suite.ts';
-import { table } from './harness/table.ts';
-import { enterNamespace, isInside } from './stack/namespace.ts';
+import { deleteCostlyObjects } from './harness/abandon.ts';
+import { pinBundleCopy } from './harness/bundle.ts';
+import { createResultRecorder, type ResultRecorder } from './harness/claims.ts';
+import { startE2eGitHubMock } from './harness/github.ts';
+import { createE2eKubeClient } from './harness/kube.ts';
+import { runSuitesInParallel } from './harness/room.ts';
+import type { SuiteContext } from './harness/shop.ts';
+import type { E2eSuite } from './harness/suite.ts';
+import { formatSuiteSummaryTable } from './harness/table.ts';
+import { enterLinuxNamespace, isInLinuxNamespace } from './stack/namespace.ts';
 import { startStack } from './stack/stack.ts';
-import { SHORT, SUITES } from './suites/index.ts';
+import { ALL_E2E_SUITES, SHORT_FORM_SUITES } from './suites/index.ts';
 
 /**
  * The limit on concurrent releases across all parallel suites. With more, two cores delay requests by seconds. Without
@@ -28,7 +28,7 @@ import { SHORT, SUITES } from './suites/index.ts';
 const MAX_CONCURRENT_RELEASES = { full: 4, short: 6 } as const;
 
 interface Options {
-  readonly suites: readonly Suite[];
+  readonly suites: readonly E2eSuite[];
   readonly full: boolean;
   readonly seed: string;
   readonly only: readonly string[];
@@ -45,21 +45,30 @@ const parseCommandLine = (): Options => {
     },
   });
   if (values.list) {
-    for (const { name, title } of SUITES) console.log(`${name.padEnd(14)} ${title}`);
+    for (const { name, title } of ALL_E2E_SUITES) console.log(`${name.padEnd(14)} ${title}`);
     process.exit(0);
   }
-  const unknownNames = positionals.filter((name) => !SUITES.some((suite) => suite.name === name));
+  const unknownNames = positionals.filter((name) => !ALL_E2E_SUITES.some((suite) => suite.name === name));
   if (unknownNames.length > 0) {
-    throw new Error(`unknown suite: ${unknownNames.join(', ')} (known: ${SUITES.map(({ name }) => name).join(' ')})`);
+    throw new Error(
+      `unknown suite: ${unknownNames.join(', ')} (known: ${ALL_E2E_SUITES.map(({ name }) => name).join(' ')})`,
+    );
   }
-  const defaultSuites = values.full ? SUITES.filter(({ isOnlyByName }) => isOnlyByName !== true) : SHORT;
-  const suites = positionals.length === 0 ? defaultSuites : SUITES.filter(({ name }) => positionals.includes(name));
+  const defaultSuites = values.full
+    ? ALL_E2E_SUITES.filter(({ isOnlyByName }) => isOnlyByName !== true)
+    : SHORT_FORM_SUITES;
+  const suites =
+    positionals.length === 0 ? defaultSuites : ALL_E2E_SUITES.filter(({ name }) => positionals.includes(name));
   return { suites, full: values.full, seed: values.seed, only: values.only };
 };
 
 const formatElapsedSeconds = (since: number): string => `${((Date.now() - since) / 1000).toFixed(1)} s`;
 
-const runSuite = async (suite: Suite, shared: Omit<Context, 'claims' | 'opened'>, recorder: Ledger): Promise<void> => {
+const runSuite = async (
+  suite: E2eSuite,
+  shared: Omit<SuiteContext, 'claims' | 'opened'>,
+  recorder: ResultRecorder,
+): Promise<void> => {
   const claims = recorder.of(suite.name);
   const context = { ...shared, claims, opened: new Set<string>() };
   const startedAt = Date.now();
@@ -70,7 +79,7 @@ const runSuite = async (suite: Suite, shared: Omit<Context, 'claims' | 'opened'>
     claims.claim('it runs to its end', false, `${error instanceof Error ? error.stack : error}${cause}`);
   }
   recorder.took(suite.name, (Date.now() - startedAt) / 1000);
-  for (const namespace of context.opened) await abandon(context, namespace);
+  for (const namespace of context.opened) await deleteCostlyObjects(context, namespace);
 };
 
 const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<void> => {
@@ -78,13 +87,13 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
   console.log(`seed ${seed}, ${full ? 'full' : 'short'} form`);
   const stack = await startStack(seed);
   console.log(`      stack: up in ${formatElapsedSeconds(startedAt)}`);
-  const github = await startGitHub();
-  const recorder = createLedger(console.log);
-  const context = { stack, github, kube: createKube(stack.certificate, stack.token), seed, full, only };
-  const run = (suite: Suite): Promise<void> => runSuite(suite, context, recorder);
-  const isAlone = ({ alone }: Suite): boolean => (alone === 'full' ? full : alone);
+  const github = await startE2eGitHubMock();
+  const recorder = createResultRecorder(console.log);
+  const context = { stack, github, kube: createE2eKubeClient(stack.certificate, stack.token), seed, full, only };
+  const run = (suite: E2eSuite): Promise<void> => runSuite(suite, context, recorder);
+  const isAlone = ({ alone }: E2eSuite): boolean => (alone === 'full' ? full : alone);
   const parallelSuites = suites.filter((suite) => !isAlone(suite));
-  await runBeside(parallelSuites, MAX_CONCURRENT_RELEASES[full ? 'full' : 'short'], run);
+  await runSuitesInParallel(parallelSuites, MAX_CONCURRENT_RELEASES[full ? 'full' : 'short'], run);
   for (const suite of suites.filter(isAlone)) await run(suite);
   const exitedProcesses = stack.processes.ended();
   recorder
@@ -100,14 +109,14 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
   const keepLogs = recorder.failed() > 0;
   await stack.stop({ keepLogs });
   github.stop();
-  console.log(`\n${table(recorder.accounts())}\n`);
+  console.log(`\n${formatSuiteSummaryTable(recorder.accounts())}\n`);
   if (keepLogs) console.log(`      logs of the stack: ${stack.folders.run}/logs`);
   console.log(`${recorder.passed()} passed, ${recorder.failed()} failed in ${formatElapsedSeconds(startedAt)}`);
   process.exit(recorder.failed() === 0 ? 0 : 1); // Watches and keep-alive connections would keep the process alive.
 };
 
-const prepareBundleAndComponents = (suites: readonly Suite[]): void => {
-  keepBundle();
+const prepareBundleAndComponents = (suites: readonly E2eSuite[]): void => {
+  pinBundleCopy();
   const groups = new Set(['tier1', ...suites.flatMap(({ components = [] }) => components)]);
   execFileSync(join(import.meta.dirname, 'stack/build.sh'), [...groups], { stdio: ['ignore', 'ignore', 'inherit'] });
   if (suites.some(({ needsHelm }) => needsHelm))
@@ -116,8 +125,8 @@ const prepareBundleAndComponents = (suites: readonly Suite[]): void => {
 
 try {
   const options = parseCommandLine();
-  if (!isInside()) prepareBundleAndComponents(options.suites);
-  if (enterNamespace(import.meta.filename)) await runSuitesOnStack(options);
+  if (!isInLinuxNamespace()) prepareBundleAndComponents(options.suites);
+  if (enterLinuxNamespace(import.meta.filename)) await runSuitesOnStack(options);
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exit(1);

@@ -2,9 +2,9 @@ import { GATEWAYS } from '../sandbox/cluster/context.ts';
 import type { KubeObject, PodTemplate, RouteSpec, ServiceSpec, WorkloadSpec } from '../sandbox/cluster/objects.ts';
 import { viewSpec } from '../sandbox/cluster/objects.ts';
 import type { Sandbox } from '../sandbox/index.ts';
-import { later } from './later.ts';
-import type { Change, Schedule, Shape } from './schedule.ts';
-import { imageOf, NAMESPACE } from './shop.ts';
+import { runAfterDelay } from './later.ts';
+import type { ExternalChange, ReleaseShape, Schedule } from './schedule.ts';
+import { getImageForBehaviour, SHOP_NAMESPACE } from './shop.ts';
 
 const ROUTE_KINDS = { httproute: 'HTTPRoute', grpcroute: 'GRPCRoute' } as const;
 const CANARY = 'checkout-canary';
@@ -16,20 +16,20 @@ const editObjectSpec = <Spec>(
   [apiVersion, kind, name]: readonly [apiVersion: string, kind: string, name: string],
   change: (spec: Spec) => void,
 ): void => {
-  const liveObject = cluster.get(apiVersion, kind, NAMESPACE, name);
+  const liveObject = cluster.get(apiVersion, kind, SHOP_NAMESPACE, name);
   if (liveObject === null) return;
   const object = structuredClone(liveObject);
   change(viewSpec<Spec>(object));
   cluster.apply([object]);
 };
 
-const editRoute = (sandbox: Sandbox, { route }: Shape, change: (spec: RouteSpec) => void): void => {
+const editRoute = (sandbox: Sandbox, { route }: ReleaseShape, change: (spec: RouteSpec) => void): void => {
   if (route !== 'replicas' && route !== 'selector')
     editObjectSpec<RouteSpec>(sandbox, [`${GATEWAYS.group}/v1`, ROUTE_KINDS[route], 'checkout'], change);
 };
 
 const listMatchingPods = ({ cluster }: Sandbox, matches: (pod: KubeObject) => boolean): readonly KubeObject[] =>
-  cluster.list('v1', 'Pod', NAMESPACE).filter(matches);
+  cluster.list('v1', 'Pod', SHOP_NAMESPACE).filter(matches);
 
 /** Makes 30% of the requests fail on every pod for a while, as if a database were down. */
 const simulateIncident = (sandbox: Sandbox): Promise<void> => {
@@ -42,12 +42,12 @@ const simulateIncident = (sandbox: Sandbox): Promise<void> => {
     sandbox.cluster.apply(pods);
   };
   setErrorRate('0.3');
-  return later(INCIDENT_MS, () => setErrorRate(null));
+  return runAfterDelay(INCIDENT_MS, () => setErrorRate(null));
 };
 
 const freezeGateway = ({ cluster: { pace } }: Sandbox): Promise<void> => {
   pace.gatewayIsFrozen = true;
-  return later(GATEWAY_FREEZE_MS, () => {
+  return runAfterDelay(GATEWAY_FREEZE_MS, () => {
     pace.gatewayIsFrozen = false;
   });
 };
@@ -65,8 +65,8 @@ const evictCanary = (sandbox: Sandbox): Promise<void> => {
   const { startDelayMs } = cluster.pace;
   cluster.pace.startDelayMs = SLOW_START_MS;
   for (const { metadata } of listMatchingPods(sandbox, (pod) => pod.metadata.name.startsWith(`${CANARY}-`)))
-    cluster.delete('v1', 'Pod', NAMESPACE, metadata.name);
-  return later(1_000, () => {
+    cluster.delete('v1', 'Pod', SHOP_NAMESPACE, metadata.name);
+  return runAfterDelay(1_000, () => {
     cluster.pace.startDelayMs = startDelayMs;
   });
 };
@@ -77,7 +77,7 @@ const pauseStable = (sandbox: Sandbox): Promise<void> => {
       spec.paused = paused;
     });
   pause(true);
-  return later(PAUSE_MS, () => pause(false));
+  return runAfterDelay(PAUSE_MS, () => pause(false));
 };
 
 const annotateTemplate = (sandbox: Sandbox, key: string, value: string): void =>
@@ -89,7 +89,11 @@ const annotateTemplate = (sandbox: Sandbox, key: string, value: string): void =>
  * Changes the shop as a person or another controller might. For a temporary change, it resolves once the change is
  * undone.
  */
-export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, change: Change): Promise<void> => {
+export const applyExternalChange = async (
+  sandbox: Sandbox,
+  { shape, app }: Schedule,
+  change: ExternalChange,
+): Promise<void> => {
   const { cluster } = sandbox;
   // Simulates Helm or a GitOps tool that applies the Service again.
   if (shape.route === 'selector' && change === 'entry removed')
@@ -115,7 +119,7 @@ export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, ch
     case 'canary evicted':
       return evictCanary(sandbox);
     case 'tag moved':
-      return void cluster.movedImages.set(imageOf(app), 'another build');
+      return void cluster.movedImages.set(getImageForBehaviour(app), 'another build');
     case 'stable scaled':
       return editObjectSpec<WorkloadSpec>(sandbox, STABLE, (spec) => {
         spec.replicas = 5;
@@ -125,10 +129,10 @@ export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, ch
         spec.replicas = 2;
       });
     case 'canary deleted':
-      return cluster.delete('apps/v1', 'Deployment', NAMESPACE, CANARY);
+      return cluster.delete('apps/v1', 'Deployment', SHOP_NAMESPACE, CANARY);
     case 'canary pod dies': {
       const [pod] = listMatchingPods(sandbox, ({ metadata }) => metadata.name.startsWith(`${CANARY}-`));
-      return pod === undefined ? undefined : cluster.delete('v1', 'Pod', NAMESPACE, pod.metadata.name);
+      return pod === undefined ? undefined : cluster.delete('v1', 'Pod', SHOP_NAMESPACE, pod.metadata.name);
     }
     case 'incident':
       return simulateIncident(sandbox);

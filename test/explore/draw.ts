@@ -1,16 +1,16 @@
-import { randomStream } from '../sandbox/random.ts';
-import type { Schedule, Shape, Side } from './schedule.ts';
+import { createRandomStream } from '../sandbox/random.ts';
+import type { FaultyServer, ReleaseShape, Schedule } from './schedule.ts';
 import {
-  type Act,
-  type App,
-  type Change,
-  type Happening,
-  type Latency,
-  type Moment,
-  PLAIN,
-  QUICK_MS,
+  BASIC_RELEASE_SHAPE,
+  type EventAction,
+  type ExternalChange,
+  FAST_CONFIRMATION_MS,
+  type NetworkLatency,
+  type NewVersionBehaviour,
+  type ScheduledEvent,
+  type TriggerPhase,
 } from './schedule.ts';
-import { faultsOf } from './troubles.ts';
+import { listFaultNames } from './troubles.ts';
 
 type Random = () => number;
 
@@ -31,7 +31,7 @@ const withEqualWeights = <Item>(items: readonly Item[]): WeightedChoices<Item> =
 const drawIntegerBetween = (random: Random, min: number, max: number): number =>
   Math.round(min + (max - min) * random());
 
-const APP_CHOICES: WeightedChoices<App> = [
+const APP_CHOICES: WeightedChoices<NewVersionBehaviour> = [
   ['good', 11],
   ['fails half', 5],
   ['fails a fifth', 1],
@@ -45,7 +45,7 @@ const WEIGHT_CHOICES: WeightedChoices<readonly number[]> = [
   [[10, 40, 80], 1],
 ];
 
-const drawMetricsKind = (random: Random, app: App): Shape['metrics'] =>
+const drawMetricsKind = (random: Random, app: NewVersionBehaviour): ReleaseShape['metrics'] =>
   app === 'slow'
     ? 'latency'
     : pickWeighted(random, [
@@ -56,14 +56,14 @@ const drawMetricsKind = (random: Random, app: App): Shape['metrics'] =>
         ['none', 1],
       ]);
 
-const drawReleaseShape = (random: Random, app: App): Shape => {
+const drawReleaseShape = (random: Random, app: NewVersionBehaviour): ReleaseShape => {
   const weights = pickWeighted(random, WEIGHT_CHOICES);
-  const route = pickWeighted<Shape['route']>(random, [
+  const route = pickWeighted<ReleaseShape['route']>(random, [
     ['httproute', 12],
     ['grpcroute', 2],
     ['replicas', 2],
   ]);
-  const extraOptions = pickWeighted<Partial<Shape>>(random, [
+  const extraOptions = pickWeighted<Partial<ReleaseShape>>(random, [
     [{}, 14],
     [{ promoteAt: 'last-step' }, 2],
     [{ until: 'promotion' }, 1],
@@ -73,7 +73,7 @@ const drawReleaseShape = (random: Random, app: App): Shape => {
   ]);
   const isSplitByReplicas = route === 'replicas';
   return {
-    ...PLAIN,
+    ...BASIC_RELEASE_SHAPE,
     route,
     metrics: drawMetricsKind(random, app),
     intervalMs: Math.ceil(4 * random()) * 1000,
@@ -87,12 +87,12 @@ const drawReleaseShape = (random: Random, app: App): Shape => {
 };
 
 /** Two in five of the releases without an HTTPRoute switch the Service's selector instead. */
-const withRandomSelectorSwitch = (shape: Shape, random: Random): Shape =>
+const withRandomSelectorSwitch = (shape: ReleaseShape, random: Random): ReleaseShape =>
   shape.route !== 'httproute' && random() < 0.4
     ? { ...shape, route: 'selector', weights: [0, 100], promoteAt: '100' }
     : shape;
 
-const EARLY_EXPOSURE_CHOICES: WeightedChoices<Shape['ahead']> = [
+const EARLY_EXPOSURE_CHOICES: WeightedChoices<ReleaseShape['ahead']> = [
   [null, 6],
   ['preview', 2],
   ['match', 1],
@@ -100,10 +100,10 @@ const EARLY_EXPOSURE_CHOICES: WeightedChoices<Shape['ahead']> = [
 ];
 
 /** Uses its own random stream, so that this choice does not affect the rest of the seed's schedule. */
-const drawWholeReleaseMethod = (seed: number, { until }: Shape): Pick<Shape, 'whole'> =>
+const drawWholeReleaseMethod = (seed: number, { until }: ReleaseShape): Pick<ReleaseShape, 'whole'> =>
   until === 'promotion'
     ? {}
-    : pickWeighted<Pick<Shape, 'whole'>>(randomStream(seed * 6_151 + 36), [
+    : pickWeighted<Pick<ReleaseShape, 'whole'>>(createRandomStream(seed * 6_151 + 36), [
         [{}, 15],
         [{ whole: 'apply' }, 2],
         [{ whole: 'helm' }, 1],
@@ -111,12 +111,12 @@ const drawWholeReleaseMethod = (seed: number, { until }: Shape): Pick<Shape, 'wh
         [{ whole: 'followers' }, 1],
       ]);
 
-const drawNetworkLatency = (random: Random): Latency => ({
+const drawNetworkLatency = (random: Random): NetworkLatency => ({
   usualMs: drawIntegerBetween(random, 1, 5),
   spikes: random() < 0.3 ? 0.001 * drawIntegerBetween(random, 1, 5) : 0,
 });
 
-const ROLLOUT_PHASE_CHOICES: WeightedChoices<Moment> = [
+const ROLLOUT_PHASE_CHOICES: WeightedChoices<TriggerPhase> = [
   ['preparing', 2],
   ['progressing', 6],
   ['promoting', 2],
@@ -124,28 +124,28 @@ const ROLLOUT_PHASE_CHOICES: WeightedChoices<Moment> = [
   ['rolling-back', 1],
 ];
 /** The phases for events that matter most while a weight is held. */
-const HELD_WEIGHT_PHASE_CHOICES: WeightedChoices<Moment> = [
+const HELD_WEIGHT_PHASE_CHOICES: WeightedChoices<TriggerPhase> = [
   ['preparing', 1],
   ['progressing', 6],
   ['promoting', 1],
   ['committed', 1],
 ];
-const ANY_PHASE_CHOICES: WeightedChoices<Moment> = [['checking', 1], ...ROLLOUT_PHASE_CHOICES];
+const ANY_PHASE_CHOICES: WeightedChoices<TriggerPhase> = [['checking', 1], ...ROLLOUT_PHASE_CHOICES];
 
-const drawServerFault = (random: Random): Extract<Act, { kind: 'trouble' }> => {
-  const side = pickWeighted<Side>(random, [
+const drawServerFault = (random: Random): Extract<EventAction, { kind: 'trouble' }> => {
+  const side = pickWeighted<FaultyServer>(random, [
     ['api', 4],
     ['metrics', 5],
     ['github', 1],
   ]);
-  const fault = pickWeighted(random, withEqualWeights(faultsOf(side)));
+  const fault = pickWeighted(random, withEqualWeights(listFaultNames(side)));
   // Some faults last longer than the lock's Lease.
   const isLong = random() < (side === 'metrics' ? 0.7 : 0.15);
   const forMs = isLong ? drawIntegerBetween(random, 32_000, 40_000) : drawIntegerBetween(random, 300, 5_000);
   return { kind: 'trouble', side, fault, forMs };
 };
 
-const CHANGE_CHOICES: WeightedChoices<Change> = [
+const CHANGE_CHOICES: WeightedChoices<ExternalChange> = [
   ['weights edited', 2],
   ['entry removed', 2],
   ['template edited', 2],
@@ -157,8 +157,8 @@ const CHANGE_CHOICES: WeightedChoices<Change> = [
   ['router stands still', 1],
 ];
 
-const drawScheduledEvent = (random: Random): Happening => {
-  const kind = pickWeighted<Act['kind']>(random, [
+const drawScheduledEvent = (random: Random): ScheduledEvent => {
+  const kind = pickWeighted<EventAction['kind']>(random, [
     ['trouble', 8],
     ['cancel', 4],
     ['kill', 4],
@@ -166,7 +166,7 @@ const drawScheduledEvent = (random: Random): Happening => {
     ['change', 6],
     ['run', 3],
   ]);
-  const scheduleEvent = (moments: WeightedChoices<Moment>, act: Act): Happening => ({
+  const scheduleEvent = (moments: WeightedChoices<TriggerPhase>, act: EventAction): ScheduledEvent => ({
     moment: pickWeighted(random, moments),
     afterMs: random() < 0.4 ? 0 : drawIntegerBetween(random, 1, 4_000),
     act,
@@ -202,7 +202,7 @@ const drawScheduledEvent = (random: Random): Happening => {
   }
 };
 
-const LIFECYCLE_EVENT_CHOICES: WeightedChoices<Omit<Happening, 'afterMs'>> = [
+const LIFECYCLE_EVENT_CHOICES: WeightedChoices<Omit<ScheduledEvent, 'afterMs'>> = [
   [{ moment: 'committed', act: { kind: 'change', what: 'canary evicted' } }, 4],
   [{ moment: 'progressing', act: { kind: 'change', what: 'canary evicted' } }, 1],
   [{ moment: 'progressing', act: { kind: 'change', what: 'tag moved' } }, 3],
@@ -216,13 +216,13 @@ const LIFECYCLE_EVENT_CHOICES: WeightedChoices<Omit<Happening, 'afterMs'>> = [
   [{ moment: 'over', act: { kind: 'run', image: 'same', as: 're-run' } }, 1],
 ];
 
-const RE_RUN: Happening = { moment: 'over', afterMs: 500, act: { kind: 'run', image: 'same', as: 're-run' } };
+const RE_RUN: ScheduledEvent = { moment: 'over', afterMs: 500, act: { kind: 'run', image: 'same', as: 're-run' } };
 
 /**
  * Draws an eviction, a moved tag, an out-of-order run or a similar event. A job that ends at a gate and is not resumed
  * is re-run.
  */
-const drawLifecycleEvents = (random: Random, isWaiting: boolean): readonly Happening[] => {
+const drawLifecycleEvents = (random: Random, isWaiting: boolean): readonly ScheduledEvent[] => {
   if (isWaiting) return [RE_RUN];
   return random() < 0.2
     ? [{ ...pickWeighted(random, LIFECYCLE_EVENT_CHOICES), afterMs: drawIntegerBetween(random, 1, 150) }]
@@ -233,7 +233,7 @@ const drawLifecycleEvents = (random: Random, isWaiting: boolean): readonly Happe
 const APPROVAL_DELAY_MS = 14_000;
 
 /** Draws the `resume` command for a release that waits for a person. One in five gets none. */
-const drawResumeCommands = (random: Random, { approval, until }: Shape): readonly Happening[] => {
+const drawResumeCommands = (random: Random, { approval, until }: ReleaseShape): readonly ScheduledEvent[] => {
   if (approval && random() < 0.8)
     return [{ moment: 'progressing', afterMs: APPROVAL_DELAY_MS, act: { kind: 'command', word: 'resume', by: 'job' } }];
   if (until !== null && random() < 0.8)
@@ -247,16 +247,16 @@ const drawResumeCommands = (random: Random, { approval, until }: Shape): readonl
  */
 const POLLED_INTERVAL_MS = 10_000;
 /** These changes are detected before the next weight is set, however short the step is. */
-const ALWAYS_DETECTED_CHANGES: readonly Change[] = ['weights edited', 'entry removed'];
+const ALWAYS_DETECTED_CHANGES: readonly ExternalChange[] = ['weights edited', 'entry removed'];
 
 /**
  * Draws a random schedule. The same seed gives the same schedule on every machine. A fifth of the releases are not
  * disturbed at all.
  */
-export const draw = (seed: number): Schedule => {
-  const random = randomStream(seed * 7_919 + 17);
+export const drawSchedule = (seed: number): Schedule => {
+  const random = createRandomStream(seed * 7_919 + 17);
   const app = pickWeighted(random, APP_CHOICES);
-  const shape = withRandomSelectorSwitch(drawReleaseShape(random, app), randomStream(seed * 6_007 + 29));
+  const shape = withRandomSelectorSwitch(drawReleaseShape(random, app), createRandomStream(seed * 6_007 + 29));
   const latency = drawNetworkLatency(random);
   const count = pickWeighted(random, [
     [0, 3],
@@ -265,7 +265,7 @@ export const draw = (seed: number): Schedule => {
     [3, 1],
   ]);
   const randomEvents = Array.from({ length: count }, () => drawScheduledEvent(random));
-  const confirmsMs = random() < 0.3 ? drawIntegerBetween(random, 1_500, 6_000) : QUICK_MS;
+  const confirmsMs = random() < 0.3 ? drawIntegerBetween(random, 1_500, 6_000) : FAST_CONFIRMATION_MS;
   const isChanged = randomEvents.some(
     ({ act }) => act.kind === 'change' && !ALWAYS_DETECTED_CHANGES.includes(act.what),
   );
@@ -280,11 +280,11 @@ export const draw = (seed: number): Schedule => {
     ...randomEvents,
     ...lifecycle,
   ];
-  const load = randomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
+  const load = createRandomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
   const hold =
-    randomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
+    createRandomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
   const canStick = shape.route === 'httproute' && ahead !== 'preview';
-  const sticky = canStick && randomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
+  const sticky = canStick && createRandomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
   const options = { ...load, ...hold, ...sticky, ...drawWholeReleaseMethod(seed, shape) };
   return { seed, app, shape: { ...timedShape, ahead, ...options }, latency, confirmsMs, happenings };
 };

@@ -3,26 +3,26 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { runAction } from '../../src/action/program.ts';
 import { startActionProcess } from '../../src/action/start.ts';
-import { startVirtual } from '../sandbox/virtual/index.ts';
+import { startVirtualTime } from '../sandbox/virtual/index.ts';
 import { DEFECTS } from './defects.ts';
-import { draw } from './draw.ts';
-import type { Judged } from './judge.ts';
-import { judge } from './judge.ts';
-import { changed } from './plant.ts';
+import { drawSchedule } from './draw.ts';
+import type { ScheduleResult } from './judge.ts';
+import { runAndCheckSchedule } from './judge.ts';
+import { applyDefect } from './plant.ts';
 import type { Schedule } from './schedule.ts';
-import { shrink } from './shrink.ts';
-import { linesOf } from './words.ts';
+import { shrinkSchedule } from './shrink.ts';
+import { describeSchedule } from './words.ts';
 
 /** A small sample of seeds. `npm run explore` runs as many as there is time for. */
 const SEEDS = [30, 61];
 
-const virtual = await startVirtual(() => runAction(startActionProcess()));
+const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 
 describe('a release with random faults', () => {
   test.each(SEEDS)('violates no invariant in a release with random faults: seed %i', async (seed) => {
-    const result = await judge(virtual, draw(seed));
+    const result = await runAndCheckSchedule(virtual, drawSchedule(seed));
 
-    expect(result.broken, [...linesOf(result.schedule), ...result.lines].join('\n')).toEqual([]);
+    expect(result.broken, [...describeSchedule(result.schedule), ...result.lines].join('\n')).toEqual([]);
   });
 
   test('rolls back the recovery release if its weights are edited, without violating an invariant', async () => {
@@ -30,7 +30,7 @@ describe('a release with random faults', () => {
       { moment: 'preparing', afterMs: 337, act: { kind: 'kill', hasPost: false } },
       { moment: 'progressing', afterMs: 0, act: { kind: 'change', what: 'weights edited' } },
     ] as const;
-    const result = await judge(virtual, { ...draw(168), happenings });
+    const result = await runAndCheckSchedule(virtual, { ...drawSchedule(168), happenings });
 
     expect(result.ended).toContain('rescue 1 (run) rolled-back, route-changed');
     expect(result.broken).toEqual([]);
@@ -39,7 +39,7 @@ describe('a release with random faults', () => {
   test('gives a byte-identical trace for a seed, whatever ran before it', async () => {
     const hashSeeds = async (seeds: readonly number[]): Promise<ReadonlyMap<number, string>> => {
       const hashBySeed = new Map<number, string>();
-      for (const seed of seeds) hashBySeed.set(seed, (await judge(virtual, draw(seed))).hash);
+      for (const seed of seeds) hashBySeed.set(seed, (await runAndCheckSchedule(virtual, drawSchedule(seed))).hash);
       return hashBySeed;
     };
     const [forward, reversed] = [await hashSeeds([3, 61]), await hashSeeds([61, 3])];
@@ -55,22 +55,22 @@ describe('planted defects', () => {
     (_, defect) => {
       const text = readFileSync(join(import.meta.dirname, '../..', defect.file), 'utf8');
 
-      expect(changed(text, defect)).not.toBe(text);
+      expect(applyDefect(text, defect)).not.toBe(text);
     },
   );
 
   test("throws if a defect's text is missing from its file, or occurs more than once", () => {
     const defect = { name: 'a', file: 'b.ts', find: 'c', put: 'd' };
 
-    expect(() => changed('', defect)).toThrow(/b\.ts has the text 0 times, not once: c/);
-    expect(() => changed('c c', defect)).toThrow(/2 times/);
+    expect(() => applyDefect('', defect)).toThrow(/b\.ts has the text 0 times, not once: c/);
+    expect(() => applyDefect('c c', defect)).toThrow(/2 times/);
   });
 });
 
 describe('schedule shrinking', () => {
   const invariantName = 'a promise';
   /** A fake run whose invariant is violated by a kill event, whatever else happens. */
-  const runSchedule = async (schedule: Schedule): Promise<Judged> => ({
+  const runSchedule = async (schedule: Schedule): Promise<ScheduleResult> => ({
     schedule,
     broken: schedule.happenings.some(({ act }) => act.kind === 'kill') ? [{ says: invariantName, seen: '' }] : [],
     hash: '',
@@ -81,16 +81,16 @@ describe('schedule shrinking', () => {
   test('shrinks a schedule to only the events that violate the invariant', async () => {
     const kill = { moment: 'progressing', afterMs: 900, act: { kind: 'kill', hasPost: true } } as const;
     const edit = { moment: 'preparing', afterMs: 0, act: { kind: 'change', what: 'weights edited' } } as const;
-    const schedule = { ...draw(1), happenings: [edit, kill, edit] };
-    const shortest = await shrink(runSchedule, await runSchedule(schedule), invariantName, 100);
+    const schedule = { ...drawSchedule(1), happenings: [edit, kill, edit] };
+    const shortest = await shrinkSchedule(runSchedule, await runSchedule(schedule), invariantName, 100);
 
     expect(shortest.schedule.happenings).toEqual([{ ...kill, afterMs: 0 }]);
     expect(shortest.schedule.shape.weights).toEqual([20, 60]);
   });
 
   test('returns the schedule unshrunk if no attempts are allowed', async () => {
-    const schedule = { ...draw(1), happenings: [] };
+    const schedule = { ...drawSchedule(1), happenings: [] };
 
-    expect((await shrink(runSchedule, await runSchedule(schedule), invariantName, 0)).schedule).toBe(schedule);
+    expect((await shrinkSchedule(runSchedule, await runSchedule(schedule), invariantName, 0)).schedule).toBe(schedule);
   });
 });

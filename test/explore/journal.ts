@@ -1,13 +1,13 @@
 import type { Sandbox } from '../sandbox/index.ts';
-import type { Moment } from './schedule.ts';
-import { NAMESPACE } from './shop.ts';
-import type { Version } from './story.ts';
+import type { TriggerPhase } from './schedule.ts';
+import { SHOP_NAMESPACE } from './shop.ts';
+import type { ObjectSnapshot } from './story.ts';
 
 const STATE_CONFIGMAP = 'canary-rollout-checkout';
 /** These kinds change with every pod, and no invariant is about them. */
 const IGNORED_KINDS: readonly string[] = ['Pod', 'EndpointSlice', 'Event'];
 
-export interface Saved {
+export interface SavedRolloutView {
   readonly phase: string;
   readonly stage: { readonly name: string };
   readonly committedAt: number | null;
@@ -16,26 +16,31 @@ export interface Saved {
   readonly traffic: { readonly wanted: { readonly canary: number } };
 }
 
-const TRIGGER_PHASES: readonly string[] = ['preparing', 'progressing', 'promoting', 'rolling-back'] satisfies Moment[];
+const TRIGGER_PHASES: readonly string[] = [
+  'preparing',
+  'progressing',
+  'promoting',
+  'rolling-back',
+] satisfies TriggerPhase[];
 
 /**
  * Parses the rollout's saved state from a snapshot of its ConfigMap. Returns null for any other object, or if there is
  * no state.
  */
-export const savedIn = ({ name, object }: Version): Saved | null => {
+export const parseSavedRolloutView = ({ name, object }: ObjectSnapshot): SavedRolloutView | null => {
   const { state } = (object?.['data'] ?? {}) as { readonly state?: string };
-  return name === STATE_CONFIGMAP && state !== undefined ? (JSON.parse(state) as Saved) : null;
+  return name === STATE_CONFIGMAP && state !== undefined ? (JSON.parse(state) as SavedRolloutView) : null;
 };
 
-const getTriggerPhase = (saved: Saved | null): Moment | null => {
+const getTriggerPhase = (saved: SavedRolloutView | null): TriggerPhase | null => {
   if (saved === null || !TRIGGER_PHASES.includes(saved.phase)) return null;
-  return saved.phase === 'promoting' && saved.committedAt !== null ? 'committed' : (saved.phase as Moment);
+  return saved.phase === 'promoting' && saved.committedAt !== null ? 'committed' : (saved.phase as TriggerPhase);
 };
 
-export interface Journal {
-  readonly versions: readonly Version[];
-  readonly moments: ReadonlyMap<Moment, number>;
-  enter(moment: Moment): void;
+export interface ObjectJournal {
+  readonly versions: readonly ObjectSnapshot[];
+  readonly moments: ReadonlyMap<TriggerPhase, number>;
+  enter(moment: TriggerPhase): void;
   /** Runs `work`, and records the changes that it makes synchronously as manual changes. */
   byHand<Value>(work: () => Value): Value;
 }
@@ -44,22 +49,22 @@ export interface Journal {
  * Records every version of the shop's objects, and calls `onPhaseEntered` the first time that a rollout reaches each
  * phase.
  */
-export const keepJournal = ({ cluster }: Sandbox, onPhaseEntered: (moment: Moment) => void): Journal => {
-  const versions: Version[] = [];
+export const startJournal = ({ cluster }: Sandbox, onPhaseEntered: (moment: TriggerPhase) => void): ObjectJournal => {
+  const versions: ObjectSnapshot[] = [];
   const manualChange = { isAtWork: false };
-  const moments = new Map<Moment, number>();
-  const enter = (moment: Moment): void => {
+  const moments = new Map<TriggerPhase, number>();
+  const enter = (moment: TriggerPhase): void => {
     if (moments.has(moment)) return;
     moments.set(moment, Date.now());
     onPhaseEntered(moment);
   };
   const { store } = cluster.context;
   for (const object of store.objects.values()) {
-    if (object.metadata.namespace !== NAMESPACE || IGNORED_KINDS.includes(object.kind)) continue;
+    if (object.metadata.namespace !== SHOP_NAMESPACE || IGNORED_KINDS.includes(object.kind)) continue;
     versions.push({ at: Date.now(), kind: object.kind, name: object.metadata.name, object, byHand: false });
   }
   store.listeners.add(({ type, resource, object }) => {
-    if (object.metadata.namespace !== NAMESPACE || IGNORED_KINDS.includes(resource.kind)) return;
+    if (object.metadata.namespace !== SHOP_NAMESPACE || IGNORED_KINDS.includes(resource.kind)) return;
     const { name } = object.metadata;
     const snapshotObject = type === 'DELETED' ? null : object;
     const version = {
@@ -70,7 +75,7 @@ export const keepJournal = ({ cluster }: Sandbox, onPhaseEntered: (moment: Momen
       byHand: manualChange.isAtWork,
     };
     versions.push(version);
-    const moment = resource.kind === 'ConfigMap' ? getTriggerPhase(savedIn(version)) : null;
+    const moment = resource.kind === 'ConfigMap' ? getTriggerPhase(parseSavedRolloutView(version)) : null;
     if (moment !== null) enter(moment);
   });
   const byHand = <Value>(work: () => Value): Value => {

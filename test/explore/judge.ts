@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { Virtual } from '../sandbox/virtual/index.ts';
-import { play } from './play.ts';
-import { type Broken, brokenIn } from './promises/index.ts';
-import { shiftsOf, statusOf } from './reading.ts';
+import type { VirtualEnvironment } from '../sandbox/virtual/index.ts';
+import { runSchedule } from './play.ts';
+import { findInvariantViolations, type InvariantViolation } from './promises/index.ts';
+import { getRunStatusOutput, listWeightChanges } from './reading.ts';
 import type { Schedule } from './schedule.ts';
-import type { Ran, Story } from './story.ts';
+import type { RunRecord, ScheduleTrace } from './story.ts';
 
 /** The result of running a schedule, with the invariants that it violated. */
-export interface Judged {
+export interface ScheduleResult {
   readonly schedule: Schedule;
-  readonly broken: readonly Broken[];
+  readonly broken: readonly InvariantViolation[];
   /** A hash of the whole trace, which is always the same for the same schedule. */
   readonly hash: string;
   readonly ended: string;
@@ -17,21 +17,21 @@ export interface Judged {
   readonly lines: readonly string[];
 }
 
-const hashTrace = (trace: Story): string =>
+const hashTrace = (trace: ScheduleTrace): string =>
   createHash('sha256')
     .update(JSON.stringify({ ...trace, moments: [...trace.moments] }))
     .digest('hex')
     .slice(0, 12);
 
-const describeRunOutcome = (run: Ran): string => {
+const describeRunOutcome = (run: RunRecord): string => {
   const interruption = run.interrupted === null ? '' : ` after a ${run.interrupted.how}`;
-  return `${run.name} (${run.command}) ${statusOf(run) || 'said nothing'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
+  return `${run.name} (${run.command}) ${getRunStatusOutput(run) || 'said nothing'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
 };
 
-const formatTimeline = (trace: Story): readonly string[] => {
+const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
   // Formats a time as the logs do, but with tenths of a second.
   const formatTime = (ms: number): string => new Date(ms).toISOString().slice(11, 21);
-  const weightChanges = shiftsOf(trace).map(({ at: when, to, byHand }) => ({
+  const weightChanges = listWeightChanges(trace).map(({ at: when, to, byHand }) => ({
     when,
     text: `the canary has ${Math.round(to * 1000) / 10} %${byHand ? ', by hand' : ''}`,
   }));
@@ -42,12 +42,12 @@ const formatTimeline = (trace: Story): readonly string[] => {
     .map(({ when, text }) => `${formatTime(when)}  ${text}`);
 };
 
-export const judge = async (virtual: Virtual, schedule: Schedule): Promise<Judged> => {
-  const trace = await play(virtual, schedule);
+export const runAndCheckSchedule = async (virtual: VirtualEnvironment, schedule: Schedule): Promise<ScheduleResult> => {
+  const trace = await runSchedule(virtual, schedule);
   const runs = [...trace.runs, ...trace.rescues];
   return {
     schedule,
-    broken: brokenIn(trace),
+    broken: findInvariantViolations(trace),
     hash: hashTrace(trace),
     ended: runs.map(describeRunOutcome).join('; '),
     lines: [

@@ -1,4 +1,4 @@
-export const later = (ms: number, action: () => void): Promise<void> =>
+export const runAfterDelay = (ms: number, action: () => void): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(() => {
       action();

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
-import { CORES } from './workers.ts';
+import { CPU_COUNT } from './workers.ts';
 
-export const HELP = `npm run explore -- [OPTIONS]
+export const EXPLORE_HELP = `npm run explore -- [OPTIONS]
 
 Whole releases with random faults, latencies, kills, commands, changes by others and second runs, in virtual time. Each is
 held against what users were promised; one that breaks a promise is shrunk to the shortest schedule that still does.
@@ -13,13 +13,13 @@ held against what users were promised; one that breaks a promise is shrunk to th
   --each           a line for every release, with a hash of its story
   --defects        plants known defects in turn; each must be found within --count releases (200)
   --only WORDS     only defects whose name has these words
-  --workers N      processes (${CORES})
+  --workers N      processes (${CPU_COUNT})
   --help           this text
 
 Exit code 1 when a promise was broken, or a planted defect was not found.
 `;
 
-export interface Options {
+export interface ExploreOptions {
   readonly from: number;
   readonly count: number | null;
   readonly seed: number | null;
@@ -38,7 +38,7 @@ const parsePositiveIntegerFlag = (name: string, text: string | undefined): numbe
   return number;
 };
 
-export const readOptions = (args: readonly string[]): Options => {
+export const parseExploreOptions = (args: readonly string[]): ExploreOptions => {
   const text = { type: 'string' } as const;
   const flag = { type: 'boolean', default: false } as const;
   const { values } = parseArgs({
@@ -60,7 +60,7 @@ export const readOptions = (args: readonly string[]): Options => {
     from: parsePositiveIntegerFlag('from', values.from) ?? 1,
     count: parsePositiveIntegerFlag('count', values.count),
     seed: parsePositiveIntegerFlag('seed', values.seed),
-    workers: parsePositiveIntegerFlag('workers', values.workers) ?? CORES,
+    workers: parsePositiveIntegerFlag('workers', values.workers) ?? CPU_COUNT,
     ...{ schedule, only, each, defects, help },
   };
 };

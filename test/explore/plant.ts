@@ -5,7 +5,7 @@ import type { Defect } from './defects.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 /** Returns the source text with the defect applied. Throws unless the text to replace occurs exactly once. */
-export const changed = (text: string, { name, file, find, put }: Defect): string => {
+export const applyDefect = (text: string, { name, file, find, put }: Defect): string => {
   const parts = text.split(find);
   if (parts.length !== 2)
     throw new Error(`"${name}": ${file} has the text ${parts.length - 1} times, not once: ${find}`);
@@ -31,7 +31,7 @@ const findTransitiveImporters = (changedFile: string, files: readonly string[]):
  * Creates a copy of src/ with one defect. Files that do not depend on the changed one are symlinks, so Node does not
  * compile them again. Returns the copy's entry point, and a function that removes the copy.
  */
-export const plant = (defect: Defect): { readonly source: string; readonly uproot: () => void } => {
+export const plantDefect = (defect: Defect): { readonly source: string; readonly uproot: () => void } => {
   // The copy is inside the project, so that its imports of packages resolve.
   const folder = join(ROOT, 'lib/explore', `${process.pid}-${defect.name.replaceAll(/\W+/g, '-')}`);
   const files = globSync('src/**/*.ts', { cwd: ROOT }).map((file) => file.replaceAll('\\', '/'));
@@ -42,7 +42,7 @@ export const plant = (defect: Defect): { readonly source: string; readonly uproo
     if (copied.has(file)) copyFileSync(from, to);
     else symlinkSync(from, to);
   }
-  writeFileSync(join(folder, defect.file), changed(readFileSync(join(ROOT, defect.file), 'utf8'), defect));
+  writeFileSync(join(folder, defect.file), applyDefect(readFileSync(join(ROOT, defect.file), 'utf8'), defect));
   return {
     source: join(folder, 'src/action/program.ts'),
     uproot: () => rmSync(folder, { recursive: true, force: true }),

@@ -1,7 +1,7 @@
 import { KEPT_ANNOTATIONS } from '../sandbox/application.ts';
 import type { Sandbox } from '../sandbox/index.ts';
-import { LAST_RELEASE } from '../sandbox/last-release.ts';
-import { NAMESPACE } from './shop.ts';
+import { LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
+import { SHOP_NAMESPACE } from './shop.ts';
 
 const OBJECT_API_VERSIONS: Readonly<Record<string, string>> = {
   Deployment: 'apps/v1',
@@ -16,12 +16,12 @@ const OBJECT_API_VERSIONS: Readonly<Record<string, string>> = {
 const POD_API_VERSIONS: Readonly<Record<string, string>> = { ReplicaSet: 'apps/v1', Pod: 'v1' };
 
 /** Describes the objects, labels and annotations that rollouts have left behind. */
-export const remainsIn = ({ cluster }: Sandbox, scope: 'objects' | 'pods' = 'objects'): readonly string[] =>
+export const listRolloutLeftovers = ({ cluster }: Sandbox, scope: 'objects' | 'pods' = 'objects'): readonly string[] =>
   Object.entries(scope === 'objects' ? OBJECT_API_VERSIONS : POD_API_VERSIONS).flatMap(([kind, apiVersion]) =>
-    cluster.list(apiVersion, kind, NAMESPACE).flatMap(({ metadata }) => {
+    cluster.list(apiVersion, kind, SHOP_NAMESPACE).flatMap(({ metadata }) => {
       const keys = Object.keys({ ...metadata.labels, ...metadata.annotations });
       const rolloutKeys = keys.filter(
-        (key) => key.startsWith('canary-rollout.github.io/') && ![LAST_RELEASE, ...KEPT_ANNOTATIONS].includes(key),
+        (key) => key.startsWith('canary-rollout.github.io/') && ![LAST_RELEASE_KEY, ...KEPT_ANNOTATIONS].includes(key),
       );
       const leftoverObjects = /canary|preview/.test(metadata.name) ? [`${kind} ${metadata.name}`] : [];
       return [...leftoverObjects, ...rolloutKeys.map((key) => `${key} on ${kind} ${metadata.name}`)];

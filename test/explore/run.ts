@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { DEFECTS, type Defect } from './defects.ts';
-import { draw } from './draw.ts';
-import type { Judged } from './judge.ts';
-import { HELP, type Options, readOptions } from './options.ts';
-import { plant } from './plant.ts';
+import { drawSchedule } from './draw.ts';
+import type { ScheduleResult } from './judge.ts';
+import { EXPLORE_HELP, type ExploreOptions, parseExploreOptions } from './options.ts';
+import { plantDefect } from './plant.ts';
 import type { Schedule } from './schedule.ts';
-import { shrink } from './shrink.ts';
-import { linesOf } from './words.ts';
-import { type Worker, withWorkers } from './workers.ts';
+import { shrinkSchedule } from './shrink.ts';
+import { describeSchedule } from './words.ts';
+import { type ExploreWorker, runOnWorkers } from './workers.ts';
 
 const PROGRAM_PATH = join(import.meta.dirname, '../../src/action/program.ts');
 /** The maximum number of releases that are run to shrink one schedule. */
@@ -19,14 +19,18 @@ const printLines = (...lines: readonly string[]): void => void process.stdout.wr
 const listSeeds = (from: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => from + index);
 
-const formatViolations = ({ broken }: Judged): readonly string[] =>
+const formatViolations = ({ broken }: ScheduleResult): readonly string[] =>
   broken.map(({ says, seen }) => `  ✗ ${says}: ${seen}`);
 
-const formatShrunkFinding = ({ schedule }: Judged, shortest: Judged, says: string): readonly string[] => [
+const formatShrunkFinding = (
+  { schedule }: ScheduleResult,
+  shortest: ScheduleResult,
+  says: string,
+): readonly string[] => [
   `\n✗ seed ${schedule.seed}: ${says}`,
   `  seen: ${shortest.broken.find((violation) => violation.says === says)?.seen}`,
   '  the shortest schedule that breaks it:',
-  ...linesOf(shortest.schedule).map((line) => `    ${line}`),
+  ...describeSchedule(shortest.schedule).map((line) => `    ${line}`),
   `  it ended: ${shortest.ended}`,
   '  the end of the log:',
   ...shortest.lines.slice(-LOG_LINES).map((line) => `    ${line}`),
@@ -35,18 +39,20 @@ const formatShrunkFinding = ({ schedule }: Judged, shortest: Judged, says: strin
 ];
 
 /** Runs many random releases, and reports each violated invariant once. */
-const exploreSeeds = async ({ from, count, each, workers }: Options): Promise<number> => {
+const exploreSeeds = async ({ from, count, each, workers }: ExploreOptions): Promise<number> => {
   const seeds = listSeeds(from, count ?? 80);
   const violationCounts = new Map<string, number>();
-  await withWorkers(workers, seeds, async (worker, seed) => {
-    const runSchedule = (schedule: Schedule): Promise<Judged> => worker.ask({ source: PROGRAM_PATH, schedule });
-    const result = await runSchedule(draw(seed));
+  await runOnWorkers(workers, seeds, async (worker, seed) => {
+    const runSchedule = (schedule: Schedule): Promise<ScheduleResult> => worker.ask({ source: PROGRAM_PATH, schedule });
+    const result = await runSchedule(drawSchedule(seed));
     if (each) printLines(`${seed} ${result.hash} ${result.ended}`);
     for (const { says } of result.broken) {
       const before = violationCounts.get(says) ?? 0;
       violationCounts.set(says, before + 1);
       if (before === 0)
-        printLines(...formatShrunkFinding(result, await shrink(runSchedule, result, says, MAX_SHRINK_ATTEMPTS), says));
+        printLines(
+          ...formatShrunkFinding(result, await shrinkSchedule(runSchedule, result, says, MAX_SHRINK_ATTEMPTS), says),
+        );
     }
   });
   printLines('', `${seeds.length} releases from seed ${from}: ${violationCounts.size} promises broken`);
@@ -57,10 +63,17 @@ const exploreSeeds = async ({ from, count, each, workers }: Options): Promise<nu
 /** Runs one schedule, and prints its timeline, logs and violations. */
 const printScheduleRun = async (schedule: Schedule): Promise<number> => {
   const state = { isKept: false };
-  await withWorkers(1, [schedule], async (worker) => {
+  await runOnWorkers(1, [schedule], async (worker) => {
     const result = await worker.ask({ source: PROGRAM_PATH, schedule });
     state.isKept = result.broken.length === 0;
-    printLines(...linesOf(schedule), '', ...result.lines, '', `hash ${result.hash}`, ...formatViolations(result));
+    printLines(
+      ...describeSchedule(schedule),
+      '',
+      ...result.lines,
+      '',
+      `hash ${result.hash}`,
+      ...formatViolations(result),
+    );
   });
   return state.isKept ? 0 : 1;
 };
@@ -72,14 +85,14 @@ interface DefectDetection {
 
 /** Returns the first release in which the defect violates an invariant, or null if there is none. */
 const searchSeedsForDefect = async (
-  worker: Worker,
+  worker: ExploreWorker,
   defect: Defect,
   seeds: readonly number[],
 ): Promise<DefectDetection | null> => {
-  const { source, uproot } = plant(defect);
+  const { source, uproot } = plantDefect(defect);
   try {
     for (const [index, seed] of seeds.entries()) {
-      const schedule = draw(seed);
+      const schedule = drawSchedule(seed);
       const { broken } = await worker.ask({ source, schedule });
       if (broken.length === 0) continue;
       // A violation that also occurs without the defect does not count as detecting it.
@@ -94,12 +107,12 @@ const searchSeedsForDefect = async (
 };
 
 /** Checks that the invariants are strong enough. Each planted defect must violate one of them. */
-const verifyDefectsAreDetected = async ({ from, count, only, workers }: Options): Promise<number> => {
+const verifyDefectsAreDetected = async ({ from, count, only, workers }: ExploreOptions): Promise<number> => {
   const seeds = listSeeds(from, count ?? 200);
   const selectedDefects = DEFECTS.filter(({ name }) => name.includes(only));
   const missed: string[] = [];
   printLines('| planted | in | found after | because |', '| :- | :- | -: | :- |');
-  await withWorkers(workers, selectedDefects, async (worker, defect) => {
+  await runOnWorkers(workers, selectedDefects, async (worker, defect) => {
     const detection = await searchSeedsForDefect(worker, defect, seeds);
     if (detection === null) missed.push(defect.name);
     printLines(`| ${defect.name} | ${defect.file} | ${detection?.after ?? '–'} | ${detection?.says ?? 'not found'} |`);
@@ -111,22 +124,22 @@ const verifyDefectsAreDetected = async ({ from, count, only, workers }: Options)
   return missed.length === 0 ? 0 : 1;
 };
 
-const runExploreCommand = async (options: Options): Promise<number> => {
+const runExploreCommand = async (options: ExploreOptions): Promise<number> => {
   if (options.help) {
-    printLines(HELP);
+    printLines(EXPLORE_HELP);
     return 0;
   }
   if (options.defects) return verifyDefectsAreDetected(options);
   if (options.schedule !== null) return printScheduleRun(JSON.parse(options.schedule) as Schedule);
-  return options.seed === null ? exploreSeeds(options) : printScheduleRun(draw(options.seed));
+  return options.seed === null ? exploreSeeds(options) : printScheduleRun(drawSchedule(options.seed));
 };
 
 /** An invalid argument is a usage error, so this prints the help text instead of a stack trace. */
-const parseCommandLine = (): Options | null => {
+const parseCommandLine = (): ExploreOptions | null => {
   try {
-    return readOptions(process.argv.slice(2));
+    return parseExploreOptions(process.argv.slice(2));
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n\n${HELP}`);
+    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n\n${EXPLORE_HELP}`);
     return null;
   }
 };

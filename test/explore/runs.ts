@@ -1,12 +1,12 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { EVERYTHING } from '../sandbox/cluster/access.ts';
-import { commentEvent, pullRequestEvent } from '../sandbox/github/events.ts';
+import { CLUSTER_ADMIN_RULES } from '../sandbox/cluster/access.ts';
+import { buildCommentEvent, buildPullRequestEvent } from '../sandbox/github/events.ts';
 import type { Sandbox } from '../sandbox/index.ts';
-import type { RunEvent, RunOptions, RunResult } from '../sandbox/runner/index.ts';
-import { HEAD, type Shop } from './shop.ts';
-import type { Ran } from './story.ts';
-import type { Servers } from './troubles.ts';
+import type { ActionBundleOptions, RunEvent, RunResult } from '../sandbox/runner/index.ts';
+import { PULL_HEAD_SHA, type ShopSandbox } from './shop.ts';
+import type { RunRecord } from './story.ts';
+import type { FaultableServers } from './troubles.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /**
@@ -14,15 +14,15 @@ const ROOT = join(import.meta.dirname, '../..');
  * main step from the post step.
  */
 const BUNDLE = join(ROOT, 'dist/index.js');
-const PULL_REQUEST_EVENT = pullRequestEvent({ number: 7, headSha: HEAD });
+const PULL_REQUEST_EVENT = buildPullRequestEvent({ number: 7, headSha: PULL_HEAD_SHA });
 /** Longer than any invariant allows, so a run that is killed by this timeout has already failed. */
 const RUN_TIMEOUT_MS = 30 * 60_000;
 
-export interface Asked {
+export interface ExploreRunRequest {
   readonly name: string;
   readonly inputs: Readonly<Record<string, string>>;
   /** The fault proxy for the API server. Only the first run uses it, and other runs connect directly. */
-  readonly through?: Pick<Servers, 'api'>;
+  readonly through?: Pick<FaultableServers, 'api'>;
   readonly event?: RunEvent;
   /** The image whose files a command's job has checked out. */
   readonly checkout?: string;
@@ -30,8 +30,8 @@ export interface Asked {
   readonly onStarted?: () => void;
 }
 
-export interface Running {
-  readonly ended: Promise<Ran>;
+export interface ActiveRun {
+  readonly ended: Promise<RunRecord>;
   cancel(): void;
   kill(hasPost: boolean): void;
 }
@@ -53,7 +53,7 @@ const readReportFile = ({ outputs }: RunResult): string => {
 const getFinalOutputs = (run: RunResult): Readonly<Record<string, string>> =>
   run.outputs['status'] === undefined && run.post !== null ? run.post.outputs : run.outputs;
 
-const collectRunOutput = (run: RunResult): Pick<Ran, 'log' | 'lastLine' | 'everything' | 'outputs'> => {
+const collectRunOutput = (run: RunResult): Pick<RunRecord, 'log' | 'lastLine' | 'everything' | 'outputs'> => {
   const main = dropMaskCommands(run.stdout);
   const post = run.post === null ? [] : dropMaskCommands(run.post.stdout);
   const log = normaliseTempPaths([...main, ...(post.length > 0 ? ['--- post', ...post] : [])].join('\n'), run);
@@ -72,9 +72,9 @@ const collectRunOutput = (run: RunResult): Pick<Ran, 'log' | 'lastLine' | 'every
   };
 };
 
-const buildRunOptions = ({ cluster, github, whole }: Shop, request: Asked): RunOptions => {
+const buildRunOptions = ({ cluster, github, whole }: ShopSandbox, request: ExploreRunRequest): ActionBundleOptions => {
   const { name, inputs, through, event = PULL_REQUEST_EVENT, as, checkout = inputs['image'] } = request;
-  const config = cluster.kubeconfig(cluster.token(name, EVERYTHING));
+  const config = cluster.kubeconfig(cluster.token(name, CLUSTER_ADMIN_RULES));
   const kubeconfig = through === undefined ? config : config.replaceAll(cluster.url, through.api.url);
   const author = (event.payload as { comment?: { user?: { login?: string } } }).comment?.user?.login ?? 'mona';
   return {
@@ -101,15 +101,15 @@ const buildRunOptions = ({ cluster, github, whole }: Shop, request: Asked): RunO
 };
 
 /** Starts a run of the action as its own cluster user, so that the audit log shows which run made each write. */
-export const startRun = (sandbox: Shop, request: Asked): Running => {
+export const startExploreRun = (sandbox: ShopSandbox, request: ExploreRunRequest): ActiveRun => {
   const [cancel, die, crash] = [new AbortController(), new AbortController(), new AbortController()];
-  const ending: { interrupted: Ran['interrupted'] } = { interrupted: null };
+  const ending: { interrupted: RunRecord['interrupted'] } = { interrupted: null };
   const startedAt = Date.now();
   const stop = (how: 'cancel' | 'kill', controller: AbortController): void => {
     ending.interrupted ??= { how, at: Date.now() };
     controller.abort();
   };
-  const runToCompletion = async (): Promise<Ran> => {
+  const runToCompletion = async (): Promise<RunRecord> => {
     const signals = { cancel: cancel.signal, die: die.signal, crash: crash.signal };
     const run = await sandbox.run({ ...buildRunOptions(sandbox, request), ...signals });
     const output = collectRunOutput(run);
@@ -137,5 +137,5 @@ export const startRun = (sandbox: Shop, request: Asked): Running => {
 };
 
 /** Posts a `/canary` command as a comment, and returns the `issue_comment` event for it. */
-export const saidBy = (sandbox: Sandbox, word: string): RunEvent =>
-  commentEvent(sandbox.github.say({ issue: 7, body: `/canary ${word}`, author: 'mona' }));
+export const postCommandComment = (sandbox: Sandbox, word: string): RunEvent =>
+  buildCommentEvent(sandbox.github.say({ issue: 7, body: `/canary ${word}`, author: 'mona' }));

@@ -2,11 +2,18 @@
  * The phase in the first release's saved state. It is `checking` before there is a state, and `over` once the run has
  * ended.
  */
-export type Moment = 'checking' | 'preparing' | 'progressing' | 'promoting' | 'committed' | 'rolling-back' | 'over';
+export type TriggerPhase =
+  | 'checking'
+  | 'preparing'
+  | 'progressing'
+  | 'promoting'
+  | 'committed'
+  | 'rolling-back'
+  | 'over';
 
-export type Side = 'api' | 'metrics' | 'github';
+export type FaultyServer = 'api' | 'metrics' | 'github';
 
-export type Change =
+export type ExternalChange =
   | 'weights edited'
   | 'entry removed'
   | 'template edited'
@@ -21,37 +28,37 @@ export type Change =
   | 'incident'
   | 'router stands still';
 
-export type Act =
-  | { readonly kind: 'trouble'; readonly side: Side; readonly fault: string; readonly forMs: number }
+export type EventAction =
+  | { readonly kind: 'trouble'; readonly side: FaultyServer; readonly fault: string; readonly forMs: number }
   | { readonly kind: 'cancel' }
   /** With `hasPost`, the runner survives the kill and runs the post step. */
   | { readonly kind: 'kill'; readonly hasPost: boolean }
   | {
       readonly kind: 'command';
-      readonly word: Word;
+      readonly word: CommandWord;
       readonly by: 'annotation' | 'job' | 'comment' | 'job of an older run';
     }
-  | { readonly kind: 'change'; readonly what: Change }
+  | { readonly kind: 'change'; readonly what: ExternalChange }
   /** Starts another run. If `as` is unset, it is a later job of the first workflow run. */
   | { readonly kind: 'run'; readonly image: 'same' | 'other'; readonly as?: 'older push' | 're-run' }
   | { readonly kind: 'sweep' };
 
-export type Word = 'pause' | 'resume' | 'promote' | 'abort';
+export type CommandWord = 'pause' | 'resume' | 'promote' | 'abort';
 
 /**
  * An event that fires once, `afterMs` after the first release reaches a phase. It never fires if the phase is not
  * reached.
  */
-export interface Happening {
-  readonly moment: Moment;
+export interface ScheduledEvent {
+  readonly moment: TriggerPhase;
   readonly afterMs: number;
-  readonly act: Act;
+  readonly act: EventAction;
 }
 
 /** The way in which the new version behaves towards its users. */
-export type App = 'good' | 'fails half' | 'fails a fifth' | 'slow' | 'crashes';
+export type NewVersionBehaviour = 'good' | 'fails half' | 'fails a fifth' | 'slow' | 'crashes';
 
-export interface Shape {
+export interface ReleaseShape {
   readonly route: 'httproute' | 'grpcroute' | 'replicas' | 'selector';
   readonly metrics: 'counted' | 'latency' | 'query' | 'scrape' | 'none';
   /** The steps' weights in percent, in ascending order. */
@@ -74,7 +81,7 @@ export interface Shape {
 }
 
 /** The one-way network latency of each part of a request or response. */
-export interface Latency {
+export interface NetworkLatency {
   readonly usualMs: number;
   /** The share of parts that are delayed by up to two seconds. */
   readonly spikes: number;
@@ -83,18 +90,18 @@ export interface Latency {
 /** Everything that distinguishes one simulated release from another. The same schedule always gives the same trace. */
 export interface Schedule {
   readonly seed: number;
-  readonly app: App;
-  readonly shape: Shape;
-  readonly latency: Latency;
+  readonly app: NewVersionBehaviour;
+  readonly shape: ReleaseShape;
+  readonly latency: NetworkLatency;
   /** The time that the router takes to confirm a route change. */
   readonly confirmsMs: number;
-  readonly happenings: readonly Happening[];
+  readonly happenings: readonly ScheduledEvent[];
 }
 
 /** The confirmation delay of a router that is not under load. */
-export const QUICK_MS = 30;
+export const FAST_CONFIRMATION_MS = 30;
 
-export const PLAIN: Shape = {
+export const BASIC_RELEASE_SHAPE: ReleaseShape = {
   route: 'httproute',
   metrics: 'counted',
   weights: [20, 60],
@@ -106,10 +113,10 @@ export const PLAIN: Shape = {
   ahead: null,
 };
 
-export const isBad = ({ app }: Schedule): boolean => app !== 'good';
+export const hasBadVersion = ({ app }: Schedule): boolean => app !== 'good';
 
-export const actsOf = <Kind extends Act['kind']>(
+export const listScheduledActions = <Kind extends EventAction['kind']>(
   { happenings }: Schedule,
   kind: Kind,
-): readonly Extract<Act, { kind: Kind }>[] =>
-  happenings.flatMap(({ act }) => (act.kind === kind ? [act as Extract<Act, { kind: Kind }>] : []));
+): readonly Extract<EventAction, { kind: Kind }>[] =>
+  happenings.flatMap(({ act }) => (act.kind === kind ? [act as Extract<EventAction, { kind: Kind }>] : []));

@@ -1,30 +1,30 @@
-import { installApplication, NEW_DATA, type WholeApp } from '../sandbox/application.ts';
+import { installApplication, NEW_DATA_OBJECTS, type WholeApp } from '../sandbox/application.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
-import { serveApp } from '../sandbox/pod-app.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import type { App, Schedule, Shape } from './schedule.ts';
+import { servePodApp } from '../sandbox/pod-app.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import type { NewVersionBehaviour, ReleaseShape, Schedule } from './schedule.ts';
 
-export const HEAD = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
-export const NAMESPACE = 'shop';
-export const STABLE = 'registry.example/checkout:1.4.1';
+export const PULL_HEAD_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
+export const SHOP_NAMESPACE = 'shop';
+export const SHOP_STABLE_IMAGE = 'registry.example/checkout:1.4.1';
 /** A secret in a header for the metrics provider, which must never appear in any output. */
-export const SECRET = 'explore-store-password-5d0c';
+export const PROVIDER_PASSWORD = 'explore-store-password-5d0c';
 /** The header that identifies preview testers and cohort members. */
-export const CHOSEN = 'x-chosen';
+export const CHOSEN_USER_HEADER = 'x-chosen';
 const RPS = 60;
 
 /** The sandbox derives a version's behaviour from its image tag. */
-const TAGS: Readonly<Record<App, string>> = {
+const TAGS: Readonly<Record<NewVersionBehaviour, string>> = {
   good: '2.0.0',
   'fails half': '2.0.0-bad50',
   'fails a fifth': '2.0.0-bad20',
   slow: '2.0.0-slow400',
   crashes: '2.0.0-crash',
 };
-export const imageOf = (app: App): string => `registry.example/checkout:${TAGS[app]}`;
+export const getImageForBehaviour = (app: NewVersionBehaviour): string => `registry.example/checkout:${TAGS[app]}`;
 /** The image of a second run that releases another version. `RECOVERY_IMAGE` is that of the final recovery release. */
-export const OTHER = 'registry.example/checkout:2.1.0';
-export const RESCUE = 'registry.example/checkout:2.2.0';
+export const SECOND_RUN_IMAGE = 'registry.example/checkout:2.1.0';
+export const RECOVERY_IMAGE = 'registry.example/checkout:2.2.0';
 
 interface Manifest {
   readonly kind: string;
@@ -50,7 +50,7 @@ const withUnrelatedConfig = (route: Manifest, kind: 'HTTPRoute' | 'GRPCRoute'): 
     requestHeaderModifier: { set: [{ name: 'x-shop', value: 'checkout' }] },
   };
   const rules = [{ ...firstRule, filters: [filter] }, { backendRefs: [{ name: 'assets', port: 80, weight: 7 }] }];
-  const assets = { name: 'assets', namespace: NAMESPACE };
+  const assets = { name: 'assets', namespace: SHOP_NAMESPACE };
   const service = { selector: { app: 'assets' }, ports: [{ name: 'http', port: 80, targetPort: 8080 }] };
   return [
     { apiVersion: 'v1', kind: 'Service', metadata: assets, spec: service } as Manifest,
@@ -68,10 +68,10 @@ const withIstioController = (route: Manifest): Manifest => ({
   spec: { ...route.spec, hostnames: ['shop.example'] },
 });
 
-const hasNoRoute = ({ route }: Shape): boolean => route === 'replicas' || route === 'selector';
+const hasNoRoute = ({ route }: ReleaseShape): boolean => route === 'replicas' || route === 'selector';
 
-const buildObjectsForShape = ({ route, ahead, sticky }: Shape): readonly object[] => {
-  const [deployment, service, httpRoute] = shopObjects({ image: STABLE }) as unknown as readonly [
+const buildObjectsForShape = ({ route, ahead, sticky }: ReleaseShape): readonly object[] => {
+  const [deployment, service, httpRoute] = buildShopObjects({ image: SHOP_STABLE_IMAGE }) as unknown as readonly [
     Manifest,
     Manifest,
     Manifest,
@@ -82,7 +82,7 @@ const buildObjectsForShape = ({ route, ahead, sticky }: Shape): readonly object[
   return [deployment, service, ...withUnrelatedConfig(baseRoute, route === 'grpcroute' ? 'GRPCRoute' : 'HTTPRoute')];
 };
 
-export interface Shop extends Sandbox {
+export interface ShopSandbox extends Sandbox {
   readonly whole: WholeApp | null;
 }
 
@@ -90,7 +90,7 @@ export interface Shop extends Sandbox {
  * With `helm with its route`, the application includes all objects. Otherwise it includes only the Deployment and its
  * Service.
  */
-const installShop = ({ cluster }: Sandbox, shape: Shape): WholeApp | null => {
+const installShop = ({ cluster }: Sandbox, shape: ReleaseShape): WholeApp | null => {
   const objects = buildObjectsForShape(shape);
   const { whole } = shape;
   const releasedCount = whole === undefined ? 0 : whole === 'helm with its route' ? objects.length : 2;
@@ -101,22 +101,22 @@ const installShop = ({ cluster }: Sandbox, shape: Shape): WholeApp | null => {
     whole === 'helm with its route' ? 'helm' : whole,
     objects.slice(0, releasedCount),
   );
-  app.edit = (released) => [...NEW_DATA, ...released];
+  app.edit = (released) => [...NEW_DATA_OBJECTS, ...released];
   return app;
 };
 
 /** Starts a sandbox in which stable serves users through its route, and Prometheus has samples of that traffic. */
-export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<Shop> => {
+export const startShopSandbox = async ({ seed, shape, confirmsMs }: Schedule): Promise<ShopSandbox> => {
   const sandbox = await startSandbox({
     seed,
     pace: { startDelayMs: 100, stopDelayMs: 300 },
     prometheus: { scrapeIntervalMs: 500 },
-    github: { pulls: [{ number: 7, headSha: HEAD }], roles: { mona: 'write' } },
+    github: { pulls: [{ number: 7, headSha: PULL_HEAD_SHA }], roles: { mona: 'write' } },
   });
   const { cluster, traffic } = sandbox;
   const whole = installShop(sandbox, shape);
-  if (shape.hasLoad) serveApp(sandbox, { seed });
-  await sandbox.ready(NAMESPACE, 'checkout');
+  if (shape.hasLoad) servePodApp(sandbox, { seed });
+  await sandbox.ready(SHOP_NAMESPACE, 'checkout');
   const { endpoints, rules } = cluster.dataPlane;
   const isRouted = (): boolean => hasNoRoute(shape) || rules.size > 0;
   await sandbox.until('the gateway', () => isRouted() && endpoints.get('shop/checkout')?.length === 3);
@@ -131,7 +131,7 @@ export const openShop = async ({ seed, shape, confirmsMs }: Schedule): Promise<S
 const buildDurationRateQuery = (part: string): string =>
   `sum(rate(http_request_duration_seconds_${part}{pod=~"{{pods}}"}[{{window}}]))`;
 
-const METRICS_INPUTS: Readonly<Record<Shape['metrics'], string>> = {
+const METRICS_INPUTS: Readonly<Record<ReleaseShape['metrics'], string>> = {
   counted: ERRORS_METRIC,
   scrape: ERRORS_METRIC,
   latency: `- { name: latency, query: '${buildDurationRateQuery('sum')} / ${buildDurationRateQuery('count')}', every: 1s, unit: s, max: 0.1 }\n`,
@@ -143,7 +143,7 @@ const METRICS_INPUTS: Readonly<Record<Shape['metrics'], string>> = {
   none: '',
 };
 
-const buildStepInputs = ({ route, weights, intervalMs, approval }: Shape): Readonly<Record<string, string>> => {
+const buildStepInputs = ({ route, weights, intervalMs, approval }: ReleaseShape): Readonly<Record<string, string>> => {
   const interval = `${intervalMs / 1000}s`;
   if (!approval && route === 'selector') return { interval, 'keep-stable': interval };
   if (!approval) return { weights: weights.join(', '), interval };
@@ -153,21 +153,21 @@ const buildStepInputs = ({ route, weights, intervalMs, approval }: Shape): Reado
   return { weights: '', interval: '', steps: steps.join('\n') };
 };
 
-const EARLY_EXPOSURE_INPUTS: Readonly<Record<NonNullable<Shape['ahead']>, Readonly<Record<string, string>>>> = {
-  preview: { preview: `header ${CHOSEN}=yes` },
-  match: { match: `header ${CHOSEN}=yes`, 'match-for': '2s' },
+const EARLY_EXPOSURE_INPUTS: Readonly<Record<NonNullable<ReleaseShape['ahead']>, Readonly<Record<string, string>>>> = {
+  preview: { preview: `header ${CHOSEN_USER_HEADER}=yes` },
+  match: { match: `header ${CHOSEN_USER_HEADER}=yes`, 'match-for': '2s' },
   mirror: { mirror: '50%', allow: 'repeated-requests' },
 };
 
 /** Builds the action inputs for a release of this shape. */
-export const inputsOf = (shape: Shape, metricsUrl: string): Readonly<Record<string, string>> => ({
+export const buildInputsForShape = (shape: ReleaseShape, metricsUrl: string): Readonly<Record<string, string>> => ({
   deployment: 'checkout',
-  namespace: NAMESPACE,
+  namespace: SHOP_NAMESPACE,
   route: hasNoRoute(shape) ? shape.route : `${shape.route}/checkout`,
   metrics: METRICS_INPUTS[shape.metrics],
   ...(shape.metrics === 'scrape'
     ? { scrape: ':9102/metrics' }
-    : { prometheus: metricsUrl, 'prometheus-headers': `X-Store-Password: ${SECRET}` }),
+    : { prometheus: metricsUrl, 'prometheus-headers': `X-Store-Password: ${PROVIDER_PASSWORD}` }),
   ...buildStepInputs(shape),
   ...(shape.ahead !== null && EARLY_EXPOSURE_INPUTS[shape.ahead]),
   ...(shape.hasLoad && { load: '/api/orders' }),

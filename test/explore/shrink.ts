@@ -1,9 +1,9 @@
-import type { Judged } from './judge.ts';
-import { type Happening, PLAIN, QUICK_MS, type Schedule } from './schedule.ts';
+import type { ScheduleResult } from './judge.ts';
+import { BASIC_RELEASE_SHAPE, FAST_CONFIRMATION_MS, type Schedule, type ScheduledEvent } from './schedule.ts';
 
-type ScheduleRunner = (schedule: Schedule) => Promise<Judged>;
+type ScheduleRunner = (schedule: Schedule) => Promise<ScheduleResult>;
 
-const listSimplerEvents = (event: Happening): readonly Happening[] => {
+const listSimplerEvents = (event: ScheduledEvent): readonly ScheduledEvent[] => {
   const { act } = event;
   return [
     ...(event.afterMs > 0 ? [{ ...event, afterMs: 0 }] : []),
@@ -18,22 +18,22 @@ const listSimplerEvents = (event: Happening): readonly Happening[] => {
 };
 
 /** Lists the schedules that are one step simpler than this one, with the biggest simplifications first. */
-export const simplerThan = (schedule: Schedule): readonly Schedule[] => {
+export const listSimplerSchedules = (schedule: Schedule): readonly Schedule[] => {
   const { happenings, shape, latency } = schedule;
   const { whole, ...shapeWithoutWhole } = shape;
   const withOneEventRemoved = happenings.map((_, index) => happenings.filter((__, other) => other !== index));
   const withOneEventSimplified = happenings.flatMap((event, index) =>
     listSimplerEvents(event).map((simpler) => happenings.map((other, at) => (at === index ? simpler : other))),
   );
-  const withOneOptionReset = (Object.keys(PLAIN) as (keyof typeof PLAIN)[])
+  const withOneOptionReset = (Object.keys(BASIC_RELEASE_SHAPE) as (keyof typeof BASIC_RELEASE_SHAPE)[])
     // A selector switch is only valid with its own weights, so neither is reset alone.
     .filter((part) => shape.route !== 'selector' || (part !== 'route' && part !== 'weights'))
-    .filter((part) => JSON.stringify(shape[part]) !== JSON.stringify(PLAIN[part]))
-    .map((part) => ({ ...schedule, shape: { ...shape, [part]: PLAIN[part] } }));
+    .filter((part) => JSON.stringify(shape[part]) !== JSON.stringify(BASIC_RELEASE_SHAPE[part]))
+    .map((part) => ({ ...schedule, shape: { ...shape, [part]: BASIC_RELEASE_SHAPE[part] } }));
   return [
     ...withOneEventRemoved.map((events) => ({ ...schedule, happenings: events })),
     ...(latency.spikes > 0 ? [{ ...schedule, latency: { ...latency, spikes: 0 } }] : []),
-    ...(schedule.confirmsMs > QUICK_MS ? [{ ...schedule, confirmsMs: QUICK_MS }] : []),
+    ...(schedule.confirmsMs > FAST_CONFIRMATION_MS ? [{ ...schedule, confirmsMs: FAST_CONFIRMATION_MS }] : []),
     ...withOneOptionReset,
     ...(whole === undefined ? [] : [{ ...schedule, shape: shapeWithoutWhole }]),
     ...(latency.usualMs > 1 ? [{ ...schedule, latency: { ...latency, usualMs: 1 } }] : []),
@@ -42,16 +42,16 @@ export const simplerThan = (schedule: Schedule): readonly Schedule[] => {
 };
 
 /** Returns the simplest schedule found that violates the same invariant, after at most `maxAttempts` releases. */
-export const shrink = async (
+export const shrinkSchedule = async (
   runSchedule: ScheduleRunner,
-  failing: Judged,
+  failing: ScheduleResult,
   invariantName: string,
   maxAttempts: number,
-): Promise<Judged> => {
+): Promise<ScheduleResult> => {
   let [shortest, remainingAttempts] = [failing, maxAttempts];
   for (let isShorter = true; isShorter; ) {
     isShorter = false;
-    for (const simpler of simplerThan(shortest.schedule)) {
+    for (const simpler of listSimplerSchedules(shortest.schedule)) {
       if (remainingAttempts === 0) return shortest;
       remainingAttempts -= 1;
       const result = await runSchedule(simpler);

@@ -1,11 +1,11 @@
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import type { Call } from '../sandbox/cluster/requests.ts';
-import type { Comment, CommitStatus, Reaction } from '../sandbox/github/index.ts';
+import type { AuditEntry } from '../sandbox/cluster/requests.ts';
+import type { Comment, Reaction, StoredCommitStatus } from '../sandbox/github/index.ts';
 import type { TrafficRecord } from '../sandbox/traffic-report.ts';
-import type { Act, Moment, Schedule } from './schedule.ts';
+import type { EventAction, Schedule, TriggerPhase } from './schedule.ts';
 
 /** The record of one run of the action, from its start to the end of its post step. */
-export interface Ran {
+export interface RunRecord {
   /** The run's name, such as `run 1`, which is also its user name in the cluster. */
   readonly name: string;
   /** The value of the `command` input. */
@@ -33,7 +33,7 @@ export interface Ran {
 }
 
 /** An object of the shop as it was from the time `at` onwards. `object` is null if it was deleted. */
-export interface Version {
+export interface ObjectSnapshot {
   readonly at: number;
   readonly kind: string;
   readonly name: string;
@@ -42,13 +42,13 @@ export interface Version {
   readonly byHand: boolean;
 }
 
-export interface Happened {
+export interface FiredEvent {
   readonly at: number;
-  readonly act: Act;
+  readonly act: EventAction;
 }
 
 /** Everything that was observable from outside while a schedule ran. */
-export interface Story {
+export interface ScheduleTrace {
   readonly schedule: Schedule;
   /** The time at which the first run began. */
   readonly startedAt: number;
@@ -56,21 +56,21 @@ export interface Story {
    * The scheduled runs, starting with the first release. `rescues` are the recovery releases that were needed
    * afterwards.
    */
-  readonly runs: readonly Ran[];
-  readonly rescues: readonly Ran[];
-  readonly happened: readonly Happened[];
+  readonly runs: readonly RunRecord[];
+  readonly rescues: readonly RunRecord[];
+  readonly happened: readonly FiredEvent[];
   /** The phases that the first release reached, each with the time at which it did. */
-  readonly moments: ReadonlyMap<Moment, number>;
-  readonly versions: readonly Version[];
+  readonly moments: ReadonlyMap<TriggerPhase, number>;
+  readonly versions: readonly ObjectSnapshot[];
   readonly users: readonly TrafficRecord[];
   /** The write requests to the API server, including those that failed. */
-  readonly writes: readonly Call[];
+  readonly writes: readonly AuditEntry[];
   /** The leftovers of rollouts before the recovery releases. `remains` lists those after them. */
   readonly open: readonly string[];
   readonly remains: readonly string[];
   readonly comments: readonly Comment[];
   readonly reactions: readonly Reaction[];
-  readonly statuses: readonly CommitStatus[];
+  readonly statuses: readonly StoredCommitStatus[];
   /** The requests and responses that violated GitHub's OpenAPI description. */
   readonly violations: readonly string[];
   readonly secrets: readonly string[];

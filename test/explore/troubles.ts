@@ -1,9 +1,9 @@
 import { API_FAULTS, type NamedFault } from '../e2e/faults/api-faults.ts';
 import { METRICS_FAULTS } from '../e2e/faults/metrics-faults.ts';
 import type { FaultProxy } from '../e2e/harness/fault-proxy.ts';
-import type { GitHub, GitHubFault } from '../sandbox/github/index.ts';
-import { later } from './later.ts';
-import type { Act, Side } from './schedule.ts';
+import type { GitHubFault, MockGitHub } from '../sandbox/github/index.ts';
+import { runAfterDelay } from './later.ts';
+import type { EventAction, FaultyServer } from './schedule.ts';
 
 const GITHUB_FAULTS: Readonly<Record<string, GitHubFault['answer']>> = {
   silent: { kind: 'stall' },
@@ -13,25 +13,25 @@ const GITHUB_FAULTS: Readonly<Record<string, GitHubFault['answer']>> = {
   '502': { kind: 'status', code: 502 },
 };
 
-const FAULTS_BY_SERVER: Readonly<Record<Exclude<Side, 'github'>, readonly NamedFault[]>> = {
+const FAULTS_BY_SERVER: Readonly<Record<Exclude<FaultyServer, 'github'>, readonly NamedFault[]>> = {
   api: API_FAULTS,
   metrics: METRICS_FAULTS,
 };
 
-export const faultsOf = (side: Side): readonly string[] =>
+export const listFaultNames = (side: FaultyServer): readonly string[] =>
   side === 'github' ? Object.keys(GITHUB_FAULTS) : FAULTS_BY_SERVER[side].map(({ name }) => name);
 
-export interface Servers {
+export interface FaultableServers {
   readonly api: FaultProxy;
   readonly metrics: FaultProxy;
-  readonly github: GitHub;
+  readonly github: MockGitHub;
 }
 
-type FaultAction = Extract<Act, { kind: 'trouble' }>;
+type FaultAction = Extract<EventAction, { kind: 'trouble' }>;
 
 /** Injects a fault into GitHub, the API server or the metrics provider. Resolves when the fault has ended. */
-export const bringTrouble = async (
-  { github, ...proxies }: Servers,
+export const injectServerFault = async (
+  { github, ...proxies }: FaultableServers,
   { side, fault, forMs }: FaultAction,
 ): Promise<void> => {
   if (side === 'github') {
@@ -39,7 +39,7 @@ export const bringTrouble = async (
     if (answer === undefined) throw new Error(`there is no trouble ${fault} with GitHub`);
     const gitHubFault: GitHubFault = { answer };
     github.faults.push(gitHubFault);
-    return later(forMs, () => void github.faults.splice(github.faults.indexOf(gitHubFault), 1));
+    return runAfterDelay(forMs, () => void github.faults.splice(github.faults.indexOf(gitHubFault), 1));
   }
   const namedFault = FAULTS_BY_SERVER[side].find(({ name }) => name === fault);
   if (namedFault === undefined) throw new Error(`there is no trouble ${fault} with ${side}`);
@@ -48,9 +48,9 @@ export const bringTrouble = async (
   const faultRule = namedFault.make(() => startedAt);
   if (faultRule === null) {
     down();
-    return later(forMs, () => void up());
+    return runAfterDelay(forMs, () => void up());
   }
   const rule = { ...faultRule, name: fault };
   rules.push(rule);
-  return later(forMs, () => void rules.splice(rules.indexOf(rule), 1));
+  return runAfterDelay(forMs, () => void rules.splice(rules.indexOf(rule), 1));
 };

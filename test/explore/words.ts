@@ -1,8 +1,14 @@
-import { type Act, type Happening, QUICK_MS, type Schedule, type Shape } from './schedule.ts';
+import {
+  type EventAction,
+  FAST_CONFIRMATION_MS,
+  type ReleaseShape,
+  type Schedule,
+  type ScheduledEvent,
+} from './schedule.ts';
 
 const formatSeconds = (ms: number): string => `${ms / 1000} s`;
 
-const describeEventAction = (act: Act): string => {
+const describeEventAction = (act: EventAction): string => {
   switch (act.kind) {
     case 'trouble':
       return `trouble with ${act.side}: ${act.fault}, for ${formatSeconds(act.forMs)}`;
@@ -21,10 +27,10 @@ const describeEventAction = (act: Act): string => {
   }
 };
 
-const describeScheduledEvent = ({ moment, afterMs, act }: Happening): string =>
+const describeScheduledEvent = ({ moment, afterMs, act }: ScheduledEvent): string =>
   `${afterMs === 0 ? 'at' : `${formatSeconds(afterMs)} after`} ${moment}: ${describeEventAction(act)}`;
 
-const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options }: Shape): string => {
+const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options }: ReleaseShape): string => {
   const { promoteAt, until, approval, onCancel, ahead, whole } = options;
   return [
     `${route}, ${metrics === 'none' ? 'without metrics' : `judged by ${metrics}`}`,
@@ -42,9 +48,9 @@ const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options 
 };
 
 /** Describes a schedule in plain words, one line for each aspect and event. */
-export const linesOf = ({ app, shape, latency, confirmsMs, happenings }: Schedule): readonly string[] => [
+export const describeSchedule = ({ app, shape, latency, confirmsMs, happenings }: Schedule): readonly string[] => [
   `a version that ${app === 'good' ? 'is good' : app === 'slow' ? 'is slow' : app}: ${describeReleaseShape(shape)}`,
   ...(latency.spikes === 0 ? [] : [`${latency.spikes * 100} % of all pieces take up to 2 s`]),
-  ...(confirmsMs === QUICK_MS ? [] : [`the router confirms after ${formatSeconds(confirmsMs)}`]),
+  ...(confirmsMs === FAST_CONFIRMATION_MS ? [] : [`the router confirms after ${formatSeconds(confirmsMs)}`]),
   ...happenings.map(describeScheduledEvent),
 ];

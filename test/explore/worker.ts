@@ -1,8 +1,8 @@
 // A worker process in virtual time, which receives schedules and replies with their results.
 import { dirname, join } from 'node:path';
-import { startVirtual } from '../sandbox/virtual/index.ts';
-import { judge } from './judge.ts';
-import type { Question } from './workers.ts';
+import { startVirtualTime } from '../sandbox/virtual/index.ts';
+import { runAndCheckSchedule } from './judge.ts';
+import type { WorkerRequest } from './workers.ts';
 
 type Program = () => Promise<void>;
 
@@ -11,16 +11,16 @@ type Program = () => Promise<void>;
  * compiled only once.
  */
 const running: { program: Program } = { program: async () => {} };
-const virtual = await startVirtual(() => running.program());
+const virtual = await startVirtualTime(() => running.program());
 
-const handleWorkerRequest = async ({ source, schedule }: Question): Promise<void> => {
+const handleWorkerRequest = async ({ source, schedule }: WorkerRequest): Promise<void> => {
   const { runAction } = (await import(source)) as { readonly runAction: (run: unknown) => Promise<void> };
   const { startActionProcess } = (await import(join(dirname(source), 'start.ts'))) as {
     readonly startActionProcess: () => unknown;
   };
   running.program = () => runAction(startActionProcess());
-  process.send?.(await judge(virtual, schedule));
+  process.send?.(await runAndCheckSchedule(virtual, schedule));
 };
 
-process.on('message', (request: Question) => void handleWorkerRequest(request));
+process.on('message', (request: WorkerRequest) => void handleWorkerRequest(request));
 process.send?.('ready');

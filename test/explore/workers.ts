@@ -1,18 +1,18 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { Judged } from './judge.ts';
+import type { ScheduleResult } from './judge.ts';
 import type { Schedule } from './schedule.ts';
 
-export interface Question {
+export interface WorkerRequest {
   /** The path of the program's entry point, in src/ or in a copy with a planted defect. */
   readonly source: string;
   readonly schedule: Schedule;
 }
 
 /** A child process that runs schedules one after another. */
-export interface Worker {
-  readonly ask: (request: Question) => Promise<Judged>;
+export interface ExploreWorker {
+  readonly ask: (request: WorkerRequest) => Promise<ScheduleResult>;
   readonly end: () => void;
 }
 
@@ -28,14 +28,14 @@ const waitForWorkerMessage = (child: ChildProcess): Promise<unknown> =>
 
 const COMPILE_CACHE_FOLDER = join(import.meta.dirname, '../../lib/explore/cache');
 
-const startWorker = async (): Promise<Worker> => {
+const startWorker = async (): Promise<ExploreWorker> => {
   const child = fork(join(import.meta.dirname, 'worker.ts'), {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE_FOLDER },
   });
   await waitForWorkerMessage(child);
   return {
     ask: (request) => {
-      const result = waitForWorkerMessage(child) as Promise<Judged>;
+      const result = waitForWorkerMessage(child) as Promise<ScheduleResult>;
       child.send(request);
       return result;
     },
@@ -43,16 +43,16 @@ const startWorker = async (): Promise<Worker> => {
   };
 };
 
-export const CORES = availableParallelism();
+export const CPU_COUNT = availableParallelism();
 
 /**
  * Distributes the items over worker processes, one item at a time for each. All workers are stopped at the end, even
  * after an error.
  */
-export const withWorkers = async <Item>(
+export const runOnWorkers = async <Item>(
   count: number,
   items: readonly Item[],
-  work: (worker: Worker, item: Item) => Promise<void>,
+  work: (worker: ExploreWorker, item: Item) => Promise<void>,
 ): Promise<void> => {
   const queue = items.values();
   const workers = await Promise.all(Array.from({ length: Math.min(count, items.length) }, startWorker));

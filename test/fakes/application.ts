@@ -7,7 +7,7 @@ import { type Application, createApplication } from '../../src/whole-release/app
  * Mocks the runner's programs, whose results come from `respond`. Every path is an empty file, and no folder has
  * manifests.
  */
-export const fakeTools = (respond: (program: Program, args: readonly string[]) => ProgramResult): Tools => {
+export const createFakeTools = (respond: (program: Program, args: readonly string[]) => ProgramResult): Tools => {
   const run: Tools['run'] = async (program, args) => respond(program, args);
   return {
     environment: {},
@@ -27,12 +27,12 @@ export const fakeTools = (respond: (program: Program, args: readonly string[]) =
 };
 
 /** Creates the `Application` of a job without `helm`, `apply` or `followers`. */
-export const noApplication = (cluster: Cluster, clock: Clock): Application =>
+export const createEmptyApplication = (cluster: Cluster, clock: Clock): Application =>
   createApplication({
     cluster,
     clock,
     spec: undefined,
     context: null,
     logOnly: () => undefined,
-    tools: fakeTools(() => ({ kind: 'not-installed' })),
+    tools: createFakeTools(() => ({ kind: 'not-installed' })),
   });

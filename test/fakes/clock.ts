@@ -9,7 +9,7 @@ export interface FakeClock extends Clock {
  * Creates a clock that sleeping moves forward. A sleep ends in the next turn of the event loop, with the clock set to
  * its wake time.
  */
-export const fakeClock = (start = Date.parse('2026-03-01T10:00:00Z')): FakeClock => {
+export const createFakeClock = (start = Date.parse('2026-03-01T10:00:00Z')): FakeClock => {
   let now = start;
   return {
     now: () => now,

@@ -1,13 +1,13 @@
 import type { KubeObject, ListRef, ObjectRef, WriteRequest } from '../../src/kube/objects/objects.ts';
 import { toCacheKey } from '../../src/kube/objects/objects.ts';
 import type { AccessReviewRequest, CallProblem, CallResult, Cluster, WatchEvent } from '../../src/ports/cluster.ts';
-import { patched } from './json-patch.ts';
+import { applyJsonPatchLikeApiServer } from './json-patch.ts';
 
 type Verb = 'read' | 'list' | 'watch' | WriteRequest['verb'];
 type StoredObject = KubeObject & { readonly metadata: { readonly uid: string; readonly resourceVersion: string } };
 
 /** Returns an error that replaces the cluster's response, or undefined to let the call through. */
-export type Interference = (
+export type ClusterFaultInjector = (
   verb: Verb,
   ref: ObjectRef | ListRef,
   request: WriteRequest | null,
@@ -36,19 +36,19 @@ export interface FakeCluster extends Cluster {
   put(ref: ObjectRef, object: KubeObject): void;
   remove(ref: ObjectRef): void;
   /** Sets the fault injector that runs before each read, list, watch and write. Pass null to remove it. */
-  interfere(faultInjector: Interference | null): void;
+  interfere(faultInjector: ClusterFaultInjector | null): void;
 }
 
 /**
  * Creates an in-memory API server with uid, resourceVersion and generation, JSON Patch with `test`, merge patch,
  * preconditions, dry runs, label selectors and watches. It has no controllers, admission or defaulting.
  */
-export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
+export const createFakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
   const objects = new Map<string, StoredObject>();
   const writes: { request: WriteRequest; dryRun: boolean; result: string }[] = [];
   const watchers = new Set<(event: WatchEvent) => void>();
   let lastResourceVersion = 1000;
-  let faultInjector: Interference | null = null;
+  let faultInjector: ClusterFaultInjector | null = null;
   const isKindNotServed = (ref: ListRef | ObjectRef): boolean =>
     options.absent?.some((kind) => kind.apiVersion === ref.apiVersion && kind.plural === ref.plural) ?? false;
   const nextResourceVersion = (): string => {
@@ -192,7 +192,7 @@ const computeWriteResult = (
       : buildConflictError('a merge patch must leave an object');
   }
   try {
-    return { kind: 'ok', value: patched(existing, body) };
+    return { kind: 'ok', value: applyJsonPatchLikeApiServer(existing, body) };
   } catch {
     return buildConflictError('the object is not as it was when the change was planned');
   }

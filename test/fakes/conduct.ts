@@ -1,7 +1,7 @@
 import type { RolloutPolicy } from '../../src/model/spec.ts';
 
 /** A rollout policy without approvers and without an `until` gate. */
-export const CONDUCT: RolloutPolicy = {
+export const UNGATED_ROLLOUT_POLICY: RolloutPolicy = {
   until: null,
   holdMs: 3_600_000,
   onCancel: 'rollback',

@@ -1,12 +1,12 @@
-import { at } from './rollout.ts';
-import type { Story } from './stories.ts';
+import { toEpochMs } from './rollout.ts';
+import type { ReportFixture } from './stories.ts';
 
 const subject = { namespace: 'shop', deployment: 'checkout', images: ['ghcr.io/acme/checkout:1.4.2'] } as const;
 
 /** Report fixtures for the first release of a Deployment that did not exist yet. */
-export const FIRST_STORIES: Readonly<Record<string, Story>> = {
+export const FIRST_RELEASE_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'first-release': {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'first-release',
       status: 'promoted',
@@ -17,7 +17,7 @@ export const FIRST_STORIES: Readonly<Record<string, Story>> = {
       },
       subject,
       rolloutId: 'r1',
-      times: { startedAt: at('10:01:00'), finishedAt: at('10:02:00') },
+      times: { startedAt: toEpochMs('10:01:00'), finishedAt: toEpochMs('10:02:00') },
       findings: [
         {
           rule: 'manifest-unreleased-objects',
@@ -32,7 +32,7 @@ export const FIRST_STORIES: Readonly<Record<string, Story>> = {
     },
   },
   'first-release-not-ready': {
-    now: at('10:07:00'),
+    now: toEpochMs('10:07:00'),
     situation: {
       kind: 'first-release',
       status: 'rolled-back',
@@ -43,13 +43,13 @@ export const FIRST_STORIES: Readonly<Record<string, Story>> = {
       },
       subject,
       rolloutId: 'r1',
-      times: { startedAt: at('10:01:00'), finishedAt: at('10:07:00') },
+      times: { startedAt: toEpochMs('10:01:00'), finishedAt: toEpochMs('10:07:00') },
       findings: [],
       role: null,
     },
   },
   'first-release-planned': {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'first-release',
       status: 'planned',

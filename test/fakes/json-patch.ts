@@ -47,7 +47,7 @@ const applyPatchOperation = <Document extends object>(document: Document, operat
  * Applies a JSON Patch as the API server does, and throws if the server would reject it. Unlike in RFC 6902, a `test`
  * for null passes if the member is missing, but not if its parent is (test/conformance/api-writes.ts).
  */
-export const patched = <Document extends object>(document: Document, body: unknown): Document => {
+export const applyJsonPatchLikeApiServer = <Document extends object>(document: Document, body: unknown): Document => {
   const operations: readonly PatchOperation[] = Array.isArray(body) ? structuredClone(body) : [];
   return operations.reduce<Document>((current, operation) => {
     if (!isAbsenceTest(operation)) return applyPatchOperation(current, operation);

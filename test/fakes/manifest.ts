@@ -3,19 +3,19 @@ import type { Json } from '../../src/util/units.ts';
 
 type JsonObject = { readonly [member: string]: Json };
 
-export const POD_TEMPLATE: JsonObject = {
+export const MANIFEST_POD_TEMPLATE: JsonObject = {
   metadata: { labels: { app: 'checkout' } },
   spec: { containers: [{ name: 'app', image: 'app:2', env: [{ name: 'LEVEL', value: 'debug' }] }] },
 };
 
 /** Builds a parsed manifest of the Deployment `checkout`. `spec` overrides fields of the Deployment's spec. */
-export const aManifest = (spec: JsonObject = {}, changes: Partial<Manifest> = {}): Manifest => ({
+export const buildTestManifest = (spec: JsonObject = {}, changes: Partial<Manifest> = {}): Manifest => ({
   file: 'k8s/checkout.yaml',
   deployment: {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name: 'checkout' },
-    spec: { selector: { matchLabels: { app: 'checkout' } }, template: POD_TEMPLATE, ...spec },
+    spec: { selector: { matchLabels: { app: 'checkout' } }, template: MANIFEST_POD_TEMPLATE, ...spec },
   },
   namespace: null,
   places: {

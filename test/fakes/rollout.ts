@@ -4,14 +4,14 @@ import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import { formatRate } from '../../src/util/format.ts';
 import type { VersionRole } from '../../src/util/units.ts';
-import { CONDUCT } from './conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from './conduct.ts';
 
 /** Converts a UTC time such as `10:02:05` to a timestamp on 2026-03-01, the date of all fixtures. */
-export const at = (time: string): number => Date.parse(`2026-03-01T${time}Z`);
+export const toEpochMs = (time: string): number => Date.parse(`2026-03-01T${time}Z`);
 
 const CONTAINER = 'checkout';
 
-export const aPlan = (changes: Partial<Plan> = {}): Plan => ({
+export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
   target: {
     rolloutId: 'r-812-1',
     namespace: 'shop',
@@ -115,7 +115,7 @@ export const aPlan = (changes: Partial<Plan> = {}): Plan => ({
       },
     },
   },
-  conduct: CONDUCT,
+  conduct: UNGATED_ROLLOUT_POLICY,
   watchdog: null,
   promoteAt: 'all-traffic',
   beside: [],
@@ -141,7 +141,7 @@ const buildRequestCounts = (requests: number, failures: number): RequestCounts =
 type FailuresAndRequests = readonly [failures: number, requests: number];
 
 /** Builds a step's `errors` metric from the `[failures, requests]` of each version. */
-export const counted = (
+export const buildErrorStepMetric = (
   canary: FailuresAndRequests,
   stable: FailuresAndRequests,
   changes: Partial<StepMetric> = {},
@@ -158,7 +158,7 @@ export const counted = (
   ...changes,
 });
 
-export const latency = (
+export const buildLatencyStepMetric = (
   canary: number | null,
   stable: number | null,
   changes: Partial<StepMetric> = {},
@@ -178,22 +178,22 @@ export const latency = (
 /**
  * Builds the record of a 60s step that begins at `start` and is verified 1s later. Its verdict is `passed` by default.
  */
-export const aStep = (weight: number, start: string, changes: Partial<StepRecord> = {}): StepRecord => ({
+export const buildStepRecord = (weight: number, start: string, changes: Partial<StepRecord> = {}): StepRecord => ({
   weight,
   intervalMs: 60_000,
-  startedAt: at(start),
-  verifiedAt: at(start) + 1000,
-  endedAt: at(start) + 61_000,
+  startedAt: toEpochMs(start),
+  verifiedAt: toEpochMs(start) + 1000,
+  endedAt: toEpochMs(start) + 61_000,
   heldMs: 60_000,
   verification: 'V3',
   observedShare: weight - 10,
   verdict: 'passed',
-  metrics: [counted([1, 1000], [8, 9000]), latency(0.212, 0.208)],
+  metrics: [buildErrorStepMetric([1, 1000], [8, 9000]), buildLatencyStepMetric(0.212, 0.208)],
   ...changes,
 });
 
-export const anObservation = (changes: Partial<Observation> = {}): Observation => ({
-  at: at('10:08:00'),
+export const buildTestObservation = (changes: Partial<Observation> = {}): Observation => ({
+  at: toEpochMs('10:08:00'),
   asked: toWeightOnlyTraffic(0),
   traffic: toWeightOnlyTraffic(0),
   trafficProblem: null,
@@ -228,30 +228,30 @@ const sumStepCounts = (steps: readonly StepRecord[], name: string, version: Vers
     );
 
 /** Builds a healthy rollout in its third step. The metric totals are summed from the steps. */
-export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
-  const plan = changes.plan ?? aPlan();
+export const buildTestRollout = (changes: Partial<Rollout> = {}): Rollout => {
+  const plan = changes.plan ?? buildTestPlan();
   const steps = changes.steps ?? [
-    aStep(500, '10:02:10'),
-    aStep(1000, '10:03:12'),
-    aStep(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
+    buildStepRecord(500, '10:02:10'),
+    buildStepRecord(1000, '10:03:12'),
+    buildStepRecord(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
   ];
   const desiredTraffic = toWeightOnlyTraffic(steps.at(-1)?.weight ?? 0);
-  const initialRollout = createInitialRollout(plan, at('10:02:00'));
+  const initialRollout = createInitialRollout(plan, toEpochMs('10:02:00'));
   return {
     ...initialRollout,
     phase: 'progressing',
     stage: {
       name: 'bake',
-      since: at('10:04:15'),
+      since: toEpochMs('10:04:15'),
       write: { kind: 'none' },
       isSeen: true,
       attempts: 0,
       trouble: null,
       troubleCode: null,
       retryAt: 0,
-      verifiedAt: at('10:04:15'),
+      verifiedAt: toEpochMs('10:04:15'),
       heldMs: 24_300,
-      countedUntil: at('10:04:39'),
+      countedUntil: toEpochMs('10:04:39'),
     },
     step: steps.length - 1,
     traffic: {
@@ -259,7 +259,7 @@ export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
       wanted: desiredTraffic,
       verified: desiredTraffic,
       rung: 'V1',
-      firstAt: steps.length === 0 ? null : at('10:02:10'),
+      firstAt: steps.length === 0 ? null : toEpochMs('10:02:10'),
     },
     metrics: initialRollout.metrics.map((metric) => ({
       ...metric,
@@ -270,7 +270,7 @@ export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
       verdict: { kind: 'pass', odds: null, explanation: '' },
     })),
     steps,
-    lookedAt: at('10:04:39'),
+    lookedAt: toEpochMs('10:04:39'),
     revision: 1,
     savedRevision: 1,
     ...changes,

@@ -1,8 +1,8 @@
 import type { Spec } from '../../src/model/spec.ts';
-import { CONDUCT } from './conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from './conduct.ts';
 
 /** Builds the spec of a release with one image, one step and no metrics. */
-export const aSpec = (changes: Partial<Spec> = {}): Spec => ({
+export const buildTestSpec = (changes: Partial<Spec> = {}): Spec => ({
   command: 'run',
   manifest: null,
   canaryDeployment: null,
@@ -20,7 +20,7 @@ export const aSpec = (changes: Partial<Spec> = {}): Spec => ({
   failOnRollback: true,
   lockWaitMs: 0,
   onExpired: 'resume',
-  conduct: CONDUCT,
+  conduct: UNGATED_ROLLOUT_POLICY,
   watchdog: null,
   smoke: [],
   timeoutMs: 60_000,

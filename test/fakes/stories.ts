@@ -4,22 +4,30 @@ import type { RunOutcome } from '../../src/model/outcome.ts';
 import type { Rollout } from '../../src/model/rollout.ts';
 import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { PodNote } from '../../src/ports/reporter.ts';
-import { FIRST_STORIES } from './first-stories.ts';
-import { anObservation, aPlan, aRollout, aStep, at, counted, latency } from './rollout.ts';
+import { FIRST_RELEASE_FIXTURES } from './first-stories.ts';
+import {
+  buildErrorStepMetric,
+  buildLatencyStepMetric,
+  buildStepRecord,
+  buildTestObservation,
+  buildTestPlan,
+  buildTestRollout,
+  toEpochMs,
+} from './rollout.ts';
 
 /** The input of a report: a running rollout or the outcome of a run, and the time at which the report is rendered. */
-export interface Story {
+export interface ReportFixture {
   readonly situation: { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
   readonly now: number;
   readonly journal?: readonly JournalEntry[];
   readonly pods?: readonly PodNote[];
 }
 
-const buildRunningFixture = (rollout: Rollout, now = '10:04:39'): Story => ({
+const buildRunningFixture = (rollout: Rollout, now = '10:04:39'): ReportFixture => ({
   situation: { kind: 'running', rollout },
-  now: at(now),
+  now: toEpochMs(now),
 });
-const buildFinishedFixture = (rollout: Rollout, extras: Partial<Story> = {}): Story => ({
+const buildFinishedFixture = (rollout: Rollout, extras: Partial<ReportFixture> = {}): ReportFixture => ({
   situation: { kind: 'finished', rollout },
   now: rollout.finishedAt ?? 0,
   ...extras,
@@ -31,13 +39,13 @@ const buildJournalEntry = (
   text: string,
   level: JournalEntry['level'] = 'info',
 ): JournalEntry => ({
-  at: at(time),
+  at: toEpochMs(time),
   group,
   level,
   text,
 });
 
-export const JOURNAL: readonly JournalEntry[] = [
+export const SAMPLE_JOURNAL: readonly JournalEntry[] = [
   buildJournalEntry('10:02:00', 'prepare', 'checked 24 rights, 9 planned writes and 2 metrics; all fine'),
   buildJournalEntry('10:02:01', 'prepare', 'created Service shop/checkout-canary'),
   buildJournalEntry('10:02:01', 'prepare', 'created Deployment shop/checkout-canary with 1 pod'),
@@ -45,7 +53,7 @@ export const JOURNAL: readonly JournalEntry[] = [
   buildJournalEntry('10:02:15', 'step 1 of 5: 5%', 'errors 0.08% · 0.09%, p99 212 ms · 208 ms', 'info'),
 ];
 
-const failedErrorMetric = counted([31, 1204], [4, 4811], {
+const failedErrorMetric = buildErrorStepMetric([31, 1204], [4, 4811], {
   verdict: 'failed',
   explanation:
     'canary 2.6% (31/1,204), stable 0.083% (4/4,811) since step 3. Evidence score over a million; rollback threshold 30',
@@ -55,51 +63,56 @@ const rolledBackTraffic = {
   wanted: toWeightOnlyTraffic(0),
   verified: toWeightOnlyTraffic(0),
   rung: 'V1',
-  firstAt: at('10:02:10'),
-  wayBackSentAt: at('10:04:24') + 450,
-  wayBackDoneAt: at('10:04:25') + 20,
+  firstAt: toEpochMs('10:02:10'),
+  wayBackSentAt: toEpochMs('10:04:24') + 450,
+  wayBackDoneAt: toEpochMs('10:04:25') + 20,
   wayBackRefusals: 0,
 } as const;
 
-export const rolledBack = aRollout({
+export const rolledBackRollout = buildTestRollout({
   phase: 'rolled-back',
   steps: [
-    aStep(500, '10:02:10'),
-    aStep(1000, '10:03:12'),
-    aStep(2000, '10:04:14', {
-      endedAt: at('10:04:24') + 420,
+    buildStepRecord(500, '10:02:10'),
+    buildStepRecord(1000, '10:03:12'),
+    buildStepRecord(2000, '10:04:14', {
+      endedAt: toEpochMs('10:04:24') + 420,
       heldMs: 10_400,
       verdict: 'failed',
-      metrics: [failedErrorMetric, latency(0.214, 0.209)],
+      metrics: [failedErrorMetric, buildLatencyStepMetric(0.214, 0.209)],
     }),
   ],
   traffic: rolledBackTraffic,
   reason: { code: 'metric-failed', text: `errors: ${failedErrorMetric.explanation}`, metric: 'errors' },
-  observation: anObservation(),
-  finishedAt: at('10:04:58'),
+  observation: buildTestObservation(),
+  finishedAt: toEpochMs('10:04:58'),
 });
 
-const failedLatencyMetric = latency(0.812, 0.209, {
+const failedLatencyMetric = buildLatencyStepMetric(0.812, 0.209, {
   verdict: 'failed',
   explanation: 'canary value 812 ms exceeds the threshold of 500 ms',
 });
 
 const promotedSteps = [
-  aStep(500, '10:02:10'),
-  aStep(1000, '10:03:12'),
-  aStep(2000, '10:04:14', { observedShare: 1970 }),
-  aStep(5000, '10:05:16', { metrics: [counted([5, 5000], [5, 5010]), latency(0.211, 0.21)] }),
-  aStep(8000, '10:06:18', { observedShare: null, metrics: [counted([6, 8000], [2, 2000]), latency(0.21, null)] }),
+  buildStepRecord(500, '10:02:10'),
+  buildStepRecord(1000, '10:03:12'),
+  buildStepRecord(2000, '10:04:14', { observedShare: 1970 }),
+  buildStepRecord(5000, '10:05:16', {
+    metrics: [buildErrorStepMetric([5, 5000], [5, 5010]), buildLatencyStepMetric(0.211, 0.21)],
+  }),
+  buildStepRecord(8000, '10:06:18', {
+    observedShare: null,
+    metrics: [buildErrorStepMetric([6, 8000], [2, 2000]), buildLatencyStepMetric(0.21, null)],
+  }),
 ];
 
-export const promoted = aRollout({
+export const promotedRollout = buildTestRollout({
   phase: 'promoted',
   steps: promotedSteps,
   traffic: { ...rolledBackTraffic, wayBackSentAt: null, wayBackDoneAt: null },
-  committedAt: at('10:07:30'),
+  committedAt: toEpochMs('10:07:30'),
   reason: { code: 'completed', text: 'The new version serves all traffic.', metric: null },
-  observation: anObservation(),
-  finishedAt: at('10:08:12'),
+  observation: buildTestObservation(),
+  finishedAt: toEpochMs('10:08:12'),
 });
 
 const subject = { namespace: 'shop', deployment: 'checkout', images: ['ghcr.io/acme/checkout:1.4.2'] };
@@ -127,41 +140,44 @@ const podNotes: readonly PodNote[] = [
   },
 ];
 
-export const STORIES: Readonly<Record<string, Story>> = {
-  ...FIRST_STORIES,
-  running: { ...buildRunningFixture(aRollout()), journal: JOURNAL },
+export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  ...FIRST_RELEASE_FIXTURES,
+  running: { ...buildRunningFixture(buildTestRollout()), journal: SAMPLE_JOURNAL },
   preparing: buildRunningFixture(
-    aRollout({
+    buildTestRollout({
       phase: 'preparing',
       steps: [],
       step: -1,
-      traffic: { ...aRollout().traffic, verified: null, firstAt: null },
+      traffic: { ...buildTestRollout().traffic, verified: null, firstAt: null },
     }),
     '10:02:05',
   ),
   'held-no-data': buildRunningFixture(
-    aRollout({
+    buildTestRollout({
       steps: [
-        aStep(500, '10:02:10'),
-        aStep(1000, '10:03:12', {
+        buildStepRecord(500, '10:02:10'),
+        buildStepRecord(1000, '10:03:12', {
           endedAt: null,
           heldMs: 12_000,
           verdict: 'running',
           observedShare: null,
-          metrics: [counted([0, 0], [8, 9000], { verdict: 'pending' }), latency(null, 0.208)],
+          metrics: [
+            buildErrorStepMetric([0, 0], [8, 9000], { verdict: 'pending' }),
+            buildLatencyStepMetric(null, 0.208),
+          ],
         }),
       ],
-      waits: [{ kind: 'no-data', metric: 'errors', since: at('10:03:25'), why: 'no data from the canary' }],
+      waits: [{ kind: 'no-data', metric: 'errors', since: toEpochMs('10:03:25'), why: 'no data from the canary' }],
     }),
     '10:03:40',
   ),
   'held-too-few-requests': buildRunningFixture(
-    aRollout({
+    buildTestRollout({
       steps: [
-        aStep(500, '10:02:10', {
+        buildStepRecord(500, '10:02:10', {
           endedAt: null,
           verdict: 'running',
-          metrics: [counted([0, 7], [0, 150], { verdict: 'pending' }), latency(0.2, 0.2)],
+          metrics: [buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending' }), buildLatencyStepMetric(0.2, 0.2)],
         }),
       ],
       waits: [
@@ -176,21 +192,21 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'rolling-back': buildRunningFixture(
     {
-      ...rolledBack,
+      ...rolledBackRollout,
       phase: 'rolling-back',
       finishedAt: null,
       traffic: { ...rolledBackTraffic, verified: null, wayBackDoneAt: null },
     },
     '10:04:24',
   ),
-  'rolled-back-counted': buildFinishedFixture(rolledBack, { journal: JOURNAL }),
+  'rolled-back-counted': buildFinishedFixture(rolledBackRollout, { journal: SAMPLE_JOURNAL }),
   'rolled-back-measured': buildFinishedFixture({
-    ...rolledBack,
-    plan: aPlan({ metrics: aPlan().metrics.slice(1) }),
-    metrics: rolledBack.metrics.slice(1),
+    ...rolledBackRollout,
+    plan: buildTestPlan({ metrics: buildTestPlan().metrics.slice(1) }),
+    metrics: rolledBackRollout.metrics.slice(1),
     steps: [
-      aStep(500, '10:02:10', {
-        endedAt: at('10:02:40'),
+      buildStepRecord(500, '10:02:10', {
+        endedAt: toEpochMs('10:02:40'),
         heldMs: 29_000,
         verdict: 'failed',
         metrics: [failedLatencyMetric],
@@ -200,7 +216,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   }),
   'canary-never-ready': buildFinishedFixture(
     {
-      ...rolledBack,
+      ...rolledBackRollout,
       steps: [],
       step: -1,
       traffic: { ...rolledBackTraffic, firstAt: null, wayBackSentAt: null, wayBackDoneAt: null },
@@ -209,17 +225,17 @@ export const STORIES: Readonly<Record<string, Story>> = {
         text: 'The canary did not become ready within 5m: CrashLoopBackOff on 1 of 1 pods',
         metric: null,
       },
-      finishedAt: at('10:07:10'),
+      finishedAt: toEpochMs('10:07:10'),
     },
     { pods: podNotes },
   ),
-  promoted: buildFinishedFixture(promoted, { journal: JOURNAL }),
+  promoted: buildFinishedFixture(promotedRollout, { journal: SAMPLE_JOURNAL }),
   'promoted-with-warnings': buildFinishedFixture({
-    ...promoted,
+    ...promotedRollout,
     warnings: ['interval 5s is below 10s: few metrics are sampled that often', 'httproute/checkout has no `timeouts`'],
   }),
   'halted-promoting': buildFinishedFixture({
-    ...promoted,
+    ...promotedRollout,
     phase: 'halted',
     reopensAs: 'promoting',
     reason: {
@@ -227,28 +243,28 @@ export const STORIES: Readonly<Record<string, Story>> = {
       text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
       metric: null,
     },
-    traffic: { ...promoted.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
-    observation: anObservation({
+    traffic: { ...promotedRollout.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
+    observation: buildTestObservation({
       stable: {
-        ...anObservation().stable,
+        ...buildTestObservation().stable,
         ready: 2,
         replicas: 3,
         rolledOut: false,
         template: 'new',
         problem: 'ImagePullBackOff on 1 of 3 pods',
       } as never,
-      canary: { ...anObservation().stable, uid: 'u2' } as never,
+      canary: { ...buildTestObservation().stable, uid: 'u2' } as never,
     }),
   }),
   'aborted-by-cancel': buildFinishedFixture({
-    ...rolledBack,
-    steps: rolledBack.steps.map((step, index) =>
+    ...rolledBackRollout,
+    steps: rolledBackRollout.steps.map((step, index) =>
       index === 2 ? { ...step, verdict: 'aborted', metrics: promotedSteps[2]?.metrics ?? [] } : step,
     ),
     reason: { code: 'cancelled', text: 'The workflow run was cancelled.', metric: null },
   }),
   'rejected-by-config': {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'rejected',
       reason: { code: 'invalid-config', text: '3 mistakes in the configuration', metric: null },
@@ -273,7 +289,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     },
   },
   'rejected-by-findings': {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'rejected',
       reason: {
@@ -303,7 +319,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     },
   },
   'lock-held': {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'rejected',
       reason: { code: 'lock-held', text: 'another rollout has held the lock since 10:01 UTC (run 811)', metric: null },
@@ -312,7 +328,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     },
   },
   unchanged: {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'unchanged',
       findings: [],
@@ -325,12 +341,12 @@ export const STORIES: Readonly<Record<string, Story>> = {
     },
   },
   planned: {
-    now: at('10:02:00'),
+    now: toEpochMs('10:02:00'),
     situation: {
       kind: 'planned',
       reason: { code: 'planned', text: 'The plan was made and nothing was written.', metric: null },
       details: {
-        plan: aPlan(),
+        plan: buildTestPlan(),
         findings: [
           {
             rule: 'route-delegates',
@@ -360,8 +376,8 @@ export const STORIES: Readonly<Record<string, Story>> = {
 };
 
 /** Builds a report fixture in which every untrusted text, such as a name or a log line, is `hostileText`. */
-export const hostileStory = (hostileText: string): Story => {
-  const plan = aPlan();
+export const buildHostileTextFixture = (hostileText: string): ReportFixture => {
+  const plan = buildTestPlan();
   const target = {
     ...plan.target,
     namespace: hostileText,
@@ -377,16 +393,16 @@ export const hostileStory = (hostileText: string): Story => {
       ? { ...metric, name: `${hostileText}1`, requests: hostileText, failures: hostileText }
       : { ...metric, name: `${hostileText}2`, query: hostileText, unit: hostileText },
   );
-  const step = aStep(500, '10:02:10', {
+  const step = buildStepRecord(500, '10:02:10', {
     verdict: 'failed',
     metrics: [
-      counted([3, 10], [1, 20], { name: `${hostileText}1`, verdict: 'failed', explanation: hostileText }),
-      latency(1.5, 1, { name: `${hostileText}2`, unit: hostileText, explanation: hostileText }),
+      buildErrorStepMetric([3, 10], [1, 20], { name: `${hostileText}1`, verdict: 'failed', explanation: hostileText }),
+      buildLatencyStepMetric(1.5, 1, { name: `${hostileText}2`, unit: hostileText, explanation: hostileText }),
     ],
   });
-  const rollout = aRollout({
+  const rollout = buildTestRollout({
     phase: 'halted',
-    plan: aPlan({
+    plan: buildTestPlan({
       target,
       metrics,
       fromImages: [{ container: hostileText, image: `${hostileText}0` }],
@@ -394,14 +410,14 @@ export const hostileStory = (hostileText: string): Story => {
     }),
     steps: [step],
     reason: { code: 'promote-failed', text: hostileText, metric: null },
-    observation: anObservation({
-      stable: { ...anObservation().stable, imageIds: [hostileText], problem: hostileText } as never,
+    observation: buildTestObservation({
+      stable: { ...buildTestObservation().stable, imageIds: [hostileText], problem: hostileText } as never,
     }),
     warnings: [hostileText],
-    finishedAt: at('10:05:00'),
+    finishedAt: toEpochMs('10:05:00'),
   });
   return buildFinishedFixture(rollout, {
-    journal: [{ at: at('10:02:00'), group: hostileText, level: 'error', text: hostileText }],
+    journal: [{ at: toEpochMs('10:02:00'), group: hostileText, level: 'error', text: hostileText }],
     pods: [{ pod: hostileText, state: hostileText, lines: [hostileText, hostileText] }],
   });
 };

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { BUNDLE, type Inputs } from '../e2e/harness/action.ts';
-import { pushEvent } from '../sandbox/github/events.ts';
+import { type ActionInputs, BUNDLE } from '../e2e/harness/action.ts';
+import { buildPushEvent } from '../sandbox/github/events.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 
 const APPS = [
   { namespace: 'shop', name: 'checkout', sha: 'f3a91c2b'.repeat(5), message: 'Remember the address of guests' },
@@ -18,7 +18,7 @@ const startNamedSandbox = async (name: string): Promise<Cluster> => {
   const sandbox = await startSandbox({ namespaces: ['shop', 'search'], github: { commits: APPS } });
   const gateway = sandbox.cluster.get('gateway.networking.k8s.io/v1', 'Gateway', 'shop', 'web');
   sandbox.cluster.apply([{ ...gateway, metadata: { name: 'web', namespace: 'search' } }]);
-  sandbox.cluster.apply(APPS.flatMap((app) => shopObjects({ ...app, image: buildImageRef(app.name, '1.4.1') })));
+  sandbox.cluster.apply(APPS.flatMap((app) => buildShopObjects({ ...app, image: buildImageRef(app.name, '1.4.1') })));
   for (const app of APPS) await sandbox.ready(app.namespace, app.name);
   return { ...sandbox, name };
 };
@@ -27,19 +27,19 @@ const startNamedSandbox = async (name: string): Promise<Cluster> => {
  * Runs releases with the bundle in three sandboxes, and then `status` in each. Returns the path of the resulting status
  * page.
  */
-export const writeExample = async (workspace: string): Promise<string> => {
+export const writeExampleStatusPage = async (workspace: string): Promise<string> => {
   const [eu, us, ap] = await Promise.all([
     startNamedSandbox('eu-west'),
     startNamedSandbox('us-east'),
     startNamedSandbox('ap-south'),
   ]);
-  const runStep = async (cluster: Cluster, sha: string, status: string, stepInputs: Inputs): Promise<void> => {
+  const runStep = async (cluster: Cluster, sha: string, status: string, stepInputs: ActionInputs): Promise<void> => {
     const inputs = { ...stepInputs, 'cluster-name': cluster.name, clusters: 'eu-west\nus-east, ap-south' };
     const run = await cluster.run({
       bundle: BUNDLE,
       inputs,
       github: eu.github,
-      event: pushEvent(sha),
+      event: buildPushEvent(sha),
       workspace,
       skipPost: true,
     });
@@ -49,7 +49,7 @@ export const writeExample = async (workspace: string): Promise<string> => {
     cluster: Cluster,
     { name, namespace, sha }: (typeof APPS)[number],
     status: string,
-    extraInputs: Inputs = {},
+    extraInputs: ActionInputs = {},
   ): Promise<void> => {
     const quickInputs = { weights: '5, 20, 50', interval: '1s', drain: '1s' };
     return runStep(cluster, sha, status, {

@@ -11,12 +11,12 @@ import { isDeepStrictEqual, parseArgs } from 'node:util';
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 import { renderStatusPage } from '../../src/report/page/render.ts';
-import { DESKTOP, findBrowser, inBrowser, PHONE, takePicture } from '../e2e/harness/browser.ts';
-import { createLedger } from '../e2e/harness/claims.ts';
-import { writeExample } from './releases.ts';
+import { DESKTOP, findBrowser, PHONE, saveScreenshot, withBrowserPage } from '../e2e/harness/browser.ts';
+import { createResultRecorder } from '../e2e/harness/claims.ts';
+import { writeExampleStatusPage } from './releases.ts';
 
 const { values } = parseArgs({ options: { picture: { type: 'boolean', default: false } } });
-const recorder = createLedger(console.log);
+const recorder = createResultRecorder(console.log);
 
 const expectDeepEqual = (view: string, description: string, actual: unknown, expected: unknown): void =>
   recorder.of(view).claim(description, isDeepStrictEqual(actual, expected), actual);
@@ -115,7 +115,7 @@ const checkHostileTextIsEscaped = async (page: Page): Promise<void> => {
 const saveSideBySideScreenshot = (desktop: Buffer, phone: Buffer): Promise<void> => {
   const [wide, narrow] = [desktop, phone].map((png) => `data:image/png;base64,${png.toString('base64')}`);
   const html = `<!doctype html><body style="margin:0;display:flex;background:#f6f8fa"><img src="${wide}"><div style="width:360px;margin:20px 0;border-radius:16px;background:url(${narrow})"></div>`;
-  return takePicture({ html }, join(import.meta.dirname, '../../docs/images/page.png'), {
+  return saveScreenshot({ html }, join(import.meta.dirname, '../../docs/images/page.png'), {
     viewport: { width: 1480, height: 600 },
   });
 };
@@ -123,15 +123,15 @@ const saveSideBySideScreenshot = (desktop: Buffer, phone: Buffer): Promise<void>
 findBrowser();
 const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-page-'));
 try {
-  const url = pathToFileURL(await writeExample(workspace)).href;
-  const desktop = await inBrowser(DESKTOP, (page) => checkAndScreenshotPage('desktop', page, url));
-  const phone = await inBrowser({ ...PHONE, colorScheme: 'dark' }, async (page) => {
+  const url = pathToFileURL(await writeExampleStatusPage(workspace)).href;
+  const desktop = await withBrowserPage(DESKTOP, (page) => checkAndScreenshotPage('desktop', page, url));
+  const phone = await withBrowserPage({ ...PHONE, colorScheme: 'dark' }, async (page) => {
     const picture = await checkAndScreenshotPage('phone', page, url);
     await checkPhoneInteractions(page);
     return picture;
   });
-  await inBrowser({ ...PHONE, viewport: { width: 320, height: 568 } }, checkHostileTextIsEscaped);
-  await inBrowser({ ...PHONE, javaScriptEnabled: false }, async (page) => {
+  await withBrowserPage({ ...PHONE, viewport: { width: 320, height: 568 } }, checkHostileTextIsEscaped);
+  await withBrowserPage({ ...PHONE, javaScriptEnabled: false }, async (page) => {
     await page.goto(url);
     expectDeepEqual('no script', 'all entries', await countVisibleEntries(page), 10);
   });

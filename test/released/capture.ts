@@ -4,36 +4,36 @@
 //    ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AWAITING_STABLE, HOLDING } from '../acceptance/log-lines.ts';
-import { GOOD, type Inputs, openShop, type Shop, type ShopOptions } from '../acceptance/shop.ts';
-import { begin } from '../acceptance/steering.ts';
-import { installApplication, type Via } from '../sandbox/application.ts';
-import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
-import { takeSnapshot } from './snapshot.ts';
+import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/log-lines.ts';
+import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/shop.ts';
+import { startShopRelease } from '../acceptance/steering.ts';
+import { installApplication, type ReleaseMethod } from '../sandbox/application.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { takeReleasedSnapshot } from './snapshot.ts';
 
 const [release = '', onlyCase] = process.argv.slice(2);
 const folder = join(import.meta.dirname, release);
 
 const createKilledRunCase =
-  (inputs: Inputs, killAtLine: RegExp) =>
+  (inputs: StepInputs, killAtLine: RegExp) =>
   async (shop: Shop): Promise<void> => {
-    const run = begin(shop, inputs);
+    const run = startShopRelease(shop, inputs);
     await run.said(killAtLine);
     await run.die();
   };
 const createPausedRunCase =
-  (inputs: Inputs) =>
+  (inputs: StepInputs) =>
   async (shop: Shop): Promise<void> => {
     const { outputs } = await shop.release(inputs);
     if (outputs['status'] !== 'paused') throw new Error(`it ended as ${JSON.stringify(outputs)}`);
   };
 
 const createWholeReleaseCase =
-  (via: Via, inputs: Inputs, status: string) =>
+  (via: ReleaseMethod, inputs: StepInputs, status: string) =>
   async (shop: Shop): Promise<void> => {
-    const app = installApplication(shop.cluster, via, shopObjects());
+    const app = installApplication(shop.cluster, via, buildShopObjects());
     await shop.ready('shop', 'checkout');
-    const { outputs } = await shop.release({ ...app.inputs(GOOD), ...inputs }, app.run).finally(app.close);
+    const { outputs } = await shop.release({ ...app.inputs(GOOD_IMAGE), ...inputs }, app.run).finally(app.close);
     if (outputs['status'] !== status) throw new Error(`it ended as ${JSON.stringify(outputs)}`);
   };
 
@@ -56,7 +56,7 @@ const INGRESS = {
 
 const TWO_STEP_INPUTS = { weights: '20, 60', metrics: ERRORS_METRIC, interval: '2s' };
 const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop: Shop) => Promise<void>])[] = [
-  ['dead-at-20', { rps: 100 }, createKilledRunCase({ ...TWO_STEP_INPUTS, interval: '60s' }, HOLDING)],
+  ['dead-at-20', { rps: 100 }, createKilledRunCase({ ...TWO_STEP_INPUTS, interval: '60s' }, HOLDING_WEIGHT)],
   ['paused-at-20', { rps: 100 }, createPausedRunCase({ ...TWO_STEP_INPUTS, until: '20' })],
   [
     'preset-paused-at-20',
@@ -69,16 +69,16 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
     'halted-image-moved',
     { rps: 20, pace: { startDelayMs: 1_000 } },
     async (shop) => {
-      const run = begin(shop);
+      const run = startShopRelease(shop);
       await run.said(AWAITING_STABLE);
-      shop.cluster.movedImages.set(GOOD, 'pushed again');
+      shop.cluster.movedImages.set(GOOD_IMAGE, 'pushed again');
       const { outputs } = await run.ended;
       if (outputs['status'] !== 'halted') throw new Error(`it ended as ${JSON.stringify(outputs)}`);
     },
   ],
   [
     'ingress-paused-at-0.5',
-    { objects: [...shopObjects({ route: null }), INGRESS] },
+    { objects: [...buildShopObjects({ route: null }), INGRESS] },
     createPausedRunCase({ route: 'nginx/checkout', weights: '0.5, 20', until: '0.5', prometheus: '' }),
   ],
   [
@@ -96,7 +96,7 @@ for (const [name, options, runCase] of CASES.filter(([name]) => onlyCase === und
   try {
     if (options.objects?.length !== 0) await shop.ready('shop', 'checkout');
     await runCase(shop);
-    writeFileSync(join(folder, `${name}.json`), `${JSON.stringify(takeSnapshot(shop, release), null, 2)}\n`);
+    writeFileSync(join(folder, `${name}.json`), `${JSON.stringify(takeReleasedSnapshot(shop, release), null, 2)}\n`);
     console.log(name);
   } finally {
     await shop.stop();

@@ -4,7 +4,7 @@ import type { Shop } from '../acceptance/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 
 /** The objects that a released version of the action left in a cluster, without those that controllers recreate. */
-export interface Snapshot {
+export interface ReleasedSnapshot {
   readonly release: string;
   /** The time of the snapshot, in epoch ms. */
   readonly takenAt: number;
@@ -25,7 +25,7 @@ const KINDS: readonly (readonly [apiVersion: string, kind: string])[] = [
 const isRetiredReplicaSet = (replicaSet: KubeObject): boolean =>
   (replicaSet.spec as { replicas: number }).replicas === 0;
 
-export const takeSnapshot = ({ cluster }: Shop, release: string): Snapshot => ({
+export const takeReleasedSnapshot = ({ cluster }: Shop, release: string): ReleasedSnapshot => ({
   release,
   takenAt: Date.now(),
   objects: KINDS.flatMap(([apiVersion, kind]) => cluster.list(apiVersion, kind, 'shop'))
@@ -37,8 +37,8 @@ export const takeSnapshot = ({ cluster }: Shop, release: string): Snapshot => ({
     }),
 });
 
-export const readSnapshot = (release: string, name: string): Snapshot =>
-  JSON.parse(readFileSync(join(import.meta.dirname, release, `${name}.json`), 'utf8')) as Snapshot;
+export const readReleasedSnapshot = (release: string, name: string): ReleasedSnapshot =>
+  JSON.parse(readFileSync(join(import.meta.dirname, release, `${name}.json`), 'utf8')) as ReleasedSnapshot;
 
 const EPOCH_MS_PATTERN = /(?<![\w.])1[7-9]\d{11}(?![\w.])/g;
 
@@ -46,7 +46,7 @@ const EPOCH_MS_PATTERN = /(?<![\w.])1[7-9]\d{11}(?![\w.])/g;
  * Restores a snapshot into a new cluster, as if the released version had just left it there. Timestamps are shifted to
  * the present, and uid references are updated.
  */
-export const restoreSnapshot = async (shop: Shop, { objects, takenAt }: Snapshot): Promise<void> => {
+export const restoreReleasedSnapshot = async (shop: Shop, { objects, takenAt }: ReleasedSnapshot): Promise<void> => {
   const uids = new Map<string, string>();
   const rewriteTimesAndUids = (object: KubeObject): KubeObject => {
     const offsetMs = Date.now() - takenAt;

@@ -3,15 +3,15 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tagOf } from './cluster/behaviour.ts';
-import { later } from './cluster/context.ts';
-import type { Cluster } from './cluster/index.ts';
-import { endJob } from './cluster/jobs.ts';
+import { getImageTag } from './cluster/behaviour.ts';
+import { scheduleAfter } from './cluster/context.ts';
+import type { SandboxCluster } from './cluster/index.ts';
+import { finishJob } from './cluster/jobs.ts';
 import { type KubeObject, viewSpec, type WorkloadSpec } from './cluster/objects.ts';
-import { type MockHelm, mockHelm } from './helm.ts';
-import { provideProgram } from './virtual/programs.ts';
+import { createMockHelm, type MockHelm } from './helm.ts';
+import { registerMockProgram } from './virtual/programs.ts';
 
-export type Via = 'apply' | 'helm' | 'followers';
+export type ReleaseMethod = 'apply' | 'helm' | 'followers';
 
 /** The start of the Secret's value. No log, report or saved state may contain it. */
 export const MAIL_KEY = 'mail-key-7f3a9c01d2';
@@ -26,7 +26,7 @@ export const KEPT_ANNOTATIONS = [
 ].map((name) => `canary-rollout.github.io/${name}`);
 
 /** Objects with data that a release can add: a volume claim, and the password of its database. */
-export const NEW_DATA = [
+export const NEW_DATA_OBJECTS = [
   {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -55,7 +55,7 @@ const envFrom = [{ configMapRef: { name: 'settings' } }, { secretRef: { name: 'm
 const getFirstContainerImage = (workload: KubeObject): string =>
   viewSpec<WorkloadSpec>(workload).template.spec.containers[0]?.image ?? '';
 
-const buildMigrationJob = (image: string, via: Via): KubeObject => ({
+const buildMigrationJob = (image: string, via: ReleaseMethod): KubeObject => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: {
@@ -95,23 +95,23 @@ const buildApplicationObjects = (
 };
 
 /** Ends each Job shortly after it is created. A Job fails if its image contains `broken-migration`. */
-export const runJobs = (cluster: Cluster, migrations: string[]): void => {
+export const simulateJobs = (cluster: SandboxCluster, migrations: string[]): void => {
   const { context } = cluster;
   const startedJobUids = new Set<string | undefined>();
   context.store.listeners.add(({ object: job }) => {
     if (job.kind !== 'Job' || startedJobUids.has(job.metadata.uid)) return;
     startedJobUids.add(job.metadata.uid);
     migrations.push(getFirstContainerImage(job));
-    later(context, MIGRATION_MS, () => {
+    scheduleAfter(context, MIGRATION_MS, () => {
       const liveJob = cluster.get(job.apiVersion, job.kind, 'shop', job.metadata.name);
       if (liveJob !== null && liveJob.metadata.uid === job.metadata.uid)
-        endJob(context, liveJob, getFirstContainerImage(job).includes('broken-migration') ? 1 : 0);
+        finishJob(context, liveJob, getFirstContainerImage(job).includes('broken-migration') ? 1 : 0);
     });
   });
 };
 
 /** Installs the application. `base` is the shop's Deployment, then the objects that are released with it. */
-export const installApplication = (cluster: Cluster, via: Via, base: readonly object[]): WholeApp => {
+export const installApplication = (cluster: SandboxCluster, via: ReleaseMethod, base: readonly object[]): WholeApp => {
   const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-app-'));
   mkdirSync(join(workspace, 'chart'));
   const baseObjects = base as readonly KubeObject[];
@@ -119,7 +119,7 @@ export const installApplication = (cluster: Cluster, via: Via, base: readonly ob
   const hooks: Pick<WholeApp, 'edit'> = { edit: (objects) => objects };
   const render = (image: string, config: string): readonly KubeObject[] =>
     hooks.edit([...buildApplicationObjects(baseObjects, image, config), buildMigrationJob(image, via)]);
-  const installedObjects = buildApplicationObjects(baseObjects, stableImage, tagOf(stableImage)).map((object) => {
+  const installedObjects = buildApplicationObjects(baseObjects, stableImage, getImageTag(stableImage)).map((object) => {
     const lastAppliedAnnotation =
       via === 'apply' ? { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(object) } : {};
     const spec =
@@ -135,18 +135,18 @@ export const installApplication = (cluster: Cluster, via: Via, base: readonly ob
   cluster.apply(installedObjects);
   const helm =
     via === 'helm'
-      ? mockHelm(cluster, ({ image = '', config = '' }) => render(image, config), {
+      ? createMockHelm(cluster, ({ image = '', config = '' }) => render(image, config), {
           image: stableImage,
-          config: tagOf(stableImage),
+          config: getImageTag(stableImage),
         })
       : null;
-  const removeHelmProgram = helm === null ? null : provideProgram(workspace, 'helm', helm.program);
+  const removeHelmProgram = helm === null ? null : registerMockProgram(workspace, 'helm', helm.program);
   const migrations: string[] = [];
-  runJobs(cluster, migrations);
-  const buildInputs: WholeApp['inputs'] = (image, config = tagOf(image)) => {
+  simulateJobs(cluster, migrations);
+  const buildInputs: WholeApp['inputs'] = (image, config = getImageTag(image)) => {
     if (via === 'helm')
       return { image: '', helm: `upgrade shop ./chart --atomic --set image=${image} --set config=${config}` };
-    const file = `${tagOf(image)}-${config}.json`;
+    const file = `${getImageTag(image)}-${config}.json`;
     const items = via === 'apply' ? render(image, config) : [buildMigrationJob(stableImage, via)];
     writeFileSync(join(workspace, file), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     return via === 'apply'

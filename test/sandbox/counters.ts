@@ -1,4 +1,4 @@
-import { tagOf } from './cluster/behaviour.ts';
+import { getImageTag } from './cluster/behaviour.ts';
 import type { KubeObject } from './cluster/objects.ts';
 
 export const LATENCY_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] as const;
@@ -22,9 +22,9 @@ interface PodCounters {
 }
 
 /** The pods' own metrics, by pod uid. As with client libraries, a series appears with its first request. */
-export type Counters = Map<string, PodCounters>;
+export type CountersByPod = Map<string, PodCounters>;
 
-export interface Exposed {
+export interface ExposedSample {
   readonly labels: Labels;
   readonly value: number;
 }
@@ -38,7 +38,7 @@ const buildPodMetricLabels = (pod: KubeObject, image: string): Labels => {
     kubernetes_pod_name: name,
     app: labels['app'] ?? '',
     pod_template_hash: labels['pod-template-hash'] ?? '',
-    version: tagOf(image),
+    version: getImageTag(image),
     job: 'pods',
   };
 };
@@ -50,7 +50,13 @@ const createStatusTotals = (): StatusTotals => ({
   series: new Map(),
 });
 
-export const count = (counters: Counters, pod: KubeObject, image: string, code: number, seconds: number): void => {
+export const countPodRequest = (
+  counters: CountersByPod,
+  pod: KubeObject,
+  image: string,
+  code: number,
+  seconds: number,
+): void => {
   const uid = pod.metadata.uid ?? '';
   const entry = counters.get(uid) ?? {
     labels: buildPodMetricLabels(pod, image),
@@ -67,12 +73,12 @@ export const count = (counters: Counters, pod: KubeObject, image: string, code: 
 };
 
 /** Returns the samples that a scrape of one pod gets. */
-export const expose = (counters: Counters, uid: string): Exposed[] => {
+export const exposePodMetrics = (counters: CountersByPod, uid: string): ExposedSample[] => {
   const entry = counters.get(uid);
   if (entry === undefined) return [];
   return [...entry.byCode].flatMap(([code, { count: total, sumSeconds, buckets, series }]) => {
     const baseLabels = { ...entry.labels, code: String(code), status: String(code) };
-    const buildSample = (name: string, value: number, extraLabels: Labels = {}): Exposed => {
+    const buildSample = (name: string, value: number, extraLabels: Labels = {}): ExposedSample => {
       const key = `${name} ${extraLabels['le']}`;
       const labels = series.get(key) ?? { __name__: name, ...baseLabels, ...extraLabels };
       series.set(key, labels);

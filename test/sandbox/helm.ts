@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parseAllDocuments } from 'yaml';
-import type { Cluster } from './cluster/index.ts';
+import type { SandboxCluster } from './cluster/index.ts';
 import type { KubeObject } from './cluster/objects.ts';
-import { asNobody } from './virtual/owner.ts';
+import { runWithoutOwner } from './virtual/owner.ts';
 import type { MockProgram } from './virtual/programs.ts';
 
-export interface HelmRevision {
+export interface MockHelmRevision {
   readonly revision: number;
   status: string;
   description: string;
@@ -18,13 +18,13 @@ export interface HelmRevision {
 
 export interface MockHelm {
   readonly program: MockProgram;
-  readonly history: HelmRevision[];
+  readonly history: MockHelmRevision[];
   /** An upgrade fails with this error after it has written its objects, as when `--wait` times out. */
   failure: string | null;
 }
 
 /** The name prefix of the Secrets in which Helm stores its revisions. */
-export const HELM_RECORD = 'sh.helm.release.v1.shop.v';
+export const HELM_SECRET_PREFIX = 'sh.helm.release.v1.shop.v';
 
 const WAIT_MS = 3_000;
 const NAMESPACE = 'shop';
@@ -33,11 +33,11 @@ const getHookEvents = ({ metadata }: KubeObject): string | undefined => metadata
 const isSameObject = (first: KubeObject, second: KubeObject): boolean =>
   first.kind === second.kind && first.metadata.name === second.metadata.name;
 
-const getLiveObject = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): KubeObject | null =>
+const getLiveObject = (cluster: SandboxCluster, { apiVersion, kind, metadata }: KubeObject): KubeObject | null =>
   cluster.get(apiVersion, kind, NAMESPACE, metadata.name);
 
 /** Like Helm's patches, keeps the labels, annotations and pod template annotations that other tools have added. */
-const applyReleaseObject = (cluster: Cluster, object: KubeObject): void => {
+const applyReleaseObject = (cluster: SandboxCluster, object: KubeObject): void => {
   const live = getLiveObject(cluster, object);
   const labels = { ...live?.metadata.labels, ...object.metadata.labels };
   const annotations = { ...live?.metadata.annotations, ...object.metadata.annotations };
@@ -53,14 +53,14 @@ const applyReleaseObject = (cluster: Cluster, object: KubeObject): void => {
     if (Object.keys(merged).length > 0) spec.template.metadata.annotations = merged;
   }
   // The write belongs to no run, so that the controllers that react to it survive if the run is killed.
-  asNobody(() => cluster.apply([next]));
+  runWithoutOwner(() => cluster.apply([next]));
 };
 
-const deleteReleaseObject = (cluster: Cluster, { apiVersion, kind, metadata }: KubeObject): void =>
-  void asNobody(() => cluster.delete(apiVersion, kind, NAMESPACE, metadata.name));
+const deleteReleaseObject = (cluster: SandboxCluster, { apiVersion, kind, metadata }: KubeObject): void =>
+  void runWithoutOwner(() => cluster.delete(apiVersion, kind, NAMESPACE, metadata.name));
 
 /** Helm deletes the objects that only the old revision has, unless the live object has the resource policy `keep`. */
-const replaceObjects = (cluster: Cluster, old: readonly KubeObject[], objects: readonly KubeObject[]): void => {
+const replaceObjects = (cluster: SandboxCluster, old: readonly KubeObject[], objects: readonly KubeObject[]): void => {
   for (const object of objects) if (!getHookEvents(object)) applyReleaseObject(cluster, object);
   for (const object of old) {
     if (getHookEvents(object) || objects.some((other) => isSameObject(object, other))) continue;
@@ -70,7 +70,7 @@ const replaceObjects = (cluster: Cluster, old: readonly KubeObject[], objects: r
   }
 };
 
-const formatRelease = ({ config, objects, status, description }: Omit<HelmRevision, 'revision'>): string => {
+const formatRelease = ({ config, objects, status, description }: Omit<MockHelmRevision, 'revision'>): string => {
   const hooks = objects.filter(getHookEvents).map((hook) => ({
     name: hook.metadata.name,
     events: getHookEvents(hook)?.split(','),
@@ -87,16 +87,16 @@ const formatRelease = ({ config, objects, status, description }: Omit<HelmRevisi
 const parseManifest = (manifest: string): readonly KubeObject[] =>
   parseAllDocuments(manifest).map((document) => document.toJS() as KubeObject);
 
-const saveRevisionSecret = (cluster: Cluster, revision: HelmRevision): void => {
+const saveRevisionSecret = (cluster: SandboxCluster, revision: MockHelmRevision): void => {
   const release = btoa(gzipSync(formatRelease(revision)).toString('base64'));
   const labels = { owner: 'helm', name: 'shop', status: revision.status };
-  const metadata = { name: `${HELM_RECORD}${revision.revision}`, namespace: NAMESPACE, labels };
-  asNobody(() => cluster.apply([{ apiVersion: 'v1', kind: 'Secret', metadata, data: { release } }]));
+  const metadata = { name: `${HELM_SECRET_PREFIX}${revision.revision}`, namespace: NAMESPACE, labels };
+  runWithoutOwner(() => cluster.apply([{ apiVersion: 'v1', kind: 'Secret', metadata, data: { release } }]));
 };
 
 /** Reads a revision's status back from its Secret, which is the source of truth and may have been edited. */
-const syncRevisionFromSecret = (cluster: Cluster, revision: HelmRevision): void => {
-  const record = cluster.get('v1', 'Secret', NAMESPACE, `${HELM_RECORD}${revision.revision}`);
+const syncRevisionFromSecret = (cluster: SandboxCluster, revision: MockHelmRevision): void => {
+  const record = cluster.get('v1', 'Secret', NAMESPACE, `${HELM_SECRET_PREFIX}${revision.revision}`);
   if (record === null) return;
   const { release } = record['data'] as { release: string };
   Object.assign(revision, JSON.parse(gunzipSync(Buffer.from(atob(release), 'base64')).toString()).info);
@@ -109,10 +109,10 @@ const getFlagValues = (args: readonly string[], ...names: readonly string[]): re
 /**
  * Creates a mock Helm whose release is installed with `values`. `chart` renders the objects from the `--set` values.
  */
-export const mockHelm = (
-  cluster: Cluster,
-  chart: (values: HelmRevision['config']) => readonly KubeObject[],
-  values: HelmRevision['config'],
+export const createMockHelm = (
+  cluster: SandboxCluster,
+  chart: (values: MockHelmRevision['config']) => readonly KubeObject[],
+  values: MockHelmRevision['config'],
 ): MockHelm => {
   const firstRevision = {
     revision: 1,
@@ -121,12 +121,15 @@ export const mockHelm = (
     config: values,
     objects: chart(values),
   };
-  const history: HelmRevision[] = [firstRevision];
-  const setStatus = (revision: HelmRevision, status: string, description = revision.description): void =>
+  const history: MockHelmRevision[] = [firstRevision];
+  const setStatus = (revision: MockHelmRevision, status: string, description = revision.description): void =>
     saveRevisionSecret(cluster, Object.assign(revision, { status, description }));
 
   /** Deploys a new revision. If the run is killed during the wait, the revision stays pending. */
-  const deploy = async (next: Omit<HelmRevision, 'revision'>, old: HelmRevision | undefined): Promise<HelmRevision> => {
+  const deploy = async (
+    next: Omit<MockHelmRevision, 'revision'>,
+    old: MockHelmRevision | undefined,
+  ): Promise<MockHelmRevision> => {
     const added = { ...next, revision: history.length + 1 };
     history.push(added);
     saveRevisionSecret(cluster, added);
@@ -142,7 +145,7 @@ export const mockHelm = (
     return added;
   };
 
-  const rollback = (target: HelmRevision): Promise<HelmRevision> =>
+  const rollback = (target: MockHelmRevision): Promise<MockHelmRevision> =>
     deploy({ ...target, status: 'pending-rollback', description: `Rollback to ${target.revision}` }, history.at(-1));
 
   const upgrade: MockProgram = async (args, readFile) => {

@@ -1,44 +1,44 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Pace } from './cluster/context.ts';
+import type { ClusterPace } from './cluster/context.ts';
 import { PODS } from './cluster/context.ts';
-import type { Cluster } from './cluster/index.ts';
+import type { SandboxCluster } from './cluster/index.ts';
 import { startCluster } from './cluster/index.ts';
 import { restartContainers } from './cluster/kubelet.ts';
 import type { KubeObject } from './cluster/objects.ts';
-import { find, list } from './cluster/store.ts';
-import type { Exposed } from './counters.ts';
-import { expose } from './counters.ts';
-import type { GitHub, GitHubOptions } from './github/index.ts';
-import { startGitHub } from './github/index.ts';
-import type { PastOptions } from './past.ts';
-import { makePast } from './past.ts';
-import { metricsPage } from './pod-page.ts';
-import type { Prometheus, PrometheusOptions } from './prometheus/index.ts';
-import { startPrometheus } from './prometheus/index.ts';
-import type { RunOptions, RunResult } from './runner/index.ts';
-import { runAction } from './runner/index.ts';
-import type { Traffic } from './traffic.ts';
+import { findStoredObject, listStoredObjects } from './cluster/store.ts';
+import type { ExposedSample } from './counters.ts';
+import { exposePodMetrics } from './counters.ts';
+import type { GitHubOptions, MockGitHub } from './github/index.ts';
+import { startMockGitHub } from './github/index.ts';
+import type { BackfillOptions } from './past.ts';
+import { backfillHistory } from './past.ts';
+import { createMetricsEndpoint } from './pod-page.ts';
+import type { MockPrometheus, PrometheusOptions } from './prometheus/index.ts';
+import { startMockPrometheus } from './prometheus/index.ts';
+import type { ActionBundleOptions, RunResult } from './runner/index.ts';
+import { runActionBundle } from './runner/index.ts';
+import type { SandboxTraffic } from './traffic.ts';
 import { createTraffic } from './traffic.ts';
 
 export interface SandboxOptions {
-  readonly pace?: Partial<Pace>;
+  readonly pace?: Partial<ClusterPace>;
   readonly namespaces?: readonly string[];
   /** The namespace of the kubeconfig's context. Defaults to `shop`. */
   readonly namespace?: string;
   readonly seed?: number;
   readonly prometheus?: PrometheusOptions;
   /** Whether Prometheus scrapes a pod. If unset, it scrapes all pods. */
-  readonly isScraped?: (cluster: Cluster, pod: KubeObject) => boolean;
+  readonly isScraped?: (cluster: SandboxCluster, pod: KubeObject) => boolean;
   readonly github?: GitHubOptions;
 }
 
 export interface Sandbox {
-  readonly cluster: Cluster;
-  readonly traffic: Traffic;
-  readonly prometheus: Prometheus;
-  readonly github: GitHub;
+  readonly cluster: SandboxCluster;
+  readonly traffic: SandboxTraffic;
+  readonly prometheus: MockPrometheus;
+  readonly github: MockGitHub;
   /** The path of a kubeconfig with the cluster admin's token. */
   readonly kubeconfigPath: string;
   /** Waits until all replicas of a Deployment are ready on its newest template. */
@@ -47,11 +47,11 @@ export interface Sandbox {
   /** Waits until Prometheus has scraped user traffic three times. Before that, queries about stable have no data. */
   measured(): Promise<void>;
   /** Backfills the ready pods' counters and Prometheus, as if the pods had served traffic for a while. */
-  past(options: PastOptions): void;
+  past(options: BackfillOptions): void;
   /** Restarts the process in a pod, which resets its counters to zero. */
   restart(namespace: string, pod: string): void;
   /** Runs the action with this sandbox's kubeconfig and mock GitHub, unless the options override them. */
-  run(options: RunOptions): Promise<RunResult>;
+  run(options: ActionBundleOptions): Promise<RunResult>;
   stop(): Promise<void>;
 }
 
@@ -70,7 +70,7 @@ const waitUntil = async (description: string, condition: () => boolean, timeoutM
   }
 };
 
-const isDeploymentReady = (cluster: Cluster, namespace: string, name: string): boolean => {
+const isDeploymentReady = (cluster: SandboxCluster, namespace: string, name: string): boolean => {
   const deployment = cluster.get('apps/v1', 'Deployment', namespace, name);
   const { replicas: desiredReplicas = 1 } = (deployment?.spec ?? {}) as { replicas?: number };
   const status = (deployment?.status ?? {}) as DeploymentStatus;
@@ -81,20 +81,20 @@ const isDeploymentReady = (cluster: Cluster, namespace: string, name: string): b
 };
 
 /** Returns the number of samples in the longest series. */
-const countScrapes = ({ samples }: Prometheus): number =>
+const countScrapes = ({ samples }: MockPrometheus): number =>
   Math.max(0, ...[...samples.values()].map(({ points }) => points.length));
 
 const collectScrapeTargets = (
-  cluster: Cluster,
-  traffic: Traffic,
+  cluster: SandboxCluster,
+  traffic: SandboxTraffic,
   { isScraped }: SandboxOptions,
-): ReadonlyMap<string, readonly Exposed[]> =>
+): ReadonlyMap<string, readonly ExposedSample[]> =>
   new Map(
-    list(cluster.context.store, PODS, '')
+    listStoredObjects(cluster.context.store, PODS, '')
       .filter((pod) => isScraped?.(cluster, pod) ?? true)
       .map(({ metadata }) => {
         const uid = metadata.uid ?? '';
-        return [uid, expose(traffic.counters, uid)] as const;
+        return [uid, exposePodMetrics(traffic.counters, uid)] as const;
       }),
   );
 
@@ -103,11 +103,14 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
   const { namespace = 'shop', namespaces = ['shop'], pace = {}, seed = 1 } = options;
   const cluster = await startCluster({ pace, namespaces, namespace });
   const traffic = createTraffic(cluster, seed);
-  const prometheus = await startPrometheus(() => collectScrapeTargets(cluster, traffic, options), options.prometheus);
+  const prometheus = await startMockPrometheus(
+    () => collectScrapeTargets(cluster, traffic, options),
+    options.prometheus,
+  );
   cluster.proxied.set('monitoring/prometheus:9090', prometheus.url);
   cluster.proxied.set('monitoring/prometheus:web', prometheus.url);
-  cluster.podPages.push(metricsPage(traffic.counters));
-  const github = await startGitHub(options.github);
+  cluster.podPages.push(createMetricsEndpoint(traffic.counters));
+  const github = await startMockGitHub(options.github);
   const folder = mkdtempSync(join(tmpdir(), 'canary-sandbox-'));
   const kubeconfigPath = join(folder, 'kubeconfig');
   writeFileSync(kubeconfigPath, cluster.kubeconfig(), { mode: 0o600 });
@@ -120,19 +123,20 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
     until: waitUntil,
     measured: () => waitUntil('samples of the users’ requests', () => countScrapes(prometheus) >= 3),
     restart: (podNamespace, name) => {
-      const pod = find(cluster.context.store, PODS, podNamespace, name);
+      const pod = findStoredObject(cluster.context.store, PODS, podNamespace, name);
       if (pod === undefined) throw new Error(`there is no pod ${podNamespace}/${name}`);
       traffic.counters.delete(pod.metadata.uid ?? '');
       restartContainers(cluster.context, pod);
     },
-    past: (options) => makePast(cluster, traffic, prometheus, options),
+    past: (options) => backfillHistory(cluster, traffic, prometheus, options),
     ready: (deploymentNamespace, deployment, timeoutMs) =>
       waitUntil(
         `${deploymentNamespace}/${deployment} ready`,
         () => isDeploymentReady(cluster, deploymentNamespace, deployment),
         timeoutMs,
       ),
-    run: (run) => runAction({ ...run, github: run.github ?? github, env: { KUBECONFIG: kubeconfigPath, ...run.env } }),
+    run: (run) =>
+      runActionBundle({ ...run, github: run.github ?? github, env: { KUBECONFIG: kubeconfigPath, ...run.env } }),
     stop: async () => {
       traffic.stop();
       await Promise.all([cluster.stop(), prometheus.stop(), github.stop()]);

@@ -1,2 +1,2 @@
 /** The only annotation that may remain after a rollout (docs/operate/workflow-runs.md). */
-export const LAST_RELEASE = 'canary-rollout.github.io/last-release';
+export const LAST_RELEASE_KEY = 'canary-rollout.github.io/last-release';

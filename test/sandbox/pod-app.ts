@@ -1,22 +1,22 @@
 // Simulates the pods' responses on their application port, for requests that come through the API server's proxy.
-import { podBehaviour } from './cluster/kubelet.ts';
+import { getCombinedPodBehaviour } from './cluster/kubelet.ts';
 import type { KubeObject } from './cluster/objects.ts';
-import { type PodReply, type PodRequest, REFUSED } from './cluster/proxy.ts';
-import { count } from './counters.ts';
+import { CONNECTION_REFUSED, type PodRequest, type PodResponse } from './cluster/proxy.ts';
+import { countPodRequest } from './counters.ts';
 import type { Sandbox } from './index.ts';
-import { namedStreams } from './random.ts';
+import { createNamedRandomStreams } from './random.ts';
 
-export interface Served extends PodRequest {
+export interface ServedRequest extends PodRequest {
   readonly at: number;
   readonly pod: string;
   readonly version: string;
   readonly path: string;
 }
 
-export interface AppOptions {
+export interface PodAppOptions {
   readonly seed?: number;
   /** Changes the pod's response. If it returns null, the pod refuses the connection. */
-  readonly change?: (reply: PodReply, request: Served, pod: KubeObject) => PodReply | null;
+  readonly change?: (reply: PodResponse, request: ServedRequest, pod: KubeObject) => PodResponse | null;
   /** Whether the app's request counters include these requests. Defaults to true. */
   readonly isCounted?: boolean;
 }
@@ -24,27 +24,27 @@ export interface AppOptions {
 const BODY_BYTES = 2_000;
 
 /** In addition to the keywords of behaviour.ts, an image tag may contain `hang`, `notfound` or `empty`. */
-const buildDefaultResponse = (pod: KubeObject, uniformDraw: number): PodReply => {
-  const { version, errorRate, latencyMs } = podBehaviour(pod);
+const buildDefaultResponse = (pod: KubeObject, uniformDraw: number): PodResponse => {
+  const { version, errorRate, latencyMs } = getCombinedPodBehaviour(pod);
   const status = version.includes('notfound') ? 404 : uniformDraw < errorRate ? 500 : 200;
   const body = status === 200 ? 'x'.repeat(version.includes('empty') ? 0 : BODY_BYTES) : `${status}\n`;
   return { status, body, afterMs: version.includes('hang') ? Number.POSITIVE_INFINITY : latencyMs };
 };
 
 /** Serves `/api/…` on port 8080 of every pod. Returns a list to which each request is appended. */
-export const serveApp = ({ cluster, traffic }: Sandbox, options: AppOptions = {}): readonly Served[] => {
+export const servePodApp = ({ cluster, traffic }: Sandbox, options: PodAppOptions = {}): readonly ServedRequest[] => {
   const { seed = 1, change = (reply) => reply, isCounted = true } = options;
-  const random = namedStreams(seed);
-  const servedRequests: Served[] = [];
+  const random = createNamedRandomStreams(seed);
+  const servedRequests: ServedRequest[] = [];
   cluster.podPages.unshift((pod, port, path, request) => {
     if (port !== 8080 || !path.startsWith('/api/')) return null;
-    const { version } = podBehaviour(pod);
+    const { version } = getCombinedPodBehaviour(pod);
     const servedRequest = { ...request, at: Date.now(), pod: pod.metadata.name, version, path };
     servedRequests.push(servedRequest);
     const reply = change(buildDefaultResponse(pod, random(`app ${version}`)()), servedRequest, pod);
-    if (reply === null) return REFUSED;
+    if (reply === null) return CONNECTION_REFUSED;
     if (isCounted && Number.isFinite(reply.afterMs))
-      count(traffic.counters, pod, `app:${version}`, reply.status, reply.afterMs / 1000);
+      countPodRequest(traffic.counters, pod, `app:${version}`, reply.status, reply.afterMs / 1000);
     return reply;
   });
   return servedRequests;

@@ -1,7 +1,7 @@
 import { viewStatus } from './cluster/objects.ts';
-import type { PodPage } from './cluster/proxy.ts';
-import type { Counters, Exposed } from './counters.ts';
-import { expose } from './counters.ts';
+import type { PodHttpHandler } from './cluster/proxy.ts';
+import type { CountersByPod, ExposedSample } from './counters.ts';
+import { exposePodMetrics } from './counters.ts';
 
 /** Sandbox pods serve metrics on their application port, and on the metrics port of the e2e stack's pod farm. */
 export const METRICS_PORTS: readonly number[] = [8080, 9102];
@@ -14,18 +14,18 @@ const METRIC_FAMILIES: readonly (readonly [family: string, type: string])[] = [
   ['http_request_duration_seconds', 'histogram'],
 ];
 
-const formatSampleLine = ({ labels: { __name__: name, ...labels }, value }: Exposed): string => {
+const formatSampleLine = ({ labels: { __name__: name, ...labels }, value }: ExposedSample): string => {
   const appLabels = Object.entries(labels).filter(([label]) => APP_LABELS.has(label));
   return `${name}{${appLabels.map(([label, text]) => `${label}=${JSON.stringify(text)}`).join(',')}} ${value}`;
 };
 
 /** Serves a pod's request counters at `/metrics`, in Prometheus' text format. */
-export const metricsPage =
-  (counters: Counters): PodPage =>
+export const createMetricsEndpoint =
+  (counters: CountersByPod): PodHttpHandler =>
   ({ metadata, ...pod }, port, path) => {
     if (!METRICS_PORTS.includes(port)) return null;
     if (!/^\/metrics(\?|$)/.test(path)) return 404;
-    const exposed = expose(counters, metadata.uid ?? '');
+    const exposed = exposePodMetrics(counters, metadata.uid ?? '');
     const families = METRIC_FAMILIES.map(([family, type]) => [
       `# TYPE ${family} ${type}`,
       ...exposed.filter(({ labels }) => labels['__name__']?.startsWith(family) === true).map(formatSampleLine),

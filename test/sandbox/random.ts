@@ -1,5 +1,5 @@
 /** Creates a seeded stream of random numbers in [0, 1), with the mulberry32 generator. */
-export const randomStream = (seed: number): (() => number) => {
+export const createRandomStream = (seed: number): (() => number) => {
   let state = seed >>> 0;
   return () => {
     state = (state + 0x6d2b79f5) >>> 0;
@@ -10,14 +10,14 @@ export const randomStream = (seed: number): (() => number) => {
 };
 
 /** Gives each name its own random stream, so that one version's random draws do not depend on the other's traffic. */
-export const namedStreams = (seed: number): ((name: string) => () => number) => {
+export const createNamedRandomStreams = (seed: number): ((name: string) => () => number) => {
   const streams = new Map<string, () => number>();
   return (name) => {
     const existing = streams.get(name);
     if (existing !== undefined) return existing;
     let hash = 2_166_136_261 ^ seed;
     for (const letter of name) hash = Math.imul(hash ^ letter.charCodeAt(0), 16_777_619);
-    const stream = randomStream(hash);
+    const stream = createRandomStream(hash);
     streams.set(name, stream);
     return stream;
   };

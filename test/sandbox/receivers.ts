@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 
 type Body = Readonly<Record<string, unknown>>;
 
-export interface Received {
+export interface ReceivedNotification {
   /** The first segment of the path, which names the notification target. */
   readonly to: string;
   readonly path: string;
@@ -15,34 +15,34 @@ export interface Received {
   readonly at: number;
 }
 
-export interface Thread {
+export interface MessageThread {
   /** The message as it was first posted, and after each edit. */
   readonly versions: Body[];
   readonly replies: Body[];
 }
 
-export interface Answer {
+export interface NotificationResponse {
   readonly status: number;
   readonly body?: unknown;
   readonly retryAfterSeconds?: number;
 }
 
-export interface Receivers {
+export interface MockNotificationTargets {
   readonly url: string;
   /** The action inputs that enable every notification target that inputs can enable. */
   readonly inputs: Readonly<Record<string, string>>;
-  readonly requests: Received[];
+  readonly requests: ReceivedNotification[];
   /** The Slack threads, by message id. */
-  readonly slack: Map<string, Thread>;
-  readonly teams: Map<string, Thread>;
+  readonly slack: Map<string, MessageThread>;
+  readonly teams: Map<string, MessageThread>;
   /** Injects a fault before a request is handled. If it returns null, the request gets its normal response. */
-  fault: (request: Received) => Answer | 'silence' | null;
+  fault: (request: ReceivedNotification) => NotificationResponse | 'silence' | null;
   /** Returns the bodies of the requests under this path prefix that no fault affected. */
   taken<Shape = Body>(path: string): Shape[];
   stop(): Promise<void>;
 }
 
-export const KEYS = {
+export const NOTIFICATION_SECRETS = {
   slack: 'xoxb-sandbox-7Qm2Lx9Vb4Tn',
   hook: 'h8Kd3Ws7Pq1Zr5Yc9Fj2',
   events: 'e4Nv8Bg2Xs6Lm1Qw7Rt3',
@@ -51,10 +51,13 @@ export const KEYS = {
 } as const;
 const CHANNEL = { name: 'releases', id: 'C0123456789' } as const;
 
-const handleSlackRequest = (threads: Map<string, Thread>, { path, headers, body }: Received): Body => {
+const handleSlackRequest = (
+  threads: Map<string, MessageThread>,
+  { path, headers, body }: ReceivedNotification,
+): Body => {
   const isUpdate = path.endsWith('/chat.update');
   const channel = String(body['channel']).replace('#', '');
-  if (headers.authorization !== `Bearer ${KEYS.slack}`) return { ok: false, error: 'invalid_auth' };
+  if (headers.authorization !== `Bearer ${NOTIFICATION_SECRETS.slack}`) return { ok: false, error: 'invalid_auth' };
   if (channel !== CHANNEL.id && (isUpdate || channel !== CHANNEL.name))
     return { ok: false, error: 'channel_not_found' };
   const thread = threads.get(String(body[isUpdate ? 'ts' : 'thread_ts']));
@@ -66,25 +69,32 @@ const handleSlackRequest = (threads: Map<string, Thread>, { path, headers, body 
 };
 
 /** Mocks the Teams flow of docs/notifications/chat.md, which returns the id of its message. */
-const handleTeamsFlowRequest = (threads: Map<string, Thread>, { body }: Received): Answer => {
+const handleTeamsFlowRequest = (
+  threads: Map<string, MessageThread>,
+  { body }: ReceivedNotification,
+): NotificationResponse => {
   const messageId = String(body['messageId'] ?? Date.now() + threads.size);
   if (body['action'] === 'post') threads.set(messageId, { versions: [], replies: [] });
   threads.get(messageId)?.[body['action'] === 'reply' ? 'replies' : 'versions'].push(body);
   return threads.has(messageId) ? { status: 200, body: { messageId } } : { status: 404 };
 };
 
-const routeNotificationRequest = ({ slack, teams, requests }: Receivers, request: Received): Answer => {
+const routeNotificationRequest = (
+  { slack, teams, requests }: MockNotificationTargets,
+  request: ReceivedNotification,
+): NotificationResponse => {
   const { path, headers, body } = request;
-  const requireAuth = (isAuthorized: boolean, answer: Answer): Answer => (isAuthorized ? answer : { status: 401 });
+  const requireAuth = (isAuthorized: boolean, answer: NotificationResponse): NotificationResponse =>
+    isAuthorized ? answer : { status: 401 };
   if (/^\/slack\/api\/chat\.(?:update|postMessage)$/.test(path))
     return { status: 200, body: handleSlackRequest(slack, request) };
-  if (path === `/teams?sig=${KEYS.hook}`) return handleTeamsFlowRequest(teams, request);
-  const responsesByPath: Readonly<Record<string, Answer>> = {
-    [`/hook/services/${KEYS.hook}`]: { status: 200 },
+  if (path === `/teams?sig=${NOTIFICATION_SECRETS.hook}`) return handleTeamsFlowRequest(teams, request);
+  const responsesByPath: Readonly<Record<string, NotificationResponse>> = {
+    [`/hook/services/${NOTIFICATION_SECRETS.hook}`]: { status: 200 },
     '/template': { status: 202 },
-    '/events': requireAuth(headers.authorization === `Bearer ${KEYS.events}`, { status: 204 }),
-    '/pagerduty/v2/change/enqueue': { status: body['routing_key'] === KEYS.pagerDuty ? 202 : 400 },
-    '/grafana/api/annotations': requireAuth(headers.authorization === `Bearer ${KEYS.grafana}`, {
+    '/events': requireAuth(headers.authorization === `Bearer ${NOTIFICATION_SECRETS.events}`, { status: 204 }),
+    '/pagerduty/v2/change/enqueue': { status: body['routing_key'] === NOTIFICATION_SECRETS.pagerDuty ? 202 : 400 },
+    '/grafana/api/annotations': requireAuth(headers.authorization === `Bearer ${NOTIFICATION_SECRETS.grafana}`, {
       status: 200,
       body: { id: requests.length },
     }),
@@ -94,23 +104,23 @@ const routeNotificationRequest = ({ slack, teams, requests }: Receivers, request
   return responsesByPath[path] ?? { status: 404 };
 };
 
-const buildNotificationInputs = (url: string): Receivers['inputs'] => ({
+const buildNotificationInputs = (url: string): MockNotificationTargets['inputs'] => ({
   'slack-url': `${url}/slack/api`,
-  'slack-token': KEYS.slack,
+  'slack-token': NOTIFICATION_SECRETS.slack,
   'slack-channel': CHANNEL.name,
   'slack-mention': 'here',
-  'slack-webhook': `${url}/hook/services/${KEYS.hook}`,
-  'teams-webhook': `${url}/teams?sig=${KEYS.hook}`,
+  'slack-webhook': `${url}/hook/services/${NOTIFICATION_SECRETS.hook}`,
+  'teams-webhook': `${url}/teams?sig=${NOTIFICATION_SECRETS.hook}`,
   'events-webhook': `${url}/events`,
-  'events-headers': `Authorization: Bearer ${KEYS.events}`,
+  'events-headers': `Authorization: Bearer ${NOTIFICATION_SECRETS.events}`,
   'pagerduty-url': `${url}/pagerduty`,
-  'pagerduty-key': KEYS.pagerDuty,
+  'pagerduty-key': NOTIFICATION_SECRETS.pagerDuty,
   'grafana-url': `${url}/grafana`,
-  'grafana-token': KEYS.grafana,
+  'grafana-token': NOTIFICATION_SECRETS.grafana,
 });
 
-export const startReceivers = async (): Promise<Receivers> => {
-  const accepted: Received[] = [];
+export const startMockNotificationTargets = async (): Promise<MockNotificationTargets> => {
+  const accepted: ReceivedNotification[] = [];
   const server = createServer(async (incoming, response) => {
     const { url: path = '', headers } = incoming;
     const text = String(await buffer(incoming).catch(() => '{}'));
@@ -126,7 +136,7 @@ export const startReceivers = async (): Promise<Receivers> => {
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const targets: Receivers = {
+  const targets: MockNotificationTargets = {
     url,
     inputs: buildNotificationInputs(url),
     requests: [],
@@ -143,22 +153,25 @@ export const startReceivers = async (): Promise<Receivers> => {
   return targets;
 };
 
-export const FAILURES = ['down', 'slow', '401', '429', '500'] as const;
+export const NOTIFICATION_FAILURE_MODES = ['down', 'slow', '401', '429', '500'] as const;
 
 /** Makes every notification target fail in this way. An error response echoes the request, as some real servers do. */
-export const fail = async (targets: Receivers, mode: (typeof FAILURES)[number]): Promise<void> => {
+export const failNotificationTargets = async (
+  targets: MockNotificationTargets,
+  mode: (typeof NOTIFICATION_FAILURE_MODES)[number],
+): Promise<void> => {
   if (mode === 'down') return targets.stop();
   const retryAfter = mode === '429' ? { retryAfterSeconds: 600 } : {};
   targets.fault = (body) => (mode === 'slow' ? 'silence' : { status: Number(mode), body, ...retryAfter });
 };
 
 /** Returns the types of the received webhook events, in order and separated by spaces. */
-export const eventsOf = (targets: Receivers): string =>
+export const formatReceivedEventTypes = (targets: MockNotificationTargets): string =>
   targets
     .taken<{ type: string }>('/events')
     .map(({ type }) => type.split('.').at(-1))
     .join(' ');
 
 /** Returns the current `text` of each Slack message, followed by the `text` of its replies. */
-export const slackOf = ({ slack }: Receivers): unknown[][] =>
+export const listSlackThreadTexts = ({ slack }: MockNotificationTargets): unknown[][] =>
   [...slack.values()].map(({ versions, replies }) => [versions.at(-1), ...replies].map((message) => message?.['text']));

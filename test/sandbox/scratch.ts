@@ -17,5 +17,5 @@ const isFolderWritable = (folder: string): boolean => {
  * Creates a temporary folder, in memory if possible. A release rewrites its report dozens of times, which is slow on a
  * disk.
  */
-export const scratchFolder = (prefix: string): string =>
+export const createScratchFolder = (prefix: string): string =>
   mkdtempSync(join(isFolderWritable(SHARED_MEMORY_FOLDER) ? SHARED_MEMORY_FOLDER : tmpdir(), prefix));

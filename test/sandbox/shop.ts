@@ -13,7 +13,7 @@ export interface ShopOptions {
  * Builds the example application of the demo and the tests: a Deployment, its Service and an HTTPRoute on the sandbox's
  * gateway.
  */
-export const shopObjects = (options: ShopOptions = {}): object[] => {
+export const buildShopObjects = (options: ShopOptions = {}): object[] => {
   const { namespace = 'shop', name = 'checkout', image = 'registry.example/checkout:1.4.1', replicas = 3 } = options;
   const { route = name, annotations = {}, templateAnnotations = {} } = options;
   const labels = { app: name };

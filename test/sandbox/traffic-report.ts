@@ -56,7 +56,7 @@ const summariseVersionTraffic = (records: readonly TrafficRecord[]): VersionTraf
   pods: [...new Set(records.flatMap(({ pod }) => pod ?? []))],
 });
 
-export const reportOf = (records: readonly TrafficRecord[]): TrafficReport => {
+export const buildTrafficReport = (records: readonly TrafficRecord[]): TrafficReport => {
   const lostBy: Record<string, number> = {};
   const timeline: Record<string, number>[] = [];
   const byVersion = new Map<string, TrafficRecord[]>();
@@ -85,7 +85,7 @@ export const reportOf = (records: readonly TrafficRecord[]): TrafficReport => {
 };
 
 /** Returns this version's share of the responses in [from, to), or null if there were none. */
-export const shareOf = (
+export const computeVersionShare = (
   records: readonly TrafficRecord[],
   version: string,
   from: number,

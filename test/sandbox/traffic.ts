@@ -1,17 +1,17 @@
 import { PODS, SERVICES } from './cluster/context.ts';
-import { podsOfService } from './cluster/endpoints.ts';
-import type { Rule } from './cluster/gateway.ts';
-import { routeKey } from './cluster/gateway.ts';
-import type { Cluster } from './cluster/index.ts';
-import { podBehaviour } from './cluster/kubelet.ts';
+import { listServicePods } from './cluster/endpoints.ts';
+import type { DataPlaneRule } from './cluster/gateway.ts';
+import { buildDataPlaneRouteKey } from './cluster/gateway.ts';
+import type { SandboxCluster } from './cluster/index.ts';
+import { getCombinedPodBehaviour } from './cluster/kubelet.ts';
 import type { KubeObject, PodTemplate } from './cluster/objects.ts';
 import { viewSpec } from './cluster/objects.ts';
-import { find, list, type Store } from './cluster/store.ts';
-import type { Counters } from './counters.ts';
-import { count } from './counters.ts';
-import { namedStreams } from './random.ts';
+import { findStoredObject, listStoredObjects, type ObjectStore } from './cluster/store.ts';
+import type { CountersByPod } from './counters.ts';
+import { countPodRequest } from './counters.ts';
+import { createNamedRandomStreams } from './random.ts';
 import type { TrafficRecord, TrafficReport } from './traffic-report.ts';
-import { reportOf } from './traffic-report.ts';
+import { buildTrafficReport } from './traffic-report.ts';
 
 export interface TrafficOptions {
   /** The request rate, up to 1,000 per second. */
@@ -34,16 +34,16 @@ export interface TrafficOptions {
   readonly clients?: number;
 }
 
-export interface Traffic {
+export interface SandboxTraffic {
   /** Starts a stream of requests, and returns a function that stops it. Several streams can run at once. */
   start(options: TrafficOptions): () => void;
   stop(): void;
   report(): TrafficReport;
   readonly records: readonly TrafficRecord[];
-  readonly counters: Counters;
+  readonly counters: CountersByPod;
 }
 
-type RandomStreams = ReturnType<typeof namedStreams>;
+type RandomStreams = ReturnType<typeof createNamedRandomStreams>;
 
 interface TrafficStream {
   readonly options: Required<Omit<TrafficOptions, 'rules' | 'outrankedBy' | 'clients'>> & TrafficOptions;
@@ -75,25 +75,28 @@ interface PodIndex {
   readonly byUid: ReadonlyMap<string, KubeObject>;
 }
 
-const podIndexCache = new WeakMap<Store, PodIndex>();
+const podIndexCache = new WeakMap<ObjectStore, PodIndex>();
 
 /** Returns the current pods by uid. The index is rebuilt once per cluster change, not for each request. */
-const getPodIndex = (store: Store): PodIndex => {
+const getPodIndex = (store: ObjectStore): PodIndex => {
   const cached = podIndexCache.get(store);
   const { revision } = store.counter;
   if (cached?.revision === revision) return cached;
-  const pods = { revision, byUid: new Map(list(store, PODS, '').map((pod) => [pod.metadata.uid ?? '', pod])) };
+  const pods = {
+    revision,
+    byUid: new Map(listStoredObjects(store, PODS, '').map((pod) => [pod.metadata.uid ?? '', pod])),
+  };
   podIndexCache.set(store, pods);
   return pods;
 };
 
-const findPodByUid = ({ context }: Cluster, namespace: string, uid: string): KubeObject | null => {
+const findPodByUid = ({ context }: SandboxCluster, namespace: string, uid: string): KubeObject | null => {
   const pod = getPodIndex(context.store).byUid.get(uid);
   return pod?.metadata.namespace === namespace ? pod : null;
 };
 
 const pickPodFromEndpoints = (
-  cluster: Cluster,
+  cluster: SandboxCluster,
   service: string,
   uids: readonly string[] | undefined,
   random: RandomStreams,
@@ -105,7 +108,7 @@ const pickPodFromEndpoints = (
   return pod === null ? buildLostResult(502, service, 'refused') : { pod, code: 200, service, reason: null };
 };
 
-const pickWeightedBackend = (rule: Rule, random: RandomStreams): Rule['backends'][number] | null => {
+const pickWeightedBackend = (rule: DataPlaneRule, random: RandomStreams): DataPlaneRule['backends'][number] | null => {
   const total = rule.backends.reduce((sum, { weight }) => sum + weight, 0);
   let remainingWeight = random(`split ${rule.route}/${rule.index}`)() * total;
   for (const backend of rule.backends) {
@@ -119,11 +122,11 @@ const getCurrentCookieJar = ({ jars, sent }: TrafficStream): Map<string, string>
   jars[sent % jars.length];
 
 /** A rule that also matches on a cookie takes precedence over the same rule without it. */
-const selectRuleForRequest = (cluster: Cluster, stream: TrafficStream): Rule | undefined => {
+const selectRuleForRequest = (cluster: SandboxCluster, stream: TrafficStream): DataPlaneRule | undefined => {
   const { options, sent } = stream;
   const [kind = '', name = ''] = options.target.split('/');
-  const getRouteRules = (route: string): readonly Rule[] | undefined =>
-    cluster.dataPlane.rules.get(routeKey(kind, options.namespace, route));
+  const getRouteRules = (route: string): readonly DataPlaneRule[] | undefined =>
+    cluster.dataPlane.rules.get(buildDataPlaneRouteKey(kind, options.namespace, route));
   const outranking = options.outrankedBy === undefined ? undefined : getRouteRules(options.outrankedBy);
   const rules = outranking ?? getRouteRules(name) ?? [];
   const cookielessRules = outranking ?? rules.filter(({ cookie }) => cookie === undefined);
@@ -133,7 +136,7 @@ const selectRuleForRequest = (cluster: Cluster, stream: TrafficStream): Rule | u
   return rules.find(({ matches, cookie }) => matches === rule?.matches && cookie?.test(cookies)) ?? rule;
 };
 
-const pickPodViaRoute = (cluster: Cluster, stream: TrafficStream): RoutingResult => {
+const pickPodViaRoute = (cluster: SandboxCluster, stream: TrafficStream): RoutingResult => {
   const rule = selectRuleForRequest(cluster, stream);
   if (rule === undefined) return buildLostResult(404, '', 'no-route');
   const backend = pickWeightedBackend(rule, stream.random);
@@ -155,14 +158,14 @@ const pickPodViaRoute = (cluster: Cluster, stream: TrafficStream): RoutingResult
 };
 
 /** Picks a ready pod at random, as kube-proxy does. */
-const pickPodViaService = (cluster: Cluster, stream: TrafficStream): RoutingResult => {
+const pickPodViaService = (cluster: SandboxCluster, stream: TrafficStream): RoutingResult => {
   const { namespace, target } = stream.options;
   const name = target.split('/')[1] ?? '';
   const key = `${namespace}/${name}`;
-  const service = find(cluster.context.store, SERVICES, namespace, name);
+  const service = findStoredObject(cluster.context.store, SERVICES, namespace, name);
   const endpointUids =
     cluster.dataPlane.endpoints.get(key) ??
-    (service && podsOfService(cluster.context, service).map(({ metadata }) => metadata.uid ?? ''));
+    (service && listServicePods(cluster.context, service).map(({ metadata }) => metadata.uid ?? ''));
   return pickPodFromEndpoints(cluster, key, endpointUids, stream.random);
 };
 
@@ -172,31 +175,31 @@ const getPodImage = (pod: KubeObject): string => viewSpec<PodTemplate['spec']>(p
  * Simulates a pod's response to one request, and counts it in the pod's metrics. Each version has its own random
  * streams, so its failures do not depend on the other's traffic.
  */
-export const answer = (
+export const simulatePodResponse = (
   pod: KubeObject,
   random: RandomStreams,
-  counters: Counters,
+  counters: CountersByPod,
 ): { readonly version: string; readonly code: number; readonly latencyMs: number } => {
-  const { version, errorRate, latencyMs, latencyP99Ms } = podBehaviour(pod);
+  const { version, errorRate, latencyMs, latencyP99Ms } = getCombinedPodBehaviour(pod);
   const code = random(`failures ${version}`)() < errorRate ? 500 : 200;
   const uniformDraw = random(`latency ${version}`)();
   const tookMs = (uniformDraw < 0.02 ? latencyP99Ms : latencyMs) * (0.8 + 0.4 * random(`jitter ${version}`)());
-  count(counters, pod, getPodImage(pod), code, tookMs / 1000);
+  countPodRequest(counters, pod, getPodImage(pod), code, tookMs / 1000);
   return { version, code, latencyMs: tookMs };
 };
 
 /**
  * Sends copies of a request to the rule's mirrors. The pod counts a mirrored request, but no user sees its response.
  */
-const mirrorRequest = (cluster: Cluster, stream: TrafficStream, counters: Counters): void => {
+const mirrorRequest = (cluster: SandboxCluster, stream: TrafficStream, counters: CountersByPod): void => {
   for (const { service, weight } of selectRuleForRequest(cluster, stream)?.mirrors ?? []) {
     if (stream.random(`mirror ${service}`)() * 100 >= weight) continue;
     const { pod } = pickPodFromEndpoints(cluster, service, cluster.dataPlane.endpoints.get(service), stream.random);
-    if (pod !== null) answer(pod, stream.random, counters);
+    if (pod !== null) simulatePodResponse(pod, stream.random, counters);
   }
 };
 
-const sendUserRequest = (cluster: Cluster, stream: TrafficStream, counters: Counters): TrafficRecord => {
+const sendUserRequest = (cluster: SandboxCluster, stream: TrafficStream, counters: CountersByPod): TrafficRecord => {
   const byService = stream.options.target.startsWith('service/');
   if (!byService) mirrorRequest(cluster, stream, counters);
   const routing = byService ? pickPodViaService(cluster, stream) : pickPodViaRoute(cluster, stream);
@@ -205,7 +208,12 @@ const sendUserRequest = (cluster: Cluster, stream: TrafficStream, counters: Coun
   stream.sent += 1;
   if (routing.pod === null)
     return { ...base, pod: null, version: null, code: routing.code, latencyMs: 0, lost: routing.reason };
-  return { ...base, pod: routing.pod.metadata.name, ...answer(routing.pod, stream.random, counters), lost: null };
+  return {
+    ...base,
+    pod: routing.pod.metadata.name,
+    ...simulatePodResponse(routing.pod, stream.random, counters),
+    lost: null,
+  };
 };
 
 /** The requests that Knative's activator holds for revisions without pods. */
@@ -216,9 +224,9 @@ type HeldRequests = { readonly service: string; readonly at: number }[];
  * metrics.
  */
 const serveHeldRequests = (
-  { dataPlane, context }: Cluster,
+  { dataPlane, context }: SandboxCluster,
   { random }: TrafficStream,
-  counters: Counters,
+  counters: CountersByPod,
   held: HeldRequests,
 ): TrafficRecord[] =>
   held.splice(0).flatMap(({ service, at }) => {
@@ -228,7 +236,7 @@ const serveHeldRequests = (
       held.push({ service, at });
       return [];
     }
-    const response = answer(pod, random, counters);
+    const response = simulatePodResponse(pod, random, counters);
     const latencyMs = response.latencyMs + Date.now() - at;
     return [{ at, service, pod: pod.metadata.name, ...response, latencyMs, lost: null }];
   });
@@ -242,9 +250,9 @@ const computeNextTickDelayMs = ({ options, sent }: TrafficStream, elapsedMs: num
 
 /** Sends a stream's requests on schedule, and returns a function that stops it. */
 const startTrafficStream = (
-  cluster: Cluster,
+  cluster: SandboxCluster,
   stream: TrafficStream,
-  counters: Counters,
+  counters: CountersByPod,
   records: TrafficRecord[],
 ): (() => void) => {
   const startedAt = performance.now();
@@ -269,8 +277,8 @@ const startTrafficStream = (
 /**
  * Creates the open-loop generator of user traffic. Requests are sent on schedule, whatever happened to earlier ones.
  */
-export const createTraffic = (cluster: Cluster, defaultSeed: number): Traffic => {
-  const counters: Counters = new Map();
+export const createTraffic = (cluster: SandboxCluster, defaultSeed: number): SandboxTraffic => {
+  const counters: CountersByPod = new Map();
   const records: TrafficRecord[] = [];
   const stopFunctions = new Set<() => void>();
   return {
@@ -281,7 +289,7 @@ export const createTraffic = (cluster: Cluster, defaultSeed: number): Traffic =>
       if (!(rps > 0 && rps <= 1000)) throw new Error(`rps is ${rps}; the sandbox sends some, and up to 1000`);
       const stream: TrafficStream = {
         options: { ...options, namespace, seed },
-        random: namedStreams(seed),
+        random: createNamedRandomStreams(seed),
         jars: Array.from({ length: options.clients ?? 0 }, () => new Map()),
         sent: 0,
       };
@@ -292,6 +300,6 @@ export const createTraffic = (cluster: Cluster, defaultSeed: number): Traffic =>
     stop: () => {
       for (const stopStream of stopFunctions) stopStream();
     },
-    report: () => reportOf(records),
+    report: () => buildTrafficReport(records),
   };
 };

@@ -1,17 +1,17 @@
 // Runs the table in config/, whose mistakes are rejected before the cluster is read. These tests have no cluster.
 import { expect, test } from 'vitest';
-import { type Release, releaseWithoutCluster } from '../acceptance/shop.ts';
-import { loadConfigTable, type Step } from './load.ts';
-import { expectReported, runStep } from './step.ts';
+import { type ReleaseRun, runActionWithoutCluster } from '../acceptance/shop.ts';
+import { loadConfigTable, type ScenarioStep } from './load.ts';
+import { expectScenarioOutput, runScenarioStep } from './step.ts';
 
 const ROWS = loadConfigTable();
 
-const runConfigRow = (row: Step): Promise<Release> =>
-  runStep(row, { store: 'http://prometheus.example:9090' }, releaseWithoutCluster);
+const runConfigRow = (row: ScenarioStep): Promise<ReleaseRun> =>
+  runScenarioStep(row, { store: 'http://prometheus.example:9090' }, runActionWithoutCluster);
 
 for (const row of ROWS)
   test(`${row.name}: ${row.scenario}`, async () =>
-    expectReported(row, 'rejected invalid-config', await runConfigRow(row)));
+    expectScenarioOutput(row, 'rejected invalid-config', await runConfigRow(row)));
 
 // Rule ids are not enough, because one rule, such as `invalid-metric`, has many different messages.
 test('the error messages of all rows match the golden file', async () => {

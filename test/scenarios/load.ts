@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
-import { mergePatch } from '../sandbox/cluster/patch.ts';
+import { applySandboxMergePatch } from '../sandbox/cluster/patch.ts';
 
 const stringListSchema = z.array(z.string()).default([]);
 const stringMapSchema = z.record(z.string(), z.string()).default({});
@@ -57,11 +57,12 @@ const SCENARIO_SCHEMA = STEP_SCHEMA.extend({
   result: z.record(z.string(), z.unknown()).default({}),
 });
 
-export type Step = z.infer<typeof STEP_SCHEMA> & { readonly name: string };
-export type Scenario = Step & z.infer<typeof SCENARIO_SCHEMA> & { readonly objects: readonly KubeObject[] };
+export type ScenarioStep = z.infer<typeof STEP_SCHEMA> & { readonly name: string };
+export type ClusterScenario = ScenarioStep &
+  z.infer<typeof SCENARIO_SCHEMA> & { readonly objects: readonly KubeObject[] };
 
 interface ScenarioBase {
-  readonly with?: Step['with'];
+  readonly with?: ScenarioStep['with'];
   readonly object?: KubeObject;
 }
 
@@ -88,15 +89,15 @@ const applyScenarioDocuments = (
     const index = bases.findIndex(({ kind }) => kind === document.kind);
     if (document.apiVersion !== undefined) objects.push(document);
     else if (index < 0) throw new Error(`a ${document.kind} has no apiVersion, and no base has that kind`);
-    else objects[index] = mergePatch(objects[index] as Json, document as Json) as KubeObject;
+    else objects[index] = applySandboxMergePatch(objects[index] as Json, document as Json) as KubeObject;
   }
   return objects;
 };
 
-export const scenarioFiles = (): readonly string[] =>
+export const listScenarioFiles = (): readonly string[] =>
   globSync('*/**/*.yaml', { cwd: import.meta.dirname, exclude: ['config/*'] }).sort();
 
-export const loadScenario = (file: string): Scenario => {
+export const loadScenario = (file: string): ClusterScenario => {
   const [first, ...documents] = parseAllDocuments(readScenarioFile(file))
     .map((document): unknown => document.toJS())
     .filter((document) => document !== null);
@@ -117,7 +118,7 @@ export const loadScenario = (file: string): Scenario => {
  * Loads the table of configuration errors. Each row starts from the inputs of the base `deployment`, and may override
  * them.
  */
-export const loadConfigTable = (): readonly Step[] =>
+export const loadConfigTable = (): readonly ScenarioStep[] =>
   globSync('config/*.yaml', { cwd: import.meta.dirname })
     .sort()
     .flatMap((file) => Object.entries(z.record(z.string(), STEP_SCHEMA).parse(parse(readScenarioFile(file)))))

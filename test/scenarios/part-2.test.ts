@@ -1,3 +1,3 @@
-import { playPart } from './play.ts';
+import { registerScenarioPart } from './play.ts';
 
-playPart(2);
+registerScenarioPart(2);

@@ -1,11 +1,11 @@
 // Runs scenarios in the sandbox, each with a cluster, user traffic, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { type Inputs, inShop, type Release, type Shop } from '../acceptance/shop.ts';
+import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
-import { loadScenario, type Scenario, scenarioFiles } from './load.ts';
-import { expectReported, runStep } from './step.ts';
+import { type ClusterScenario, listScenarioFiles, loadScenario } from './load.ts';
+import { expectScenarioOutput, runScenarioStep } from './step.ts';
 
 const withDefaultNamespace = (object: KubeObject): KubeObject =>
   object.kind === 'Namespace' ? object : { ...object, metadata: { namespace: 'shop', ...object.metadata } };
@@ -26,7 +26,7 @@ const waitForDeployments = async (shop: Shop, objects: readonly KubeObject[]): P
   await new Promise((resolve) => setTimeout(resolve, 500));
 };
 
-const buildPlaceholderValues = (shop: Shop): Inputs => {
+const buildPlaceholderValues = (shop: Shop): StepInputs => {
   const { clusters, users } = JSON.parse(shop.cluster.kubeconfig()) as {
     readonly clusters: readonly [{ readonly cluster: { readonly server: string } }];
     readonly users: readonly [{ readonly user: { readonly token: string } }];
@@ -34,14 +34,14 @@ const buildPlaceholderValues = (shop: Shop): Inputs => {
   return { server: clusters[0].cluster.server, token: users[0].user.token, store: shop.prometheus.url };
 };
 
-const buildPrometheusOptions = ({ relabel, login }: Scenario): PrometheusOptions => ({
+const buildPrometheusOptions = ({ relabel, login }: ClusterScenario): PrometheusOptions => ({
   scrapeIntervalMs: 1_000,
   relabel,
   ...(login !== undefined && { authorization: login }),
 });
 
 /** Saves every API write and all user-visible text, without the paths that differ between two runs. */
-const writeRunRecording = (folder: string, name: string, shop: Shop, run: Release): void => {
+const writeRunRecording = (folder: string, name: string, shop: Shop, run: ReleaseRun): void => {
   const writes = shop.cluster.writes().map(({ verb, path, code, body }) => JSON.stringify([verb, path, code, body]));
   const text = [...writes, run.everything]
     .join('\n')
@@ -74,10 +74,10 @@ const registerScenarioTest = (file: string): void => {
       // A scenario's own Services and Deployments may have `canary` in their names. Those are not leftovers.
       const preexisting = new Set(shop.remains());
       const inputs = { ...(scenario.users === undefined && { prometheus: '' }), ...scenario.with };
-      const run = await runStep({ ...scenario, with: inputs }, buildPlaceholderValues(shop), shop.release);
+      const run = await runScenarioStep({ ...scenario, with: inputs }, buildPlaceholderValues(shop), shop.release);
 
       if (process.env['RECORD']) writeRunRecording(process.env['RECORD'], scenario.name, shop, run);
-      expectReported(scenario, scenario.ends, run);
+      expectScenarioOutput(scenario, scenario.ends, run);
       expect(run.result).toMatchObject(scenario.result);
       expect(shop.traffic.report().lostBy).toEqual({});
       if (FINAL_STATUS_PATTERN.test(scenario.ends))
@@ -89,15 +89,15 @@ const registerScenarioTest = (file: string): void => {
 /** Each part has its own test file, so that the parts run in parallel. */
 const PART_COUNT = 4;
 
-export const playPart = (part: number): void =>
-  scenarioFiles()
+export const registerScenarioPart = (part: number): void =>
+  listScenarioFiles()
     .filter((_, index) => index % PART_COUNT === part)
     .forEach(registerScenarioTest);
 
 /** The approximate number of scenarios that `npm test` runs, regardless of the total. */
 const SAMPLE_SIZE = 12;
 
-export const playSome = (): void =>
-  scenarioFiles()
+export const registerScenarioSample = (): void =>
+  listScenarioFiles()
     .filter((_, index, files) => index % Math.ceil(files.length / SAMPLE_SIZE) === 0)
     .forEach(registerScenarioTest);

@@ -1,3 +1,3 @@
-import { playSome } from './play.ts';
+import { registerScenarioSample } from './play.ts';
 
-playSome();
+registerScenarioSample();

@@ -4,22 +4,26 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
-import type { Inputs, Release, Shop } from '../acceptance/shop.ts';
-import type { Step } from './load.ts';
+import type { ReleaseRun, Shop, StepInputs } from '../acceptance/shop.ts';
+import type { ScenarioStep } from './load.ts';
 
 /** The timeout is in virtual time. It is long because an ALB takes two minutes for each weight. */
 const JOB_TIMEOUT_MS = 30 * 60_000;
 
-const DEFAULT_INPUTS: Inputs = { image: '', route: '', deployment: '', weights: '50', interval: '3s', drain: '1s' };
+const DEFAULT_INPUTS: StepInputs = { image: '', route: '', deployment: '', weights: '50', interval: '3s', drain: '1s' };
 
 /** Replaces each `{{name}}` that is in `values`. The action's own placeholders, such as `{{pods}}`, are left alone. */
-const fillPlaceholders = (texts: Inputs, values: Inputs): Inputs => {
+const fillPlaceholders = (texts: StepInputs, values: StepInputs): StepInputs => {
   const fill = (text: string): string =>
     Object.entries(values).reduce((result, [name, value]) => result.replaceAll(`{{${name}}}`, value), text);
   return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, fill(text)]));
 };
 
-export const runStep = async (step: Step, placeholders: Inputs, release: Shop['release']): Promise<Release> => {
+export const runScenarioStep = async (
+  step: ScenarioStep,
+  placeholders: StepInputs,
+  release: Shop['release'],
+): Promise<ReleaseRun> => {
   const workspace = mkdtempSync(join(tmpdir(), 'scenario-'));
   const values = { ...placeholders, workspace };
   try {
@@ -38,13 +42,13 @@ export const runStep = async (step: Step, placeholders: Inputs, release: Shop['r
 };
 
 /** Joins the log lines, the annotations, the summary and the `reason` output. */
-const collectShownText = ({ shown, annotations, summary, outputs }: Release): string =>
+const collectShownText = ({ shown, annotations, summary, outputs }: ReleaseRun): string =>
   [...shown, ...annotations.map(({ message }) => message), summary, outputs['reason'] ?? ''].join('\n');
 
 /** Matches `[rule-id]` as it is printed after a message, plain or escaped for Markdown. */
 const PRINTED_RULE_ID_PATTERN = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULE_CATALOG).join('|')})(?:\\]|&#93;)`, 'g');
 
-export const expectReported = (step: Step, ends: string, run: Release): void => {
+export const expectScenarioOutput = (step: ScenarioStep, ends: string, run: ReleaseRun): void => {
   const shown = collectShownText(run);
   // A rule id counts as reported if it is in `result` or only printed.
   const printedRuleIds = [...shown.matchAll(PRINTED_RULE_ID_PATTERN)].map(([, rule]) => rule);

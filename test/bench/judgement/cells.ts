@@ -1,23 +1,23 @@
-import { CALM, type Scenario } from './world.ts';
+import { NOISELESS_SCENARIO, type SimulationScenario } from './world.ts';
 
-export const RATES = [10, 100, 1000] as const;
-export const BASES = [0.001, 0.01] as const;
+export const SIMULATED_REQUEST_RATES = [10, 100, 1000] as const;
+export const BASE_ERROR_RATES = [0.001, 0.01] as const;
 
-export const DECIDERS = ['ours', 'Flagger 1', 'Flagger 5', 'Argo 0', 'Argo 3'] as const;
-export type Decider = (typeof DECIDERS)[number];
+export const DECIDER_NAMES = ['ours', 'Flagger 1', 'Flagger 5', 'Argo 0', 'Argo 3'] as const;
+export type DeciderName = (typeof DECIDER_NAMES)[number];
 
 /** A way in which failures deviate from independent random events. `name` labels it in the result tables. */
-export interface Noise {
+export interface NoiseModel {
   readonly name: string;
   /** True if the goals for good releases (G1 and G5) apply to this noise model. */
   readonly isAsked: boolean;
-  readonly trouble: Partial<Omit<Scenario, 'rate' | 'base'>>;
+  readonly trouble: Partial<Omit<SimulationScenario, 'rate' | 'base'>>;
 }
 
-export const INDEPENDENT = 'independent';
+export const INDEPENDENT_NOISE = 'independent';
 
-export const NOISES: readonly Noise[] = [
-  { name: INDEPENDENT, isAsked: true, trouble: {} },
+export const NOISE_MODELS: readonly NoiseModel[] = [
+  { name: INDEPENDENT_NOISE, isAsked: true, trouble: {} },
   { name: 'clumps of 2', isAsked: true, trouble: { clump: 2 } },
   { name: 'clumps of 3', isAsked: true, trouble: { clump: 3 } },
   { name: 'clumps of 4', isAsked: true, trouble: { clump: 4 } },
@@ -48,33 +48,34 @@ export const NOISES: readonly Noise[] = [
  * The defect of the new version. It fails `times` times as often as stable, or on half of all requests if `times` is
  * null.
  */
-export interface Fault {
+export interface SimulatedFault {
   readonly name: string;
   readonly times: number | null;
 }
 
-export const GOOD: Fault = { name: 'good', times: 1 };
-export const HALF: Fault = { name: '50 %', times: null };
-export const FAULTS: readonly Fault[] = [
+export const NO_FAULT: SimulatedFault = { name: 'good', times: 1 };
+export const HALF_FAILING_FAULT: SimulatedFault = { name: '50 %', times: null };
+export const SIMULATED_FAULTS: readonly SimulatedFault[] = [
   { name: '2x', times: 2 },
   { name: '3x', times: 3 },
   { name: '5x', times: 5 },
   { name: '10x', times: 10 },
-  HALF,
+  HALF_FAILING_FAULT,
 ];
 
-export const failureRatio = ({ times }: Fault, base: number): number => (times === null ? 0.5 : base * times);
+export const computeCanaryErrorRate = ({ times }: SimulatedFault, base: number): number =>
+  times === null ? 0.5 : base * times;
 
 /** One combination of noise, traffic and fault, which is simulated many times. */
-export interface Cell {
+export interface SimulationCell {
   readonly noise: string;
-  readonly scenario: Scenario;
-  readonly fault: Fault;
-  readonly deciders: readonly Decider[];
+  readonly scenario: SimulationScenario;
+  readonly fault: SimulatedFault;
+  readonly deciders: readonly DeciderName[];
   readonly runs: number;
 }
 
-export interface Runs {
+export interface RunsPerCell {
   /** The number of good releases per cell that has a goal. `unasked` is the number for cells without one. */
   readonly good: number;
   readonly unasked: number;
@@ -82,41 +83,45 @@ export interface Runs {
   readonly bad: number;
 }
 
-export const FULL: Runs = { good: 20_000, unasked: 4_000, bad: 4_000 };
+export const FULL_RUNS_PER_CELL: RunsPerCell = { good: 20_000, unasked: 4_000, bad: 4_000 };
 /** The run counts for CI. They take seconds, and are enough to reveal a regression. */
-export const SHORT: Runs = { good: 400, unasked: 50, bad: 50 };
+export const SHORT_RUNS_PER_CELL: RunsPerCell = { good: 400, unasked: 50, bad: 50 };
 
-const TRAFFIC_LEVELS: readonly Pick<Scenario, 'rate' | 'base'>[] = RATES.flatMap((rate) =>
-  BASES.map((base) => ({ rate, base })),
+const TRAFFIC_LEVELS: readonly Pick<SimulationScenario, 'rate' | 'base'>[] = SIMULATED_REQUEST_RATES.flatMap((rate) =>
+  BASE_ERROR_RATES.map((base) => ({ rate, base })),
 );
 
 /**
  * Flagger and Argo Rollouts do not correct for noise, so they are simulated only with independent failures and with a
  * shared incident.
  */
-const NOISES_WITH_RIVALS: readonly string[] = [INDEPENDENT, 'incident of 8x'];
+const NOISES_WITH_RIVALS: readonly string[] = [INDEPENDENT_NOISE, 'incident of 8x'];
 
-export const cellsOf = (runs: Runs): readonly Cell[] =>
-  NOISES.flatMap(({ name, isAsked, trouble }) =>
-    TRAFFIC_LEVELS.flatMap((trafficLevel): readonly Cell[] => {
-      const scenario: Scenario = { ...CALM, ...trouble, ...trafficLevel };
+export const listSimulationCells = (runs: RunsPerCell): readonly SimulationCell[] =>
+  NOISE_MODELS.flatMap(({ name, isAsked, trouble }) =>
+    TRAFFIC_LEVELS.flatMap((trafficLevel): readonly SimulationCell[] => {
+      const scenario: SimulationScenario = { ...NOISELESS_SCENARIO, ...trouble, ...trafficLevel };
       const faults =
-        name === INDEPENDENT
-          ? FAULTS
-          : FAULTS.filter((fault) => fault.times === 5 || (fault === HALF && 'past' in trouble));
+        name === INDEPENDENT_NOISE
+          ? SIMULATED_FAULTS
+          : SIMULATED_FAULTS.filter(
+              (fault) => fault.times === 5 || (fault === HALF_FAILING_FAULT && 'past' in trouble),
+            );
       // A release that is simulated pod by pod takes five times as long, so these cells get a fifth of the runs.
       const runDivisor = 'past' in trouble ? 5 : 1;
-      const goodCell: Cell = {
+      const goodCell: SimulationCell = {
         noise: name,
         scenario,
-        fault: GOOD,
-        deciders: NOISES_WITH_RIVALS.includes(name) ? DECIDERS : ['ours'],
+        fault: NO_FAULT,
+        deciders: NOISES_WITH_RIVALS.includes(name) ? DECIDER_NAMES : ['ours'],
         runs: isAsked ? runs.good / runDivisor : runs.unasked,
       };
-      const deciders: readonly Decider[] = name === INDEPENDENT ? DECIDERS : ['ours'];
+      const deciders: readonly DeciderName[] = name === INDEPENDENT_NOISE ? DECIDER_NAMES : ['ours'];
       return [
         goodCell,
-        ...faults.map((fault): Cell => ({ noise: name, scenario, fault, deciders, runs: runs.bad / runDivisor })),
+        ...faults.map(
+          (fault): SimulationCell => ({ noise: name, scenario, fault, deciders, runs: runs.bad / runDivisor }),
+        ),
       ];
     }),
   );

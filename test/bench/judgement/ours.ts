@@ -22,16 +22,26 @@ import {
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts, Rollout } from '../../../src/model/rollout.ts';
 import { isStepClockStopped } from '../../../src/rollout/machine/step-gate.ts';
-import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
-import type { Random } from './random.ts';
-import { canaryPods, TICK, type Traffic, type World } from './world.ts';
+import {
+  getSimulatedStepWeight,
+  SIMULATED_STEP_SECONDS,
+  SIMULATED_WEIGHTS,
+  type SimulatedReleaseResult,
+} from './ramp.ts';
+import type { SeededRandom } from './random.ts';
+import {
+  countSimulatedCanaryPods,
+  SIMULATED_POLL_SECONDS,
+  type SimulatedTraffic,
+  type TrafficSimulator,
+} from './world.ts';
 
 const ZERO_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 const MIN_REQUESTS = 20;
 /** The seconds for which suspicious evidence may extend steps in total, and for which a step may lack requests. */
 const MAX_HOLD_SECONDS = 300;
 
-export const ERRORS: EvidenceSpec = {
+export const SIMULATED_ERROR_METRIC: EvidenceSpec = {
   kind: 'counted',
   name: 'errors',
   requests: 'requests',
@@ -52,11 +62,11 @@ const buildDefaultAnalysis = (calibration: Calibration): PlannedAnalysis => ({
   requireEvidence: null,
   ignoreFirstMs: 0,
   mode: 'decide',
-  metrics: { [ERRORS.name]: calibration },
+  metrics: { [SIMULATED_ERROR_METRIC.name]: calibration },
 });
 
 /** The state of one simulated release so far. Times are in seconds. */
-export interface Progress {
+export interface SimulatedProgress {
   readonly step: number;
   /** The time counted on the current step's clock. */
   readonly held: number;
@@ -68,7 +78,7 @@ export interface Progress {
   readonly stream: EvidenceStream;
 }
 
-const INITIAL_PROGRESS: Progress = {
+const INITIAL_PROGRESS: SimulatedProgress = {
   step: 0,
   held: 0,
   suspected: 0,
@@ -87,21 +97,26 @@ const INITIAL_PROGRESS: Progress = {
  * Simulates one release under the real canary analysis of src/analysis. `loss` is the share of samples that are lost,
  * and `onPoll` is called after every poll.
  */
-export const ours = (
-  world: World,
-  random: Random,
+export const simulateActionRelease = (
+  world: TrafficSimulator,
+  random: SeededRandom,
   loss: number,
   calibration: Calibration,
-  onPoll: (progress: Progress) => void = () => {},
-  pollSeconds: number = TICK,
-): Ending => {
+  onPoll: (progress: SimulatedProgress) => void = () => {},
+  pollSeconds: number = SIMULATED_POLL_SECONDS,
+): SimulatedReleaseResult => {
   const judgement = buildDefaultAnalysis(calibration);
   const scrapeCounts = createLossyScraper(random, loss);
   let progress = INITIAL_PROGRESS;
   for (;;) {
-    const traffic = world.pass(pollSeconds, weightOf(progress.step));
+    const traffic = world.pass(pollSeconds, getSimulatedStepWeight(progress.step));
     const stream = withDispersionUpdate(progress.stream, traffic, calibration);
-    const settings = buildEvidenceSettings(ERRORS, withLearnedDispersion(calibration, stream), WEIGHTS.length, null);
+    const settings = buildEvidenceSettings(
+      SIMULATED_ERROR_METRIC,
+      withLearnedDispersion(calibration, stream),
+      SIMULATED_WEIGHTS.length,
+      null,
+    );
     const scraped = scrapeCounts(traffic);
     const pending = addScrapedCounts(progress.stream.pending, scraped);
     const { canary, stable } = pending;
@@ -133,15 +148,19 @@ export const ours = (
       : analyseErrorMetric(progress, judgement);
     if (verdict.kind === 'failed') return buildReleaseResult(progress, true);
     progress = advanceStepClock(progress, verdict, pollSeconds);
-    if (progress.step === WEIGHTS.length) return buildReleaseResult(progress, false);
+    if (progress.step === SIMULATED_WEIGHTS.length) return buildReleaseResult(progress, false);
   }
 };
 
-const withDispersionUpdate = (stream: EvidenceStream, { pods }: Traffic, calibration: Calibration): EvidenceStream => {
+const withDispersionUpdate = (
+  stream: EvidenceStream,
+  { pods }: SimulatedTraffic,
+  calibration: Calibration,
+): EvidenceStream => {
   if (pods === undefined) return stream;
   const clumps = recordSubjectBursts(stream.clumps ?? createDispersionState(calibration), pods.canary);
   return applyLatestDispersionEstimate(
-    { ...stream, clumps: recordReferenceDispersion(clumps, pods.stable, TICK * 1000) },
+    { ...stream, clumps: recordReferenceDispersion(clumps, pods.stable, SIMULATED_POLL_SECONDS * 1000) },
     calibration,
   );
 };
@@ -153,26 +172,29 @@ const SKIPPED_VERDICT: MetricVerdict = { kind: 'pending', odds: null, explanatio
  * hold threshold cannot stop its clock.
  */
 const canSkipAnalysis = (
-  { held, stream }: Progress,
+  { held, stream }: SimulatedProgress,
   { holdOdds }: PlannedAnalysis,
   settings: EvidenceSettings,
 ): boolean =>
-  held + TICK < INTERVAL &&
+  held + SIMULATED_POLL_SECONDS < SIMULATED_STEP_SECONDS &&
   computeEvidenceScore(stream.evidence, settings) < holdOdds &&
   findObviousFailure(stream.evidence, null) === null;
 
 const analyseErrorMetric = (
-  { stream, inStep, step, suspected }: Progress,
+  { stream, inStep, step, suspected }: SimulatedProgress,
   judgement: PlannedAnalysis,
 ): MetricVerdict => {
-  const [verdict] = analyseMetrics([{ spec: ERRORS, state: { streams: [stream], step: inStep, failuresByPod: {} } }], {
-    judgement,
-    subject: 'canary',
-    steps: WEIGHTS.length,
-    isHeldLongEnough: suspected >= MAX_HOLD_SECONDS,
-    isLast: step === WEIGHTS.length - 1,
-    canaryPods: canaryPods(weightOf(step)),
-  });
+  const [verdict] = analyseMetrics(
+    [{ spec: SIMULATED_ERROR_METRIC, state: { streams: [stream], step: inStep, failuresByPod: {} } }],
+    {
+      judgement,
+      subject: 'canary',
+      steps: SIMULATED_WEIGHTS.length,
+      isHeldLongEnough: suspected >= MAX_HOLD_SECONDS,
+      isLast: step === SIMULATED_WEIGHTS.length - 1,
+      canaryPods: countSimulatedCanaryPods(getSimulatedStepWeight(step)),
+    },
+  );
   if (verdict === undefined) throw new Error('one metric has one verdict');
   return verdict;
 };
@@ -181,14 +203,19 @@ const analyseErrorMetric = (
  * Advances the step's clock as src/rollout/machine/decide.ts does. Suspicious evidence can stop the clock, and only a
  * passing verdict ends the step.
  */
-const advanceStepClock = (progress: Progress, verdict: MetricVerdict, pollSeconds: number): Progress => {
+const advanceStepClock = (
+  progress: SimulatedProgress,
+  verdict: MetricVerdict,
+  pollSeconds: number,
+): SimulatedProgress => {
   const isClockStopped = isStepClockStopped(buildRolloutForStepClock(verdict));
   const held = progress.held + (isClockStopped ? 0 : pollSeconds);
-  const isOver = held >= INTERVAL;
+  const isOver = held >= SIMULATED_STEP_SECONDS;
   const suspected = progress.suspected + (verdict.kind === 'held' && (isClockStopped || isOver) ? pollSeconds : 0);
   if (isOver && verdict.kind === 'pass')
     return { ...progress, suspected, held: 0, step: progress.step + 1, inStep: INITIAL_PROGRESS.inStep };
-  if (held > INTERVAL + 2 * MAX_HOLD_SECONDS) throw new Error('a step without requests is not what this simulates');
+  if (held > SIMULATED_STEP_SECONDS + 2 * MAX_HOLD_SECONDS)
+    throw new Error('a step without requests is not what this simulates');
   return { ...progress, suspected, held };
 };
 
@@ -197,18 +224,21 @@ const buildRolloutForStepClock = (verdict: MetricVerdict): Rollout => {
   const partialRollout = {
     paused: null,
     steps: [],
-    plan: { target: {}, steps: [], judgement: { mode: 'decide' }, metrics: [ERRORS] },
-    metrics: [{ name: ERRORS.name, verdict, noDataSince: null }],
+    plan: { target: {}, steps: [], judgement: { mode: 'decide' }, metrics: [SIMULATED_ERROR_METRIC] },
+    metrics: [{ name: SIMULATED_ERROR_METRIC.name, verdict, noDataSince: null }],
   };
   return partialRollout as unknown as Rollout;
 };
 
-const buildReleaseResult = ({ seconds, harmed, suspected, stream }: Progress, rolledBack: boolean): Ending => ({
+const buildReleaseResult = (
+  { seconds, harmed, suspected, stream }: SimulatedProgress,
+  rolledBack: boolean,
+): SimulatedReleaseResult => ({
   phi: stream.clumps?.phi,
   rolledBack,
   seconds,
   harmed,
-  atOnce: rolledBack && seconds === TICK,
+  atOnce: rolledBack && seconds === SIMULATED_POLL_SECONDS,
   held: suspected > 0,
 });
 
@@ -223,9 +253,9 @@ const addScrapedCounts = (pending: ScrapedCounts, scraped: ScrapedCounts): Scrap
  * Creates a scraper that loses a share of its samples. Counters are cumulative, so a lost sample's counts arrive with
  * that version's next sample.
  */
-const createLossyScraper = (random: Random, loss: number): ((traffic: Traffic) => ScrapedCounts) => {
-  let unscraped: Traffic = { canary: ZERO_COUNTS, stable: ZERO_COUNTS };
-  const scrapeVersion = (name: 'canary' | 'stable', traffic: Traffic): RequestCounts | null => {
+const createLossyScraper = (random: SeededRandom, loss: number): ((traffic: SimulatedTraffic) => ScrapedCounts) => {
+  let unscraped: SimulatedTraffic = { canary: ZERO_COUNTS, stable: ZERO_COUNTS };
+  const scrapeVersion = (name: 'canary' | 'stable', traffic: SimulatedTraffic): RequestCounts | null => {
     const total = addRequestCounts(unscraped[name], traffic[name]);
     const hasArrived = loss === 0 || random.uniform() >= loss;
     unscraped = { ...unscraped, [name]: hasArrived ? ZERO_COUNTS : total };

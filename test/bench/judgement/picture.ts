@@ -1,12 +1,18 @@
 import { computeEvidenceScore } from '../../../src/analysis/evidence.ts';
 import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/analysis/verdict.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
-import { ERRORS, ours } from './ours.ts';
-import { type Ending, INTERVAL, WEIGHTS } from './ramp.ts';
-import { createRandom } from './random.ts';
-import { CALM, createWorld, drawPods, type Scenario, STABLE_PODS } from './world.ts';
+import { SIMULATED_ERROR_METRIC, simulateActionRelease } from './ours.ts';
+import { SIMULATED_STEP_SECONDS, SIMULATED_WEIGHTS, type SimulatedReleaseResult } from './ramp.ts';
+import { createSeededRandom } from './random.ts';
+import {
+  createTrafficSimulator,
+  drawPodErrorFactors,
+  NOISELESS_SCENARIO,
+  SIMULATED_STABLE_PODS,
+  type SimulationScenario,
+} from './world.ts';
 
-const SCENARIO: Scenario = { ...CALM, rate: 100, base: 0.01 };
+const SCENARIO: SimulationScenario = { ...NOISELESS_SCENARIO, rate: 100, base: 0.01 };
 const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
 /** The evidence score of one simulated release over time. */
@@ -14,7 +20,7 @@ interface EvidenceCurve {
   readonly name: string;
   readonly colour: string;
   readonly points: readonly (readonly [seconds: number, odds: number])[];
-  readonly ending: Ending;
+  readonly ending: SimulatedReleaseResult;
 }
 
 /** The releases to plot. Each seed was chosen to give a typical run. */
@@ -26,11 +32,16 @@ const RELEASES = [
 ] as const;
 
 const simulateEvidenceCurve = ({ name, ratio, colour, seed }: (typeof RELEASES)[number]): EvidenceCurve => {
-  const random = createRandom(seed);
-  const settings = buildEvidenceSettings(ERRORS, CALIBRATION, WEIGHTS.length, null);
+  const random = createSeededRandom(seed);
+  const settings = buildEvidenceSettings(SIMULATED_ERROR_METRIC, CALIBRATION, SIMULATED_WEIGHTS.length, null);
   const points: [number, number][] = [[0, 1]];
-  const world = createWorld(SCENARIO, drawPods(STABLE_PODS, SCENARIO, random), ratio, random);
-  const ending = ours(world, random, 0, CALIBRATION, ({ seconds, stream }) => {
+  const world = createTrafficSimulator(
+    SCENARIO,
+    drawPodErrorFactors(SIMULATED_STABLE_PODS, SCENARIO, random),
+    ratio,
+    random,
+  );
+  const ending = simulateActionRelease(world, random, 0, CALIBRATION, ({ seconds, stream }) => {
     points.push([seconds, computeEvidenceScore(stream.evidence, settings)]);
   });
   return { name, colour, points, ending };
@@ -40,7 +51,7 @@ const [WIDTH, HEIGHT] = [820, 420];
 const PLOT = { left: 64, right: 690, top: 44, bottom: 352 };
 const MIN_PLOTTED_SCORE = 0.01;
 const MAX_PLOTTED_SCORE = 1_000;
-const PLAN_SECONDS = WEIGHTS.length * INTERVAL;
+const PLAN_SECONDS = SIMULATED_WEIGHTS.length * SIMULATED_STEP_SECONDS;
 
 const toPlotX = (seconds: number): string =>
   (PLOT.left + (Math.min(seconds, PLAN_SECONDS) / PLAN_SECONDS) * (PLOT.right - PLOT.left)).toFixed(1);
@@ -56,8 +67,8 @@ const renderSvgText = (left: string | number, top: string | number, content: str
   `<text x="${left}" y="${top}"${attributes}>${content}</text>`;
 
 const renderStepBands = (): readonly string[] =>
-  WEIGHTS.flatMap((weight, step) => {
-    const [from, to] = [toPlotX(step * INTERVAL), toPlotX((step + 1) * INTERVAL)];
+  SIMULATED_WEIGHTS.flatMap((weight, step) => {
+    const [from, to] = [toPlotX(step * SIMULATED_STEP_SECONDS), toPlotX((step + 1) * SIMULATED_STEP_SECONDS)];
     const fill = step % 2 === 0 ? '#f6f8fa' : '#ffffff';
     const height = PLOT.bottom - PLOT.top;
     return [
@@ -119,7 +130,7 @@ const renderLegend = (curves: readonly EvidenceCurve[]): readonly string[] =>
  * Renders an SVG of the evidence score over time for four simulated releases, at 100 requests/s with a 1% error rate on
  * stable.
  */
-export const drawPicture = (): string => {
+export const renderEvidenceChart = (): string => {
   const curves = RELEASES.map(simulateEvidenceCurve);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" font-family="system-ui, sans-serif" font-size="13" fill="#1f2328">`,

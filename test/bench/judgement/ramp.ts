@@ -2,11 +2,11 @@
  * The default canary weights, as fractions from 0 to 1. The action, Flagger and Argo Rollouts are all simulated with
  * them.
  */
-export const WEIGHTS = [0.05, 0.1, 0.2, 0.5, 0.8] as const;
-export const INTERVAL = 60;
+export const SIMULATED_WEIGHTS = [0.05, 0.1, 0.2, 0.5, 0.8] as const;
+export const SIMULATED_STEP_SECONDS = 60;
 
 /** The outcome of one simulated release. */
-export interface Ending {
+export interface SimulatedReleaseResult {
   /** The dispersion factor learned during the release. Unset if none was learned. */
   readonly phi?: number | undefined;
   readonly rolledBack: boolean;
@@ -20,7 +20,10 @@ export interface Ending {
   readonly held: boolean;
 }
 
-export const weightOf = (step: number): number => WEIGHTS[step] ?? 0;
+export const getSimulatedStepWeight = (step: number): number => SIMULATED_WEIGHTS[step] ?? 0;
 
 /** The number of requests that the whole plan sends to the canary, per request per second of total traffic. */
-export const OFFERED = WEIGHTS.reduce((sum, weight) => sum + weight * INTERVAL, 0);
+export const CANARY_REQUESTS_PER_RPS = SIMULATED_WEIGHTS.reduce(
+  (sum, weight) => sum + weight * SIMULATED_STEP_SECONDS,
+  0,
+);

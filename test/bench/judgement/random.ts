@@ -1,5 +1,5 @@
 /** A random number generator that gives the same sequence for the same seed on every platform. */
-export interface Random {
+export interface SeededRandom {
   /** Returns a uniform number strictly between 0 and 1. */
   uniform(): number;
   normal(): number;
@@ -7,7 +7,7 @@ export interface Random {
 }
 
 /** Creates a random number generator from any string seed. */
-export const createRandom = (seed: string): Random => {
+export const createSeededRandom = (seed: string): SeededRandom => {
   const uniform = createUniformGenerator(seed);
   // Normal numbers come from the Box-Muller transform.
   const normal = (): number => Math.sqrt(-2 * Math.log(uniform())) * Math.cos(2 * Math.PI * uniform());

@@ -1,6 +1,11 @@
 import type { RequestCounts } from '../../../src/model/rollout.ts';
-import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
-import type { World } from './world.ts';
+import {
+  getSimulatedStepWeight,
+  SIMULATED_STEP_SECONDS,
+  SIMULATED_WEIGHTS,
+  type SimulatedReleaseResult,
+} from './ramp.ts';
+import type { TrafficSimulator } from './world.ts';
 
 /** The success rate that the examples of both Flagger and Argo Rollouts require. */
 const MIN_SUCCESS_RATE = 0.99;
@@ -15,15 +20,15 @@ const meetsSuccessRate = ({ requests, failures }: RequestCounts): boolean =>
  *
  * The model favours Flagger: counts are exact and available at once, without scrapes or `rate()`.
  */
-export const flagger = (world: World, threshold: number): Ending => {
+export const simulateFlaggerRelease = (world: TrafficSimulator, threshold: number): SimulatedReleaseResult => {
   let [step, failedChecks, seconds, harmed] = [0, 0, 0, 0];
   for (;;) {
-    const { canary } = world.pass(INTERVAL, weightOf(step));
-    seconds += INTERVAL;
+    const { canary } = world.pass(SIMULATED_STEP_SECONDS, getSimulatedStepWeight(step));
+    seconds += SIMULATED_STEP_SECONDS;
     harmed += canary.failures;
     if (failedChecks >= threshold) return { rolledBack: true, seconds, harmed, atOnce: false, held: true };
     if (!meetsSuccessRate(canary)) failedChecks += 1;
-    else if (step + 1 === WEIGHTS.length)
+    else if (step + 1 === SIMULATED_WEIGHTS.length)
       return { rolledBack: false, seconds, harmed, atOnce: false, held: failedChecks > 0 };
     else step += 1;
   }
@@ -36,14 +41,26 @@ export const flagger = (world: World, threshold: number): Ending => {
  *
  * The model favours Argo Rollouts: counts are exact and available at once.
  */
-export const argo = (world: World, failureLimit: number): Ending => {
+export const simulateArgoRelease = (world: TrafficSimulator, failureLimit: number): SimulatedReleaseResult => {
   let [failedChecks, harmed] = [0, 0];
-  for (const [step, weight] of WEIGHTS.entries()) {
-    const { canary } = world.pass(INTERVAL, weight);
+  for (const [step, weight] of SIMULATED_WEIGHTS.entries()) {
+    const { canary } = world.pass(SIMULATED_STEP_SECONDS, weight);
     harmed += canary.failures;
     if (canary.requests > 0 && !meetsSuccessRate(canary)) failedChecks += 1;
     if (failedChecks > failureLimit)
-      return { rolledBack: true, seconds: (step + 1) * INTERVAL, harmed, atOnce: step === 0, held: false };
+      return {
+        rolledBack: true,
+        seconds: (step + 1) * SIMULATED_STEP_SECONDS,
+        harmed,
+        atOnce: step === 0,
+        held: false,
+      };
   }
-  return { rolledBack: false, seconds: WEIGHTS.length * INTERVAL, harmed, atOnce: false, held: false };
+  return {
+    rolledBack: false,
+    seconds: SIMULATED_WEIGHTS.length * SIMULATED_STEP_SECONDS,
+    harmed,
+    atOnce: false,
+    held: false,
+  };
 };

@@ -1,14 +1,22 @@
 import type { Calibration } from '../../../src/model/plan.ts';
-import { calibrated } from './calibrated.ts';
-import { type Cell, DECIDERS, type Decider, failureRatio } from './cells.ts';
-import { ours } from './ours.ts';
-import type { Ending } from './ramp.ts';
-import { createRandom, type Random } from './random.ts';
-import { argo, flagger } from './rivals.ts';
-import { createPodWorld, createWorld, drawHistory, drawPods, type Pods, STABLE_PODS, type World } from './world.ts';
+import { calibrateFromHistory } from './calibrated.ts';
+import { computeCanaryErrorRate, DECIDER_NAMES, type DeciderName, type SimulationCell } from './cells.ts';
+import { simulateActionRelease } from './ours.ts';
+import type { SimulatedReleaseResult } from './ramp.ts';
+import { createSeededRandom, type SeededRandom } from './random.ts';
+import { simulateArgoRelease, simulateFlaggerRelease } from './rivals.ts';
+import {
+  createPerPodTrafficSimulator,
+  createTrafficSimulator,
+  drawPodErrorFactors,
+  drawStableHistory,
+  type PodErrorFactors,
+  SIMULATED_STABLE_PODS,
+  type TrafficSimulator,
+} from './world.ts';
 
 /** One decider's results, summed over many simulated releases. */
-export interface Totals {
+export interface DeciderTotals {
   readonly runs: number;
   readonly rolledBack: number;
   readonly atOnce: number;
@@ -23,9 +31,9 @@ export interface Totals {
   readonly tolerance: number;
 }
 
-export type CellTotals = Readonly<Partial<Record<Decider, Totals>>>;
+export type CellTotals = Readonly<Partial<Record<DeciderName, DeciderTotals>>>;
 
-const ZERO_TOTALS: Totals = {
+const ZERO_TOTALS: DeciderTotals = {
   runs: 0,
   rolledBack: 0,
   atOnce: 0,
@@ -38,46 +46,47 @@ const ZERO_TOTALS: Totals = {
   tolerance: 0,
 };
 
-export const NO_TOTALS: CellTotals = {};
+export const EMPTY_CELL_TOTALS: CellTotals = {};
 
 /** This many releases share one simulated history of stable, because generating a history costs more than a release. */
 const RUNS_PER_HISTORY = 10;
 
 /** Simulates `runs` releases of a cell. The same seed and number of runs give the same totals. */
-export const simulate = (cell: Cell, runs: number, seed: string): CellTotals => {
-  const random = createRandom(seed);
-  let totals = NO_TOTALS;
+export const simulateCell = (cell: SimulationCell, runs: number, seed: string): CellTotals => {
+  const random = createSeededRandom(seed);
+  let totals = EMPTY_CELL_TOTALS;
   for (let firstRun = 0; firstRun < runs; firstRun += RUNS_PER_HISTORY) {
-    const stable = drawPods(STABLE_PODS, cell.scenario, random);
-    const calibration = calibrated((metric) => drawHistory(metric, cell.scenario, stable, random));
+    const stable = drawPodErrorFactors(SIMULATED_STABLE_PODS, cell.scenario, random);
+    const calibration = calibrateFromHistory((metric) => drawStableHistory(metric, cell.scenario, stable, random));
     for (let run = firstRun; run < Math.min(runs, firstRun + RUNS_PER_HISTORY); run += 1)
-      totals = joined(totals, simulateOneReleasePerDecider(cell, stable, calibration, random));
+      totals = addCellTotals(totals, simulateOneReleasePerDecider(cell, stable, calibration, random));
   }
   return totals;
 };
 
 const simulateOneReleasePerDecider = (
-  cell: Cell,
-  stable: Pods,
+  cell: SimulationCell,
+  stable: PodErrorFactors,
   calibration: Calibration,
-  random: Random,
+  random: SeededRandom,
 ): CellTotals => {
-  const canaryErrorRate = failureRatio(cell.fault, cell.scenario.base);
-  const create = calibration.learns === true ? createPodWorld : createWorld;
-  const createFreshWorld = (): World => create(cell.scenario, stable, canaryErrorRate, random);
-  const simulators: Readonly<Record<Decider, () => Ending>> = {
-    ours: () => ours(createFreshWorld(), random, cell.scenario.loss, calibration, undefined, cell.scenario.look),
-    'Flagger 1': () => flagger(createFreshWorld(), 1),
-    'Flagger 5': () => flagger(createFreshWorld(), 5),
-    'Argo 0': () => argo(createFreshWorld(), 0),
-    'Argo 3': () => argo(createFreshWorld(), 3),
+  const canaryErrorRate = computeCanaryErrorRate(cell.fault, cell.scenario.base);
+  const create = calibration.learns === true ? createPerPodTrafficSimulator : createTrafficSimulator;
+  const createFreshWorld = (): TrafficSimulator => create(cell.scenario, stable, canaryErrorRate, random);
+  const simulators: Readonly<Record<DeciderName, () => SimulatedReleaseResult>> = {
+    ours: () =>
+      simulateActionRelease(createFreshWorld(), random, cell.scenario.loss, calibration, undefined, cell.scenario.look),
+    'Flagger 1': () => simulateFlaggerRelease(createFreshWorld(), 1),
+    'Flagger 5': () => simulateFlaggerRelease(createFreshWorld(), 5),
+    'Argo 0': () => simulateArgoRelease(createFreshWorld(), 0),
+    'Argo 3': () => simulateArgoRelease(createFreshWorld(), 3),
   };
   return Object.fromEntries(
     cell.deciders.map((decider) => [decider, toSingleRunTotals(simulators[decider](), calibration)]),
   );
 };
 
-const toSingleRunTotals = (result: Ending, { phi, tolerance }: Calibration): Totals => ({
+const toSingleRunTotals = (result: SimulatedReleaseResult, { phi, tolerance }: Calibration): DeciderTotals => ({
   runs: 1,
   rolledBack: Number(result.rolledBack),
   atOnce: Number(result.atOnce),
@@ -90,16 +99,16 @@ const toSingleRunTotals = (result: Ending, { phi, tolerance }: Calibration): Tot
   tolerance,
 });
 
-export const joined = (a: CellTotals, b: CellTotals): CellTotals =>
+export const addCellTotals = (a: CellTotals, b: CellTotals): CellTotals =>
   Object.fromEntries(
-    DECIDERS.flatMap((decider) => {
+    DECIDER_NAMES.flatMap((decider) => {
       const [first, second] = [a[decider], b[decider]];
       if (first === undefined && second === undefined) return [];
       return [[decider, addDeciderTotals(first ?? ZERO_TOTALS, second ?? ZERO_TOTALS)]];
     }),
   );
 
-const addDeciderTotals = (a: Totals, b: Totals): Totals => ({
+const addDeciderTotals = (a: DeciderTotals, b: DeciderTotals): DeciderTotals => ({
   runs: a.runs + b.runs,
   rolledBack: a.rolledBack + b.rolledBack,
   atOnce: a.atOnce + b.atOnce,

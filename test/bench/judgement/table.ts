@@ -1,21 +1,29 @@
 import { markdownTable } from 'markdown-table';
-import { BASES, DECIDERS, FAULTS, HALF, INDEPENDENT, NOISES, RATES } from './cells.ts';
-import type { Goal } from './goals.ts';
 import {
-  calibration,
-  floorOf,
-  harmed,
-  harmLimit,
-  held,
-  isGood,
-  missed,
-  offered,
-  percent,
-  promotion,
-  type Result,
-  ran,
-  reaction,
-  rolledBack,
+  BASE_ERROR_RATES,
+  DECIDER_NAMES,
+  HALF_FAILING_FAULT,
+  INDEPENDENT_NOISE,
+  NOISE_MODELS,
+  SIMULATED_FAULTS,
+  SIMULATED_REQUEST_RATES,
+} from './cells.ts';
+import type { BenchmarkGoal } from './goals.ts';
+import {
+  type CellResult,
+  computeCanaryTrafficMultiple,
+  computeCellWaldBound,
+  computeHarmLimit,
+  computeMeanCalibration,
+  computeMeanPromotionSeconds,
+  computeMeanRollbackSeconds,
+  estimateHoldRate,
+  estimateMeanHarm,
+  estimateMissRate,
+  estimateRollbackRate,
+  formatBenchPercent,
+  hasDeciderResult,
+  isGoodReleaseResult,
 } from './results.ts';
 
 const formatTitledTable = (title: string, rows: readonly (readonly string[])[]): string =>
@@ -23,7 +31,7 @@ const formatTitledTable = (title: string, rows: readonly (readonly string[])[]):
     ? ''
     : `### ${title}\n\n${markdownTable(rows.map((row) => [...row]))}\n`;
 
-export const goalTable = (goals: readonly Goal[]): string =>
+export const formatGoalTable = (goals: readonly BenchmarkGoal[]): string =>
   formatTitledTable('Goals', [
     ['goal', 'limit', 'worst cell', 'where', 'cells', ''],
     ...goals.map(({ goal, limit, measured, where, cells, verdict }) => [
@@ -36,17 +44,17 @@ export const goalTable = (goals: readonly Goal[]): string =>
     ]),
   ]);
 
-const TRAFFIC_LEVELS = RATES.flatMap((rate) => BASES.map((base) => ({ rate, base })));
-const TRAFFIC_LEVEL_NAMES = TRAFFIC_LEVELS.map(({ rate, base }) => `${rate}/s, ${percent(base)}`);
+const TRAFFIC_LEVELS = SIMULATED_REQUEST_RATES.flatMap((rate) => BASE_ERROR_RATES.map((base) => ({ rate, base })));
+const TRAFFIC_LEVEL_NAMES = TRAFFIC_LEVELS.map(({ rate, base }) => `${rate}/s, ${formatBenchPercent(base)}`);
 
-type ResultFormatter = (result: Result) => string;
+type ResultFormatter = (result: CellResult) => string;
 
 /** Builds one table row for each name, with one column for each request rate and base error rate. */
 const buildGridRows = <Name extends string>(
-  results: readonly Result[],
+  results: readonly CellResult[],
   names: readonly Name[],
-  belongsToRow: (result: Result, name: Name) => boolean,
-  formatResult: (result: Result, name: Name) => string,
+  belongsToRow: (result: CellResult, name: Name) => boolean,
+  formatResult: (result: CellResult, name: Name) => string,
 ): readonly (readonly string[])[] =>
   names.map((name) => [
     name,
@@ -59,57 +67,57 @@ const buildGridRows = <Name extends string>(
     }),
   ]);
 
-const formatTableByNoise = (title: string, results: readonly Result[], formatResult: ResultFormatter): string =>
+const formatTableByNoise = (title: string, results: readonly CellResult[], formatResult: ResultFormatter): string =>
   formatTitledTable(title, [
     ['', ...TRAFFIC_LEVEL_NAMES],
     ...buildGridRows(
       results,
-      NOISES.map(({ name }) => name).filter((name) => results.some(({ cell }) => cell.noise === name)),
+      NOISE_MODELS.map(({ name }) => name).filter((name) => results.some(({ cell }) => cell.noise === name)),
       ({ cell }, name) => cell.noise === name,
       formatResult,
     ),
   ]);
 
-const formatShare = (value: number): string => percent(value, 2);
+const formatShare = (value: number): string => formatBenchPercent(value, 2);
 
-export const goodTables = (results: readonly Result[]): string => {
-  const good = results.filter(isGood);
+export const formatGoodReleaseTables = (results: readonly CellResult[]): string => {
+  const good = results.filter(isGoodReleaseResult);
   const formatTableByDecider = (noise: string): string =>
     formatTitledTable(`Good releases rolled back, by decider: ${noise}`, [
       ['', ...TRAFFIC_LEVEL_NAMES],
       ...buildGridRows(
         good.filter(({ cell }) => cell.noise === noise),
-        DECIDERS,
-        (result, name) => ran(result, name),
-        (result, name) => formatShare(rolledBack(result, name).value),
+        DECIDER_NAMES,
+        (result, name) => hasDeciderResult(result, name),
+        (result, name) => formatShare(estimateRollbackRate(result, name).value),
       ),
     ]);
   return [
     formatTableByNoise('Good releases: rolled back / ever held / seconds to promotion', good, (result) =>
       [
-        formatShare(rolledBack(result, 'ours').value),
-        formatShare(held(result).value),
-        promotion(result).toFixed(0),
+        formatShare(estimateRollbackRate(result, 'ours').value),
+        formatShare(estimateHoldRate(result).value),
+        computeMeanPromotionSeconds(result).toFixed(0),
       ].join(' / '),
     ),
     formatTableByNoise('phi and tolerance found in the past, or learnt by the end (means)', good, (result) => {
-      const { phi, tolerance } = calibration(result);
+      const { phi, tolerance } = computeMeanCalibration(result);
       return `${phi.toFixed(1)} / ${tolerance.toFixed(2)}`;
     }),
-    formatTableByDecider(INDEPENDENT),
+    formatTableByDecider(INDEPENDENT_NOISE),
     formatTableByDecider('incident of 8x'),
   ].join('\n');
 };
 
-export const badTables = (results: readonly Result[]): string => {
-  const bad = results.filter((result) => !isGood(result));
-  const independentResults = bad.filter(({ cell }) => cell.noise === INDEPENDENT);
+export const formatBadReleaseTables = (results: readonly CellResult[]): string => {
+  const bad = results.filter((result) => !isGoodReleaseResult(result));
+  const independentResults = bad.filter(({ cell }) => cell.noise === INDEPENDENT_NOISE);
   const fiveTimesResults = bad.filter(({ cell }) => cell.fault.name === '5x');
   return [
     formatTitledTable('Bad releases: failed requests of users, by decider (missed)', [
-      ['', 'N* offered', "Wald's floor", 'G2 limit', ...DECIDERS, 'our seconds', 'ever held'],
+      ['', 'N* offered', "Wald's floor", 'G2 limit', ...DECIDER_NAMES, 'our seconds', 'ever held'],
       ...TRAFFIC_LEVELS.flatMap(({ rate, base }) =>
-        FAULTS.flatMap(({ name }) =>
+        SIMULATED_FAULTS.flatMap(({ name }) =>
           independentResults
             .filter(
               ({ cell: { scenario, fault } }) =>
@@ -120,35 +128,35 @@ export const badTables = (results: readonly Result[]): string => {
       ),
     ]),
     formatTableByNoise('5x: failed requests of users / missed, by noise', fiveTimesResults, (result) => {
-      const { value } = harmed(result, 'ours');
-      return `${value.toFixed(1)} / ${formatShare(missed(result, 'ours').value)}`;
+      const { value } = estimateMeanHarm(result, 'ours');
+      return `${value.toFixed(1)} / ${formatShare(estimateMissRate(result, 'ours').value)}`;
     }),
     formatTableByNoise(
       '50 %: failed requests of users, by noise',
-      bad.filter(({ cell }) => cell.fault.name === HALF.name),
-      (result) => formatMeanCount(harmed(result, 'ours').value),
+      bad.filter(({ cell }) => cell.fault.name === HALF_FAILING_FAULT.name),
+      (result) => formatMeanCount(estimateMeanHarm(result, 'ours').value),
     ),
   ].join('\n');
 };
 
-const buildBadReleaseRow = (result: Result): readonly string[] => {
+const buildBadReleaseRow = (result: CellResult): readonly string[] => {
   const { scenario, fault } = result.cell;
-  const floor = floorOf(result).harmed;
-  const deciderColumns = DECIDERS.map((decider) => {
-    const { value } = harmed(result, decider);
+  const floor = computeCellWaldBound(result).harmed;
+  const deciderColumns = DECIDER_NAMES.map((decider) => {
+    const { value } = estimateMeanHarm(result, decider);
     const multipleText = decider === 'ours' ? `, ${(value / floor).toFixed(1)}x` : '';
-    const missRate = missed(result, decider).value;
+    const missRate = estimateMissRate(result, decider).value;
     return `${formatMeanCount(value)}${multipleText}${missRate === 0 ? '' : ` (${formatShare(missRate)})`}`;
   });
-  const seconds = reaction(result, 'ours');
+  const seconds = computeMeanRollbackSeconds(result, 'ours');
   return [
-    `${scenario.rate}/s, ${percent(scenario.base)}, ${fault.name}`,
-    `${formatMeanCount(offered(result))}x`,
+    `${scenario.rate}/s, ${formatBenchPercent(scenario.base)}, ${fault.name}`,
+    `${formatMeanCount(computeCanaryTrafficMultiple(result))}x`,
     floor.toFixed(1),
-    harmLimit(result).toFixed(1),
+    computeHarmLimit(result).toFixed(1),
     ...deciderColumns,
     seconds === null ? '' : seconds.toFixed(0),
-    formatShare(held(result).value),
+    formatShare(estimateHoldRate(result).value),
   ];
 };
 

@@ -7,7 +7,7 @@ const ERROR_PROBABILITY = 0.01;
  * Computes Wald's lower bound for any sequential test, even one that knows both error rates. Returns the mean number of
  * canary requests needed to distinguish `badRate` from `goodRate`, and how many of them fail.
  */
-export const waldFloor = (
+export const computeWaldLowerBound = (
   goodRate: number,
   badRate: number,
 ): { readonly requests: number; readonly harmed: number } => {

@@ -1,10 +1,10 @@
 import type { PodScrapeCounts } from '../../../src/analysis/overdispersion.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../src/model/sample.ts';
-import type { Random } from './random.ts';
+import type { SeededRandom } from './random.ts';
 
 /** The traffic and noise of a simulated application. Times are in seconds, and ratios from 0 to 1. */
-export interface Scenario {
+export interface SimulationScenario {
   /** The requests per second to both versions together. */
   readonly rate: number;
   /** The error rate of a good version. */
@@ -32,19 +32,19 @@ export interface Scenario {
   readonly told: number;
 }
 
-export const STABLE_PODS = 10;
-export const TICK = 5;
+export const SIMULATED_STABLE_PODS = 10;
+export const SIMULATED_POLL_SECONDS = 5;
 const HISTORY_SECONDS = 15 * 60;
 
-export const CALM: Omit<Scenario, 'rate' | 'base'> = {
+export const NOISELESS_SCENARIO: Omit<SimulationScenario, 'rate' | 'base'> = {
   clump: 1,
   incident: false,
   podSpread: 0,
   drift: 0,
   loss: 0,
   past: HISTORY_SECONDS,
-  look: TICK,
-  told: STABLE_PODS,
+  look: SIMULATED_POLL_SECONDS,
+  told: SIMULATED_STABLE_PODS,
 };
 
 const PLAN_SECONDS = 5 * 60;
@@ -52,53 +52,70 @@ const DRIFT_CORRELATION_SECONDS = 30;
 const INCIDENT = { seconds: 60, times: 8 };
 
 /** Each pod's error rate as a multiple of the mean. A pod keeps its factor throughout the history and the release. */
-export type Pods = readonly number[];
+export type PodErrorFactors = readonly number[];
 
-export const drawPods = (count: number, { podSpread }: Scenario, random: Random): Pods =>
+export const drawPodErrorFactors = (
+  count: number,
+  { podSpread }: SimulationScenario,
+  random: SeededRandom,
+): PodErrorFactors =>
   Array.from({ length: count }, () =>
     podSpread === 0 ? 1 : Math.exp(podSpread * random.normal() - podSpread ** 2 / 2),
   );
 
 /** Returns the number of canary pods that the action runs at this weight. */
-export const canaryPods = (weight: number): number => Math.max(1, Math.ceil(weight * STABLE_PODS - 1e-9));
+export const countSimulatedCanaryPods = (weight: number): number =>
+  Math.max(1, Math.ceil(weight * SIMULATED_STABLE_PODS - 1e-9));
 
 /** The request and failure counts of each version during one interval. */
-export interface Traffic {
+export interface SimulatedTraffic {
   readonly canary: RequestCounts;
   readonly stable: RequestCounts;
   /** The same counts per pod. Set only if the analysis learns the dispersion during the release. */
   readonly pods?: Readonly<Record<'canary' | 'stable', readonly PodScrapeCounts[]>>;
 }
 
-export interface World {
+export interface TrafficSimulator {
   /** Simulates `seconds` of traffic. `weight` is the canary's share of it, from 0 to 1. */
-  pass(seconds: number, weight: number): Traffic;
+  pass(seconds: number, weight: number): SimulatedTraffic;
 }
 
 /** Creates a simulator of both versions' traffic. `canaryBase` is the error rate of the new version. */
-export const createWorld = (scenario: Scenario, stable: Pods, canaryBase: number, random: Random): World => {
+export const createTrafficSimulator = (
+  scenario: SimulationScenario,
+  stable: PodErrorFactors,
+  canaryBase: number,
+  random: SeededRandom,
+): TrafficSimulator => {
   const incidentAt = random.uniform() * PLAN_SECONDS;
-  const canaryErrorFactor = createErrorFactorSampler(drawPods(STABLE_PODS, scenario, random), scenario, random);
+  const canaryErrorFactor = createErrorFactorSampler(
+    drawPodErrorFactors(SIMULATED_STABLE_PODS, scenario, random),
+    scenario,
+    random,
+  );
   const stableErrorFactor = createErrorFactorSampler(stable, scenario, random);
   let now = 0;
-  const simulateInterval = (seconds: number, weight: number): Traffic => {
+  const simulateInterval = (seconds: number, weight: number): SimulatedTraffic => {
     const incidentMultiplier = scenario.incident ? computeIncidentMultiplier(incidentAt, now, now + seconds) : 1;
     now += seconds;
     const requests = scenario.rate * seconds;
     const drawVersionCounts = (trafficShare: number, ratio: number): RequestCounts =>
       drawRequestCounts(requests * trafficShare, ratio * incidentMultiplier, scenario.clump, random);
     return {
-      canary: drawVersionCounts(weight, canaryBase * canaryErrorFactor(canaryPods(weight), seconds)),
-      stable: drawVersionCounts(1 - weight, scenario.base * stableErrorFactor(STABLE_PODS, seconds)),
+      canary: drawVersionCounts(weight, canaryBase * canaryErrorFactor(countSimulatedCanaryPods(weight), seconds)),
+      stable: drawVersionCounts(1 - weight, scenario.base * stableErrorFactor(SIMULATED_STABLE_PODS, seconds)),
     };
   };
   return {
     pass: (seconds, weight) => {
       if (scenario.drift === 0) return simulateInterval(seconds, weight);
-      let total: Traffic = { canary: ZERO_COUNTS, stable: ZERO_COUNTS };
-      for (let remainingSeconds = seconds; remainingSeconds > 0; remainingSeconds -= TICK) {
-        const increment = simulateInterval(Math.min(TICK, remainingSeconds), weight);
-        total = { canary: plus(total.canary, increment.canary), stable: plus(total.stable, increment.stable) };
+      let total: SimulatedTraffic = { canary: ZERO_COUNTS, stable: ZERO_COUNTS };
+      for (let remainingSeconds = seconds; remainingSeconds > 0; remainingSeconds -= SIMULATED_POLL_SECONDS) {
+        const increment = simulateInterval(Math.min(SIMULATED_POLL_SECONDS, remainingSeconds), weight);
+        total = {
+          canary: addSimulatedCounts(total.canary, increment.canary),
+          stable: addSimulatedCounts(total.stable, increment.stable),
+        };
       }
       return total;
     },
@@ -106,10 +123,15 @@ export const createWorld = (scenario: Scenario, stable: Pods, canaryBase: number
 };
 
 /** Creates a traffic simulator that also returns the counts of each pod. */
-export const createPodWorld = (scenario: Scenario, stable: Pods, canaryBase: number, random: Random): World => {
+export const createPerPodTrafficSimulator = (
+  scenario: SimulationScenario,
+  stable: PodErrorFactors,
+  canaryBase: number,
+  random: SeededRandom,
+): TrafficSimulator => {
   const { rate, base, clump, told, drift } = scenario;
   const incidentAt = random.uniform() * PLAN_SECONDS;
-  const factors = [...stable, ...drawPods(STABLE_PODS, scenario, random)];
+  const factors = [...stable, ...drawPodErrorFactors(SIMULATED_STABLE_PODS, scenario, random)];
   const names = factors.map((_, pod) => `pod-${pod}`);
   const advanceDrift = createDriftProcess(factors.length, drift, random);
   let now = 0;
@@ -135,26 +157,30 @@ export const createPodWorld = (scenario: Scenario, stable: Pods, canaryBase: num
           return { pod, at: now * 1000, requests, failures };
         });
       const canary = drawPodCounts(
-        STABLE_PODS,
-        Math.ceil((canaryPods(weight) * told) / STABLE_PODS),
+        SIMULATED_STABLE_PODS,
+        Math.ceil((countSimulatedCanaryPods(weight) * told) / SIMULATED_STABLE_PODS),
         weight,
         canaryBase,
       );
       const pods = { canary, stable: drawPodCounts(0, told, 1 - weight, base) };
-      return { canary: canary.reduce(plus, ZERO_COUNTS), stable: pods.stable.reduce(plus, ZERO_COUNTS), pods };
+      return {
+        canary: canary.reduce(addSimulatedCounts, ZERO_COUNTS),
+        stable: pods.stable.reduce(addSimulatedCounts, ZERO_COUNTS),
+        pods,
+      };
     },
   };
 };
 
 const ZERO_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 
-export const plus = (a: RequestCounts, b: RequestCounts): RequestCounts => ({
+export const addSimulatedCounts = (a: RequestCounts, b: RequestCounts): RequestCounts => ({
   requests: a.requests + b.requests,
   failures: a.failures + b.failures,
 });
 
 /** Requests arrive as a Poisson process and fail independently, so failures and successes are two Poisson streams. */
-const drawRequestCounts = (requests: number, ratio: number, clump: number, random: Random): RequestCounts => {
+const drawRequestCounts = (requests: number, ratio: number, clump: number, random: SeededRandom): RequestCounts => {
   const errorRate = Math.min(1, ratio);
   const failures = clump * random.poisson((requests * errorRate) / clump);
   return { failures, requests: failures + random.poisson(requests * (1 - errorRate)) };
@@ -172,7 +198,11 @@ type ErrorFactorSampler = (pods: number, seconds: number) => number;
  * Creates a function that returns a version's current error rate as a multiple of its mean. Pods differ, and drift as
  * autoregressive processes.
  */
-const createErrorFactorSampler = (pods: Pods, { podSpread, drift }: Scenario, random: Random): ErrorFactorSampler => {
+const createErrorFactorSampler = (
+  pods: PodErrorFactors,
+  { podSpread, drift }: SimulationScenario,
+  random: SeededRandom,
+): ErrorFactorSampler => {
   if (podSpread === 0 && drift === 0) return () => 1;
   const advanceDrift = createDriftProcess(pods.length, drift, random);
   return (count, seconds) => {
@@ -183,7 +213,7 @@ const createErrorFactorSampler = (pods: Pods, { podSpread, drift }: Scenario, ra
   };
 };
 
-const createDriftProcess = (pods: number, drift: number, random: Random): ((seconds: number) => Float64Array) => {
+const createDriftProcess = (pods: number, drift: number, random: SeededRandom): ((seconds: number) => Float64Array) => {
   const state = new Float64Array(pods);
   if (drift > 0) for (let pod = 0; pod < pods; pod += 1) state[pod] = drift * random.normal();
   return (seconds) => {
@@ -196,23 +226,35 @@ const createDriftProcess = (pods: number, drift: number, random: Random): ((seco
 };
 
 /** Generates stable's history before the release: each pod's counters at every poll interval, for up to 15 minutes. */
-export const drawHistory = (metric: string, scenario: Scenario, stable: Pods, random: Random): Sample => {
+export const drawStableHistory = (
+  metric: string,
+  scenario: SimulationScenario,
+  stable: PodErrorFactors,
+  random: SeededRandom,
+): Sample => {
   const incidentAt = random.uniform() * (HISTORY_SECONDS - INCIDENT.seconds);
   const advanceDrift = createDriftProcess(stable.length, scenario.drift, random);
   const requests: [number, number][][] = stable.map(() => [[0, 0]]);
   const failures: [number, number][][] = stable.map(() => [[0, 0]]);
   const sums = stable.map(() => ({ requests: 0, failures: 0 }));
-  for (let now = 0; now < scenario.past; now += TICK) {
-    const incidentMultiplier = scenario.incident ? computeIncidentMultiplier(incidentAt, now, now + TICK) : 1;
-    const drifted = advanceDrift(TICK);
+  for (let now = 0; now < scenario.past; now += SIMULATED_POLL_SECONDS) {
+    const incidentMultiplier = scenario.incident
+      ? computeIncidentMultiplier(incidentAt, now, now + SIMULATED_POLL_SECONDS)
+      : 1;
+    const drifted = advanceDrift(SIMULATED_POLL_SECONDS);
     stable.forEach((factor, pod) => {
       const ratio =
         scenario.base * factor * incidentMultiplier * Math.exp((drifted[pod] ?? 0) - scenario.drift ** 2 / 2);
-      const increment = drawRequestCounts((scenario.rate / stable.length) * TICK, ratio, scenario.clump, random);
-      const sum = plus(sums[pod] ?? ZERO_COUNTS, increment);
+      const increment = drawRequestCounts(
+        (scenario.rate / stable.length) * SIMULATED_POLL_SECONDS,
+        ratio,
+        scenario.clump,
+        random,
+      );
+      const sum = addSimulatedCounts(sums[pod] ?? ZERO_COUNTS, increment);
       sums[pod] = sum;
-      requests[pod]?.push([(now + TICK) * 1000, sum.requests]);
-      failures[pod]?.push([(now + TICK) * 1000, sum.failures]);
+      requests[pod]?.push([(now + SIMULATED_POLL_SECONDS) * 1000, sum.requests]);
+      failures[pod]?.push([(now + SIMULATED_POLL_SECONDS) * 1000, sum.failures]);
     });
   }
   const toSeries = (points: [number, number][], pod: number): Series => ({

@@ -6,9 +6,9 @@ import { buildFormPostRequest, findXmlElementText } from '../../../src/providers
 import { createAuthenticators } from '../../../src/providers/auth/index.ts';
 import { signAwsRequest } from '../../../src/providers/auth/sigv4.ts';
 import { createHttpClient } from '../../../src/system/http/http.ts';
-import { MOTO_VERSION, type Moto, startMoto } from '../../e2e/stack/moto.ts';
-import { jwtOf, oidcVariables, ROLE, SUBJECT } from '../../sandbox/clouds.ts';
-import { startServer } from '../../unit/system/http/server.ts';
+import { MOTO_VERSION, type MotoServer, startMoto } from '../../e2e/stack/moto.ts';
+import { AWS_ROLE_ARN, buildJwt, buildOidcEnv, OIDC_SUBJECT } from '../../sandbox/clouds.ts';
+import { startTestHttpServer } from '../../unit/system/http/server.ts';
 
 // Checks AWS authentication against independent implementations: botocore signs the same requests, and moto mocks STS.
 
@@ -44,7 +44,7 @@ const anySigningCase = fc.record({
   time: fc.constant('20260301T100000Z'),
 });
 
-const compareSignaturesWithBotocore = ({ python }: Moto): void => {
+const compareSignaturesWithBotocore = ({ python }: MotoServer): void => {
   const cases = fc.sample(anySigningCase, { numRuns: 2_000, seed: SEED });
   const output = execFileSync(python, [join(import.meta.dirname, 'sign.py')], { input: JSON.stringify(cases) });
   const botocoreSignatures: readonly string[] = JSON.parse(String(output));
@@ -74,7 +74,7 @@ const postForm = async (http: Http, url: string, fields: StringMap): Promise<str
   return response.kind === 'answer' ? `${response.status} ${response.body}` : response.message;
 };
 
-const createAwsJob = ({ url }: Moto, service: string, role: string | null, environment: StringMap) => {
+const createAwsJob = ({ url }: MotoServer, service: string, role: string | null, environment: StringMap) => {
   const time = { ahead: 0 };
   const masked: string[] = [];
   const clock = { now: () => Date.now() + time.ahead };
@@ -90,7 +90,7 @@ const createAwsJob = ({ url }: Moto, service: string, role: string | null, envir
   return { time, masked, logins, ask: (fields: StringMap) => postForm(http, url, fields) };
 };
 
-const createIamRole = async (moto: Moto): Promise<void> => {
+const createIamRole = async (moto: MotoServer): Promise<void> => {
   const { ask } = createAwsJob(moto, 'iam', null, { AWS_ACCESS_KEY_ID: 'made-up', AWS_SECRET_ACCESS_KEY: 'made-up' });
   const policy = JSON.stringify({
     Version: '2012-10-17',
@@ -104,7 +104,7 @@ const createIamRole = async (moto: Moto): Promise<void> => {
  * Turns on moto's signature checks for one call. moto checks either all requests or none, and the OIDC login request is
  * unsigned.
  */
-const runWithSignatureChecks = async ({ url }: Moto, sendRequest: () => Promise<string>): Promise<string> => {
+const runWithSignatureChecks = async ({ url }: MotoServer, sendRequest: () => Promise<string>): Promise<string> => {
   await fetch(`${url}/moto-api/reset-auth`, { method: 'POST', body: '0' });
   const response = await sendRequest();
   await fetch(`${url}/moto-api/reset-auth`, { method: 'POST', body: 'inf' });
@@ -113,8 +113,8 @@ const runWithSignatureChecks = async ({ url }: Moto, sendRequest: () => Promise<
 
 const GET_CALLER_IDENTITY = { Action: 'GetCallerIdentity', Version: '2011-06-15' };
 
-const verifyOidcLogin = async (moto: Moto, oidc: StringMap): Promise<void> => {
-  const job = createAwsJob(moto, 'sts', ROLE, oidc);
+const verifyOidcLogin = async (moto: MotoServer, oidc: StringMap): Promise<void> => {
+  const job = createAwsJob(moto, 'sts', AWS_ROLE_ARN, oidc);
   for (const hours of [0, 1, 5]) {
     job.time.ahead = hours * 3_600_000;
     const maskedBefore = job.masked.length;
@@ -143,13 +143,13 @@ const verifyOidcLogin = async (moto: Moto, oidc: StringMap): Promise<void> => {
 };
 
 const moto = await startMoto();
-const runner = await startServer((_request, response) =>
-  response.end(JSON.stringify({ value: jwtOf({ sub: SUBJECT }) })),
+const runner = await startTestHttpServer((_request, response) =>
+  response.end(JSON.stringify({ value: buildJwt({ sub: OIDC_SUBJECT }) })),
 );
 try {
   compareSignaturesWithBotocore(moto);
   await createIamRole(moto);
-  await verifyOidcLogin(moto, oidcVariables(runner.origin));
+  await verifyOidcLogin(moto, buildOidcEnv(runner.origin));
 } finally {
   await Promise.all([moto.stop(), runner.close()]);
 }

@@ -3,16 +3,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { play } from '../../sandbox/app/release.ts';
-import { SCENARIOS, VARIANTS } from '../../sandbox/app/scenarios.ts';
-import { startVirtual } from '../../sandbox/virtual/index.ts';
+import { runAppScenario } from '../../sandbox/app/release.ts';
+import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../../sandbox/app/scenarios.ts';
+import { startVirtualTime } from '../../sandbox/virtual/index.ts';
 
-export interface Task {
+export interface BenchReleaseTask {
   readonly scenario: string;
   readonly seed: number;
 }
 
-export interface Outcome extends Task {
+export interface BenchReleaseOutcome extends BenchReleaseTask {
   readonly status: string;
   readonly reasonCode: string;
   readonly reason: string;
@@ -37,17 +37,26 @@ const loadEntryPoint = async (file: string, name: string): Promise<EntryPoint> =
 };
 const runAction = await loadEntryPoint('program', 'runAction');
 const startActionProcess = await loadEntryPoint('start', 'startActionProcess');
-const virtual = await startVirtual(() => runAction(startActionProcess()));
+const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 
-process.on('message', async (task: Task) => {
-  const scenario = [...SCENARIOS, ...VARIANTS].find(({ name }) => name === task.scenario);
+process.on('message', async (task: BenchReleaseTask) => {
+  const scenario = [...APP_SCENARIOS, ...EXPORTER_SCENARIOS].find(({ name }) => name === task.scenario);
   if (scenario === undefined) throw new Error(`no scenario ${task.scenario}`);
   await virtual.restart(task.seed);
-  const { run, seconds, harmed } = await virtual.during(() => play(scenario, task.seed));
+  const { run, seconds, harmed } = await virtual.during(() => runAppScenario(scenario, task.seed));
   if (run.outputs['result'] === undefined) throw new Error(`${task.scenario}, seed ${task.seed}:\n${run.stdout}`);
   const { status, reasonCode, reason, steps } = JSON.parse(run.outputs['result']);
   const weight = steps.at(-1)?.weight ?? 0;
-  const outcome: Outcome = { ...task, status, reasonCode, reason, weight, seconds, harmed, summary: run.summary };
+  const outcome: BenchReleaseOutcome = {
+    ...task,
+    status,
+    reasonCode,
+    reason,
+    weight,
+    seconds,
+    harmed,
+    summary: run.summary,
+  };
   process.send?.(outcome);
 });
 process.on('disconnect', () => process.exit());

@@ -1,21 +1,21 @@
-import { at, textAt } from '../../e2e/harness/json.ts';
-import { imageOf, service } from '../../e2e/harness/objects.ts';
-import { type Context, openShop } from '../../e2e/harness/shop.ts';
+import { getStringAtPath, getValueAtPath } from '../../e2e/harness/json.ts';
+import { buildHttpService, buildImageRef } from '../../e2e/harness/objects.ts';
+import { deployShop, type SuiteContext } from '../../e2e/harness/shop.ts';
 import { PROMETHEUS_URL } from '../../e2e/stack/settings.ts';
 import {
-  type Analysed,
-  APP,
-  appIn,
-  applyAll,
-  COURSE,
+  applyObjectsServerSide,
+  buildContenderDeployment,
+  CONTENDER_APP_NAME,
+  CONTENDER_PLAN,
   type Contender,
-  setImage,
-  type Verdict,
-  within,
+  type ContenderOutcome,
+  type ContenderVerdict,
+  patchWorkloadImage,
+  pollUntilNonNull,
 } from './contender.ts';
 
 const buildRolloutApiPath = (namespace: string): string =>
-  `/apis/argoproj.io/v1alpha1/namespaces/${namespace}/rollouts/${APP}`;
+  `/apis/argoproj.io/v1alpha1/namespaces/${namespace}/rollouts/${CONTENDER_APP_NAME}`;
 
 /**
  * Uses the same metric, window and threshold as Flagger. An empty result passes, or a healthy release would be aborted
@@ -24,7 +24,7 @@ const buildRolloutApiPath = (namespace: string): string =>
 const buildAnalysisTemplate = (namespace: string, intervalSeconds: number): object => {
   const pods = `namespace="${namespace}",pod_template_hash="{{args.hash}}"`;
   const buildRateQuery = (extraMatcher: string): string =>
-    `sum(rate(http_requests_total{${pods}${extraMatcher}}[${COURSE.stepSeconds}s]))`;
+    `sum(rate(http_requests_total{${pods}${extraMatcher}}[${CONTENDER_PLAN.stepSeconds}s]))`;
   return {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'AnalysisTemplate',
@@ -36,7 +36,7 @@ const buildAnalysisTemplate = (namespace: string, intervalSeconds: number): obje
           name: 'success',
           interval: `${intervalSeconds}s`,
           failureLimit: 0,
-          successCondition: `len(result) == 0 || isNaN(result[0]) || result[0] >= ${COURSE.leastSuccessPercent / 100}`,
+          successCondition: `len(result) == 0 || isNaN(result[0]) || result[0] >= ${CONTENDER_PLAN.leastSuccessPercent / 100}`,
           provider: {
             prometheus: { address: PROMETHEUS_URL, query: `${buildRateQuery(',code!~"5.."')} / ${buildRateQuery('')}` },
           },
@@ -47,7 +47,7 @@ const buildAnalysisTemplate = (namespace: string, intervalSeconds: number): obje
 };
 
 const buildArgoRollout = (namespace: string): object => {
-  const app = appIn(namespace);
+  const app = buildContenderDeployment(namespace);
   return {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'Rollout',
@@ -56,16 +56,16 @@ const buildArgoRollout = (namespace: string): object => {
       ...(app.spec as object),
       strategy: {
         canary: {
-          stableService: APP,
-          canaryService: `${APP}-canary`,
-          trafficRouting: { traefik: { weightedTraefikServiceName: APP } },
+          stableService: CONTENDER_APP_NAME,
+          canaryService: `${CONTENDER_APP_NAME}-canary`,
+          trafficRouting: { traefik: { weightedTraefikServiceName: CONTENDER_APP_NAME } },
           analysis: {
             templates: [{ templateName: 'success' }],
             args: [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' } }],
           },
-          steps: COURSE.weights.flatMap((setWeight) => [
+          steps: CONTENDER_PLAN.weights.flatMap((setWeight) => [
             { setWeight },
-            { pause: { duration: `${COURSE.stepSeconds}s` } },
+            { pause: { duration: `${CONTENDER_PLAN.stepSeconds}s` } },
           ]),
         },
       },
@@ -81,12 +81,12 @@ const buildTraefikRouteObjects = (namespace: string): readonly object[] => [
   {
     apiVersion: 'traefik.io/v1alpha1',
     kind: 'TraefikService',
-    metadata: { name: APP, namespace },
+    metadata: { name: CONTENDER_APP_NAME, namespace },
     spec: {
       weighted: {
         services: [
-          { name: APP, port: 80, weight: 100 },
-          { name: `${APP}-canary`, port: 80, weight: 0 },
+          { name: CONTENDER_APP_NAME, port: 80, weight: 100 },
+          { name: `${CONTENDER_APP_NAME}-canary`, port: 80, weight: 0 },
         ],
       },
     },
@@ -94,14 +94,14 @@ const buildTraefikRouteObjects = (namespace: string): readonly object[] => [
   {
     apiVersion: 'traefik.io/v1alpha1',
     kind: 'IngressRoute',
-    metadata: { name: APP, namespace },
+    metadata: { name: CONTENDER_APP_NAME, namespace },
     spec: {
       entryPoints: ['web'],
       routes: [
         {
           kind: 'Rule',
           match: `Host(\`${namespace}.example\`)`,
-          services: [{ kind: 'TraefikService', name: APP }],
+          services: [{ kind: 'TraefikService', name: CONTENDER_APP_NAME }],
         },
       ],
     },
@@ -109,37 +109,43 @@ const buildTraefikRouteObjects = (namespace: string): readonly object[] => [
 ];
 
 const isRolloutHealthy = (rollout: unknown): boolean =>
-  textAt(rollout, 'status', 'phase') === 'Healthy' &&
-  textAt(rollout, 'status', 'stableRS') === textAt(rollout, 'status', 'currentPodHash');
+  getStringAtPath(rollout, 'status', 'phase') === 'Healthy' &&
+  getStringAtPath(rollout, 'status', 'stableRS') === getStringAtPath(rollout, 'status', 'currentPodHash');
 
-const readRolloutVerdict = (rollout: unknown): Verdict | null => {
-  if (at(rollout, 'status', 'abort') === true) return 'rolled-back';
+const readRolloutVerdict = (rollout: unknown): ContenderVerdict | null => {
+  if (getValueAtPath(rollout, 'status', 'abort') === true) return 'rolled-back';
   return isRolloutHealthy(rollout) ? 'promoted' : null;
 };
 
-const releaseWithArgo = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
+const releaseWithArgo = async (
+  context: SuiteContext,
+  namespace: string,
+  version: string,
+): Promise<ContenderOutcome> => {
   const path = buildRolloutApiPath(namespace);
-  const previousPodHash = textAt(await context.kube.get(path), 'status', 'currentPodHash');
-  await setImage(context, path, imageOf(APP, version));
-  const verdict = await within(COURSE.longestMs, async () => {
+  const previousPodHash = getStringAtPath(await context.kube.get(path), 'status', 'currentPodHash');
+  await patchWorkloadImage(context, path, buildImageRef(CONTENDER_APP_NAME, version));
+  const verdict = await pollUntilNonNull(CONTENDER_PLAN.longestMs, async () => {
     const rollout = await context.kube.get(path);
-    return textAt(rollout, 'status', 'currentPodHash') === previousPodHash ? null : readRolloutVerdict(rollout);
+    return getStringAtPath(rollout, 'status', 'currentPodHash') === previousPodHash
+      ? null
+      : readRolloutVerdict(rollout);
   });
-  const reason = textAt(await context.kube.get(path), 'status', 'message');
+  const reason = getStringAtPath(await context.kube.get(path), 'status', 'message');
   return { verdict: verdict ?? 'no verdict', reason };
 };
 
 /** Creates the Argo Rollouts contender, whose background analysis aborts at the first failed measurement. */
-export const argo = (intervalSeconds: number): Contender => ({
+export const createArgoContender = (intervalSeconds: number): Contender => ({
   name: `Argo Rollouts 1.9.1, failureLimit 0, ${intervalSeconds} s`,
   key: `argo-${intervalSeconds}`,
   install: async (context, namespace) => {
-    const selector = { app: APP };
-    const shop = await openShop(context, namespace, [
-      service(namespace, APP, selector),
-      service(namespace, `${APP}-canary`, selector),
+    const selector = { app: CONTENDER_APP_NAME };
+    const shop = await deployShop(context, namespace, [
+      buildHttpService(namespace, CONTENDER_APP_NAME, selector),
+      buildHttpService(namespace, `${CONTENDER_APP_NAME}-canary`, selector),
     ]);
-    await applyAll(context, [
+    await applyObjectsServerSide(context, [
       buildAnalysisTemplate(namespace, intervalSeconds),
       buildArgoRollout(namespace),
       ...buildTraefikRouteObjects(namespace),

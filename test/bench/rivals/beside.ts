@@ -1,6 +1,6 @@
-import { kubeconfigOf } from '../../e2e/harness/shop.ts';
+import { issueAccountKubeconfig } from '../../e2e/harness/shop.ts';
 import type { Contender } from './contender.ts';
-import { release } from './ours.ts';
+import { releaseWithAction } from './ours.ts';
 
 /** The step inputs are cleared, because Flagger or Argo Rollouts controls the steps. */
 const NO_STEP_INPUTS = { weights: '', interval: '', drain: '' };
@@ -9,12 +9,12 @@ const NO_STEP_INPUTS = { weights: '', interval: '', drain: '' };
  * Wraps Flagger or Argo Rollouts so that the action starts each release and analyses it too. The controller's own
  * objects and checks stay unchanged.
  */
-export const withOurJudge = (rival: Contender): Contender => ({
+export const withActionAnalysis = (rival: Contender): Contender => ({
   name: `${rival.name}, our judge beside it`,
   key: `${rival.key}-judged`,
   install: async (context, namespace) => {
     const { host } = await rival.install(context, namespace);
-    const shop = { namespace, host, user: '', kubeconfig: await kubeconfigOf(context, namespace, 'release') };
-    return { host, release: (version) => release(context, shop, version, NO_STEP_INPUTS) };
+    const shop = { namespace, host, user: '', kubeconfig: await issueAccountKubeconfig(context, namespace, 'release') };
+    return { host, release: (version) => releaseWithAction(context, shop, version, NO_STEP_INPUTS) };
   },
 });

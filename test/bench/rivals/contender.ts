@@ -1,17 +1,17 @@
 import type { KubeObject } from '../../e2e/harness/json.ts';
-import { deployment } from '../../e2e/harness/objects.ts';
-import type { Context } from '../../e2e/harness/shop.ts';
-import type { Sender } from '../../e2e/stack/senders.ts';
+import { buildAppDeployment } from '../../e2e/harness/objects.ts';
+import type { SuiteContext } from '../../e2e/harness/shop.ts';
+import type { RequestSender } from '../../e2e/stack/senders.ts';
 import { PORT } from '../../e2e/stack/settings.ts';
-import type { Plane } from '../../e2e/suites/routers/case.ts';
+import type { RouterDataPlane } from '../../e2e/suites/routers/case.ts';
 
-export const APP = 'checkout';
-export const RPS = 100;
+export const CONTENDER_APP_NAME = 'checkout';
+export const CONTENDER_RPS = 100;
 /** The error rate of both versions. A bad release fails more often than this. */
 const BASE_ERROR_RATE = '0.005';
 
 /** The steps and threshold that every contender uses. */
-export const COURSE = {
+export const CONTENDER_PLAN = {
   /** The canary weights, in percent. */
   weights: [5, 10, 20, 50, 80],
   stepSeconds: 10,
@@ -22,31 +22,31 @@ export const COURSE = {
 } as const;
 
 /** Builds the Deployment of the version that serves before the first release. */
-export const appIn = (namespace: string): KubeObject =>
-  deployment({
+export const buildContenderDeployment = (namespace: string): KubeObject =>
+  buildAppDeployment({
     namespace,
-    name: APP,
+    name: CONTENDER_APP_NAME,
     version: '1.0',
     podAnnotations: { 'farm/error-rate': BASE_ERROR_RATE, 'prometheus.io/port': String(PORT.farmMetrics) },
   });
 
 /** `no verdict` means that the release was neither promoted nor rolled back within its timeout. */
-export type Verdict = 'promoted' | 'rolled-back' | 'no verdict';
+export type ContenderVerdict = 'promoted' | 'rolled-back' | 'no verdict';
 
-export interface Analysed {
-  readonly verdict: Verdict;
+export interface ContenderOutcome {
+  readonly verdict: ContenderVerdict;
   /** The reason for the verdict, if the contender reports one. */
   readonly reason: string;
 }
 
 /** An app in its own namespace, which one contender releases while it receives traffic. */
-export interface Installed {
+export interface InstalledContenderApp {
   /** The Host header of the app's traffic. */
   readonly host: string;
   /** Sends the app's traffic. Unset if the traffic goes through Traefik. */
-  readonly sender?: Sender;
+  readonly sender?: RequestSender;
   /** Releases the version with this tag and waits for the verdict. */
-  release(version: string): Promise<Analysed>;
+  release(version: string): Promise<ContenderOutcome>;
 }
 
 /** A tool that the benchmark compares: Flagger, Argo Rollouts or a configuration of this action. */
@@ -54,24 +54,24 @@ export interface Contender {
   readonly name: string;
   readonly key: string;
   /** The data plane that the contender's route needs in addition to Traefik, if any. */
-  readonly plane?: Plane;
+  readonly plane?: RouterDataPlane;
   /** Deploys the app in a new namespace, and resolves when it can receive traffic. */
-  install(context: Context, namespace: string): Promise<Installed>;
+  install(context: SuiteContext, namespace: string): Promise<InstalledContenderApp>;
 }
 
 /** Builds a JSON Patch that sets the image of a Deployment's or Rollout's first container. */
-export const imagePatch = (image: string): readonly object[] => [
+export const buildFirstImagePatch = (image: string): readonly object[] => [
   { op: 'replace', path: '/spec/template/spec/containers/0/image', value: image },
 ];
 
 /** Sets the image of the workload at this API path. Throws if the API server rejects the patch. */
-export const setImage = async ({ kube }: Context, path: string, image: string): Promise<void> => {
-  const { status } = await kube.call('PATCH', path, [...imagePatch(image)], 'application/json-patch+json');
+export const patchWorkloadImage = async ({ kube }: SuiteContext, path: string, image: string): Promise<void> => {
+  const { status } = await kube.call('PATCH', path, [...buildFirstImagePatch(image)], 'application/json-patch+json');
   if (status !== 200) throw new Error(`${path}: the image was not changed (${status})`);
 };
 
 /** Polls every 200 ms and returns the first result that is not null. Returns null on timeout. */
-export const within = async <T>(timeoutMs: number, poll: () => Promise<T | null>): Promise<T | null> => {
+export const pollUntilNonNull = async <T>(timeoutMs: number, poll: () => Promise<T | null>): Promise<T | null> => {
   const deadline = Date.now() + timeoutMs;
   while (Date.now() < deadline) {
     const result = await poll();
@@ -81,7 +81,7 @@ export const within = async <T>(timeoutMs: number, poll: () => Promise<T | null>
   return null;
 };
 
-export const applyAll = async ({ stack }: Context, objects: readonly object[]): Promise<void> => {
+export const applyObjectsServerSide = async ({ stack }: SuiteContext, objects: readonly object[]): Promise<void> => {
   const list = { apiVersion: 'v1', kind: 'List', items: objects };
   await stack.kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(list));
 };

@@ -1,17 +1,17 @@
-import { textAt } from '../../e2e/harness/json.ts';
-import { paths } from '../../e2e/harness/kube.ts';
-import { imageOf } from '../../e2e/harness/objects.ts';
-import { type Context, openShop } from '../../e2e/harness/shop.ts';
+import { getStringAtPath } from '../../e2e/harness/json.ts';
+import { apiPaths } from '../../e2e/harness/kube.ts';
+import { buildImageRef } from '../../e2e/harness/objects.ts';
+import { deployShop, type SuiteContext } from '../../e2e/harness/shop.ts';
 import {
-  type Analysed,
-  APP,
-  appIn,
-  applyAll,
-  COURSE,
+  applyObjectsServerSide,
+  buildContenderDeployment,
+  CONTENDER_APP_NAME,
+  CONTENDER_PLAN,
   type Contender,
-  setImage,
-  type Verdict,
-  within,
+  type ContenderOutcome,
+  type ContenderVerdict,
+  patchWorkloadImage,
+  pollUntilNonNull,
 } from './contender.ts';
 
 /**
@@ -21,10 +21,10 @@ import {
 const buildFlaggerCanary = (namespace: string): object => ({
   apiVersion: 'flagger.app/v1beta1',
   kind: 'Canary',
-  metadata: { name: APP, namespace },
+  metadata: { name: CONTENDER_APP_NAME, namespace },
   spec: {
     provider: 'gatewayapi:v1',
-    targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP },
+    targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: CONTENDER_APP_NAME },
     progressDeadlineSeconds: 60,
     service: {
       port: 80,
@@ -33,42 +33,57 @@ const buildFlaggerCanary = (namespace: string): object => ({
       gatewayRefs: [{ name: 'canary-gateway', namespace: 'default' }],
     },
     analysis: {
-      interval: `${COURSE.stepSeconds}s`,
+      interval: `${CONTENDER_PLAN.stepSeconds}s`,
       threshold: 1,
-      stepWeights: [...COURSE.weights],
+      stepWeights: [...CONTENDER_PLAN.weights],
       metrics: [
         {
           name: 'request-success-rate',
-          interval: `${COURSE.stepSeconds}s`,
-          thresholdRange: { min: COURSE.leastSuccessPercent },
+          interval: `${CONTENDER_PLAN.stepSeconds}s`,
+          thresholdRange: { min: CONTENDER_PLAN.leastSuccessPercent },
         },
       ],
     },
   },
 });
 
-const VERDICT_BY_PHASE: Readonly<Record<string, Verdict>> = { Succeeded: 'promoted', Failed: 'rolled-back' };
+const VERDICT_BY_PHASE: Readonly<Record<string, ContenderVerdict>> = { Succeeded: 'promoted', Failed: 'rolled-back' };
 
-const readCanaryPhase = async ({ kube }: Context, namespace: string): Promise<string> =>
-  textAt(await kube.get(`/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${APP}`), 'status', 'phase');
+const readCanaryPhase = async ({ kube }: SuiteContext, namespace: string): Promise<string> =>
+  getStringAtPath(
+    await kube.get(`/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${CONTENDER_APP_NAME}`),
+    'status',
+    'phase',
+  );
 
-const releaseWithFlagger = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
-  await setImage(context, `${paths.deployments(namespace)}/${APP}`, imageOf(APP, version));
+const releaseWithFlagger = async (
+  context: SuiteContext,
+  namespace: string,
+  version: string,
+): Promise<ContenderOutcome> => {
+  await patchWorkloadImage(
+    context,
+    `${apiPaths.deployments(namespace)}/${CONTENDER_APP_NAME}`,
+    buildImageRef(CONTENDER_APP_NAME, version),
+  );
   const readPhase = (): Promise<string> => readCanaryPhase(context, namespace);
   // The Canary keeps the previous release's phase until Flagger notices the new image.
-  const started = await within(60_000, async () => ((await readPhase()) === 'Progressing' ? true : null));
+  const started = await pollUntilNonNull(60_000, async () => ((await readPhase()) === 'Progressing' ? true : null));
   if (started === null) return { verdict: 'no verdict', reason: 'it did not notice the release' };
-  const verdict = await within(COURSE.longestMs, async () => VERDICT_BY_PHASE[await readPhase()] ?? null);
+  const verdict = await pollUntilNonNull(
+    CONTENDER_PLAN.longestMs,
+    async () => VERDICT_BY_PHASE[await readPhase()] ?? null,
+  );
   return { verdict: verdict ?? 'no verdict', reason: verdict === null ? `still ${await readPhase()}` : '' };
 };
 
-export const flagger: Contender = {
+export const flaggerContender: Contender = {
   name: 'Flagger 1.44.0, threshold 1, 10 s',
   key: 'flagger',
   install: async (context, namespace) => {
-    const app = appIn(namespace);
-    const shop = await openShop(context, namespace, [app]);
-    await applyAll(context, [buildFlaggerCanary(namespace)]);
+    const app = buildContenderDeployment(namespace);
+    const shop = await deployShop(context, namespace, [app]);
+    await applyObjectsServerSide(context, [buildFlaggerCanary(namespace)]);
     const isReady = async (): Promise<boolean> => (await readCanaryPhase(context, namespace)) === 'Initialized';
     await context.kube.until(`Flagger to take over ${namespace}`, isReady, 120_000);
     return { host: shop.host, release: (version) => releaseWithFlagger(context, namespace, version) };

@@ -13,7 +13,7 @@ const readCpuTicks = (): { readonly busy: number; readonly all: number } => {
 };
 
 /** Starts measuring the whole machine's CPU load. The returned function describes the load since then. */
-export const watchMachine = (): (() => string) => {
+export const startCpuLoadMeasurement = (): (() => string) => {
   const from = readCpuTicks();
   return () => {
     const to = readCpuTicks();

@@ -1,26 +1,26 @@
-import { median } from '../../e2e/harness/statistics.ts';
-import { aligned } from '../../e2e/harness/table.ts';
-import type { Analysed, Contender } from './contender.ts';
-import type { ObjectCache } from './users.ts';
+import { computeSampleMedian } from '../../e2e/harness/statistics.ts';
+import { formatAlignedTable } from '../../e2e/harness/table.ts';
+import type { Contender, ContenderOutcome } from './contender.ts';
+import type { VersionResponseStats } from './users.ts';
 
 /** A kind of version that the benchmark releases: one of two bad versions, or a good one. */
-export interface Kind {
+export interface BenchReleaseKind {
   readonly key: 'fifty' | 'five' | 'good';
   readonly what: string;
   /** The suffix of the image tag that makes the version fail. */
   readonly tag: string;
 }
 
-export const KINDS: readonly Kind[] = [
+export const BENCH_RELEASE_KINDS: readonly BenchReleaseKind[] = [
   { key: 'fifty', what: 'fails 50 % more', tag: '-bad50' },
   { key: 'five', what: 'fails 5 % more', tag: '-bad5' },
   { key: 'good', what: 'as good as stable', tag: '' },
 ];
 
 /** The result of one release by one contender. */
-export interface Result extends Analysed, ObjectCache {
+export interface ContenderResult extends ContenderOutcome, VersionResponseStats {
   readonly contender: Contender;
-  readonly kind: Kind;
+  readonly kind: BenchReleaseKind;
   /** The number of requests that no pod answered during the release. */
   readonly lost: number;
 }
@@ -29,7 +29,7 @@ export interface Result extends Analysed, ObjectCache {
  * Counts the canary's failed requests plus all unanswered requests, whatever their cause. Stable's own failures are not
  * counted.
  */
-export const harmOf = ({ failed, lost }: Result): number => failed + lost;
+export const countHarmedRequests = ({ failed, lost }: ContenderResult): number => failed + lost;
 
 const computeMean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
@@ -37,18 +37,18 @@ const computeMean = (values: readonly number[]): number =>
 const formatMeanAndRange = (values: readonly number[], unit: string, digits: number): string =>
   values.length === 0
     ? ''
-    : `${computeMean(values).toFixed(digits)}${unit} (median ${median(values).toFixed(digits)}, ` +
+    : `${computeMean(values).toFixed(digits)}${unit} (median ${computeSampleMedian(values).toFixed(digits)}, ` +
       `${Math.min(...values).toFixed(digits)} to ${Math.max(...values).toFixed(digits)})`;
 
 const VERDICTS = ['rolled-back', 'promoted', 'no verdict'] as const;
 
-const formatVerdictCounts = (results: readonly Result[]): string =>
+const formatVerdictCounts = (results: readonly ContenderResult[]): string =>
   VERDICTS.map((verdict) => ({ verdict, count: results.filter((result) => result.verdict === verdict).length }))
     .filter(({ count }) => count > 0)
     .map(({ verdict, count }) => `${count} ${verdict}`)
     .join(', ');
 
-export const lineOf = (result: Result): string =>
+export const formatContenderResult = (result: ContenderResult): string =>
   [
     `${result.contender.name}: ${result.verdict}`,
     `${result.failed} of ${result.answers} canary answers failed`,
@@ -66,10 +66,10 @@ const TABLE_HEADER = [
   'answered by no pod, all runs',
 ];
 
-const buildResultRow = (kind: Kind, contenderResults: readonly Result[]): readonly string[] => {
+const buildResultRow = (kind: BenchReleaseKind, contenderResults: readonly ContenderResult[]): readonly string[] => {
   const rolledBack = contenderResults.filter(({ verdict }) => verdict === 'rolled-back');
   const seconds = rolledBack.map(({ exposedMs }) => exposedMs / 1000);
-  const harm = kind.key === 'good' ? [] : contenderResults.map(harmOf);
+  const harm = kind.key === 'good' ? [] : contenderResults.map(countHarmedRequests);
   const lost = contenderResults.reduce((sum, result) => sum + result.lost, 0);
   const name = contenderResults[0]?.contender.name ?? '';
   return [
@@ -83,26 +83,30 @@ const buildResultRow = (kind: Kind, contenderResults: readonly Result[]): readon
 };
 
 /** Formats a table with one row for each kind of release and contender that has a result. */
-export const tableOf = (results: readonly Result[]): string => {
+export const formatContenderTable = (results: readonly ContenderResult[]): string => {
   const contenders = [...new Set(results.map(({ contender }) => contender))];
-  const rows = KINDS.flatMap((kind) =>
+  const rows = BENCH_RELEASE_KINDS.flatMap((kind) =>
     contenders
       .map((contender) => results.filter((result) => result.kind === kind && result.contender === contender))
       .filter((contenderResults) => contenderResults.length > 0)
       .map((contenderResults) => buildResultRow(kind, contenderResults)),
   );
-  return aligned([TABLE_HEADER, ...rows]);
+  return formatAlignedTable([TABLE_HEADER, ...rows]);
 };
 
-const selectResults = (results: readonly Result[], kind: Kind['key'], contender: string): readonly Result[] =>
+const selectResults = (
+  results: readonly ContenderResult[],
+  kind: BenchReleaseKind['key'],
+  contender: string,
+): readonly ContenderResult[] =>
   results.filter((result) => result.kind.key === kind && result.contender.key === contender);
 
 /**
  * Averages the harm only over rolled-back releases, because a release that never started causes none. Returns NaN if no
  * release was rolled back.
  */
-const computeMeanHarmOfRollbacks = (results: readonly Result[]): number =>
-  computeMean(results.filter(({ verdict }) => verdict === 'rolled-back').map(harmOf));
+const computeMeanHarmOfRollbacks = (results: readonly ContenderResult[]): number =>
+  computeMean(results.filter(({ verdict }) => verdict === 'rolled-back').map(countHarmedRequests));
 
 const formatGoalLine = (description: string, measured: number, limit: number): string => {
   if (Number.isNaN(measured) || Number.isNaN(limit)) return `not measured  ${description}`;
@@ -112,7 +116,7 @@ const formatGoalLine = (description: string, measured: number, limit: number): s
 const ACTION_CONTENDER_KEYS = ['ours', 'ours-store', 'ours-scrape'] as const;
 
 /** Formats one line per goal, with its measured value and its limit. */
-export const goalsOf = (results: readonly Result[]): readonly string[] => {
+export const formatContenderGoals = (results: readonly ContenderResult[]): readonly string[] => {
   const flaggerLimit = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', 'flagger')) / 10;
   const argoLimit = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', 'argo-2')) / 2;
   return ACTION_CONTENDER_KEYS.flatMap((key) => {

@@ -1,18 +1,18 @@
-import { httpSender, untilServed } from '../../e2e/harness/traffic.ts';
-import { startLoad } from '../../e2e/stack/load.ts';
+import { createGatewayHttpSender, waitUntilAppResponds } from '../../e2e/harness/traffic.ts';
+import { startOpenLoopLoad } from '../../e2e/stack/load.ts';
 import type { LoadReport } from '../../e2e/stack/tally.ts';
-import { type Installed, RPS } from './contender.ts';
+import { CONTENDER_RPS, type InstalledContenderApp } from './contender.ts';
 
 /** The responses that users received from one version. */
-export interface ObjectCache {
+export interface VersionResponseStats {
   readonly answers: number;
   readonly failed: number;
   /** The time from the first request that the version answered to the last. */
   readonly exposedMs: number;
 }
 
-export interface Users {
-  of(version: string): ObjectCache;
+export interface ContenderTraffic {
+  of(version: string): VersionResponseStats;
   /**
    * Returns the number of requests so far that no pod answered, because the proxy rejected them or the connection
    * broke.
@@ -31,15 +31,15 @@ interface ResponseCount {
 const NO_VERSION = 'none';
 
 /** Waits until the host responds, and then sends it traffic until `end` is called. */
-export const startUsers = async (
-  { host, sender = httpSender(host) }: Pick<Installed, 'host' | 'sender'>,
+export const startContenderTraffic = async (
+  { host, sender = createGatewayHttpSender(host) }: Pick<InstalledContenderApp, 'host' | 'sender'>,
   seed: string,
-): Promise<Users> => {
-  await untilServed(sender);
+): Promise<ContenderTraffic> => {
+  await waitUntilAppResponds(sender);
   const counts = new Map<string, ResponseCount>();
-  const load = startLoad({
+  const load = startOpenLoopLoad({
     sender,
-    rps: RPS,
+    rps: CONTENDER_RPS,
     seconds: 24 * 3600,
     seed,
     onAnswer: ({ version, code, sentAt }) => {

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
 import { AWS_KEYS } from '../../sandbox/stores/usages.ts';
-import type { Opened } from './ways.ts';
+import type { StartedBenchProvider } from './ways.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-export const RPS = 20;
-export const PLAN = { weights: '20, 30', interval: '120s' } as const;
+export const PROVIDER_BENCH_RPS = 20;
+export const PROVIDER_BENCH_PLAN = { weights: '20, 30', interval: '120s' } as const;
 
-export interface Played {
+export interface ProviderReleaseResult {
   /** The release's status and reason code, separated by a space. */
   readonly end: string;
   readonly minutes: number;
@@ -21,17 +21,17 @@ export interface Played {
  * Runs one release whose version fails this percentage of requests. Each seed starts at a different offset within the
  * provider's time bucket.
  */
-export const release = async (
-  open: (sandbox: Sandbox) => Promise<Opened>,
+export const runProviderBenchRelease = async (
+  open: (sandbox: Sandbox) => Promise<StartedBenchProvider>,
   failurePercent: number,
   seed: number,
-): Promise<Played> => {
+): Promise<ProviderReleaseResult> => {
   const sandbox = await startSandbox({ seed, prometheus: { scrapeIntervalMs: 2_000_000_000 } });
   sandbox.cluster.apply(
-    shopObjects({ templateAnnotations: { 'prometheus.io/scrape': 'true', 'prometheus.io/port': '8080' } }),
+    buildShopObjects({ templateAnnotations: { 'prometheus.io/scrape': 'true', 'prometheus.io/port': '8080' } }),
   );
   await sandbox.until('the gateway', () => sandbox.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
-  sandbox.traffic.start({ rps: RPS, target: 'httproute/checkout' });
+  sandbox.traffic.start({ rps: PROVIDER_BENCH_RPS, target: 'httproute/checkout' });
   const source = await open(sandbox);
   await new Promise((resolve) => setTimeout(resolve, source.pastMs + ((seed * 23_000) % 60_000)));
   const [startedAt, version] = [Date.now(), failurePercent === 0 ? '2.0.0' : `2.0.0-bad${failurePercent}`];
@@ -45,7 +45,7 @@ export const release = async (
       deployment: 'checkout',
       route: 'httproute/checkout',
       image: `registry.example/checkout:${version}`,
-      ...PLAN,
+      ...PROVIDER_BENCH_PLAN,
       ...quietInputs,
       ...source.inputs,
     },

@@ -6,12 +6,12 @@ import type { CountProvider } from '../../../src/ports/count-provider.ts';
 import { METRICS_VENDORS } from '../../../src/providers/vendors/index.ts';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { deploymentOf } from '../../sandbox/stores/counting.ts';
-import { startStandIn } from '../../sandbox/stores/index.ts';
-import { storeInputs } from '../../sandbox/stores/usages.ts';
-import { startStore } from '../waits/store.ts';
+import { getDeploymentFromPodName } from '../../sandbox/stores/counting.ts';
+import { startMockMetricsProvider } from '../../sandbox/stores/index.ts';
+import { buildProviderInputs } from '../../sandbox/stores/usages.ts';
+import { startPrometheusWithDiscoveryDelay } from '../waits/store.ts';
 
-export interface Opened {
+export interface StartedBenchProvider {
   readonly inputs: Readonly<Record<string, string>>;
   /** How long to wait before the release, so that the provider has data for stable. */
   readonly pastMs: number;
@@ -21,14 +21,14 @@ export interface Opened {
 }
 
 /** A metrics provider, which is one row of the benchmark's table. */
-export interface Way {
+export interface BenchProvider {
   readonly name: string;
   /** The path prefix of the provider's test files, and optionally a part of the tests' names. */
   readonly tests: readonly [path: string, name?: string];
   readonly triedOn: string;
   readonly age: string;
   /** Starts the provider in a sandbox. A string instead explains why no release is run. */
-  readonly open: ((sandbox: Sandbox) => Promise<Opened>) | string;
+  readonly open: ((sandbox: Sandbox) => Promise<StartedBenchProvider>) | string;
 }
 
 const listPodScrapeTimes = ({ cluster }: Sandbox): readonly number[] =>
@@ -36,8 +36,8 @@ const listPodScrapeTimes = ({ cluster }: Sandbox): readonly number[] =>
 
 const createPrometheusStarter =
   (scrape: string) =>
-  async (sandbox: Sandbox): Promise<Opened> => {
-    const { url, requests, stop } = await startStore(sandbox, 15_000);
+  async (sandbox: Sandbox): Promise<StartedBenchProvider> => {
+    const { url, requests, stop } = await startPrometheusWithDiscoveryDelay(sandbox, 15_000);
     return {
       inputs: { prometheus: url, scrape, metrics: ERRORS_METRIC },
       pastMs: 90_000,
@@ -46,18 +46,18 @@ const createPrometheusStarter =
     };
   };
 
-const startDirectScrape = async (sandbox: Sandbox): Promise<Opened> => ({
+const startDirectScrape = async (sandbox: Sandbox): Promise<StartedBenchProvider> => ({
   inputs: { scrape: ':8080/metrics', metrics: ERRORS_METRIC },
   pastMs: 5_000,
   asked: () => listPodScrapeTimes(sandbox),
   stop: () => undefined,
 });
 
-const startWebMetricsServer = async ({ traffic }: Sandbox): Promise<Opened> => {
+const startWebMetricsServer = async ({ traffic }: Sandbox): Promise<StartedBenchProvider> => {
   const requestTimes: number[] = [];
   const server = createServer(({ url }, response) => {
     requestTimes.push(Date.now());
-    const deploymentRecords = traffic.records.filter(({ pod }) => `/${deploymentOf(pod ?? '')}` === url);
+    const deploymentRecords = traffic.records.filter(({ pod }) => `/${getDeploymentFromPodName(pod ?? '')}` === url);
     response.end(
       JSON.stringify({
         requests: deploymentRecords.length,
@@ -71,7 +71,7 @@ const startWebMetricsServer = async ({ traffic }: Sandbox): Promise<Opened> => {
   return { inputs: { metrics }, pastMs: 5_000, asked: () => requestTimes, stop: () => server.close() };
 };
 
-const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): Way => {
+const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): BenchProvider => {
   const recordingPath = join(import.meta.dirname, `../../unit/providers/vendors/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
@@ -81,8 +81,8 @@ const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): Way => {
       : '*stand-in*',
     age: `${delayMs / 1000} to ${(delayMs + bucketMs) / 1000} s`,
     open: async (sandbox) => {
-      const { url, asked, stop } = await startStandIn(name, sandbox, delayMs);
-      return { inputs: storeInputs(name, url), pastMs: delayMs + bucketMs, asked: () => asked, stop };
+      const { url, asked, stop } = await startMockMetricsProvider(name, sandbox, delayMs);
+      return { inputs: buildProviderInputs(name, url), pastMs: delayMs + bucketMs, asked: () => asked, stop };
     },
   };
 };
@@ -90,7 +90,7 @@ const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): Way => {
 const SCRAPE_TESTS = ['test/unit/providers/scrape/conformance'] as const;
 const NO_REQUESTS = 'counts no requests';
 
-export const WAYS: readonly Way[] = [
+export const BENCH_PROVIDERS: readonly BenchProvider[] = [
   {
     name: '`prometheus`, `scrape: off`',
     tests: ['test/unit/providers/prometheus/prometheus.test'],

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Calibration } from '../../../src/model/plan.ts';
-import { ours } from '../../bench/judgement/ours.ts';
-import { createRandom } from '../../bench/judgement/random.ts';
-import { argo, flagger } from '../../bench/judgement/rivals.ts';
-import { waldFloor } from '../../bench/judgement/wald.ts';
-import type { World } from '../../bench/judgement/world.ts';
+import { simulateActionRelease } from '../../bench/judgement/ours.ts';
+import { createSeededRandom } from '../../bench/judgement/random.ts';
+import { simulateArgoRelease, simulateFlaggerRelease } from '../../bench/judgement/rivals.ts';
+import { computeWaldLowerBound } from '../../bench/judgement/wald.ts';
+import type { TrafficSimulator } from '../../bench/judgement/world.ts';
 
 /**
  * Creates deterministic traffic of 1,000 requests/s. `canaryRatio` gives the canary's error rate at each second, and
@@ -13,7 +13,7 @@ import type { World } from '../../bench/judgement/world.ts';
 const createScriptedTraffic = (
   canaryRatio: (second: number) => number,
   stableRatio = 0.001,
-): World & { readonly weights: number[] } => {
+): TrafficSimulator & { readonly weights: number[] } => {
   const weights: number[] = [];
   let now = 0;
   return {
@@ -44,7 +44,7 @@ describe('the model of Flagger', () => {
   test('the Flagger model promotes after every weight has passed its check', () => {
     const world = createScriptedTraffic(getGoodErrorRate);
 
-    expect(flagger(world, 1)).toMatchObject({ rolledBack: false, seconds: 300 });
+    expect(simulateFlaggerRelease(world, 1)).toMatchObject({ rolledBack: false, seconds: 300 });
     expect(world.weights).toEqual([0.05, 0.1, 0.2, 0.5, 0.8]);
   });
 
@@ -54,19 +54,19 @@ describe('the model of Flagger', () => {
   ])('the Flagger model with threshold %d rolls back a 50 percent error rate after %d s', (threshold, seconds) => {
     const world = createScriptedTraffic(getBadErrorRate);
 
-    expect(flagger(world, threshold)).toMatchObject({ rolledBack: true, seconds, harmed: 25 * seconds });
+    expect(simulateFlaggerRelease(world, threshold)).toMatchObject({ rolledBack: true, seconds, harmed: 25 * seconds });
     expect(new Set(world.weights)).toEqual(new Set([0.05]));
   });
 
   test('the Flagger model freezes the weight on a failed check, and never resets the count', () => {
     const world = createScriptedTraffic(failDuringMinutes(2, 4));
 
-    expect(flagger(world, 2)).toMatchObject({ rolledBack: true, seconds: 300 });
+    expect(simulateFlaggerRelease(world, 2)).toMatchObject({ rolledBack: true, seconds: 300 });
     expect(world.weights).toEqual([0.05, 0.1, 0.1, 0.2, 0.2]);
   });
 
   test('the Flagger model promotes if fewer checks fail than its threshold', () => {
-    expect(flagger(createScriptedTraffic(failDuringMinutes(2, 4)), 3)).toMatchObject({
+    expect(simulateFlaggerRelease(createScriptedTraffic(failDuringMinutes(2, 4)), 3)).toMatchObject({
       rolledBack: false,
       seconds: 420,
     });
@@ -74,19 +74,21 @@ describe('the model of Flagger', () => {
 
   test('the Flagger model accepts a success rate of exactly 99%, and fails a check without data', () => {
     expect(
-      flagger(
+      simulateFlaggerRelease(
         createScriptedTraffic(() => 0.01),
         1,
       ),
     ).toMatchObject({ rolledBack: false });
     const noTraffic = { requests: 0, failures: 0 };
-    expect(flagger({ pass: () => ({ canary: noTraffic, stable: noTraffic }) }, 1)).toMatchObject({ seconds: 120 });
+    expect(simulateFlaggerRelease({ pass: () => ({ canary: noTraffic, stable: noTraffic }) }, 1)).toMatchObject({
+      seconds: 120,
+    });
   });
 });
 
 describe('the model of Argo Rollouts', () => {
   test('the Argo model aborts at the first failed measurement with `failureLimit: 0`', () => {
-    expect(argo(createScriptedTraffic(getBadErrorRate), 0)).toMatchObject({
+    expect(simulateArgoRelease(createScriptedTraffic(getBadErrorRate), 0)).toMatchObject({
       rolledBack: true,
       seconds: 60,
       harmed: 1_500,
@@ -96,12 +98,12 @@ describe('the model of Argo Rollouts', () => {
   test('the Argo model with `failureLimit: 3` raises the weight until the fourth failure aborts', () => {
     const world = createScriptedTraffic(getBadErrorRate);
 
-    expect(argo(world, 3)).toMatchObject({ rolledBack: true, seconds: 240 });
+    expect(simulateArgoRelease(world, 3)).toMatchObject({ rolledBack: true, seconds: 240 });
     expect(world.weights).toEqual([0.05, 0.1, 0.2, 0.5]);
   });
 
   test('the Argo model promotes with exactly `failureLimit` failed measurements', () => {
-    expect(argo(createScriptedTraffic(failDuringMinutes(1, 3, 5)), 3)).toMatchObject({
+    expect(simulateArgoRelease(createScriptedTraffic(failDuringMinutes(1, 3, 5)), 3)).toMatchObject({
       rolledBack: false,
       seconds: 300,
     });
@@ -110,7 +112,12 @@ describe('the model of Argo Rollouts', () => {
 
 describe('the simulated canary analysis', () => {
   test('the canary analysis rolls back a 50% error rate at the first poll', () => {
-    const result = ours(createScriptedTraffic(getBadErrorRate), createRandom('a'), 0, CALIBRATION);
+    const result = simulateActionRelease(
+      createScriptedTraffic(getBadErrorRate),
+      createSeededRandom('a'),
+      0,
+      CALIBRATION,
+    );
 
     expect(result).toEqual({ rolledBack: true, seconds: 5, harmed: 125, atOnce: true, held: false });
   });
@@ -118,7 +125,7 @@ describe('the simulated canary analysis', () => {
   test('the canary analysis promotes a good release after the planned 300 s', () => {
     const world = createScriptedTraffic(getGoodErrorRate);
 
-    expect(ours(world, createRandom('a'), 0, CALIBRATION)).toMatchObject({
+    expect(simulateActionRelease(world, createSeededRandom('a'), 0, CALIBRATION)).toMatchObject({
       rolledBack: false,
       seconds: 300,
       held: false,
@@ -127,7 +134,9 @@ describe('the simulated canary analysis', () => {
   });
 
   test('the canary analysis promotes if both versions fail equally often', () => {
-    expect(ours(createScriptedTraffic(getBadErrorRate, 0.5), createRandom('a'), 0, CALIBRATION)).toMatchObject({
+    expect(
+      simulateActionRelease(createScriptedTraffic(getBadErrorRate, 0.5), createSeededRandom('a'), 0, CALIBRATION),
+    ).toMatchObject({
       rolledBack: false,
     });
   });
@@ -135,7 +144,9 @@ describe('the simulated canary analysis', () => {
   test('the canary analysis detects a fault that starts in a later step', () => {
     const failAfterThreeMinutes = (second: number): number => (second < 180 ? 0.001 : 0.02);
 
-    expect(ours(createScriptedTraffic(failAfterThreeMinutes), createRandom('a'), 0, CALIBRATION)).toMatchObject({
+    expect(
+      simulateActionRelease(createScriptedTraffic(failAfterThreeMinutes), createSeededRandom('a'), 0, CALIBRATION),
+    ).toMatchObject({
       rolledBack: true,
       seconds: 185,
     });
@@ -143,7 +154,7 @@ describe('the simulated canary analysis', () => {
 
   test('the canary analysis still rolls back within a minute if half of the samples are lost', () => {
     const results = Array.from({ length: 50 }, (_, run) =>
-      ours(createScriptedTraffic(getBadErrorRate), createRandom(`${run}`), 0.5, CALIBRATION),
+      simulateActionRelease(createScriptedTraffic(getBadErrorRate), createSeededRandom(`${run}`), 0.5, CALIBRATION),
     );
 
     expect(results.every(({ rolledBack }) => rolledBack)).toBe(true);
@@ -154,7 +165,12 @@ describe('the simulated canary analysis', () => {
   test('the canary analysis extends a step after a burst of errors, and then promotes', () => {
     const failInShortBurst = (second: number): number => (second >= 55 && second < 60 ? 0.04 : 0.0004);
 
-    const result = ours(createScriptedTraffic(failInShortBurst), createRandom('a'), 0, CALIBRATION);
+    const result = simulateActionRelease(
+      createScriptedTraffic(failInShortBurst),
+      createSeededRandom('a'),
+      0,
+      CALIBRATION,
+    );
 
     expect(result).toMatchObject({ rolledBack: false, held: true });
     expect(result.seconds).toBeGreaterThan(300);
@@ -169,7 +185,7 @@ test.each([
   [0.01, 0.1, 31, 3.1],
   [0.01, 0.5, 2.8, 1.4],
 ])("Wald's bound for error rates %d and %d is %d requests, of which %d fail", (base, badRate, requests, harmed) => {
-  const floor = waldFloor(base, badRate);
+  const floor = computeWaldLowerBound(base, badRate);
 
   expect(Math.abs(floor.requests / requests - 1)).toBeLessThan(0.02);
   expect(Math.abs(floor.harmed / harmed - 1)).toBeLessThan(0.02);

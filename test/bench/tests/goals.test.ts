@@ -1,13 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { type Cell, cellsOf, type Decider, GOOD, INDEPENDENT, SHORT } from '../../bench/judgement/cells.ts';
-import { type Goal, goalsOf } from '../../bench/judgement/goals.ts';
-import { floorOf, harmLimit, type Result } from '../../bench/judgement/results.ts';
-import { joined, simulate, type Totals } from '../../bench/judgement/simulate.ts';
-import { badTables, goalTable, goodTables } from '../../bench/judgement/table.ts';
+import {
+  type DeciderName,
+  INDEPENDENT_NOISE,
+  listSimulationCells,
+  NO_FAULT,
+  SHORT_RUNS_PER_CELL,
+  type SimulationCell,
+} from '../../bench/judgement/cells.ts';
+import { type BenchmarkGoal, evaluateBenchmarkGoals } from '../../bench/judgement/goals.ts';
+import { type CellResult, computeCellWaldBound, computeHarmLimit } from '../../bench/judgement/results.ts';
+import { addCellTotals, type DeciderTotals, simulateCell } from '../../bench/judgement/simulate.ts';
+import { formatBadReleaseTables, formatGoalTable, formatGoodReleaseTables } from '../../bench/judgement/table.ts';
 
 const RUNS = 20_000;
 
-const buildTotals = (changes: Partial<Totals>): Totals => ({
+const buildTotals = (changes: Partial<DeciderTotals>): DeciderTotals => ({
   runs: RUNS,
   rolledBack: 0,
   atOnce: 0,
@@ -21,35 +28,42 @@ const buildTotals = (changes: Partial<Totals>): Totals => ({
   ...changes,
 });
 
-const buildHarmTotals = (mean: number): Partial<Totals> => ({ harmed: mean * RUNS, harmedSquares: mean ** 2 * RUNS });
+const buildHarmTotals = (mean: number): Partial<DeciderTotals> => ({
+  harmed: mean * RUNS,
+  harmedSquares: mean ** 2 * RUNS,
+});
 
 /** Builds the totals of a perfect action, or of a rival that slowly rolls back every release. */
-const buildPerfectTotals = (cell: Cell, decider: Decider): Totals => {
+const buildPerfectTotals = (cell: SimulationCell, decider: DeciderName): DeciderTotals => {
   const result = { cell, totals: {} };
   if (decider !== 'ours') return buildTotals({ rolledBack: RUNS, ...buildHarmTotals(30 * cell.scenario.rate) });
-  if (cell.fault.name === GOOD.name) return buildTotals({ promotion: 300 * RUNS });
+  if (cell.fault.name === NO_FAULT.name) return buildTotals({ promotion: 300 * RUNS });
   return buildTotals({
     rolledBack: RUNS,
     atOnce: RUNS,
     reaction: 5 * RUNS,
-    ...buildHarmTotals(floorOf(result).harmed),
+    ...buildHarmTotals(computeCellWaldBound(result).harmed),
   });
 };
 
-const buildResultsWithChanges = (change: (cell: Cell) => Partial<Totals> | null): readonly Result[] =>
-  cellsOf(SHORT).map((cell) => {
+const buildResultsWithChanges = (
+  change: (cell: SimulationCell) => Partial<DeciderTotals> | null,
+): readonly CellResult[] =>
+  listSimulationCells(SHORT_RUNS_PER_CELL).map((cell) => {
     const entries = cell.deciders.map((decider) => [decider, buildPerfectTotals(cell, decider)] as const);
     const actionTotals = { ...buildPerfectTotals(cell, 'ours'), ...change(cell) };
     return { cell, totals: { ...Object.fromEntries(entries), ours: actionTotals } };
   });
 
-const matchesCell = (cell: Cell, noise: string, rate: number, base: number, fault: string): boolean =>
+const matchesCell = (cell: SimulationCell, noise: string, rate: number, base: number, fault: string): boolean =>
   cell.noise === noise && cell.scenario.rate === rate && cell.scenario.base === base && cell.fault.name === fault;
 
-const listUnmetGoals = (results: readonly Result[], isShort = false): readonly string[] =>
-  goalsOf(results, isShort).flatMap(({ goal, verdict }) => (verdict === 'met' ? [] : [`${goal}: ${verdict}`]));
+const listUnmetGoals = (results: readonly CellResult[], isShort = false): readonly string[] =>
+  evaluateBenchmarkGoals(results, isShort).flatMap(({ goal, verdict }) =>
+    verdict === 'met' ? [] : [`${goal}: ${verdict}`],
+  );
 
-const getGoalByPrefix = (goals: readonly Goal[], prefix: string): Goal => {
+const getGoalByPrefix = (goals: readonly BenchmarkGoal[], prefix: string): BenchmarkGoal => {
   const match = goals.find(({ goal }) => goal.startsWith(prefix));
   if (match === undefined) throw new Error(`no goal ${prefix}`);
   return match;
@@ -66,7 +80,9 @@ describe("the benchmark's goal table", () => {
       return matchesCell(cell, 'clumps of 3', 10, 0.01, 'good') ? { rolledBack: 300 } : null;
     });
 
-    expect(getGoalByPrefix(goalsOf(results, false), 'G1 good releases rolled back: clumps of 3')).toEqual({
+    expect(
+      getGoalByPrefix(evaluateBenchmarkGoals(results, false), 'G1 good releases rolled back: clumps of 3'),
+    ).toEqual({
       goal: 'G1 good releases rolled back: clumps of 3',
       limit: '≤ 1 %',
       measured: '2 %',
@@ -83,17 +99,17 @@ describe("the benchmark's goal table", () => {
     ['G5 good releases ever held: independent', 'good', { held: 601 }],
   ])('reports this goal as missed just beyond its limit: %s', (goal, fault, change) => {
     const results = buildResultsWithChanges((cell) =>
-      matchesCell(cell, INDEPENDENT, 1000, 0.01, fault) ? change : null,
+      matchesCell(cell, INDEPENDENT_NOISE, 1000, 0.01, fault) ? change : null,
     );
 
     expect(listUnmetGoals(results)).toEqual([`${goal}: missed`]);
   });
 
   test("misses goal G2 if the harm exceeds 2.2 times Wald's bound plus one poll's harm", () => {
-    const buildResultsAtHarmFactor = (factor: number): readonly Result[] =>
+    const buildResultsAtHarmFactor = (factor: number): readonly CellResult[] =>
       buildResultsWithChanges((cell) =>
-        matchesCell(cell, INDEPENDENT, 1000, 0.001, '3x')
-          ? buildHarmTotals(factor * harmLimit({ cell, totals: {} }))
+        matchesCell(cell, INDEPENDENT_NOISE, 1000, 0.001, '3x')
+          ? buildHarmTotals(factor * computeHarmLimit({ cell, totals: {} }))
           : null,
       );
 
@@ -103,7 +119,7 @@ describe("the benchmark's goal table", () => {
 
   test('marks a goal as impossible if no decider could meet it', () => {
     const results = buildResultsWithChanges((cell) =>
-      matchesCell(cell, INDEPENDENT, 10, 0.01, '5x') ? buildHarmTotals(101) : null,
+      matchesCell(cell, INDEPENDENT_NOISE, 10, 0.01, '5x') ? buildHarmTotals(101) : null,
     );
 
     expect(listUnmetGoals(results)).toContain('G6 fewer harmed than by Flagger 1: 5x: missed');
@@ -120,7 +136,7 @@ describe("the benchmark's goal table", () => {
 
   test('fails goal G6 if Flagger rolls back fewer good releases than the action', () => {
     const results = buildResultsWithChanges(() => null).map((result) =>
-      result.cell.fault.name === GOOD.name && result.totals['Flagger 1'] !== undefined
+      result.cell.fault.name === NO_FAULT.name && result.totals['Flagger 1'] !== undefined
         ? {
             ...result,
             totals: { ...result.totals, ours: buildTotals({ rolledBack: 100 }), 'Flagger 1': buildTotals({}) },
@@ -134,7 +150,9 @@ describe("the benchmark's goal table", () => {
 
   test('the short form leaves a goal open if there are too few runs to decide', () => {
     const results = buildResultsWithChanges((cell) =>
-      matchesCell(cell, INDEPENDENT, 1000, 0.01, 'good') ? { runs: 500, rolledBack: 8, promotion: 1, phi: 500 } : null,
+      matchesCell(cell, INDEPENDENT_NOISE, 1000, 0.01, 'good')
+        ? { runs: 500, rolledBack: 8, promotion: 1, phi: 500 }
+        : null,
     );
 
     expect(listUnmetGoals(results, true)).toEqual(['G1 good releases rolled back: independent: open']);
@@ -144,7 +162,11 @@ describe("the benchmark's goal table", () => {
   test('prints the result tables for every request rate, without NaN or undefined values', () => {
     const results = buildResultsWithChanges(() => null);
 
-    const text = [goalTable(goalsOf(results, false)), goodTables(results), badTables(results)].join('\n');
+    const text = [
+      formatGoalTable(evaluateBenchmarkGoals(results, false)),
+      formatGoodReleaseTables(results),
+      formatBadReleaseTables(results),
+    ].join('\n');
 
     expect(text).not.toMatch(/NaN|undefined|Infinity/);
     for (const { cell } of results) expect(text).toContain(`${cell.scenario.rate}/s`);
@@ -153,19 +175,21 @@ describe("the benchmark's goal table", () => {
 });
 
 describe('the simulation', () => {
-  const cell = cellsOf(SHORT).find((candidate) => matchesCell(candidate, INDEPENDENT, 100, 0.01, '5x'));
+  const cell = listSimulationCells(SHORT_RUNS_PER_CELL).find((candidate) =>
+    matchesCell(candidate, INDEPENDENT_NOISE, 100, 0.01, '5x'),
+  );
   if (cell === undefined) throw new Error('no such cell');
 
   test('the simulation gives the same totals for the same seed, and different ones for another', () => {
-    const first = simulate(cell, 30, 'a');
+    const first = simulateCell(cell, 30, 'a');
 
-    expect(simulate(cell, 30, 'a')).toEqual(first);
-    expect(simulate(cell, 30, 'b')).not.toEqual(first);
+    expect(simulateCell(cell, 30, 'a')).toEqual(first);
+    expect(simulateCell(cell, 30, 'b')).not.toEqual(first);
     expect(Object.values(first).map(({ runs }) => runs)).toEqual([30, 30, 30, 30, 30]);
   });
 
   test('adds up the totals of two batches per decider', () => {
-    const sum = joined(
+    const sum = addCellTotals(
       { ours: buildTotals({ harmed: 2 }) },
       { ours: buildTotals({ harmed: 3 }), 'Argo 0': buildTotals({ held: 1 }) },
     );
@@ -175,7 +199,7 @@ describe('the simulation', () => {
   });
 
   test('the action harms far fewer requests than Flagger and Argo at a 5x error rate', () => {
-    const { ours, 'Flagger 1': flagger, 'Argo 3': argo } = simulate(cell, 100, 'five times');
+    const { ours, 'Flagger 1': flagger, 'Argo 3': argo } = simulateCell(cell, 100, 'five times');
 
     expect(ours?.rolledBack).toBe(100);
     expect(3 * (ours?.harmed ?? 0)).toBeLessThan(flagger?.harmed ?? 0);

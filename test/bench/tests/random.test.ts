@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createRandom } from '../../bench/judgement/random.ts';
+import { createSeededRandom } from '../../bench/judgement/random.ts';
 
 const DRAWS = 100_000;
 
@@ -12,7 +12,7 @@ const computeMeanAndVariance = (draw: () => number): { readonly mean: number; re
 describe('the seeded random number generator', () => {
   test('draws the same numbers for the same seed, and different ones for another', () => {
     const drawFirstValues = (seed: string): readonly number[] => {
-      const random = createRandom(seed);
+      const random = createSeededRandom(seed);
       return [random.uniform(), random.poisson(3), random.poisson(300), random.normal()];
     };
 
@@ -21,14 +21,14 @@ describe('the seeded random number generator', () => {
   });
 
   test('uniform numbers have mean 1/2 and variance 1/12', () => {
-    const { mean, variance } = computeMeanAndVariance(createRandom('uniform').uniform);
+    const { mean, variance } = computeMeanAndVariance(createSeededRandom('uniform').uniform);
 
     expect(mean).toBeCloseTo(1 / 2, 2);
     expect(variance).toBeCloseTo(1 / 12, 2);
   });
 
   test('normal numbers have mean 0 and variance 1', () => {
-    const { mean, variance } = computeMeanAndVariance(createRandom('normal').normal);
+    const { mean, variance } = computeMeanAndVariance(createSeededRandom('normal').normal);
 
     expect(Math.abs(mean)).toBeLessThan(0.02);
     expect(Math.abs(variance - 1)).toBeLessThan(0.02);
@@ -37,7 +37,7 @@ describe('the seeded random number generator', () => {
   test.each([0.003, 0.5, 9.9, 10.1, 47.5, 4_750, 50_000])(
     'Poisson numbers with parameter %d have that mean and variance',
     (mean) => {
-      const random = createRandom(`poisson ${mean}`);
+      const random = createSeededRandom(`poisson ${mean}`);
 
       const moments = computeMeanAndVariance(() => random.poisson(mean));
 
@@ -49,7 +49,7 @@ describe('the seeded random number generator', () => {
   );
 
   test.each([3, 12])('Poisson numbers with mean %d follow the Poisson probability mass function', (mean) => {
-    const random = createRandom(`shares ${mean}`);
+    const random = createSeededRandom(`shares ${mean}`);
     const counts = new Map<number, number>();
     for (let draw = 0; draw < DRAWS; draw += 1) {
       const count = random.poisson(mean);
@@ -65,6 +65,6 @@ describe('the seeded random number generator', () => {
   });
 
   test('a Poisson number with mean 0 is 0', () => {
-    expect(createRandom('none').poisson(0)).toBe(0);
+    expect(createSeededRandom('none').poisson(0)).toBe(0);
   });
 });

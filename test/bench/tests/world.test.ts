@@ -1,31 +1,36 @@
 import { describe, expect, test } from 'vitest';
 import { addRequestCounts } from '../../../src/analysis/evidence.ts';
-import { createRandom } from '../../bench/judgement/random.ts';
+import { createSeededRandom } from '../../bench/judgement/random.ts';
 import {
-  CALM,
-  createWorld,
-  drawHistory,
-  drawPods,
-  type Scenario,
-  STABLE_PODS,
-  type Traffic,
+  createTrafficSimulator,
+  drawPodErrorFactors,
+  drawStableHistory,
+  NOISELESS_SCENARIO,
+  SIMULATED_STABLE_PODS,
+  type SimulatedTraffic,
+  type SimulationScenario,
 } from '../../bench/judgement/world.ts';
 
-const scenario: Scenario = { ...CALM, rate: 1_000, base: 0.01 };
+const scenario: SimulationScenario = { ...NOISELESS_SCENARIO, rate: 1_000, base: 0.01 };
 
 const simulateFiveMinutes = (
-  noise: Partial<Scenario>,
+  noise: Partial<SimulationScenario>,
   canaryBase: number,
   weight: number,
   seed: string,
-): readonly Traffic[] => {
-  const random = createRandom(seed);
+): readonly SimulatedTraffic[] => {
+  const random = createSeededRandom(seed);
   const noisyScenario = { ...scenario, ...noise };
-  const world = createWorld(noisyScenario, drawPods(STABLE_PODS, noisyScenario, random), canaryBase, random);
+  const world = createTrafficSimulator(
+    noisyScenario,
+    drawPodErrorFactors(SIMULATED_STABLE_PODS, noisyScenario, random),
+    canaryBase,
+    random,
+  );
   return Array.from({ length: 60 }, () => world.pass(5, weight));
 };
 
-const sumTraffic = (intervals: readonly Traffic[]): Traffic =>
+const sumTraffic = (intervals: readonly SimulatedTraffic[]): SimulatedTraffic =>
   intervals.reduce((sum, interval) => ({
     canary: addRequestCounts(sum.canary, interval.canary),
     stable: addRequestCounts(sum.stable, interval.stable),
@@ -35,7 +40,7 @@ const computeErrorRate = ({ requests, failures }: { requests: number; failures: 
   failures / requests;
 
 /** Returns the variance of stable's failure counts divided by their mean. */
-const computeDispersionIndex = (intervals: readonly Traffic[]): number => {
+const computeDispersionIndex = (intervals: readonly SimulatedTraffic[]): number => {
   const counts = intervals.map(({ stable }) => stable.failures);
   const mean = counts.reduce((sum, count) => sum + count, 0) / counts.length;
   return counts.reduce((sum, count) => sum + (count - mean) ** 2, 0) / counts.length / mean;
@@ -71,7 +76,7 @@ describe('the traffic simulator', () => {
   });
 
   test('pod spread and drift leave the simulated mean error rate unchanged', () => {
-    const computeMeanErrorRate = (noise: Partial<Scenario>): number => {
+    const computeMeanErrorRate = (noise: Partial<SimulationScenario>): number => {
       const ratios = Array.from({ length: 200 }, (_, run) =>
         computeErrorRate(sumTraffic(simulateFiveMinutes(noise, 0.01, 0.5, `${run}`)).canary),
       );
@@ -84,9 +89,14 @@ describe('the traffic simulator', () => {
   });
 
   test('simulates a full minute of requests in one call when pods drift', () => {
-    const random = createRandom('minute');
+    const random = createSeededRandom('minute');
     const driftingScenario = { ...scenario, drift: 0.3 };
-    const world = createWorld(driftingScenario, drawPods(STABLE_PODS, driftingScenario, random), 0.01, random);
+    const world = createTrafficSimulator(
+      driftingScenario,
+      drawPodErrorFactors(SIMULATED_STABLE_PODS, driftingScenario, random),
+      0.01,
+      random,
+    );
 
     const { canary, stable } = world.pass(60, 0.5);
 
@@ -96,9 +106,14 @@ describe('the traffic simulator', () => {
 
 describe("stable's simulated history", () => {
   test("stable's simulated history has 15 minutes of cumulative counters for every pod", () => {
-    const random = createRandom('history');
+    const random = createSeededRandom('history');
 
-    const history = drawHistory('errors', scenario, drawPods(STABLE_PODS, scenario, random), random);
+    const history = drawStableHistory(
+      'errors',
+      scenario,
+      drawPodErrorFactors(SIMULATED_STABLE_PODS, scenario, random),
+      random,
+    );
 
     if (history.kind !== 'counters') throw new Error('not counters');
     expect(history.requests.map(({ pod }) => pod)).toEqual(Array.from({ length: 10 }, (_, pod) => `pod-${pod}`));

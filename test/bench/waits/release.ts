@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
 import type { RunResult } from '../../sandbox/runner/index.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
-import { startStore } from './store.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { startPrometheusWithDiscoveryDelay } from './store.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const WEIGHTS = [5, 10, 20, 50, 80];
@@ -35,22 +35,22 @@ const MEAN_LATENCY_METRIC = buildLatencyMetric(
 const ERRORS_ONLY_METRIC = `- { name: errors, query: 'sum(rate(http_requests_total{${POD_MATCHERS}, code=~"5.."}[{{window}}])) or vector(0)', max: 0.5 }\n`;
 
 /** The metrics and scrape interval with which the benchmark's release is analysed. */
-export interface Way {
+export interface BenchMetricsSetup {
   readonly name: string;
   readonly metrics: string;
   readonly scrapeSeconds: number;
 }
 
-export const WAYS = {
+export const BENCH_METRICS_SETUPS = {
   counted: { name: 'counted, scraped every second', metrics: ERRORS_METRIC, scrapeSeconds: 1 },
   query: { name: '`query` with {{window}}, every second', metrics: P99_LATENCY_METRIC, scrapeSeconds: 1 },
   errorsOnly: { name: '`query` for errors only, every second', metrics: ERRORS_ONLY_METRIC, scrapeSeconds: 1 },
   slowCounted: { name: 'counted, every 15 s', metrics: ERRORS_METRIC, scrapeSeconds: 15 },
   slowWindow: { name: '`query` with {{window}}, every 15 s', metrics: P99_LATENCY_METRIC, scrapeSeconds: 15 },
   slowPlain: { name: '`query` without, every 15 s', metrics: MEAN_LATENCY_METRIC, scrapeSeconds: 15 },
-} as const satisfies Readonly<Record<string, Way>>;
+} as const satisfies Readonly<Record<string, BenchMetricsSetup>>;
 
-export interface Played {
+export interface TimedGoodRelease {
   readonly run: RunResult;
   readonly startedAt: number;
   readonly endedAt: number;
@@ -59,7 +59,7 @@ export interface Played {
   readonly lost: number;
 }
 
-const buildActionInputs = ({ metrics }: Way, prometheus: string): Readonly<Record<string, string>> => ({
+const buildActionInputs = ({ metrics }: BenchMetricsSetup, prometheus: string): Readonly<Record<string, string>> => ({
   deployment: 'checkout',
   namespace: 'shop',
   route: 'httproute/checkout',
@@ -74,7 +74,7 @@ const buildActionInputs = ({ metrics }: Way, prometheus: string): Readonly<Recor
 
 const startSandboxWithTraffic = async (): Promise<Sandbox> => {
   const sandbox = await startSandbox({ pace: CLUSTER_DELAYS, prometheus: { scrapeIntervalMs: NEVER_MS } });
-  sandbox.cluster.apply(shopObjects());
+  sandbox.cluster.apply(buildShopObjects());
   await sandbox.ready('shop', 'checkout');
   const { endpoints, rules } = sandbox.cluster.dataPlane;
   await sandbox.until('the gateway', () => rules.size > 0 && endpoints.get('shop/checkout')?.length === 3);
@@ -86,10 +86,13 @@ const startSandboxWithTraffic = async (): Promise<Sandbox> => {
  * Runs one release of a good version, from the action's start to its exit. `startDelayMs` shifts the start relative to
  * the scrapes.
  */
-export const release = async (setup: Way, startDelayMs: number): Promise<Played> => {
+export const runTimedGoodRelease = async (
+  setup: BenchMetricsSetup,
+  startDelayMs: number,
+): Promise<TimedGoodRelease> => {
   const sandbox = await startSandboxWithTraffic();
   const scrapeMs = setup.scrapeSeconds * 1000;
-  const prometheus = await startStore(sandbox, scrapeMs);
+  const prometheus = await startPrometheusWithDiscoveryDelay(sandbox, scrapeMs);
   await new Promise((resolve) => setTimeout(resolve, 10_000 + WARM_UP_SCRAPES * scrapeMs + startDelayMs));
   const startedAt = Date.now();
   const run = await sandbox.run({

@@ -1,7 +1,7 @@
-import { type Exposed, expose } from '../../sandbox/counters.ts';
+import { type ExposedSample, exposePodMetrics } from '../../sandbox/counters.ts';
 import type { Sandbox } from '../../sandbox/index.ts';
-import { type Prometheus, startPrometheus } from '../../sandbox/prometheus/index.ts';
-import { append } from '../../sandbox/prometheus/samples.ts';
+import { type MockPrometheus, startMockPrometheus } from '../../sandbox/prometheus/index.ts';
+import { appendSample } from '../../sandbox/prometheus/samples.ts';
 
 /**
  * Prometheus discovers targets at this interval. Its scrapers reload them on a separate timer, whose offset is fixed at
@@ -22,13 +22,18 @@ const computeScrapeOffset = (name: string, intervalMs: number): number =>
 /** Stops scraping a pod, and marks its series as stale. */
 type StopScraping = () => void;
 
-const startScrapingPod = ({ traffic }: Sandbox, prometheus: Prometheus, pod: Pod, intervalMs: number): StopScraping => {
-  let lastSamples: readonly Exposed[] = [];
+const startScrapingPod = (
+  { traffic }: Sandbox,
+  prometheus: MockPrometheus,
+  pod: Pod,
+  intervalMs: number,
+): StopScraping => {
+  let lastSamples: readonly ExposedSample[] = [];
   let timer: NodeJS.Timeout;
   const scrapeOnce = (): void => {
     timer = setTimeout(scrapeOnce, intervalMs);
-    lastSamples = expose(traffic.counters, pod.uid);
-    for (const { labels, value } of lastSamples) append(prometheus.samples, labels, Date.now(), value);
+    lastSamples = exposePodMetrics(traffic.counters, pod.uid);
+    for (const { labels, value } of lastSamples) appendSample(prometheus.samples, labels, Date.now(), value);
   };
   timer = setTimeout(
     scrapeOnce,
@@ -36,7 +41,7 @@ const startScrapingPod = ({ traffic }: Sandbox, prometheus: Prometheus, pod: Pod
   );
   return () => {
     clearTimeout(timer);
-    for (const { labels } of lastSamples) append(prometheus.samples, labels, Date.now(), null);
+    for (const { labels } of lastSamples) appendSample(prometheus.samples, labels, Date.now(), null);
   };
 };
 
@@ -49,8 +54,11 @@ interface Pod {
  * Starts a mock Prometheus that discovers new pods late and scrapes each at its own offset, like a real one. The
  * sandbox's default mock does neither.
  */
-export const startStore = async (sandbox: Sandbox, intervalMs: number): Promise<Prometheus> => {
-  const prometheus = await startPrometheus(() => new Map(), { scrapeIntervalMs: NEVER_MS });
+export const startPrometheusWithDiscoveryDelay = async (
+  sandbox: Sandbox,
+  intervalMs: number,
+): Promise<MockPrometheus> => {
+  const prometheus = await startMockPrometheus(() => new Map(), { scrapeIntervalMs: NEVER_MS });
   const scrapers = new Map<string, StopScraping>();
   const reload = (pods: readonly Pod[]): void => {
     for (const [uid, stopScraping] of scrapers) {

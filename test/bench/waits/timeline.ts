@@ -1,14 +1,14 @@
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { findStageDefinition } from '../../../src/rollout/machine/stage.ts';
-import { plant } from '../../explore/plant.ts';
+import { plantDefect } from '../../explore/plant.ts';
 
 /** The rollout's state after one iteration of the reconcile loop. */
-export interface Turn {
+export interface ReconcileSnapshot {
   readonly at: number;
   readonly rollout: Rollout;
 }
 
-export interface Spent {
+export interface StageTiming {
   readonly stage: string;
   readonly at: number;
   readonly ms: number;
@@ -20,16 +20,16 @@ const HOOK_NAME = 'canary-rollout.turn';
 type GlobalWithHook = Record<symbol, ((rollout: Rollout) => void) | undefined>;
 
 /** Creates a copy of the sources whose reconcile loop calls a hook on every iteration. */
-export const plantHook = (): ReturnType<typeof plant> =>
-  plant({
+export const injectReconcileHook = (): ReturnType<typeof plantDefect> =>
+  plantDefect({
     name: 'turns',
     file: 'src/rollout/reconciler/reconcile.ts',
     find: '      yield rollout;',
     put: `      (globalThis as Record<symbol, any>)[Symbol.for('${HOOK_NAME}')](rollout);\n      yield rollout;`,
   });
 
-export const recordTurns = (): readonly Turn[] => {
-  const snapshots: Turn[] = [];
+export const recordReconcileSnapshots = (): readonly ReconcileSnapshot[] => {
+  const snapshots: ReconcileSnapshot[] = [];
   (globalThis as GlobalWithHook)[Symbol.for(HOOK_NAME)] = (rollout) => void snapshots.push({ at: Date.now(), rollout });
   return snapshots;
 };
@@ -38,15 +38,19 @@ const formatStageName = ({ phase, stage, step }: Rollout): string =>
   `${phase}/${stage.name}${phase === 'progressing' ? ` ${step + 1}` : ''}`;
 
 /** Describes what the stage is waiting for, without pod names and counts, so that equal waits can be grouped. */
-const describeWaitReason = ({ at, rollout }: Turn): string =>
+const describeWaitReason = ({ at, rollout }: ReconcileSnapshot): string =>
   (findStageDefinition(rollout)?.waitingFor(rollout, at) ?? 'nothing')
     .replace(/: pod .*/, '')
     .replaceAll(/\b\d+ /g, '');
 
 /** Sums a release's time by stage. Each snapshot lasts until the next one. */
-export const timelineOf = (snapshots: readonly Turn[], startedAt: number, endedAt: number): readonly Spent[] => {
+export const buildStageTimeline = (
+  snapshots: readonly ReconcileSnapshot[],
+  startedAt: number,
+  endedAt: number,
+): readonly StageTiming[] => {
   const rolloutStartedAt = snapshots[0]?.at ?? endedAt;
-  const timings: Spent[] = [
+  const timings: StageTiming[] = [
     { stage: 'before the rollout', at: startedAt, ms: rolloutStartedAt - startedAt, waits: new Map() },
   ];
   for (const [index, snapshot] of snapshots.entries()) {

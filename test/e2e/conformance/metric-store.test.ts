@@ -1,13 +1,13 @@
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe } from 'vitest';
-import { type LiveStore, metricStoreConformance } from '../../conformance/metric-store.ts';
+import { definePrometheusServerConformanceTests, type LivePrometheus } from '../../conformance/metric-store.ts';
 
 const MIN_SCRAPES = 12;
 const SCRAPE_TIMEOUT_MS = 40_000;
 
 /** Returns the number of samples in the last 2 minutes, for the series that has the fewest. */
-const countScrapes = async ({ url, namespace }: LiveStore): Promise<number> => {
+const countScrapes = async ({ url, namespace }: LivePrometheus): Promise<number> => {
   const query = `min(count_over_time(http_requests_total{namespace="${namespace}"}[2m]))`;
   const response = await fetch(`${url}/api/v1/query?${new URLSearchParams({ query })}`);
   const { data } = (await response.json()) as { data: { result: readonly { value: readonly [number, string] }[] } };
@@ -15,9 +15,9 @@ const countScrapes = async ({ url, namespace }: LiveStore): Promise<number> => {
 };
 
 describe('a real metrics provider', () => {
-  metricStoreConformance(async () => {
+  definePrometheusServerConformanceTests(async () => {
     const { metrics } = JSON.parse(fs.readFileSync(process.env['CANARY_E2E_ENTRANCE'] ?? '', 'utf8')) as {
-      readonly metrics: LiveStore;
+      readonly metrics: LivePrometheus;
     };
     const deadline = Date.now() + SCRAPE_TIMEOUT_MS;
     while ((await countScrapes(metrics)) < MIN_SCRAPES) {

@@ -1,4 +1,4 @@
-import type { Fault, Rule } from '../harness/fault-proxy.ts';
+import type { FaultRule, ProxyFault } from '../harness/fault-proxy.ts';
 
 /**
  * A server fault: either the server is down, or its proxy applies a rule. The rule is built anew for each case, because
@@ -9,7 +9,7 @@ export interface NamedFault {
   /** The fault's duration in the fault table. Null if it lasts until the run ends. */
   readonly ms: number | null;
   /** Builds the proxy rule. Returns null if the fault is that the server refuses connections. */
-  make(since: () => number): Omit<Rule, 'name' | 'when'> | null;
+  make(since: () => number): Omit<FaultRule, 'name' | 'when'> | null;
 }
 
 const STATUS_REASONS: Readonly<Record<number, string>> = {
@@ -23,7 +23,7 @@ const STATUS_REASONS: Readonly<Record<number, string>> = {
 };
 
 /** Builds a fault that responds with a `Status` object, in the API server's error format. */
-const buildStatusFault = (code: number, retryAfterSeconds?: number): Fault => ({
+const buildStatusFault = (code: number, retryAfterSeconds?: number): ProxyFault => ({
   kind: 'status',
   code,
   body: JSON.stringify({
@@ -48,7 +48,7 @@ const WRITE_METHODS = ['POST', 'PATCH', 'PUT', 'DELETE'];
 const NON_STATE_PATH = /^(?!.*\/(configmaps|leases))/;
 const STATE_PATH = /\/configmaps/;
 
-type FaultRuleTemplate = Omit<Rule, 'name' | 'when'>;
+type FaultRuleTemplate = Omit<FaultRule, 'name' | 'when'>;
 
 const defineApiFault = (name: string, ms: number, rule: FaultRuleTemplate | null): NamedFault => ({
   name,

@@ -1,23 +1,26 @@
 import { API_FAULTS, type NamedFault } from './api-faults.ts';
-import type { Side } from './inject.ts';
-import { METRICS_FAULTS, SILENCING_FAULTS } from './metrics-faults.ts';
-import { MOMENTS, type Moment } from './moments.ts';
-import { problemsOf, runTrial, type Tried } from './trial.ts';
-import type { World } from './world.ts';
+import type { FaultTarget } from './inject.ts';
+import { METRICS_FAULTS, NO_DATA_FAULTS } from './metrics-faults.ts';
+import { FAULT_PHASES, type FaultPhase } from './moments.ts';
+import { listTrialProblems, runFaultTrial, type TrialResult } from './trial.ts';
+import type { FaultEnvironment } from './world.ts';
 
 /** A cell of the fault table: one fault, injected in one rollout phase. */
 export interface FaultCase {
-  readonly side: Side;
+  readonly side: FaultTarget;
   readonly fault: NamedFault;
-  readonly moment: Moment;
+  readonly moment: FaultPhase;
   /** Goes into the image tag, so that releases in the same namespace differ. */
   readonly number: number;
 }
 
-const listFaultsForServer = (side: Side): readonly NamedFault[] => (side === 'api' ? API_FAULTS : METRICS_FAULTS);
+const listFaultsForServer = (side: FaultTarget): readonly NamedFault[] =>
+  side === 'api' ? API_FAULTS : METRICS_FAULTS;
 
-export const CASES: readonly FaultCase[] = (['api', 'metrics'] as const)
-  .flatMap((side) => listFaultsForServer(side).flatMap((fault) => MOMENTS.map((moment) => ({ side, fault, moment }))))
+export const FAULT_CASES: readonly FaultCase[] = (['api', 'metrics'] as const)
+  .flatMap((side) =>
+    listFaultsForServer(side).flatMap((fault) => FAULT_PHASES.map((moment) => ({ side, fault, moment }))),
+  )
   .map((faultCase, index) => ({ ...faultCase, number: index + 1 }));
 
 interface ExpectedOutcome {
@@ -42,17 +45,18 @@ const getExpectedOutcome = ({ side, fault, moment }: FaultCase): ExpectedOutcome
       : { status: 'halted', reasonCodes: ['refused-by-cluster', 'promote-failed'], finalWeight: '100' };
   }
   const isDuringAnalysis = moment === 'preparing' || moment === 'progressing';
-  if (side === 'metrics' && isDuringAnalysis && SILENCING_FAULTS.includes(fault))
+  if (side === 'metrics' && isDuringAnalysis && NO_DATA_FAULTS.includes(fault))
     return { status: 'rolled-back', reasonCodes: ['metric-no-data'], finalWeight: '0' };
   return PROMOTED;
 };
 
-export const nameOf = ({ side, fault, moment }: FaultCase): string => `${side} ${fault.name} while ${moment}`;
+export const formatFaultCaseName = ({ side, fault, moment }: FaultCase): string =>
+  `${side} ${fault.name} while ${moment}`;
 
 /** The action may not open a watch during the fault, so `watch expired` may hit no request. */
 const mayMissRequests = ({ fault }: FaultCase): boolean => fault.name === 'watch expired';
 
-const listOutcomeMismatches = (faultCase: FaultCase, { ended, injected }: Tried): readonly string[] => {
+const listOutcomeMismatches = (faultCase: FaultCase, { ended, injected }: TrialResult): readonly string[] => {
   const { status, reasonCodes, finalWeight } = getExpectedOutcome(faultCase);
   const didFaultsHit = injected.every(({ hits }) => hits() > 0) || mayMissRequests(faultCase);
   return [
@@ -64,12 +68,12 @@ const listOutcomeMismatches = (faultCase: FaultCase, { ended, injected }: Tried)
 };
 
 /** Runs one fault case. The image tag depends on the case's number, so a case always releases the same version. */
-export const runCase = (
-  world: World,
+export const runFaultCase = (
+  world: FaultEnvironment,
   { side, fault, moment, number }: FaultCase,
   options: { readonly gitHubIsDead: boolean },
-): Promise<Tried> =>
-  runTrial(world, {
+): Promise<TrialResult> =>
+  runFaultTrial(world, {
     tag: moment === 'rolling-back' ? `2.${number}-bad50` : `2.${number}`,
     injections: [{ side, fault, moment, afterMs: 0, forMs: fault.ms }],
     interruption: null,
@@ -77,7 +81,8 @@ export const runCase = (
   });
 
 /** Lists the ways in which a fault case missed its expected outcome or broke an invariant. Empty if it passed. */
-export const wrongIn = (world: World, faultCase: FaultCase, result: Tried): readonly string[] => [
-  ...listOutcomeMismatches(faultCase, result),
-  ...problemsOf(world, result),
-];
+export const listFaultCaseProblems = (
+  world: FaultEnvironment,
+  faultCase: FaultCase,
+  result: TrialResult,
+): readonly string[] => [...listOutcomeMismatches(faultCase, result), ...listTrialProblems(world, result)];

@@ -1,14 +1,14 @@
 import type { FaultProxy } from '../harness/fault-proxy.ts';
 import type { NamedFault } from './api-faults.ts';
-import type { Moment } from './moments.ts';
+import type { FaultPhase } from './moments.ts';
 
-export type Side = 'api' | 'metrics';
+export type FaultTarget = 'api' | 'metrics';
 
 /** A fault, with the rollout phase in which it starts and its duration. */
-export interface Injection {
-  readonly side: Side;
+export interface FaultInjection {
+  readonly side: FaultTarget;
   readonly fault: NamedFault;
-  readonly moment: Moment;
+  readonly moment: FaultPhase;
   /** The delay from the start of the phase to the start of the fault. */
   readonly afterMs: number;
   /**
@@ -18,33 +18,33 @@ export interface Injection {
   readonly forMs: number | null;
 }
 
-export interface Injected {
-  readonly injection: Injection;
+export interface InjectionRecord {
+  readonly injection: FaultInjection;
   /** The fault's start time in epoch ms. Null if the fault never started. */
   startedAt: number | null;
   /** Counts the requests that the fault hit. */
   hits(): number;
 }
 
-export interface Injector {
-  readonly injected: readonly Injected[];
+export interface FaultInjector {
+  readonly injected: readonly InjectionRecord[];
   /** Starts the faults that are scheduled for this phase. */
-  enter(moment: Moment): void;
+  enter(moment: FaultPhase): void;
   /** Ends all faults, so that both servers respond normally. */
   clear(): Promise<void>;
 }
 
 /** Creates the injector that applies scheduled faults to a rollout's API server and metrics proxies. */
-export const createInjector = (
-  injections: readonly Injection[],
-  proxies: Readonly<Record<Side, FaultProxy>>,
-): Injector => {
+export const createFaultInjector = (
+  injections: readonly FaultInjection[],
+  proxies: Readonly<Record<FaultTarget, FaultProxy>>,
+): FaultInjector => {
   const timers = new Set<NodeJS.Timeout>();
   const schedule = (ms: number, callback: () => void): void => void timers.add(setTimeout(callback, ms));
-  const injected = injections.map((injection, index): Injected => {
+  const injected = injections.map((injection, index): InjectionRecord => {
     const name = `${index} ${injection.fault.name}`;
     const { log } = proxies[injection.side];
-    const entry: Injected = {
+    const entry: InjectionRecord = {
       injection,
       startedAt: null,
       // Refused connections are not logged, so an outage counts as one hit once it has started.
@@ -55,7 +55,7 @@ export const createInjector = (
     };
     return entry;
   });
-  const startFault = (entry: Injected, index: number): void => {
+  const startFault = (entry: InjectionRecord, index: number): void => {
     const { side, fault, forMs } = entry.injection;
     const { rules, down, up } = proxies[side];
     const startedAt = Date.now();
@@ -87,5 +87,5 @@ export const createInjector = (
   };
 };
 
-export const injectionText = ({ side, fault, moment, afterMs, forMs }: Injection): string =>
+export const describeInjection = ({ side, fault, moment, afterMs, forMs }: FaultInjection): string =>
   `${side} ${fault.name} from ${moment}${afterMs === 0 ? '' : ` + ${afterMs} ms`}, ${forMs === null ? 'to the end' : `${forMs} ms`}`;

@@ -1,7 +1,7 @@
-import type { World } from './world.ts';
+import type { FaultEnvironment } from './world.ts';
 
-export interface OpenWorld {
-  readonly world: World;
+export interface OpenEnvironment {
+  readonly world: FaultEnvironment;
   close(): Promise<void>;
 }
 
@@ -9,15 +9,15 @@ export interface OpenWorld {
  * Processes a list in several test environments in parallel, one item at a time in each. If `run` reports that it left
  * its environment dirty, the next item gets a new one.
  */
-export const inLanes = async <Item>(
+export const runInParallelEnvironments = async <Item>(
   items: readonly Item[],
   concurrency: number,
-  open: (name: string) => Promise<OpenWorld>,
-  run: (world: World, item: Item) => Promise<{ readonly isClean: boolean }>,
+  open: (name: string) => Promise<OpenEnvironment>,
+  run: (world: FaultEnvironment, item: Item) => Promise<{ readonly isClean: boolean }>,
 ): Promise<void> => {
   const queue = [...items];
   const runWorker = async (index: number): Promise<void> => {
-    let environment: OpenWorld | null = null;
+    let environment: OpenEnvironment | null = null;
     let generation = 0;
     for (let item = queue.shift(); item !== undefined; item = queue.shift()) {
       generation += environment === null ? 1 : 0;

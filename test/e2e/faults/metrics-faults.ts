@@ -1,4 +1,4 @@
-import type { Fault, ProxiedRequest } from '../harness/fault-proxy.ts';
+import type { ProxiedRequest, ProxyFault } from '../harness/fault-proxy.ts';
 import type { NamedFault } from './api-faults.ts';
 
 type Point = readonly [seconds: number, value: string];
@@ -14,7 +14,7 @@ interface QuerySeries {
 type SeriesTransform = (results: readonly QuerySeries[], request: ProxiedRequest) => readonly QuerySeries[];
 
 /** Builds a fault that transforms the series in successful query responses. Error responses are left unchanged. */
-const buildRewriteFault = (transform: SeriesTransform): Fault => ({
+const buildRewriteFault = (transform: SeriesTransform): ProxyFault => ({
   kind: 'rewrite',
   rewrite: (body, request) => {
     const response = JSON.parse(body) as { status: string; data?: { result?: unknown } };
@@ -97,7 +97,7 @@ const simulateSecondReplica = (): SeriesTransform => {
   };
 };
 
-const buildHttpErrorFault = (code: number, retryAfterSeconds?: number): Fault => ({
+const buildHttpErrorFault = (code: number, retryAfterSeconds?: number): ProxyFault => ({
   kind: 'status',
   code,
   contentType: 'text/plain; charset=utf-8',
@@ -105,14 +105,14 @@ const buildHttpErrorFault = (code: number, retryAfterSeconds?: number): Fault =>
   ...(retryAfterSeconds !== undefined && { retryAfterSeconds }),
 });
 
-const definePermanentFault = (name: string, fault: ((since: () => number) => Fault) | null): NamedFault => ({
+const definePermanentFault = (name: string, fault: ((since: () => number) => ProxyFault) | null): NamedFault => ({
   name,
   ms: null,
   make: (since) => (fault === null ? null : { fault: fault(since) }),
 });
 
 /** Metrics provider faults that leave the canary analysis without data. */
-export const SILENCING_FAULTS: readonly NamedFault[] = [
+export const NO_DATA_FAULTS: readonly NamedFault[] = [
   definePermanentFault('down', null),
   definePermanentFault('stall', () => ({ kind: 'stall', ms: 30_000 })),
   definePermanentFault('401', () => buildHttpErrorFault(401)),
@@ -134,4 +134,4 @@ export const HARMLESS_FAULTS: readonly NamedFault[] = [
   definePermanentFault('two replicas', () => buildRewriteFault(simulateSecondReplica())),
 ];
 
-export const METRICS_FAULTS: readonly NamedFault[] = [...SILENCING_FAULTS, ...HARMLESS_FAULTS];
+export const METRICS_FAULTS: readonly NamedFault[] = [...NO_DATA_FAULTS, ...HARMLESS_FAULTS];

@@ -1,12 +1,12 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
-import { LAST_RELEASE } from '../../sandbox/last-release.ts';
-import type { RunOptions, RunResult } from '../../sandbox/runner/index.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { LAST_RELEASE_KEY } from '../../sandbox/last-release.ts';
+import type { ActionBundleOptions, RunResult } from '../../sandbox/runner/index.ts';
+import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { BUNDLE } from '../harness/action.ts';
-import { type KubeObject, listAt, numberAt, textAt } from '../harness/json.ts';
-import type { Asked, Ended, Running, World } from './world.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../harness/json.ts';
+import type { FaultEnvironment, FaultRunHandle, FaultRunOutcome, FaultRunRequest } from './world.ts';
 
 const RPS = 100;
 const API_VERSION_BY_KIND: Readonly<Record<string, string>> = {
@@ -19,7 +19,7 @@ const API_VERSION_BY_KIND: Readonly<Record<string, string>> = {
   HTTPRoute: 'gateway.networking.k8s.io/v1',
 };
 
-const buildActionInputs = (request: Asked): RunOptions['inputs'] => ({
+const buildActionInputs = (request: FaultRunRequest): ActionBundleOptions['inputs'] => ({
   deployment: 'checkout',
   namespace: 'shop',
   route: 'httproute/checkout',
@@ -33,7 +33,7 @@ const buildActionInputs = (request: Asked): RunOptions['inputs'] => ({
   'no-data-timeout': '10s',
 });
 
-const toRunOutcome = (run: RunResult, startedAt: number): Ended => {
+const toRunOutcome = (run: RunResult, startedAt: number): FaultRunOutcome => {
   const step = run.outputs['status'] === undefined && run.post !== null ? run.post : run;
   return {
     status: step.outputs['status'] ?? '',
@@ -46,7 +46,7 @@ const toRunOutcome = (run: RunResult, startedAt: number): Ended => {
   };
 };
 
-const startSandboxRun = (sandbox: Sandbox, request: Asked): Running => {
+const startSandboxRun = (sandbox: Sandbox, request: FaultRunRequest): FaultRunHandle => {
   const cancel = new AbortController();
   const die = new AbortController();
   const startedAt = Date.now();
@@ -62,7 +62,7 @@ const startSandboxRun = (sandbox: Sandbox, request: Asked): Running => {
     skipPost: !request.post,
     timeoutMs: 600_000,
   });
-  const finish = async (): Promise<Ended> => {
+  const finish = async (): Promise<FaultRunOutcome> => {
     const result = await run;
     rmSync(result.temp, { recursive: true, force: true });
     return toRunOutcome(result, startedAt);
@@ -75,7 +75,7 @@ const listLeftovers = ({ cluster }: Sandbox): readonly string[] =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
       const metadataKeys = Object.keys({ ...metadata.labels, ...metadata.annotations });
       const rolloutKeys = metadataKeys.filter(
-        (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE,
+        (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE_KEY,
       );
       const canaryObjects = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
       return [...canaryObjects, ...rolloutKeys.map((key) => `${key} on ${kind} ${metadata.name}`)];
@@ -95,17 +95,21 @@ const listLeftoversAfterGc = async (sandbox: Sandbox): Promise<readonly string[]
 
 const readCanaryWeight = (sandbox: Sandbox): number => {
   const route: unknown = sandbox.cluster.get(API_VERSION_BY_KIND['HTTPRoute'] ?? '', 'HTTPRoute', 'shop', 'checkout');
-  const entries = listAt(route, 'spec', 'rules', 0, 'backendRefs');
+  const entries = getArrayAtPath(route, 'spec', 'rules', 0, 'backendRefs');
   const getBackendWeight = (entry: unknown): number => {
-    const weight = numberAt(entry, 'weight');
+    const weight = getNumberAtPath(entry, 'weight');
     return Number.isNaN(weight) ? 1 : weight;
   };
   const total = entries.reduce<number>((sum, entry) => sum + getBackendWeight(entry), 0);
-  const canaryEntries = entries.filter((entry) => textAt(entry, 'name') === 'checkout-canary');
+  const canaryEntries = entries.filter((entry) => getStringAtPath(entry, 'name') === 'checkout-canary');
   return total === 0 ? 0 : canaryEntries.reduce<number>((sum, entry) => sum + getBackendWeight(entry), 0) / total;
 };
 
-const countUserRequests = (sandbox: Sandbox, since: number, failingVersion: string): ReturnType<World['users']> => {
+const countUserRequests = (
+  sandbox: Sandbox,
+  since: number,
+  failingVersion: string,
+): ReturnType<FaultEnvironment['users']> => {
   const records = sandbox.traffic.records.filter(({ at }) => at >= since);
   const lost = records.filter(
     ({ code, version }) => (code < 200 || code > 299) && (version ?? 'none') !== failingVersion,
@@ -117,12 +121,14 @@ const countUserRequests = (sandbox: Sandbox, since: number, failingVersion: stri
   };
 };
 
-const toStableStatus = (deployment: KubeObject | null): Awaited<ReturnType<World['stable']>> => ({
-  image: textAt(deployment, 'spec', 'template', 'spec', 'containers', 0, 'image'),
-  ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every((key) => numberAt(deployment, 'status', key) === 3),
+const toStableStatus = (deployment: KubeObject | null): Awaited<ReturnType<FaultEnvironment['stable']>> => ({
+  image: getStringAtPath(deployment, 'spec', 'template', 'spec', 'containers', 0, 'image'),
+  ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every(
+    (key) => getNumberAtPath(deployment, 'status', key) === 3,
+  ),
 });
 
-const createSandboxEnvironment = (sandbox: Sandbox): World => {
+const createSandboxEnvironment = (sandbox: Sandbox): FaultEnvironment => {
   const { cluster, prometheus } = sandbox;
   const state = { weight: 0, since: 0 };
   const pollWeight = (): void => {
@@ -146,13 +152,15 @@ const createSandboxEnvironment = (sandbox: Sandbox): World => {
 };
 
 /** Starts an in-process test environment, which receives user traffic until `close` is called. */
-export const openSandboxWorld = async (seed: number): Promise<{ readonly world: World; close(): Promise<void> }> => {
+export const openSandboxEnvironment = async (
+  seed: number,
+): Promise<{ readonly world: FaultEnvironment; close(): Promise<void> }> => {
   const sandbox = await startSandbox({
     seed,
     pace: { startDelayMs: 100, stopDelayMs: 300 },
     prometheus: { scrapeIntervalMs: 200 },
   });
-  sandbox.cluster.apply(shopObjects());
+  sandbox.cluster.apply(buildShopObjects());
   await sandbox.ready('shop', 'checkout');
   const { endpoints, rules } = sandbox.cluster.dataPlane;
   await sandbox.until('the gateway', () => rules.size > 0 && endpoints.get('shop/checkout')?.length === 3);

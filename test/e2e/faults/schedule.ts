@@ -1,13 +1,13 @@
-import { randomOf } from '../stack/random.ts';
+import { createWordSeededRandom } from '../stack/random.ts';
 import { API_FAULTS } from './api-faults.ts';
-import { type Injection, injectionText } from './inject.ts';
+import { describeInjection, type FaultInjection } from './inject.ts';
 import { METRICS_FAULTS } from './metrics-faults.ts';
-import { MOMENTS, type Moment } from './moments.ts';
-import type { Interruption, Trial } from './trial.ts';
+import { FAULT_PHASES, type FaultPhase } from './moments.ts';
+import type { FaultTrial, Interruption } from './trial.ts';
 
 type Random = () => number;
 
-const ALL_PHASES: readonly Moment[] = ['checking', ...MOMENTS];
+const ALL_PHASES: readonly FaultPhase[] = ['checking', ...FAULT_PHASES];
 
 const pickRandomItem = <Item>(random: Random, items: readonly Item[]): Item => {
   const item = items[Math.floor(random() * items.length)];
@@ -19,7 +19,7 @@ const pickRandomItem = <Item>(random: Random, items: readonly Item[]): Item => {
 const drawFaultDurationMs = (random: Random): number =>
   Math.round(random() < 0.04 ? 32_000 : 300 + 5000 * random() ** 2);
 
-const drawInjection = (random: Random): Injection => {
+const drawInjection = (random: Random): FaultInjection => {
   const side = random() < 0.6 ? 'api' : 'metrics';
   return {
     side,
@@ -44,8 +44,8 @@ const drawInterruption = (random: Random): Interruption | null => {
  * The same seed gives the same schedule on every machine. Which requests the faults hit still depends on the machine's
  * timing.
  */
-export const scheduleOf = (seed: string): Trial => {
-  const random = randomOf('schedule', seed);
+export const buildRandomFaultSchedule = (seed: string): FaultTrial => {
+  const random = createWordSeededRandom('schedule', seed);
   const isBad = random() < 0.25;
   const count = 1 + Math.floor(3 * random());
   return {
@@ -56,10 +56,10 @@ export const scheduleOf = (seed: string): Trial => {
   };
 };
 
-export const scheduleText = ({ tag, injections, interruption, gitHubIsDead }: Trial): string =>
+export const describeFaultSchedule = ({ tag, injections, interruption, gitHubIsDead }: FaultTrial): string =>
   [
     tag,
-    ...injections.map(injectionText),
+    ...injections.map(describeInjection),
     ...(interruption === null ? [] : [`${interruption.kind} at ${interruption.moment} + ${interruption.afterMs} ms`]),
     ...(gitHubIsDead ? ['GitHub dead'] : []),
   ].join('; ');

@@ -1,23 +1,23 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { type ActionRun, type Inputs, startAction } from '../harness/action.ts';
-import { type Case, openCase } from '../harness/case.ts';
-import { type Watched, watchWeights } from '../harness/journal.ts';
-import { numberAt, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { claimNothingLeft } from '../harness/remains.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import { lostSince } from '../harness/traffic.ts';
+import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
+import { type E2eCase, openCase } from '../harness/case.ts';
+import { type WeightWatch, watchWeights } from '../harness/journal.ts';
+import { getNumberAtPath, getStringAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { expectNoLeftoverObjects } from '../harness/remains.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import { listLostRequestsSince } from '../harness/traffic.ts';
 import { API_URL, PROMETHEUS_URL } from '../stack/settings.ts';
-import type { Asked, Ended, Running, World } from './world.ts';
+import type { FaultEnvironment, FaultRunHandle, FaultRunOutcome, FaultRunRequest } from './world.ts';
 
 const RPS = 50;
 /** No server listens on this port. */
 const UNREACHABLE_URL = 'http://127.0.0.1:9';
 
-const buildActionInputs = (testCase: Case, request: Asked): Inputs => ({
-  ...releaseInputs(testCase.shop, request.image, 'checkout'),
+const buildActionInputs = (testCase: E2eCase, request: FaultRunRequest): ActionInputs => ({
+  ...buildShortReleaseInputs(testCase.shop, request.image, 'checkout'),
   kubeconfig: request.kubeconfig,
   prometheus: request.prometheus,
   weights: '50',
@@ -26,7 +26,7 @@ const buildActionInputs = (testCase: Case, request: Asked): Inputs => ({
   'no-data-timeout': '10s',
 });
 
-const toRunOutcome = (run: ActionRun, post: ActionRun | null): Ended => {
+const toRunOutcome = (run: ActionRun, post: ActionRun | null): FaultRunOutcome => {
   const isMain = run.outputs['status'] !== undefined || post?.outputs['status'] === undefined;
   const { outputs } = isMain ? run : post;
   return {
@@ -40,11 +40,11 @@ const toRunOutcome = (run: ActionRun, post: ActionRun | null): Ended => {
   };
 };
 
-const startStackRun = (context: Context, inputs: Inputs, gitHubIsDead: boolean): Running => {
+const startStackRun = (context: SuiteContext, inputs: ActionInputs, gitHubIsDead: boolean): FaultRunHandle => {
   const github = gitHubIsDead ? UNREACHABLE_URL : context.github.url;
   const action = startAction(inputs, github);
   const state = { isCancelled: false };
-  const finish = async (): Promise<Ended> => {
+  const finish = async (): Promise<FaultRunOutcome> => {
     const run = await action.done;
     if (!state.isCancelled) return toRunOutcome(run, null);
     return toRunOutcome(run, await startAction(inputs, github, run.state).done);
@@ -60,7 +60,7 @@ const startStackRun = (context: Context, inputs: Inputs, gitHubIsDead: boolean):
 };
 
 /** Collects the failed cleanup assertions as text, so that the caller can report them in a single assertion. */
-const listLeftovers = async (context: Context, { shop, before }: Case): Promise<readonly string[]> => {
+const listLeftovers = async (context: SuiteContext, { shop, before }: E2eCase): Promise<readonly string[]> => {
   const failed: string[] = [];
   const claims = {
     ...context.claims,
@@ -68,11 +68,11 @@ const listLeftovers = async (context: Context, { shop, before }: Case): Promise<
       if (!holds) failed.push(JSON.stringify(measured));
     },
   };
-  await claimNothingLeft({ ...context, claims }, shop, before, shop.namespace);
+  await expectNoLeftoverObjects({ ...context, claims }, shop, before, shop.namespace);
   return failed;
 };
 
-const createStackEnvironment = (context: Context, testCase: Case, weights: Watched): World => {
+const createStackEnvironment = (context: SuiteContext, testCase: E2eCase, weights: WeightWatch): FaultEnvironment => {
   const { stack, kube } = context;
   const { shop, traffic } = testCase;
   const certs = join(stack.folders.run, 'certs');
@@ -85,10 +85,10 @@ const createStackEnvironment = (context: Context, testCase: Case, weights: Watch
     },
     metrics: { upstream: PROMETHEUS_URL },
     kubeconfig: (url) => shop.kubeconfig.replaceAll(API_URL, url),
-    imageOf: (tag) => imageOf('checkout', tag),
+    imageOf: (tag) => buildImageRef('checkout', tag),
     start: (request) => startStackRun(context, buildActionInputs(testCase, request), request.gitHubIsDead),
     users: (since, failingVersion) => {
-      const lost = lostSince(traffic.answers, since, failingVersion);
+      const lost = listLostRequestsSince(traffic.answers, since, failingVersion);
       const sent = traffic.answers.filter(({ sentAt }) => sentAt >= since).length;
       return { sent, lost: lost.length, text: `${lost.length} of ${sent}: ${JSON.stringify(lost.slice(0, 3))}` };
     },
@@ -97,11 +97,11 @@ const createStackEnvironment = (context: Context, testCase: Case, weights: Watch
       return { weight, since: from };
     },
     stable: async () => {
-      const stableDeployment = await kube.get(`${paths.deployments(shop.namespace)}/checkout`);
+      const stableDeployment = await kube.get(`${apiPaths.deployments(shop.namespace)}/checkout`);
       return {
-        image: textAt(stableDeployment, 'spec', 'template', 'spec', 'containers', 0, 'image'),
+        image: getStringAtPath(stableDeployment, 'spec', 'template', 'spec', 'containers', 0, 'image'),
         ready: ['readyReplicas', 'updatedReplicas', 'replicas'].every(
-          (key) => numberAt(stableDeployment, 'status', key) === 3,
+          (key) => getNumberAtPath(stableDeployment, 'status', key) === 3,
         ),
       };
     },
@@ -112,12 +112,16 @@ const createStackEnvironment = (context: Context, testCase: Case, weights: Watch
 /**
  * Creates a test environment in its own namespace on the e2e stack. It receives user traffic until `close` is called.
  */
-export const openStackWorld = async (
-  context: Context,
+export const openStackEnvironment = async (
+  context: SuiteContext,
   namespace: string,
-): Promise<{ readonly world: World; close(): Promise<void> }> => {
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
+): Promise<{ readonly world: FaultEnvironment; close(): Promise<void> }> => {
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
+    buildHttpService(namespace, 'checkout'),
+    route,
+  ];
   const testCase = await openCase(context, { namespace, objects, rps: RPS });
   const weights = await watchWeights(context.kube, route, 'checkout-canary');
   return {

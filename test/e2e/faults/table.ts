@@ -1,10 +1,10 @@
-import { MOMENTS, type Moment } from './moments.ts';
-import type { Tried } from './trial.ts';
+import { FAULT_PHASES, type FaultPhase } from './moments.ts';
+import type { TrialResult } from './trial.ts';
 
 /** A row of the fault table: the outcomes of one fault in each rollout phase. */
-export interface Row {
+export interface FaultTableRow {
   readonly name: string;
-  readonly cells: ReadonlyMap<Moment, string>;
+  readonly cells: ReadonlyMap<FaultPhase, string>;
 }
 
 const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
@@ -13,7 +13,7 @@ const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
  * Formats a trial's outcome, lost requests and duration. If the release was not promoted, it adds the time until the
  * canary's weight was 0.
  */
-export const cellOf = ({ ended, rescue, lost, safeAfterMs }: Tried): string => {
+export const formatFaultTableCell = ({ ended, rescue, lost, safeAfterMs }: TrialResult): string => {
   const outcome = ended.status === 'promoted' ? 'promoted' : `${ended.status || 'killed'} (${ended.reasonCode})`;
   const next = rescue === null ? '' : `, next run ${rescue.status}`;
   const safe = safeAfterMs === null ? '' : `, safe after ${formatSeconds(safeAfterMs)}`;
@@ -21,10 +21,10 @@ export const cellOf = ({ ended, rescue, lost, safeAfterMs }: Tried): string => {
 };
 
 /** Formats the fault table as Markdown, with padded columns so that it is also readable as plain text. */
-export const faultTable = (rows: readonly Row[]): string => {
+export const formatFaultTable = (rows: readonly FaultTableRow[]): string => {
   const lines = [
-    ['fault', ...MOMENTS],
-    ...rows.map(({ name, cells }) => [name, ...MOMENTS.map((moment) => cells.get(moment) ?? '')]),
+    ['fault', ...FAULT_PHASES],
+    ...rows.map(({ name, cells }) => [name, ...FAULT_PHASES.map((moment) => cells.get(moment) ?? '')]),
   ];
   const widths = (lines[0] ?? []).map((_, column) => Math.max(...lines.map((line) => (line[column] ?? '').length)));
   const formatLine = (line: readonly string[]): string =>

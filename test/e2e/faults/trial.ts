@@ -1,34 +1,34 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type FaultProxy, startFaultProxy } from '../harness/fault-proxy.ts';
-import { createInjector, type Injected, type Injection, type Injector } from './inject.ts';
-import { followMoments, type Moment } from './moments.ts';
-import type { Asked, Ended, Running, Stable, World } from './world.ts';
+import { createFaultInjector, type FaultInjection, type FaultInjector, type InjectionRecord } from './inject.ts';
+import { createPhaseTracker, type FaultPhase } from './moments.ts';
+import type { FaultEnvironment, FaultRunHandle, FaultRunOutcome, FaultRunRequest, StableStatus } from './world.ts';
 
 /** A cancellation or kill of the run, scheduled relative to the start of a rollout phase. */
 export interface Interruption {
   readonly kind: 'cancel' | 'kill';
-  readonly moment: Moment;
+  readonly moment: FaultPhase;
   readonly afterMs: number;
 }
 
 /** A release, with the faults to inject into it. */
-export interface Trial {
+export interface FaultTrial {
   readonly tag: string;
-  readonly injections: readonly Injection[];
+  readonly injections: readonly FaultInjection[];
   readonly interruption: Interruption | null;
   readonly gitHubIsDead: boolean;
 }
 
-export interface Tried {
-  readonly trial: Trial;
-  readonly ended: Ended;
+export interface TrialResult {
+  readonly trial: FaultTrial;
+  readonly ended: FaultRunOutcome;
   /** True if a run hit the trial's timeout and was killed. */
   readonly isTooLong: boolean;
-  readonly before: Stable;
+  readonly before: StableStatus;
   /** The outcome of the recovery run, which releases another version. Null if the first run needed no recovery. */
-  readonly rescue: Ended | null;
-  readonly injected: readonly Injected[];
-  readonly after: Stable;
+  readonly rescue: FaultRunOutcome | null;
+  readonly injected: readonly InjectionRecord[];
+  readonly after: StableStatus;
   readonly weight: number;
   readonly remains: readonly string[];
   readonly sent: number;
@@ -47,9 +47,11 @@ const RUN_TIMEOUT_MS = 180_000;
 const isBadTag = (tag: string): boolean => tag.includes('bad');
 
 /** Returns the tag of a good version to release after the trial's version. */
-const getNextGoodTag = ({ tag }: Trial): string => `${tag.replace(/-bad\d*/, '')}-next`;
+const getNextGoodTag = ({ tag }: FaultTrial): string => `${tag.replace(/-bad\d*/, '')}-next`;
 
-const waitForRunOrKill = async (running: Running): Promise<{ readonly ended: Ended; readonly isTooLong: boolean }> => {
+const waitForRunOrKill = async (
+  running: FaultRunHandle,
+): Promise<{ readonly ended: FaultRunOutcome; readonly isTooLong: boolean }> => {
   const state = { isTooLong: false };
   const timer = setTimeout(() => {
     state.isTooLong = true;
@@ -63,14 +65,20 @@ const waitForRunOrKill = async (running: Running): Promise<{ readonly ended: End
 };
 
 /** True if the run was killed, halted or paused, so that another run must put the traffic back on stable. */
-const needsRecoveryRun = ({ status }: Ended): boolean => status === '' || status === 'halted' || status === 'paused';
+const needsRecoveryRun = ({ status }: FaultRunOutcome): boolean =>
+  status === '' || status === 'halted' || status === 'paused';
 
 interface Proxies {
   readonly api: FaultProxy;
   readonly metrics: FaultProxy;
 }
 
-const buildRunRequest = (world: World, { api, metrics }: Proxies, trial: Trial, tag: string): Asked => ({
+const buildRunRequest = (
+  world: FaultEnvironment,
+  { api, metrics }: Proxies,
+  trial: FaultTrial,
+  tag: string,
+): FaultRunRequest => ({
   image: world.imageOf(tag),
   kubeconfig: world.kubeconfig(api.url),
   prometheus: metrics.url,
@@ -78,27 +86,27 @@ const buildRunRequest = (world: World, { api, metrics }: Proxies, trial: Trial, 
   post: trial.interruption?.kind === 'cancel',
 });
 
-const scheduleInterruption = ({ interruption }: Trial, moment: Moment, running: Running): void => {
+const scheduleInterruption = ({ interruption }: FaultTrial, moment: FaultPhase, running: FaultRunHandle): void => {
   if (interruption?.moment !== moment) return;
   setTimeout(() => (interruption.kind === 'kill' ? running.kill() : running.cancel()), interruption.afterMs);
 };
 
 interface ActiveTrial {
-  readonly running: Running;
-  readonly injector: Injector;
+  readonly running: FaultRunHandle;
+  readonly injector: FaultInjector;
   readonly proxies: Proxies;
   /** Ends the faults. They apply only to the first run, and not to the recovery run. */
   readonly endFaults: () => Promise<void>;
 }
 
-const startTrial = async (world: World, trial: Trial): Promise<ActiveTrial> => {
-  const phaseListener: { enter: (moment: Moment) => void } = { enter: () => {} };
-  const phaseTracker = followMoments((moment) => phaseListener.enter(moment));
+const startTrial = async (world: FaultEnvironment, trial: FaultTrial): Promise<ActiveTrial> => {
+  const phaseListener: { enter: (moment: FaultPhase) => void } = { enter: () => {} };
+  const phaseTracker = createPhaseTracker((moment) => phaseListener.enter(moment));
   const proxies = {
     api: await startFaultProxy({ ...world.api, onRequest: phaseTracker.see }),
     metrics: await startFaultProxy(world.metrics),
   };
-  const injector = createInjector(trial.injections, proxies);
+  const injector = createFaultInjector(trial.injections, proxies);
   const running = world.start(buildRunRequest(world, proxies, trial, trial.tag));
   phaseListener.enter = (moment) => {
     injector.enter(moment);
@@ -112,7 +120,7 @@ const startTrial = async (world: World, trial: Trial): Promise<ActiveTrial> => {
   return { running, injector, proxies, endFaults };
 };
 
-const findFirstFaultTime = (injected: readonly Injected[]): number | null =>
+const findFirstFaultTime = (injected: readonly InjectionRecord[]): number | null =>
   injected.reduce<number | null>(
     (first, { startedAt }) => (startedAt === null ? first : Math.min(first ?? startedAt, startedAt)),
     null,
@@ -122,7 +130,7 @@ const findFirstFaultTime = (injected: readonly Injected[]): number | null =>
 const TRAFFIC_SETTLE_MS = 300;
 
 /** Runs one release with its faults to the end. If it is left unfinished, a second run recovers it. */
-export const runTrial = async (world: World, trial: Trial): Promise<Tried> => {
+export const runFaultTrial = async (world: FaultEnvironment, trial: FaultTrial): Promise<TrialResult> => {
   const before = await world.stable();
   const startedAt = Date.now();
   const { running, injector, proxies, endFaults } = await startTrial(world, trial);
@@ -162,7 +170,7 @@ export const runTrial = async (world: World, trial: Trial): Promise<Tried> => {
 
 const SAFE_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'rejected', 'halted'];
 
-const listOutcomeProblems = ({ trial, ended, rescue }: Tried): readonly string[] => {
+const listOutcomeProblems = ({ trial, ended, rescue }: TrialResult): readonly string[] => {
   const last = rescue ?? ended;
   return [
     // A cancelled run may be killed right after its cleanup, before it can write its status.
@@ -176,8 +184,8 @@ const listOutcomeProblems = ({ trial, ended, rescue }: Tried): readonly string[]
 };
 
 const listClusterStateProblems = (
-  world: World,
-  { trial, ended, rescue, before, after, weight }: Tried,
+  world: FaultEnvironment,
+  { trial, ended, rescue, before, after, weight }: TrialResult,
 ): readonly string[] => {
   const expected =
     rescue !== null
@@ -193,7 +201,7 @@ const listClusterStateProblems = (
 };
 
 /** Checks the invariants that must hold after any rollout, under any faults outside the path of user requests. */
-export const problemsOf = (world: World, result: Tried): readonly string[] => [
+export const listTrialProblems = (world: FaultEnvironment, result: TrialResult): readonly string[] => [
   ...(result.isTooLong ? [`it did not end within ${RUN_TIMEOUT_MS / 1000} s`] : []),
   ...listOutcomeProblems(result),
   ...listClusterStateProblems(world, result),
@@ -202,7 +210,7 @@ export const problemsOf = (world: World, result: Tried): readonly string[] => [
   ...(result.sent > 0 ? [] : ['no user was there']),
 ];
 
-const getLogTail = ({ log }: Ended): string =>
+const getLogTail = ({ log }: FaultRunOutcome): string =>
   log
     .trimEnd()
     .split('\n')
@@ -211,9 +219,9 @@ const getLogTail = ({ log }: Ended): string =>
     .join('\n');
 
 /** Formats the outcome and log tail of each run, to help debug a failed trial. */
-export const dossierOf = (result: Tried): string => {
+export const formatTrialDiagnostics = (result: TrialResult): string => {
   const { ended, rescue } = result;
-  const formatOutcome = ({ status, reasonCode, reason }: Ended): string =>
+  const formatOutcome = ({ status, reasonCode, reason }: FaultRunOutcome): string =>
     `${status || 'killed'} (${reasonCode}): ${reason}`;
   return [
     formatOutcome(ended),

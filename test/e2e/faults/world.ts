@@ -1,7 +1,7 @@
 import type { FaultProxyOptions } from '../harness/fault-proxy.ts';
 
 /** The outcome of a run of the action, including its post step. */
-export interface Ended {
+export interface FaultRunOutcome {
   /** Empty if the run was killed before it wrote its status. */
   readonly status: string;
   readonly reasonCode: string;
@@ -12,16 +12,16 @@ export interface Ended {
   readonly endedAt: number;
 }
 
-export interface Running {
+export interface FaultRunHandle {
   /** Resolves with the outcome of the main and post steps. A killed run has only a main step. */
-  readonly done: Promise<Ended>;
+  readonly done: Promise<FaultRunOutcome>;
   /** Cancels the run as the GitHub runner does: SIGINT, then SIGTERM and SIGKILL, then the post step. */
   cancel(): void;
   /** Simulates a lost runner, so the post step does not run. */
   kill(): void;
 }
 
-export interface Asked {
+export interface FaultRunRequest {
   readonly image: string;
   readonly kubeconfig: string;
   /** The Prometheus URL. */
@@ -31,20 +31,20 @@ export interface Asked {
   readonly post: boolean;
 }
 
-export interface Stable {
+export interface StableStatus {
   readonly image: string;
   readonly ready: boolean;
 }
 
 /** The example app under user traffic, on a real or sandbox cluster, with functions to observe it from outside. */
-export interface World {
+export interface FaultEnvironment {
   /** The upstream settings of the fault proxy in front of the API server. */
   readonly api: Omit<FaultProxyOptions, 'onRequest'>;
   readonly metrics: Omit<FaultProxyOptions, 'onRequest'>;
   /** Returns a kubeconfig that points to an API server at this URL. */
   kubeconfig(url: string): string;
   imageOf(tag: string): string;
-  start(request: Asked): Running;
+  start(request: FaultRunRequest): FaultRunHandle;
   /**
    * Counts the user requests sent since that time, and the lost ones. Errors from the deliberately failing version do
    * not count as lost.
@@ -52,7 +52,7 @@ export interface World {
   users(since: number, failingVersion: string): { readonly sent: number; readonly lost: number; readonly text: string };
   /** Returns the canary's weight in the route, from 0 to 1, and the time at which it was set. */
   weight(): { readonly weight: number; readonly since: number };
-  stable(): Promise<Stable>;
+  stable(): Promise<StableStatus>;
   /** Describes the objects that rollouts left behind, after waiting for garbage collection. */
   remains(): Promise<readonly string[]>;
 }

@@ -1,5 +1,5 @@
-import { collectionOf } from './kinds.ts';
-import type { Kube } from './kube.ts';
+import { getCollectionPath } from './kinds.ts';
+import type { E2eKubeClient } from './kube.ts';
 
 /**
  * Kinds that load the stack for as long as they exist: pods are served and scraped every second, and routes are re-read
@@ -19,11 +19,11 @@ const COSTLY_KINDS = [
  * Deletes a finished case's workloads and routes, so that they do not slow down later cases. Extra kinds must be listed
  * in test/e2e/harness/kinds.ts.
  */
-export const abandon = async (
-  { kube }: { readonly kube: Kube },
+export const deleteCostlyObjects = async (
+  { kube }: { readonly kube: E2eKubeClient },
   namespace: string,
   extraKinds: readonly string[] = [],
 ): Promise<void> => {
   for (const kind of new Set([...COSTLY_KINDS, ...extraKinds]))
-    await kube.call('DELETE', `${collectionOf(kind, namespace)}?propagationPolicy=Background`);
+    await kube.call('DELETE', `${getCollectionPath(kind, namespace)}?propagationPolicy=Background`);
 };

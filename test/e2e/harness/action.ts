@@ -3,14 +3,14 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { at, textAt } from './json.ts';
+import { getStringAtPath, getValueAtPath } from './json.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 /** The bundle under test: the shipped one, unless `CANARY_E2E_BUNDLE` names another. */
 export const BUNDLE = process.env['CANARY_E2E_BUNDLE'] ?? join(ROOT, 'dist/index.js');
 const POST_BUNDLE = join(BUNDLE, '../post.js');
 
-export type Inputs = Readonly<Record<string, string>>;
+export type ActionInputs = Readonly<Record<string, string>>;
 
 export interface ActionRun {
   readonly exitCode: number;
@@ -30,21 +30,24 @@ export interface ActionRun {
 }
 
 /** The delays in ms from SIGINT to SIGTERM, and from SIGTERM to SIGKILL. */
-export type Patience = readonly [term: number, kill: number];
+export type SignalDelays = readonly [term: number, kill: number];
 
 export interface RunningAction {
   readonly done: Promise<ActionRun>;
   kill(signal: NodeJS.Signals): void;
   /** Cancels the step as the runner does, optionally with shorter delays. Resolves when the process has exited. */
-  cancel(signalDelays?: Patience): Promise<ActionRun>;
+  cancel(signalDelays?: SignalDelays): Promise<ActionRun>;
 }
 
 /** Reads the input defaults from action.yml, which the runner would pass to the step. */
-const readDefaultInputs = (): Inputs => {
+const readDefaultInputs = (): ActionInputs => {
   const action: unknown = parse(fs.readFileSync(join(BUNDLE, '../../action.yml'), 'utf8'));
-  const inputs = Object.entries((at(action, 'inputs') ?? {}) as Record<string, unknown>);
+  const inputs = Object.entries((getValueAtPath(action, 'inputs') ?? {}) as Record<string, unknown>);
   return Object.fromEntries(
-    inputs.map(([name, input]) => [name, textAt(input, 'default').replace(/\$\{\{ *github\.token *\}\}/, 'e2e-token')]),
+    inputs.map(([name, input]) => [
+      name,
+      getStringAtPath(input, 'default').replace(/\$\{\{ *github\.token *\}\}/, 'e2e-token'),
+    ]),
   );
 };
 
@@ -126,7 +129,7 @@ const readStepResults = (files: StepFiles): Pick<ActionRun, 'outputs' | 'state' 
 
 const spawnStep = (
   files: StepFiles,
-  stepInputs: Inputs,
+  stepInputs: ActionInputs,
   state: Readonly<Record<string, string>> | null,
   environment: Readonly<Record<string, string>>,
   hasOwnSession: boolean,
@@ -149,7 +152,7 @@ const spawnStep = (
 };
 
 /** How long the runner waits after SIGINT, and then after SIGTERM (actions/runner, ProcessInvoker.cs). */
-const RUNNER_SIGNAL_DELAYS_MS: Patience = [7500, 2500];
+const RUNNER_SIGNAL_DELAYS_MS: SignalDelays = [7500, 2500];
 
 const cancelStep = async (
   child: ChildProcess,
@@ -170,7 +173,7 @@ const cancelStep = async (
  * adds variables such as another GITHUB_RUN_ID, and `workspace` adds files by name.
  */
 export const startAction = (
-  stepInputs: Inputs,
+  stepInputs: ActionInputs,
   github: string,
   state: Readonly<Record<string, string>> | null = null,
   environment: Readonly<Record<string, string>> = {},
@@ -208,7 +211,7 @@ export const startAction = (
 };
 
 /** Formats the last 12 log lines as one line, for the message of a failed assertion. */
-export const tailOf = (run: ActionRun): string =>
+export const formatLogTail = (run: ActionRun): string =>
   run.log
     .trimEnd()
     .split('\n')

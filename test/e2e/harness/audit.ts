@@ -60,7 +60,7 @@ const findLinesContaining = (log: Buffer, text: string): readonly string[] => {
  * Reads one user's API requests from the audit log, deduplicated and in order of arrival. A watch counts as one
  * request.
  */
-export const auditOf = (auditLog: string, user: string): readonly AuditEvent[] => {
+export const readAuditEvents = (auditLog: string, user: string): readonly AuditEvent[] => {
   const events = new Map<string, AuditEvent>();
   for (const line of findLinesContaining(fs.readFileSync(auditLog), `"username":"${user}"`)) {
     const event = toAuditEvent(JSON.parse(line) as RawAuditEvent);
@@ -72,7 +72,7 @@ export const auditOf = (auditLog: string, user: string): readonly AuditEvent[] =
 const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 
 /** Selects the requests that could have changed something. Dry runs and `selfsubject*` reviews are excluded. */
-export const writesOf = (events: readonly AuditEvent[]): readonly AuditEvent[] =>
+export const selectWriteEvents = (events: readonly AuditEvent[]): readonly AuditEvent[] =>
   events.filter(
     ({ verb, uri, resource }) =>
       WRITE_VERBS.has(verb) && !uri.includes('dryRun=All') && !resource.startsWith('selfsubject'),

@@ -45,7 +45,7 @@ export const findBrowser = (): string => {
 };
 
 /** Runs a callback with a page of a headless browser that has an empty profile, and then closes the browser. */
-export const inBrowser = async <Value>(
+export const withBrowserPage = async <Value>(
   device: BrowserContextOptions,
   callback: (page: Page) => Promise<Value>,
 ): Promise<Value> => {
@@ -58,12 +58,12 @@ export const inBrowser = async <Value>(
 };
 
 /** Saves a full-page screenshot as a PNG file. */
-export const takePicture = (
+export const saveScreenshot = (
   source: { readonly html: string } | { readonly url: string },
   path: string,
   device: BrowserContextOptions = DESKTOP,
 ): Promise<void> =>
-  inBrowser(device, async (page) => {
+  withBrowserPage(device, async (page) => {
     await ('html' in source ? page.setContent(source.html) : page.goto(source.url, { waitUntil: 'networkidle' }));
     await page.screenshot({ path, fullPage: true });
   });

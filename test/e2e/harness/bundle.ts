@@ -7,7 +7,7 @@ import { BUNDLE } from './action.ts';
  * Copies the bundle for this process's children, so that a rebuild during the test run does not affect them. The copy
  * is deleted on exit.
  */
-export const keepBundle = (): void => {
+export const pinBundleCopy = (): void => {
   if (!fs.existsSync(BUNDLE)) throw new Error(`there is no ${BUNDLE}: run npm run bundle first`);
   const copy = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-bundle-'));
   fs.cpSync(dirname(BUNDLE), join(copy, 'dist'), { recursive: true });

@@ -1,43 +1,43 @@
 /** A measurement that is recorded for the summary table, in addition to the assertions. */
-export type Figure =
+export type Measurement =
   | { readonly kind: 'requests'; readonly sent: number; readonly lost: number }
   /** The absolute difference between the observed traffic share and the requested weight, from 0 to 1. */
   | { readonly kind: 'share-error'; readonly value: number }
   | { readonly kind: 'latency'; readonly what: string; readonly ms: number };
 
 /** Records a suite's assertions. Each one prints a line with the measured value, whether it passes or fails. */
-export interface Claims {
+export interface SuiteAssertions {
   claim(description: string, holds: boolean, measured: unknown): void;
   /** Prints a measured value without asserting anything about it. */
   note(description: string, measured: unknown): void;
   /** Prints multi-line text unchanged. */
   print(text: string): void;
   /** Records a measurement for the summary table, without printing it. */
-  figure(figure: Figure): void;
+  figure(figure: Measurement): void;
 }
 
 /** A suite's row in the summary table. */
-export interface Account {
+export interface SuiteResult {
   readonly suite: string;
   readonly passed: number;
   readonly failed: number;
   readonly seconds: number;
-  readonly figures: readonly Figure[];
+  readonly figures: readonly Measurement[];
 }
 
-export interface Ledger {
-  of(suite: string): Claims;
+export interface ResultRecorder {
+  of(suite: string): SuiteAssertions;
   took(suite: string, seconds: number): void;
   passed(): number;
   failed(): number;
-  accounts(): readonly Account[];
+  accounts(): readonly SuiteResult[];
 }
 
 interface SuiteTotals {
   passed: number;
   failed: number;
   seconds: number;
-  readonly figures: Figure[];
+  readonly figures: Measurement[];
 }
 
 const formatMeasuredValue = (measured: unknown): string => {
@@ -45,7 +45,7 @@ const formatMeasuredValue = (measured: unknown): string => {
   return text.length > 1500 ? `${text.slice(0, 1500)} …` : text;
 };
 
-export const createLedger = (print: (line: string) => void): Ledger => {
+export const createResultRecorder = (print: (line: string) => void): ResultRecorder => {
   const totalsBySuite = new Map<string, SuiteTotals>();
   const getSuiteTotals = (suite: string): SuiteTotals => {
     const totals = totalsBySuite.get(suite) ?? { passed: 0, failed: 0, seconds: 0, figures: [] };

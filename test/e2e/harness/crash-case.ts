@@ -1,26 +1,33 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActionRun, type Inputs, tailOf } from './action.ts';
-import { type Place, reached } from './crash-points.ts';
-import type { Gate } from './gate.ts';
-import type { Watched } from './journal.ts';
-import { textAt } from './json.ts';
-import { paths } from './kube.ts';
-import { differences, snapshot } from './remains.ts';
-import { APP, inScene, live, quickInputs, type Scenario, type Scene } from './scene.ts';
-import type { Context } from './shop.ts';
-import type { Answered } from './traffic.ts';
+import { type ActionInputs, type ActionRun, formatLogTail } from './action.ts';
+import { type CrashSite, resolveCrashSite } from './crash-points.ts';
+import type { Semaphore } from './gate.ts';
+import type { WeightWatch } from './journal.ts';
+import { getStringAtPath } from './json.ts';
+import { apiPaths } from './kube.ts';
+import { listSnapshotDifferences, takeNamespaceSnapshot } from './remains.ts';
+import {
+  APP_NAME,
+  buildQuickReleaseInputs,
+  type CrashScenario,
+  runThroughCrashProxy,
+  type WatchedCase,
+  withWatchedCase,
+} from './scene.ts';
+import type { SuiteContext } from './shop.ts';
+import type { UserResponse } from './traffic.ts';
 
 /** The rollout of a killed run, still under user traffic and waiting to be recovered. */
-export interface Wreck extends Scene {
+export interface CrashedRollout extends WatchedCase {
   readonly namespace: string;
-  readonly place: Place;
+  readonly place: CrashSite;
   /** The killed run's inputs, but without the crash proxy. */
-  readonly inputs: Inputs;
+  readonly inputs: ActionInputs;
   /** The time of the kill, in epoch ms. */
   readonly killedAt: number;
 }
 
-export interface Rescue {
+export interface RecoveryResult {
   /** The status and reason code that the recovery run reported. */
   readonly said: string;
   /** The reason why the recovery counts as failed. Null if it succeeded. */
@@ -28,27 +35,27 @@ export interface Rescue {
 }
 
 /** A recovery method that is set up for one run, and that recovers the rollout after the run is killed. */
-export interface Attendant {
+export interface RecoverySession {
   /** The extra inputs that the run needs for this recovery method. */
-  readonly inputs: Inputs;
-  rescue(context: Context, crashed: Wreck): Promise<Rescue>;
+  readonly inputs: ActionInputs;
+  rescue(context: SuiteContext, crashed: CrashedRollout): Promise<RecoveryResult>;
   end(): void;
 }
 
 /** A way to recover a killed run's rollout, such as the next run, a sweep or the watchdog. */
-export interface Net {
+export interface RecoveryMethod {
   readonly name: string;
   /** True if a rollout that is killed before the point of no return must end on the old version. */
   readonly returns: boolean;
   /** True if this recovery method applies to a crash at that site. */
-  covers(place: Place): boolean;
+  covers(place: CrashSite): boolean;
   /** Sets up the recovery method. It is called with the run's inputs before the run starts. */
-  attend(context: Context, scene: Scene, inputs: Inputs): Promise<Attendant>;
+  attend(context: SuiteContext, scene: WatchedCase, inputs: ActionInputs): Promise<RecoverySession>;
 }
 
 /** A row of the crash matrix: the result of one crash site with one recovery method. */
-export interface Row {
-  readonly place: Place;
+export interface CrashResult {
+  readonly place: CrashSite;
   readonly net: string;
   /** True if the run was killed at the intended site. */
   readonly isReached: boolean;
@@ -71,8 +78,9 @@ export interface Row {
   readonly trouble: string | null;
 }
 
-export const isLoss = ({ code, version }: Answered): boolean => (code < 200 || code > 299) && !version.includes('bad');
-const isBadVersionError = ({ code, version }: Answered): boolean =>
+export const isLostRequest = ({ code, version }: UserResponse): boolean =>
+  (code < 200 || code > 299) && !version.includes('bad');
+const isBadVersionError = ({ code, version }: UserResponse): boolean =>
   (code < 200 || code > 299) && version.includes('bad');
 
 /**
@@ -82,17 +90,20 @@ const isBadVersionError = ({ code, version }: Answered): boolean =>
 const WATCH_LAG_MS = 3000;
 
 /** Returns the time in ms from `at` until one good version had all traffic, or NaN if that never happened. */
-const measureTimeToSafety = (weights: Watched, at: number, isBad: boolean): number => {
+const measureTimeToSafety = (weights: WeightWatch, at: number, isBad: boolean): number => {
   const isSafe = (weight: number): boolean => weight === 0 || (weight === 1 && !isBad);
   const safeSpan = weights.held().find(({ weight, to }) => to > at + WATCH_LAG_MS && isSafe(weight));
   return safeSpan === undefined ? Number.NaN : Math.max(0, safeSpan.from - at);
 };
 
 /** Lists the differences from the initial snapshot, after giving the garbage collector up to 10 seconds. */
-export const leftOf = async (context: Context, { opened }: Scene): Promise<readonly string[]> => {
+export const waitAndListLeftovers = async (
+  context: SuiteContext,
+  { opened }: WatchedCase,
+): Promise<readonly string[]> => {
   let leftovers: readonly string[] = [];
   for (let tries = 0; tries < 20; tries += 1) {
-    leftovers = differences(opened.before, await snapshot(context.kube, opened.shop));
+    leftovers = listSnapshotDifferences(opened.before, await takeNamespaceSnapshot(context.kube, opened.shop));
     if (leftovers.length === 0) return leftovers;
     await sleep(500);
   }
@@ -100,16 +111,16 @@ export const leftOf = async (context: Context, { opened }: Scene): Promise<reado
 };
 
 const buildCrashResult = async (
-  context: Context,
-  crashed: Wreck,
-  method: Net,
-  rescue: Rescue,
+  context: SuiteContext,
+  crashed: CrashedRollout,
+  method: RecoveryMethod,
+  rescue: RecoveryResult,
   cleanMs: number,
-): Promise<Row> => {
+): Promise<CrashResult> => {
   const { namespace, opened, weights, killedAt, place } = crashed;
   const held = weights.held();
-  const leftovers = await leftOf(context, crashed);
-  const stable = await context.kube.get(`${paths.deployments(namespace)}/${APP}`);
+  const leftovers = await waitAndListLeftovers(context, crashed);
+  const stable = await context.kube.get(`${apiPaths.deployments(namespace)}/${APP_NAME}`);
   await opened.traffic.end();
   const { answers } = opened.traffic;
   return {
@@ -118,10 +129,10 @@ const buildCrashResult = async (
     isReached: true,
     weightAtKill: held.findLast(({ from }) => from <= killedAt + WATCH_LAG_MS)?.weight ?? 0,
     finalWeight: weights.held().at(-1)?.weight ?? 0,
-    stable: textAt(stable, 'spec', 'template', 'spec', 'containers', 0, 'image'),
+    stable: getStringAtPath(stable, 'spec', 'template', 'spec', 'containers', 0, 'image'),
     left: leftovers,
     sent: answers.length,
-    lost: answers.filter(isLoss).length,
+    lost: answers.filter(isLostRequest).length,
     harmed: answers.filter((response) => isBadVersionError(response) && response.sentAt >= killedAt).length,
     safeMs: measureTimeToSafety(weights, killedAt, place.scenario === 'failing'),
     cleanMs,
@@ -129,7 +140,7 @@ const buildCrashResult = async (
   };
 };
 
-const buildUnreachedResult = (site: Place, method: Net, run: ActionRun): Row => ({
+const buildUnreachedResult = (site: CrashSite, method: RecoveryMethod, run: ActionRun): CrashResult => ({
   place: site,
   net: method.name,
   isReached: false,
@@ -143,35 +154,37 @@ const buildUnreachedResult = (site: Place, method: Net, run: ActionRun): Row => 
   safeMs: Number.NaN,
   cleanMs: Number.NaN,
   said: `${run.outputs['status']}`,
-  trouble: `the point was not reached: ${tailOf(run)}`,
+  trouble: `the point was not reached: ${formatLogTail(run)}`,
 });
 
-export interface CrashShape {
-  readonly scenario: Scenario;
-  readonly place: Place;
-  readonly net: Net;
-  readonly gate: Gate;
+export interface CrashCaseOptions {
+  readonly scenario: CrashScenario;
+  readonly place: CrashSite;
+  readonly net: RecoveryMethod;
+  readonly gate: Semaphore;
 }
 
 /**
  * Kills a run at a crash site, and then recovers its rollout. The concurrency slot is released after the kill, because
  * the recovery mostly waits.
  */
-export const crash = async (
-  context: Context,
+export const runCrashCase = async (
+  context: SuiteContext,
   namespace: string,
-  { scenario, place, net, gate }: CrashShape,
-): Promise<Row> => {
+  { scenario, place, net, gate }: CrashCaseOptions,
+): Promise<CrashResult> => {
   const releaseSlot = await gate.enter();
-  return inScene(context, namespace, async (scene) => {
-    const inputs = quickInputs(scene.opened, scenario);
+  return withWatchedCase(context, namespace, async (scene) => {
+    const inputs = buildQuickReleaseInputs(scene.opened, scenario);
     const session = await net.attend(context, scene, inputs);
     const scenarioWithInputs = { ...scenario, inputs: { ...scenario.inputs, ...session.inputs } };
-    const { run, proxy } = await live(context, scene, scenarioWithInputs, place.crash).finally(releaseSlot);
+    const { run, proxy } = await runThroughCrashProxy(context, scene, scenarioWithInputs, place.crash).finally(
+      releaseSlot,
+    );
     const crashEvent = proxy.struck();
     if (crashEvent === undefined) return buildUnreachedResult(place, net, run);
-    const resolvedSite = reached(place, crashEvent.write);
-    const crashed: Wreck = { ...scene, namespace, place: resolvedSite, inputs, killedAt: crashEvent.at };
+    const resolvedSite = resolveCrashSite(place, crashEvent.write);
+    const crashed: CrashedRollout = { ...scene, namespace, place: resolvedSite, inputs, killedAt: crashEvent.at };
     const rescue = await session.rescue(context, crashed).finally(session.end);
     return buildCrashResult(context, crashed, net, rescue, Date.now() - crashEvent.at);
   }).finally(releaseSlot);

@@ -1,39 +1,39 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
-import { type ActionRun, type Inputs, startAction, tailOf } from './action.ts';
-import type { Attendant, Net, Rescue, Wreck } from './crash-case.ts';
-import { imageOf } from './objects.ts';
-import { APP, type Scene } from './scene.ts';
-import type { Context } from './shop.ts';
+import { type ActionInputs, type ActionRun, formatLogTail, startAction } from './action.ts';
+import type { CrashedRollout, RecoveryMethod, RecoveryResult, RecoverySession } from './crash-case.ts';
+import { buildImageRef } from './objects.ts';
+import { APP_NAME, type WatchedCase } from './scene.ts';
+import type { SuiteContext } from './shop.ts';
 import {
-  AFTER_SECONDS,
-  allowWatchdog,
+  fetchWatchdogJob,
+  grantWatchdogPermissions,
   startWatchdogPod,
+  WATCHDOG_AFTER_SECONDS,
   type WatchdogPod,
   watchdogInputs,
-  watchdogJob,
 } from './watchdog-pod.ts';
 
 const formatRunStatus = (run: ActionRun): string =>
   `${run.outputs['status'] || 'no status'} ${run.outputs['reason-code'] ?? ''}`;
 
 /** Turns a recovery run into a result, which is a failure unless the run ended with one of the expected statuses. */
-const toRecoveryResult = (run: ActionRun, expectedStatuses: readonly string[]): Rescue => {
+const toRecoveryResult = (run: ActionRun, expectedStatuses: readonly string[]): RecoveryResult => {
   const isExpected = expectedStatuses.includes(run.outputs['status'] ?? '');
-  return { said: formatRunStatus(run), trouble: isExpected ? null : tailOf(run) };
+  return { said: formatRunStatus(run), trouble: isExpected ? null : formatLogTail(run) };
 };
 
-const runActionWithInputs = (context: Context, inputs: Inputs): Promise<ActionRun> =>
+const runActionWithInputs = (context: SuiteContext, inputs: ActionInputs): Promise<ActionRun> =>
   startAction(inputs, context.github.url).done;
 
 /** Defines a recovery method that applies to every crash site, and needs no setup before the crash. */
-const defineRecoveryWithoutSetup = (rescue: Attendant['rescue']): Omit<Net, 'name' | 'returns'> => ({
+const defineRecoveryWithoutSetup = (rescue: RecoverySession['rescue']): Omit<RecoveryMethod, 'name' | 'returns'> => ({
   covers: () => true,
   attend: async () => ({ inputs: {}, rescue, end: () => {} }),
 });
 
 /** Recovers the rollout by running the same workflow again, as a re-run or the next commit would. */
-export const nextRun: Net = {
+export const recoveryByNextRun: RecoveryMethod = {
   name: 'next run',
   returns: false,
   ...defineRecoveryWithoutSetup(async (context, { inputs, place }) => {
@@ -43,17 +43,17 @@ export const nextRun: Net = {
 };
 
 /** Recovers the rollout by releasing another image. That run first finishes the killed run's rollout. */
-export const otherImage: Net = {
+export const recoveryByNewImage: RecoveryMethod = {
   name: 'other image',
   returns: false,
   ...defineRecoveryWithoutSetup(async (context, { inputs }) =>
-    toRecoveryResult(await runActionWithInputs(context, { ...inputs, image: imageOf('checkout', '3.0') }), [
+    toRecoveryResult(await runActionWithInputs(context, { ...inputs, image: buildImageRef('checkout', '3.0') }), [
       'promoted',
     ]),
   ),
 };
 
-const buildSweepInputs = ({ opened }: Wreck): Inputs => ({
+const buildSweepInputs = ({ opened }: CrashedRollout): ActionInputs => ({
   command: 'sweep',
   namespace: opened.shop.namespace,
   kubeconfig: opened.shop.kubeconfig,
@@ -61,7 +61,7 @@ const buildSweepInputs = ({ opened }: Wreck): Inputs => ({
 });
 
 /** Recovers the rollout with `command: sweep`, as a scheduled workflow would. */
-export const sweep: Net = {
+export const recoveryBySweep: RecoveryMethod = {
   name: 'sweep',
   returns: true,
   ...defineRecoveryWithoutSetup(async (context, crashed) =>
@@ -70,16 +70,19 @@ export const sweep: Net = {
 };
 
 /** The watchdog's own delay, plus a margin for its polling on a busy machine. */
-const WATCHDOG_TIMEOUT_MS = (AFTER_SECONDS + 40) * 1000;
+const WATCHDOG_TIMEOUT_MS = (WATCHDOG_AFTER_SECONDS + 40) * 1000;
 
 /** Starts the watchdog pod's command as soon as the watchdog Job exists. */
-const startPodWhenJobExists = (context: Context, { opened }: Scene): { pod(): WatchdogPod | null; end(): void } => {
+const startPodWhenJobExists = (
+  context: SuiteContext,
+  { opened }: WatchedCase,
+): { pod(): WatchdogPod | null; end(): void } => {
   const { namespace } = opened.shop;
   let pod: WatchdogPod | null = null;
   let isOver = false;
   const pollForJob = async (): Promise<void> => {
-    while (!isOver && (await watchdogJob(context, namespace, APP)) === null) await sleep(100);
-    if (!isOver) pod = await startWatchdogPod(context, namespace, APP);
+    while (!isOver && (await fetchWatchdogJob(context, namespace, APP_NAME)) === null) await sleep(100);
+    if (!isOver) pod = await startWatchdogPod(context, namespace, APP_NAME);
     if (isOver) pod?.kill();
   };
   const polling = pollForJob().catch(() => {}); // If the pod does not start, the recovery result reports it.
@@ -93,16 +96,16 @@ const startPodWhenJobExists = (context: Context, { opened }: Scene): { pod(): Wa
 };
 
 /** Recovers the rollout with the watchdog Job, which returns traffic to stable. A sweep then cleans up. */
-export const watchdog: Net = {
+export const recoveryByWatchdog: RecoveryMethod = {
   name: 'watchdog',
   returns: true,
   // At other crash sites, the watchdog has no traffic that it may return to stable.
   covers: ({ name, isPastReturn }) =>
     isPastReturn === false && /progressing\/(scale|shift to 70|bake)|promoting/.test(name),
   attend: async (context, scene, inputs) => {
-    await allowWatchdog(context, scene.opened.shop, inputs);
+    await grantWatchdogPermissions(context, scene.opened.shop, inputs);
     const { pod, end } = startPodWhenJobExists(context, scene);
-    const rescue: Attendant['rescue'] = async (_context, crashed) => {
+    const rescue: RecoverySession['rescue'] = async (_context, crashed) => {
       const { weights, killedAt } = crashed;
       const isTrafficOnStable = (): boolean => weights.held().at(-1)?.weight === 0;
       while (!isTrafficOnStable() && Date.now() - killedAt < WATCHDOG_TIMEOUT_MS) await sleep(100);

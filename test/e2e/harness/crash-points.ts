@@ -1,7 +1,7 @@
-import type { CrashPoint, Write } from './crash-proxy.ts';
+import type { CrashPoint, ProxiedWrite } from './crash-proxy.ts';
 
 /** A point in a rollout at which its process is killed. */
-export interface Place {
+export interface CrashSite {
   /** For example `good · progressing/shift to 40 %: PATCH httproutes/checkout (before)`. */
   readonly name: string;
   readonly scenario: string;
@@ -10,7 +10,8 @@ export interface Place {
   readonly crash: CrashPoint;
 }
 
-const isStateWrite = ({ request }: Write): boolean => request.includes('configmaps/') && request.startsWith('PATCH');
+const isStateWrite = ({ request }: ProxiedWrite): boolean =>
+  request.includes('configmaps/') && request.startsWith('PATCH');
 
 /** Matches the stages in which a rollout only waits, and changes no object. */
 const WAITING_STAGE = /\/(settle|bake|stable-ready|drain)\b/;
@@ -22,7 +23,7 @@ const REVERSIBLE_STAGE = /^(before any state|preparing|progressing|rolling-back)
  * Returns null during `promoting/commit`, because rollback may be unavailable from its first request, which removes a
  * rollback annotation.
  */
-const isPastPointOfNoReturn = ({ stage }: Pick<Write, 'stage'>): boolean | null => {
+const isPastPointOfNoReturn = ({ stage }: Pick<ProxiedWrite, 'stage'>): boolean | null => {
   if (REVERSIBLE_STAGE.test(stage)) return false;
   return stage === 'promoting/commit' ? null : true;
 };
@@ -37,16 +38,16 @@ const STAGE_AFTER_ROUTE_RESTORE = /^rolling-back\/(?!way-back)/;
  * Matches the same write in another run of the scenario. State writes may come at other times, but all other writes
  * keep their order.
  */
-const isSameWriteAs = (write: Write) => (candidate: Write) => {
+const isSameWriteAs = (write: ProxiedWrite) => (candidate: ProxiedWrite) => {
   if (candidate.request !== write.request) return false;
   if (!STAGE_AFTER_ROUTE_RESTORE.test(write.stage)) return candidate.nth === write.nth;
   return candidate.stage === write.stage && candidate.nthInStage === write.nthInStage;
 };
 
-const buildCrashSite = (scenario: string, write: Write, when: CrashPoint['when']): Place => {
+const buildCrashSite = (scenario: string, write: ProxiedWrite, when: CrashPoint['when']): CrashSite => {
   // State writes can happen at any time, so they are matched by their stage.
   const isAt = isStateWrite(write)
-    ? (candidate: Write): boolean => isStateWrite(candidate) && candidate.stage === write.stage
+    ? (candidate: ProxiedWrite): boolean => isStateWrite(candidate) && candidate.stage === write.stage
     : isSameWriteAs(write);
   const description = when === 'later' ? 'in the quiet' : `${write.request} (${when})`;
   const name = `${scenario} · ${write.stage}: ${description}`;
@@ -59,7 +60,7 @@ const buildCrashSite = (scenario: string, write: Write, when: CrashPoint['when']
  *
  * No state is saved between two writes of a stage, so a crash after one equals a crash before the next.
  */
-export const placesOf = (scenario: string, writes: readonly Write[]): readonly Place[] =>
+export const listCrashSites = (scenario: string, writes: readonly ProxiedWrite[]): readonly CrashSite[] =>
   writes.flatMap((write, index) => {
     const earlierWrites = writes.slice(0, index);
     if (isStateWrite(write)) {
@@ -74,7 +75,7 @@ export const placesOf = (scenario: string, writes: readonly Write[]): readonly P
   });
 
 /** Builds a crash site from a write's index, for when no complete run was recorded. */
-export const placeAt = (scenario: string, index: number, when: 'before' | 'after'): Place => ({
+export const buildCrashSiteByIndex = (scenario: string, index: number, when: 'before' | 'after'): CrashSite => ({
   name: `${scenario} · write ${index + 1} (${when})`,
   scenario,
   isPastReturn: null,
@@ -82,7 +83,7 @@ export const placeAt = (scenario: string, index: number, when: 'before' | 'after
 });
 
 /** Builds a crash site just before a stage's first write, not counting state writes. */
-export const placeIn = (scenario: string, stage: string): Place => ({
+export const buildCrashSiteByStage = (scenario: string, stage: string): CrashSite => ({
   name: `${scenario} · ${stage}`,
   scenario,
   isPastReturn: isPastPointOfNoReturn({ stage }),
@@ -90,7 +91,7 @@ export const placeIn = (scenario: string, stage: string): Place => ({
 });
 
 /** Fills in a crash site's name and `isPastReturn` from the write at which the run was actually killed. */
-export const reached = (site: Place, write: Write): Place => {
+export const resolveCrashSite = (site: CrashSite, write: ProxiedWrite): CrashSite => {
   const { name, isPastReturn } = buildCrashSite(site.scenario, write, site.crash.when);
   return { ...site, name, isPastReturn };
 };

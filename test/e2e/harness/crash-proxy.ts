@@ -2,10 +2,10 @@ import http from 'node:http';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { API_URL } from '../stack/settings.ts';
-import { listAt, numberAt, textAt } from './json.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath } from './json.ts';
 
 /** A request that changes something in the cluster. Lease renewals are not counted. */
-export interface Write {
+export interface ProxiedWrite {
   /**
    * The stage in the last saved state, including a state that this request saves. For example `progressing/shift to 20
    * %`.
@@ -30,7 +30,7 @@ export interface Write {
  */
 export interface CrashPoint {
   /** Selects the write. Only the first match counts. */
-  readonly isAt: (write: Write) => boolean;
+  readonly isAt: (write: ProxiedWrite) => boolean;
   /** `later` means one second after the response was relayed, while the process waits. */
   readonly when: 'before' | 'after' | 'later';
 }
@@ -38,12 +38,12 @@ export interface CrashPoint {
 export interface CrashProxy {
   /** The URL to use in place of the API server's. */
   readonly url: string;
-  readonly writes: readonly Write[];
+  readonly writes: readonly ProxiedWrite[];
   /**
    * Returns the write at which the crash was triggered, and the time in epoch ms. Undefined if the crash point was not
    * reached.
    */
-  struck(): { readonly write: Write; readonly at: number } | undefined;
+  struck(): { readonly write: ProxiedWrite; readonly at: number } | undefined;
   close(): void;
 }
 
@@ -57,7 +57,10 @@ const isDryRunOrReview = (url: string): boolean => url.includes('dryRun=All') ||
 const isLeaseRenewal = (url: string, body: unknown): boolean =>
   url.includes('/leases/') &&
   Array.isArray(body) &&
-  body.every((operation) => textAt(operation, 'op') === 'test' || textAt(operation, 'path') === '/spec/renewTime');
+  body.every(
+    (operation) =>
+      getStringAtPath(operation, 'op') === 'test' || getStringAtPath(operation, 'path') === '/spec/renewTime',
+  );
 
 const parseJsonOrNull = (text: string): unknown => {
   try {
@@ -69,17 +72,17 @@ const parseJsonOrNull = (text: string): unknown => {
 
 /** Returns the rollout state that a request saves, or null if it saves none. */
 const extractSavedState = (body: unknown): unknown => {
-  const dataOperation = listAt(body).find((operation) => textAt(operation, 'path') === '/data');
-  const text = textAt(dataOperation, 'value', 'state') || textAt(body, 'data', 'state');
+  const dataOperation = getArrayAtPath(body).find((operation) => getStringAtPath(operation, 'path') === '/data');
+  const text = getStringAtPath(dataOperation, 'value', 'state') || getStringAtPath(body, 'data', 'state');
   return text === '' ? null : parseJsonOrNull(text);
 };
 
 /** Formats a saved state's phase, stage and step weight, such as `progressing/shift to 20 %`. */
 const formatSavedStage = (state: unknown): string => {
-  const phase = textAt(state, 'phase');
-  const weight = numberAt(state, 'plan', 'steps', numberAt(state, 'step'), 'weight') / 100;
+  const phase = getStringAtPath(state, 'phase');
+  const weight = getNumberAtPath(state, 'plan', 'steps', getNumberAtPath(state, 'step'), 'weight') / 100;
   const step = phase === 'progressing' ? ` to ${weight} %` : '';
-  return `${phase}/${textAt(state, 'stage', 'name')}${step}`;
+  return `${phase}/${getStringAtPath(state, 'stage', 'name')}${step}`;
 };
 
 /** Returns the resource in a URL, such as `httproutes/checkout`. For a create request, that is only the collection. */
@@ -95,9 +98,9 @@ const readBody = async (incoming: http.IncomingMessage): Promise<Buffer> => {
   return Buffer.concat(chunks);
 };
 
-export type Fate = 'dead' | 'alive';
+export type ProcessFate = 'dead' | 'alive';
 
-export interface CrashOptions {
+export interface CrashProxyOptions {
   /** The API server's certificate, in PEM format. */
   readonly certificate: string;
   /** If null, the proxy only records the writes. */
@@ -106,7 +109,7 @@ export interface CrashOptions {
    * Called once, at the crash point. The held request continues when this resolves, unless it reports the process as
    * dead.
    */
-  readonly strike: (write: Write) => Fate | Promise<Fate>;
+  readonly strike: (write: ProxiedWrite) => ProcessFate | Promise<ProcessFate>;
 }
 
 interface BufferedRequest {
@@ -142,21 +145,21 @@ const relayResponse = (
 
 /** The proxy's record of one action process. */
 interface ProxyState {
-  readonly writes: Write[];
+  readonly writes: ProxiedWrite[];
   stage: string;
-  struck: { readonly write: Write; readonly at: number } | undefined;
+  struck: { readonly write: ProxiedWrite; readonly at: number } | undefined;
   /** True once the crash point has matched, even if the crash is still pending. */
   isOver: boolean;
   isDead: boolean;
 }
 
-const recordWrite = (proxyState: ProxyState, incoming: http.IncomingMessage, body: unknown): Write => {
+const recordWrite = (proxyState: ProxyState, incoming: http.IncomingMessage, body: unknown): ProxiedWrite => {
   const state = extractSavedState(body);
   if (state !== null) proxyState.stage = formatSavedStage(state);
   const request = `${incoming.method} ${parseResourcePath(incoming.url ?? '')}`;
   const sameRequests = proxyState.writes.filter((earlier) => earlier.request === request);
   const nthInStage = sameRequests.filter(({ stage }) => stage === proxyState.stage).length;
-  const write: Write = {
+  const write: ProxiedWrite = {
     stage: proxyState.stage,
     request,
     nth: sameRequests.length,
@@ -172,7 +175,7 @@ const recordWrite = (proxyState: ProxyState, incoming: http.IncomingMessage, bod
  * Starts a proxy in front of the stack's API server that records one process's writes, and interrupts it at the crash
  * point.
  */
-export const startCrashProxy = async ({ certificate, point, strike }: CrashOptions): Promise<CrashProxy> => {
+export const startCrashProxy = async ({ certificate, point, strike }: CrashProxyOptions): Promise<CrashProxy> => {
   const agent = new https.Agent({ keepAlive: true, ca: certificate });
   const proxyState: ProxyState = {
     writes: [],
@@ -181,7 +184,7 @@ export const startCrashProxy = async ({ certificate, point, strike }: CrashOptio
     isOver: false,
     isDead: false,
   };
-  const triggerCrash = async (write: Write): Promise<Fate> => {
+  const triggerCrash = async (write: ProxiedWrite): Promise<ProcessFate> => {
     proxyState.struck = { write, at: Date.now() };
     const fate = await strike(write);
     if (fate === 'dead') {
@@ -190,7 +193,7 @@ export const startCrashProxy = async ({ certificate, point, strike }: CrashOptio
     }
     return fate;
   };
-  const proxyWrite = async (incoming: BufferedRequest, write: Write): Promise<void> => {
+  const proxyWrite = async (incoming: BufferedRequest, write: ProxiedWrite): Promise<void> => {
     const crashTiming = proxyState.isOver || !point?.isAt(write) ? undefined : point.when;
     proxyState.isOver ||= crashTiming !== undefined;
     if (crashTiming === 'before' && (await triggerCrash(write)) === 'dead') return;

@@ -12,7 +12,7 @@ export interface ProxiedRequest {
   readonly body: string;
 }
 
-export type Fault =
+export type ProxyFault =
   /** Closes the connection without forwarding the request. */
   | { readonly kind: 'reset' }
   /** Forwards the request, and then closes the connection instead of responding. */
@@ -38,7 +38,7 @@ export type Fault =
  * A fault and the conditions that a request must all meet to trigger it. A rule without conditions matches every
  * request.
  */
-export interface Rule {
+export interface FaultRule {
   /** The rule's name in the proxy's log. */
   readonly name: string;
   readonly methods?: readonly string[];
@@ -53,11 +53,11 @@ export interface Rule {
   readonly forMs?: number;
   /** The rule applies only while this function returns true. */
   readonly when?: () => boolean;
-  readonly fault: Fault;
+  readonly fault: ProxyFault;
 }
 
 /** A record of a fault that was applied to a request. */
-export interface Acted {
+export interface FaultLogEntry {
   readonly at: number;
   readonly rule: string;
   readonly method: string;
@@ -78,8 +78,8 @@ export interface FaultProxyOptions {
 export interface FaultProxy {
   readonly url: string;
   /** The fault rules, of which the first match applies. The list may be changed at any time. */
-  readonly rules: Rule[];
-  readonly log: readonly Acted[];
+  readonly rules: FaultRule[];
+  readonly log: readonly FaultLogEntry[];
   /** Stops listening and closes every connection, including streams, until `up` is called. */
   down(): void;
   up(): Promise<void>;
@@ -89,12 +89,12 @@ export interface FaultProxy {
 interface FaultProxyState {
   readonly options: FaultProxyOptions;
   readonly agent: http.Agent;
-  readonly rules: Rule[];
-  readonly log: Acted[];
+  readonly rules: FaultRule[];
+  readonly log: FaultLogEntry[];
   /** The number of matching requests so far, for each rule with `nth`. */
-  readonly met: Map<Rule, number>;
+  readonly met: Map<FaultRule, number>;
   /** The time of the first match, for each rule with `forMs`. */
-  readonly first: Map<Rule, number>;
+  readonly first: Map<FaultRule, number>;
 }
 
 const readBody = async (stream: AsyncIterable<Buffer>): Promise<Buffer> => {
@@ -103,7 +103,7 @@ const readBody = async (stream: AsyncIterable<Buffer>): Promise<Buffer> => {
   return Buffer.concat(chunks);
 };
 
-const matchesFaultRule = (rule: Rule, request: ProxiedRequest): boolean =>
+const matchesFaultRule = (rule: FaultRule, request: ProxiedRequest): boolean =>
   (rule.methods?.includes(request.method) ?? true) &&
   (rule.path?.test(request.path) ?? true) &&
   request.at >= (rule.from ?? 0) &&
@@ -111,14 +111,14 @@ const matchesFaultRule = (rule: Rule, request: ProxiedRequest): boolean =>
   (rule.when?.() ?? true) &&
   (rule.matches?.(request) ?? true);
 
-const hasRuleExpired = ({ first }: FaultProxyState, rule: Rule, at: number): boolean => {
+const hasRuleExpired = ({ first }: FaultProxyState, rule: FaultRule, at: number): boolean => {
   if (rule.forMs === undefined) return false;
   const since = first.get(rule) ?? at;
   first.set(rule, since);
   return at - since >= rule.forMs;
 };
 
-const findMatchingRule = (state: FaultProxyState, request: ProxiedRequest): Rule | null => {
+const findMatchingRule = (state: FaultProxyState, request: ProxiedRequest): FaultRule | null => {
   const { rules, met } = state;
   for (const rule of rules) {
     if (!matchesFaultRule(rule, request) || hasRuleExpired(state, rule, request.at)) continue;
@@ -200,7 +200,7 @@ const sleepWhileConnected = (ms: number, response: http.ServerResponse): Promise
 
 const applyFault = async (
   state: FaultProxyState,
-  fault: Fault,
+  fault: ProxyFault,
   request: ProxiedRequest,
   response: http.ServerResponse,
 ): Promise<void> => {

@@ -1,10 +1,10 @@
 /** Limits concurrency, and grants slots in the order of arrival. */
-export interface Gate {
+export interface Semaphore {
   /** Waits for a slot. Resolves with a release function, which is safe to call twice. */
   enter(): Promise<() => void>;
 }
 
-export const createGate = (capacity: number): Gate => {
+export const createSemaphore = (capacity: number): Semaphore => {
   const waiting: (() => void)[] = [];
   let activeCount = 0;
   const releaseSlot = (): void => {

@@ -1,15 +1,15 @@
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-export interface GitHubRequest {
+export interface RecordedGitHubRequest {
   readonly method: string;
   readonly path: string;
   readonly body: string;
 }
 
-export interface FakeGitHub {
+export interface E2eGitHubMock {
   readonly url: string;
-  readonly requests: readonly GitHubRequest[];
+  readonly requests: readonly RecordedGitHubRequest[];
   stop(): void;
 }
 
@@ -23,8 +23,8 @@ const readBody = async (incoming: http.IncomingMessage): Promise<string> => {
  * Starts a minimal GitHub mock that records requests, stores comments and accepts commit statuses. The GitHub API
  * contract is tested elsewhere.
  */
-export const startGitHub = async (): Promise<FakeGitHub> => {
-  const requests: GitHubRequest[] = [];
+export const startE2eGitHubMock = async (): Promise<E2eGitHubMock> => {
+  const requests: RecordedGitHubRequest[] = [];
   const comments: { id: number; body: string; html_url: string; user: { login: string; type: string } }[] = [];
   const bot = { login: 'github-actions[bot]', type: 'Bot' };
   const buildResponse = (method: string, path: string, text: string): readonly [status: number, body: unknown] => {

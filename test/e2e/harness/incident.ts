@@ -8,7 +8,7 @@ const setErrorFactor = async (namespace: string, factor: number): Promise<void> 
 };
 
 /** Multiplies the error rate of every pod in the namespace by `factor` for `ms`, whatever the pod's version. */
-export const haveIncident = async (namespace: string, factor: number, ms: number): Promise<void> => {
+export const simulateIncident = async (namespace: string, factor: number, ms: number): Promise<void> => {
   await setErrorFactor(namespace, factor);
   await sleep(ms);
   await setErrorFactor(namespace, 1);

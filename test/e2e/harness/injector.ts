@@ -2,13 +2,13 @@ import fs from 'node:fs';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { at, textAt } from './json.ts';
-import { collectionOf } from './kinds.ts';
-import { paths } from './kube.ts';
-import { namespaceObject } from './objects.ts';
-import type { Context } from './shop.ts';
+import { getStringAtPath, getValueAtPath } from './json.ts';
+import { getCollectionPath } from './kinds.ts';
+import { apiPaths } from './kube.ts';
+import { buildNamespaceObject } from './objects.ts';
+import type { SuiteContext } from './shop.ts';
 
-export interface Injected {
+export interface PodMutation {
   /** The namespace in which pods are mutated. `labels` selects the pods, and `{}` selects all of them. */
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -23,7 +23,7 @@ const readBody = async (request: AsyncIterable<Buffer>): Promise<string> => {
 };
 
 const buildAdmissionResponse = (body: string, patch: readonly object[]): string => {
-  const uid = textAt(JSON.parse(body), 'request', 'uid');
+  const uid = getStringAtPath(JSON.parse(body), 'request', 'uid');
   const encodedPatch = Buffer.from(JSON.stringify(patch)).toString('base64');
   const response = { uid, allowed: true, patchType: 'JSONPatch', patch: encodedPatch };
   return JSON.stringify({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response });
@@ -32,7 +32,7 @@ const buildAdmissionResponse = (body: string, patch: readonly object[]): string 
 /** Names the namespace in which the webhook is probed before the case's own namespace exists. */
 const getProbeNamespace = (namespace: string): string => `${namespace}-probe`;
 
-const buildWebhookConfiguration = ({ namespace, labels }: Injected, port: number, certificate: string): object => ({
+const buildWebhookConfiguration = ({ namespace, labels }: PodMutation, port: number, certificate: string): object => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'MutatingWebhookConfiguration',
   metadata: { name: namespace },
@@ -57,7 +57,10 @@ const buildWebhookConfiguration = ({ namespace, labels }: Injected, port: number
  * Starts a mutating webhook like a mesh's sidecar injector, and resolves with a function that stops it. It serves the
  * API server's own certificate, which is valid for 127.0.0.1.
  */
-export const startInjector = async (context: Context, mutation: Injected): Promise<() => Promise<void>> => {
+export const startMutatingWebhook = async (
+  context: SuiteContext,
+  mutation: PodMutation,
+): Promise<() => Promise<void>> => {
   const { kube, stack } = context;
   const key = fs.readFileSync(join(stack.folders.run, 'certs/apiserver.key'), 'utf8');
   const server = https.createServer({ key, cert: stack.certificate }, (request, response) => {
@@ -68,14 +71,14 @@ export const startInjector = async (context: Context, mutation: Injected): Promi
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  const path = collectionOf('MutatingWebhookConfiguration', '');
+  const path = getCollectionPath('MutatingWebhookConfiguration', '');
   const probeNamespace = getProbeNamespace(mutation.namespace);
-  await kube.create(paths.namespaces(), namespaceObject(probeNamespace));
+  await kube.create(apiPaths.namespaces(), buildNamespaceObject(probeNamespace));
   await kube.create(path, buildWebhookConfiguration(mutation, port, stack.certificate));
   await kube.until('the webhook to answer', () => isProbePodMutated(context, probeNamespace, mutation));
   return async () => {
     await kube.call('DELETE', `${path}/${mutation.namespace}`);
-    await kube.call('DELETE', `${paths.namespaces()}/${probeNamespace}`);
+    await kube.call('DELETE', `${apiPaths.namespaces()}/${probeNamespace}`);
     server.closeAllConnections();
     await new Promise<void>((resolve) => server.close(() => resolve()));
   };
@@ -86,15 +89,15 @@ export const startInjector = async (context: Context, mutation: Injected): Promi
  * one to get its ServiceAccount.
  */
 const isProbePodMutated = async (
-  { kube }: Context,
+  { kube }: SuiteContext,
   namespace: string,
-  { labels, patch }: Injected,
+  { labels, patch }: PodMutation,
 ): Promise<boolean> => {
-  const { status, body } = await kube.call('POST', `${paths.pods(namespace)}?dryRun=All`, {
+  const { status, body } = await kube.call('POST', `${apiPaths.pods(namespace)}?dryRun=All`, {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'probe', labels },
     spec: { containers: [{ name: 'probe', image: 'probe' }] },
   });
-  return status < 300 && JSON.stringify(body).includes(JSON.stringify(at(patch, 0, 'value', 'name')));
+  return status < 300 && JSON.stringify(body).includes(JSON.stringify(getValueAtPath(patch, 0, 'value', 'name')));
 };

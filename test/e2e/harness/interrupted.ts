@@ -1,58 +1,66 @@
-import { type ActionRun, type Inputs, type RunningAction, startAction, tailOf } from './action.ts';
-import { type Case, openCase } from './case.ts';
-import { type Watched, watchWeights } from './journal.ts';
-import { deployment, httpRoute, imageOf, service } from './objects.ts';
-import { type Context, releaseInputs } from './shop.ts';
+import { type ActionInputs, type ActionRun, formatLogTail, type RunningAction, startAction } from './action.ts';
+import { type E2eCase, openCase } from './case.ts';
+import { type WeightWatch, watchWeights } from './journal.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from './objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from './shop.ts';
 
-export const NEW = '2.0';
-export const IMAGE = imageOf('checkout', NEW);
-export const UNTOUCHED = ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout'] as const;
+export const NEW_VERSION = '2.0';
+export const NEW_VERSION_IMAGE = buildImageRef('checkout', NEW_VERSION);
+export const APP_OBJECT_NAMES = ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout'] as const;
 
 /** The example app with a watch on its route's weights, and the inputs for a release. */
-export interface Opened {
-  readonly opened: Case;
-  readonly inputs: Inputs;
-  readonly weights: Watched;
+export interface PreparedRelease {
+  readonly opened: E2eCase;
+  readonly inputs: ActionInputs;
+  readonly weights: WeightWatch;
 }
 
-export const openRelease = async (context: Context, namespace: string, rps = 100): Promise<Opened> => {
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
+export const prepareWatchedRelease = async (
+  context: SuiteContext,
+  namespace: string,
+  rps = 100,
+): Promise<PreparedRelease> => {
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
+    buildHttpService(namespace, 'checkout'),
+    route,
+  ];
   const opened = await openCase(context, { namespace, objects, rps });
   const weights = await watchWeights(context.kube, route, 'checkout-canary');
-  return { opened, inputs: releaseInputs(opened.shop, IMAGE, 'checkout'), weights };
+  return { opened, inputs: buildShortReleaseInputs(opened.shop, NEW_VERSION_IMAGE, 'checkout'), weights };
 };
 
 /** Resolves when `check` returns true, and rejects if the action exits first. */
-export const during = async (
-  context: Context,
+export const waitWhileActionRuns = async (
+  context: SuiteContext,
   action: RunningAction,
   description: string,
   check: () => Promise<boolean>,
 ): Promise<void> => {
   const rejectOnExit = action.done.then((run) =>
-    Promise.reject(new Error(`it ended before ${description}: ${tailOf(run)}`)),
+    Promise.reject(new Error(`it ended before ${description}: ${formatLogTail(run)}`)),
   );
   rejectOnExit.catch(() => {}); // Once the check has passed, the action is expected to exit.
   await Promise.race([rejectOnExit, context.kube.until(description, check)]);
 };
 
-export const weightNow = (weights: Watched): number => weights.held().at(-1)?.weight ?? 0;
+export const getCurrentWeight = (weights: WeightWatch): number => weights.held().at(-1)?.weight ?? 0;
 
 /** Resolves in the middle of the first step, when the canary has served a request in the last second. */
-export const untilBaking = async (
-  context: Context,
+export const waitForFirstStepTraffic = async (
+  context: SuiteContext,
   action: RunningAction,
-  { opened, weights }: Opened,
+  { opened, weights }: PreparedRelease,
 ): Promise<void> =>
-  during(context, action, 'the first step', async () => {
+  waitWhileActionRuns(context, action, 'the first step', async () => {
     const { weight, from } = weights.held().at(-1) ?? { weight: 0, from: 0 };
-    const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? 0;
+    const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? 0;
     return weight > 0 && Date.now() - from > 4000 && Date.now() - lastCanaryRequestAt < 1000;
   });
 
 /** Runs the post step with the state that the main step saved, and asserts that there was such state. */
-export const post = async (context: Context, inputs: Inputs, main: ActionRun): Promise<ActionRun> => {
+export const runPostStep = async (context: SuiteContext, inputs: ActionInputs, main: ActionRun): Promise<ActionRun> => {
   const run = await startAction(inputs, context.github.url, main.state).done;
   const hasSavedState = Object.keys(main.state).length > 0;
   context.claims.claim('main left its post step what it needs', hasSavedState, Object.keys(main.state));

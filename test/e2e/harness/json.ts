@@ -16,17 +16,17 @@ export interface KubeObject {
   readonly status?: Json;
 }
 
-export type Fields = Readonly<Record<string, unknown>>;
+export type JsonRecord = Readonly<Record<string, unknown>>;
 
-const isRecord = (value: unknown): value is Fields =>
+const isRecord = (value: unknown): value is JsonRecord =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Returns the value if it is an object, and otherwise an empty record. */
-export const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
-export const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null);
+export const toJsonRecord = (value: unknown): JsonRecord => (isRecord(value) ? value : {});
+export const toStringOrNull = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
 /** Returns the value at a path in a JSON document, or undefined if the path does not exist. */
-export const at = (document: unknown, ...path: readonly (string | number)[]): unknown => {
+export const getValueAtPath = (document: unknown, ...path: readonly (string | number)[]): unknown => {
   let value = document;
   for (const key of path) {
     if (typeof key === 'number' && Array.isArray(value)) value = value[key];
@@ -36,13 +36,13 @@ export const at = (document: unknown, ...path: readonly (string | number)[]): un
   return value;
 };
 
-export const textAt = (document: unknown, ...path: readonly (string | number)[]): string =>
-  String(at(document, ...path) ?? '');
+export const getStringAtPath = (document: unknown, ...path: readonly (string | number)[]): string =>
+  String(getValueAtPath(document, ...path) ?? '');
 
-export const numberAt = (document: unknown, ...path: readonly (string | number)[]): number =>
-  Number(at(document, ...path) ?? Number.NaN);
+export const getNumberAtPath = (document: unknown, ...path: readonly (string | number)[]): number =>
+  Number(getValueAtPath(document, ...path) ?? Number.NaN);
 
-export const listAt = (document: unknown, ...path: readonly (string | number)[]): readonly unknown[] => {
-  const value = at(document, ...path);
+export const getArrayAtPath = (document: unknown, ...path: readonly (string | number)[]): readonly unknown[] => {
+  const value = getValueAtPath(document, ...path);
   return Array.isArray(value) ? value : [];
 };

@@ -1,26 +1,26 @@
-import type { Path } from './kube.ts';
+import type { ApiPath } from './kube.ts';
 
 /** A kind, with the API version and resource name under which it is served. */
-export interface Served {
+export interface KindDescriptor {
   readonly kind: string;
   readonly apiVersion: string;
   readonly plural: string;
   readonly namespaced: boolean;
 }
 
-const defineNamespacedKind = (kind: string, apiVersion: string, plural: string): Served => ({
+const defineNamespacedKind = (kind: string, apiVersion: string, plural: string): KindDescriptor => ({
   kind,
   apiVersion,
   plural,
   namespaced: true,
 });
-const defineClusterScopedKind = (kind: string, apiVersion: string, plural: string): Served => ({
+const defineClusterScopedKind = (kind: string, apiVersion: string, plural: string): KindDescriptor => ({
   ...defineNamespacedKind(kind, apiVersion, plural),
   namespaced: false,
 });
 
 /** Kinds that the stack does not serve. A suite must install their CRDs before it uses them. */
-export const CUSTOM_KINDS: readonly Served[] = [
+export const CUSTOM_KINDS: readonly KindDescriptor[] = [
   defineNamespacedKind('ServiceMonitor', 'monitoring.coreos.com/v1', 'servicemonitors'),
   defineNamespacedKind('PodMonitor', 'monitoring.coreos.com/v1', 'podmonitors'),
   defineNamespacedKind('ScaledObject', 'keda.sh/v1alpha1', 'scaledobjects'),
@@ -45,7 +45,7 @@ export const CUSTOM_KINDS: readonly Served[] = [
 ];
 
 /** Kinds that commonly accompany an application, and that every stack serves. */
-export const NEIGHBOUR_KINDS: readonly Served[] = [
+export const NEIGHBOUR_KINDS: readonly KindDescriptor[] = [
   defineNamespacedKind('Secret', 'v1', 'secrets'),
   defineNamespacedKind('ResourceQuota', 'v1', 'resourcequotas'),
   defineNamespacedKind('LimitRange', 'v1', 'limitranges'),
@@ -63,7 +63,7 @@ export const NEIGHBOUR_KINDS: readonly Served[] = [
  * Routing kinds other than HTTPRoute and GRPCRoute. The `routers` suite installs the CRDs that no data plane of the
  * stack provides.
  */
-export const ROUTE_KINDS: readonly Served[] = [
+export const ROUTE_KINDS: readonly KindDescriptor[] = [
   defineNamespacedKind('TLSRoute', 'gateway.networking.k8s.io/v1', 'tlsroutes'),
   defineNamespacedKind('TCPRoute', 'gateway.networking.k8s.io/v1', 'tcproutes'),
   defineNamespacedKind('VirtualService', 'networking.istio.io/v1', 'virtualservices'),
@@ -93,7 +93,7 @@ export const ROUTE_KINDS: readonly Served[] = [
   defineNamespacedKind('ServiceSplitter', 'consul.hashicorp.com/v1alpha1', 'servicesplitters'),
 ];
 
-const KINDS: readonly Served[] = [
+const KINDS: readonly KindDescriptor[] = [
   ...CUSTOM_KINDS,
   ...NEIGHBOUR_KINDS,
   defineNamespacedKind('Deployment', 'apps/v1', 'deployments'),
@@ -119,14 +119,14 @@ const KINDS: readonly Served[] = [
   ...ROUTE_KINDS,
 ];
 
-const buildCollectionPath = ({ apiVersion, plural, namespaced }: Served, namespace: string): Path => {
+const buildCollectionPath = ({ apiVersion, plural, namespaced }: KindDescriptor, namespace: string): ApiPath => {
   const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
   return namespaced ? `${root}/namespaces/${namespace}/${plural}` : `${root}/${plural}`;
 };
 
 const getApiGroup = (apiVersion: string): string => (apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '');
 
-const findKindByName = (name: string): Served | undefined =>
+const findKindByName = (name: string): KindDescriptor | undefined =>
   KINDS.find(({ kind }) => kind === name) ??
   KINDS.find(({ kind, apiVersion }) => `${kind}.${getApiGroup(apiVersion)}` === name);
 
@@ -134,7 +134,7 @@ const findKindByName = (name: string): Served | undefined =>
  * Returns an unambiguous name for a kind: `Service`, or `Service.serving.knative.dev` if another API group has the bare
  * name.
  */
-export const kindName = ({ kind, apiVersion }: Pick<Served, 'kind' | 'apiVersion'>): string => {
+export const getQualifiedKindName = ({ kind, apiVersion }: Pick<KindDescriptor, 'kind' | 'apiVersion'>): string => {
   const defaultKind = findKindByName(kind);
   return defaultKind === undefined || getApiGroup(defaultKind.apiVersion) === getApiGroup(apiVersion)
     ? kind
@@ -142,7 +142,7 @@ export const kindName = ({ kind, apiVersion }: Pick<Served, 'kind' | 'apiVersion
 };
 
 /** Returns the API path of a kind's collection, given the kind's name. */
-export const collectionOf = (name: string, namespace: string): Path => {
+export const getCollectionPath = (name: string, namespace: string): ApiPath => {
   const descriptor = findKindByName(name);
   if (!descriptor) throw new Error(`no path is known for the kind ${name}: add it to test/e2e/harness/kinds.ts`);
   return buildCollectionPath(descriptor, namespace);

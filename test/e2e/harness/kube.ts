@@ -2,12 +2,12 @@ import https from 'node:https';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { API_URL } from '../stack/settings.ts';
-import { at, type KubeObject, listAt } from './json.ts';
+import { getArrayAtPath, getValueAtPath, type KubeObject } from './json.ts';
 
 /** The API path of an object or a collection. */
-export type Path = string;
+export type ApiPath = string;
 
-export const paths = {
+export const apiPaths = {
   namespaces: () => '/api/v1/namespaces',
   pods: (namespace: string) => `/api/v1/namespaces/${namespace}/pods`,
   services: (namespace: string) => `/api/v1/namespaces/${namespace}/services`,
@@ -25,19 +25,19 @@ export const paths = {
   clusterRoleBindings: () => '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings',
 } as const;
 
-export interface Kube {
+export interface E2eKubeClient {
   /** Resolves with the HTTP status and the body. Rejects only if the API server is unreachable. */
-  call(method: string, path: Path, body?: object, contentType?: string): Promise<{ status: number; body: unknown }>;
+  call(method: string, path: ApiPath, body?: object, contentType?: string): Promise<{ status: number; body: unknown }>;
   /** Gets an object, and throws if it does not exist. */
-  get(path: Path): Promise<KubeObject>;
-  list(path: Path): Promise<readonly KubeObject[]>;
+  get(path: ApiPath): Promise<KubeObject>;
+  list(path: ApiPath): Promise<readonly KubeObject[]>;
   /** Creates an object, and throws if the API server rejects it. */
-  create(path: Path, object: object): Promise<KubeObject>;
+  create(path: ApiPath, object: object): Promise<KubeObject>;
   /** Applies a JSON merge patch, and throws if the API server rejects it. */
-  merge(path: Path, patch: object): Promise<KubeObject>;
+  merge(path: ApiPath, patch: object): Promise<KubeObject>;
   /** Watches one object, or the whole collection if `name` is null, until the returned function is called. */
   watch(
-    collection: Path,
+    collection: ApiPath,
     name: string | null,
     onObject: (object: KubeObject, type: string) => void,
   ): Promise<() => void>;
@@ -45,7 +45,7 @@ export interface Kube {
   until(description: string, check: () => Promise<boolean>, timeoutMs?: number): Promise<void>;
 }
 
-type CallApi = Kube['call'];
+type CallApi = E2eKubeClient['call'];
 
 /** Returns null for a non-JSON body, which the API server sends for a path that it does not serve. */
 const parseResponseBody = (text: string): unknown => (text.startsWith('{') ? JSON.parse(text) : null);
@@ -80,7 +80,7 @@ const createApiCaller = (certificate: string, token: string): { call: CallApi; h
 
 /** Creates a function that calls `onObject` for each watch event, and resolves once the watch is open. */
 const createWatchFunction =
-  (certificate: string, headers: Record<string, string>): Kube['watch'] =>
+  (certificate: string, headers: Record<string, string>): E2eKubeClient['watch'] =>
   (collection, name, onObject) =>
     new Promise((resolve, reject) => {
       const selector = name === null ? '' : `&fieldSelector=metadata.name=${name}`;
@@ -98,18 +98,23 @@ const createWatchFunction =
       request.on('error', reject);
     });
 
-export const createKube = (certificate: string, token: string): Kube => {
+export const createE2eKubeClient = (certificate: string, token: string): E2eKubeClient => {
   const { call, headers } = createApiCaller(certificate, token);
-  const callOrThrow = async (method: string, path: Path, body?: object, contentType?: string): Promise<KubeObject> => {
+  const callOrThrow = async (
+    method: string,
+    path: ApiPath,
+    body?: object,
+    contentType?: string,
+  ): Promise<KubeObject> => {
     const response = await call(method, path, body, contentType);
     if (response.status >= 300)
-      throw new Error(`${method} ${path}: ${response.status} ${at(response.body, 'message')}`);
+      throw new Error(`${method} ${path}: ${response.status} ${getValueAtPath(response.body, 'message')}`);
     return response.body as KubeObject;
   };
   return {
     call,
     get: (path) => callOrThrow('GET', path),
-    list: async (path) => listAt(await callOrThrow('GET', path), 'items') as readonly KubeObject[],
+    list: async (path) => getArrayAtPath(await callOrThrow('GET', path), 'items') as readonly KubeObject[],
     create: (path, object) => callOrThrow('POST', path, object),
     merge: (path, patch) => callOrThrow('PATCH', path, patch, 'application/merge-patch+json'),
     watch: createWatchFunction(certificate, headers),

@@ -2,7 +2,7 @@ import type { KubeObject } from './json.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-export interface AppShape {
+export interface AppDeploymentOptions {
   readonly namespace: string;
   readonly name: string;
   /** The image's tag. */
@@ -16,10 +16,10 @@ export interface AppShape {
 }
 
 export const REGISTRY = 'registry.example';
-export const imageOf = (name: string, version: string): string => `${REGISTRY}/${name}:${version}`;
+export const buildImageRef = (name: string, version: string): string => `${REGISTRY}/${name}:${version}`;
 
 /** Builds a Deployment with a rich pod template, so that tests notice if the canary's copy omits a field. */
-export const deployment = ({
+export const buildAppDeployment = ({
   namespace,
   name,
   version,
@@ -27,7 +27,7 @@ export const deployment = ({
   labels = { app: name },
   podLabels = {},
   podAnnotations = {},
-}: AppShape): KubeObject => ({
+}: AppDeploymentOptions): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name, namespace, labels: { 'app.kubernetes.io/name': name } },
@@ -41,11 +41,11 @@ export const deployment = ({
       },
       spec: {
         volumes: [{ name: 'cache', emptyDir: {} }],
-        initContainers: [{ name: 'migrate', image: imageOf('migrate', '1') }],
+        initContainers: [{ name: 'migrate', image: buildImageRef('migrate', '1') }],
         containers: [
           {
             name,
-            image: imageOf(name, version),
+            image: buildImageRef(name, version),
             env: [{ name: 'REGION', value: 'eu' }],
             ports: [
               { name: 'http', containerPort: 8080 },
@@ -60,7 +60,7 @@ export const deployment = ({
   },
 });
 
-export const service = (namespace: string, name: string, selector: Labels = { app: name }): KubeObject => ({
+export const buildHttpService = (namespace: string, name: string, selector: Labels = { app: name }): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace },
@@ -68,7 +68,7 @@ export const service = (namespace: string, name: string, selector: Labels = { ap
 });
 
 /** Builds the Service of an app that terminates TLS itself, as the fake pods do on port 8443. */
-export const tlsService = (namespace: string, name: string): KubeObject => ({
+export const buildTlsService = (namespace: string, name: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace },
@@ -76,7 +76,7 @@ export const tlsService = (namespace: string, name: string): KubeObject => ({
 });
 
 /** Cleartext HTTP/2 must be requested with `appProtocol`: https://gateway-api.sigs.k8s.io/guides/backend-protocol/ */
-export const grpcService = (namespace: string, name: string): KubeObject => ({
+export const buildGrpcService = (namespace: string, name: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace },
@@ -101,23 +101,23 @@ const createRouteBuilder =
       },
     }) as KubeObject;
 
-export const httpRoute = createRouteBuilder('HTTPRoute');
-export const grpcRoute = createRouteBuilder('GRPCRoute');
+export const buildAppHttpRoute = createRouteBuilder('HTTPRoute');
+export const buildAppGrpcRoute = createRouteBuilder('GRPCRoute');
 
-export const namespaceObject = (name: string, labels: Labels = {}): object => ({
+export const buildNamespaceObject = (name: string, labels: Labels = {}): object => ({
   apiVersion: 'v1',
   kind: 'Namespace',
   metadata: { name, labels },
 });
 
-export const serviceAccount = (namespace: string, name: string): object => ({
+export const buildServiceAccountObject = (namespace: string, name: string): object => ({
   apiVersion: 'v1',
   kind: 'ServiceAccount',
   metadata: { name, namespace },
 });
 
 /** Binds a ServiceAccount to `cluster-admin`, for cases that do not test RBAC. */
-export const adminBinding = (namespace: string, account: string): object => ({
+export const buildClusterAdminBinding = (namespace: string, account: string): object => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'ClusterRoleBinding',
   metadata: { name: `${namespace}-${account}` },

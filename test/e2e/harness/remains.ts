@@ -1,33 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { LAST_RELEASE } from '../../sandbox/last-release.ts';
-import { at, type KubeObject } from './json.ts';
-import { collectionOf } from './kinds.ts';
-import { type Kube, type Path, paths } from './kube.ts';
-import type { Context, Shop } from './shop.ts';
+import { LAST_RELEASE_KEY } from '../../sandbox/last-release.ts';
+import { getValueAtPath, type KubeObject } from './json.ts';
+import { getCollectionPath } from './kinds.ts';
+import { type ApiPath, apiPaths, type E2eKubeClient } from './kube.ts';
+import type { E2eShop, SuiteContext } from './shop.ts';
 
 const ROLLOUT_KEY_PREFIX = 'canary-rollout.github.io/';
 
-type PathsByKind = Readonly<Record<string, (namespace: string) => Path>>;
+type PathsByKind = Readonly<Record<string, (namespace: string) => ApiPath>>;
 
 /** The kinds that any release may create or change. */
-export const KINDS: PathsByKind = {
-  Deployment: paths.deployments,
-  ReplicaSet: paths.replicaSets,
-  Service: paths.services,
-  ConfigMap: paths.configMaps,
-  Lease: paths.leases,
-  Job: paths.jobs,
-  Pod: paths.pods,
-  HTTPRoute: paths.httpRoutes,
-  GRPCRoute: paths.grpcRoutes,
-  EndpointSlice: paths.endpointSlices,
+export const SNAPSHOT_KINDS: PathsByKind = {
+  Deployment: apiPaths.deployments,
+  ReplicaSet: apiPaths.replicaSets,
+  Service: apiPaths.services,
+  ConfigMap: apiPaths.configMaps,
+  Lease: apiPaths.leases,
+  Job: apiPaths.jobs,
+  Pod: apiPaths.pods,
+  HTTPRoute: apiPaths.httpRoutes,
+  GRPCRoute: apiPaths.grpcRoutes,
+  EndpointSlice: apiPaths.endpointSlices,
 };
 
 /** The objects in a namespace at one time, keyed by `Kind/name`. */
-export type Snapshot = ReadonlyMap<string, KubeObject>;
+export type NamespaceSnapshot = ReadonlyMap<string, KubeObject>;
 
-export const snapshot = async (kube: Kube, { namespace }: Shop, kinds: PathsByKind = KINDS): Promise<Snapshot> => {
+export const takeNamespaceSnapshot = async (
+  kube: E2eKubeClient,
+  { namespace }: E2eShop,
+  kinds: PathsByKind = SNAPSHOT_KINDS,
+): Promise<NamespaceSnapshot> => {
   const lists = await Promise.all(
     Object.entries(kinds).map(async ([kind, path]) => {
       const objects = await kube.list(path(namespace));
@@ -41,7 +45,7 @@ export const snapshot = async (kube: Kube, { namespace }: Shop, kinds: PathsByKi
  * Follows owner references, because Pods, EndpointSlices and ReplicaSets of existing objects come and go. Their names
  * may be truncated, so they do not identify the owner.
  */
-const isOwnedByExistingObject = (object: KubeObject, before: Snapshot, after: Snapshot): boolean => {
+const isOwnedByExistingObject = (object: KubeObject, before: NamespaceSnapshot, after: NamespaceSnapshot): boolean => {
   const [owner] = object.metadata.ownerReferences ?? [];
   if (owner === undefined) return false;
   if (before.has(`${owner.kind}/${owner.name}`)) return true;
@@ -52,16 +56,18 @@ const isOwnedByExistingObject = (object: KubeObject, before: Snapshot, after: Sn
 /**
  * A Deployment prunes its old ReplicaSets (`revisionHistoryLimit`, 10 by default), so those do not count as missing.
  */
-const isOwnedByLiveDeployment = ({ metadata: { ownerReferences = [] } }: KubeObject, after: Snapshot): boolean =>
-  ownerReferences.some(({ kind, name }) => kind === 'Deployment' && after.has(`${kind}/${name}`));
+const isOwnedByLiveDeployment = (
+  { metadata: { ownerReferences = [] } }: KubeObject,
+  after: NamespaceSnapshot,
+): boolean => ownerReferences.some(({ kind, name }) => kind === 'Deployment' && after.has(`${kind}/${name}`));
 
 const listRolloutMetadataKeys = (object: KubeObject): readonly string[] =>
   Object.keys({ ...object.metadata.labels, ...object.metadata.annotations }).filter(
-    (key) => key.startsWith(ROLLOUT_KEY_PREFIX) && key !== LAST_RELEASE,
+    (key) => key.startsWith(ROLLOUT_KEY_PREFIX) && key !== LAST_RELEASE_KEY,
   );
 
 /** Describes new objects, missing objects, and leftover rollout labels and annotations. Empty if there are none. */
-export const differences = (before: Snapshot, after: Snapshot): readonly string[] => {
+export const listSnapshotDifferences = (before: NamespaceSnapshot, after: NamespaceSnapshot): readonly string[] => {
   const added = [...after]
     .filter(([name, object]) => !before.has(name) && !isOwnedByExistingObject(object, before, after))
     .map(([name]) => `new ${name}`);
@@ -78,14 +84,14 @@ export const differences = (before: Snapshot, after: Snapshot): readonly string[
 };
 
 /** Asserts that the rollout left nothing behind. Only garbage-collected objects get time (20 s) to disappear. */
-export const claimNothingLeft = async (
-  { kube, claims }: Context,
-  shop: Shop,
-  before: Snapshot,
+export const expectNoLeftoverObjects = async (
+  { kube, claims }: SuiteContext,
+  shop: E2eShop,
+  before: NamespaceSnapshot,
   description: string,
-  kinds: PathsByKind = KINDS,
+  kinds: PathsByKind = SNAPSHOT_KINDS,
 ): Promise<void> => {
-  const initialDifferences = differences(before, await snapshot(kube, shop, kinds));
+  const initialDifferences = listSnapshotDifferences(before, await takeNamespaceSnapshot(kube, shop, kinds));
   const garbageCollected = initialDifferences.flatMap(
     (text) => /^new ((?:ReplicaSet|Pod|EndpointSlice)\/.+)/.exec(text)?.[1] ?? [],
   );
@@ -93,10 +99,10 @@ export const claimNothingLeft = async (
   const immediateLeftovers = initialDifferences.filter(
     (text) => !garbageCollected.some((name) => text.endsWith(` ${name}`)),
   );
-  let finalDifferences = differences(before, await snapshot(kube, shop, kinds));
+  let finalDifferences = listSnapshotDifferences(before, await takeNamespaceSnapshot(kube, shop, kinds));
   for (let tries = 0; tries < 40 && finalDifferences.length > 0; tries += 1) {
     await sleep(500);
-    finalDifferences = differences(before, await snapshot(kube, shop, kinds));
+    finalDifferences = listSnapshotDifferences(before, await takeNamespaceSnapshot(kube, shop, kinds));
   }
   const leftovers = [...new Set([...immediateLeftovers, ...finalDifferences])];
   claims.claim(
@@ -107,18 +113,18 @@ export const claimNothingLeft = async (
 };
 
 /** Asserts that an object's spec, labels and annotations are the same as in the snapshot. */
-export const claimUntouched = async (
-  { kube, claims }: Context,
-  shop: Shop,
-  before: Snapshot,
+export const expectObjectUnchanged = async (
+  { kube, claims }: SuiteContext,
+  shop: E2eShop,
+  before: NamespaceSnapshot,
   name: string,
 ): Promise<void> => {
   const [kind = '', objectName = ''] = name.split('/');
   const original = before.get(name);
-  const current = await kube.get(`${collectionOf(kind, shop.namespace)}/${objectName}`);
+  const current = await kube.get(`${getCollectionPath(kind, shop.namespace)}/${objectName}`);
   const fields = ['spec', 'labels', 'annotations'] as const;
   const getField = (object: KubeObject | undefined, field: (typeof fields)[number]): unknown =>
-    field === 'spec' ? object?.spec : (at(object, 'metadata', field) ?? {});
+    field === 'spec' ? object?.spec : (getValueAtPath(object, 'metadata', field) ?? {});
   const changed = fields.filter((field) => !isDeepStrictEqual(getField(original, field), getField(current, field)));
   claims.claim(
     `${name} is what it was`,

@@ -1,18 +1,18 @@
-import type { Suite } from './suite.ts';
+import type { E2eSuite } from './suite.ts';
 
 /**
  * Runs suites in parallel, with a limit on the number of concurrent releases. Suites start in order, but a smaller one
  * may overtake one that is waiting for capacity.
  */
-export const runBeside = async (
-  suites: readonly Suite[],
+export const runSuitesInParallel = async (
+  suites: readonly E2eSuite[],
   maxReleases: number,
-  run: (suite: Suite) => Promise<void>,
+  run: (suite: E2eSuite) => Promise<void>,
 ): Promise<void> => {
   const waiting = [...suites];
   const running = new Set<Promise<void>>();
   let freeSlots = maxReleases;
-  const startSuite = (suite: Suite, releases: number): void => {
+  const startSuite = (suite: E2eSuite, releases: number): void => {
     freeSlots -= releases;
     const done = run(suite).finally(() => {
       freeSlots += releases;
@@ -22,7 +22,7 @@ export const runBeside = async (
   };
   while (waiting.length > 0) {
     // A suite that needs more than the total capacity gets all of it.
-    const countSlotsNeeded = ({ releases = 1 }: Suite): number => Math.min(releases, maxReleases);
+    const countSlotsNeeded = ({ releases = 1 }: E2eSuite): number => Math.min(releases, maxReleases);
     const index = waiting.findIndex((suite) => countSlotsNeeded(suite) <= freeSlots);
     const [next] = index < 0 ? [] : waiting.splice(index, 1);
     if (next === undefined) await Promise.race(running);

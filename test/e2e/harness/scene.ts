@@ -1,31 +1,35 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { API_URL } from '../stack/settings.ts';
-import { abandon } from './abandon.ts';
-import { type ActionRun, type Inputs, type RunningAction, startAction } from './action.ts';
-import { type Case, openCase } from './case.ts';
-import { type CrashPoint, type CrashProxy, type Fate, startCrashProxy } from './crash-proxy.ts';
-import { type Watched, watchWeights } from './journal.ts';
-import { deployment, httpRoute, imageOf, service } from './objects.ts';
-import { type Context, releaseInputs } from './shop.ts';
+import { deleteCostlyObjects } from './abandon.ts';
+import { type ActionInputs, type ActionRun, type RunningAction, startAction } from './action.ts';
+import { type E2eCase, openCase } from './case.ts';
+import { type CrashPoint, type CrashProxy, type ProcessFate, startCrashProxy } from './crash-proxy.ts';
+import { type WeightWatch, watchWeights } from './journal.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from './objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from './shop.ts';
 
-export const APP = 'checkout';
-export const OLD = imageOf(APP, '1.0');
+export const APP_NAME = 'checkout';
+export const OLD_VERSION_IMAGE = buildImageRef(APP_NAME, '1.0');
 
 /** A release that the crash and cancellation suites interrupt at different points. */
-export interface Scenario {
+export interface CrashScenario {
   readonly name: string;
   /** The new image's tag. Errors from a tag that contains `bad` do not count as requests that the rollout lost. */
   readonly version: string;
-  readonly inputs: Inputs;
+  readonly inputs: ActionInputs;
   /** A signal to send once the canary has had traffic for two seconds, or null for none. */
   readonly signal: NodeJS.Signals | null;
 }
 
-export const GOOD: Scenario = { name: 'good', version: '2.0', inputs: {}, signal: null };
+export const GOOD_RELEASE_SCENARIO: CrashScenario = { name: 'good', version: '2.0', inputs: {}, signal: null };
 
 const buildAppObjects = (namespace: string) => {
-  const route = httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
-  const objects = [deployment({ namespace, name: APP, version: '1.0', replicas: 2 }), service(namespace, APP), route];
+  const route = buildAppHttpRoute(namespace, APP_NAME, [{ backendRefs: [{ name: APP_NAME, port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: APP_NAME, version: '1.0', replicas: 2 }),
+    buildHttpService(namespace, APP_NAME),
+    route,
+  ];
   return { route, objects };
 };
 
@@ -36,8 +40,11 @@ const ERROR_METRIC = `
 `;
 
 /** Builds inputs with a single counter metric, so that each step needs as few requests and seconds as possible. */
-export const quickInputs = (testCase: Case, scenario: Pick<Scenario, 'version' | 'inputs'>): Inputs => ({
-  ...releaseInputs(testCase.shop, imageOf(APP, scenario.version), APP),
+export const buildQuickReleaseInputs = (
+  testCase: E2eCase,
+  scenario: Pick<CrashScenario, 'version' | 'inputs'>,
+): ActionInputs => ({
+  ...buildShortReleaseInputs(testCase.shop, buildImageRef(APP_NAME, scenario.version), APP_NAME),
   metrics: ERROR_METRIC,
   weights: '40, 70',
   interval: '2s',
@@ -47,9 +54,9 @@ export const quickInputs = (testCase: Case, scenario: Pick<Scenario, 'version' |
 
 /** Sends the scenario's signal once the canary has had traffic for two seconds. */
 const signalAfterCanaryTraffic = async (
-  scenario: Scenario,
+  scenario: CrashScenario,
   action: RunningAction,
-  weights: Watched,
+  weights: WeightWatch,
   isOver: () => boolean,
 ) => {
   const { signal } = scenario;
@@ -62,35 +69,35 @@ const signalAfterCanaryTraffic = async (
 };
 
 /** The example app under user traffic, with a watch on its route's weights. */
-export interface Scene {
-  readonly opened: Case;
-  readonly weights: Watched;
+export interface WatchedCase {
+  readonly opened: E2eCase;
+  readonly weights: WeightWatch;
 }
 
 /** Interrupts the action's process at the crash point, and reports whether it is still alive. */
-export type Blow = (action: RunningAction) => Fate | Promise<Fate>;
+export type CrashAction = (action: RunningAction) => ProcessFate | Promise<ProcessFate>;
 
-export const kill: Blow = (action) => {
+export const killActionProcess: CrashAction = (action) => {
   action.kill('SIGKILL');
   return 'dead';
 };
 
-export interface Lived {
+export interface ProxiedRun {
   readonly run: ActionRun;
   readonly proxy: CrashProxy;
 }
 
 /** Runs a scenario through the crash proxy until the process exits, and applies `crashAction` at the crash point. */
-export const live = async (
-  context: Context,
-  { opened, weights }: Scene,
-  scenario: Scenario,
+export const runThroughCrashProxy = async (
+  context: SuiteContext,
+  { opened, weights }: WatchedCase,
+  scenario: CrashScenario,
   point: CrashPoint | null,
-  crashAction: Blow = kill,
-): Promise<Lived> => {
-  const strike = (): Fate | Promise<Fate> => crashAction(action);
+  crashAction: CrashAction = killActionProcess,
+): Promise<ProxiedRun> => {
+  const strike = (): ProcessFate | Promise<ProcessFate> => crashAction(action);
   const proxy = await startCrashProxy({ certificate: context.stack.certificate, point, strike });
-  const inputs = quickInputs(opened, scenario);
+  const inputs = buildQuickReleaseInputs(opened, scenario);
   const kubeconfig = opened.shop.kubeconfig.replaceAll(API_URL, proxy.url);
   const action = startAction({ ...inputs, kubeconfig }, context.github.url);
   let isOver = false;
@@ -102,23 +109,27 @@ export const live = async (
   return { run, proxy };
 };
 
-export const inScene = async <T>(
-  context: Context,
+export const withWatchedCase = async <T>(
+  context: SuiteContext,
   namespace: string,
-  callback: (scene: Scene) => Promise<T>,
+  callback: (scene: WatchedCase) => Promise<T>,
 ): Promise<T> => {
   const { route, objects } = buildAppObjects(namespace);
   const opened = await openCase(context, { namespace, objects, rps: 20 });
-  const weights = await watchWeights(context.kube, route, `${APP}-canary`);
+  const weights = await watchWeights(context.kube, route, `${APP_NAME}-canary`);
   try {
     return await callback({ opened, weights });
   } finally {
     weights.stop();
     await opened.traffic.end();
-    await abandon(context, namespace);
+    await deleteCostlyObjects(context, namespace);
   }
 };
 
 /** Runs a scenario without a crash, to record its writes and its outcome. */
-export const rehearse = (context: Context, namespace: string, scenario: Scenario): Promise<Lived> =>
-  inScene(context, namespace, (scene) => live(context, scene, scenario, null));
+export const runUndisturbedScenario = (
+  context: SuiteContext,
+  namespace: string,
+  scenario: CrashScenario,
+): Promise<ProxiedRun> =>
+  withWatchedCase(context, namespace, (scene) => runThroughCrashProxy(context, scene, scenario, null));

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PORT } from '../stack/settings.ts';
 import type { Stack } from '../stack/stack.ts';
-import { textAt } from './json.ts';
-import type { Context, Shop } from './shop.ts';
+import { getStringAtPath } from './json.ts';
+import type { E2eShop, SuiteContext } from './shop.ts';
 
 const SLOW_PROMETHEUS_PORT = 9191;
-export const SLOW_STORE_URL = `http://127.0.0.1:${SLOW_PROMETHEUS_PORT}`;
+export const SLOW_PROMETHEUS_URL = `http://127.0.0.1:${SLOW_PROMETHEUS_PORT}`;
 export const SLOW_SCRAPE_SECONDS = 15;
 
 /** Starts a second Prometheus that scrapes the same pods every 15 seconds, as is common in production. */
-export const startSlowStore = async ({ processes, folders }: Stack): Promise<void> => {
+export const startSlowPrometheus = async ({ processes, folders }: Stack): Promise<void> => {
   const interval = `${SLOW_SCRAPE_SECONDS}s`;
   const discovery = [{ url: `http://127.0.0.1:${PORT.farmMetrics}/targets`, refresh_interval: '1s' }];
   const jobs = [{ job_name: 'pods', honor_labels: true, http_sd_configs: discovery }];
@@ -24,15 +24,18 @@ export const startSlowStore = async ({ processes, folders }: Stack): Promise<voi
     `--web.listen-address=127.0.0.1:${SLOW_PROMETHEUS_PORT}`,
     '--log.level=warn',
   ]);
-  await processes.until('the slow store ready', async () => (await fetch(`${SLOW_STORE_URL}/-/ready`)).ok);
+  await processes.until('the slow store ready', async () => (await fetch(`${SLOW_PROMETHEUS_URL}/-/ready`)).ok);
 };
 
 /** Waits for four scrapes of each pod, so that stable has the history that a real release would find. */
-export const untilSlowlyMeasured = async (context: Context, { namespace }: Pick<Shop, 'namespace'>): Promise<void> => {
+export const waitForSlowPrometheusSamples = async (
+  context: SuiteContext,
+  { namespace }: Pick<E2eShop, 'namespace'>,
+): Promise<void> => {
   const query = encodeURIComponent(`min(count_over_time(http_requests_total{namespace="${namespace}"}[5m]))`);
   for (let tries = 0; tries < 10 * SLOW_SCRAPE_SECONDS; tries += 1) {
-    const response: unknown = await (await fetch(`${SLOW_STORE_URL}/api/v1/query?query=${query}`)).json();
-    if (Number(textAt(response, 'data', 'result', 0, 'value', 1)) >= 4) return;
+    const response: unknown = await (await fetch(`${SLOW_PROMETHEUS_URL}/api/v1/query?query=${query}`)).json();
+    if (Number(getStringAtPath(response, 'data', 'result', 0, 'value', 1)) >= 4) return;
     await sleep(1000);
   }
   context.claims.claim('the slow store reads the pods', false, namespace);

@@ -1,5 +1,5 @@
 /** Returns NaN if the list is empty, or if any value is NaN because it was not measured. */
-export const median = (values: readonly number[]): number => {
+export const computeSampleMedian = (values: readonly number[]): number => {
   if (values.some(Number.isNaN)) return Number.NaN;
   const sorted = values.toSorted((a, b) => a - b);
   const middle = Math.floor(sorted.length / 2);
@@ -8,5 +8,5 @@ export const median = (values: readonly number[]): number => {
 };
 
 /** Summarises measurements, for example as `median 61 ms, 40 to 90 ms, 20 times`. */
-export const spread = (values: readonly number[], unit: string): string =>
-  `median ${median(values)} ${unit}, ${Math.min(...values)} to ${Math.max(...values)} ${unit}, ${values.length} times`;
+export const formatMedianAndRange = (values: readonly number[], unit: string): string =>
+  `median ${computeSampleMedian(values)} ${unit}, ${Math.min(...values)} to ${Math.max(...values)} ${unit}, ${values.length} times`;

@@ -1,6 +1,6 @@
-import type { Context } from './shop.ts';
+import type { SuiteContext } from './shop.ts';
 
-export interface Suite {
+export interface E2eSuite {
   readonly name: string;
   /** A one-line description of the behaviour that the suite tests. */
   readonly title: string;
@@ -19,5 +19,5 @@ export interface Suite {
    * Set if the suite needs a larger machine than the nightly run has. It runs only when named, and not with `--full`.
    */
   readonly isOnlyByName?: true;
-  run(context: Context): Promise<void>;
+  run(context: SuiteContext): Promise<void>;
 }

@@ -1,7 +1,7 @@
-import type { Account, Figure } from './claims.ts';
-import { median } from './statistics.ts';
+import type { Measurement, SuiteResult } from './claims.ts';
+import { computeSampleMedian } from './statistics.ts';
 
-type MeasurementOfKind<Kind extends Figure['kind']> = Extract<Figure, { readonly kind: Kind }>;
+type MeasurementOfKind<Kind extends Measurement['kind']> = Extract<Measurement, { readonly kind: Kind }>;
 
 const HEADER = ['suite', 'claims', 'seconds', 'requests', 'lost', 'share off by', 'medians'] as const;
 
@@ -10,12 +10,12 @@ const formatMedianLatencies = (figures: readonly MeasurementOfKind<'latency'>[])
   return names
     .map((name) => {
       const values = figures.filter(({ what }) => what === name).map(({ ms }) => ms);
-      return `${name} ${Math.round(median(values))} ms (${values.length})`;
+      return `${name} ${Math.round(computeSampleMedian(values))} ms (${values.length})`;
     })
     .join(', ');
 };
 
-const buildSuiteRow = ({ suite, passed, failed, seconds, figures }: Account): readonly string[] => {
+const buildSuiteRow = ({ suite, passed, failed, seconds, figures }: SuiteResult): readonly string[] => {
   const requests = figures.filter((figure): figure is MeasurementOfKind<'requests'> => figure.kind === 'requests');
   const shares = figures.filter((figure): figure is MeasurementOfKind<'share-error'> => figure.kind === 'share-error');
   const latencies = figures.filter((figure): figure is MeasurementOfKind<'latency'> => figure.kind === 'latency');
@@ -31,7 +31,7 @@ const buildSuiteRow = ({ suite, passed, failed, seconds, figures }: Account): re
 };
 
 /** Formats a header and rows as a Markdown table, with padded columns so that it is also readable as plain text. */
-export const aligned = (rows: readonly (readonly string[])[]): string => {
+export const formatAlignedTable = (rows: readonly (readonly string[])[]): string => {
   const [first = []] = rows;
   const widths = first.map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)));
   const formatRow = (row: readonly string[]): string =>
@@ -41,4 +41,5 @@ export const aligned = (rows: readonly (readonly string[])[]): string => {
 };
 
 /** Formats the final summary table, with one row for each suite. */
-export const table = (results: readonly Account[]): string => aligned([HEADER, ...results.map(buildSuiteRow)]);
+export const formatSuiteSummaryTable = (results: readonly SuiteResult[]): string =>
+  formatAlignedTable([HEADER, ...results.map(buildSuiteRow)]);

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startLoad } from '../stack/load.ts';
-import { createGrpcSender, createHttpSender, type Sender } from '../stack/senders.ts';
+import { startOpenLoopLoad } from '../stack/load.ts';
+import { createGrpcSender, createHttpSender, type RequestSender } from '../stack/senders.ts';
 import { GATEWAY_URL } from '../stack/settings.ts';
 import type { LoadReport } from '../stack/tally.ts';
 
-export interface Answered {
+export interface UserResponse {
   readonly version: string;
   /** The HTTP status, or 0 for a connection error. */
   readonly code: number;
@@ -13,39 +13,39 @@ export interface Answered {
   readonly endedAt: number;
 }
 
-export interface Traffic {
+export interface UserTraffic {
   /** All responses so far, in order of arrival. */
-  readonly answers: readonly Answered[];
+  readonly answers: readonly UserResponse[];
   /** Stops the load, and resolves with its report. */
   end(): Promise<LoadReport>;
 }
 
-export interface TrafficShape {
-  readonly sender: Sender;
+export interface UserTrafficOptions {
+  readonly sender: RequestSender;
   readonly rps: number;
   readonly seed: string;
 }
 
-export type Headers = Readonly<Record<string, string>>;
+export type RequestHeaders = Readonly<Record<string, string>>;
 
-export const httpSender = (host: string, path = '/', headers: Headers = {}): Sender =>
+export const createGatewayHttpSender = (host: string, path = '/', headers: RequestHeaders = {}): RequestSender =>
   createHttpSender({ url: GATEWAY_URL, host, path, headers, method: 'POST' }); // A proxy would retry a GET, which hides a lost request.
 
 /** Creates a sender that opens a new TCP connection for each request, to a gateway port without host routing. */
-export const tcpSender = (port: number): Sender =>
+export const createGatewayTcpSender = (port: number): RequestSender =>
   createHttpSender({ url: `http://127.0.0.1:${port}`, host: 'tcp.example', method: 'POST', isFresh: true });
 
 /** Creates a sender that opens a new TLS connection for each request, with the host as its SNI name. */
-export const tlsSender = (host: string, port: number): Sender =>
+export const createGatewayTlsSender = (host: string, port: number): RequestSender =>
   createHttpSender({ url: `https://127.0.0.1:${port}`, host, method: 'POST', isFresh: true });
 
-export const grpcSender = (host: string, headers: Headers = {}): Sender =>
+export const createGatewayGrpcSender = (host: string, headers: RequestHeaders = {}): RequestSender =>
   createGrpcSender({ url: GATEWAY_URL, host, headers });
 
 /**
  * Resolves after 20 successful requests in a row. A route is accepted slightly before the gateway knows its endpoints.
  */
-export const untilServed = async (sender: Sender): Promise<void> => {
+export const waitUntilAppResponds = async (sender: RequestSender): Promise<void> => {
   const deadline = Date.now() + 30_000;
   for (let consecutiveSuccesses = 0; consecutiveSuccesses < 20; ) {
     const code = await sender.send().then(
@@ -59,9 +59,9 @@ export const untilServed = async (sender: Sender): Promise<void> => {
 };
 
 /** Starts simulated user traffic, which runs until `end` is called. */
-export const startTraffic = ({ sender, rps, seed }: TrafficShape): Traffic => {
-  const answers: Answered[] = [];
-  const load = startLoad({
+export const startUserTraffic = ({ sender, rps, seed }: UserTrafficOptions): UserTraffic => {
+  const answers: UserResponse[] = [];
+  const load = startOpenLoopLoad({
     sender,
     rps,
     seconds: 3600,
@@ -84,7 +84,8 @@ export const startTraffic = ({ sender, rps, seed }: TrafficShape): Traffic => {
 };
 
 /** Counts the user requests that got no successful response, whatever the cause. */
-export const lost = (report: LoadReport): number => report.non2xx + report.connectionErrors + report.notSent;
+export const countLostRequests = (report: LoadReport): number =>
+  report.non2xx + report.connectionErrors + report.notSent;
 
 const formatTimestamp = (ms: number): string => new Date(performance.timeOrigin + ms).toISOString();
 
@@ -96,23 +97,32 @@ const formatFailedRequests = ({ failures }: LoadReport): string =>
     )
     .join('');
 
-export const lostText = (report: LoadReport): string =>
-  `${lost(report)} of ${report.sent} ${JSON.stringify({ ...report.statuses, ...report.errorCodes })}, p99 ${report.p99Ms} ms, generator late by ≤ ${report.maxLateMs} ms${formatFailedRequests(report)}`;
+export const formatLostRequests = (report: LoadReport): string =>
+  `${countLostRequests(report)} of ${report.sent} ${JSON.stringify({ ...report.statuses, ...report.errorCodes })}, p99 ${report.p99Ms} ms, generator late by ≤ ${report.maxLateMs} ms${formatFailedRequests(report)}`;
 
 /** Lists the failed requests sent since a time, except those served by the deliberately bad version. */
-export const lostSince = (responses: readonly Answered[], from: number, badVersion: string): readonly Answered[] =>
+export const listLostRequestsSince = (
+  responses: readonly UserResponse[],
+  from: number,
+  badVersion: string,
+): readonly UserResponse[] =>
   responses.filter(
     ({ sentAt, code, version }) => sentAt >= from && version !== badVersion && (code < 200 || code > 299),
   );
 
-export interface Share {
+export interface ObservedShare {
   readonly requests: number;
   /** The share from 0 to 1, or NaN if there were no requests. */
   readonly share: number;
 }
 
 /** Measures a version's share of the requests sent between two times, in epoch ms. */
-export const shareOf = (responses: readonly Answered[], version: string, from: number, to: number): Share => {
+export const measureVersionShare = (
+  responses: readonly UserResponse[],
+  version: string,
+  from: number,
+  to: number,
+): ObservedShare => {
   const responsesInSpan = responses.filter(({ sentAt }) => sentAt >= from && sentAt < to);
   const hits = responsesInSpan.filter((response) => response.version === version).length;
   return { requests: responsesInSpan.length, share: hits / responsesInSpan.length };
@@ -122,9 +132,9 @@ export const shareOf = (responses: readonly Answered[], version: string, from: n
  * True if an observed share is within 3 percentage points or 4 standard errors of the expected one, whichever is
  * larger.
  */
-export const fits = ({ requests, share }: Share, expected: number): boolean => {
+export const isShareWithinTolerance = ({ requests, share }: ObservedShare, expected: number): boolean => {
   const standardError = Math.sqrt((expected * (1 - expected)) / requests);
   return requests > 0 && Math.abs(share - expected) <= Math.max(0.03, 4 * standardError);
 };
 
-export const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
+export const formatSharePercent = (share: number): string => `${(share * 100).toFixed(1)} %`;

@@ -4,29 +4,30 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 import { BIN, PORT } from '../stack/settings.ts';
-import { type ActionRun, type Inputs, startAction, tailOf } from './action.ts';
-import { at, type KubeObject, listAt, textAt } from './json.ts';
-import { paths } from './kube.ts';
-import { serviceAccount } from './objects.ts';
-import type { Context, Shop } from './shop.ts';
+import { type ActionInputs, type ActionRun, formatLogTail, startAction } from './action.ts';
+import { getArrayAtPath, getStringAtPath, getValueAtPath, type KubeObject } from './json.ts';
+import { apiPaths } from './kube.ts';
+import { buildServiceAccountObject } from './objects.ts';
+import type { E2eShop, SuiteContext } from './shop.ts';
 
 // The stack has no kubelet, so the watchdog's container runs here as a process. It gets only the things that a kubelet
 // provides: the ServiceAccount's files at their usual path, the API server's address, and `sh`, `sleep` and `kubectl`
 // on its PATH. kwok reports the pod as ready without running its probe; test/e2e/real-node runs the real pod.
 
-export const ACCOUNT = 'watchdog';
+export const WATCHDOG_SERVICE_ACCOUNT = 'watchdog';
 /** This image is never pulled. */
 const WATCHDOG_IMAGE = `registry.example/kubectl@sha256:${'0'.repeat(64)}`;
 /** The minimum value of `watchdog-after`. */
-export const AFTER_SECONDS = 30;
+export const WATCHDOG_AFTER_SECONDS = 30;
 
-export const watchdogInputs: Inputs = {
+export const watchdogInputs: ActionInputs = {
   'watchdog-image': WATCHDOG_IMAGE,
-  'watchdog-service-account': ACCOUNT,
-  'watchdog-after': `${AFTER_SECONDS}s`,
+  'watchdog-service-account': WATCHDOG_SERVICE_ACCOUNT,
+  'watchdog-after': `${WATCHDOG_AFTER_SECONDS}s`,
 };
 
-export const watchdogUser = ({ namespace }: Shop): string => `system:serviceaccount:${namespace}:${ACCOUNT}`;
+export const getWatchdogUserName = ({ namespace }: E2eShop): string =>
+  `system:serviceaccount:${namespace}:${WATCHDOG_SERVICE_ACCOUNT}`;
 
 /** Returns the watchdog's Role and RoleBinding as `plan` printed them, or null if it printed none. */
 const findWatchdogRoleYaml = (plan: ActionRun): string | null => {
@@ -34,18 +35,26 @@ const findWatchdogRoleYaml = (plan: ActionRun): string | null => {
   const bindsWatchdogAccount = (block: string): boolean =>
     parseAllDocuments(block).some(
       (document) =>
-        textAt(document.toJS(), 'kind') === 'RoleBinding' && textAt(document.toJS(), 'subjects', 0, 'name') === ACCOUNT,
+        getStringAtPath(document.toJS(), 'kind') === 'RoleBinding' &&
+        getStringAtPath(document.toJS(), 'subjects', 0, 'name') === WATCHDOG_SERVICE_ACCOUNT,
     );
   return blocks.find(bindsWatchdogAccount) ?? null;
 };
 
 /** Prepares the watchdog as a user would: creates its ServiceAccount, runs `plan`, and applies the printed Role. */
-export const allowWatchdog = async (context: Context, shop: Shop, inputs: Inputs): Promise<string> => {
+export const grantWatchdogPermissions = async (
+  context: SuiteContext,
+  shop: E2eShop,
+  inputs: ActionInputs,
+): Promise<string> => {
   const { kube, stack, github } = context;
-  await kube.create(paths.serviceAccounts(shop.namespace), serviceAccount(shop.namespace, ACCOUNT));
+  await kube.create(
+    apiPaths.serviceAccounts(shop.namespace),
+    buildServiceAccountObject(shop.namespace, WATCHDOG_SERVICE_ACCOUNT),
+  );
   const plan = await startAction({ ...inputs, ...watchdogInputs, command: 'plan' }, github.url).done;
   const role = findWatchdogRoleYaml(plan);
-  if (role === null) throw new Error(`plan prints no Role for the watchdog: ${tailOf(plan)}`);
+  if (role === null) throw new Error(`plan prints no Role for the watchdog: ${formatLogTail(plan)}`);
   await stack.kubectl(['apply', '-f', '-'], role);
   return role;
 };
@@ -64,14 +73,18 @@ interface Container {
 }
 
 const readContainerSpec = (pod: unknown): Container => {
-  const [container] = listAt(pod, 'spec', 'containers');
+  const [container] = getArrayAtPath(pod, 'spec', 'containers');
   const env: Record<string, string> = {};
-  for (const variable of listAt(container, 'env'))
-    env[textAt(variable, 'name')] = expandEnvReferences(textAt(variable, 'value'), env);
-  const words = [...listAt(container, 'command'), ...listAt(container, 'args')].map((word) =>
+  for (const variable of getArrayAtPath(container, 'env'))
+    env[getStringAtPath(variable, 'name')] = expandEnvReferences(getStringAtPath(variable, 'value'), env);
+  const words = [...getArrayAtPath(container, 'command'), ...getArrayAtPath(container, 'args')].map((word) =>
     expandEnvReferences(String(word), env),
   );
-  return { words, env, mounts: listAt(container, 'volumeMounts').map((mount) => textAt(mount, 'mountPath')) };
+  return {
+    words,
+    env,
+    mounts: getArrayAtPath(container, 'volumeMounts').map((mount) => getStringAtPath(mount, 'mountPath')),
+  };
 };
 
 export interface WatchdogPod {
@@ -85,14 +98,14 @@ export interface WatchdogPod {
 
 /** Writes the token, CA certificate and namespace of the pod's ServiceAccount, as the kubelet would mount them. */
 const writeServiceAccountFiles = async (
-  { kube, stack }: Context,
+  { kube, stack }: SuiteContext,
   folder: string,
   namespace: string,
   account: string,
 ): Promise<void> => {
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 7200 } };
-  const response = await kube.create(`${paths.serviceAccounts(namespace)}/${account}/token`, request);
-  const files = { token: textAt(response, 'status', 'token'), 'ca.crt': stack.certificate, namespace };
+  const response = await kube.create(`${apiPaths.serviceAccounts(namespace)}/${account}/token`, request);
+  const files = { token: getStringAtPath(response, 'status', 'token'), 'ca.crt': stack.certificate, namespace };
   fs.mkdirSync(folder);
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, name), text, { mode: 0o600 });
 };
@@ -112,10 +125,10 @@ const CONTAINER_START_SCRIPT = `mount -t tmpfs tmpfs /var/run && mkdir -p /var/r
   ln -s "$1" /var/run/secrets/kubernetes.io/serviceaccount && export PATH="$2" && shift 2 && exec "$@"`;
 
 const getWatchdogJobPath = (namespace: string, deployment: string): string =>
-  `${paths.jobs(namespace)}/${deployment}-canary-watchdog`;
+  `${apiPaths.jobs(namespace)}/${deployment}-canary-watchdog`;
 
-export const watchdogJob = async (
-  { kube }: Context,
+export const fetchWatchdogJob = async (
+  { kube }: SuiteContext,
   namespace: string,
   deployment: string,
 ): Promise<KubeObject | null> => {
@@ -128,16 +141,16 @@ export const watchdogJob = async (
  * this process's environment.
  */
 export const startWatchdogPod = async (
-  context: Context,
+  context: SuiteContext,
   namespace: string,
   deployment: string,
 ): Promise<WatchdogPod> => {
   const job = await context.kube.get(getWatchdogJobPath(namespace, deployment));
-  const template = at(job, 'spec', 'template');
+  const template = getValueAtPath(job, 'spec', 'template');
   const { words, env, mounts } = readContainerSpec(template);
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-watchdog-'));
   const [account, image] = [join(folder, 'account'), join(folder, 'bin')];
-  await writeServiceAccountFiles(context, account, namespace, textAt(template, 'spec', 'serviceAccountName'));
+  await writeServiceAccountFiles(context, account, namespace, getStringAtPath(template, 'spec', 'serviceAccountName'));
   linkImagePrograms(image);
   const remapMountPath = ([name, value]: readonly [string, string]) => [name, mounts.includes(value) ? folder : value];
   const child = spawn('unshare', ['--mount', 'sh', '-c', CONTAINER_START_SCRIPT, 'kubelet', account, image, ...words], {
@@ -170,19 +183,23 @@ export const startWatchdogPod = async (
 };
 
 /** Returns the reason why the `restricted` Pod Security Standard rejects the pod, or null if the pod is admitted. */
-export const restrictedProblem = async ({ kube }: Context, pod: WatchdogPod): Promise<string | null> => {
+export const findPodSecurityViolation = async ({ kube }: SuiteContext, pod: WatchdogPod): Promise<string | null> => {
   const namespace = 'watchdog-restricted';
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
-  await kube.call('POST', paths.namespaces(), {
+  await kube.call('POST', apiPaths.namespaces(), {
     apiVersion: 'v1',
     kind: 'Namespace',
     metadata: { name: namespace, labels },
   });
-  await kube.call('POST', paths.serviceAccounts(namespace), serviceAccount(namespace, ACCOUNT));
+  await kube.call(
+    'POST',
+    apiPaths.serviceAccounts(namespace),
+    buildServiceAccountObject(namespace, WATCHDOG_SERVICE_ACCOUNT),
+  );
   const body = { apiVersion: 'v1', kind: 'Pod', ...Object(pod.template), metadata: { name: 'watchdog', namespace } };
-  const response = await kube.call('POST', `${paths.pods(namespace)}?dryRun=All`, body);
-  return response.status === 201 ? null : `${response.status} ${textAt(response.body, 'message')}`;
+  const response = await kube.call('POST', `${apiPaths.pods(namespace)}?dryRun=All`, body);
+  return response.status === 201 ? null : `${response.status} ${getStringAtPath(response.body, 'message')}`;
 };
 
 /** Formats the pod's exit code and log, for the message of a failed assertion. */
-export const podText = (pod: WatchdogPod): string => stringify({ ended: pod.ended(), log: pod.log() });
+export const formatWatchdogPodStatus = (pod: WatchdogPod): string => stringify({ ended: pod.ended(), log: pod.log() });

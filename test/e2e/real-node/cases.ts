@@ -1,28 +1,28 @@
-import type { Inputs } from '../harness/action.ts';
+import type { ActionInputs } from '../harness/action.ts';
 import {
-  assertAllOn,
-  assertEstimatedHarm,
-  assertNoFailures,
-  assertOutcome,
-  assertReports,
-  assertRolledBack,
-  assertTrueHarm,
-  harmOf,
-  outcomeOf,
+  expectAccurateHarm,
+  expectAllServedByVersion,
+  expectEstimatedHarm,
+  expectNoFailedSamples,
+  expectReleaseOutcome,
+  expectReportMatches,
+  expectRolledBackByStep,
+  formatReleaseOutcome,
+  getReportedHarm,
 } from './assertions.ts';
 import { CLI_CASES } from './cli.ts';
-import { manifest } from './cluster.ts';
+import { renderManifestFile } from './cluster.ts';
 import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
 import { LOAD_CASES } from './load.ts';
-import { rollbackReport } from './report.ts';
-import type { Scene, Setup } from './scene.ts';
+import { runRollbackReportCase } from './report.ts';
+import type { CaseNamespace, RealNodeSetup } from './scene.ts';
 import { SELECTOR_CASES } from './selector.ts';
 import { SHAPE_CASES } from './shapes.ts';
 import { STICKY_CASES } from './sticky.ts';
-import { lostRunner, missingRole } from './watchdog.ts';
+import { runLostRunnerCase, runMissingWatchdogRoleCase } from './watchdog.ts';
 
-export interface Case extends Setup {
+export interface RealNodeCase extends RealNodeSetup {
   /** The case's name on the command line, and the suffix of its namespace. */
   readonly name: string;
   readonly title: string;
@@ -30,58 +30,63 @@ export interface Case extends Setup {
   readonly isShort?: boolean;
   /** True if the case must run alone. A JVM that shares the CPU fails its probes. */
   readonly isAlone?: boolean;
-  readonly play: (scene: Scene) => Promise<void>;
+  readonly play: (scene: CaseNamespace) => Promise<void>;
 }
 
 const PROMOTED = 'promoted, completed';
-const SHORT_INTERVAL: Inputs = { interval: '20s' };
+const SHORT_INTERVAL: ActionInputs = { interval: '20s' };
 /** Selects the pods' own counters, because `auto` would find Traefik's first. */
-const POD_METRICS: Inputs = { metrics: '- preset: http' };
-const REPLICAS_ROUTE: Inputs = { route: 'replicas', weights: '25, 50' };
+const POD_METRICS: ActionInputs = { metrics: '- preset: http' };
+const REPLICAS_ROUTE: ActionInputs = { route: 'replicas', weights: '25, 50' };
 
-const runGoodReleaseCase = async (scene: Scene): Promise<void> => {
+const runGoodReleaseCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('v2', SHORT_INTERVAL);
-  assertOutcome(scene, release, PROMOTED);
-  assertNoFailures(scene, release);
+  expectReleaseOutcome(scene, release, PROMOTED);
+  expectNoFailedSamples(scene, release);
   const { endedAt } = release.run;
-  assertAllOn(scene, 'the new version serves everything', await scene.samples(endedAt, endedAt + 2_000), 'v2');
+  expectAllServedByVersion(
+    scene,
+    'the new version serves everything',
+    await scene.samples(endedAt, endedAt + 2_000),
+    'v2',
+  );
 };
 
-const runColdStartCase = async (scene: Scene): Promise<void> =>
-  assertOutcome(scene, await scene.release('v2', SHORT_INTERVAL), PROMOTED);
+const runColdStartCase = async (scene: CaseNamespace): Promise<void> =>
+  expectReleaseOutcome(scene, await scene.release('v2', SHORT_INTERVAL), PROMOTED);
 
-const runSharedMetricsPortCase = async (scene: Scene): Promise<void> => {
+const runSharedMetricsPortCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('v2', { ...SHORT_INTERVAL, ...POD_METRICS, weights: '20, 50' });
-  assertOutcome(scene, release, PROMOTED);
-  assertReports(scene, release, 'mentions the workers', /.*\bworker.*/i);
+  expectReleaseOutcome(scene, release, PROMOTED);
+  expectReportMatches(scene, release, 'mentions the workers', /.*\bworker.*/i);
 };
 
 const createBadReleaseCase =
   (tag: string, maxSteps: number) =>
-  async (scene: Scene): Promise<void> => {
+  async (scene: CaseNamespace): Promise<void> => {
     const release = await scene.release(tag);
-    assertRolledBack(scene, release, maxSteps);
-    assertTrueHarm(scene, release);
+    expectRolledBackByStep(scene, release, maxSteps);
+    expectAccurateHarm(scene, release);
   };
 
 /** When the canary hangs, the pods' counters show no user requests, just as if users bypassed the canary. */
-const runHangWithPodMetricsCase = async (scene: Scene): Promise<void> => {
+const runHangWithPodMetricsCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('hang', POD_METRICS);
-  assertRolledBack(scene, release, 2, 'metric-no-data');
-  assertReports(scene, release, 'names the cause', /.*\bhangs\b.*/);
-  assertEstimatedHarm(scene, release);
+  expectRolledBackByStep(scene, release, 2, 'metric-no-data');
+  expectReportMatches(scene, release, 'names the cause', /.*\bhangs\b.*/);
+  expectEstimatedHarm(scene, release);
 };
 
 /** The second canary has the Service name of the first, so Traefik may continue the first one's series. */
-const runTwoBadReleasesCase = async (scene: Scene): Promise<void> => {
+const runTwoBadReleasesCase = async (scene: CaseNamespace): Promise<void> => {
   const inputs = { weights: '20, 50' };
   const first = scene.start('fail50', inputs);
   await first.done;
   const second = scene.start('fail100', inputs);
   for (const release of [await scene.finish('fail50', first), await scene.finish('fail100', second)]) {
-    assertRolledBack(scene, release, 1);
-    assertTrueHarm(scene, release);
-    const reported = harmOf(release, 'canaryRequests');
+    expectRolledBackByStep(scene, release, 1);
+    expectAccurateHarm(scene, release);
+    const reported = getReportedHarm(release, 'canaryRequests');
     const served = release.samples.filter(({ version }) => version === release.label).length;
     const countsOnlyOwnRequests = reported !== null && reported > 0 && reported <= served;
     scene.claim(
@@ -92,17 +97,17 @@ const runTwoBadReleasesCase = async (scene: Scene): Promise<void> => {
   }
 };
 
-const runOneFailingRouteCase = async (scene: Scene): Promise<void> => {
+const runOneFailingRouteCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('fail-pay', POD_METRICS);
-  assertOutcome(scene, release, 'rolled-back, metric-failed');
-  assertReports(scene, release, 'names the route', /.*\/api\/pay.*/);
+  expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
+  expectReportMatches(scene, release, 'names the route', /.*\/api\/pay.*/);
 };
 
-const runKeepAlivePoolCase = async (scene: Scene): Promise<void> => {
+const runKeepAlivePoolCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('fail50', { ...REPLICAS_ROUTE, ...SHORT_INTERVAL });
-  assertAllOn(scene, 'the pool stays on stable', release.samples, 'v1');
-  scene.claim('it is not promoted', release.run.outputs['status'] === 'rolled-back', outcomeOf(release));
-  assertReports(scene, release, 'names the cause', /.*keep-alive.*/i);
+  expectAllServedByVersion(scene, 'the pool stays on stable', release.samples, 'v1');
+  scene.claim('it is not promoted', release.run.outputs['status'] === 'rolled-back', formatReleaseOutcome(release));
+  expectReportMatches(scene, release, 'names the cause', /.*keep-alive.*/i);
 };
 
 /**
@@ -115,34 +120,36 @@ const parseTrafficReturnTime = (summary: string, endedAt: number): number => {
   return (sameDay > endedAt ? sameDay - 86_400_000 : sameDay) + 1_000;
 };
 
-const runReplicasRollbackCase = async (scene: Scene): Promise<void> => {
+const runReplicasRollbackCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('fail50', REPLICAS_ROUTE);
-  assertOutcome(scene, release, 'rolled-back, metric-failed');
+  expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
   const { summary, endedAt } = release.run;
   const laterSamples = await scene.samples(parseTrafficReturnTime(summary, endedAt), endedAt + 5_000);
-  assertAllOn(scene, 'the canary serves nobody after the reported return', laterSamples, 'v1');
+  expectAllServedByVersion(scene, 'the canary serves nobody after the reported return', laterSamples, 'v1');
 };
 
-const runNoReadinessProbeCase = async (scene: Scene): Promise<void> => {
+const runNoReadinessProbeCase = async (scene: CaseNamespace): Promise<void> => {
   const plan = await scene.release('v2', { command: 'plan' });
-  assertOutcome(scene, plan, 'planned, planned');
-  assertReports(scene, plan, 'warns', /has no readinessProbe on container app/);
+  expectReleaseOutcome(scene, plan, 'planned, planned');
+  expectReportMatches(scene, plan, 'warns', /has no readinessProbe on container app/);
 };
 
-const runSmokeTestJobCase = async (scene: Scene): Promise<void> => {
+const runSmokeTestJobCase = async (scene: CaseNamespace): Promise<void> => {
   const rule = { apiGroups: ['batch', ''], resources: ['jobs', 'pods/proxy'], verbs: ['get', 'create', 'delete'] };
   const patch = JSON.stringify([{ op: 'add', path: '/rules/-', value: rule }]);
   await scene.kubectl(['patch', 'role/canary-rollout', '--type=json', '-p', patch]);
-  const files = { 'smoke-test.yaml': manifest('smoke-test.yaml', { image: scene.images.byDigest('kubectl') }) };
+  const files = {
+    'smoke-test.yaml': renderManifestFile('smoke-test.yaml', { image: scene.images.byDigest('kubectl') }),
+  };
   const inputs = { ...SHORT_INTERVAL, weights: '50, 80', until: '50', checks: '- /healthz\n- job: smoke-test.yaml' };
   const brokenRelease = await scene.release('fail-pay', inputs, files);
-  assertOutcome(scene, brokenRelease, 'rolled-back, check-failed');
-  assertAllOn(scene, 'no user reaches the broken canary', brokenRelease.samples, 'v1');
-  assertOutcome(scene, await scene.release('v2', inputs, files), 'paused, paused');
+  expectReleaseOutcome(scene, brokenRelease, 'rolled-back, check-failed');
+  expectAllServedByVersion(scene, 'no user reaches the broken canary', brokenRelease.samples, 'v1');
+  expectReleaseOutcome(scene, await scene.release('v2', inputs, files), 'paused, paused');
 };
 
 /** The cases start in this order, longest first. Cases that must run alone are moved to the end. */
-export const CASES: readonly Case[] = [
+export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   {
     name: 'cold-spring',
     title: 'a good release of a JVM that starts cold, with half a CPU',
@@ -180,7 +187,7 @@ export const CASES: readonly Case[] = [
     app: 'fastapi',
     play: runOneFailingRouteCase,
   },
-  { name: 'report', title: "the report's queries work in Prometheus", app: 'express', play: rollbackReport },
+  { name: 'report', title: "the report's queries work in Prometheus", app: 'express', play: runRollbackReportCase },
   { name: 'twice-bad', title: 'two bad releases in a row', app: 'express', play: runTwoBadReleasesCase },
   {
     name: 'hang',
@@ -204,7 +211,7 @@ export const CASES: readonly Case[] = [
     loads: [{ direct: true, clients: 19, reconnectMs: 60_000 }],
     play: runReplicasRollbackCase,
   },
-  { name: 'watchdog', title: 'the runner is killed at 50%', app: 'express', isShort: true, play: lostRunner },
+  { name: 'watchdog', title: 'the runner is killed at 50%', app: 'express', isShort: true, play: runLostRunnerCase },
   ...SELECTOR_CASES,
   {
     name: 'unauthorized',
@@ -212,14 +219,16 @@ export const CASES: readonly Case[] = [
     app: 'express',
     play: createBadReleaseCase('unauthorized', 1),
   },
-  { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: missingRole },
+  { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: runMissingWatchdogRoleCase },
   { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: runNoReadinessProbeCase },
   ...STICKY_CASES,
 ];
 
-export const casesNamed = (names: readonly string[]): readonly Case[] => {
-  const unknownNames = names.filter((name) => !CASES.some((testCase) => testCase.name === name));
+export const selectCasesByName = (names: readonly string[]): readonly RealNodeCase[] => {
+  const unknownNames = names.filter((name) => !REAL_NODE_CASES.some((testCase) => testCase.name === name));
   if (unknownNames.length > 0)
-    throw new Error(`unknown case: ${unknownNames.join(', ')} (known: ${CASES.map(({ name }) => name).join(' ')})`);
-  return CASES.filter(({ name }) => names.includes(name));
+    throw new Error(
+      `unknown case: ${unknownNames.join(', ')} (known: ${REAL_NODE_CASES.map(({ name }) => name).join(' ')})`,
+    );
+  return REAL_NODE_CASES.filter(({ name }) => names.includes(name));
 };

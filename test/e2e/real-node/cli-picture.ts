@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import xterm, { type IBufferCell, type IBufferLine } from '@xterm/headless';
-import { takePicture } from '../harness/browser.ts';
+import { saveScreenshot } from '../harness/browser.ts';
 import { SCREEN } from './shell.ts';
 
 const PICTURE_PATH = join(import.meta.dirname, '../../../docs/images/live-view.png');
@@ -53,6 +53,6 @@ const lines = Array.from(
 ).flat();
 const visibleLines = lines.slice(lines.findIndex(({ isWrapped }) => !isWrapped));
 const html = `<!doctype html><meta charset="utf-8"><style>${STYLE}</style><pre>${visibleLines.map(renderLineHtml).join('\n')}</pre>`;
-await takePicture({ html }, PICTURE_PATH, { viewport: { width: 980, height: 100 }, deviceScaleFactor: 1.5 });
+await saveScreenshot({ html }, PICTURE_PATH, { viewport: { width: 980, height: 100 }, deviceScaleFactor: 1.5 });
 // If `pngquant` is installed, it shrinks the file to a third of its size.
 spawnSync('pngquant', ['--force', '--nofs', '--ext', '.png', '128', PICTURE_PATH]);

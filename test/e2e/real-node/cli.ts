@@ -3,15 +3,20 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { interpolate } from '../../sandbox/examples/expressions.ts';
-import type { WorkflowFile } from '../../sandbox/examples/jobs.ts';
+import { interpolateExpressions } from '../../sandbox/examples/expressions.ts';
+import type { ExampleWorkflow } from '../../sandbox/examples/jobs.ts';
 import { CTRL_C } from '../../unit/cli/pty.ts';
-import type { Inputs } from '../harness/action.ts';
-import { assertAllOn, assertOutcome, failedOf, failuresText } from './assertions.ts';
-import type { Case } from './cases.ts';
-import { kubectl, PLATFORM } from './cluster.ts';
-import type { Scene } from './scene.ts';
-import { inShell, type Shell } from './shell.ts';
+import type { ActionInputs } from '../harness/action.ts';
+import {
+  expectAllServedByVersion,
+  expectReleaseOutcome,
+  formatSampleFailures,
+  selectFailedSamples,
+} from './assertions.ts';
+import type { RealNodeCase } from './cases.ts';
+import { PLATFORM_NAMESPACE, runClusterKubectl } from './cluster.ts';
+import type { CaseNamespace } from './scene.ts';
+import { type UserShell, withUserShell } from './shell.ts';
 
 const WORKFLOW = '.github/workflows/release-checkout.yml';
 const CONFIG = '.github/canary.yml';
@@ -21,20 +26,20 @@ const SHA = 'v2';
 const INIT_PROMPT = /^◆ /m;
 
 /** An empty input counts as unset, so these override all of the case's default inputs. */
-const CLEARED_INPUTS: Inputs = Object.fromEntries(
+const CLEARED_INPUTS: ActionInputs = Object.fromEntries(
   ['deployment', 'route', 'weights', 'interval', 'prometheus', 'metrics', 'namespace', 'image', 'kubeconfig'].map(
     (name) => [name, ''],
   ),
 );
 
-const expectCommandSucceeds = async ({ claim }: Scene, shell: Shell, line: string): Promise<void> => {
+const expectCommandSucceeds = async ({ claim }: CaseNamespace, shell: UserShell, line: string): Promise<void> => {
   const code = await shell.enter(line);
   claim(`\`${line.slice(0, 40)}\` succeeds`, code === 0, `exit code ${code}`);
   if (code !== 0) throw new Error(shell.text().slice(-2_000));
 };
 
-const withInstalledCli = (scene: Scene, body: (shell: Shell) => Promise<void>): Promise<void> =>
-  inShell(async (shell) => {
+const withInstalledCli = (scene: CaseNamespace, body: (shell: UserShell) => Promise<void>): Promise<void> =>
+  withUserShell(async (shell) => {
     try {
       await expectCommandSucceeds(scene, shell, `npm install -g ${shell.tarball}`);
       await body(shell);
@@ -47,15 +52,15 @@ const withInstalledCli = (scene: Scene, body: (shell: Shell) => Promise<void>): 
  * Every case starts with docs/account.yaml applied. Here, only the RBAC objects that `init` writes may grant
  * permissions.
  */
-const removeQuickStartAccount = async (scene: Scene): Promise<void> => {
+const removeQuickStartAccount = async (scene: CaseNamespace): Promise<void> => {
   await scene.kubectl(['delete', 'role,rolebinding,secret', '--all']);
   await scene.kubectl(['delete', 'serviceaccount', 'canary-rollout']);
   // All cases share the Role for Prometheus, and each has its own RoleBinding.
-  await kubectl(['-n', PLATFORM, 'delete', 'rolebinding', scene.namespace]);
+  await runClusterKubectl(['-n', PLATFORM_NAMESPACE, 'delete', 'rolebinding', scene.namespace]);
 };
 
 /** Finds the command that `init` printed with this prefix, and throws if there is none. */
-const findPrintedCommand = (shell: Shell, prefix: string): string => {
+const findPrintedCommand = (shell: UserShell, prefix: string): string => {
   const lines = shell
     .text()
     .replace(/\|\n +/g, '| ')
@@ -65,14 +70,16 @@ const findPrintedCommand = (shell: Shell, prefix: string): string => {
   return line.trim();
 };
 
-const readWorkflowInputs = (text: string, kubeconfig: string): Inputs => {
-  const steps = Object.values((parse(text) as WorkflowFile).jobs).flatMap((job) => job.steps);
+const readWorkflowInputs = (text: string, kubeconfig: string): ActionInputs => {
+  const steps = Object.values((parse(text) as ExampleWorkflow).jobs).flatMap((job) => job.steps);
   const stepInputs = steps.find(({ uses }) => uses?.includes('/canary-rollout@'))?.with ?? {};
   const contexts = { github: { sha: SHA }, secrets: { KUBECONFIG: kubeconfig } };
-  return Object.fromEntries(Object.entries(stepInputs).map(([name, value]) => [name, interpolate(value, contexts)]));
+  return Object.fromEntries(
+    Object.entries(stepInputs).map(([name, value]) => [name, interpolateExpressions(value, contexts)]),
+  );
 };
 
-const runQuickStartCase = async (scene: Scene, route: string): Promise<void> => {
+const runQuickStartCase = async (scene: CaseNamespace, route: string): Promise<void> => {
   await removeQuickStartAccount(scene);
   await withInstalledCli(scene, async (shell) => {
     const read = (path: string): string => fs.readFileSync(join(shell.folder, path), 'utf8');
@@ -96,14 +103,19 @@ const runQuickStartCase = async (scene: Scene, route: string): Promise<void> => 
     const release = await scene.finish('workflow', action);
     shell.type(CTRL_C);
     scene.claim('status --watch follows it', (await statusExitCode) === 0 && shell.raw().includes('pods ready'), '');
-    assertOutcome(scene, release, 'promoted, completed');
+    expectReleaseOutcome(scene, release, 'promoted, completed');
     await expectCommandSucceeds(scene, shell, `kubectl -n ${scene.namespace} get deployments -o wide`);
     const { endedAt } = release.run;
-    assertAllOn(scene, 'the new version serves everything', await scene.samples(endedAt, endedAt + 2_000), SHA);
+    expectAllServedByVersion(
+      scene,
+      'the new version serves everything',
+      await scene.samples(endedAt, endedAt + 2_000),
+      SHA,
+    );
   });
 };
 
-const runQuickStartWithoutRouter = async (scene: Scene): Promise<void> => {
+const runQuickStartWithoutRouter = async (scene: CaseNamespace): Promise<void> => {
   await scene.kubectl(['delete', 'httproute', 'checkout']);
   await runQuickStartCase(scene, 'replicas');
 };
@@ -111,10 +123,10 @@ const runQuickStartWithoutRouter = async (scene: Scene): Promise<void> => {
 /** Matches the live view at the third step, once it shows request counts for both versions. */
 const THIRD_STEP_VIEW = /● 20% \(\d+s of \d+s\)[\s\S]*\(\d+\/[1-9][\d,]+\) +\S+ \(\d+\/[1-9][\s\S]*Ctrl-C returns/;
 
-const runTerminalReleaseCase = (scene: Scene): Promise<void> =>
+const runTerminalReleaseCase = (scene: CaseNamespace): Promise<void> =>
   withInstalledCli(scene, async (shell) => {
     const { namespace, images } = scene;
-    const metrics = `--prometheus service://${PLATFORM}/prometheus:9090 --metrics 'preset: auto'`;
+    const metrics = `--prometheus service://${PLATFORM_NAMESPACE}/prometheus:9090 --metrics 'preset: auto'`;
     const startedAt = Date.now();
     const exitCode = shell.enter(
       `kubectl canary-rollout run checkout -n ${namespace} --image ${images.byTag('express', SHA)} --interval 40s ${metrics}`,
@@ -129,11 +141,20 @@ const runTerminalReleaseCase = (scene: Scene): Promise<void> =>
     scene.claim('Ctrl-C at 20% aborts', code === 130 && shell.text().includes('aborted at 20%'), `exit code ${code}`);
     const endedAt = Date.now();
     const samples = await scene.samples(startedAt, endedAt);
-    scene.claim('no request fails', samples.length > 0 && failedOf(samples).length === 0, failuresText(samples));
-    assertAllOn(scene, 'the old version serves everything', await scene.samples(endedAt, endedAt + 2_000), 'v1');
+    scene.claim(
+      'no request fails',
+      samples.length > 0 && selectFailedSamples(samples).length === 0,
+      formatSampleFailures(samples),
+    );
+    expectAllServedByVersion(
+      scene,
+      'the old version serves everything',
+      await scene.samples(endedAt, endedAt + 2_000),
+      'v1',
+    );
   });
 
-export const CLI_CASES: readonly Case[] = [
+export const CLI_CASES: readonly RealNodeCase[] = [
   {
     name: 'cli-gateway',
     title: 'the quick start with `init`, behind Gateway API',

@@ -3,13 +3,13 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BIN, manifests } from '../stack/settings.ts';
-import type { Images } from './images.ts';
+import { BIN, getManifestsFolder } from '../stack/settings.ts';
+import type { PushedImages } from './images.ts';
 
 /** The namespace of Traefik and Prometheus, and the prefix of every case's namespace. */
-export const PLATFORM = 'canary-e2e';
+export const PLATFORM_NAMESPACE = 'canary-e2e';
 
-export const kubectl = (args: readonly string[], input = ''): Promise<string> =>
+export const runClusterKubectl = (args: readonly string[], input = ''): Promise<string> =>
   new Promise((resolve, reject) => {
     const child = execFile(join(BIN, 'kubectl'), args, { maxBuffer: 64 << 20 }, (error, output) =>
       error === null ? resolve(output) : reject(error),
@@ -19,7 +19,7 @@ export const kubectl = (args: readonly string[], input = ''): Promise<string> =>
   });
 
 /** Reads a file from manifests/, and fills in its `${name}` placeholders. */
-export const manifest = (file: string, values: Readonly<Record<string, string | number>>): string =>
+export const renderManifestFile = (file: string, values: Readonly<Record<string, string | number>>): string =>
   fs
     .readFileSync(join(import.meta.dirname, 'manifests', file), 'utf8')
     .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => {
@@ -27,7 +27,11 @@ export const manifest = (file: string, values: Readonly<Record<string, string | 
       return String(values[name]);
     });
 
-export const until = async (description: string, timeoutMs: number, check: () => Promise<boolean>): Promise<void> => {
+export const pollUntilTrue = async (
+  description: string,
+  timeoutMs: number,
+  check: () => Promise<boolean>,
+): Promise<void> => {
   const deadline = Date.now() + timeoutMs;
   while (!(await check())) {
     if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1000} s waiting for ${description}`);
@@ -35,21 +39,24 @@ export const until = async (description: string, timeoutMs: number, check: () =>
   }
 };
 
-const renderPlatformManifest = (images: Images): string =>
-  manifest('platform.yaml', { traefik: images.byDigest('traefik'), prometheus: images.byDigest('prometheus') });
+const renderPlatformManifest = (images: PushedImages): string =>
+  renderManifestFile('platform.yaml', {
+    traefik: images.byDigest('traefik'),
+    prometheus: images.byDigest('prometheus'),
+  });
 
 /** Installs Traefik and Prometheus. The Gateway API CRDs are installed only if the cluster does not have them. */
-export const installPlatform = async (images: Images): Promise<void> => {
-  const crd = await kubectl(['get', 'crd', 'httproutes.gateway.networking.k8s.io', '--ignore-not-found']);
+export const installPlatform = async (images: PushedImages): Promise<void> => {
+  const crd = await runClusterKubectl(['get', 'crd', 'httproutes.gateway.networking.k8s.io', '--ignore-not-found']);
   if (crd === '') {
-    await kubectl(['apply', '--server-side', '-f', manifests('gatewayapi')]);
-    await kubectl(['wait', '--for=condition=Established', 'crd', '--all']);
+    await runClusterKubectl(['apply', '--server-side', '-f', getManifestsFolder('gatewayapi')]);
+    await runClusterKubectl(['wait', '--for=condition=Established', 'crd', '--all']);
   }
-  await kubectl(['apply', '-f', '-'], renderPlatformManifest(images));
+  await runClusterKubectl(['apply', '-f', '-'], renderPlatformManifest(images));
   for (const name of ['traefik', 'prometheus'])
-    await kubectl(['-n', PLATFORM, 'rollout', 'status', `deployment/${name}`, '--timeout=5m']);
+    await runClusterKubectl(['-n', PLATFORM_NAMESPACE, 'rollout', 'status', `deployment/${name}`, '--timeout=5m']);
 };
 
-export const removePlatform = async (images: Images): Promise<void> => {
-  await kubectl(['delete', '--wait=false', '-f', '-'], renderPlatformManifest(images));
+export const removePlatform = async (images: PushedImages): Promise<void> => {
+  await runClusterKubectl(['delete', '--wait=false', '-f', '-'], renderPlatformManifest(images));
 };

@@ -7,11 +7,17 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { BIN } from '../stack/settings.ts';
-import { assertNoFailures, assertOutcome, assertRolledBack, failedOf, failuresText } from './assertions.ts';
-import type { Case } from './cases.ts';
-import { kubectl, manifest, PLATFORM } from './cluster.ts';
-import type { Images } from './images.ts';
-import type { Release, Scene } from './scene.ts';
+import {
+  expectNoFailedSamples,
+  expectReleaseOutcome,
+  expectRolledBackByStep,
+  formatSampleFailures,
+  selectFailedSamples,
+} from './assertions.ts';
+import type { RealNodeCase } from './cases.ts';
+import { PLATFORM_NAMESPACE, renderManifestFile, runClusterKubectl } from './cluster.ts';
+import type { PushedImages } from './images.ts';
+import type { CaseNamespace, ObservedRelease } from './scene.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const HELM_FOLDER = join(BIN, 'real-node/helm4');
@@ -25,11 +31,11 @@ const MAX_FAILED_REQUESTS = 25;
 const BAD_VERSION = 'fail100+20';
 
 /** Copies the example's chart, and adapts it to this cluster's Gateway and to the commands that the test image has. */
-const buildWorkspace = (namespace: string, images: Images): Readonly<Record<string, string>> => {
+const buildWorkspace = (namespace: string, images: PushedImages): Readonly<Record<string, string>> => {
   const example = join(ROOT, 'examples/helm');
   const adapt = (text: string): string =>
     text
-      .replace(/- name: web #.*/, `- { name: web, namespace: ${PLATFORM} }`)
+      .replace(/- name: web #.*/, `- { name: web, namespace: ${PLATFORM_NAMESPACE} }`)
       .replace('checkout.example.com', `${namespace}.test`)
       .replace('cpu: 100m', 'cpu: 25m')
       .replace('args: [migrate]', 'args: [sleep, "1"]')
@@ -47,7 +53,7 @@ const readHelmInput = (tag: string): string => {
   return line.replace(/\$\{\{ github\.sha \}\}/, tag);
 };
 
-const installExampleChart = async (namespace: string, images: Images): Promise<void> => {
+const installExampleChart = async (namespace: string, images: PushedImages): Promise<void> => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-example-'));
   for (const [name, text] of Object.entries(buildWorkspace(namespace, images))) {
     fs.mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -57,25 +63,25 @@ const installExampleChart = async (namespace: string, images: Images): Promise<v
   await promisify(execFile)(join(HELM_FOLDER, 'helm'), args, { cwd: folder }).finally(() =>
     fs.rmSync(folder, { recursive: true }),
   );
-  await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('../shapes/role.yaml', {}));
+  await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('../shapes/role.yaml', {}));
 };
 
-const causeIncident = async (scene: Scene): Promise<void> => {
+const causeIncident = async (scene: CaseNamespace): Promise<void> => {
   const pods = await scene.kubectl(['get', 'pods', '-l', 'app=checkout', '-o', 'jsonpath={.items[*].metadata.name}']);
   const startedAt = Date.now();
   for (const pod of pods.split(' '))
-    await kubectl([
+    await runClusterKubectl([
       'get',
       '--raw',
       `/api/v1/namespaces/${scene.namespace}/pods/${pod}:8080/proxy/incident/${INCIDENT_SECONDS}`,
     ]);
   await sleep(INCIDENT_SECONDS * 1_000);
   const samples = await scene.samples(startedAt, Date.now());
-  scene.claim('stable has an incident', failedOf(samples).length > 100, failuresText(samples));
+  scene.claim('stable has an incident', selectFailedSamples(samples).length > 100, formatSampleFailures(samples));
 };
 
-const runHelmExampleCase = async (scene: Scene): Promise<void> => {
-  const release = (label: string, tag: string, interval: string): Promise<Release> => {
+const runHelmExampleCase = async (scene: CaseNamespace): Promise<void> => {
+  const release = (label: string, tag: string, interval: string): Promise<ObservedRelease> => {
     const inputs = { image: '', helm: readHelmInput(tag), interval };
     return scene.finish(
       label,
@@ -88,18 +94,18 @@ const runHelmExampleCase = async (scene: Scene): Promise<void> => {
     ['second', 'v3'],
   ] as const) {
     const bad = await release(`${round}-bad`, 'fail100', '60s');
-    assertRolledBack(scene, bad, 1);
-    const failed = failedOf(bad.samples);
+    expectRolledBackByStep(scene, bad, 1);
+    const failed = selectFailedSamples(bad.samples);
     const isLimited = failed.length <= MAX_FAILED_REQUESTS && failed.every(({ version }) => version === BAD_VERSION);
     scene.claim(
       `${bad.label} costs at most ${MAX_FAILED_REQUESTS} requests, all its own`,
       isLimited,
-      failuresText(bad.samples),
+      formatSampleFailures(bad.samples),
     );
 
     const good = await release(`${round}-good`, tag, '20s');
-    assertOutcome(scene, good, 'promoted, completed');
-    assertNoFailures(scene, good);
+    expectReleaseOutcome(scene, good, 'promoted, completed');
+    expectNoFailedSamples(scene, good);
     const images = await scene.kubectl(['get', 'deployments', '-o', 'jsonpath={.items[*].spec..image}']);
     scene.claim(
       `web and worker have ${tag}`,
@@ -109,7 +115,7 @@ const runHelmExampleCase = async (scene: Scene): Promise<void> => {
   }
 };
 
-export const HELM_EXAMPLE_CASE: Case = {
+export const HELM_EXAMPLE_CASE: RealNodeCase = {
   name: 'helm-example',
   title: "the README's Helm step after an incident: a bad and a good release, twice in a row",
   app: 'express',

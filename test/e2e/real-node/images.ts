@@ -56,7 +56,7 @@ export type ImageName = keyof typeof IMAGES;
 /** The images that every run needs in addition to its apps. */
 export const PLATFORM_IMAGES: readonly ImageName[] = ['pause', 'kubectl', 'traefik', 'prometheus', 'client', 'queue'];
 
-export const layersOf = (names: readonly ImageName[]): readonly string[] => [
+export const listImageLayers = (names: readonly ImageName[]): readonly string[] => [
   ...new Set(['base', ...names.flatMap((name) => IMAGES[name].layers)]),
 ];
 
@@ -113,18 +113,18 @@ const pushTag = async (
   return computeDigest(body);
 };
 
-export interface Images {
+export interface PushedImages {
   byTag(name: ImageName, tag: string): string;
   /** Returns a reference by digest, for an image whose only tag is `1`. */
   byDigest(name: ImageName): string;
 }
 
-export const pushImages = async (registry: string, names: readonly ImageName[]): Promise<Images> => {
+export const pushImages = async (registry: string, names: readonly ImageName[]): Promise<PushedImages> => {
   const digests = new Map<string, string>();
   for (const name of names) {
     const repository = new URL(`http://${registry}/v2/${name}/`);
     const layers: Descriptor[] = [];
-    for (const layer of layersOf([name])) {
+    for (const layer of listImageLayers([name])) {
       const tar = fs.readFileSync(join(BIN, 'real-node/layers', `${layer}.tar`));
       layers.push(await pushBlob(repository, tar, `${OCI}.layer.v1.tar`));
     }

@@ -8,8 +8,8 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { micromark } from 'micromark';
-import { takePicture } from '../harness/browser.ts';
-import { chatHtml } from '../receivers/chat.ts';
+import { saveScreenshot } from '../harness/browser.ts';
+import { renderSlackThreadsHtml } from '../receivers/chat.ts';
 import { REPORT_TAG } from './report.ts';
 
 const IMAGES_FOLDER = join(import.meta.dirname, '../../../docs/images');
@@ -50,11 +50,15 @@ const runReportCaseForLogs = (): string => {
 const logs = process.argv[2] ?? runReportCaseForLogs();
 const readCaseFile = (name: string): string => fs.readFileSync(join(logs, 'report', name), 'utf8');
 const device = { viewport: { width: 900, height: 100 }, deviceScaleFactor: 1.5 };
-await takePicture(
+await saveScreenshot(
   { html: renderReportHtml(readCaseFile(`${REPORT_TAG}.summary.md`)) },
   join(IMAGES_FOLDER, 'report.png'),
   device,
 );
-await takePicture({ html: chatHtml(JSON.parse(readCaseFile('slack.json'))) }, join(IMAGES_FOLDER, 'chat.png'), device);
+await saveScreenshot(
+  { html: renderSlackThreadsHtml(JSON.parse(readCaseFile('slack.json'))) },
+  join(IMAGES_FOLDER, 'chat.png'),
+  device,
+);
 // If `pngquant` is installed, it shrinks the files to a third of their size.
 spawnSync('pngquant', ['--force', '--nofs', '--ext', '.png', '128', 'report.png', 'chat.png'], { cwd: IMAGES_FOLDER });

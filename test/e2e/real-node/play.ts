@@ -1,15 +1,27 @@
 // Runs cases on the cluster that KUBECONFIG points to. run.ts starts it as `play.ts REGISTRY FOLDER CASE...`.
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { createLedger, type Ledger } from '../harness/claims.ts';
-import { createGate } from '../harness/gate.ts';
-import { startGitHub } from '../harness/github.ts';
-import { aligned } from '../harness/table.ts';
-import { failuresText, harmOf, isLowerBound, outcomeOf, stepsOf } from './assertions.ts';
-import { type Case, casesNamed } from './cases.ts';
+import { createResultRecorder, type ResultRecorder } from '../harness/claims.ts';
+import { createSemaphore } from '../harness/gate.ts';
+import { startE2eGitHubMock } from '../harness/github.ts';
+import { formatAlignedTable } from '../harness/table.ts';
+import {
+  countReleaseSteps,
+  formatReleaseOutcome,
+  formatSampleFailures,
+  getReportedHarm,
+  isHarmLowerBound,
+} from './assertions.ts';
+import { type RealNodeCase, selectCasesByName } from './cases.ts';
 import { installPlatform, removePlatform } from './cluster.ts';
 import { PLATFORM_IMAGES, pushImages } from './images.ts';
-import { closeScene, namespaceOf, openScene, type Release, type Stage } from './scene.ts';
+import {
+  createCaseNamespace,
+  getCaseNamespaceName,
+  type ObservedRelease,
+  type RealNodeEnvironment,
+  saveLogsAndDeleteNamespace,
+} from './scene.ts';
 
 /** The number of cases that run at once, chosen for two cores. */
 const MAX_PARALLEL_CASES = 7;
@@ -26,47 +38,47 @@ const HEADER = [
   'assertions',
 ];
 
-const formatReportedHarm = (release: Release): string => {
-  const failures = harmOf(release, 'canaryFailures');
-  const bound = isLowerBound(release) ? 'at least ' : '';
-  const unanswered = harmOf(release, 'canaryUnanswered');
+const formatReportedHarm = (release: ObservedRelease): string => {
+  const failures = getReportedHarm(release, 'canaryFailures');
+  const bound = isHarmLowerBound(release) ? 'at least ' : '';
+  const unanswered = getReportedHarm(release, 'canaryUnanswered');
   const estimate = unanswered === null ? '' : `; about ${unanswered} unanswered`;
-  return failures === null ? '' : `${bound}${failures} of ${harmOf(release, 'canaryRequests')}${estimate}`;
+  return failures === null ? '' : `${bound}${failures} of ${getReportedHarm(release, 'canaryRequests')}${estimate}`;
 };
 
-const buildReleaseCells = (release: Release): readonly string[] => [
+const buildReleaseCells = (release: ObservedRelease): readonly string[] => [
   release.label,
-  outcomeOf(release),
-  String(stepsOf(release) || ''),
+  formatReleaseOutcome(release),
+  String(countReleaseSteps(release) || ''),
   ((release.run.endedAt - release.run.startedAt) / 1000).toFixed(0),
-  failuresText(release.samples),
+  formatSampleFailures(release.samples),
   formatReportedHarm(release),
 ];
 
 /** Runs one case, and returns its rows for the results table. */
 const runCaseAndBuildRows = async (
-  environment: Stage,
-  recorder: Ledger,
-  testCase: Case,
+  environment: RealNodeEnvironment,
+  recorder: ResultRecorder,
+  testCase: RealNodeCase,
 ): Promise<readonly (readonly string[])[]> => {
   const [assertions, folder, namespace] = [
     recorder.of(testCase.name),
     join(environment.folder, testCase.name),
-    namespaceOf(testCase.name),
+    getCaseNamespaceName(testCase.name),
   ];
   const startedAt = Date.now();
   const rows: (readonly string[])[] = [];
   fs.mkdirSync(folder, { recursive: true });
   try {
     await testCase.play(
-      await openScene({ ...environment, folder }, namespace, testCase, assertions, (release) =>
+      await createCaseNamespace({ ...environment, folder }, namespace, testCase, assertions, (release) =>
         rows.push(buildReleaseCells(release)),
       ),
     );
   } catch (error) {
     assertions.claim('it runs to its end', false, error instanceof Error ? error.message : String(error));
   }
-  await closeScene(folder, namespace);
+  await saveLogsAndDeleteNamespace(folder, namespace);
   recorder.took(testCase.name, (Date.now() - startedAt) / 1000);
   const { passed = 0, failed = 0 } = recorder.accounts().find(({ suite }) => suite === testCase.name) ?? {};
   const verdict = failed === 0 ? `${passed} passed` : `${failed} FAILED`;
@@ -81,14 +93,14 @@ const runCaseAndBuildRows = async (
 
 const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly string[]): Promise<void> => {
   const startedAt = Date.now();
-  const cases = casesNamed(names);
+  const cases = selectCasesByName(names);
   const images = await pushImages(registry, [...PLATFORM_IMAGES, ...new Set(cases.map(({ app }) => app))]);
   await installPlatform(images);
-  const github = await startGitHub();
-  const recorder = createLedger(console.log);
-  const semaphore = createGate(MAX_PARALLEL_CASES);
+  const github = await startE2eGitHubMock();
+  const recorder = createResultRecorder(console.log);
+  const semaphore = createSemaphore(MAX_PARALLEL_CASES);
   const environment = { images, github: github.url, folder };
-  const runCaseWhenFree = async (testCase: Case): Promise<readonly (readonly string[])[]> => {
+  const runCaseWhenFree = async (testCase: RealNodeCase): Promise<readonly (readonly string[])[]> => {
     const releaseSlot = await semaphore.enter();
     return runCaseAndBuildRows(environment, recorder, testCase).finally(releaseSlot);
   };
@@ -96,7 +108,7 @@ const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly
   for (const testCase of cases.filter(({ isAlone }) => isAlone)) rows.push(await runCaseWhenFree(testCase));
   github.stop();
   await removePlatform(images);
-  console.log(`\n${aligned([HEADER, ...rows.flat()])}\n\nlogs: ${folder}`);
+  console.log(`\n${formatAlignedTable([HEADER, ...rows.flat()])}\n\nlogs: ${folder}`);
   console.log(
     `${recorder.passed()} passed, ${recorder.failed()} failed in ${((Date.now() - startedAt) / 1000).toFixed(0)} s`,
   );

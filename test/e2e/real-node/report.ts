@@ -1,27 +1,28 @@
 // Captures the report and the Slack message of a quick-start release that is rolled back. pictures.ts renders them.
-import { startReceivers } from '../../sandbox/receivers.ts';
-import { at } from '../harness/json.ts';
-import { assertOutcome } from './assertions.ts';
-import { PLATFORM } from './cluster.ts';
-import type { Scene } from './scene.ts';
+import { startMockNotificationTargets } from '../../sandbox/receivers.ts';
+import { getValueAtPath } from '../harness/json.ts';
+import { expectReleaseOutcome } from './assertions.ts';
+import { PLATFORM_NAMESPACE } from './cluster.ts';
+import type { CaseNamespace } from './scene.ts';
 
 export const REPORT_TAG = 'fail50';
 
 /** Returns the maximum of a PromQL query over a time range, or NaN if it has no data. */
-const queryMaxValue = async (scene: Scene, query: string, from: number, to: number): Promise<number> => {
+const queryMaxValue = async (scene: CaseNamespace, query: string, from: number, to: number): Promise<number> => {
   const range = new URLSearchParams({ query, start: `${from / 1000}`, end: `${to / 1000}`, step: '5' });
-  const path = `/api/v1/namespaces/${PLATFORM}/services/prometheus:9090/proxy/api/v1/query_range?${range}`;
-  const points = at(JSON.parse(await scene.kubectl(['get', '--raw', path])), 'data', 'result', 0, 'values') ?? [];
+  const path = `/api/v1/namespaces/${PLATFORM_NAMESPACE}/services/prometheus:9090/proxy/api/v1/query_range?${range}`;
+  const points =
+    getValueAtPath(JSON.parse(await scene.kubectl(['get', '--raw', path])), 'data', 'result', 0, 'values') ?? [];
   const values = (points as readonly (readonly [number, string])[]).map(([, value]) => Number(value));
   return values.some(Number.isFinite) ? Math.max(...values.filter(Number.isFinite)) : Number.NaN;
 };
 
-export const rollbackReport = async (scene: Scene): Promise<void> => {
-  const receivers = await startReceivers();
+export const runRollbackReportCase = async (scene: CaseNamespace): Promise<void> => {
+  const receivers = await startMockNotificationTargets();
   try {
     const slack = Object.entries(receivers.inputs).filter(([name]) => /^slack-(token|channel|url)$/.test(name));
     const release = await scene.release(REPORT_TAG, Object.fromEntries(slack));
-    assertOutcome(scene, release, 'rolled-back, metric-failed');
+    expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
     scene.keep('slack.json', JSON.stringify([...receivers.slack.values()]));
     const { summary, startedAt } = release.run;
     const queries = [...summary.matchAll(/^```promql\n([\s\S]*?)\n```$/gm)].map(([, query = '']) => query);

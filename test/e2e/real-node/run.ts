@@ -7,15 +7,15 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { keepBundle } from '../harness/bundle.ts';
-import { CASES, type Case, casesNamed } from './cases.ts';
-import { layersOf, PLATFORM_IMAGES } from './images.ts';
+import { pinBundleCopy } from '../harness/bundle.ts';
+import { REAL_NODE_CASES, type RealNodeCase, selectCasesByName } from './cases.ts';
+import { listImageLayers, PLATFORM_IMAGES } from './images.ts';
 
 /** The local node's registry. It must match env.sh. */
 const LOCAL_REGISTRY = 'localhost:5000';
 
 interface Options {
-  readonly cases: readonly Case[];
+  readonly cases: readonly RealNodeCase[];
   readonly logs: string;
   /** An existing cluster to use. If null, the local node is started. */
   readonly cluster: { readonly kubeconfig: string; readonly registry: string } | null;
@@ -28,22 +28,25 @@ const parseCommandLine = (): Options => {
   const options = { short: flag, list: flag, logs: text, kubeconfig: text, registry: text };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.list) {
-    for (const { name, app, title } of CASES) console.log(`${name.padEnd(16)} ${app.padEnd(8)} ${title}`);
+    for (const { name, app, title } of REAL_NODE_CASES) console.log(`${name.padEnd(16)} ${app.padEnd(8)} ${title}`);
     process.exit(0);
   }
   const { kubeconfig = process.env['CANARY_E2E_KUBECONFIG'], registry = process.env['CANARY_E2E_REGISTRY'] } = values;
   if ((kubeconfig === undefined) !== (registry === undefined))
     throw new Error("--kubeconfig and --registry go together: the cluster pulls the suite's images from that registry");
   return {
-    cases: positionals.length > 0 ? casesNamed(positionals) : CASES.filter(({ isShort }) => isShort || !values.short),
+    cases:
+      positionals.length > 0
+        ? selectCasesByName(positionals)
+        : REAL_NODE_CASES.filter(({ isShort }) => isShort || !values.short),
     logs: resolve(values.logs ?? fs.mkdtempSync(join(tmpdir(), 'canary-rollout-e2e-node-'))),
     cluster: kubeconfig === undefined || registry === undefined ? null : { kubeconfig: resolve(kubeconfig), registry },
   };
 };
 
 const buildAndRunCases = ({ cases, logs, cluster }: Options): void => {
-  keepBundle();
-  const layers = layersOf([...PLATFORM_IMAGES, ...cases.map(({ app }) => app)]);
+  pinBundleCopy();
+  const layers = listImageLayers([...PLATFORM_IMAGES, ...cases.map(({ app }) => app)]);
   execFileSync(resolveSiblingFile('build.sh'), [...(cluster === null ? ['runtime'] : []), 'helm', ...layers], {
     stdio: 'inherit',
   });

@@ -3,12 +3,12 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActionRun, type Inputs, type RunningAction, startAction } from '../harness/action.ts';
-import type { Claims } from '../harness/claims.ts';
-import { at } from '../harness/json.ts';
-import type { Load, Sample } from './apps/client/client.ts';
-import { kubectl, manifest, PLATFORM, until } from './cluster.ts';
-import type { Images } from './images.ts';
+import { type ActionInputs, type ActionRun, type RunningAction, startAction } from '../harness/action.ts';
+import type { SuiteAssertions } from '../harness/claims.ts';
+import { getValueAtPath } from '../harness/json.ts';
+import type { ClientLoad, RequestSample } from './apps/client/client.ts';
+import { PLATFORM_NAMESPACE, pollUntilTrue, renderManifestFile, runClusterKubectl } from './cluster.ts';
+import type { PushedImages } from './images.ts';
 
 const APPS = {
   express: { metricsPath: '/metrics', probePath: '/healthz' },
@@ -16,7 +16,7 @@ const APPS = {
   spring: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
 } as const;
 
-export interface Setup {
+export interface RealNodeSetup {
   readonly app: keyof typeof APPS;
   readonly replicas?: number;
   /** The number of uvicorn worker processes. */
@@ -24,16 +24,16 @@ export interface Setup {
   readonly cpuLimit?: string;
   readonly hasProbe?: boolean;
   /** Deploys the app with the team's own tools, instead of manifests/app.yaml. */
-  readonly deploy?: (namespace: string, images: Images) => Promise<void>;
+  readonly deploy?: (namespace: string, images: PushedImages) => Promise<void>;
   /**
    * The user traffic. `direct` sends it through the app's Service and kube-proxy instead of Traefik. The default is 20
    * requests/s through Traefik.
    */
-  readonly loads?: readonly (Partial<Load> & { readonly direct?: boolean })[];
+  readonly loads?: readonly (Partial<ClientLoad> & { readonly direct?: boolean })[];
 }
 
-export interface Stage {
-  readonly images: Images;
+export interface RealNodeEnvironment {
+  readonly images: PushedImages;
   /** The URL of the mock GitHub API. */
   readonly github: string;
   /** The folder for logs, job summaries and the clients' samples. */
@@ -41,25 +41,30 @@ export interface Stage {
 }
 
 /** A finished run of the action, and the requests that were sent while it ran. */
-export interface Release {
+export interface ObservedRelease {
   readonly label: string;
   readonly run: ActionRun;
-  readonly samples: readonly Sample[];
+  readonly samples: readonly RequestSample[];
 }
 
-export interface Scene extends Pick<Claims, 'claim'> {
-  readonly images: Images;
+export interface CaseNamespace extends Pick<SuiteAssertions, 'claim'> {
+  readonly images: PushedImages;
   readonly namespace: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Starts the quick start's workflow step for this image tag. */
-  start(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>, environment?: Inputs): RunningAction;
+  start(
+    tag: string,
+    inputs?: ActionInputs,
+    files?: Readonly<Record<string, string>>,
+    environment?: ActionInputs,
+  ): RunningAction;
   /** Waits for the step and its requests to end, and adds a row to the results table. */
-  finish(label: string, action: RunningAction): Promise<Release>;
-  release(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>): Promise<Release>;
+  finish(label: string, action: RunningAction): Promise<ObservedRelease>;
+  release(tag: string, inputs?: ActionInputs, files?: Readonly<Record<string, string>>): Promise<ObservedRelease>;
   /** Saves a file with the case's logs. */
   keep(name: string, text: string): void;
   /** Returns the requests sent in this time range, once all of them have ended. */
-  samples(from: number, to: number): Promise<readonly Sample[]>;
+  samples(from: number, to: number): Promise<readonly RequestSample[]>;
 }
 
 const CLIENT_TIMEOUT_MS = 10_000;
@@ -71,16 +76,16 @@ const RUN_TIMEOUT_MS = 15 * 60_000;
 /** The variables that the runner sets for `uses: OWNER/canary-rollout@v1`. */
 const ACTION_ENV = { GITHUB_ACTION_REPOSITORY: 'OWNER/canary-rollout', GITHUB_ACTION_REF: 'v1' } as const;
 
-const QUICK_START_INPUTS: Inputs = {
+const QUICK_START_INPUTS: ActionInputs = {
   deployment: 'checkout',
   route: 'httproute/checkout',
   weights: '5, 10, 20, 50, 80',
   interval: '60s',
-  prometheus: `service://${PLATFORM}/prometheus:9090`,
+  prometheus: `service://${PLATFORM_NAMESPACE}/prometheus:9090`,
   metrics: '- preset: auto',
 };
 
-export const namespaceOf = (name: string): string => `${PLATFORM}-${name}`;
+export const getCaseNamespaceName = (name: string): string => `${PLATFORM_NAMESPACE}-${name}`;
 
 /** Follows step 1 of the README's quick start: applies docs/account.yaml, and returns a kubeconfig with its token. */
 const createQuickStartAccount = async (namespace: string): Promise<string> => {
@@ -88,35 +93,41 @@ const createQuickStartAccount = async (namespace: string): Promise<string> => {
     .readFileSync(join(import.meta.dirname, '../../../docs/account.yaml'), 'utf8')
     .replaceAll(/namespace: "?shop"?/g, `namespace: ${namespace}`)
     .replace('{ name: canary-rollout, namespace: monitoring }', `{ name: ${namespace}, namespace: monitoring }`)
-    .replaceAll(/namespace: "?monitoring"?/g, `namespace: ${PLATFORM}`);
-  await kubectl(['apply', '--server-side', '-f', '-'], account);
+    .replaceAll(/namespace: "?monitoring"?/g, `namespace: ${PLATFORM_NAMESPACE}`);
+  await runClusterKubectl(['apply', '--server-side', '-f', '-'], account);
   const secret = ['-n', namespace, 'secret/canary-rollout'];
-  await kubectl(['wait', ...secret, '--for=jsonpath={.data.token}']);
-  const token = atob(await kubectl(['get', ...secret, '-o', 'jsonpath={.data.token}']));
-  const admin: unknown = JSON.parse(await kubectl(['config', 'view', '--minify', '--raw', '--flatten', '-o', 'json']));
+  await runClusterKubectl(['wait', ...secret, '--for=jsonpath={.data.token}']);
+  const token = atob(await runClusterKubectl(['get', ...secret, '-o', 'jsonpath={.data.token}']));
+  const admin: unknown = JSON.parse(
+    await runClusterKubectl(['config', 'view', '--minify', '--raw', '--flatten', '-o', 'json']),
+  );
   return JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',
-    clusters: [{ name: 'shop', cluster: at(admin, 'clusters', 0, 'cluster') }],
+    clusters: [{ name: 'shop', cluster: getValueAtPath(admin, 'clusters', 0, 'cluster') }],
     users: [{ name: 'canary-rollout', user: { token } }],
     contexts: [{ name: 'shop', context: { cluster: 'shop', user: 'canary-rollout', namespace } }],
     'current-context': 'shop',
   });
 };
 
-const deployApp = async (images: Images, namespace: string, setup: Setup): Promise<void> => {
+const deployApp = async (images: PushedImages, namespace: string, setup: RealNodeSetup): Promise<void> => {
   const { app, replicas = 2, workers = 1, cpuLimit = '2', hasProbe = true } = setup;
   const { metricsPath, probePath } = APPS[app];
   const probe = hasProbe ? `{ httpGet: { path: ${probePath}, port: http } }` : 'null';
   const values = { namespace, image: images.byTag(app, 'v1'), replicas, workers, cpu: cpuLimit, metricsPath, probe };
-  await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('app.yaml', values));
-  await kubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);
+  await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('app.yaml', values));
+  await runClusterKubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);
 };
 
-const startClientPod = async (images: Images, namespace: string, { loads = [{}] }: Setup): Promise<void> => {
+const startClientPod = async (
+  images: PushedImages,
+  namespace: string,
+  { loads = [{}] }: RealNodeSetup,
+): Promise<void> => {
   const clientLoads = loads.map(
-    ({ direct = false, ...load }): Load => ({
-      address: `${direct ? `checkout.${namespace}` : `traefik.${PLATFORM}`}.svc.cluster.local.`,
+    ({ direct = false, ...load }): ClientLoad => ({
+      address: `${direct ? `checkout.${namespace}` : `traefik.${PLATFORM_NAMESPACE}`}.svc.cluster.local.`,
       host: `${namespace}.test`,
       rps: 20,
       clients: 1,
@@ -126,45 +137,46 @@ const startClientPod = async (images: Images, namespace: string, { loads = [{}] 
     }),
   );
   const values = { image: images.byDigest('client'), loads: JSON.stringify(clientLoads) };
-  await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('client.yaml', values));
-  await kubectl(['-n', namespace, 'wait', '--for=condition=Ready', 'pod/client', '--timeout=5m']);
+  await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('client.yaml', values));
+  await runClusterKubectl(['-n', namespace, 'wait', '--for=condition=Ready', 'pod/client', '--timeout=5m']);
   await sleep(WARM_UP_MS);
 };
 
-const readClientSamples = async (namespace: string, from: number, to: number): Promise<readonly Sample[]> => {
-  const readLog = async (...flags: readonly string[]): Promise<readonly Sample[]> =>
-    (await kubectl(['-n', namespace, 'logs', 'client', ...flags]))
+const readClientSamples = async (namespace: string, from: number, to: number): Promise<readonly RequestSample[]> => {
+  const readLog = async (...flags: readonly string[]): Promise<readonly RequestSample[]> =>
+    (await runClusterKubectl(['-n', namespace, 'logs', 'client', ...flags]))
       .split('\n')
       .filter((line) => line.startsWith('{'))
-      .map((line) => JSON.parse(line) as Sample);
+      .map((line) => JSON.parse(line) as RequestSample);
   const allEndedAt = to + CLIENT_TIMEOUT_MS + 1_000;
   await sleep(Math.max(0, allEndedAt - Date.now()));
-  await until('the client to log later requests', 60_000, async () =>
+  await pollUntilTrue('the client to log later requests', 60_000, async () =>
     (await readLog('--tail=50')).some((sample) => sample.at > allEndedAt),
   );
   return (await readLog()).filter((sample) => sample.at >= from && sample.at <= to);
 };
 
-const saveReleaseFiles = (folder: string, { label, run }: Release): void => {
+const saveReleaseFiles = (folder: string, { label, run }: ObservedRelease): void => {
   const log = run.log.replaceAll(/^::add-mask::.*\n/gm, '');
   const files = { log, 'summary.md': run.summary, 'result.json': JSON.stringify(run.result, null, 2) };
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, `${label}.${name}`), text);
 };
 
-export const openScene = async (
-  { images, github, folder }: Stage,
+export const createCaseNamespace = async (
+  { images, github, folder }: RealNodeEnvironment,
   namespace: string,
-  setup: Setup,
-  claims: Claims,
-  onRelease: (release: Release) => void,
-): Promise<Scene> => {
-  await kubectl(['create', 'namespace', namespace]);
+  setup: RealNodeSetup,
+  claims: SuiteAssertions,
+  onRelease: (release: ObservedRelease) => void,
+): Promise<CaseNamespace> => {
+  await runClusterKubectl(['create', 'namespace', namespace]);
   const kubeconfig = await createQuickStartAccount(namespace);
   await (setup.deploy?.(namespace, images) ?? deployApp(images, namespace, setup));
   const hasUsers = setup.loads?.length !== 0;
   if (hasUsers) await startClientPod(images, namespace, setup);
-  const samples: Scene['samples'] = async (from, to) => (hasUsers ? readClientSamples(namespace, from, to) : []);
-  const start: Scene['start'] = (tag, inputs = {}, files = {}, environment = {}) => {
+  const samples: CaseNamespace['samples'] = async (from, to) =>
+    hasUsers ? readClientSamples(namespace, from, to) : [];
+  const start: CaseNamespace['start'] = (tag, inputs = {}, files = {}, environment = {}) => {
     const stepInputs = { ...QUICK_START_INPUTS, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
     // PATH is empty, because the action must not need kubectl or any other tool.
     const action = startAction(
@@ -177,7 +189,7 @@ export const openScene = async (
     const killTimer = setTimeout(() => action.kill('SIGKILL'), RUN_TIMEOUT_MS);
     return { ...action, done: action.done.finally(() => clearTimeout(killTimer)) };
   };
-  const finish: Scene['finish'] = async (label, action) => {
+  const finish: CaseNamespace['finish'] = async (label, action) => {
     const run = await action.done;
     const release = { label, run, samples: await samples(run.startedAt, run.endedAt) };
     saveReleaseFiles(folder, release);
@@ -186,14 +198,14 @@ export const openScene = async (
   };
   return {
     ...{ images, namespace, claim: claims.claim, start, finish, samples },
-    kubectl: (args, input) => kubectl(['-n', namespace, ...args], input),
+    kubectl: (args, input) => runClusterKubectl(['-n', namespace, ...args], input),
     keep: (name, text) => fs.writeFileSync(join(folder, name), text),
     release: (tag, inputs, files) => finish(tag, start(tag, inputs, files)),
   };
 };
 
 /** Saves the namespace's events, objects and logs for debugging, and then deletes the namespace. */
-export const closeScene = async (folder: string, namespace: string): Promise<void> => {
+export const saveLogsAndDeleteNamespace = async (folder: string, namespace: string): Promise<void> => {
   const commandsByFile = {
     'events.log': ['get', 'events', '--sort-by=.lastTimestamp'],
     'objects.log': ['get', 'deployments,services,jobs,pods', '-o', 'wide'],
@@ -201,8 +213,8 @@ export const closeScene = async (folder: string, namespace: string): Promise<voi
     'watchdog.log': ['logs', '--timestamps', 'job/checkout-canary-watchdog'],
   };
   for (const [name, args] of Object.entries(commandsByFile)) {
-    const text = await kubectl(['-n', namespace, ...args]).catch(() => null);
+    const text = await runClusterKubectl(['-n', namespace, ...args]).catch(() => null);
     if (text !== null) fs.writeFileSync(join(folder, name), text);
   }
-  await kubectl(['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found']);
+  await runClusterKubectl(['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found']);
 };

@@ -5,13 +5,19 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Inputs } from '../harness/action.ts';
+import type { ActionInputs } from '../harness/action.ts';
 import { BIN } from '../stack/settings.ts';
-import { assertAllOn, assertNoFailures, assertOutcome, assertReports, failuresText } from './assertions.ts';
-import type { Case } from './cases.ts';
-import { kubectl, manifest, until } from './cluster.ts';
-import type { Images } from './images.ts';
-import type { Release, Scene } from './scene.ts';
+import {
+  expectAllServedByVersion,
+  expectNoFailedSamples,
+  expectReleaseOutcome,
+  expectReportMatches,
+  formatSampleFailures,
+} from './assertions.ts';
+import type { RealNodeCase } from './cases.ts';
+import { pollUntilTrue, renderManifestFile, runClusterKubectl } from './cluster.ts';
+import type { PushedImages } from './images.ts';
+import type { CaseNamespace, ObservedRelease } from './scene.ts';
 
 type TemplateValues = Readonly<Record<string, string | number>>;
 type FilesByName = Readonly<Record<string, string>>;
@@ -19,10 +25,10 @@ type HelmMajorVersion = 3 | 4;
 
 const PROMOTED = 'promoted, completed';
 const ROLLED_BACK = 'rolled-back, metric-failed';
-const QUICK_INPUTS: Inputs = { weights: '50', interval: '40s', drain: '5s', image: '' };
+const QUICK_INPUTS: ActionInputs = { weights: '50', interval: '40s', drain: '5s', image: '' };
 
 const renderShapeManifest = (file: string, values: TemplateValues = {}): string =>
-  manifest(`../shapes/${file}`, values);
+  renderManifestFile(`../shapes/${file}`, values);
 const getChartPath = (name: string): string => join(import.meta.dirname, 'shapes', `${name}-chart`);
 const getHelmFolder = (major: HelmMajorVersion): string => join(BIN, `real-node/helm${major}`);
 
@@ -30,22 +36,22 @@ const runHelm = async (major: HelmMajorVersion, namespace: string, args: readonl
   (await promisify(execFile)(join(getHelmFolder(major), 'helm'), [...args, '--namespace', namespace])).stdout;
 
 const applyManifest = (namespace: string, text: string): Promise<string> =>
-  kubectl(['-n', namespace, 'apply', '-f', '-'], text);
+  runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], text);
 
 const applyRoleAndAwaitDeployments = async (namespace: string): Promise<void> => {
   await applyManifest(namespace, renderShapeManifest('role.yaml'));
-  await kubectl(['-n', namespace, 'rollout', 'status', 'deployment', '--timeout=5m']);
+  await runClusterKubectl(['-n', namespace, 'rollout', 'status', 'deployment', '--timeout=5m']);
 };
 
 // --- Assertions ---
 
-const expectJsonEqual = ({ claim }: Scene, description: string, actual: unknown, expected: unknown): void =>
+const expectJsonEqual = ({ claim }: CaseNamespace, description: string, actual: unknown, expected: unknown): void =>
   claim(description, JSON.stringify(actual) === JSON.stringify(expected), JSON.stringify(actual));
 
-const readJsonPath = (scene: Scene, object: string, path: string): Promise<string> =>
+const readJsonPath = (scene: CaseNamespace, object: string, path: string): Promise<string> =>
   scene.kubectl(['get', object, '-o', `jsonpath={${path}}`]);
 
-const expectAllImageTags = async (scene: Scene, label: string, tag: string): Promise<void> => {
+const expectAllImageTags = async (scene: CaseNamespace, label: string, tag: string): Promise<void> => {
   const images = await readJsonPath(scene, 'deployments,cronjobs', '.items[*].spec..image');
   expectJsonEqual(
     scene,
@@ -55,7 +61,7 @@ const expectAllImageTags = async (scene: Scene, label: string, tag: string): Pro
   );
 };
 
-const expectNoRolloutObjects = async (scene: Scene, label: string): Promise<void> => {
+const expectNoRolloutObjects = async (scene: CaseNamespace, label: string): Promise<void> => {
   const names = await scene.kubectl(['get', 'deployments,services,configmaps,secrets,leases', '-o', 'name']);
   expectJsonEqual(
     scene,
@@ -70,13 +76,13 @@ const expectNoRolloutObjects = async (scene: Scene, label: string): Promise<void
  * so a pod that mixes old and new config is detected.
  */
 const expectOutcomeAndTraffic = async (
-  scene: Scene,
-  release: Release,
+  scene: CaseNamespace,
+  release: ObservedRelease,
   outcome: string,
   versions: readonly string[],
 ): Promise<void> => {
   const { label, samples, run } = release;
-  assertOutcome(scene, release, outcome);
+  expectReleaseOutcome(scene, release, outcome);
   const [first = '', last = first] = versions;
   const observedVersions = [...new Set(samples.map(({ version }) => version))].sort();
   expectJsonEqual(
@@ -90,11 +96,11 @@ const expectOutcomeAndTraffic = async (
     scene.claim(
       `only the bad version fails during ${label}`,
       others.every(({ result }) => result === '200'),
-      failuresText(others),
+      formatSampleFailures(others),
     );
-  } else assertNoFailures(scene, release);
+  } else expectNoFailedSamples(scene, release);
   const serving = outcome.startsWith('rolled-back') ? first : last;
-  assertAllOn(
+  expectAllServedByVersion(
     scene,
     `after ${label}, ${serving} serves everything`,
     await scene.samples(run.endedAt - 1_000, run.endedAt),
@@ -104,14 +110,14 @@ const expectOutcomeAndTraffic = async (
 };
 
 /** Counts the pods that the Job controller has created for Jobs with this name. */
-const countJobPods = async (scene: Scene, name: string): Promise<number> => {
+const countJobPods = async (scene: CaseNamespace, name: string): Promise<number> => {
   const selector = `involvedObject.kind=Job,involvedObject.name=${name},reason=SuccessfulCreate`;
   return (await scene.kubectl(['get', 'events', '--field-selector', selector, '-o', 'name']))
     .split('\n')
     .filter(Boolean).length;
 };
 
-const expectMigrationBeforeCanary = async (scene: Scene, label: string, runs: number): Promise<void> => {
+const expectMigrationBeforeCanary = async (scene: CaseNamespace, label: string, runs: number): Promise<void> => {
   expectJsonEqual(
     scene,
     `after ${label}, the migration has run ${runs} times`,
@@ -141,7 +147,7 @@ const expectMigrationBeforeCanary = async (scene: Scene, label: string, runs: nu
   );
 };
 
-const expectEmptyKubectlDiff = async (scene: Scene, label: string, text: string): Promise<void> => {
+const expectEmptyKubectlDiff = async (scene: CaseNamespace, label: string, text: string): Promise<void> => {
   const diff = await scene.kubectl(['diff', '-f', '-'], text).catch((error: Error) => error.message);
   expectJsonEqual(scene, `after ${label}, kubectl diff is empty`, diff, '');
   const dryRunOutput = await scene.kubectl(['apply', '--dry-run=server', '-f', '-'], text);
@@ -152,13 +158,16 @@ const expectEmptyKubectlDiff = async (scene: Scene, label: string, text: string)
   expectJsonEqual(scene, `after ${label}, kubectl apply has nothing to do`, changed, []);
 };
 
-const listHelmRevisionStatuses = async (major: HelmMajorVersion, { namespace }: Scene): Promise<readonly string[]> =>
+const listHelmRevisionStatuses = async (
+  major: HelmMajorVersion,
+  { namespace }: CaseNamespace,
+): Promise<readonly string[]> =>
   (JSON.parse(await runHelm(major, namespace, ['history', 'shop', '-o', 'json'])) as { status: string }[]).map(
     ({ status }) => status,
   );
 
 const expectHelmCommandSucceeds = async (
-  scene: Scene,
+  scene: CaseNamespace,
   major: HelmMajorVersion,
   args: readonly string[],
 ): Promise<void> => {
@@ -174,7 +183,7 @@ const expectHelmCommandSucceeds = async (
 const OLD_KEY = 'old-mail-key-0123456789';
 const NEW_KEY = 'new-mail-key-9876543210';
 
-const buildConfigChartCase = (major: HelmMajorVersion): Case => ({
+const buildConfigChartCase = (major: HelmMajorVersion): RealNodeCase => ({
   name: `helm${major}-config`,
   title: `shape 1, Helm ${major}: a Deployment, a ConfigMap and a Secret with \`lookup\``,
   app: 'express',
@@ -192,7 +201,7 @@ const buildConfigChartCase = (major: HelmMajorVersion): Case => ({
   play: async (scene) => {
     const buildHelmInput = (pageSize: number): string =>
       `upgrade --install shop ${getChartPath('config')} --${major === 3 ? 'atomic' : 'rollback-on-failure'} --wait\n--set-string image="$IMAGE" --set-string mailKey="$MAIL_KEY" --set pageSize=${pageSize}`;
-    const release = (label: string, pageSize: number, inputs: Inputs = {}): Promise<Release> => {
+    const release = (label: string, pageSize: number, inputs: ActionInputs = {}): Promise<ObservedRelease> => {
       const environment = { PATH: getHelmFolder(major), IMAGE: scene.images.byTag('express', 'v2'), MAIL_KEY: NEW_KEY };
       return scene.finish(
         label,
@@ -224,7 +233,7 @@ const buildConfigChartCase = (major: HelmMajorVersion): Case => ({
       [NEW_KEY, btoa(NEW_KEY), cookie].filter((secret) => allOutput.includes(secret)),
       [],
     );
-    assertOutcome(scene, await release('same-again', 50), 'unchanged, already-running');
+    expectReleaseOutcome(scene, await release('same-again', 50), 'unchanged, already-running');
     await expectOutcomeAndTraffic(scene, await release('config-only', 60), PROMOTED, ['v2+50+new', 'v2+60+new']);
     await expectOutcomeAndTraffic(scene, await release('rollback', 60, { command: 'rollback' }), PROMOTED, [
       'v2+60+new',
@@ -243,24 +252,24 @@ const buildConfigChartCase = (major: HelmMajorVersion): Case => ({
 
 // --- Shape 2: a chart with hooks, a worker and its own route ---
 
-const buildHookChartArgs = (images: Images, tag: string, ...extraArgs: readonly string[]): readonly string[] => [
+const buildHookChartArgs = (images: PushedImages, tag: string, ...extraArgs: readonly string[]): readonly string[] => [
   ...['upgrade', '--install', 'shop', getChartPath('hook'), '--set-string', `image=${images.byTag('express', tag)}`],
   ...extraArgs,
 ];
 
 const createHookChartInstaller =
   (major: HelmMajorVersion) =>
-  async (namespace: string, images: Images): Promise<void> => {
+  async (namespace: string, images: PushedImages): Promise<void> => {
     await runHelm(major, namespace, buildHookChartArgs(images, 'v1'));
     await applyRoleAndAwaitDeployments(namespace);
   };
 
 const startHookChartRelease = (
-  scene: Scene,
+  scene: CaseNamespace,
   major: HelmMajorVersion,
   tag: string,
   PATH = getHelmFolder(major),
-): ReturnType<Scene['start']> => {
+): ReturnType<CaseNamespace['start']> => {
   const args = buildHookChartArgs(
     scene.images,
     tag,
@@ -272,7 +281,7 @@ const startHookChartRelease = (
   return scene.start(tag, { ...QUICK_INPUTS, helm: args.join(' ') }, {}, { PATH });
 };
 
-const runGoodHookChartRelease = async (scene: Scene, major: HelmMajorVersion, runs: number): Promise<void> => {
+const runGoodHookChartRelease = async (scene: CaseNamespace, major: HelmMajorVersion, runs: number): Promise<void> => {
   await expectOutcomeAndTraffic(scene, await scene.finish('v2', startHookChartRelease(scene, major, 'v2')), PROMOTED, [
     'v1',
     'v2',
@@ -299,7 +308,7 @@ const runGoodHookChartRelease = async (scene: Scene, major: HelmMajorVersion, ru
   await expectHelmCommandSucceeds(scene, major, ['rollback', 'shop']);
 };
 
-const buildHookChartCase = (major: HelmMajorVersion): Case => ({
+const buildHookChartCase = (major: HelmMajorVersion): RealNodeCase => ({
   name: `helm${major}-hook`,
   title: `shape 2, Helm ${major}: a migration hook, a worker, and the route in the chart`,
   app: 'express',
@@ -309,7 +318,7 @@ const buildHookChartCase = (major: HelmMajorVersion): Case => ({
     await expectOutcomeAndTraffic(scene, failed, 'rolled-back, migration-failed', ['v1']);
     const bad = await scene.finish('fail100', startHookChartRelease(scene, major, 'fail100'));
     await expectOutcomeAndTraffic(scene, bad, ROLLED_BACK, ['v1', 'fail100']);
-    assertReports(scene, bad, 'says that the migration stays', /migration is not rolled back.*migrate/);
+    expectReportMatches(scene, bad, 'says that the migration stays', /migration is not rolled back.*migrate/);
     await expectAllImageTags(scene, 'fail100', 'v1');
     await runGoodHookChartRelease(scene, major, 4);
     await expectHelmCommandSucceeds(scene, major, buildHookChartArgs(scene.images, 'v3', '--set', 'path=/api/'));
@@ -317,19 +326,19 @@ const buildHookChartCase = (major: HelmMajorVersion): Case => ({
 });
 
 /** Kills the runner and Helm together, while Helm waits for the new pods. */
-const runKilledDuringHelmCase = async (scene: Scene): Promise<void> => {
+const runKilledDuringHelmCase = async (scene: CaseNamespace): Promise<void> => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-helm-'));
   fs.writeFileSync(join(folder, 'helm'), `#!/bin/sh\necho $$ >${folder}/pid\nexec ${getHelmFolder(4)}/helm "$@"\n`, {
     mode: 0o755,
   });
   const first = startHookChartRelease(scene, 4, 'v2', folder);
-  await until('Helm to update stable', 480_000, async () =>
+  await pollUntilTrue('Helm to update stable', 480_000, async () =>
     (await readJsonPath(scene, 'deployment/checkout', '.spec..image')).endsWith(':v2'),
   );
   first.kill('SIGKILL');
   process.kill(Number(fs.readFileSync(join(folder, 'pid'), 'utf8')), 'SIGKILL');
   fs.rmSync(folder, { recursive: true });
-  assertNoFailures(scene, await scene.finish('killed', first));
+  expectNoFailedSamples(scene, await scene.finish('killed', first));
   expectJsonEqual(
     scene,
     'the kill leaves the release pending',
@@ -337,8 +346,8 @@ const runKilledDuringHelmCase = async (scene: Scene): Promise<void> => {
     'pending-upgrade',
   );
   const next = await scene.finish('v2', startHookChartRelease(scene, 4, 'v2'));
-  assertOutcome(scene, next, PROMOTED);
-  assertNoFailures(scene, next);
+  expectReleaseOutcome(scene, next, PROMOTED);
+  expectNoFailedSamples(scene, next);
   await expectAllImageTags(scene, 'the next run', 'v2');
   await expectNoRolloutObjects(scene, 'the next run');
   expectJsonEqual(
@@ -354,14 +363,14 @@ const runKilledDuringHelmCase = async (scene: Scene): Promise<void> => {
  * Releases a worker that never becomes ready, so that `--atomic` undoes the upgrade. Then the chart is uninstalled, and
  * the action installs it from scratch.
  */
-const runAtomicThenInstallCase = async (scene: Scene): Promise<void> => {
+const runAtomicThenInstallCase = async (scene: CaseNamespace): Promise<void> => {
   const args = buildHookChartArgs(scene.images, 'bad-worker', '--atomic', '--timeout', '90s');
   const revertedRelease = await scene.finish(
     'bad-worker',
     scene.start('v2', { ...QUICK_INPUTS, helm: args.join(' ') }, {}, { PATH: getHelmFolder(3) }),
   );
-  assertOutcome(scene, revertedRelease, 'rolled-back, promote-failed');
-  assertNoFailures(scene, revertedRelease);
+  expectReleaseOutcome(scene, revertedRelease, 'rolled-back, promote-failed');
+  expectNoFailedSamples(scene, revertedRelease);
   await expectAllImageTags(scene, 'bad-worker', 'v1');
   await expectNoRolloutObjects(scene, 'bad-worker');
   await runHelm(3, scene.namespace, ['uninstall', 'shop', '--wait']);
@@ -378,7 +387,7 @@ const runAtomicThenInstallCase = async (scene: Scene): Promise<void> => {
 
 // --- Shape 3: all manifests in one file ---
 
-const renderOneFileManifest = (namespace: string, images: Images, tag: string): string =>
+const renderOneFileManifest = (namespace: string, images: PushedImages, tag: string): string =>
   renderShapeManifest('one-file.yaml', {
     ...{ namespace, image: images.byTag('express', tag) },
     ...(tag === 'v1'
@@ -386,9 +395,9 @@ const renderOneFileManifest = (namespace: string, images: Images, tag: string): 
       : { pageSize: 50, key: 'NEW', maxReplicas: 6, path: '/api' }),
   });
 
-const runOneFileCase = async (scene: Scene): Promise<void> => {
+const runOneFileCase = async (scene: CaseNamespace): Promise<void> => {
   const file = (tag: string): string => renderOneFileManifest(scene.namespace, scene.images, tag);
-  const release = (tag: string): Promise<Release> =>
+  const release = (tag: string): Promise<ObservedRelease> =>
     scene.release(tag, { ...QUICK_INPUTS, apply: 'production.yaml' }, { 'production.yaml': file(tag) });
   await expectOutcomeAndTraffic(scene, await release('fail100'), ROLLED_BACK, ['v1+20', 'fail100+50']);
   await expectEmptyKubectlDiff(scene, 'fail100', file('v1'));
@@ -410,8 +419,8 @@ const runOneFileCase = async (scene: Scene): Promise<void> => {
 
 // --- Shape 4: one image on many workloads ---
 
-const runSetImageCase = async (scene: Scene): Promise<void> => {
-  const release = (tag: string): Promise<Release> => {
+const runSetImageCase = async (scene: CaseNamespace): Promise<void> => {
+  const release = (tag: string): Promise<ObservedRelease> => {
     const followers = 'deployment/import, deployment/export, cronjob/tidy';
     const inputs = {
       ...QUICK_INPUTS,
@@ -441,7 +450,7 @@ const runSetImageCase = async (scene: Scene): Promise<void> => {
 
 // --- Shape 5: a kustomization with two images and a Job ---
 
-const buildKustomizationFiles = (namespace: string, images: Images, tag: string): FilesByName => {
+const buildKustomizationFiles = (namespace: string, images: PushedImages, tag: string): FilesByName => {
   const [api = '', queue = ''] = (['express', 'queue'] as const).map((name) => images.byTag(name, '').slice(0, -1));
   const values = { namespace, tag, api, queue, pageSize: tag === 'v1' ? 20 : 50 };
   const names = ['kustomization.yaml', 'objects.yaml'];
@@ -453,13 +462,13 @@ const runKustomizeBuild = (files: FilesByName): Promise<string> => {
   for (const [name, text] of Object.entries(files)) {
     fs.writeFileSync(join(folder, name), text);
   }
-  return kubectl(['kustomize', folder]).finally(() => fs.rmSync(folder, { recursive: true }));
+  return runClusterKubectl(['kustomize', folder]).finally(() => fs.rmSync(folder, { recursive: true }));
 };
 
-const runKustomizeCase = async (scene: Scene): Promise<void> => {
+const runKustomizeCase = async (scene: CaseNamespace): Promise<void> => {
   const files = (tag: string): FilesByName => buildKustomizationFiles(scene.namespace, scene.images, tag);
   const inputs = { ...QUICK_INPUTS, apply: '.', migrations: 'job/migrate', prune: 'part-of=shop' };
-  const release = (tag: string): Promise<Release> =>
+  const release = (tag: string): Promise<ObservedRelease> =>
     scene.finish(tag, scene.start(tag, inputs, files(tag), { PATH: BIN }));
   const pageSizes = (): Promise<string> => readJsonPath(scene, 'configmaps', '.items[*].data.PAGE_SIZE');
   await expectOutcomeAndTraffic(scene, await release('fail100'), ROLLED_BACK, ['v1+20', 'fail100+50']);
@@ -476,13 +485,13 @@ const runKustomizeCase = async (scene: Scene): Promise<void> => {
 };
 
 const createManifestDeployer =
-  (renderText: (namespace: string, images: Images) => string | Promise<string>) =>
-  async (namespace: string, images: Images): Promise<void> => {
+  (renderText: (namespace: string, images: PushedImages) => string | Promise<string>) =>
+  async (namespace: string, images: PushedImages): Promise<void> => {
     await applyManifest(namespace, await renderText(namespace, images));
     await applyRoleAndAwaitDeployments(namespace);
   };
 
-export const SHAPE_CASES: readonly Case[] = [
+export const SHAPE_CASES: readonly RealNodeCase[] = [
   buildConfigChartCase(3),
   buildConfigChartCase(4),
   {

@@ -15,7 +15,7 @@ const EXIT_CODE_MARKER = /\]133;D;(\d+)/g;
 /** The terminal is closed after this time, and its case fails. */
 const SESSION_TIMEOUT_MS = 12 * 60_000;
 
-export interface Shell extends Pty {
+export interface UserShell extends Pty {
   readonly folder: string;
   /** The path of this checkout's `npm pack` tarball, relative to `folder`. */
   readonly tarball: string;
@@ -23,7 +23,7 @@ export interface Shell extends Pty {
   enter(line: string): Promise<number>;
 }
 
-export const inShell = async (body: (shell: Shell) => Promise<void>): Promise<void> => {
+export const withUserShell = async (body: (shell: UserShell) => Promise<void>): Promise<void> => {
   const home = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-laptop-'));
   const folder = join(home, 'checkout');
   fs.mkdirSync(folder);
@@ -38,7 +38,7 @@ export const inShell = async (body: (shell: Shell) => Promise<void>): Promise<vo
   const hangUpTimer = setTimeout(pty.hangUp, SESSION_TIMEOUT_MS);
   const listExitCodes = (): readonly number[] =>
     [...pty.raw().matchAll(EXIT_CODE_MARKER)].map(([, code]) => Number(code));
-  const enter: Shell['enter'] = async (line) => {
+  const enter: UserShell['enter'] = async (line) => {
     const before = listExitCodes().length;
     pty.type(`${line}\r`);
     await pty.shows({ test: (text) => listExitCodes().length > before && /\$ ?$/.test(text) });

@@ -1,27 +1,27 @@
 // Cases for `sticky: true` with clients that keep cookies. A rollback is followed by a good release with the same
 // clients.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Inputs } from '../harness/action.ts';
-import { manifests } from '../stack/settings.ts';
-import type { Sample } from './apps/client/client.ts';
-import { assertAllOn, assertNoFailures, assertOutcome } from './assertions.ts';
-import type { Case } from './cases.ts';
-import { kubectl, manifest } from './cluster.ts';
-import { namespaceOf, type Release, type Scene } from './scene.ts';
+import type { ActionInputs } from '../harness/action.ts';
+import { getManifestsFolder } from '../stack/settings.ts';
+import type { RequestSample } from './apps/client/client.ts';
+import { expectAllServedByVersion, expectNoFailedSamples, expectReleaseOutcome } from './assertions.ts';
+import type { RealNodeCase } from './cases.ts';
+import { renderManifestFile, runClusterKubectl } from './cluster.ts';
+import { type CaseNamespace, getCaseNamespaceName, type ObservedRelease } from './scene.ts';
 
 const OLD_VERSION = 'v1';
 /** Allows for three scrapes of the case's own Traefik. */
 const WARM_UP_MS = 45_000;
 
 /** Builds two loads: clients that stay for the whole case, and visitors whose sessions last 20 s. */
-const buildCookieLoads = (address?: string): NonNullable<Case['loads']> =>
+const buildCookieLoads = (address?: string): NonNullable<RealNodeCase['loads']> =>
   [
     { rps: 15, clients: 40 },
     { rps: 5, clients: 10, reconnectMs: 20_000 },
   ].map((load) => ({ ...load, cookies: true, ...(address !== undefined && { address }) }));
 
 /** Returns the sequence of versions that served each client, without repeats, such as `old new old`. */
-const listVersionSequences = (samples: readonly Sample[]): ReadonlyMap<string | undefined, string> => {
+const listVersionSequences = (samples: readonly RequestSample[]): ReadonlyMap<string | undefined, string> => {
   const answered = samples.filter(({ version }) => version !== '').toSorted((a, b) => a.at - b.at);
   return new Map(
     [...Map.groupBy(answered, ({ client }) => client)].map(([client, clientSamples]) => {
@@ -31,7 +31,11 @@ const listVersionSequences = (samples: readonly Sample[]): ReadonlyMap<string | 
   );
 };
 
-const expectStickySessions = ({ claim }: Scene, { label, samples }: Release, allowed: readonly string[]): void => {
+const expectStickySessions = (
+  { claim }: CaseNamespace,
+  { label, samples }: ObservedRelease,
+  allowed: readonly string[],
+): void => {
   const sequences = [...listVersionSequences(samples).values()];
   const counts = [...Map.groupBy(sequences, (sequence) => sequence)]
     .map(([sequence, group]) => `${sequence}: ${group.length}`)
@@ -45,12 +49,12 @@ const expectStickySessions = ({ claim }: Scene, { label, samples }: Release, all
  * Selects the samples from 5 to 15 s after the canary's first response. The first 5 s are skipped, because each client
  * must first be assigned a version.
  */
-const selectFirstStepSamples = ({ samples }: Release): readonly Sample[] => {
+const selectFirstStepSamples = ({ samples }: ObservedRelease): readonly RequestSample[] => {
   const from = Math.min(...samples.filter(({ version }) => ![OLD_VERSION, ''].includes(version)).map(({ at }) => at));
   return samples.filter(({ at }) => at > from + 5_000 && at < from + 15_000);
 };
 
-const expectClientsReassigned = ({ claim }: Scene, first: Release, second: Release): void => {
+const expectClientsReassigned = ({ claim }: CaseNamespace, first: ObservedRelease, second: ObservedRelease): void => {
   // A bad canary may be rolled back within seconds, so the whole first rollout is used.
   const [before, now] = [listVersionSequences(first.samples), listVersionSequences(selectFirstStepSamples(second))];
   const countMovedClients = (from: string, to: string): number =>
@@ -60,17 +64,17 @@ const expectClientsReassigned = ({ claim }: Scene, first: Release, second: Relea
   claim('cookies of the first rollout pin nobody in the second', toStable > 0 && toCanary > 0, text);
 };
 
-const runStickyReleases = async (scene: Scene, route: string): Promise<void> => {
-  const inputs: Inputs = { sticky: 'true', route, weights: '50, 80', interval: '30s', drain: '5s' };
+const runStickyReleases = async (scene: CaseNamespace, route: string): Promise<void> => {
+  const inputs: ActionInputs = { sticky: 'true', route, weights: '50, 80', interval: '30s', drain: '5s' };
   const readRouteSpec = (): Promise<string> => scene.kubectl(['get', route, '-o', 'jsonpath={.spec}']);
   const before = await readRouteSpec();
-  const expectRouteRestored = async ({ label }: Release): Promise<void> => {
+  const expectRouteRestored = async ({ label }: ObservedRelease): Promise<void> => {
     const now = await readRouteSpec();
     scene.claim(`the route is as it was after ${label}`, now === before, now);
   };
 
   const bad = await scene.release('fail50', inputs);
-  assertOutcome(scene, bad, 'rolled-back, metric-failed');
+  expectReleaseOutcome(scene, bad, 'rolled-back, metric-failed');
   expectStickySessions(scene, bad, ['old', 'new', 'old new', 'new old', 'old new old']);
   await expectRouteRestored(bad);
   // Half of the clients are on the canary. If the rollback moved them gradually, some would reach stable well before
@@ -89,7 +93,7 @@ const runStickyReleases = async (scene: Scene, route: string): Promise<void> => 
     leftEarly.length === 0,
     `${leftEarly.length} left earlier`,
   );
-  assertAllOn(
+  expectAllServedByVersion(
     scene,
     'stable serves everybody afterwards',
     await scene.samples(lastAt + 1, bad.run.endedAt),
@@ -97,27 +101,27 @@ const runStickyReleases = async (scene: Scene, route: string): Promise<void> => 
   );
 
   const good = await scene.release('v2', inputs);
-  assertOutcome(scene, good, 'promoted, completed');
+  expectReleaseOutcome(scene, good, 'promoted, completed');
   expectStickySessions(scene, good, ['old', 'new', 'old new']);
-  assertNoFailures(scene, good);
+  expectNoFailedSamples(scene, good);
   expectClientsReassigned(scene, bad, good);
   await expectRouteRestored(good);
 };
 
-const STICKY_TRAEFIK_NAMESPACE = namespaceOf('sticky-traefik');
+const STICKY_TRAEFIK_NAMESPACE = getCaseNamespaceName('sticky-traefik');
 
-const runStickyTraefikServiceCase = async (scene: Scene): Promise<void> => {
-  await kubectl(['apply', '--server-side', '-f', manifests('traefik')]);
-  await kubectl(['wait', '--for=condition=Established', 'crd', '--all']);
+const runStickyTraefikServiceCase = async (scene: CaseNamespace): Promise<void> => {
+  await runClusterKubectl(['apply', '--server-side', '-f', getManifestsFolder('traefik')]);
+  await runClusterKubectl(['wait', '--for=condition=Established', 'crd', '--all']);
   await scene.kubectl(['delete', 'httproute/checkout']);
   const values = { namespace: STICKY_TRAEFIK_NAMESPACE, traefik: scene.images.byDigest('traefik') };
-  await scene.kubectl(['apply', '-f', '-'], manifest('sticky-traefik.yaml', values));
+  await scene.kubectl(['apply', '-f', '-'], renderManifestFile('sticky-traefik.yaml', values));
   await scene.kubectl(['rollout', 'status', 'deployment/traefik', '--timeout=5m']);
   await sleep(WARM_UP_MS);
   await runStickyReleases(scene, 'traefikservice/checkout');
 };
 
-export const STICKY_CASES: readonly Case[] = [
+export const STICKY_CASES: readonly RealNodeCase[] = [
   {
     name: 'sticky',
     title: '`sticky: true` on an HTTPRoute; a rollback, then a good release',

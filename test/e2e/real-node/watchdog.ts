@@ -1,13 +1,18 @@
-import type { Inputs } from '../harness/action.ts';
-import { assertAllOn, assertOutcome, failedOf, failuresText } from './assertions.ts';
-import { until } from './cluster.ts';
-import type { Scene } from './scene.ts';
+import type { ActionInputs } from '../harness/action.ts';
+import {
+  expectAllServedByVersion,
+  expectReleaseOutcome,
+  formatSampleFailures,
+  selectFailedSamples,
+} from './assertions.ts';
+import { pollUntilTrue } from './cluster.ts';
+import type { CaseNamespace } from './scene.ts';
 
 const WATCHDOG_AFTER_MS = 30_000;
 /** Allows for one watchdog poll, kubectl under its CPU limit, and Traefik's 2 s throttle. */
 const MARGIN_MS = 25_000;
 
-export const watchdogInputs = ({ images }: Scene): Inputs => ({
+export const buildRealWatchdogInputs = ({ images }: CaseNamespace): ActionInputs => ({
   weights: '50',
   interval: '5m',
   'watchdog-image': images.byDigest('kubectl'),
@@ -19,7 +24,10 @@ export const watchdogInputs = ({ images }: Scene): Inputs => ({
  * Follows the setup steps of docs/operate/watchdog.md. Returns the watchdog's own Role and RoleBinding without applying
  * them.
  */
-export const setUp = async (scene: Scene, inputs: Inputs = watchdogInputs(scene)): Promise<string> => {
+export const prepareWatchdogAccount = async (
+  scene: CaseNamespace,
+  inputs: ActionInputs = buildRealWatchdogInputs(scene),
+): Promise<string> => {
   await scene.kubectl(['create', 'serviceaccount', 'canary-watchdog']);
   const { summary } = await scene.start('v2', { ...inputs, command: 'plan' }).done;
   const extractYamlBlocks = (text: string): readonly string[] =>
@@ -32,16 +40,16 @@ export const setUp = async (scene: Scene, inputs: Inputs = watchdogInputs(scene)
   return role;
 };
 
-const readCanaryWeight = async (scene: Scene): Promise<number> => {
+const readCanaryWeight = async (scene: CaseNamespace): Promise<number> => {
   const path = '{.spec.rules[0].backendRefs[?(@.name=="checkout-canary")].weight}';
   return Number(await scene.kubectl(['get', 'httproute/checkout', '-o', `jsonpath=${path}`]));
 };
 
-export const lostRunner = async (scene: Scene): Promise<void> => {
-  await scene.kubectl(['apply', '-f', '-'], await setUp(scene));
-  const action = scene.start('v2', watchdogInputs(scene));
+export const runLostRunnerCase = async (scene: CaseNamespace): Promise<void> => {
+  await scene.kubectl(['apply', '-f', '-'], await prepareWatchdogAccount(scene));
+  const action = scene.start('v2', buildRealWatchdogInputs(scene));
   try {
-    await until('the first weight', 180_000, async () => (await readCanaryWeight(scene)) > 0);
+    await pollUntilTrue('the first weight', 180_000, async () => (await readCanaryWeight(scene)) > 0);
     const ready = await scene.kubectl(['get', 'job/checkout-canary-watchdog', '-o', 'jsonpath={.status.ready}']);
     scene.claim('the watchdog is ready when traffic shifts', ready === '1', `${ready} ready pods`);
   } finally {
@@ -59,20 +67,20 @@ export const lostRunner = async (scene: Scene): Promise<void> => {
     isInTime,
     `last request ${lastMs / 1000} s after the kill`,
   );
-  assertAllOn(
+  expectAllServedByVersion(
     scene,
     'all traffic is on stable afterwards',
     samples.filter(({ at }) => at > deadline),
     'v1',
   );
-  scene.claim('no request fails', failedOf(samples).length === 0, failuresText(samples));
+  scene.claim('no request fails', selectFailedSamples(samples).length === 0, formatSampleFailures(samples));
 };
 
-export const missingRole = async (scene: Scene): Promise<void> => {
-  await setUp(scene);
-  const release = await scene.release('v2', { ...watchdogInputs(scene), interval: '10s' });
-  assertOutcome(scene, release, 'rolled-back, watchdog-not-ready');
+export const runMissingWatchdogRoleCase = async (scene: CaseNamespace): Promise<void> => {
+  await prepareWatchdogAccount(scene);
+  const release = await scene.release('v2', { ...buildRealWatchdogInputs(scene), interval: '10s' });
+  expectReleaseOutcome(scene, release, 'rolled-back, watchdog-not-ready');
   const reason = release.run.outputs['reason'] ?? '';
   scene.claim('the reason names RBAC', reason.includes('lacks RBAC permissions to read the Lease'), reason);
-  assertAllOn(scene, 'no traffic shifts', release.samples, 'v1');
+  expectAllServedByVersion(scene, 'no traffic shifts', release.samples, 'v1');
 };

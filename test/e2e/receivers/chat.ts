@@ -1,5 +1,5 @@
 // Renders the messages that were sent to Slack as HTML, block by block.
-import type { Thread } from '../../sandbox/receivers.ts';
+import type { MessageThread } from '../../sandbox/receivers.ts';
 
 interface SlackElement {
   readonly type: string;
@@ -9,10 +9,11 @@ interface SlackElement {
   readonly elements?: readonly SlackElement[];
 }
 
-export const escaped = (text: string): string => text.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
+export const escapeForHtml = (text: string): string =>
+  text.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
 
 const renderSlackElement = ({ type, text = '', range, style, elements }: SlackElement): string => {
-  const inner = elements?.map(renderSlackElement).join('') ?? escaped(range === undefined ? text : `@${range}`);
+  const inner = elements?.map(renderSlackElement).join('') ?? escapeForHtml(range === undefined ? text : `@${range}`);
   return `<span class="${type} ${style?.bold ? 'bold' : ''} ${style?.code ? 'code' : ''}">${inner}</span>`;
 };
 
@@ -23,10 +24,10 @@ const STYLE = `body { font: 14px/1.45 sans-serif; color: #1d1c1d; margin: 14px }
   .code, .rich_text_preformatted { font: 12px monospace; color: #c01343; background: #f4f4f4; padding: 1px 3px }
   .broadcast { background: #fdf0c4; font-weight: bold }`;
 
-const renderSlackMessage = (body: Thread['versions'][number] | undefined, note: string): string =>
+const renderSlackMessage = (body: MessageThread['versions'][number] | undefined, note: string): string =>
   `<b>Canary Rollout</b> <small>${note}</small>${((body?.['blocks'] ?? []) as readonly SlackElement[]).map(renderSlackElement).join('')}`;
 
-export const chatHtml = (threads: readonly Thread[]): string => {
+export const renderSlackThreadsHtml = (threads: readonly MessageThread[]): string => {
   const articles = threads.map(({ versions, replies }) => {
     const replyHtml = replies.map((reply) => `<div class="reply">${renderSlackMessage(reply, 'reply')}</div>`);
     return `<article>${renderSlackMessage(versions.at(-1), `edited ${versions.length - 1} times`)}${replyHtml.join('')}</article>`;

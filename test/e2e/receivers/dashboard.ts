@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
-import { escaped } from './chat.ts';
+import { escapeForHtml } from './chat.ts';
 
 const FOLDER = join(import.meta.dirname, '../../../examples/dashboards');
-export const DASHBOARDS: readonly string[] = readdirSync(FOLDER);
+export const DASHBOARD_FILES: readonly string[] = readdirSync(FOLDER);
 
 interface DashboardFile {
   readonly title: string;
@@ -18,7 +18,7 @@ interface DashboardFile {
   }[];
 }
 
-export interface Annotation {
+export interface DashboardAnnotation {
   readonly time: number;
   readonly timeEnd?: number;
   readonly tags: readonly string[];
@@ -33,11 +33,11 @@ interface Panel {
   readonly lines: readonly { readonly name: string; readonly points: Points }[];
 }
 
-export interface Dashboard {
+export interface EvaluatedDashboard {
   readonly title: string;
   readonly range: TimeRange;
   readonly panels: readonly Panel[];
-  readonly annotations: readonly Annotation[];
+  readonly annotations: readonly DashboardAnnotation[];
 }
 
 const queryRange = async (query: string, [from, to]: TimeRange): Promise<Points> => {
@@ -49,11 +49,11 @@ const queryRange = async (query: string, [from, to]: TimeRange): Promise<Points>
 };
 
 /** Runs a dashboard's queries and selects its annotations, with each variable at its default value. */
-export const openDashboard = async (
+export const evaluateDashboard = async (
   name: string,
   range: TimeRange,
-  allAnnotations: readonly Annotation[],
-): Promise<Dashboard> => {
+  allAnnotations: readonly DashboardAnnotation[],
+): Promise<EvaluatedDashboard> => {
   const file = JSON.parse(readFileSync(join(FOLDER, name), 'utf8')) as DashboardFile;
   const fillVariables = (text: string): string =>
     file.templating.list.reduce(
@@ -80,7 +80,10 @@ const UNITS: Readonly<Record<string, readonly [number, string]>> = {
   reqps: [1, '/s'],
 };
 
-const renderPanelSvg = ({ title, unit, lines }: Panel, { range: [from, to], annotations }: Dashboard): string => {
+const renderPanelSvg = (
+  { title, unit, lines }: Panel,
+  { range: [from, to], annotations }: EvaluatedDashboard,
+): string => {
   const maxValue = Math.max(1e-3, ...lines.flatMap(({ points }) => points.map(([, value]) => value)));
   const x = (ms: number): number => LEFT + ((ms - from) / (to - from)) * WIDTH;
   const y = (value: number): number => TOP + HEIGHT * (1 - value / maxValue);
@@ -108,9 +111,9 @@ const renderPanelSvg = ({ title, unit, lines }: Panel, { range: [from, to], anno
       <text x="${320 + lineIndex * 45}" y="17" fill="${COLOURS[name]}">${name}</text>`;
   });
   return `<svg width="412" height="164" font-size="11" style="border:1px solid #ddd;margin:3px">
-    <text x="8" y="17" font-size="13" font-weight="bold">${escaped(title)}</text>${[...grid, ...times, ...annotationShapes, ...paths].join('')}</svg>`;
+    <text x="8" y="17" font-size="13" font-weight="bold">${escapeForHtml(title)}</text>${[...grid, ...times, ...annotationShapes, ...paths].join('')}</svg>`;
 };
 
-export const dashboardHtml = (dashboard: Dashboard): string =>
-  `<body style="font:14px sans-serif;margin:10px"><p style="margin:3px"><b>${escaped(dashboard.title)}</b>
+export const renderDashboardHtml = (dashboard: EvaluatedDashboard): string =>
+  `<body style="font:14px sans-serif;margin:10px"><p style="margin:3px"><b>${escapeForHtml(dashboard.title)}</b>
   · the file's queries and annotations, drawn without Grafana</p>${dashboard.panels.map((panel) => renderPanelSvg(panel, dashboard)).join('')}`;

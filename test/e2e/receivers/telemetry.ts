@@ -2,7 +2,7 @@
 // their Prometheus names.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Context } from '../harness/shop.ts';
+import type { SuiteContext } from '../harness/shop.ts';
 import { BIN } from '../stack/settings.ts';
 
 const [OTLP, METRICS, ZIPKIN] = ['127.0.0.1:4318', '127.0.0.1:8889', '127.0.0.1:9411'];
@@ -22,7 +22,7 @@ const COLLECTOR_CONFIG = {
   },
 };
 
-export const startTelemetry = async ({ stack: { processes, folders } }: Context): Promise<void> => {
+export const startCollectorAndJaeger = async ({ stack: { processes, folders } }: SuiteContext): Promise<void> => {
   const config = join(folders.run, 'collector.json');
   writeFileSync(config, JSON.stringify(COLLECTOR_CONFIG));
   // By default, Jaeger traces itself.
@@ -33,7 +33,7 @@ export const startTelemetry = async ({ stack: { processes, folders } }: Context)
   for (const url of [OTLP_URL, JAEGER_URL]) await processes.until(url, async () => (await fetch(url)).status < 500);
 };
 
-export interface Span {
+export interface JaegerSpan {
   readonly spanID: string;
   readonly operationName: string;
   readonly references: readonly { readonly spanID: string }[];
@@ -43,23 +43,23 @@ export interface Span {
   readonly logs: readonly unknown[];
 }
 
-export const spansOf = async (trace: string): Promise<readonly Span[]> => {
+export const fetchJaegerSpans = async (trace: string): Promise<readonly JaegerSpan[]> => {
   const { data } = (await (await fetch(`${JAEGER_URL}/api/traces/${trace}`)).json()) as {
-    data: { spans: Span[] }[] | null;
+    data: { spans: JaegerSpan[] }[] | null;
   };
   return data?.[0]?.spans ?? [];
 };
 
-export const metricLines = async (): Promise<readonly string[]> =>
+export const fetchCollectorMetricLines = async (): Promise<readonly string[]> =>
   (await (await fetch(`http://${METRICS}/metrics`)).text()).split('\n').filter((line) => line.startsWith('canary_'));
 
-export interface Workflow {
+export interface WorkflowTraceIds {
   readonly trace: string;
   readonly span: string;
 }
 
 /** Sends the parent span that a workflow tracing tool would send at the end of the run. */
-export const endWorkflow = async ({ trace, span }: Workflow, from: number): Promise<void> => {
+export const sendWorkflowSpan = async ({ trace, span }: WorkflowTraceIds, from: number): Promise<void> => {
   const times = { startTimeUnixNano: `${from}000000`, endTimeUnixNano: `${Date.now()}000000` };
   const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'workflow' } }] };
   const spans = [{ traceId: trace, spanId: span, name: 'release', ...times }];

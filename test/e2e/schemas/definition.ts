@@ -2,43 +2,50 @@
 // fields, with their types, bounds and required members, and never preserve unknown fields.
 
 /** An OpenAPI v3 schema, as used in a CRD. */
-export type Schema = Readonly<Record<string, unknown>>;
+export type OpenApiSchema = Readonly<Record<string, unknown>>;
 
-export const text: Schema = { type: 'string' };
-export const flag: Schema = { type: 'boolean' };
-export const texts: Schema = { type: 'array', items: text };
-export const textMap: Schema = { type: 'object', additionalProperties: text };
+export const STRING_SCHEMA: OpenApiSchema = { type: 'string' };
+export const BOOLEAN_SCHEMA: OpenApiSchema = { type: 'boolean' };
+export const STRING_ARRAY_SCHEMA: OpenApiSchema = { type: 'array', items: STRING_SCHEMA };
+export const STRING_MAP_SCHEMA: OpenApiSchema = { type: 'object', additionalProperties: STRING_SCHEMA };
 
-export const oneOf = (...values: readonly string[]): Schema => ({ type: 'string', enum: values });
+export const buildEnumSchema = (...values: readonly string[]): OpenApiSchema => ({ type: 'string', enum: values });
 
 /** Builds the schema of an integer with inclusive bounds. */
-export const whole = (minimum: number, maximum: number): Schema => ({
+export const buildIntegerSchema = (minimum: number, maximum: number): OpenApiSchema => ({
   type: 'integer',
   ...(maximum > 2 ** 31 ? { format: 'int64' } : { format: 'int32' }),
   minimum,
   maximum,
 });
 
-export const list = (items: Schema, bounds: Schema = {}): Schema => ({ type: 'array', items, ...bounds });
+export const buildArraySchema = (items: OpenApiSchema, bounds: OpenApiSchema = {}): OpenApiSchema => ({
+  type: 'array',
+  items,
+  ...bounds,
+});
 
 /** Builds the schema of an object that has only these fields. */
-export const fields = (properties: Readonly<Record<string, Schema>>, ...required: readonly string[]): Schema => ({
+export const buildObjectSchema = (
+  properties: Readonly<Record<string, OpenApiSchema>>,
+  ...required: readonly string[]
+): OpenApiSchema => ({
   type: 'object',
   properties,
   ...(required.length === 0 ? {} : { required }),
 });
 
-export interface Kind {
+export interface CrdOptions {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
   readonly plural: string;
-  readonly spec: Schema;
+  readonly spec: OpenApiSchema;
   /** The schema of `status`, which is served as a subresource. */
-  readonly status: Schema;
+  readonly status: OpenApiSchema;
 }
 
-export const definitionOf = ({ group, version, kind, plural, spec, status }: Kind): object => ({
+export const buildCrdWithSchema = ({ group, version, kind, plural, spec, status }: CrdOptions): object => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: `${plural}.${group}`, annotations: { 'example.com/schema': 'our own, from the documentation' } },
@@ -52,7 +59,7 @@ export const definitionOf = ({ group, version, kind, plural, spec, status }: Kin
         served: true,
         storage: true,
         subresources: { status: {} },
-        schema: { openAPIV3Schema: fields({ spec, status }, 'spec') },
+        schema: { openAPIV3Schema: buildObjectSchema({ spec, status }, 'spec') },
       },
     ],
   },

@@ -1,17 +1,17 @@
-import { virtualNode, virtualRouter } from './appmesh.ts';
-import { serviceSplitter } from './consul.ts';
-import { glooRouteTable, glooVirtualService } from './gloo.ts';
-import { meshHttpRoute, meshTcpRoute } from './kuma.ts';
-import { linkerdHttpRoute } from './linkerd.ts';
+import { appMeshVirtualNodeCrd, appMeshVirtualRouterCrd } from './appmesh.ts';
+import { consulServiceSplitterCrd } from './consul.ts';
+import { glooRouteTableCrd, glooVirtualServiceCrd } from './gloo.ts';
+import { kumaMeshHttpRouteCrd, kumaMeshTcpRouteCrd } from './kuma.ts';
+import { linkerdHttpRouteCrd } from './linkerd.ts';
 
 /** All CRDs that this project wrote from vendor documentation. */
-export const OWN_DEFINITIONS: readonly object[] = [
-  meshHttpRoute,
-  meshTcpRoute,
-  linkerdHttpRoute,
-  glooRouteTable,
-  glooVirtualService,
-  virtualRouter,
-  virtualNode,
-  serviceSplitter,
+export const UNOFFICIAL_CRDS: readonly object[] = [
+  kumaMeshHttpRouteCrd,
+  kumaMeshTcpRouteCrd,
+  linkerdHttpRouteCrd,
+  glooRouteTableCrd,
+  glooVirtualServiceCrd,
+  appMeshVirtualRouterCrd,
+  appMeshVirtualNodeCrd,
+  consulServiceSplitterCrd,
 ];

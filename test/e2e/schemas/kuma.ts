@@ -1,24 +1,35 @@
-import { definitionOf, fields, flag, list, oneOf, type Schema, text, textMap, texts, whole } from './definition.ts';
+import {
+  BOOLEAN_SCHEMA,
+  buildArraySchema,
+  buildCrdWithSchema,
+  buildEnumSchema,
+  buildIntegerSchema,
+  buildObjectSchema,
+  type OpenApiSchema,
+  STRING_ARRAY_SCHEMA,
+  STRING_MAP_SCHEMA,
+  STRING_SCHEMA,
+} from './definition.ts';
 
 const MAX_WEIGHT = 4_294_967_295;
 
-const condition: Schema = fields(
+const condition: OpenApiSchema = buildObjectSchema(
   {
-    type: text,
-    status: text,
-    reason: text,
-    message: text,
-    lastTransitionTime: text,
-    observedGeneration: whole(0, 2 ** 53 - 1),
+    type: STRING_SCHEMA,
+    status: STRING_SCHEMA,
+    reason: STRING_SCHEMA,
+    message: STRING_SCHEMA,
+    lastTransitionTime: STRING_SCHEMA,
+    observedGeneration: buildIntegerSchema(0, 2 ** 53 - 1),
   },
   'type',
   'status',
 );
 
-const buildTargetRefSchema = (extraFields: Readonly<Record<string, Schema>> = {}): Schema =>
-  fields(
+const buildTargetRefSchema = (extraFields: Readonly<Record<string, OpenApiSchema>> = {}): OpenApiSchema =>
+  buildObjectSchema(
     {
-      kind: oneOf(
+      kind: buildEnumSchema(
         'Mesh',
         'MeshSubset',
         'MeshService',
@@ -28,80 +39,121 @@ const buildTargetRefSchema = (extraFields: Readonly<Record<string, Schema>> = {}
         'MeshGateway',
         'Dataplane',
       ),
-      name: text,
-      namespace: text,
-      mesh: text,
-      sectionName: text,
-      labels: textMap,
-      tags: textMap,
-      proxyTypes: texts,
+      name: STRING_SCHEMA,
+      namespace: STRING_SCHEMA,
+      mesh: STRING_SCHEMA,
+      sectionName: STRING_SCHEMA,
+      labels: STRING_MAP_SCHEMA,
+      tags: STRING_MAP_SCHEMA,
+      proxyTypes: STRING_ARRAY_SCHEMA,
       ...extraFields,
     },
     'kind',
   );
 
-const backend = buildTargetRefSchema({ port: whole(1, 65_535), weight: { ...whole(0, MAX_WEIGHT), default: 1 } });
-
-const header = fields({ name: text, value: text }, 'name', 'value');
-const mapListByName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
-const modifier = fields({
-  set: list(header, mapListByName),
-  add: list(header, mapListByName),
-  remove: list(text, { maxItems: 16 }),
+const backend = buildTargetRefSchema({
+  port: buildIntegerSchema(1, 65_535),
+  weight: { ...buildIntegerSchema(0, MAX_WEIGHT), default: 1 },
 });
 
-const filter = fields(
+const header = buildObjectSchema({ name: STRING_SCHEMA, value: STRING_SCHEMA }, 'name', 'value');
+const mapListByName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
+const modifier = buildObjectSchema({
+  set: buildArraySchema(header, mapListByName),
+  add: buildArraySchema(header, mapListByName),
+  remove: buildArraySchema(STRING_SCHEMA, { maxItems: 16 }),
+});
+
+const filter = buildObjectSchema(
   {
-    type: oneOf('RequestHeaderModifier', 'ResponseHeaderModifier', 'RequestRedirect', 'URLRewrite', 'RequestMirror'),
+    type: buildEnumSchema(
+      'RequestHeaderModifier',
+      'ResponseHeaderModifier',
+      'RequestRedirect',
+      'URLRewrite',
+      'RequestMirror',
+    ),
     requestHeaderModifier: modifier,
     responseHeaderModifier: modifier,
-    requestRedirect: fields({ scheme: text, hostname: text, port: whole(1, 65_535), statusCode: whole(300, 399) }),
-    urlRewrite: fields({
-      hostname: text,
-      hostToBackendHostname: flag,
-      path: fields({ type: text, replaceFullPath: text, replacePrefixMatch: text }, 'type'),
+    requestRedirect: buildObjectSchema({
+      scheme: STRING_SCHEMA,
+      hostname: STRING_SCHEMA,
+      port: buildIntegerSchema(1, 65_535),
+      statusCode: buildIntegerSchema(300, 399),
     }),
-    requestMirror: fields({ percentage: { 'x-kubernetes-int-or-string': true }, backendRef: backend }, 'backendRef'),
+    urlRewrite: buildObjectSchema({
+      hostname: STRING_SCHEMA,
+      hostToBackendHostname: BOOLEAN_SCHEMA,
+      path: buildObjectSchema(
+        { type: STRING_SCHEMA, replaceFullPath: STRING_SCHEMA, replacePrefixMatch: STRING_SCHEMA },
+        'type',
+      ),
+    }),
+    requestMirror: buildObjectSchema(
+      { percentage: { 'x-kubernetes-int-or-string': true }, backendRef: backend },
+      'backendRef',
+    ),
   },
   'type',
 );
 
-const match = fields({
-  path: fields({ type: oneOf('Exact', 'PathPrefix', 'RegularExpression'), value: text }, 'type', 'value'),
-  method: text,
-  headers: list(fields({ type: text, name: text, value: text }, 'name')),
-  queryParams: list(fields({ type: text, name: text, value: text }, 'type', 'name', 'value')),
+const match = buildObjectSchema({
+  path: buildObjectSchema(
+    { type: buildEnumSchema('Exact', 'PathPrefix', 'RegularExpression'), value: STRING_SCHEMA },
+    'type',
+    'value',
+  ),
+  method: STRING_SCHEMA,
+  headers: buildArraySchema(
+    buildObjectSchema({ type: STRING_SCHEMA, name: STRING_SCHEMA, value: STRING_SCHEMA }, 'name'),
+  ),
+  queryParams: buildArraySchema(
+    buildObjectSchema({ type: STRING_SCHEMA, name: STRING_SCHEMA, value: STRING_SCHEMA }, 'type', 'name', 'value'),
+  ),
 });
 
-const rule = fields(
-  { matches: list(match, { minItems: 1 }), default: fields({ filters: list(filter), backendRefs: list(backend) }) },
+const rule = buildObjectSchema(
+  {
+    matches: buildArraySchema(match, { minItems: 1 }),
+    default: buildObjectSchema({ filters: buildArraySchema(filter), backendRefs: buildArraySchema(backend) }),
+  },
   'matches',
   'default',
 );
 
-const buildKumaCrd = (kind: string, plural: string, rules: Schema): object =>
-  definitionOf({
+const buildKumaCrd = (kind: string, plural: string, rules: OpenApiSchema): object =>
+  buildCrdWithSchema({
     group: 'kuma.io',
     version: 'v1alpha1',
     kind,
     plural,
-    spec: fields({
+    spec: buildObjectSchema({
       targetRef: buildTargetRefSchema(),
-      to: list(
-        fields({ targetRef: buildTargetRefSchema({ port: whole(1, 65_535) }), hostnames: texts, rules }, 'targetRef'),
+      to: buildArraySchema(
+        buildObjectSchema(
+          {
+            targetRef: buildTargetRefSchema({ port: buildIntegerSchema(1, 65_535) }),
+            hostnames: STRING_ARRAY_SCHEMA,
+            rules,
+          },
+          'targetRef',
+        ),
       ),
     }),
-    status: fields({ conditions: list(condition) }),
+    status: buildObjectSchema({ conditions: buildArraySchema(condition) }),
   });
 
 /**
  * In Kuma 2.x, a weight is from 0 to 4294967295, and defaults to 1: https://kuma.io/docs/latest/policies/meshhttproute/
  */
-export const meshHttpRoute = buildKumaCrd('MeshHTTPRoute', 'meshhttproutes', list(rule));
+export const kumaMeshHttpRouteCrd = buildKumaCrd('MeshHTTPRoute', 'meshhttproutes', buildArraySchema(rule));
 
 /** The MeshTCPRoute of Kuma 2.x: https://kuma.io/docs/latest/policies/meshtcproute/ */
-export const meshTcpRoute = buildKumaCrd(
+export const kumaMeshTcpRouteCrd = buildKumaCrd(
   'MeshTCPRoute',
   'meshtcproutes',
-  list(fields({ default: fields({ backendRefs: list(backend) }) }, 'default'), { maxItems: 1 }),
+  buildArraySchema(
+    buildObjectSchema({ default: buildObjectSchema({ backendRefs: buildArraySchema(backend) }) }, 'default'),
+    { maxItems: 1 },
+  ),
 );

@@ -1,82 +1,111 @@
-import { definitionOf, fields, list, oneOf, type Schema, text, whole } from './definition.ts';
+import {
+  buildArraySchema,
+  buildCrdWithSchema,
+  buildEnumSchema,
+  buildIntegerSchema,
+  buildObjectSchema,
+  type OpenApiSchema,
+  STRING_SCHEMA,
+} from './definition.ts';
 
-const port = whole(1, 65_535);
+const port = buildIntegerSchema(1, 65_535);
 
-const parent: Schema = fields(
-  { group: text, kind: text, namespace: text, name: text, sectionName: text, port },
+const parent: OpenApiSchema = buildObjectSchema(
+  {
+    group: STRING_SCHEMA,
+    kind: STRING_SCHEMA,
+    namespace: STRING_SCHEMA,
+    name: STRING_SCHEMA,
+    sectionName: STRING_SCHEMA,
+    port,
+  },
   'name',
 );
 
-const header = fields({ name: text, value: text }, 'name', 'value');
+const header = buildObjectSchema({ name: STRING_SCHEMA, value: STRING_SCHEMA }, 'name', 'value');
 const mapListByName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'], maxItems: 16 };
-const modifier = fields({
-  set: list(header, mapListByName),
-  add: list(header, mapListByName),
-  remove: list(text, { maxItems: 16 }),
+const modifier = buildObjectSchema({
+  set: buildArraySchema(header, mapListByName),
+  add: buildArraySchema(header, mapListByName),
+  remove: buildArraySchema(STRING_SCHEMA, { maxItems: 16 }),
 });
 
-const filter = fields(
+const filter = buildObjectSchema(
   {
-    type: oneOf('RequestHeaderModifier', 'ResponseHeaderModifier', 'RequestRedirect'),
+    type: buildEnumSchema('RequestHeaderModifier', 'ResponseHeaderModifier', 'RequestRedirect'),
     requestHeaderModifier: modifier,
     responseHeaderModifier: modifier,
-    requestRedirect: fields({ scheme: text, hostname: text, port, statusCode: whole(300, 399) }),
+    requestRedirect: buildObjectSchema({
+      scheme: STRING_SCHEMA,
+      hostname: STRING_SCHEMA,
+      port,
+      statusCode: buildIntegerSchema(300, 399),
+    }),
   },
   'type',
 );
 
-const backend = fields(
+const backend = buildObjectSchema(
   {
-    group: { ...text, default: '' },
-    kind: { ...text, default: 'Service' },
-    namespace: text,
-    name: text,
+    group: { ...STRING_SCHEMA, default: '' },
+    kind: { ...STRING_SCHEMA, default: 'Service' },
+    namespace: STRING_SCHEMA,
+    name: STRING_SCHEMA,
     port,
-    weight: { ...whole(0, 1_000_000), default: 1 },
-    filters: list(filter, { maxItems: 16 }),
+    weight: { ...buildIntegerSchema(0, 1_000_000), default: 1 },
+    filters: buildArraySchema(filter, { maxItems: 16 }),
   },
   'name',
 );
 
-const match = fields({
-  path: fields({ type: oneOf('Exact', 'PathPrefix', 'RegularExpression'), value: text }),
-  method: text,
-  headers: list(fields({ type: text, name: text, value: text }, 'name', 'value')),
-  queryParams: list(fields({ type: text, name: text, value: text }, 'name', 'value')),
+const match = buildObjectSchema({
+  path: buildObjectSchema({ type: buildEnumSchema('Exact', 'PathPrefix', 'RegularExpression'), value: STRING_SCHEMA }),
+  method: STRING_SCHEMA,
+  headers: buildArraySchema(
+    buildObjectSchema({ type: STRING_SCHEMA, name: STRING_SCHEMA, value: STRING_SCHEMA }, 'name', 'value'),
+  ),
+  queryParams: buildArraySchema(
+    buildObjectSchema({ type: STRING_SCHEMA, name: STRING_SCHEMA, value: STRING_SCHEMA }, 'name', 'value'),
+  ),
 });
 
-const rule = fields({
-  matches: list(match, { maxItems: 8 }),
-  filters: list(filter, { maxItems: 16 }),
-  backendRefs: list(backend, { maxItems: 16 }),
-  timeouts: fields({ request: text, backendRequest: text }),
+const rule = buildObjectSchema({
+  matches: buildArraySchema(match, { maxItems: 8 }),
+  filters: buildArraySchema(filter, { maxItems: 16 }),
+  backendRefs: buildArraySchema(backend, { maxItems: 16 }),
+  timeouts: buildObjectSchema({ request: STRING_SCHEMA, backendRequest: STRING_SCHEMA }),
 });
 
-const condition = fields(
+const condition = buildObjectSchema(
   {
-    type: text,
-    status: text,
-    reason: text,
-    message: text,
-    lastTransitionTime: text,
-    observedGeneration: whole(0, Number.MAX_SAFE_INTEGER),
+    type: STRING_SCHEMA,
+    status: STRING_SCHEMA,
+    reason: STRING_SCHEMA,
+    message: STRING_SCHEMA,
+    lastTransitionTime: STRING_SCHEMA,
+    observedGeneration: buildIntegerSchema(0, Number.MAX_SAFE_INTEGER),
   },
   'type',
   'status',
 );
 
 /** Linkerd's HTTPRoute is like the Gateway API's, with fewer fields: https://linkerd.io/2/reference/httproute/ */
-export const linkerdHttpRoute = definitionOf({
+export const linkerdHttpRouteCrd = buildCrdWithSchema({
   group: 'policy.linkerd.io',
   version: 'v1beta3',
   kind: 'HTTPRoute',
   plural: 'httproutes',
-  spec: fields({
-    parentRefs: list(parent, { maxItems: 32 }),
-    hostnames: list(text, { maxItems: 16 }),
-    rules: list(rule, { maxItems: 16 }),
+  spec: buildObjectSchema({
+    parentRefs: buildArraySchema(parent, { maxItems: 32 }),
+    hostnames: buildArraySchema(STRING_SCHEMA, { maxItems: 16 }),
+    rules: buildArraySchema(rule, { maxItems: 16 }),
   }),
-  status: fields({
-    parents: list(fields({ parentRef: parent, controllerName: text, conditions: list(condition) }, 'parentRef')),
+  status: buildObjectSchema({
+    parents: buildArraySchema(
+      buildObjectSchema(
+        { parentRef: parent, controllerName: STRING_SCHEMA, conditions: buildArraySchema(condition) },
+        'parentRef',
+      ),
+    ),
   }),
 });

@@ -1,23 +1,23 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { makeTargetsFolder, meshJobs } from './meshes/scrape-jobs.ts';
-import type { Processes } from './processes.ts';
+import { buildMeshScrapeJobs, createTargetsFolder } from './meshes/scrape-jobs.ts';
+import type { ProcessSupervisor } from './processes.ts';
 import {
   API_URL,
-  auditLogOf,
   BIN,
-  type Folders,
-  HERE,
-  kubeconfigOf,
-  manifests,
+  getAuditLogPath,
+  getManifestsFolder,
+  getStackKubeconfigPath,
   POD_NETWORK,
   PORT,
   SCRAPE_INTERVAL,
   SERVICE_NETWORK,
-  type User,
+  STACK_SOURCE_FOLDER,
+  type StackFolders,
+  type StackUser,
 } from './settings.ts';
 
-export const startEtcd = (processes: Processes, { data }: Folders): void =>
+export const startEtcd = (processes: ProcessSupervisor, { data }: StackFolders): void =>
   processes.start('etcd', join(BIN, 'etcd'), [
     `--data-dir=${join(data, 'etcd')}`,
     `--listen-client-urls=http://127.0.0.1:${PORT.etcd}`,
@@ -27,7 +27,7 @@ export const startEtcd = (processes: Processes, { data }: Folders): void =>
     `--initial-cluster=default=http://127.0.0.1:${PORT.etcdPeer}`,
   ]);
 
-export const startApiserver = (processes: Processes, folders: Folders): void =>
+export const startApiserver = (processes: ProcessSupervisor, folders: StackFolders): void =>
   processes.start('kube-apiserver', join(BIN, 'kube-apiserver'), [
     `--etcd-servers=http://127.0.0.1:${PORT.etcd}`,
     '--bind-address=127.0.0.1',
@@ -42,17 +42,17 @@ export const startApiserver = (processes: Processes, folders: Folders): void =>
     `--service-account-signing-key-file=${join(folders.run, 'sa.key')}`,
     '--endpoint-reconciler-type=none', // The reconciler would publish 127.0.0.1, which the API rejects.
     '--profiling=false',
-    `--audit-policy-file=${join(HERE, 'audit-policy.yaml')}`,
-    `--audit-log-path=${auditLogOf(folders)}`,
+    `--audit-policy-file=${join(STACK_SOURCE_FOLDER, 'audit-policy.yaml')}`,
+    `--audit-log-path=${getAuditLogPath(folders)}`,
     '--audit-log-maxsize=4096', // In MB. With rotation at the default of 100, a case's earlier requests would be lost.
   ]);
 
-const buildKubeconfigFlags = (folders: Folders, user: User): readonly string[] =>
+const buildKubeconfigFlags = (folders: StackFolders, user: StackUser): readonly string[] =>
   ['kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig'].map(
-    (flag) => `--${flag}=${kubeconfigOf(folders, user)}`,
+    (flag) => `--${flag}=${getStackKubeconfigPath(folders, user)}`,
   );
 
-export const startControllers = (processes: Processes, folders: Folders): void => {
+export const startControllerManagerAndScheduler = (processes: ProcessSupervisor, folders: StackFolders): void => {
   processes.start('kube-controller-manager', join(BIN, 'kube-controller-manager'), [
     ...buildKubeconfigFlags(folders, 'controller-manager'),
     '--leader-elect=false',
@@ -75,11 +75,11 @@ export const startControllers = (processes: Processes, folders: Folders): void =
   ]);
 };
 
-export const startKwok = (processes: Processes, folders: Folders): void => {
-  const nodeStages = fs.readdirSync(manifests('kwok')).map((name) => join(manifests('kwok'), name));
+export const startKwok = (processes: ProcessSupervisor, folders: StackFolders): void => {
+  const nodeStages = fs.readdirSync(getManifestsFolder('kwok')).map((name) => join(getManifestsFolder('kwok'), name));
   processes.start('kwok', join(BIN, 'kwok'), [
-    ...[...nodeStages, join(HERE, 'kwok-stages.yaml')].map((stages) => `--config=${stages}`),
-    `--kubeconfig=${kubeconfigOf(folders, 'kwok')}`,
+    ...[...nodeStages, join(STACK_SOURCE_FOLDER, 'kwok-stages.yaml')].map((stages) => `--config=${stages}`),
+    `--kubeconfig=${getStackKubeconfigPath(folders, 'kwok')}`,
     '--manage-all-nodes=true',
     `--cidr=${POD_NETWORK}`,
     '--node-ip=10.244.255.254',
@@ -87,10 +87,10 @@ export const startKwok = (processes: Processes, folders: Folders): void => {
   ]);
 };
 
-export const startFarm = (processes: Processes, folders: Folders, seed: string): void =>
+export const startPodFarm = (processes: ProcessSupervisor, folders: StackFolders, seed: string): void =>
   processes.start('farm', process.execPath, [
-    join(HERE, 'farm.ts'),
-    `--kubeconfig=${kubeconfigOf(folders, 'farm')}`,
+    join(STACK_SOURCE_FOLDER, 'farm.ts'),
+    `--kubeconfig=${getStackKubeconfigPath(folders, 'farm')}`,
     `--seed=${seed}`,
     `--port=${PORT.farm}`,
     `--grpc-port=${PORT.farmGrpc}`,
@@ -103,7 +103,7 @@ export const startFarm = (processes: Processes, folders: Folders, seed: string):
  * Makes each pod a separate scrape target, as in a cluster. The pod farm lists the targets, because Debian builds
  * Prometheus without Kubernetes discovery.
  */
-const buildPrometheusConfig = (folders: Folders): object => ({
+const buildPrometheusConfig = (folders: StackFolders): object => ({
   global: { scrape_interval: SCRAPE_INTERVAL, scrape_timeout: SCRAPE_INTERVAL },
   scrape_configs: [
     {
@@ -112,13 +112,13 @@ const buildPrometheusConfig = (folders: Folders): object => ({
       http_sd_configs: [{ url: `http://127.0.0.1:${PORT.farmMetrics}/targets`, refresh_interval: '1s' }],
     },
     { job_name: 'traefik', static_configs: [{ targets: [`127.0.0.1:${PORT.traefik}`] }] },
-    ...meshJobs(folders),
+    ...buildMeshScrapeJobs(folders),
   ],
 });
 
-export const startPrometheus = (processes: Processes, folders: Folders): void => {
+export const startPrometheus = (processes: ProcessSupervisor, folders: StackFolders): void => {
   const { run, data } = folders;
-  makeTargetsFolder(folders);
+  createTargetsFolder(folders);
   fs.writeFileSync(join(run, 'prometheus.yml'), JSON.stringify(buildPrometheusConfig(folders)));
   processes.start('prometheus', 'prometheus', [
     `--config.file=${join(run, 'prometheus.yml')}`,
@@ -128,7 +128,7 @@ export const startPrometheus = (processes: Processes, folders: Folders): void =>
   ]);
 };
 
-export const startTraefik = (processes: Processes, folders: Folders): void =>
+export const startTraefik = (processes: ProcessSupervisor, folders: StackFolders): void =>
   processes.start(
     'traefik',
     join(BIN, 'traefik'),
@@ -155,5 +155,5 @@ export const startTraefik = (processes: Processes, folders: Folders): void =>
       '--global.sendanonymoususage=false',
       '--global.checknewversion=false',
     ],
-    { KUBECONFIG: kubeconfigOf(folders, 'traefik') },
+    { KUBECONFIG: getStackKubeconfigPath(folders, 'traefik') },
   );

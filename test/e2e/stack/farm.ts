@@ -8,12 +8,12 @@
 //      [--port 8080] [--grpc-port 8081] [--tls-port 8443] [--metrics-port 9102]
 
 import { parseArgs } from 'node:util';
-import { createEndpoints } from './farm/endpoints.ts';
-import { createMetricsServer } from './farm/exposition.ts';
-import { createGrpcServer } from './farm/grpc.ts';
-import { createHttpServer, createTlsServer } from './farm/http.ts';
-import { createPods } from './farm/pods.ts';
-import { followForever } from './farm/watch.ts';
+import { createReadyEndpointCache } from './farm/endpoints.ts';
+import { createFarmMetricsServer } from './farm/exposition.ts';
+import { createFarmGrpcServer } from './farm/grpc.ts';
+import { createFarmHttpServer, createFarmTlsServer } from './farm/http.ts';
+import { createFarmPods } from './farm/pods.ts';
+import { listAndWatchForever } from './farm/watch.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -27,14 +27,14 @@ const { values: options } = parseArgs({
   },
 });
 
-const endpoints = createEndpoints();
-const pods = createPods(options.seed, endpoints.isListed);
-const httpServer = createHttpServer(pods);
+const endpoints = createReadyEndpointCache();
+const pods = createFarmPods(options.seed, endpoints.isListed);
+const httpServer = createFarmHttpServer(pods);
 httpServer.listen(Number(options.port), '0.0.0.0', 4096);
-createTlsServer(httpServer, options.certificates).listen(Number(options['tls-port']), '0.0.0.0', 4096);
-createGrpcServer(pods).listen(Number(options['grpc-port']), '0.0.0.0', 4096);
-createMetricsServer(pods, Number(options['metrics-port'])).listen(Number(options['metrics-port']), '0.0.0.0');
+createFarmTlsServer(httpServer, options.certificates).listen(Number(options['tls-port']), '0.0.0.0', 4096);
+createFarmGrpcServer(pods).listen(Number(options['grpc-port']), '0.0.0.0', 4096);
+createFarmMetricsServer(pods, Number(options['metrics-port'])).listen(Number(options['metrics-port']), '0.0.0.0');
 await Promise.all([
-  followForever(options.kubeconfig, '/api/v1/pods', pods),
-  followForever(options.kubeconfig, '/apis/discovery.k8s.io/v1/endpointslices', endpoints),
+  listAndWatchForever(options.kubeconfig, '/api/v1/pods', pods),
+  listAndWatchForever(options.kubeconfig, '/apis/discovery.k8s.io/v1/endpointslices', endpoints),
 ]);

@@ -1,11 +1,11 @@
-export interface Latencies {
+export interface LatencySketch {
   add(ms: number): void;
   /** Returns the quantile in ms, or 0 if no latency was recorded. */
   quantile(q: number): number;
 }
 
 /** Creates a constant-size latency sketch. Its buckets are 5% apart, so a quantile is accurate to 5%. */
-export const createLatencies = (): Latencies => {
+export const createLatencySketch = (): LatencySketch => {
   const counts = new Map<number, number>();
   let total = 0;
   return {

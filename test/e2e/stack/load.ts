@@ -8,14 +8,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { randomOf } from './random.ts';
-import { createSchedule } from './schedule.ts';
-import { createGrpcSender, createHttpSender, type Sender } from './senders.ts';
+import { createWordSeededRandom } from './random.ts';
+import { createRequestSchedule } from './schedule.ts';
+import { createGrpcSender, createHttpSender, type RequestSender } from './senders.ts';
 import { GATEWAY_URL } from './settings.ts';
-import { type Answer, createTally, type LoadReport, type Tally } from './tally.ts';
+import { createResponseCounter, type LoadReport, type ResponseCounter, type TimedResponse } from './tally.ts';
 
-export interface LoadOptions {
-  readonly sender: Sender;
+export interface OpenLoopLoadOptions {
+  readonly sender: RequestSender;
   readonly rps: number;
   /** The duration of the load, unless it is stopped earlier. */
   readonly seconds: number;
@@ -23,10 +23,10 @@ export interface LoadOptions {
   readonly seed: string;
   readonly inFlight?: number;
   /** Called for each response and each connection error. */
-  readonly onAnswer?: (response: Answer) => void;
+  readonly onAnswer?: (response: TimedResponse) => void;
 }
 
-export interface Load {
+export interface OpenLoopLoad {
   readonly report: Promise<LoadReport>;
   stop(): void;
 }
@@ -39,7 +39,12 @@ interface Progress {
   stopped: boolean;
 }
 
-const sendAndRecordRequest = (sender: Sender, tally: Tally, progress: Progress, maxInFlight: number): void => {
+const sendAndRecordRequest = (
+  sender: RequestSender,
+  tally: ResponseCounter,
+  progress: Progress,
+  maxInFlight: number,
+): void => {
   if (progress.open >= maxInFlight) {
     progress.notSent += 1;
     return;
@@ -56,16 +61,16 @@ const sendAndRecordRequest = (sender: Sender, tally: Tally, progress: Progress, 
     });
 };
 
-export const startLoad = (options: LoadOptions): Load => {
+export const startOpenLoopLoad = (options: OpenLoopLoadOptions): OpenLoopLoad => {
   const { sender, rps, seconds, inFlight = 2000, onAnswer = () => {} } = options;
-  const tally = createTally(onAnswer);
+  const tally = createResponseCounter(onAnswer);
   const planned = Math.round(rps * seconds);
   const progress: Progress = { sent: 0, notSent: 0, open: 0, maxLateMs: 0, stopped: false };
   const countScheduled = (): number => progress.sent + progress.notSent;
 
   const runSchedule = async (): Promise<LoadReport> => {
     const startedAt = performance.now();
-    const takeNextDue = createSchedule(rps, randomOf('load', options.seed), startedAt);
+    const takeNextDue = createRequestSchedule(rps, createWordSeededRandom('load', options.seed), startedAt);
     while (!progress.stopped && countScheduled() < planned) {
       const now = performance.now();
       for (let lateMs = takeNextDue(now); lateMs !== null && countScheduled() < planned; lateMs = takeNextDue(now)) {
@@ -101,7 +106,12 @@ const runLoadCommand = async (): Promise<void> => {
   });
   const target = { url: values.url, host: values.host, method: values.method };
   const sender = values.grpc ? createGrpcSender(target) : createHttpSender(target);
-  const load = startLoad({ sender, rps: Number(values.rps), seconds: Number(values.seconds), seed: values.seed });
+  const load = startOpenLoopLoad({
+    sender,
+    rps: Number(values.rps),
+    seconds: Number(values.seconds),
+    seed: values.seed,
+  });
   process.once('SIGINT', load.stop);
   process.once('SIGTERM', load.stop);
   console.log(JSON.stringify(await load.report, null, 2));

@@ -5,8 +5,8 @@
 
 import { startContour } from './meshes/contour.ts';
 import { startIstio } from './meshes/istio.ts';
-import { enterNamespace } from './namespace.ts';
-import { runInStack, type Stack } from './stack.ts';
+import { enterLinuxNamespace } from './namespace.ts';
+import { runCommandInStack, type Stack } from './stack.ts';
 
 const startMeshes = async (stack: Stack): Promise<Readonly<Record<string, string>>> => {
   const [istio, contour] = await Promise.all([startIstio(stack), startContour(stack)]);
@@ -19,4 +19,4 @@ const startMeshes = async (stack: Stack): Promise<Readonly<Record<string, string
   };
 };
 
-if (enterNamespace(import.meta.filename)) await runInStack(startMeshes);
+if (enterLinuxNamespace(import.meta.filename)) await runCommandInStack(startMeshes);

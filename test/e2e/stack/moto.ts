@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { superviseIn } from './processes.ts';
+import { createProcessSupervisor } from './processes.ts';
 import { BIN } from './settings.ts';
 
 export const MOTO_VERSION = '5.2.5';
@@ -10,7 +10,7 @@ export const MOTO_VERSION = '5.2.5';
 const VENV_FOLDER = join(BIN, `moto-${MOTO_VERSION}`);
 const PYTHON = join(VENV_FOLDER, 'bin/python');
 
-export interface Moto {
+export interface MotoServer {
   readonly url: string;
   /** The path of a Python interpreter that has botocore. */
   readonly python: string;
@@ -31,10 +31,10 @@ export const installMoto = (): void => {
 };
 
 /** Starts moto, a mock of the AWS APIs, on a free port of 127.0.0.1. */
-export const startMoto = async (): Promise<Moto> => {
+export const startMoto = async (): Promise<MotoServer> => {
   installMoto();
   const logs = fs.mkdtempSync(join(tmpdir(), 'canary-moto-'));
-  const processes = superviseIn(logs);
+  const processes = createProcessSupervisor(logs);
   const stop = async (): Promise<void> => {
     await processes.stop();
     fs.rmSync(logs, { recursive: true });

@@ -1,7 +1,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { POD_NETWORK } from './settings.ts';
 
-export const INSIDE = 'CANARY_E2E_NAMESPACE';
+export const IN_NAMESPACE_ENV = 'CANARY_E2E_NAMESPACE';
 
 /**
  * Gives the stack a loopback-only network, private mounts, and processes that end with the first one. This needs root,
@@ -24,7 +24,7 @@ const selectUnshareFlags = (): readonly string[] => {
 };
 
 /** True if `enterLinuxNamespace` started this process. */
-export const isInside = (): boolean => process.env[INSIDE] === '1';
+export const isInLinuxNamespace = (): boolean => process.env[IN_NAMESPACE_ENV] === '1';
 
 /** Mounts a private /dev/shm, brings loopback up, and makes every pod IP a local address. */
 const setUpNetworkAndShm = (): void => {
@@ -37,15 +37,15 @@ const setUpNetworkAndShm = (): void => {
  * Returns true inside the Linux namespaces. Outside, it restarts this script inside them, forwards its exit code, and
  * returns false. A run's traffic is thus isolated from the rest of the machine and from other runs.
  */
-export const enterNamespace = (script: string): boolean => {
-  if (isInside()) {
+export const enterLinuxNamespace = (script: string): boolean => {
+  if (isInLinuxNamespace()) {
     setUpNetworkAndShm();
     return true;
   }
   const command = [process.execPath, ...process.execArgv, script, ...process.argv.slice(2)];
   const child = spawn('unshare', [...selectUnshareFlags(), ...command], {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
-    env: { ...process.env, [INSIDE]: '1' },
+    env: { ...process.env, [IN_NAMESPACE_ENV]: '1' },
   });
   // `unshare` ignores these signals, and PID 1 of a namespace does not receive them. Closing the IPC channel notifies
   // the child instead.
@@ -58,7 +58,7 @@ export const enterNamespace = (script: string): boolean => {
 };
 
 /** Inside the Linux namespaces, calls back when the outer process is interrupted or exits. */
-export const whenAbandoned = (callback: () => void): void => {
+export const onParentDisconnect = (callback: () => void): void => {
   process.once('disconnect', callback);
   process.channel?.unref(); // The IPC channel must not keep a finished run alive.
 };

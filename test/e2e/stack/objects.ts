@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Folders, NODES, PORT } from './settings.ts';
+import { NODES, PORT, type StackFolders } from './settings.ts';
 
 const buildNodeObjects = (): readonly object[] =>
   NODES.map((name) => ({
@@ -65,7 +65,7 @@ const buildPrometheusObjects = (): readonly object[] => {
 };
 
 /** Builds the objects that every stack has before its first case. */
-export const stackObjects = (): readonly object[] => [
+export const buildInitialStackObjects = (): readonly object[] => [
   ...buildNodeObjects(),
   ...buildTraefikGatewayObjects(),
   ...buildPrometheusObjects(),
@@ -75,7 +75,7 @@ export const stackObjects = (): readonly object[] => [
  * Without a default certificate, Traefik generates an RSA key on every route or pod change (3.7.10,
  * pkg/tls/tlsmanager.go). On a busy machine, it then falls tens of seconds behind. Any certificate will do.
  */
-export const defaultCertificate = ({ run }: Folders): readonly object[] => {
+export const buildDefaultCertificateObjects = ({ run }: StackFolders): readonly object[] => {
   const metadata = { name: 'default', namespace: 'default' };
   const [crt, key] = ['crt', 'key'].map((extension) =>
     readFileSync(join(run, `certs/apiserver.${extension}`), 'base64'),

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export interface Processes {
+export interface ProcessSupervisor {
   start(name: string, command: string, args: readonly string[], env?: Readonly<Record<string, string>>): void;
   /**
    * Polls until `check` returns true. Throws after the timeout, or with the log tail of any process that has exited.
@@ -94,7 +94,7 @@ const spawnWithLogFile = (
 };
 
 /** Creates the supervisor for one stack's processes. Their output goes to the `logs` folder. */
-export const superviseIn = (logs: string): Processes => {
+export const createProcessSupervisor = (logs: string): ProcessSupervisor => {
   const processes: SupervisedProcess[] = [];
   const readLogTail = (name: string): string =>
     fs
@@ -103,7 +103,7 @@ export const superviseIn = (logs: string): Processes => {
       .split('\n')
       .slice(-15)
       .join('\n');
-  const until: Processes['until'] = async (description, check, timeoutMs = 30_000) => {
+  const until: ProcessSupervisor['until'] = async (description, check, timeoutMs = 30_000) => {
     const deadline = Date.now() + timeoutMs;
     let lastError = '';
     while (Date.now() < deadline) {

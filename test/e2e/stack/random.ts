@@ -2,7 +2,7 @@
  * Creates a generator of numbers in [0, 1), seeded by these words. The same words give the same sequence on every
  * machine.
  */
-export const randomOf = (...words: readonly (string | number)[]): (() => number) => {
+export const createWordSeededRandom = (...words: readonly (string | number)[]): (() => number) => {
   let state = 2_166_136_261;
   for (const character of words.join('\n')) state = Math.imul(state ^ (character.codePointAt(0) ?? 0), 16_777_619);
   return () => {

@@ -1,15 +1,22 @@
 import { join } from 'node:path';
-import type { Processes } from './processes.ts';
-import { BIN, type Folders, kubeconfigOf, manifests, PORT, PROMETHEUS_URL } from './settings.ts';
+import type { ProcessSupervisor } from './processes.ts';
+import {
+  BIN,
+  getManifestsFolder,
+  getStackKubeconfigPath,
+  PORT,
+  PROMETHEUS_URL,
+  type StackFolders,
+} from './settings.ts';
 import type { Stack } from './stack.ts';
 
 /** The CRD folders that Flagger and Argo Rollouts need, for `startStack`. */
 export const RIVAL_DEFINITIONS = ['flagger', 'argo'] as const;
 
 /** Flagger polls for Canary objects every 2 s. Each Canary's analysis has its own interval, of at least 10 s. */
-const startFlagger = (processes: Processes, folders: Folders): void =>
+const startFlagger = (processes: ProcessSupervisor, folders: StackFolders): void =>
   processes.start('flagger', join(BIN, 'flagger'), [
-    `-kubeconfig=${kubeconfigOf(folders, 'flagger')}`,
+    `-kubeconfig=${getStackKubeconfigPath(folders, 'flagger')}`,
     '-mesh-provider=gatewayapi:v1',
     `-metrics-server=${PROMETHEUS_URL}`,
     `-port=${PORT.flagger}`,
@@ -18,12 +25,12 @@ const startFlagger = (processes: Processes, folders: Folders): void =>
   ]);
 
 /** Argo Rollouts defaults to Traefik 2's API group, so the current one is set explicitly. */
-const startArgoRollouts = (processes: Processes, folders: Folders): void =>
+const startArgoRollouts = (processes: ProcessSupervisor, folders: StackFolders): void =>
   processes.start(
     'argo-rollouts',
     join(BIN, 'rollouts-controller'),
     [
-      `--kubeconfig=${kubeconfigOf(folders, 'argo')}`,
+      `--kubeconfig=${getStackKubeconfigPath(folders, 'argo')}`,
       '--leader-elect=false',
       '--traefik-api-group=traefik.io',
       '--traefik-api-version=traefik.io/v1alpha1',
@@ -40,20 +47,20 @@ const isEndpointOk = async (port: number, path: string): Promise<boolean> =>
 export type Rival = 'flagger' | 'argo-rollouts';
 
 /** Starts Flagger or Argo Rollouts unless it is already running. Resolves when it is healthy. */
-export const startRival = async ({ processes, folders }: Stack, name: Rival): Promise<void> => {
+export const startRivalController = async ({ processes, folders }: Stack, name: Rival): Promise<void> => {
   const [start, port] = name === 'flagger' ? [startFlagger, PORT.flagger] : [startArgoRollouts, PORT.argoHealth];
   if (!(name in processes.memory())) start(processes, folders);
   await processes.until(`${name} healthy`, () => isEndpointOk(port, '/healthz'), 60_000);
 };
 
 /** Installs the CRDs of Flagger and Argo Rollouts, and starts both controllers. It is safe to call repeatedly. */
-export const startRivals = async (stack: Stack): Promise<void> => {
+export const startFlaggerAndArgoRollouts = async (stack: Stack): Promise<void> => {
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'argo-rollouts' } };
-  const definitions = RIVAL_DEFINITIONS.flatMap((name) => ['-f', manifests(name)]);
+  const definitions = RIVAL_DEFINITIONS.flatMap((name) => ['-f', getManifestsFolder(name)]);
   await stack.kubectl(
     ['apply', '--server-side', '--force-conflicts', ...definitions, '-f', '-'],
     JSON.stringify(namespace),
   );
   await stack.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
-  await Promise.all([startRival(stack, 'flagger'), startRival(stack, 'argo-rollouts')]);
+  await Promise.all([startRivalController(stack, 'flagger'), startRivalController(stack, 'argo-rollouts')]);
 };

@@ -8,7 +8,7 @@ const MAX_CATCH_UP_MS = 200;
  * Requests that fell due during a long stall are dropped, because sending thousands at once would stall the generator
  * again, for longer each time.
  */
-export const createSchedule = (
+export const createRequestSchedule = (
   rps: number,
   random: () => number,
   startedAt: number,

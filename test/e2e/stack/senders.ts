@@ -3,7 +3,7 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
 
-export interface Reply {
+export interface SenderResponse {
   readonly version: string;
   readonly code: number;
   /** The name of the pod that responded. It is set only for HTTP. */
@@ -11,12 +11,12 @@ export interface Reply {
 }
 
 /** Sends single requests. `send` rejects if no complete response arrives. */
-export interface Sender {
-  send(): Promise<Reply>;
+export interface RequestSender {
+  send(): Promise<SenderResponse>;
   close(): void;
 }
 
-export interface Where {
+export interface SenderOptions {
   readonly url: string;
   readonly host: string;
   /** A proxy retries a GET when a connection breaks, but never a POST. */
@@ -43,7 +43,7 @@ const buildTlsOptions = (
   secureContext: createSecureContext({ maxVersion: 'TLSv1.2' }),
 });
 
-export const createHttpSender = (target: Where): Sender => {
+export const createHttpSender = (target: SenderOptions): RequestSender => {
   const isTls = target.url.startsWith('https:');
   const { Agent, request: start } = isTls ? https : http;
   const keepAlive = target.isFresh !== true;
@@ -56,7 +56,7 @@ export const createHttpSender = (target: Where): Sender => {
     ...(isTls && buildTlsOptions(target.host)),
     timeout: target.timeoutMs ?? 10_000,
   };
-  const send = (): Promise<Reply> =>
+  const send = (): Promise<SenderResponse> =>
     new Promise((resolve, reject) => {
       const request = start(target.url, options, (response) => {
         response.resume();
@@ -80,7 +80,7 @@ const sendGrpcCall = (
   session: http2.ClientHttp2Session,
   headers: http2.OutgoingHttpHeaders,
   timeoutMs: number,
-): Promise<Reply> =>
+): Promise<SenderResponse> =>
   new Promise((resolve, reject) => {
     const stream = session.request(headers);
     let version = 'none';
@@ -106,7 +106,7 @@ const sendGrpcCall = (
  * Creates a sender of gRPC calls over HTTP/2 with prior knowledge. Like a real gRPC client, it uses a few long-lived
  * connections.
  */
-export const createGrpcSender = (target: Where): Sender => {
+export const createGrpcSender = (target: SenderOptions): RequestSender => {
   const sessions: (http2.ClientHttp2Session | undefined)[] = Array.from({ length: target.connections ?? 4 });
   let sessionIndex = 0;
   const getNextSession = (): http2.ClientHttp2Session => {

@@ -49,13 +49,13 @@ export const NODES = ['node-1', 'node-2'] as const;
 export const SCRAPE_INTERVAL = '1s';
 
 export const BIN = process.env['CANARY_STACK_BIN'] ?? join(homedir(), '.cache/canary-rollout-stack/bin');
-export const HERE = import.meta.dirname;
+export const STACK_SOURCE_FOLDER = import.meta.dirname;
 export const GATEWAY_URL = `http://127.0.0.1:${PORT.gateway}`;
 export const PROMETHEUS_URL = `http://127.0.0.1:${PORT.prometheus}`;
 export const API_URL = `https://127.0.0.1:${PORT.api}`;
 
 /** The API server's clients, under the names that they have in the audit log. */
-export const USERS = [
+export const STACK_USERS = [
   'harness',
   'farm',
   'kwok',
@@ -67,16 +67,17 @@ export const USERS = [
   'flagger',
   'argo',
 ] as const;
-export type User = (typeof USERS)[number];
+export type StackUser = (typeof STACK_USERS)[number];
 
 /** The folders in which one stack keeps its files. */
-export interface Folders {
+export interface StackFolders {
   /** The folder for logs, keys and kubeconfigs. */
   readonly run: string;
   /** The data folder is on tmpfs, so that etcd and Prometheus do not wait for fsync. */
   readonly data: string;
 }
 
-export const kubeconfigOf = (folders: Folders, user: User): string => join(folders.run, `kubeconfig-${user}`);
-export const auditLogOf = (folders: Folders): string => join(folders.data, 'audit.log');
-export const manifests = (name: string): string => join(BIN, 'manifests', name);
+export const getStackKubeconfigPath = (folders: StackFolders, user: StackUser): string =>
+  join(folders.run, `kubeconfig-${user}`);
+export const getAuditLogPath = (folders: StackFolders): string => join(folders.data, 'audit.log');
+export const getManifestsFolder = (name: string): string => join(BIN, 'manifests', name);

@@ -11,37 +11,37 @@ import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import {
   startApiserver,
-  startControllers,
+  startControllerManagerAndScheduler,
   startEtcd,
-  startFarm,
   startKwok,
+  startPodFarm,
   startPrometheus,
   startTraefik,
 } from './components.ts';
-import { certificateOf, type Tokens, writeIdentities, writeKubeconfigs } from './identity.ts';
-import { enterNamespace, whenAbandoned } from './namespace.ts';
-import { defaultCertificate, stackObjects } from './objects.ts';
-import { type Processes, superviseIn } from './processes.ts';
+import { readApiServerCertificate, type TokensByUser, writeKeysAndTokens, writeKubeconfigs } from './identity.ts';
+import { enterLinuxNamespace, onParentDisconnect } from './namespace.ts';
+import { buildDefaultCertificateObjects, buildInitialStackObjects } from './objects.ts';
+import { createProcessSupervisor, type ProcessSupervisor } from './processes.ts';
 import {
-  auditLogOf,
   BIN,
-  type Folders,
   GATEWAY_URL,
-  kubeconfigOf,
-  manifests,
+  getAuditLogPath,
+  getManifestsFolder,
+  getStackKubeconfigPath,
   PORT,
   PROMETHEUS_URL,
+  type StackFolders,
 } from './settings.ts';
 
 export interface Stack {
-  readonly folders: Folders;
+  readonly folders: StackFolders;
   readonly kubeconfig: string;
   readonly auditLog: string;
   /** The API server's certificate, in PEM format. */
   readonly certificate: string;
   /** The token of the `harness` user, which is a cluster admin. */
   readonly token: string;
-  readonly processes: Processes;
+  readonly processes: ProcessSupervisor;
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Stops all processes, and removes the log folder unless `keepLogs` is set. */
   stop(options: { readonly keepLogs: boolean }): Promise<void>;
@@ -74,42 +74,46 @@ const createKubectlRunner =
     return (await running).stdout.trim();
   };
 
-const createStackFolders = (): Folders => {
+const createStackFolders = (): StackFolders => {
   const run = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-e2e-'));
   const data = fs.mkdtempSync(join(fs.existsSync('/dev/shm') ? '/dev/shm' : run, 'canary-rollout-data-'));
   for (const path of [join(run, 'logs'), join(data, 'etcd')]) fs.mkdirSync(path, { mode: 0o700 });
   return { run, data };
 };
 
-const startControlPlane = async (processes: Processes, folders: Folders): Promise<Tokens> => {
-  const tokens = writeIdentities(folders);
+const startControlPlane = async (processes: ProcessSupervisor, folders: StackFolders): Promise<TokensByUser> => {
+  const tokens = writeKeysAndTokens(folders);
   startEtcd(processes, folders);
   await processes.until('etcd healthy', () => isEndpointOk(PORT.etcd, '/health'));
   startApiserver(processes, folders);
   await processes.until('apiserver ready', isApiServerReady, 60_000);
   writeKubeconfigs(folders, tokens);
-  startControllers(processes, folders);
+  startControllerManagerAndScheduler(processes, folders);
   startKwok(processes, folders);
   return tokens;
 };
 
 const startDataPlane = async (
-  processes: Processes,
-  folders: Folders,
+  processes: ProcessSupervisor,
+  folders: StackFolders,
   seed: string,
   kubectl: Stack['kubectl'],
   extraCrdFolders: readonly string[],
 ): Promise<void> => {
-  startFarm(processes, folders, seed);
+  startPodFarm(processes, folders, seed);
   startPrometheus(processes, folders);
   // The CRDs are installed before Traefik starts, because it watches only the kinds that exist then.
   const definitions = ['gatewayapi', 'gatewayapi-l4', 'traefik', ...extraCrdFolders].flatMap((name) => [
     '-f',
-    manifests(name),
+    getManifestsFolder(name),
   ]);
   await kubectl(['apply', '--server-side', ...definitions]);
   await kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=30s']);
-  const list = { apiVersion: 'v1', kind: 'List', items: [...stackObjects(), ...defaultCertificate(folders)] };
+  const list = {
+    apiVersion: 'v1',
+    kind: 'List',
+    items: [...buildInitialStackObjects(), ...buildDefaultCertificateObjects(folders)],
+  };
   await kubectl(['apply', '--server-side', '--field-manager=stack', '-f', '-'], JSON.stringify(list));
   startTraefik(processes, folders);
   await kubectl(['wait', '--for=condition=Ready', 'node', '--all', '--timeout=60s']);
@@ -131,15 +135,15 @@ export interface StackOptions {
 export const startStack = async (seed: string, { definitions = [] }: StackOptions = {}): Promise<Stack> => {
   if (!fs.existsSync(join(BIN, 'traefik'))) throw new Error('build the components first: test/e2e/stack/build.sh');
   const folders = createStackFolders();
-  const processes = superviseIn(join(folders.run, 'logs'));
-  const kubeconfig = kubeconfigOf(folders, 'harness');
+  const processes = createProcessSupervisor(join(folders.run, 'logs'));
+  const kubeconfig = getStackKubeconfigPath(folders, 'harness');
   const kubectl = createKubectlRunner(kubeconfig);
   const stop: Stack['stop'] = async ({ keepLogs }) => {
     await processes.stop();
     fs.rmSync(folders.data, { recursive: true, force: true });
     if (!keepLogs) fs.rmSync(folders.run, { recursive: true, force: true });
   };
-  whenAbandoned(() => {
+  onParentDisconnect(() => {
     console.error('interrupted');
     fs.rmSync(folders.run, { recursive: true, force: true });
     process.exit(130); // This is the namespace's PID 1, so all other processes and the mounts end with it.
@@ -148,8 +152,8 @@ export const startStack = async (seed: string, { definitions = [] }: StackOption
     const tokens = await startControlPlane(processes, folders);
     await startDataPlane(processes, folders, seed, kubectl, definitions);
     const token = tokens.get('harness') ?? '';
-    const certificate = certificateOf(folders);
-    return { folders, kubeconfig, auditLog: auditLogOf(folders), certificate, token, processes, kubectl, stop };
+    const certificate = readApiServerCertificate(folders);
+    return { folders, kubeconfig, auditLog: getAuditLogPath(folders), certificate, token, processes, kubectl, stop };
   } catch (error) {
     await stop({ keepLogs: true });
     throw new Error(`the stack did not start; its logs are in ${folders.run}`, { cause: error });
@@ -157,7 +161,7 @@ export const startStack = async (seed: string, { definitions = [] }: StackOption
 };
 
 /** Builds the environment variables that a process needs to use this stack. */
-export const environmentOf = (stack: Stack): Readonly<Record<string, string>> => ({
+export const buildStackEnvironment = (stack: Stack): Readonly<Record<string, string>> => ({
   KUBECONFIG: stack.kubeconfig,
   PATH: `${BIN}:${process.env['PATH']}`,
   GATEWAY_URL,
@@ -169,7 +173,7 @@ export const environmentOf = (stack: Stack): Readonly<Record<string, string>> =>
 type StartExtraComponents = (stack: Stack) => Promise<Readonly<Record<string, string>>>;
 
 /** Starts a stack, runs the command from the command line or a shell in it, and then stops the stack. */
-export const runInStack = async (startExtras: StartExtraComponents = async () => ({})): Promise<void> => {
+export const runCommandInStack = async (startExtras: StartExtraComponents = async () => ({})): Promise<void> => {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: { seed: { type: 'string', default: '1' } },
@@ -179,7 +183,7 @@ export const runInStack = async (startExtras: StartExtraComponents = async () =>
   const extraEnv = await startExtras(stack);
   console.error(`up in ${((Date.now() - startedAt) / 1000).toFixed(1)} s; logs in ${stack.folders.run}/logs`);
   const [command = process.env['SHELL'] ?? 'sh', ...args] = positionals;
-  const env = { ...process.env, ...environmentOf(stack), ...extraEnv };
+  const env = { ...process.env, ...buildStackEnvironment(stack), ...extraEnv };
   const child = spawn(command, args, { stdio: 'inherit', env });
   process.exitCode = await new Promise<number>((resolve) => {
     child.on('error', () => resolve(127)).on('exit', (code) => resolve(code ?? 1));
@@ -187,4 +191,4 @@ export const runInStack = async (startExtras: StartExtraComponents = async () =>
   await stack.stop({ keepLogs: false });
 };
 
-if (import.meta.main && enterNamespace(import.meta.filename)) await runInStack();
+if (import.meta.main && enterLinuxNamespace(import.meta.filename)) await runCommandInStack();

@@ -1,10 +1,10 @@
-import { createLatencies, type Latencies } from './latencies.ts';
+import { createLatencySketch, type LatencySketch } from './latencies.ts';
 
 /**
  * A response, with times from `performance.now()`. `code` is the HTTP status, or 0 for a connection error. For gRPC, it
  * is 200 for OK and 500 otherwise.
  */
-export interface Answer {
+export interface TimedResponse {
   readonly version: string;
   readonly code: number;
   readonly sentAt: number;
@@ -36,11 +36,11 @@ export interface LoadReport {
   readonly versions: Readonly<Record<string, VersionReport>>;
   readonly statuses: Readonly<Record<string, number>>;
   /** The first few failed requests, as examples. */
-  readonly failures: readonly Answer[];
+  readonly failures: readonly TimedResponse[];
 }
 
-export interface Tally {
-  answered(response: Answer): void;
+export interface ResponseCounter {
+  answered(response: TimedResponse): void;
   failed(error: NodeJS.ErrnoException, sentAt: number): void;
   report(schedule: Pick<LoadReport, 'sent' | 'notSent' | 'maxLateMs' | 'seconds'>): LoadReport;
 }
@@ -48,10 +48,10 @@ export interface Tally {
 interface VersionCounts {
   total: number;
   non2xx: number;
-  readonly latencies: Latencies;
+  readonly latencies: LatencySketch;
 }
 
-const addResponse = (entry: VersionCounts, { code, sentAt, endedAt }: Answer): void => {
+const addResponse = (entry: VersionCounts, { code, sentAt, endedAt }: TimedResponse): void => {
   entry.total += 1;
   if (code < 200 || code > 299) entry.non2xx += 1;
   entry.latencies.add(endedAt - sentAt);
@@ -67,19 +67,19 @@ const toVersionReport = ({ total, non2xx, latencies }: VersionCounts): VersionRe
 const sumCounts = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
 
 /** Creates the counter of responses and connection errors that builds a load report. */
-export const createTally = (onAnswer: (response: Answer) => void): Tally => {
-  const allLatencies = createLatencies();
+export const createResponseCounter = (onAnswer: (response: TimedResponse) => void): ResponseCounter => {
+  const allLatencies = createLatencySketch();
   const versions = new Map<string, VersionCounts>();
   const statuses: Record<string, number> = {};
   const errorCodes: Record<string, number> = {};
-  const failures: Answer[] = [];
-  const sampleIfFailed = (response: Answer): void => {
+  const failures: TimedResponse[] = [];
+  const sampleIfFailed = (response: TimedResponse): void => {
     const isSuccess = response.code >= 200 && response.code <= 299;
     if (!isSuccess && failures.length < MAX_FAILURE_SAMPLES) failures.push(response);
   };
   return {
     answered: (response) => {
-      const entry = versions.get(response.version) ?? { total: 0, non2xx: 0, latencies: createLatencies() };
+      const entry = versions.get(response.version) ?? { total: 0, non2xx: 0, latencies: createLatencySketch() };
       versions.set(response.version, entry);
       addResponse(entry, response);
       allLatencies.add(response.endedAt - response.sentAt);

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActionRun } from '../harness/action.ts';
-import { claimRestored, claimStatus, openCase, runAction } from '../harness/case.ts';
-import { haveIncident } from '../harness/incident.ts';
-import { listAt, numberAt } from '../harness/json.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
+import { expectClusterRestored, expectRunStatus, openCase, runActionOnStack } from '../harness/case.ts';
+import { simulateIncident } from '../harness/incident.ts';
+import { getArrayAtPath, getNumberAtPath } from '../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
-import { presetMetrics } from './presets.ts';
+import { buildPresetMetricsInput } from './presets.ts';
 
 const NAMESPACE = 'after-incident';
 /** Stable's error rate is so low that chance cannot roll back the good release. */
@@ -21,58 +21,61 @@ const MAX_FAILED_REQUESTS = 25;
 const countCanarySeries = async (): Promise<number> => {
   const query = `traefik_service_requests_total{service=~".*${NAMESPACE}-checkout-canary.*"}`;
   const response = await fetch(`${PROMETHEUS_URL}/api/v1/query?query=${encodeURIComponent(query)}`);
-  return listAt(await response.json(), 'data', 'result').length;
+  return getArrayAtPath(await response.json(), 'data', 'result').length;
 };
 
 const expectReportCountsOnlyThisCanary = (
-  { claims }: Context,
+  { claims }: SuiteContext,
   { result }: ActionRun,
   served: number,
   failed: number,
 ): void => {
-  const reported = [numberAt(result, 'harm', 'canaryRequests'), numberAt(result, 'harm', 'canaryFailures')];
+  const reported = [
+    getNumberAtPath(result, 'harm', 'canaryRequests'),
+    getNumberAtPath(result, 'harm', 'canaryFailures'),
+  ];
   claims.claim(
     "the report counts this canary's requests and failures, and no others",
     reported[0] === served && reported[1] === failed,
     `reported ${reported[1]} of ${reported[0]}, clients saw ${failed} of ${served}`,
   );
-  const warnings = listAt(result, 'warnings');
+  const warnings = getArrayAtPath(result, 'warnings');
   const hasCounterResetWarning = warnings.some((text) => String(text).includes('Counters decreased'));
   claims.claim('no warning blames a counter reset', !hasCounterResetWarning, warnings);
 };
 
-const runAfterIncidentSuite = async (context: Context): Promise<void> => {
+const runAfterIncidentSuite = async (context: SuiteContext): Promise<void> => {
   const { claims } = context;
   const podAnnotations = { 'farm/error-rate': String(ERROR_RATE) };
   const objects = [
-    deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0', podAnnotations }),
-    service(NAMESPACE, 'checkout'),
-    httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+    buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0', podAnnotations }),
+    buildHttpService(NAMESPACE, 'checkout'),
+    buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
   ];
   const testCase = await openCase(context, { namespace: NAMESPACE, objects, rps: 24 });
   const runRelease = (version: string, weights: string, interval: string): Promise<ActionRun> =>
-    runAction(context, {
-      ...releaseInputs(testCase.shop, imageOf('checkout', version), 'checkout'),
-      ...{ metrics: presetMetrics('traefik'), weights, interval },
+    runActionOnStack(context, {
+      ...buildShortReleaseInputs(testCase.shop, buildImageRef('checkout', version), 'checkout'),
+      ...{ metrics: buildPresetMetricsInput('traefik'), weights, interval },
     });
-  await haveIncident(NAMESPACE, INCIDENT.errorRate / ERROR_RATE, INCIDENT.ms);
+  await simulateIncident(NAMESPACE, INCIDENT.errorRate / ERROR_RATE, INCIDENT.ms);
   await sleep(INCIDENT.calmMs);
 
-  claimStatus(context, await runRelease('2.0', '50', '5s'), 'promoted', 'completed', 0);
+  expectRunStatus(context, await runRelease('2.0', '50', '5s'), 'promoted', 'completed', 0);
   // The sandbox's Traefik deletes the canary's series too. This wait times out if the real Traefik keeps them.
   await context.kube.until("Traefik deletes the canary's series", async () => (await countCanarySeries()) === 0);
   const badRun = await runRelease(BAD_VERSION, '5, 50', '60s');
   const { versions } = await testCase.traffic.end();
 
-  claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+  expectRunStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
   const failed = versions[BAD_VERSION]?.non2xx ?? 0;
   claims.claim(`the bad release costs at most ${MAX_FAILED_REQUESTS} requests`, failed <= MAX_FAILED_REQUESTS, failed);
   const served = testCase.traffic.answers.filter(({ version }) => version === BAD_VERSION).length;
   expectReportCountsOnlyThisCanary(context, badRun, served, failed);
-  await claimRestored(context, testCase, ['HTTPRoute/checkout', 'Service/checkout']);
+  await expectClusterRestored(context, testCase, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
-export const afterIncident: Suite = {
+export const afterIncidentSuite: E2eSuite = {
   name: 'after-incident',
   title: "after an incident on stable, Traefik's counters promote a good release and roll back the next, bad one",
   alone: false,

@@ -1,11 +1,11 @@
-import { auditOf, writesOf } from '../harness/audit.ts';
-import { claimRestored, claimStatus, openCase, runWatched } from '../harness/case.ts';
-import { listAt, numberAt, textAt } from '../harness/json.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import { median, spread } from '../harness/statistics.ts';
-import type { Suite } from '../harness/suite.ts';
-import { type Answered, lostSince } from '../harness/traffic.ts';
+import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
+import { expectClusterRestored, expectRunStatus, openCase, runActionWatchingWeights } from '../harness/case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { listLostRequestsSince, type UserResponse } from '../harness/traffic.ts';
 
 /** The limit is twice the 1 s target, because other processes may share the machine. */
 const MAX_ROLLBACK_LATENCY_MS = 2000;
@@ -21,44 +21,48 @@ interface RollbackMeasurement {
 
 /** Reads a time from the report as epoch ms. The report may hold a date string or a number. */
 const readTimestamp = (document: unknown, key: string): number => {
-  const number = numberAt(document, key);
-  return Number.isNaN(number) ? Date.parse(textAt(document, key)) : number;
+  const number = getNumberAtPath(document, key);
+  return Number.isNaN(number) ? Date.parse(getStringAtPath(document, key)) : number;
 };
 
-const findLastRequestTime = (answers: readonly Answered[], version: string): number =>
+const findLastRequestTime = (answers: readonly UserResponse[], version: string): number =>
   answers.reduce((latest, answer) => (answer.version === version ? Math.max(latest, answer.sentAt) : latest), 0);
 
 /**
  * Returns when the API server received the first successful HTTPRoute write after `since`. After a failed verdict, that
  * write is the rollback.
  */
-const findRollbackWriteTime = ({ stack }: Context, user: string, since: number): number =>
-  writesOf(auditOf(stack.auditLog, user)).find(
+const findRollbackWriteTime = ({ stack }: SuiteContext, user: string, since: number): number =>
+  selectWriteEvents(readAuditEvents(stack.auditLog, user)).find(
     ({ resource, at, status }) => resource === 'httproutes' && at >= since && status < 300,
   )?.at ?? Number.NaN;
 
-const runBadRelease = async (context: Context, namespace: string): Promise<RollbackMeasurement> => {
+const runBadRelease = async (context: SuiteContext, namespace: string): Promise<RollbackMeasurement> => {
   const { claims } = context;
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
+    buildHttpService(namespace, 'checkout'),
+    route,
+  ];
 
   const testCase = await openCase(context, { namespace, objects, rps: context.full ? 200 : 50 });
   const inputs = {
-    ...releaseInputs(testCase.shop, imageOf('checkout', '2.0-bad20'), 'checkout'),
+    ...buildShortReleaseInputs(testCase.shop, buildImageRef('checkout', '2.0-bad20'), 'checkout'),
     interval: '30s',
     drain: '10s',
   };
-  const { run, held } = await runWatched(context, testCase.shop, inputs, route, 'checkout-canary');
+  const { run, held } = await runActionWatchingWeights(context, testCase.shop, inputs, route, 'checkout-canary');
   const report = await testCase.traffic.end();
 
-  claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
+  expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   claims.claim('the failed metric is named', run.outputs['failed-metric'] === 'errors', run.outputs['failed-metric']);
   claims.claim('users are back on stable', run.outputs['final-weight'] === '0', run.outputs['final-weight']);
-  const stableFailures = lostSince(testCase.traffic.answers, run.startedAt, '2.0-bad20');
+  const stableFailures = listLostRequestsSince(testCase.traffic.answers, run.startedAt, '2.0-bad20');
   const hasOnlyCanaryFailed = stableFailures.length === 0 && report.notSent === 0;
   claims.claim('only the canary failed requests', hasOnlyCanaryFailed, { ...report.versions, ...report.errorCodes });
   const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
-  const reportedFailures = numberAt(run.result, 'harm', 'canaryFailures');
+  const reportedFailures = getNumberAtPath(run.result, 'harm', 'canaryFailures');
   // The counts must match exactly. A pod counts each request once, when it responds, and Prometheus scrapes it several
   // times before it is deleted.
   claims.claim(
@@ -66,9 +70,9 @@ const runBadRelease = async (context: Context, namespace: string): Promise<Rollb
     reportedFailures > 0 && reportedFailures === harmed,
     `${reportedFailures} told, ${harmed} counted`,
   );
-  await claimRestored(context, testCase, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
+  await expectClusterRestored(context, testCase, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
-  const verdictAt = readTimestamp(listAt(run.result, 'steps').at(-1), 'endedAt');
+  const verdictAt = readTimestamp(getArrayAtPath(run.result, 'steps').at(-1), 'endedAt');
   const rollbackWriteAt = findRollbackWriteTime(context, testCase.shop.user, verdictAt);
   const lastCanaryRequestAt = findLastRequestTime(testCase.traffic.answers, '2.0-bad20');
   const returnedAt = held.findLast(({ weight }) => weight > 0)?.to ?? 0;
@@ -87,7 +91,7 @@ const runBadRelease = async (context: Context, namespace: string): Promise<Rollb
   return measurement;
 };
 
-export const bad: Suite = {
+export const badSuite: E2eSuite = {
   name: 'bad',
   title: 'a release that fails one request in five is rolled back within seconds',
   alone: 'full',
@@ -100,18 +104,21 @@ export const bad: Suite = {
     claims.note('requests harmed', measurements.map(({ harmed }) => harmed).join(', '));
     const rollbackLatencies = measurements.map(({ wayBackMs }) => wayBackMs);
     const trafficLatencies = measurements.map(({ lastAnswerMs }) => lastAnswerMs);
-    claims.note('from the verdict to the request that returns the traffic', spread(rollbackLatencies, 'ms'));
-    claims.note('from the verdict to the last canary request', spread(trafficLatencies, 'ms'));
+    claims.note(
+      'from the verdict to the request that returns the traffic',
+      formatMedianAndRange(rollbackLatencies, 'ms'),
+    );
+    claims.note('from the verdict to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
     if (!full) return; // The short form has a single sample, which is too few for a median.
     claims.claim(
       'the way back leaves within a second of the verdict',
-      median(rollbackLatencies) <= MAX_ROLLBACK_LATENCY_MS,
-      spread(rollbackLatencies, 'ms'),
+      computeSampleMedian(rollbackLatencies) <= MAX_ROLLBACK_LATENCY_MS,
+      formatMedianAndRange(rollbackLatencies, 'ms'),
     );
     claims.claim(
       'so does the traffic',
-      median(trafficLatencies) <= MAX_ROLLBACK_LATENCY_MS,
-      spread(trafficLatencies, 'ms'),
+      computeSampleMedian(trafficLatencies) <= MAX_ROLLBACK_LATENCY_MS,
+      formatMedianAndRange(trafficLatencies, 'ms'),
     );
   },
 };

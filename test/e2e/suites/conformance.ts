@@ -3,9 +3,9 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { openCase } from '../harness/case.ts';
-import { at, listAt, textAt } from '../harness/json.ts';
-import { deployment, httpRoute, service } from '../harness/objects.ts';
-import type { Suite } from '../harness/suite.ts';
+import { getArrayAtPath, getStringAtPath, getValueAtPath } from '../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../harness/objects.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 import { API_URL, PROMETHEUS_URL } from '../stack/settings.ts';
 
 /** The conformance tests query the metrics provider about the traffic in this namespace. */
@@ -31,27 +31,27 @@ const runConformanceTests = async (folder: string, connection: object): Promise<
   return JSON.parse(fs.readFileSync(files.report, 'utf8'));
 };
 
-export const conformance: Suite = {
+export const conformanceSuite: E2eSuite = {
   name: 'conformance',
   title: 'API server and metrics store keep the rules that the sandbox keeps',
   alone: false,
   run: async (context) => {
     const { claims, stack } = context;
-    const route = httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-    const app = deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0-bad5' });
-    const objects = [app, service(NAMESPACE, 'checkout'), route];
+    const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+    const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0-bad5' });
+    const objects = [app, buildHttpService(NAMESPACE, 'checkout'), route];
     const { traffic } = await openCase(context, { namespace: NAMESPACE, objects, rps: 60 });
     const metrics = { url: PROMETHEUS_URL, namespace: NAMESPACE, scrapeIntervalMs: 1000 };
     const server = { url: API_URL, ca: stack.certificate, token: stack.token };
     const results = await runConformanceTests(stack.folders.run, { ...server, metrics });
     await traffic.end();
-    const tests = listAt(results, 'testResults').flatMap((file) => listAt(file, 'assertionResults'));
-    const failedTests = tests.filter((testResult) => at(testResult, 'status') !== 'passed');
+    const tests = getArrayAtPath(results, 'testResults').flatMap((file) => getArrayAtPath(file, 'assertionResults'));
+    const failedTests = tests.filter((testResult) => getValueAtPath(testResult, 'status') !== 'passed');
     for (const testResult of failedTests)
       claims.claim(
-        textAt(testResult, 'fullName'),
+        getStringAtPath(testResult, 'fullName'),
         false,
-        at(testResult, 'failureMessages') ?? at(testResult, 'status'),
+        getValueAtPath(testResult, 'failureMessages') ?? getValueAtPath(testResult, 'status'),
       );
     const passedCount = tests.length - failedTests.length;
     claims.claim(

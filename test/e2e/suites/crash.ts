@@ -1,15 +1,25 @@
-import { crash as crashOnce, type Net, type Row } from '../harness/crash-case.ts';
-import { nextRun, otherImage, sweep, watchdog } from '../harness/crash-nets.ts';
-import { type Place, placeAt, placeIn, placesOf } from '../harness/crash-points.ts';
-import { createGate } from '../harness/gate.ts';
-import { imageOf } from '../harness/objects.ts';
-import { GOOD, OLD, rehearse, type Scenario } from '../harness/scene.ts';
-import type { Context } from '../harness/shop.ts';
-import { spread } from '../harness/statistics.ts';
-import type { Suite } from '../harness/suite.ts';
-import { aligned } from '../harness/table.ts';
-import { percent } from '../harness/traffic.ts';
-import { randomOf } from '../stack/random.ts';
+import { type CrashResult, type RecoveryMethod, runCrashCase } from '../harness/crash-case.ts';
+import { recoveryByNewImage, recoveryByNextRun, recoveryBySweep, recoveryByWatchdog } from '../harness/crash-nets.ts';
+import {
+  buildCrashSiteByIndex,
+  buildCrashSiteByStage,
+  type CrashSite,
+  listCrashSites,
+} from '../harness/crash-points.ts';
+import { createSemaphore } from '../harness/gate.ts';
+import { buildImageRef } from '../harness/objects.ts';
+import {
+  type CrashScenario,
+  GOOD_RELEASE_SCENARIO,
+  OLD_VERSION_IMAGE,
+  runUndisturbedScenario,
+} from '../harness/scene.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import { formatMedianAndRange } from '../harness/statistics.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatAlignedTable } from '../harness/table.ts';
+import { formatSharePercent } from '../harness/traffic.ts';
+import { createWordSeededRandom } from '../stack/random.ts';
 
 /** Many cases can run at once, because most of a case's time is spent waiting for the killed run's Lease to expire. */
 const MAX_CONCURRENT_CASES = 14;
@@ -20,30 +30,30 @@ const MAX_CONCURRENT_CASES = 14;
 const MAX_LIVE_RUNS = 4;
 const MAX_LIVE_RUNS_SHORT_FORM = 4;
 
-const FAILING_SCENARIO: Scenario = {
+const FAILING_SCENARIO: CrashScenario = {
   name: 'failing',
   version: '2.0-bad50',
   inputs: { weights: '50', interval: '20s' },
   signal: null,
 };
-const CANCELLED_SCENARIO: Scenario = {
+const CANCELLED_SCENARIO: CrashScenario = {
   name: 'cancelled',
   version: '2.0',
   inputs: { weights: '50', interval: '20s' },
   signal: 'SIGINT',
 };
-const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  good: GOOD,
+const SCENARIOS: Readonly<Record<string, CrashScenario>> = {
+  good: GOOD_RELEASE_SCENARIO,
   failing: FAILING_SCENARIO,
   cancelled: CANCELLED_SCENARIO,
 };
 
 interface PlannedCrash {
-  readonly place: Place;
-  readonly net: Net;
+  readonly place: CrashSite;
+  readonly net: RecoveryMethod;
 }
 
-const pickRoundRobin = (recoveries: readonly Net[], turn: number): readonly Net[] =>
+const pickRoundRobin = (recoveries: readonly RecoveryMethod[], turn: number): readonly RecoveryMethod[] =>
   recoveries.slice(turn % recoveries.length).slice(0, 1);
 
 /**
@@ -51,11 +61,14 @@ const pickRoundRobin = (recoveries: readonly Net[], turn: number): readonly Net[
  * distinguishes a point from the previous one, the mechanisms take turns. Every fifth point is also followed by a
  * release of another image.
  */
-const planGoodReleaseCrashes = (places: readonly Place[], recoveries: readonly Net[]): readonly PlannedCrash[] =>
+const planGoodReleaseCrashes = (
+  places: readonly CrashSite[],
+  recoveries: readonly RecoveryMethod[],
+): readonly PlannedCrash[] =>
   places.flatMap((place, index) => {
     const applicable = recoveries.filter((recovery) => recovery.covers(place));
     const selected = place.crash.when === 'before' ? pickRoundRobin(applicable, index) : applicable;
-    const extraRecoveries = index % 5 === 0 ? [otherImage] : [];
+    const extraRecoveries = index % 5 === 0 ? [recoveryByNewImage] : [];
     return [...selected, ...extraRecoveries].map((net) => ({ place, net }));
   });
 
@@ -64,8 +77,8 @@ const planGoodReleaseCrashes = (places: readonly Place[], recoveries: readonly N
  * earlier stages.
  */
 const planRollbackCrashes = (
-  places: readonly Place[],
-  recoveries: readonly Net[],
+  places: readonly CrashSite[],
+  recoveries: readonly RecoveryMethod[],
   offset: number,
 ): readonly PlannedCrash[] =>
   places
@@ -77,20 +90,27 @@ const planRollbackCrashes = (
       return pickRoundRobin(applicable, index + offset).map((net) => ({ place, net }));
     });
 
-const discoverCrashPoints = async (context: Context, scenario: Scenario, status: string): Promise<readonly Place[]> => {
-  const { run, proxy } = await rehearse(context, `crash-${scenario.name}`, scenario);
+const discoverCrashPoints = async (
+  context: SuiteContext,
+  scenario: CrashScenario,
+  status: string,
+): Promise<readonly CrashSite[]> => {
+  const { run, proxy } = await runUndisturbedScenario(context, `crash-${scenario.name}`, scenario);
   const actualStatus = run.outputs['status'];
   context.claims.claim(
     `undisturbed, the ${scenario.name} release ends as ${status}`,
     actualStatus === status,
     actualStatus,
   );
-  return placesOf(scenario.name, proxy.writes);
+  return listCrashSites(scenario.name, proxy.writes);
 };
 
-const planFullFormCrashes = async (context: Context, recoveries: readonly Net[]): Promise<readonly PlannedCrash[]> => {
+const planFullFormCrashes = async (
+  context: SuiteContext,
+  recoveries: readonly RecoveryMethod[],
+): Promise<readonly PlannedCrash[]> => {
   const [good, failing, cancelled] = await Promise.all([
-    discoverCrashPoints(context, GOOD, 'promoted'),
+    discoverCrashPoints(context, GOOD_RELEASE_SCENARIO, 'promoted'),
     discoverCrashPoints(context, FAILING_SCENARIO, 'rolled-back'),
     discoverCrashPoints(context, CANCELLED_SCENARIO, 'aborted'),
   ]);
@@ -114,43 +134,46 @@ const WATCHDOG_STAGES = ['progressing/scale to 70', 'progressing/shift to 70', '
  * Picks a random write from each third of a good release, with the recovery mechanisms taking turns. Adds one crash for
  * the watchdog.
  */
-const planShortFormCrashes = ({ seed }: Context, recoveries: readonly Net[]): readonly PlannedCrash[] => {
-  const random = randomOf('crash', seed);
+const planShortFormCrashes = (
+  { seed }: SuiteContext,
+  recoveries: readonly RecoveryMethod[],
+): readonly PlannedCrash[] => {
+  const random = createWordSeededRandom('crash', seed);
   const third = MIN_WRITES_PER_RELEASE / 3;
-  const watchdogPoint = placeIn(
+  const watchdogPoint = buildCrashSiteByStage(
     'good',
     WATCHDOG_STAGES[Math.floor(random() * WATCHDOG_STAGES.length)] ?? WATCHDOG_STAGES[0],
   );
   const places = [0, 1, 2].map((part) => {
     const index = Math.floor(third * (part + random()));
-    return placeAt('good', index, random() < 0.5 ? 'before' : 'after');
+    return buildCrashSiteByIndex('good', index, random() < 0.5 ? 'before' : 'after');
   });
-  const otherRecoveries = recoveries.filter((recovery) => recovery !== watchdog);
+  const otherRecoveries = recoveries.filter((recovery) => recovery !== recoveryByWatchdog);
   const first = Math.floor(random() * otherRecoveries.length);
   return [
     ...recoveries
-      .filter((recovery) => recovery === watchdog)
+      .filter((recovery) => recovery === recoveryByWatchdog)
       .map((recovery) => ({ place: watchdogPoint, net: recovery })), // The watchdog's case starts first, because it takes the longest.
     ...places.flatMap((place, index) => pickRoundRobin(otherRecoveries, first + index).map((net) => ({ place, net }))),
   ];
 };
 
-const NEW_STABLE_IMAGE = imageOf('checkout', GOOD.version);
+const NEW_STABLE_IMAGE = buildImageRef('checkout', GOOD_RELEASE_SCENARIO.version);
 
 /** Returns the image that stable must run in the end, or null if either version is acceptable. */
-const getExpectedStableImage = ({ place, said }: Row, { returns }: Net): string | null => {
+const getExpectedStableImage = ({ place, said }: CrashResult, { returns }: RecoveryMethod): string | null => {
   if (place.scenario !== 'good') return null;
-  if (returns) return place.isPastReturn === null ? null : place.isPastReturn ? NEW_STABLE_IMAGE : OLD;
-  return /^(promoted|unchanged)/.test(said) ? null : OLD;
+  if (returns) return place.isPastReturn === null ? null : place.isPastReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
+  return /^(promoted|unchanged)/.test(said) ? null : OLD_VERSION_IMAGE;
 };
 
 /** Lists the problems in a crash's result. The list is empty if the recovery was correct. */
-const listRecoveryProblems = (row: Row, recovery: Net): readonly string[] => {
+const listRecoveryProblems = (row: CrashResult, recovery: RecoveryMethod): readonly string[] => {
   const expectedImage = getExpectedStableImage(row, recovery);
   return [
     row.trouble === null ? '' : row.trouble,
     row.left.length === 0 ? '' : `left: ${row.left.join(', ')}`,
-    row.isReached && row.finalWeight !== 0 ? `the canary has ${percent(row.finalWeight)}` : '',
+    row.isReached && row.finalWeight !== 0 ? `the canary has ${formatSharePercent(row.finalWeight)}` : '',
     expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable is ${row.stable}`,
   ].filter((text) => text !== '');
 };
@@ -159,11 +182,11 @@ const formatSecondsCell = (ms: number): string => (Number.isNaN(ms) ? '–' : (m
 const formatDurationSpread = (ms: readonly number[]): string =>
   ms.length === 0
     ? 'never'
-    : spread(
+    : formatMedianAndRange(
         ms.map((duration) => Math.round(duration / 100) / 10),
         's',
       );
-const formatPercentCell = (share: number): string => (Number.isNaN(share) ? '–' : percent(share));
+const formatPercentCell = (share: number): string => (Number.isNaN(share) ? '–' : formatSharePercent(share));
 
 const TABLE_HEADER = [
   'killed at',
@@ -178,7 +201,7 @@ const TABLE_HEADER = [
   'said',
 ];
 
-const formatCrashRow = (row: Row): readonly string[] => [
+const formatCrashRow = (row: CrashResult): readonly string[] => [
   row.place.name,
   row.net,
   formatPercentCell(row.weightAtKill),
@@ -193,21 +216,21 @@ const formatCrashRow = (row: Row): readonly string[] => [
 
 interface FinishedCrash extends PlannedCrash {
   readonly turn: number;
-  readonly row: Row;
+  readonly row: CrashResult;
 }
 
 const runPlannedCrashes = async (
-  context: Context,
+  context: SuiteContext,
   entries: readonly PlannedCrash[],
 ): Promise<readonly FinishedCrash[]> => {
   const waiting = entries.map((entry, turn) => ({ entry, turn, namespace: `crash-${turn + 1}` }));
   const cases: FinishedCrash[] = [];
-  const gate = createGate(context.full ? MAX_LIVE_RUNS : MAX_LIVE_RUNS_SHORT_FORM);
+  const gate = createSemaphore(context.full ? MAX_LIVE_RUNS : MAX_LIVE_RUNS_SHORT_FORM);
   const runWorker = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       const { entry, turn, namespace } = next;
-      const scenario = SCENARIOS[entry.place.scenario] ?? GOOD;
-      const row = await crashOnce(context, namespace, { ...entry, scenario, gate });
+      const scenario = SCENARIOS[entry.place.scenario] ?? GOOD_RELEASE_SCENARIO;
+      const row = await runCrashCase(context, namespace, { ...entry, scenario, gate });
       cases.push({ ...entry, turn, row });
       const problems = listRecoveryProblems(row, entry.net);
       if (cases.length % 10 === 0) context.claims.note('so far', `${cases.length} of ${entries.length} cases`);
@@ -222,7 +245,7 @@ const runPlannedCrashes = async (
   return cases.sort((a, b) => a.turn - b.turn);
 };
 
-const expectAllCrashesRecovered = ({ claims }: Context, cases: readonly FinishedCrash[]): void => {
+const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly FinishedCrash[]): void => {
   const rows = cases.map(({ row }) => row);
   const isStuck = ({ row, net }: FinishedCrash): boolean => listRecoveryProblems(row, net).length > 0;
   const stuck = cases.filter(isStuck).map(({ row }) => `${row.place.name}, ${row.net}`);
@@ -253,18 +276,18 @@ const expectAllCrashesRecovered = ({ claims }: Context, cases: readonly Finished
   }
 };
 
-export const crash: Suite = {
+export const crashSuite: E2eSuite = {
   name: 'crash',
   title: 'killed at any moment: each net brings the rollout to safety, and nobody loses a request',
   alone: 'full',
   releases: 4,
   run: async (context) => {
-    const recoveries = [sweep, nextRun, watchdog];
+    const recoveries = [recoveryBySweep, recoveryByNextRun, recoveryByWatchdog];
     const entries = context.full
       ? await planFullFormCrashes(context, recoveries)
       : planShortFormCrashes(context, recoveries);
     const cases = await runPlannedCrashes(context, entries);
     expectAllCrashesRecovered(context, cases);
-    context.claims.print(`\n${aligned([TABLE_HEADER, ...cases.map(({ row }) => formatCrashRow(row))])}\n`);
+    context.claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...cases.map(({ row }) => formatCrashRow(row))])}\n`);
   },
 };

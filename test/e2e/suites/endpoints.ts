@@ -3,16 +3,16 @@ import fs from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import type { Inputs } from '../harness/action.ts';
-import { claimStatus, runAction } from '../harness/case.ts';
-import { openRelease } from '../harness/interrupted.ts';
-import { listAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { imageOf } from '../harness/objects.ts';
-import { grant, rightsIn } from '../harness/roles.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { lost } from '../harness/traffic.ts';
+import type { ActionInputs } from '../harness/action.ts';
+import { expectRunStatus, runActionOnStack } from '../harness/case.ts';
+import { prepareWatchedRelease } from '../harness/interrupted.ts';
+import { getArrayAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildImageRef } from '../harness/objects.ts';
+import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { countLostRequests } from '../harness/traffic.ts';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
 
 const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';
@@ -23,7 +23,7 @@ const queryRequestCounts = async (namespace: string, isCanary: boolean): Promise
   const sumRequests = async (code: string): Promise<number> => {
     const query = `sum(http_requests_total{namespace="${namespace}", pod${isCanary ? '=~' : '!~'}".*canary.*", code=~"${code}"})`;
     const response = await fetch(`${PROMETHEUS_URL}/api/v1/query?${new URLSearchParams({ query })}`);
-    return Number(listAt(await response.json(), 'data', 'result', 0, 'value')[1] ?? 0);
+    return Number(getArrayAtPath(await response.json(), 'data', 'result', 0, 'value')[1] ?? 0);
   };
   return { failed: await sumRequests('5..'), all: await sumRequests('.*') };
 };
@@ -62,13 +62,13 @@ const buildMetricsResponse = async (url: string): Promise<object | null> => {
  * The stack has no cluster IPs. So the aggregation layer gets an ExternalName Service, and the service proxy gets the
  * IP of Prometheus's pod.
  */
-const registerMetricsAdapter = async ({ kube }: Context, port: number): Promise<void> => {
+const registerMetricsAdapter = async ({ kube }: SuiteContext, port: number): Promise<void> => {
   const specs = {
     adapter: { type: 'ExternalName', externalName: 'localhost' },
     stats: { selector: { app: 'prometheus' } },
   };
   for (const [name, spec] of Object.entries(specs))
-    await kube.create(paths.services('monitoring'), {
+    await kube.create(apiPaths.services('monitoring'), {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name },
@@ -99,32 +99,45 @@ const EXTERNAL_METRICS = '- { name: errors, external: error_ratio, labels: "depl
  * Runs one good and two bad releases, each in its own shop. Each uses the Role that its plan prints, unless `source`
  * has a kubeconfig.
  */
-const runGoodAndBadReleases = async (context: Context, name: string, source: Inputs): Promise<void> => {
+const runGoodAndBadReleases = async (context: SuiteContext, name: string, source: ActionInputs): Promise<void> => {
   const runs = ['2.0', '2.0-bad5', '2.0-bad50'].map(async (version, index) => {
-    const { inputs, opened, weights } = await openRelease(context, `${name}-${index}`, 40);
+    const { inputs, opened, weights } = await prepareWatchedRelease(context, `${name}-${index}`, 40);
     const isGood = index === 0;
     const caseInputs = {
       ...inputs,
       ...source,
       prometheus: '',
-      image: imageOf('checkout', version),
+      image: buildImageRef('checkout', version),
       weights: '25',
       interval: isGood ? '10s' : '90s',
     };
-    const plan = await runAction(context, { ...caseInputs, command: 'plan', kubeconfig: context.stack.kubeconfig });
-    claimStatus(context, plan, 'planned', 'planned', 0);
+    const plan = await runActionOnStack(context, {
+      ...caseInputs,
+      command: 'plan',
+      kubeconfig: context.stack.kubeconfig,
+    });
+    expectRunStatus(context, plan, 'planned', 'planned', 0);
     const kubeconfig =
-      source['kubeconfig'] ?? (await grant(context, opened.shop.namespace, 'least', rightsIn(plan.summary)));
-    const run = await runAction(context, { ...caseInputs, kubeconfig });
-    if (isGood) claimStatus(context, run, 'promoted', 'completed', 0);
-    else claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
+      source['kubeconfig'] ??
+      (await createAccountWithPermissions(
+        context,
+        opened.shop.namespace,
+        'least',
+        parsePrintedPermissions(plan.summary),
+      ));
+    const run = await runActionOnStack(context, { ...caseInputs, kubeconfig });
+    if (isGood) expectRunStatus(context, run, 'promoted', 'completed', 0);
+    else expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
     weights.stop();
-    context.claims.note(`${name}, ${version}: requests that failed`, String(lost(await opened.traffic.end())));
+    context.claims.note(
+      `${name}, ${version}: requests that failed`,
+      String(countLostRequests(await opened.traffic.end())),
+    );
   });
   await Promise.all(runs);
 };
 
-export const endpoints: Suite = {
+export const endpointsSuite: E2eSuite = {
   name: 'endpoints',
   title:
     'a web endpoint and the External Metrics API promote a good release, and roll back those that fail 5 % and 50 %',

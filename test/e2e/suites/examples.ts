@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { allExamples, EXAMPLES_ROOT, type Example, grantedRules } from '../../sandbox/examples/folder.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { BIN, manifests } from '../stack/settings.ts';
+import { EXAMPLES_ROOT, type Example, listGrantedRules, readAllExamples } from '../../sandbox/examples/folder.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { BIN, getManifestsFolder } from '../stack/settings.ts';
 
 const NAMESPACE = 'shop';
 
@@ -19,7 +19,7 @@ const execWithKubeconfig = async (kubeconfig: string, command: string, args: rea
  * classes.
  */
 const expectExampleAccepted = async (
-  { stack, claims }: Context,
+  { stack, claims }: SuiteContext,
   { name, path, manifests, rbac }: Example,
 ): Promise<void> => {
   const applyArgs = ['apply', '--validate=strict', '--warnings-as-errors', '-o', 'name', '-f'];
@@ -31,14 +31,14 @@ const expectExampleAccepted = async (
 };
 
 /** Checks the permissions of the kubeconfig that the tutorials store as a secret. */
-const expectKubeconfigHasRoles = async ({ stack, claims }: Context, { name, rbac }: Example): Promise<void> => {
+const expectKubeconfigHasRoles = async ({ stack, claims }: SuiteContext, { name, rbac }: Example): Promise<void> => {
   const kubeconfig = join(stack.folders.run, `kubeconfig-example-${name}`);
   const kubeconfigText = await execWithKubeconfig(stack.kubeconfig, 'sh', [
     join(EXAMPLES_ROOT, 'kubeconfig.sh'),
     NAMESPACE,
   ]);
   writeFileSync(kubeconfig, kubeconfigText, { mode: 0o600 });
-  const rules = grantedRules(rbac);
+  const rules = listGrantedRules(rbac);
   const missing: string[] = [];
   for (const namespace of new Set(rules.flatMap(({ namespaces = [] }) => namespaces))) {
     const canIOutput = await execWithKubeconfig(kubeconfig, 'kubectl', ['auth', 'can-i', '--list', '-n', namespace]);
@@ -52,22 +52,22 @@ const expectKubeconfigHasRoles = async ({ stack, claims }: Context, { name, rbac
   claims.claim(`${name}: the kubeconfig from kubeconfig.sh has its Roles`, missing.length === 0, measured);
 };
 
-export const examples: Suite = {
+export const examplesSuite: E2eSuite = {
   name: 'examples',
   title: 'a real API server accepts the manifests and RBAC of examples/, and kubeconfig.sh logs in',
   alone: false,
   components: ['meshes'],
   run: async (context) => {
     const { kubectl } = context.stack;
-    await kubectl(['apply', '--server-side', '-f', manifests('istio')]);
-    await kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', manifests('istio')]);
+    await kubectl(['apply', '--server-side', '-f', getManifestsFolder('istio')]);
+    await kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', getManifestsFolder('istio')]);
     const items = [NAMESPACE, 'istio-system'].map((name) => ({
       apiVersion: 'v1',
       kind: 'Namespace',
       metadata: { name },
     }));
     await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-    for (const example of allExamples()) {
+    for (const example of readAllExamples()) {
       await expectExampleAccepted(context, example);
       await expectKubeconfigHasRoles(context, example);
     }

@@ -1,34 +1,38 @@
-import { type ActionRun, type Inputs, tailOf } from '../harness/action.ts';
-import { type AuditEvent, auditOf } from '../harness/audit.ts';
+import { type ActionInputs, type ActionRun, formatLogTail } from '../harness/action.ts';
+import { type AuditEvent, readAuditEvents } from '../harness/audit.ts';
 import {
-  type Case,
-  claimNoneLost,
-  claimPromoted,
-  claimRestored,
-  claimShares,
-  claimStatus,
+  type E2eCase,
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  expectTrafficSplits,
   openCase,
-  runAction,
-  runWatched,
+  runActionOnStack,
+  runActionWatchingWeights,
 } from '../harness/case.ts';
-import type { Held } from '../harness/journal.ts';
-import { listAt, numberAt, textAt } from '../harness/json.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { grant, rightsIn } from '../harness/roles.ts';
-import { type Context, HTTP_METRICS, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { claimByTraefik, presetMetrics } from './presets.ts';
+import type { WeightSpan } from '../harness/journal.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
+import { buildShortReleaseInputs, HTTP_METRICS, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { buildPresetMetricsInput, expectTraefikPresetResults } from './presets.ts';
 
 const WEIGHTS = [5, 20, 50] as const;
 /** The budget for API requests during a step, from docs/decisions/rollout.md. */
 const MAX_API_REQUESTS_PER_MINUTE = 60;
 
 /** Returns the shop with a ServiceAccount that has only the Role that `plan` prints. */
-const grantPlannedRole = async (context: Context, { shop }: Case, inputs: Inputs): Promise<Case['shop']> => {
-  const plan = await runAction(context, { ...inputs, command: 'plan' });
-  const permissions = rightsIn(plan.summary);
-  if (permissions.length === 0) throw new Error(`plan prints no Role: ${tailOf(plan)}`);
-  const kubeconfig = await grant(context, shop.namespace, 'least', permissions);
+const grantPlannedRole = async (
+  context: SuiteContext,
+  { shop }: E2eCase,
+  inputs: ActionInputs,
+): Promise<E2eCase['shop']> => {
+  const plan = await runActionOnStack(context, { ...inputs, command: 'plan' });
+  const permissions = parsePrintedPermissions(plan.summary);
+  if (permissions.length === 0) throw new Error(`plan prints no Role: ${formatLogTail(plan)}`);
+  const kubeconfig = await createAccountWithPermissions(context, shop.namespace, 'least', permissions);
   return { ...shop, kubeconfig, user: `system:serviceaccount:${shop.namespace}:least` };
 };
 
@@ -38,12 +42,13 @@ const grantPlannedRole = async (context: Context, { shop }: Case, inputs: Inputs
  */
 const computeApiRequestsPerMinute = (
   events: readonly AuditEvent[],
-  held: readonly Held[],
+  held: readonly WeightSpan[],
   { result }: ActionRun,
 ): number => {
-  const spans = listAt(result, 'steps').map((step) => {
-    const from = held.find(({ weight }) => Math.abs(weight - numberAt(step, 'weight') / 100) < 0.0005)?.from ?? 0;
-    return { from: from + 1000, to: Date.parse(textAt(step, 'endedAt')) };
+  const spans = getArrayAtPath(result, 'steps').map((step) => {
+    const from =
+      held.find(({ weight }) => Math.abs(weight - getNumberAtPath(step, 'weight') / 100) < 0.0005)?.from ?? 0;
+    return { from: from + 1000, to: Date.parse(getStringAtPath(step, 'endedAt')) };
   });
   const eventsInSteps = events.filter(({ at }) => spans.some(({ from, to }) => at >= from && at < to));
   return Math.round((eventsInSteps.length * 60_000) / spans.reduce((sum, { from, to }) => sum + to - from, 0));
@@ -51,12 +56,12 @@ const computeApiRequestsPerMinute = (
 
 /** Asserts that no RBAC permission was missing, and that the steps stayed within the API request budget. */
 const expectApiRequestsWithinBudget = (
-  { claims, stack }: Context,
+  { claims, stack }: SuiteContext,
   user: string,
-  held: readonly Held[],
+  held: readonly WeightSpan[],
   run: ActionRun,
 ): void => {
-  const events = auditOf(stack.auditLog, user);
+  const events = readAuditEvents(stack.auditLog, user);
   const forbiddenRequests = events.filter(({ status }) => status === 403).map(({ verb, uri }) => `${verb} ${uri}`);
   claims.claim(
     'the Role that plan printed is enough',
@@ -71,32 +76,36 @@ const expectApiRequestsWithinBudget = (
   );
 };
 
-const runGoodRelease = async (context: Context, namespace: string): Promise<void> => {
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
-  const image = imageOf('checkout', '2.0');
+const runGoodRelease = async (context: SuiteContext, namespace: string): Promise<void> => {
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
+    buildHttpService(namespace, 'checkout'),
+    route,
+  ];
+  const image = buildImageRef('checkout', '2.0');
 
   const opened = await openCase(context, { namespace, objects, rps: 200 });
   const inputs = {
-    ...releaseInputs(opened.shop, image, 'checkout'),
-    metrics: `${HTTP_METRICS}${presetMetrics('traefik')}`,
+    ...buildShortReleaseInputs(opened.shop, image, 'checkout'),
+    metrics: `${HTTP_METRICS}${buildPresetMetricsInput('traefik')}`,
     weights: WEIGHTS.join(', '),
     route: 'httproute/checkout',
   };
   const shop = await grantPlannedRole(context, opened, inputs);
   const inputsWithRole = { ...inputs, kubeconfig: shop.kubeconfig };
-  const { run, held } = await runWatched(context, shop, inputsWithRole, route, 'checkout-canary');
+  const { run, held } = await runActionWatchingWeights(context, shop, inputsWithRole, route, 'checkout-canary');
   const report = await opened.traffic.end();
 
-  claimStatus(context, run, 'promoted', 'completed', 0);
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
   const finalWeight = run.outputs['final-weight'];
-  const steps = listAt(run.result, 'steps').map((step) => numberAt(step, 'weight'));
+  const steps = getArrayAtPath(run.result, 'steps').map((step) => getNumberAtPath(step, 'weight'));
   context.claims.claim('the outputs tell it', finalWeight === '100' && steps.join() === WEIGHTS.join(), {
     final: finalWeight,
     steps,
   });
-  claimNoneLost(context, report);
-  claimShares(
+  expectNoLostRequests(context, report);
+  expectTrafficSplits(
     context,
     held,
     opened.traffic.answers,
@@ -104,12 +113,12 @@ const runGoodRelease = async (context: Context, namespace: string): Promise<void
     WEIGHTS.map((weight) => weight / 100),
   );
   expectApiRequestsWithinBudget(context, shop.user, held, run);
-  claimByTraefik(context, run, opened.traffic.answers);
-  await claimPromoted(context, opened, 'checkout', image);
-  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
+  expectTraefikPresetResults(context, run, opened.traffic.answers);
+  await expectStablePromoted(context, opened, 'checkout', image);
+  await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
-export const good: Suite = {
+export const goodSuite: E2eSuite = {
   name: 'good',
   title: 'a good release under 200 requests a second loses nothing, needs no more than it says, and leaves nothing',
   alone: false,

@@ -4,25 +4,25 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { type ActionRun, type Inputs, startAction } from '../harness/action.ts';
-import { claimNoneLost, claimStatus, runAction } from '../harness/case.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, openShop, releaseInputs, type Shop } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { httpSender, startTraffic, untilServed } from '../harness/traffic.ts';
+import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
+import { expectNoLostRequests, expectRunStatus, runActionOnStack } from '../harness/case.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, deployShop, type E2eShop, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { createGatewayHttpSender, startUserTraffic, waitUntilAppResponds } from '../harness/traffic.ts';
 import { BIN } from '../stack/settings.ts';
 
 const ROUTE_RULES = [{ backendRefs: [{ name: 'checkout', port: 80 }] }];
-const WITHOUT_METRICS: Inputs = { prometheus: '', metrics: '', weights: '50', interval: '2s', drain: '1s' };
+const WITHOUT_METRICS: ActionInputs = { prometheus: '', metrics: '', weights: '50', interval: '2s', drain: '1s' };
 
 /** Writes a chart like podinfo's, with one pod, `maxUnavailable: 1` and its own route. */
 const writeChart = (folder: string, namespace: string): void => {
-  const web = deployment({ namespace, name: 'checkout', version: '{{ .Values.tag }}', replicas: 1 });
+  const web = buildAppDeployment({ namespace, name: 'checkout', version: '{{ .Values.tag }}', replicas: 1 });
   const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 'MAX_UNAVAILABLE' } };
   const objects = [
     { ...web, spec: { ...(web.spec as object), strategy } },
-    service(namespace, 'checkout'),
-    httpRoute(namespace, 'checkout', ROUTE_RULES),
+    buildHttpService(namespace, 'checkout'),
+    buildAppHttpRoute(namespace, 'checkout', ROUTE_RULES),
   ];
   const text = objects.map((object) => JSON.stringify(object)).join('\n---\n');
   mkdirSync(join(folder, 'templates'), { recursive: true });
@@ -32,7 +32,7 @@ const writeChart = (folder: string, namespace: string): void => {
 };
 
 /** Installs the chart with real Helm, and returns a function that releases it with more arguments. */
-const installChart = async (context: Context, shop: Shop, helmMajor: number, folder: string) => {
+const installChart = async (context: SuiteContext, shop: E2eShop, helmMajor: number, folder: string) => {
   const [chart, kubeconfig] = [join(folder, 'chart'), join(folder, 'kubeconfig')];
   const PATH = [join(BIN, `real-node/helm${helmMajor}`), process.env['PATH']].join(delimiter);
   writeChart(chart, shop.namespace);
@@ -41,50 +41,50 @@ const installChart = async (context: Context, shop: Shop, helmMajor: number, fol
   await promisify(execFile)('helm', ['install', 'checkout', chart, '-n', shop.namespace, '--wait'], { env });
   return (args: string, allow = ''): Promise<ActionRun> => {
     const helm = `upgrade checkout ${chart} --set-string tag=2.0 ${args}`;
-    const inputs = { ...releaseInputs(shop, '', 'checkout'), ...WITHOUT_METRICS, helm, allow };
+    const inputs = { ...buildShortReleaseInputs(shop, '', 'checkout'), ...WITHOUT_METRICS, helm, allow };
     return startAction(inputs, context.github.url, null, { PATH }).done;
   };
 };
 
-const releaseChartWithRoute = async (context: Context, helmMajor: number): Promise<void> => {
-  const shop = await openShop(context, `harm-helm${helmMajor}`, []);
+const releaseChartWithRoute = async (context: SuiteContext, helmMajor: number): Promise<void> => {
+  const shop = await deployShop(context, `harm-helm${helmMajor}`, []);
   const folder = mkdtempSync(join(tmpdir(), 'canary-rollout-chart-'));
   try {
     const releaseChart = await installChart(context, shop, helmMajor, folder);
-    const sender = httpSender(shop.host);
-    await untilServed(sender);
-    const traffic = startTraffic({ sender, rps: 30, seed: `${context.seed} ${shop.namespace}` });
+    const sender = createGatewayHttpSender(shop.host);
+    await waitUntilAppResponds(sender);
+    const traffic = startUserTraffic({ sender, rps: 30, seed: `${context.seed} ${shop.namespace}` });
     const allowedRun = await releaseChart('', 'maxUnavailable');
     const fixedRun = await releaseChart('--set maxUnavailable=0');
     const report = await traffic.end();
 
-    claimStatus(context, allowedRun, 'rejected', 'unsafe-strategy', 1);
-    claimStatus(context, fixedRun, 'promoted', 'completed', 0);
-    claimNoneLost(context, report, `Helm ${helmMajor} with the route in the chart loses no request`);
+    expectRunStatus(context, allowedRun, 'rejected', 'unsafe-strategy', 1);
+    expectRunStatus(context, fixedRun, 'promoted', 'completed', 0);
+    expectNoLostRequests(context, report, `Helm ${helmMajor} with the route in the chart loses no request`);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 };
 
-const releaseCutOffResponses = async (context: Context): Promise<void> => {
+const releaseCutOffResponses = async (context: SuiteContext): Promise<void> => {
   const namespace = 'harm-cut-off';
-  const shop = await openShop(context, namespace, [
-    deployment({ namespace, name: 'checkout', version: '1.0', replicas: 1 }),
-    service(namespace, 'checkout'),
-    httpRoute(namespace, 'checkout', ROUTE_RULES),
+  const shop = await deployShop(context, namespace, [
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0', replicas: 1 }),
+    buildHttpService(namespace, 'checkout'),
+    buildAppHttpRoute(namespace, 'checkout', ROUTE_RULES),
   ]);
-  const run = await runAction(context, {
-    ...releaseInputs(shop, imageOf('checkout', '2.0-bad33-cutoff'), 'checkout'),
+  const run = await runActionOnStack(context, {
+    ...buildShortReleaseInputs(shop, buildImageRef('checkout', '2.0-bad33-cutoff'), 'checkout'),
     ...WITHOUT_METRICS,
     load: '{ path: /, rate: 10 }',
   });
 
-  claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
+  expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const metric = run.outputs['failed-metric'];
   context.claims.claim('cut-off responses fail `load: errors`', metric === 'load: errors', run.outputs['reason']);
 };
 
-export const harm: Suite = {
+export const harmSuite: E2eSuite = {
   name: 'harm',
   title: 'a chart with its route loses no request on real Helm, and `load` counts cut-off responses',
   alone: false,

@@ -1,15 +1,15 @@
 import { freemem, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActionRun, type Inputs, startAction } from '../harness/action.ts';
-import { type AuditEvent, auditOf } from '../harness/audit.ts';
-import { claimNoneLost, openCase } from '../harness/case.ts';
-import { type KubeObject, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { claimNothingLeft } from '../harness/remains.ts';
-import { type Context, releaseInputs, type Shop } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { httpSender } from '../harness/traffic.ts';
+import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
+import { type AuditEvent, readAuditEvents } from '../harness/audit.ts';
+import { expectNoLostRequests, openCase } from '../harness/case.ts';
+import { getStringAtPath, type KubeObject } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { expectNoLeftoverObjects } from '../harness/remains.ts';
+import { buildShortReleaseInputs, type E2eShop, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { createGatewayHttpSender } from '../harness/traffic.ts';
 
 const NAMESPACE = 'hundred';
 const APPS = Array.from({ length: 100 }, (_, index) => `app${index}`);
@@ -25,15 +25,15 @@ const MIN_FREE_MEMORY_GIB = 12;
 const LEASE_DURATION_S = 30;
 
 const buildAppObjects = (name: string): readonly KubeObject[] => [
-  deployment({ namespace: NAMESPACE, name, version: '1.0', replicas: 1 }),
-  service(NAMESPACE, name),
-  httpRoute(NAMESPACE, name, [
+  buildAppDeployment({ namespace: NAMESPACE, name, version: '1.0', replicas: 1 }),
+  buildHttpService(NAMESPACE, name),
+  buildAppHttpRoute(NAMESPACE, name, [
     { matches: [{ path: { type: 'PathPrefix', value: `/${name}` } }], backendRefs: [{ name, port: 80 }] },
   ]),
 ];
 
-const buildAppInputs = (shop: Shop, name: string): Inputs => ({
-  ...releaseInputs(shop, imageOf(name, '2.0'), name),
+const buildAppInputs = (shop: E2eShop, name: string): ActionInputs => ({
+  ...buildShortReleaseInputs(shop, buildImageRef(name, '2.0'), name),
   route: `httproute/${name}`,
   weights: '50',
   interval: `${STEP_INTERVAL_S}s`,
@@ -47,7 +47,7 @@ const buildAppInputs = (shop: Shop, name: string): Inputs => ({
  * Linux divides CPU time among sessions first. If each action had its own session, the API server would get a hundredth
  * of the CPU.
  */
-const runActionInSharedSession = ({ github }: Context, inputs: Inputs): Promise<ActionRun> =>
+const runActionInSharedSession = ({ github }: SuiteContext, inputs: ActionInputs): Promise<ActionRun> =>
   startAction(inputs, github.url, null, {}, {}, { hasOwnSession: false }).done;
 
 /** Returns the seconds between consecutive API requests of the same run. */
@@ -63,12 +63,12 @@ const formatPercentiles = (values: readonly number[]): string => {
 };
 
 const expectRolloutsWithinLimits = (
-  { claims }: Context,
+  { claims }: SuiteContext,
   runs: readonly ActionRun[],
   events: readonly AuditEvent[],
 ): void => {
   const readStepTimes = (key: string): readonly number[] =>
-    runs.map(({ result }) => Date.parse(textAt(result, 'steps', 0, key)));
+    runs.map(({ result }) => Date.parse(getStringAtPath(result, 'steps', 0, key)));
   const [starts, ends] = [readStepTimes('startedAt'), readStepTimes('endedAt')];
   const [from, to] = [Math.max(...ends) - STEP_INTERVAL_S * 1000, Math.min(...ends)];
   const seconds = (to - from) / 1000;
@@ -122,11 +122,11 @@ const expectRolloutsWithinLimits = (
   );
 };
 
-const runHundredSuite = async (context: Context): Promise<void> => {
+const runHundredSuite = async (context: SuiteContext): Promise<void> => {
   const { claims, kube, stack } = context;
   if (freemem() < MIN_FREE_MEMORY_GIB * 2 ** 30)
     throw new Error(`${APPS.length} processes need ${MIN_FREE_MEMORY_GIB} GiB of free memory`);
-  const sender = httpSender(`${NAMESPACE}.example`, '/app50');
+  const sender = createGatewayHttpSender(`${NAMESPACE}.example`, '/app50');
   const { shop, before, traffic } = await openCase(context, {
     namespace: NAMESPACE,
     objects: APPS.flatMap(buildAppObjects),
@@ -138,23 +138,23 @@ const runHundredSuite = async (context: Context): Promise<void> => {
       sleep(index * START_INTERVAL_MS).then(() => runActionInSharedSession(context, buildAppInputs(shop, name))),
     ),
   );
-  claimNoneLost(context, await traffic.end(), 'no request to the one with users is lost');
+  expectNoLostRequests(context, await traffic.end(), 'no request to the one with users is lost');
   const failureReasons = runs
     .filter(({ outputs }) => outputs['status'] !== 'promoted')
     .map(({ outputs }) => outputs['reason']);
-  const updated = (await kube.list(paths.deployments(NAMESPACE))).filter((stable) =>
-    textAt(stable, 'spec', 'template', 'spec', 'containers', 0, 'image').endsWith(':2.0'),
+  const updated = (await kube.list(apiPaths.deployments(NAMESPACE))).filter((stable) =>
+    getStringAtPath(stable, 'spec', 'template', 'spec', 'containers', 0, 'image').endsWith(':2.0'),
   );
   claims.claim('all are promoted', failureReasons.length === 0 && updated.length === APPS.length, [
     updated.length,
     ...failureReasons,
   ]);
-  expectRolloutsWithinLimits(context, runs, auditOf(stack.auditLog, shop.user));
+  expectRolloutsWithinLimits(context, runs, readAuditEvents(stack.auditLog, shop.user));
   claims.note('load of the machine over five minutes', loadavg()[1]);
-  await claimNothingLeft(context, shop, before, NAMESPACE);
+  await expectNoLeftoverObjects(context, shop, before, NAMESPACE);
 };
 
-export const hundred: Suite = {
+export const hundredSuite: E2eSuite = {
   name: 'hundred',
   title: '100 rollouts at once against one API server, a process each: requests, locks, and looks on time',
   alone: true,

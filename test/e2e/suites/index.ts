@@ -1,132 +1,132 @@
-import type { Suite } from '../harness/suite.ts';
-import { afterIncident } from './after-incident.ts';
-import { bad } from './bad.ts';
-import { blueGreen } from './blue-green.ts';
-import { cancel } from './cancel.ts';
-import { clusters } from './clusters/index.ts';
-import { commands } from './commands.ts';
-import { conformance } from './conformance.ts';
-import { crash } from './crash.ts';
-import { endpoints } from './endpoints.ts';
-import { engines } from './engines/index.ts';
-import { examples } from './examples.ts';
-import { faults } from './faults.ts';
-import { fitness } from './fitness.ts';
-import { gitops } from './gitops.ts';
-import { good } from './good.ts';
-import { grpc } from './grpc.ts';
-import { harm } from './harm.ts';
-import { hundred } from './hundred.ts';
-import { jobs } from './jobs.ts';
-import { judgement } from './judgement.ts';
-import { manifests } from './manifests/index.ts';
-import { measures } from './measures.ts';
-import { migrate } from './migrate/index.ts';
-import { mirror } from './mirror.ts';
-import { names } from './names.ts';
-import { notReady } from './not-ready.ts';
-import { presets } from './presets.ts';
-import { preview } from './preview.ts';
-import { previewCrash } from './preview-crash.ts';
-import { prometheus } from './prometheus.ts';
-import { proxies } from './proxies/index.ts';
-import { race } from './race.ts';
-import { receivers } from './receivers.ts';
-import { replicas } from './replicas.ts';
-import { rights } from './rights.ts';
-import { rollback } from './rollback.ts';
-import { routers } from './routers/index.ts';
-import { routes } from './routes.ts';
-import { schedules } from './schedules.ts';
-import { scrape } from './scrape.ts';
-import { serviceUrl } from './service-url.ts';
-import { signals } from './signals.ts';
-import { stores } from './stores/index.ts';
-import { sweep } from './sweep.ts';
-import { two } from './two.ts';
-import { watchdog } from './watchdog.ts';
-import { waves } from './waves/index.ts';
-import { whole } from './whole/index.ts';
-import { worker } from './worker.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { afterIncidentSuite } from './after-incident.ts';
+import { badSuite } from './bad.ts';
+import { blueGreenSuite } from './blue-green.ts';
+import { cancelSuite } from './cancel.ts';
+import { clustersSuite } from './clusters/index.ts';
+import { commandsSuite } from './commands.ts';
+import { conformanceSuite } from './conformance.ts';
+import { crashSuite } from './crash.ts';
+import { endpointsSuite } from './endpoints.ts';
+import { enginesSuite } from './engines/index.ts';
+import { examplesSuite } from './examples.ts';
+import { faultsSuite } from './faults.ts';
+import { fitnessSuite } from './fitness.ts';
+import { gitopsSuite } from './gitops.ts';
+import { goodSuite } from './good.ts';
+import { grpcSuite } from './grpc.ts';
+import { harmSuite } from './harm.ts';
+import { hundredSuite } from './hundred.ts';
+import { jobsSuite } from './jobs.ts';
+import { judgementSuite } from './judgement.ts';
+import { manifestsSuite } from './manifests/index.ts';
+import { measuresSuite } from './measures.ts';
+import { migrateSuite } from './migrate/index.ts';
+import { mirrorSuite } from './mirror.ts';
+import { namesSuite } from './names.ts';
+import { notReadySuite } from './not-ready.ts';
+import { presetsSuite } from './presets.ts';
+import { previewSuite } from './preview.ts';
+import { previewCrashSuite } from './preview-crash.ts';
+import { prometheusSuite } from './prometheus.ts';
+import { proxiesSuite } from './proxies/index.ts';
+import { raceSuite } from './race.ts';
+import { receiversSuite } from './receivers.ts';
+import { replicasSuite } from './replicas.ts';
+import { rightsSuite } from './rights.ts';
+import { rollbackSuite } from './rollback.ts';
+import { routersSuite } from './routers/index.ts';
+import { routesSuite } from './routes.ts';
+import { schedulesSuite } from './schedules.ts';
+import { scrapeSuite } from './scrape.ts';
+import { serviceUrlSuite } from './service-url.ts';
+import { signalsSuite } from './signals.ts';
+import { storesSuite } from './stores/index.ts';
+import { sweepSuite } from './sweep.ts';
+import { twoRolloutsSuite } from './two.ts';
+import { watchdogSuite } from './watchdog.ts';
+import { wavesSuite } from './waves/index.ts';
+import { wholeReleaseSuite } from './whole/index.ts';
+import { workerSuite } from './worker.ts';
 
 /** The suites that need the most capacity come first, so that the others can fit in next to them. */
-export const SUITES: readonly Suite[] = [
-  clusters,
-  crash,
-  watchdog,
-  race,
-  commands,
-  sweep,
-  jobs,
-  endpoints,
-  judgement,
-  faults,
-  scrape,
-  schedules,
-  cancel,
-  signals,
-  presets,
-  afterIncident,
-  two,
-  measures,
-  receivers,
-  rollback,
-  harm,
-  good,
-  routes,
-  bad,
-  gitops,
-  notReady,
-  fitness,
-  worker,
-  grpc,
-  rights,
-  replicas,
-  names,
-  conformance,
-  serviceUrl,
-  prometheus,
-  proxies,
-  waves,
-  hundred,
-  routers,
-  preview,
-  previewCrash,
-  mirror,
-  migrate,
-  blueGreen,
-  engines,
-  stores,
-  examples,
-  manifests,
-  whole,
+export const ALL_E2E_SUITES: readonly E2eSuite[] = [
+  clustersSuite,
+  crashSuite,
+  watchdogSuite,
+  raceSuite,
+  commandsSuite,
+  sweepSuite,
+  jobsSuite,
+  endpointsSuite,
+  judgementSuite,
+  faultsSuite,
+  scrapeSuite,
+  schedulesSuite,
+  cancelSuite,
+  signalsSuite,
+  presetsSuite,
+  afterIncidentSuite,
+  twoRolloutsSuite,
+  measuresSuite,
+  receiversSuite,
+  rollbackSuite,
+  harmSuite,
+  goodSuite,
+  routesSuite,
+  badSuite,
+  gitopsSuite,
+  notReadySuite,
+  fitnessSuite,
+  workerSuite,
+  grpcSuite,
+  rightsSuite,
+  replicasSuite,
+  namesSuite,
+  conformanceSuite,
+  serviceUrlSuite,
+  prometheusSuite,
+  proxiesSuite,
+  wavesSuite,
+  hundredSuite,
+  routersSuite,
+  previewSuite,
+  previewCrashSuite,
+  mirrorSuite,
+  migrateSuite,
+  blueGreenSuite,
+  enginesSuite,
+  storesSuite,
+  examplesSuite,
+  manifestsSuite,
+  wholeReleaseSuite,
 ];
 
 /**
  * The short form runs, once each, the checks that need real components. The other suites run in the full form, or by
  * name. The longest suites come first.
  */
-export const SHORT: readonly Suite[] = [
-  routers,
-  clusters,
-  race,
-  rollback,
-  watchdog,
-  harm,
-  afterIncident,
-  good,
-  commands,
-  conformance,
-  grpc,
-  replicas,
-  gitops,
-  scrape,
-  bad,
-  signals,
-  fitness,
-  proxies,
-  prometheus,
-  examples,
-  manifests,
-  whole,
+export const SHORT_FORM_SUITES: readonly E2eSuite[] = [
+  routersSuite,
+  clustersSuite,
+  raceSuite,
+  rollbackSuite,
+  watchdogSuite,
+  harmSuite,
+  afterIncidentSuite,
+  goodSuite,
+  commandsSuite,
+  conformanceSuite,
+  grpcSuite,
+  replicasSuite,
+  gitopsSuite,
+  scrapeSuite,
+  badSuite,
+  signalsSuite,
+  fitnessSuite,
+  proxiesSuite,
+  prometheusSuite,
+  examplesSuite,
+  manifestsSuite,
+  wholeReleaseSuite,
 ];

@@ -1,10 +1,15 @@
-import { type Inputs, type RunningAction, startAction } from '../harness/action.ts';
-import { claimNoneLost, claimRestored, claimStatus, runAction } from '../harness/case.ts';
-import { during, type Opened, openRelease, UNTOUCHED } from '../harness/interrupted.ts';
-import { type KubeObject, listAt, textAt } from '../harness/json.ts';
-import { grant, quickStartAccount, rightsIn } from '../harness/roles.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
+import { type ActionInputs, type RunningAction, startAction } from '../harness/action.ts';
+import { expectClusterRestored, expectNoLostRequests, expectRunStatus, runActionOnStack } from '../harness/case.ts';
+import {
+  APP_OBJECT_NAMES,
+  type PreparedRelease,
+  prepareWatchedRelease,
+  waitWhileActionRuns,
+} from '../harness/interrupted.ts';
+import { getArrayAtPath, getStringAtPath, type KubeObject } from '../harness/json.ts';
+import { applyQuickStartAccount, createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 
 /** kwok ends a Job's pod with exit code 0 as soon as it has started. */
 const buildJobManifest = (startDelay: string, podField = ''): string => `
@@ -21,10 +26,10 @@ spec:
 `;
 
 const startActionWithJobCheck = (
-  context: Context,
-  { inputs }: Opened,
+  context: SuiteContext,
+  { inputs }: PreparedRelease,
   jobManifest: string,
-  extraInputs: Inputs = {},
+  extraInputs: ActionInputs = {},
 ): RunningAction =>
   startAction(
     { ...inputs, metrics: '', checks: '- job: smoke.yaml', ...extraInputs },
@@ -34,29 +39,34 @@ const startActionWithJobCheck = (
     { 'smoke.yaml': jobManifest },
   );
 
-const getPodsPath = ({ opened }: Opened): string => `/api/v1/namespaces/${opened.shop.namespace}/pods`;
-const listJobPods = ({ kube }: Context, release: Opened): Promise<readonly KubeObject[]> =>
+const getPodsPath = ({ opened }: PreparedRelease): string => `/api/v1/namespaces/${opened.shop.namespace}/pods`;
+const listJobPods = ({ kube }: SuiteContext, release: PreparedRelease): Promise<readonly KubeObject[]> =>
   kube.list(`${getPodsPath(release)}?labelSelector=job-name`);
 
-const countJobsAndPods = async (context: Context, release: Opened): Promise<number> =>
+const countJobsAndPods = async (context: SuiteContext, release: PreparedRelease): Promise<number> =>
   (await context.kube.list(`/apis/batch/v1/namespaces/${release.opened.shop.namespace}/jobs`)).length +
   (await listJobPods(context, release)).length;
 
 /** Starts a release whose first Job has a pod that does not finish by itself, and waits for that pod. */
-const startReleaseWithStuckJob = async (context: Context, release: Opened): Promise<RunningAction> => {
+const startReleaseWithStuckJob = async (context: SuiteContext, release: PreparedRelease): Promise<RunningAction> => {
   const action = startActionWithJobCheck(context, release, buildJobManifest('1h'));
-  await during(context, action, "the Job's pod", async () =>
-    (await listJobPods(context, release)).some((pod) => textAt(pod, 'status', 'podIP') !== ''),
+  await waitWhileActionRuns(context, action, "the Job's pod", async () =>
+    (await listJobPods(context, release)).some((pod) => getStringAtPath(pod, 'status', 'podIP') !== ''),
   );
   return action;
 };
 
-const runPassingJobCase = async (context: Context, release: Opened): Promise<void> => {
+const runPassingJobCase = async (context: SuiteContext, release: PreparedRelease): Promise<void> => {
   const plan = await startActionWithJobCheck(context, release, buildJobManifest('1s'), { command: 'plan' }).done;
-  const kubeconfig = await grant(context, release.opened.shop.namespace, 'least', rightsIn(plan.summary));
+  const kubeconfig = await createAccountWithPermissions(
+    context,
+    release.opened.shop.namespace,
+    'least',
+    parsePrintedPermissions(plan.summary),
+  );
   const run = await startActionWithJobCheck(context, release, buildJobManifest('1s'), { kubeconfig }).done;
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  const states = listAt(run.result, 'workflows').map((check) => textAt(check, 'state'));
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  const states = getArrayAtPath(run.result, 'workflows').map((check) => getStringAtPath(check, 'state'));
   context.claims.claim(
     'three Jobs passed, with the Role of the plan',
     states.join() === 'passed,passed,passed',
@@ -64,9 +74,9 @@ const runPassingJobCase = async (context: Context, release: Opened): Promise<voi
   );
 };
 
-const runFailingJobCase = async (context: Context, release: Opened): Promise<void> => {
+const runFailingJobCase = async (context: SuiteContext, release: PreparedRelease): Promise<void> => {
   for (const invalidPodField of ['restartPolicy: Always', 'serviceAccountName: nobody'])
-    claimStatus(
+    expectRunStatus(
       context,
       await startActionWithJobCheck(context, release, buildJobManifest('1s', invalidPodField)).done,
       'rejected',
@@ -80,30 +90,30 @@ const runFailingJobCase = async (context: Context, release: Opened): Promise<voi
     status: { phase: 'Failed', containerStatuses: [container] },
   });
   const run = await action.done;
-  claimStatus(context, run, 'rolled-back', 'check-failed', 1);
+  expectRunStatus(context, run, 'rolled-back', 'check-failed', 1);
   const { reason = '' } = run.outputs;
   context.claims.claim('the exit code is told', reason.includes('exit code 22'), reason);
-  await claimRestored(context, release.opened, UNTOUCHED);
+  await expectClusterRestored(context, release.opened, APP_OBJECT_NAMES);
 };
 
-const runKilledDuringJobCase = async (context: Context, release: Opened): Promise<void> => {
+const runKilledDuringJobCase = async (context: SuiteContext, release: PreparedRelease): Promise<void> => {
   const action = await startReleaseWithStuckJob(context, release);
   action.kill('SIGKILL');
   await action.done;
   const leftoverCount = await countJobsAndPods(context, release);
   context.claims.claim('a kill leaves the Job and its pod', leftoverCount === 2, leftoverCount);
   const { namespace } = release.opened.shop;
-  const kubeconfig = await quickStartAccount(context, namespace);
-  claimStatus(
+  const kubeconfig = await applyQuickStartAccount(context, namespace);
+  expectRunStatus(
     context,
-    await runAction(context, { command: 'sweep', namespace, deployment: 'checkout', kubeconfig }),
+    await runActionOnStack(context, { command: 'sweep', namespace, deployment: 'checkout', kubeconfig }),
     'accepted',
     'swept',
     0,
   );
 };
 
-export const jobs: Suite = {
+export const jobsSuite: E2eSuite = {
   name: 'jobs',
   title: 'a Job in `checks` decides, and is gone afterwards: also after a kill, by a sweep without rights on Jobs',
   alone: false,
@@ -114,7 +124,7 @@ export const jobs: Suite = {
       fails: runFailingJobCase,
       killed: runKilledDuringJobCase,
     }).map(async ([name, runCase]) => {
-      const release = await openRelease(context, `job-${name}`, 20);
+      const release = await prepareWatchedRelease(context, `job-${name}`, 20);
       await runCase(context, release);
       release.weights.stop();
       await context.kube.until(
@@ -122,7 +132,7 @@ export const jobs: Suite = {
         async () => (await countJobsAndPods(context, release)) === 0,
       );
       context.claims.note(`Jobs and pods left of job-${name}`, String(await countJobsAndPods(context, release)));
-      claimNoneLost(context, await release.opened.traffic.end());
+      expectNoLostRequests(context, await release.opened.traffic.end());
     });
     await Promise.all(cases);
   },

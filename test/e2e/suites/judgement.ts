@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActionRun, type Inputs, startAction } from '../harness/action.ts';
-import { type Case, claimStatus, openCase } from '../harness/case.ts';
-import { createGate, type Gate } from '../harness/gate.ts';
-import { haveIncident } from '../harness/incident.ts';
+import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
+import { type E2eCase, expectRunStatus, openCase } from '../harness/case.ts';
+import { createSemaphore, type Semaphore } from '../harness/gate.ts';
+import { simulateIncident } from '../harness/incident.ts';
 import { watchWeights } from '../harness/journal.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import { median } from '../harness/statistics.ts';
-import type { Suite } from '../harness/suite.ts';
-import { aligned } from '../harness/table.ts';
-import type { Answered } from '../harness/traffic.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import { computeSampleMedian } from '../harness/statistics.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatAlignedTable } from '../harness/table.ts';
+import type { UserResponse } from '../harness/traffic.ts';
 
 const APP = 'checkout';
 const RPS = 200;
@@ -84,31 +84,31 @@ interface AnalysisOutcome {
   readonly exposedMs: number;
 }
 
-const buildAnalysisInputs = ({ full }: Context, { shop }: Case, { version }: AnalysisCase): Inputs => ({
-  ...releaseInputs(shop, imageOf(APP, version), APP),
+const buildAnalysisInputs = ({ full }: SuiteContext, { shop }: E2eCase, { version }: AnalysisCase): ActionInputs => ({
+  ...buildShortReleaseInputs(shop, buildImageRef(APP, version), APP),
   metrics: METRICS,
   weights: '5, 10, 20, 50, 80',
   interval: full ? '10s' : '8s',
 });
 
 const buildCheckoutRoute = (namespace: string) =>
-  httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
+  buildAppHttpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
 
 const buildShopWithBaselineErrors = (namespace: string, seed: string) => [
-  deployment({
+  buildAppDeployment({
     namespace,
     name: APP,
     version: '1.0',
     podAnnotations: { 'farm/error-rate': BASELINE_ERROR_RATE, 'farm/seed': seed },
   }),
-  service(namespace, APP),
+  buildHttpService(namespace, APP),
   buildCheckoutRoute(namespace),
 ];
 
 /** Runs the release. If the case has an incident, it hits both versions once the canary's weight reaches 10%. */
 const runReleaseWithOptionalIncident = async (
-  context: Context,
-  opened: Case,
+  context: SuiteContext,
+  opened: E2eCase,
   release: AnalysisCase,
 ): Promise<ActionRun> => {
   const { namespace } = opened.shop;
@@ -123,12 +123,12 @@ const runReleaseWithOptionalIncident = async (
   while (!isOver && !hasUsers()) await sleep(50);
   weights.stop();
   context.claims.claim('the incident comes while both versions have users', !isOver, namespace);
-  await Promise.all([haveIncident(namespace, INCIDENT.factor, INCIDENT.ms), ended]);
+  await Promise.all([simulateIncident(namespace, INCIDENT.factor, INCIDENT.ms), ended]);
   return ended;
 };
 
 const measureCanaryHarm = (
-  answers: readonly Answered[],
+  answers: readonly UserResponse[],
   version: string,
 ): Pick<AnalysisOutcome, 'harmed' | 'exposedMs'> => {
   const canaryResponses = answers.filter((answer) => answer.version === version);
@@ -138,14 +138,14 @@ const measureCanaryHarm = (
 };
 
 /** The app's own failures are 500s. A request with any other code but 200 was lost before it reached the app. */
-const listRequestsLostInTransit = (answers: readonly Answered[]): readonly Answered[] =>
+const listRequestsLostInTransit = (answers: readonly UserResponse[]): readonly UserResponse[] =>
   answers.filter(({ code }) => code !== 200 && code !== 500);
 
 const runAnalysisCase = async (
-  context: Context,
+  context: SuiteContext,
   release: AnalysisCase,
   attempt: number,
-  releaseSlots: Gate,
+  releaseSlots: Semaphore,
 ): Promise<AnalysisOutcome> => {
   const { claims } = context;
   const namespace = `judged-${release.name}-${attempt}`;
@@ -160,8 +160,8 @@ const runAnalysisCase = async (
   const { sent, notSent } = await opened.traffic.end();
 
   const status = run.outputs['status'] ?? '';
-  if (release.verdict === 'promoted') claimStatus(context, run, 'promoted', 'completed', 0);
-  else if (release.verdict === 'rolled-back') claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
+  if (release.verdict === 'promoted') expectRunStatus(context, run, 'promoted', 'completed', 0);
+  else if (release.verdict === 'rolled-back') expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const { answers } = opened.traffic;
   const lost = listRequestsLostInTransit(answers);
   claims.figure({ kind: 'requests', sent, lost: lost.length + notSent });
@@ -183,7 +183,7 @@ const formatValueCounts = (values: readonly string[]): string =>
     .join(', ');
 
 const formatMedianAndRange = (values: readonly number[], unit: string): string =>
-  values.length === 0 ? '' : `${median(values)}${unit} (${Math.min(...values)} to ${Math.max(...values)})`;
+  values.length === 0 ? '' : `${computeSampleMedian(values)}${unit} (${Math.min(...values)} to ${Math.max(...values)})`;
 
 const TABLE_HEADER = [
   'the release',
@@ -214,13 +214,13 @@ const formatAnalysisRow = (release: AnalysisCase, outcomes: readonly AnalysisOut
  * waits.
  */
 const runAnalysisCases = (
-  context: Context,
+  context: SuiteContext,
   releases: readonly AnalysisCase[],
   attempts: readonly number[],
   concurrency: number,
 ): Promise<readonly AnalysisOutcome[]> => {
-  const releaseSlots = createGate(concurrency);
-  const shopSlots = createGate(concurrency + 1);
+  const releaseSlots = createSemaphore(concurrency);
+  const shopSlots = createSemaphore(concurrency + 1);
   const runWhenAdmitted = async (release: AnalysisCase, attempt: number): Promise<AnalysisOutcome> => {
     const freeSlot = await shopSlots.enter();
     return runAnalysisCase(context, release, attempt, releaseSlots).finally(freeSlot);
@@ -228,7 +228,7 @@ const runAnalysisCases = (
   return Promise.all(attempts.flatMap((attempt) => releases.map((release) => runWhenAdmitted(release, attempt))));
 };
 
-export const judgement: Suite = {
+export const judgementSuite: E2eSuite = {
   name: 'judgement',
   title: 'bad releases go back as soon as the evidence is there; good ones are promoted, also in an incident',
   alone: 'full',
@@ -245,6 +245,8 @@ export const judgement: Suite = {
         ]
       : await runAnalysisCases(context, releases, attempts, MAX_CONCURRENT_RELEASES);
     const rows = releases.map((release) => formatAnalysisRow(release, outcomes));
-    context.claims.print(`\n${RPS} requests/s, both versions fail 0.5 %\n${aligned([TABLE_HEADER, ...rows])}\n`);
+    context.claims.print(
+      `\n${RPS} requests/s, both versions fail 0.5 %\n${formatAlignedTable([TABLE_HEADER, ...rows])}\n`,
+    );
   },
 };

@@ -1,24 +1,29 @@
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type ActionRun, BUNDLE, type Inputs } from '../harness/action.ts';
-import { type AuditEvent, auditOf } from '../harness/audit.ts';
+import { type ActionInputs, type ActionRun, BUNDLE } from '../harness/action.ts';
+import { type AuditEvent, readAuditEvents } from '../harness/audit.ts';
 import {
-  type Case,
-  claimNoneLost,
-  claimRestored,
-  claimStatus,
+  type E2eCase,
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
   openCase,
-  runAction,
-  runWatched,
+  runActionOnStack,
+  runActionWatchingWeights,
 } from '../harness/case.ts';
-import type { Held } from '../harness/journal.ts';
-import { listAt, textAt } from '../harness/json.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import { SLOW_SCRAPE_SECONDS, SLOW_STORE_URL, startSlowStore, untilSlowlyMeasured } from '../harness/slow-store.ts';
-import { median, spread } from '../harness/statistics.ts';
-import type { Suite } from '../harness/suite.ts';
-import { aligned } from '../harness/table.ts';
+import type { WeightSpan } from '../harness/journal.ts';
+import { getArrayAtPath, getStringAtPath } from '../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import {
+  SLOW_PROMETHEUS_URL,
+  SLOW_SCRAPE_SECONDS,
+  startSlowPrometheus,
+  waitForSlowPrometheusSamples,
+} from '../harness/slow-store.ts';
+import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatAlignedTable } from '../harness/table.ts';
 
 const NAMESPACE = 'measures';
 
@@ -35,7 +40,7 @@ const MEASUREMENT_PLANS: Readonly<Record<'full' | 'short', MeasurementPlan>> = {
 };
 const MAX_BUNDLE_BYTES = 7 * 2 ** 20;
 
-const computeEventsPerMinute = (events: readonly AuditEvent[], spans: readonly Held[]): number => {
+const computeEventsPerMinute = (events: readonly AuditEvent[], spans: readonly WeightSpan[]): number => {
   const eventsInSpans = events.filter(({ at }) => spans.some(({ from, to }) => at >= from && at < to));
   const minutes = spans.reduce((sum, { from, to }) => sum + to - from, 0) / 60_000;
   return Math.round(eventsInSpans.length / minutes);
@@ -45,10 +50,14 @@ const computeEventsPerMinute = (events: readonly AuditEvent[], spans: readonly H
  * Returns each step's span, from a second after its weight was written until its verdict. The time after the verdict
  * prepares the next weight.
  */
-const listBakeSpans = (held: readonly Held[], { result }: ActionRun, { weights }: MeasurementPlan): readonly Held[] =>
+const listBakeSpans = (
+  held: readonly WeightSpan[],
+  { result }: ActionRun,
+  { weights }: MeasurementPlan,
+): readonly WeightSpan[] =>
   weights.flatMap((weight, index) => {
     const span = held.find((candidate) => Math.abs(candidate.weight - weight / 100) < 0.0005);
-    const endedAt = Date.parse(textAt(listAt(result, 'steps')[index], 'endedAt'));
+    const endedAt = Date.parse(getStringAtPath(getArrayAtPath(result, 'steps')[index], 'endedAt'));
     return span === undefined ? [] : [{ ...span, from: span.from + 1000, to: endedAt }];
   });
 
@@ -65,11 +74,11 @@ interface ReleaseOverhead {
 
 const computeReleaseOverhead = (
   { weights, stepSeconds }: MeasurementPlan,
-  held: readonly Held[],
+  held: readonly WeightSpan[],
   run: ActionRun,
 ): ReleaseOverhead => {
   const firstWeightAt = held.find(({ weight }) => weight > 0)?.from ?? Number.NaN;
-  const lastVerdictAt = Date.parse(textAt(listAt(run.result, 'steps').at(-1), 'endedAt'));
+  const lastVerdictAt = Date.parse(getStringAtPath(getArrayAtPath(run.result, 'steps').at(-1), 'endedAt'));
   const stepsMs = weights.length * stepSeconds * 1000;
   return {
     before: firstWeightAt - run.startedAt,
@@ -80,14 +89,14 @@ const computeReleaseOverhead = (
 };
 
 const expectApiRequestRate = (
-  context: Context,
+  context: SuiteContext,
   plan: MeasurementPlan,
   user: string,
-  held: readonly Held[],
+  held: readonly WeightSpan[],
   run: ActionRun,
 ): void => {
   const { claims, stack } = context;
-  const events = auditOf(stack.auditLog, user);
+  const events = readAuditEvents(stack.auditLog, user);
   const spans = listBakeSpans(held, run, plan);
   const computeRate = (isProxied: boolean): number =>
     computeEventsPerMinute(
@@ -104,17 +113,17 @@ const expectApiRequestRate = (
   claims.note('proxied metric reads', `${computeRate(true)} a minute`);
 };
 
-const measureStartupTime = async (context: Context, inputs: Inputs, times: number): Promise<void> => {
+const measureStartupTime = async (context: SuiteContext, inputs: ActionInputs, times: number): Promise<void> => {
   const { claims, full } = context;
   const starts: number[] = [];
   for (let attempt = 0; attempt < times; attempt += 1) {
-    const { firstLineMs } = await runAction(context, inputs);
+    const { firstLineMs } = await runActionOnStack(context, inputs);
     starts.push(firstLineMs);
     claims.figure({ kind: 'latency', what: 'first line', ms: firstLineMs });
   }
   const label = 'the first line comes within two seconds';
-  if (full) claims.claim(label, median(starts) <= 2000, spread(starts, 'ms'));
-  else claims.note(label, spread(starts, 'ms')); // The short form has too few samples for an assertion.
+  if (full) claims.claim(label, computeSampleMedian(starts) <= 2000, formatMedianAndRange(starts, 'ms'));
+  else claims.note(label, formatMedianAndRange(starts, 'ms')); // The short form has too few samples for an assertion.
 };
 
 const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
@@ -166,20 +175,20 @@ const METRICS_VARIANTS: readonly MetricsVariant[] = [
 ];
 const usesSlowPrometheus = ({ scrapes }: MetricsVariant): boolean => scrapes > 0;
 
-const openShopUnderLoad = (context: Context, namespace: string, rps: number): Promise<Case> => {
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  const app = deployment({ namespace, name: 'checkout', version: '1.0' });
-  return openCase(context, { namespace, objects: [app, service(namespace, 'checkout'), route], rps });
+const openShopUnderLoad = (context: SuiteContext, namespace: string, rps: number): Promise<E2eCase> => {
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const app = buildAppDeployment({ namespace, name: 'checkout', version: '1.0' });
+  return openCase(context, { namespace, objects: [app, buildHttpService(namespace, 'checkout'), route], rps });
 };
 
 /** Builds the inputs of a release with the default `drain`, to measure the wait of a user who does not set it. */
 const buildVariantInputs = (
-  { shop }: Case,
+  { shop }: E2eCase,
   { weights, stepSeconds }: MeasurementPlan,
   variant: MetricsVariant,
-): Inputs => ({
-  ...releaseInputs(shop, imageOf('checkout', '2.0'), 'checkout'),
-  ...(usesSlowPrometheus(variant) && { prometheus: SLOW_STORE_URL }),
+): ActionInputs => ({
+  ...buildShortReleaseInputs(shop, buildImageRef('checkout', '2.0'), 'checkout'),
+  ...(usesSlowPrometheus(variant) && { prometheus: SLOW_PROMETHEUS_URL }),
   metrics: JSON.stringify(variant.metrics),
   drain: '30s',
   weights: weights.join(', '),
@@ -188,16 +197,16 @@ const buildVariantInputs = (
 
 /** Runs one release from start to end, and returns its overhead as a table row. */
 const measureVariantOverhead = async (
-  context: Context,
+  context: SuiteContext,
   plan: MeasurementPlan,
-  opened: Case,
+  opened: E2eCase,
   variant: MetricsVariant,
 ): Promise<readonly string[]> => {
   const { claims, full } = context;
-  const route = httpRoute(opened.shop.namespace, 'checkout', []);
+  const route = buildAppHttpRoute(opened.shop.namespace, 'checkout', []);
   const inputs = buildVariantInputs(opened, plan, variant);
-  const { run, held } = await runWatched(context, opened.shop, inputs, route, 'checkout-canary');
-  claimStatus(context, run, 'promoted', 'completed', 0);
+  const { run, held } = await runActionWatchingWeights(context, opened.shop, inputs, route, 'checkout-canary');
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
   if (!usesSlowPrometheus(variant)) expectApiRequestRate(context, plan, opened.shop.user, held, run);
   const { before, within, after, beyond } = computeReleaseOverhead(plan, held, run);
   const scrapesMs = variant.scrapes * SLOW_SCRAPE_SECONDS * 1000;
@@ -205,8 +214,8 @@ const measureVariantOverhead = async (
   const label = `${variant.what}: at most ${limitText} beyond ${plan.weights.length} steps of ${plan.stepSeconds} s, or twice the seconds here`;
   if (full) claims.claim(label, beyond <= scrapesMs + 2 * variant.seconds * 1000, formatAsSeconds(beyond));
   else claims.note(label, `${formatAsSeconds(beyond)}, beside others`);
-  claimNoneLost(context, await opened.traffic.end());
-  await claimRestored(context, opened, ['HTTPRoute/checkout']);
+  expectNoLostRequests(context, await opened.traffic.end());
+  await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);
   return [
     variant.what,
     ...[before, within, after, beyond].map(formatAsSeconds),
@@ -227,7 +236,7 @@ const TABLE_HEADER = [
  * Variants with the fast Prometheus run one after another. The others wait most of the time, so they run concurrently
  * and share the load.
  */
-const measureAllVariants = async (context: Context, plan: MeasurementPlan): Promise<void> => {
+const measureAllVariants = async (context: SuiteContext, plan: MeasurementPlan): Promise<void> => {
   const variants = context.full ? METRICS_VARIANTS : METRICS_VARIANTS.slice(0, 1);
   const rps = context.full ? 200 : 50;
   const selectedVariants = variants.filter(({ name }) => context.only.length === 0 || context.only.includes(name));
@@ -239,16 +248,16 @@ const measureAllVariants = async (context: Context, plan: MeasurementPlan): Prom
     rows.push(await measureVariantOverhead(context, plan, opened, variant));
   }
   const slow = selectedVariants.filter(usesSlowPrometheus);
-  if (slow.length > 0) await startSlowStore(context.stack);
+  if (slow.length > 0) await startSlowPrometheus(context.stack);
   const slowRows = slow.map(async (variant) => {
     const opened = await openShopUnderLoad(context, `${NAMESPACE}-${variant.name}`, rps / slow.length);
-    await untilSlowlyMeasured(context, opened.shop);
+    await waitForSlowPrometheusSamples(context, opened.shop);
     return measureVariantOverhead(context, plan, opened, variant);
   });
-  context.claims.print(`\n${aligned([TABLE_HEADER, ...rows, ...(await Promise.all(slowRows))])}\n`);
+  context.claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows, ...(await Promise.all(slowRows))])}\n`);
 };
 
-export const measures: Suite = {
+export const measuresSuite: E2eSuite = {
   name: 'measures',
   title: 'start time, API requests, time beyond the steps, size of the bundle',
   alone: 'full',

@@ -1,23 +1,23 @@
-import { abandon } from '../harness/abandon.ts';
+import { deleteCostlyObjects } from '../harness/abandon.ts';
 import { startAction } from '../harness/action.ts';
-import { claimNoneLost, claimStatus, runAction } from '../harness/case.ts';
-import { type Place, placeIn } from '../harness/crash-points.ts';
-import { type CrashPoint, type CrashProxy, startCrashProxy, type Write } from '../harness/crash-proxy.ts';
-import { createGate, type Gate } from '../harness/gate.ts';
-import { textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { kill } from '../harness/scene.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { aligned } from '../harness/table.ts';
-import { lost } from '../harness/traffic.ts';
+import { expectNoLostRequests, expectRunStatus, runActionOnStack } from '../harness/case.ts';
+import { buildCrashSiteByStage, type CrashSite } from '../harness/crash-points.ts';
+import { type CrashPoint, type CrashProxy, type ProxiedWrite, startCrashProxy } from '../harness/crash-proxy.ts';
+import { createSemaphore, type Semaphore } from '../harness/gate.ts';
+import { getStringAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { killActionProcess } from '../harness/scene.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatAlignedTable } from '../harness/table.ts';
+import { countLostRequests } from '../harness/traffic.ts';
 import { API_URL } from '../stack/settings.ts';
-import { BY_HEADER, inputsFor, NEW, startUsers } from './preview.ts';
-import { type Plane, type RouterCase, STABLE } from './routers/case.ts';
-import { CASES } from './routers/cases/index.ts';
-import { claimBack } from './routers/claims.ts';
-import { defineRoutes, startPlanes } from './routers/definitions.ts';
-import { before, type Opened, openIn } from './routers/open.ts';
+import { buildPreviewInputs, HEADER_PREVIEW_SELECTOR, PREVIEW_VERSION, startUsersAndTesters } from './preview.ts';
+import { type RouterCase, type RouterDataPlane, STABLE_NAME } from './routers/case.ts';
+import { ALL_ROUTER_CASES } from './routers/cases/index.ts';
+import { expectRouterObjectsRestored } from './routers/claims.ts';
+import { installRouterCrds, startDataPlanes } from './routers/definitions.ts';
+import { deployRouterCase, type OpenedRouterCase, snapshotRouterCase } from './routers/open.ts';
 
 /** One router case for each router that has a data plane on the stack. */
 const DEFAULT_ROUTER_CASES = ['httproute-traefik', 'virtualservice-host', 'ingressroute', 'nginx', 'httpproxy'];
@@ -28,23 +28,27 @@ const MAX_CONCURRENT_RELEASES = 4;
 type PreviewScenario = 'good' | 'cancelled';
 
 interface PreviewScene {
-  readonly context: Context;
-  readonly opened: Opened;
-  readonly plane: Plane;
+  readonly context: SuiteContext;
+  readonly opened: OpenedRouterCase;
+  readonly plane: RouterDataPlane;
 }
 
 const openPreviewScene = async (
-  suiteContext: Context,
+  suiteContext: SuiteContext,
   routerCase: RouterCase,
-  plane: Plane,
+  plane: RouterDataPlane,
   name: string,
   title: string,
 ): Promise<PreviewScene> => {
-  const claim: Context['claims']['claim'] = (label, ...rest) =>
+  const claim: SuiteContext['claims']['claim'] = (label, ...rest) =>
     suiteContext.claims.claim(`${title}: ${label}`, ...rest);
   const context = { ...suiteContext, claims: { ...suiteContext.claims, claim } };
-  const shop = await openIn(context, routerCase, `killed-${routerCase.name}-${name}`);
-  return { context, plane, opened: { one: routerCase, shop, before: await before(context, routerCase, shop) } };
+  const shop = await deployRouterCase(context, routerCase, `killed-${routerCase.name}-${name}`);
+  return {
+    context,
+    plane,
+    opened: { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) },
+  };
 };
 
 /** Runs a release with a preview. If `point` is set, the action is killed there. */
@@ -55,7 +59,7 @@ const runPreviewRelease = async (
 ): Promise<CrashProxy> => {
   const { context, opened, plane } = scene;
   let isCancelled = false;
-  const isCrashWrite = (write: Write): boolean => {
+  const isCrashWrite = (write: ProxiedWrite): boolean => {
     if (scenario === 'cancelled' && !isCancelled && write.stage === 'progressing/bake to 50 %') {
       isCancelled = true;
       action.kill('SIGINT');
@@ -66,17 +70,23 @@ const runPreviewRelease = async (
   const proxy = await startCrashProxy({
     certificate,
     point: { isAt: isCrashWrite, when: 'after' },
-    strike: () => kill(action),
+    strike: () => killActionProcess(action),
   });
   const kubeconfig = opened.shop.kubeconfig.replaceAll(API_URL, proxy.url);
-  const inputs = { ...inputsFor(opened, plane, BY_HEADER), interval: '1s', metrics: '', prometheus: '', kubeconfig };
+  const inputs = {
+    ...buildPreviewInputs(opened, plane, HEADER_PREVIEW_SELECTOR),
+    interval: '1s',
+    metrics: '',
+    prometheus: '',
+    kubeconfig,
+  };
   const action = startAction(inputs, context.github.url);
   await action.done;
   proxy.close();
   return proxy;
 };
 
-const isClusterChange = ({ request }: Write): boolean => !/configmaps|leases/.test(request);
+const isClusterChange = ({ request }: ProxiedWrite): boolean => !/configmaps|leases/.test(request);
 
 /**
  * Timing decides which of these stages adds the pods for the next weight, so they are skipped. The `preview` suite
@@ -86,14 +96,14 @@ const POD_ADDING_STAGE_PATTERN = /\/(bake|scale|capacity)\b/;
 
 /** Runs a release without a crash, and returns a crash point for each stage that changes the cluster. */
 const discoverCrashStages = async (
-  context: Context,
+  context: SuiteContext,
   routerCase: RouterCase,
-  plane: Plane,
+  plane: RouterDataPlane,
   scenario: PreviewScenario,
-): Promise<Place[]> => {
+): Promise<CrashSite[]> => {
   const scene = await openPreviewScene(context, routerCase, plane, scenario, routerCase.name);
   const { writes } = await runPreviewRelease(scene, scenario, null);
-  await abandon(context, scene.opened.shop.namespace, routerCase.watched);
+  await deleteCostlyObjects(context, scene.opened.shop.namespace, routerCase.watched);
   const phases = scenario === 'good' ? /^(preparing|progressing|promoting)\// : /^rolling-back\//;
   const effects = writes.filter(
     (write) => isClusterChange(write) && phases.test(write.stage) && !POD_ADDING_STAGE_PATTERN.test(write.stage),
@@ -104,7 +114,7 @@ const discoverCrashStages = async (
   return stages
     .filter((stage) => selectedStages.length === 0 || selectedStages.includes(stage))
     .map((stage) => ({
-      ...placeIn(scenario, stage),
+      ...buildCrashSiteByStage(scenario, stage),
       crash: { isAt: (write) => isClusterChange(write) && write.stage === stage, when: 'after' },
     }));
 };
@@ -114,14 +124,23 @@ interface RequestTotals {
   readonly lost: number;
 }
 
-const runSweepAndExpectRecovery = async ({ context, opened }: PreviewScene, { isPastReturn }: Place): Promise<void> => {
+const runSweepAndExpectRecovery = async (
+  { context, opened }: PreviewScene,
+  { isPastReturn }: CrashSite,
+): Promise<void> => {
   const { namespace, kubeconfig } = opened.shop;
-  claimStatus(context, await runAction(context, { command: 'sweep', namespace, kubeconfig }), 'accepted', 'swept', 0);
-  const stable = await context.kube.get(`${paths.deployments(namespace)}/${STABLE}`);
-  const image = textAt(stable, 'spec', 'template', 'spec', 'containers', 0, 'image');
-  const isPromoted = image.endsWith(`:${NEW}`);
+  expectRunStatus(
+    context,
+    await runActionOnStack(context, { command: 'sweep', namespace, kubeconfig }),
+    'accepted',
+    'swept',
+    0,
+  );
+  const stable = await context.kube.get(`${apiPaths.deployments(namespace)}/${STABLE_NAME}`);
+  const image = getStringAtPath(stable, 'spec', 'template', 'spec', 'containers', 0, 'image');
+  const isPromoted = image.endsWith(`:${PREVIEW_VERSION}`);
   context.claims.claim('it is promoted only past the point of no return', isPastReturn !== !isPromoted, image);
-  await claimBack(context, opened, isPromoted);
+  await expectRouterObjectsRestored(context, opened, isPromoted);
 };
 
 /**
@@ -129,34 +148,34 @@ const runSweepAndExpectRecovery = async ({ context, opened }: PreviewScene, { is
  * the machine.
  */
 const killReleaseAndSweep = async (
-  gate: Gate,
+  gate: Semaphore,
   openScene: () => Promise<PreviewScene>,
-  crashSite: Place,
+  crashSite: CrashSite,
 ): Promise<RequestTotals> => {
   const freeSlot = await gate.enter();
   try {
     const scene = await openScene();
     const { context, opened, plane } = scene;
-    const traffic = await startUsers(context, plane, opened.shop.namespace, BY_HEADER, RPS);
+    const traffic = await startUsersAndTesters(context, plane, opened.shop.namespace, HEADER_PREVIEW_SELECTOR, RPS);
     const proxy = await runPreviewRelease(scene, crashSite.scenario as PreviewScenario, crashSite.crash);
     freeSlot();
     context.claims.claim('it dies there', proxy.struck() !== undefined, proxy.struck()?.write.request ?? 'not reached');
     await runSweepAndExpectRecovery(scene, crashSite);
     const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);
-    claimNoneLost(context, users);
-    claimNoneLost(context, testers, 'no request of testers is lost');
-    await abandon(context, opened.shop.namespace, opened.one.watched);
-    return { sent: users.sent + testers.sent, lost: lost(users) + lost(testers) };
+    expectNoLostRequests(context, users);
+    expectNoLostRequests(context, testers, 'no request of testers is lost');
+    await deleteCostlyObjects(context, opened.shop.namespace, opened.one.watched);
+    return { sent: users.sent + testers.sent, lost: countLostRequests(users) + countLostRequests(testers) };
   } finally {
     freeSlot();
   }
 };
 
 const runRouterCrashes = async (
-  context: Context,
-  gate: Gate,
+  context: SuiteContext,
+  gate: Semaphore,
   routerCase: RouterCase,
-  plane: Plane,
+  plane: RouterDataPlane,
 ): Promise<readonly string[]> => {
   const scenarios: readonly PreviewScenario[] = ['good', 'cancelled'];
   const crashSites = (
@@ -176,27 +195,27 @@ const runRouterCrashes = async (
 };
 
 /** `--only` accepts router case names, and stages such as `preparing/canary`. */
-export const previewCrash: Suite = {
+export const previewCrashSuite: E2eSuite = {
   name: 'preview-crash',
   title: 'a release with a preview is killed in each stage, and a sweep leaves the route as it was',
   alone: true,
   components: ['meshes', 'routers'],
   run: async (context) => {
     const selectedRoutes = context.only.filter((name) => !name.includes('/'));
-    const cases = CASES.filter(({ name }) =>
+    const cases = ALL_ROUTER_CASES.filter(({ name }) =>
       (selectedRoutes.length > 0 ? selectedRoutes : DEFAULT_ROUTER_CASES).includes(name),
     );
-    await defineRoutes(context);
-    await startPlanes(
+    await installRouterCrds(context);
+    await startDataPlanes(
       context,
       cases.flatMap(({ plane }) => plane ?? []),
     );
-    const gate = createGate(MAX_CONCURRENT_RELEASES);
+    const gate = createSemaphore(MAX_CONCURRENT_RELEASES);
     const rows = cases.flatMap((routerCase) =>
       routerCase.plane === undefined ? [] : runRouterCrashes(context, gate, routerCase, routerCase.plane),
     );
     context.claims.print(
-      `\n${aligned([['route', 'killed in stages', 'requests', 'lost'], ...(await Promise.all(rows))])}\n`,
+      `\n${formatAlignedTable([['route', 'killed in stages', 'requests', 'lost'], ...(await Promise.all(rows))])}\n`,
     );
   },
 };

@@ -1,9 +1,9 @@
-import { type Inputs, tailOf } from '../harness/action.ts';
-import { auditOf, writesOf } from '../harness/audit.ts';
-import { claimRestored, claimStatus, openCase, runAction } from '../harness/case.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
+import { type ActionInputs, formatLogTail } from '../harness/action.ts';
+import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
+import { expectClusterRestored, expectRunStatus, openCase, runActionOnStack } from '../harness/case.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 
 const NAMESPACE = 'metrics';
 const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
@@ -126,11 +126,15 @@ const PROMETHEUS_CASES: readonly PrometheusCase[] = [
   },
 ];
 
-const runPrometheusCase = async (context: Context, inputs: Inputs, prometheusCase: PrometheusCase): Promise<void> => {
+const runPrometheusCase = async (
+  context: SuiteContext,
+  inputs: ActionInputs,
+  prometheusCase: PrometheusCase,
+): Promise<void> => {
   const { metrics, prometheus, status, reasonCode, words, what } = prometheusCase;
-  const run = await runAction(context, { ...inputs, metrics, ...(prometheus && { prometheus }) });
-  claimStatus(context, run, status, reasonCode, status === 'planned' ? 0 : 1);
-  const output = `${tailOf(run)}\n${run.summary}`;
+  const run = await runActionOnStack(context, { ...inputs, metrics, ...(prometheus && { prometheus }) });
+  expectRunStatus(context, run, status, reasonCode, status === 'planned' ? 0 : 1);
+  const output = `${formatLogTail(run)}\n${run.summary}`;
   const missing = words.filter((pattern) => !pattern.test(output)).map(String);
   context.claims.claim(
     `${what}: told in words`,
@@ -139,23 +143,26 @@ const runPrometheusCase = async (context: Context, inputs: Inputs, prometheusCas
   );
 };
 
-export const prometheus: Suite = {
+export const prometheusSuite: E2eSuite = {
   name: 'prometheus',
   title: 'what a real Prometheus answers to wrong queries is told apart before anything is written',
   alone: false,
   run: async (context) => {
-    const route = httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-    const app = deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
-    const objects = [app, service(NAMESPACE, 'checkout'), route];
+    const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+    const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
+    const objects = [app, buildHttpService(NAMESPACE, 'checkout'), route];
     const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 20 });
-    const inputs = { ...releaseInputs(opened.shop, imageOf('checkout', '2.0'), 'checkout'), command: 'plan' };
+    const inputs = {
+      ...buildShortReleaseInputs(opened.shop, buildImageRef('checkout', '2.0'), 'checkout'),
+      command: 'plan',
+    };
 
     for (const prometheusCase of PROMETHEUS_CASES.filter(({ isShort }) => context.full || isShort === true))
       await runPrometheusCase(context, inputs, prometheusCase);
     await opened.traffic.end();
-    const writes = writesOf(auditOf(context.stack.auditLog, opened.shop.user));
+    const writes = selectWriteEvents(readAuditEvents(context.stack.auditLog, opened.shop.user));
     const texts = writes.map(({ verb, uri }) => `${verb} ${uri}`);
     context.claims.claim('nothing is written', writes.length === 0, texts.length === 0 ? 'nothing' : texts);
-    await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
+    await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
   },
 };

@@ -1,13 +1,21 @@
-import { type ActionRun, startAction, tailOf } from '../harness/action.ts';
-import { type AuditEvent, auditOf, writesOf } from '../harness/audit.ts';
-import { claimNoneLost, claimPromoted, claimRestored, claimStatus } from '../harness/case.ts';
+import { type ActionRun, formatLogTail, startAction } from '../harness/action.ts';
+import { type AuditEvent, readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
+import { expectClusterRestored, expectNoLostRequests, expectRunStatus, expectStablePromoted } from '../harness/case.ts';
 import type { CrashPoint } from '../harness/crash-proxy.ts';
-import { IMAGE, openRelease } from '../harness/interrupted.ts';
-import { at, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { type Blow, GOOD, inScene, type Lived, live, quickInputs, type Scene } from '../harness/scene.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
+import { NEW_VERSION_IMAGE, prepareWatchedRelease } from '../harness/interrupted.ts';
+import { getStringAtPath, getValueAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import {
+  buildQuickReleaseInputs,
+  type CrashAction,
+  GOOD_RELEASE_SCENARIO,
+  type ProxiedRun,
+  runThroughCrashProxy,
+  type WatchedCase,
+  withWatchedCase,
+} from '../harness/scene.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 
 const CONCURRENT_RUNS = 20;
 /** The timeout is long, because twenty processes that start at once keep the machine busy. */
@@ -15,8 +23,8 @@ const WAKE_TIMEOUT_MS = 240_000;
 const RUN_URL_PREFIX = 'https://github.example/acme/checkout/actions/runs/';
 
 /** Lists the user's writes that the API server accepted, in order. */
-const listAcceptedWrites = ({ stack }: Context, user: string): readonly AuditEvent[] =>
-  writesOf(auditOf(stack.auditLog, user)).filter(({ status }) => status < 300);
+const listAcceptedWrites = ({ stack }: SuiteContext, user: string): readonly AuditEvent[] =>
+  selectWriteEvents(readAuditEvents(stack.auditLog, user)).filter(({ status }) => status < 300);
 
 const listDistinctWriters = (events: readonly AuditEvent[]): readonly string[] => [
   ...new Set(events.map(({ userAgent }) => userAgent)),
@@ -30,9 +38,9 @@ const explainsLockHolder = (run: ActionRun, winner: string): boolean => {
 };
 
 /** Starts twenty workflow runs for the same push at once. */
-const runConcurrentStartsCase = async (context: Context): Promise<void> => {
+const runConcurrentStartsCase = async (context: SuiteContext): Promise<void> => {
   const { claims, github } = context;
-  const { opened, inputs, weights } = await openRelease(context, 'race');
+  const { opened, inputs, weights } = await prepareWatchedRelease(context, 'race');
   const started = Array.from({ length: CONCURRENT_RUNS }, (_, index) =>
     startAction({ ...inputs, interval: '15s' }, github.url, null, { GITHUB_RUN_ID: `${1000 + index}` }),
   );
@@ -51,9 +59,9 @@ const runConcurrentStartsCase = async (context: Context): Promise<void> => {
   const writers = listDistinctWriters(listAcceptedWrites(context, opened.shop.user));
   const isNamed = writers.every((name) => /^canary-rollout\/[0-9a-f]+$/.test(name));
   claims.claim('the API server saw one writer', writers.length === 1 && isNamed, writers);
-  claimNoneLost(context, await opened.traffic.end());
-  await claimPromoted(context, opened, 'checkout', IMAGE);
-  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
+  expectNoLostRequests(context, await opened.traffic.end());
+  await expectStablePromoted(context, opened, 'checkout', NEW_VERSION_IMAGE);
+  await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
 /** The moment at which the first run wakes up, after it was suspended for longer than its Lease lasts. */
@@ -64,25 +72,25 @@ interface WakeCondition {
 }
 
 const WAKE_CONDITIONS: readonly WakeCondition[] = [
-  { name: 'under-way', isTime: (state) => textAt(state, 'phase') === 'progressing' },
-  { name: 'committed', isTime: (state) => typeof at(state, 'committedAt') === 'number' },
+  { name: 'under-way', isTime: (state) => getStringAtPath(state, 'phase') === 'progressing' },
+  { name: 'committed', isTime: (state) => typeof getValueAtPath(state, 'committedAt') === 'number' },
   { name: 'over', isTime: (state) => state === null },
 ];
 
-const readSavedState = async ({ kube }: Context, namespace: string): Promise<unknown> => {
-  const { status, body } = await kube.call('GET', `${paths.configMaps(namespace)}/canary-rollout-checkout`);
-  return status === 200 ? JSON.parse(textAt(body, 'data', 'state') || 'null') : null;
+const readSavedState = async ({ kube }: SuiteContext, namespace: string): Promise<unknown> => {
+  const { status, body } = await kube.call('GET', `${apiPaths.configMaps(namespace)}/canary-rollout-checkout`);
+  return status === 200 ? JSON.parse(getStringAtPath(body, 'data', 'state') || 'null') : null;
 };
 
-const readLeaseHolder = async ({ kube }: Context, namespace: string): Promise<string> => {
-  const { body } = await kube.call('GET', `${paths.leases(namespace)}/canary-rollout-checkout`);
-  return textAt(body, 'spec', 'holderIdentity');
+const readLeaseHolder = async ({ kube }: SuiteContext, namespace: string): Promise<string> => {
+  const { body } = await kube.call('GET', `${apiPaths.leases(namespace)}/canary-rollout-checkout`);
+  return getStringAtPath(body, 'spec', 'holderIdentity');
 };
 
 /** Reads the fencing token that guards forward writes to the route. Returns '' if there is none. */
-const readFencingToken = async ({ kube }: Context, namespace: string): Promise<string> => {
-  const { body } = await kube.call('GET', `${paths.httpRoutes(namespace)}/checkout`);
-  const annotations = Object.entries((at(body, 'metadata', 'annotations') ?? {}) as Record<string, string>);
+const readFencingToken = async ({ kube }: SuiteContext, namespace: string): Promise<string> => {
+  const { body } = await kube.call('GET', `${apiPaths.httpRoutes(namespace)}/checkout`);
+  const annotations = Object.entries((getValueAtPath(body, 'metadata', 'annotations') ?? {}) as Record<string, string>);
   return annotations.find(([name]) => name.startsWith('canary-rollout.github.io/holder-'))?.[1] ?? '';
 };
 
@@ -96,9 +104,9 @@ const BEFORE_SECOND_SHIFT: CrashPoint = {
 const listWriterSequence = (events: readonly AuditEvent[]): readonly string[] =>
   events.map(({ userAgent }) => userAgent).filter((name, index, writers) => name !== writers[index - 1]);
 
-const expectStaleRunFenced = (context: Context, user: string, staleRun: Lived, wake: string): void => {
+const expectStaleRunFenced = (context: SuiteContext, user: string, staleRun: ProxiedRun, wake: string): void => {
   const { claims, stack } = context;
-  const writes = writesOf(auditOf(stack.auditLog, user));
+  const writes = selectWriteEvents(readAuditEvents(stack.auditLog, user));
   const writerSequence = listWriterSequence(writes.filter(({ status }) => status < 300));
   const text = writerSequence.map((name) => `${name} ${writes.filter(({ userAgent }) => userAgent === name).length}`);
   claims.claim(`${wake}: two writers never alternate`, writerSequence.length === 2, text);
@@ -106,7 +114,7 @@ const expectStaleRunFenced = (context: Context, user: string, staleRun: Lived, w
   const delayedWrite = rejectedWrites.findLast(({ resource }) => resource === 'httproutes');
   const measured = rejectedWrites.map(({ verb, resource, status }) => `${verb} ${resource} ${status}`);
   claims.claim(`${wake}: the write that was on its way is refused`, delayedWrite !== undefined, measured);
-  claimStatus(context, staleRun.run, 'halted', 'lock-lost', 1);
+  expectRunStatus(context, staleRun.run, 'halted', 'lock-lost', 1);
 };
 
 /**
@@ -119,26 +127,26 @@ interface SuspendedRun {
   readonly holder: string;
   /** The route's fencing token when the run was suspended. */
   readonly mark: string;
-  wake(): Promise<Lived>;
+  wake(): Promise<ProxiedRun>;
 }
 
-const startSuspendedRun = async (context: Context, scene: Scene): Promise<SuspendedRun> => {
+const startSuspendedRun = async (context: SuiteContext, scene: WatchedCase): Promise<SuspendedRun> => {
   const stopped = Promise.withResolvers<number>();
   const released = Promise.withResolvers<void>();
-  const stop: Blow = async (action) => {
+  const stop: CrashAction = async (action) => {
     action.kill('SIGSTOP');
     stopped.resolve(Date.now());
     await released.promise;
     action.kill('SIGCONT');
     return 'alive' as const;
   };
-  const first = live(context, scene, GOOD, BEFORE_SECOND_SHIFT, stop);
+  const first = runThroughCrashProxy(context, scene, GOOD_RELEASE_SCENARIO, BEFORE_SECOND_SHIFT, stop);
   first.then(
-    ({ run }) => stopped.reject(new Error(`it ended before the second shift: ${tailOf(run)}`)),
+    ({ run }) => stopped.reject(new Error(`it ended before the second shift: ${formatLogTail(run)}`)),
     (error) => stopped.reject(error),
   );
   const stoppedAt = await stopped.promise;
-  const wake = (): Promise<Lived> => {
+  const wake = (): Promise<ProxiedRun> => {
     released.resolve();
     return first;
   };
@@ -152,13 +160,13 @@ const startSuspendedRun = async (context: Context, scene: Scene): Promise<Suspen
 };
 
 /** Simulates a machine that is paused in the middle of a write, while a second run takes over the rollout. */
-const runLockTakeoverCase = (context: Context, wake: WakeCondition, onSuspended: () => void): Promise<void> =>
-  inScene(context, `stolen-${wake.name}`, async (scene) => {
+const runLockTakeoverCase = (context: SuiteContext, wake: WakeCondition, onSuspended: () => void): Promise<void> =>
+  withWatchedCase(context, `stolen-${wake.name}`, async (scene) => {
     const { kube, claims, github } = context;
     const { namespace, user } = scene.opened.shop;
     const first = await startSuspendedRun(context, scene);
     onSuspended();
-    const inputs = quickInputs(scene.opened, GOOD);
+    const inputs = buildQuickReleaseInputs(scene.opened, GOOD_RELEASE_SCENARIO);
     const second = startAction(inputs, github.url, null, { GITHUB_RUN_ID: '43' });
     // Until the new holder has put its fencing token on the route, the delayed write can still succeed. The new holder
     // would then see it and continue from there.
@@ -172,18 +180,18 @@ const runLockTakeoverCase = (context: Context, wake: WakeCondition, onSuspended:
     const post = await startAction(inputs, github.url, staleRun.run.state).done;
     const takeoverRun = await second.done;
     expectStaleRunFenced(context, user, staleRun, wake.name);
-    const measured = post.exitCode === 0 ? 'exit 0' : tailOf(post);
+    const measured = post.exitCode === 0 ? 'exit 0' : formatLogTail(post);
     claims.claim(`${wake.name}: its post step leaves it so`, post.exitCode === 0, measured);
-    claimStatus(context, takeoverRun, 'promoted', 'completed', 0);
-    claimNoneLost(context, await scene.opened.traffic.end());
-    await claimRestored(context, scene.opened, ['HTTPRoute/checkout', 'Service/checkout']);
+    expectRunStatus(context, takeoverRun, 'promoted', 'completed', 0);
+    expectNoLostRequests(context, await scene.opened.traffic.end());
+    await expectClusterRestored(context, scene.opened, ['HTTPRoute/checkout', 'Service/checkout']);
   });
 
 /**
  * The twenty concurrent runs start while the suspended run's Lease is expiring. Any earlier, they would starve that run
  * of CPU.
  */
-export const race: Suite = {
+export const raceSuite: E2eSuite = {
   name: 'race',
   title: 'twenty runs at once are one rollout; a run that lost its lock in its sleep writes nothing more',
   alone: 'full',

@@ -1,36 +1,54 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startGitHub } from '../../sandbox/github/index.ts';
-import { FAILURES, fail, type Receivers, startReceivers } from '../../sandbox/receivers.ts';
-import { abandon } from '../harness/abandon.ts';
-import { type ActionRun, type Inputs, startAction } from '../harness/action.ts';
-import { claimNoneLostSince, claimRestored, claimStatus, openCase } from '../harness/case.ts';
-import { listAt, textAt } from '../harness/json.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { APP, inScene, quickInputs } from '../harness/scene.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { type Annotation, DASHBOARDS, type Dashboard, openDashboard } from '../receivers/dashboard.ts';
-import { PICTURES, takePictures } from '../receivers/pictures.ts';
-import { endWorkflow, metricLines, OTLP_URL, spansOf, startTelemetry, type Workflow } from '../receivers/telemetry.ts';
+import { startMockGitHub } from '../../sandbox/github/index.ts';
+import {
+  failNotificationTargets,
+  type MockNotificationTargets,
+  NOTIFICATION_FAILURE_MODES,
+  startMockNotificationTargets,
+} from '../../sandbox/receivers.ts';
+import { deleteCostlyObjects } from '../harness/abandon.ts';
+import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
+import { expectClusterRestored, expectNoLostRequestsSince, expectRunStatus, openCase } from '../harness/case.ts';
+import { getArrayAtPath, getStringAtPath } from '../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { APP_NAME, buildQuickReleaseInputs, withWatchedCase } from '../harness/scene.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import {
+  DASHBOARD_FILES,
+  type DashboardAnnotation,
+  type EvaluatedDashboard,
+  evaluateDashboard,
+} from '../receivers/dashboard.ts';
+import { SCREENSHOT_FOLDER, saveDocsScreenshots } from '../receivers/pictures.ts';
+import {
+  fetchCollectorMetricLines,
+  fetchJaegerSpans,
+  OTLP_URL,
+  sendWorkflowSpan,
+  startCollectorAndJaeger,
+  type WorkflowTraceIds,
+} from '../receivers/telemetry.ts';
 
-const GOOD_WORKFLOW: Workflow = { trace: '4bf92f3577b34da6a3ce929d0e0e4736', span: '00f067aa0ba902b7' };
-const BAD_WORKFLOW: Workflow = { trace: '7ac1d90e22f84b15b6d03c58e1a94f20', span: '51c3e87d9a20b6f4' };
+const GOOD_WORKFLOW: WorkflowTraceIds = { trace: '4bf92f3577b34da6a3ce929d0e0e4736', span: '00f067aa0ba902b7' };
+const BAD_WORKFLOW: WorkflowTraceIds = { trace: '7ac1d90e22f84b15b6d03c58e1a94f20', span: '51c3e87d9a20b6f4' };
 const BAD_VERSION = '1.5.0-bad20';
 
 const listNotificationWarnings = ({ log }: ActionRun): readonly string[] => log.match(/Could not notify .*/g) ?? [];
-const readRolloutTime = ({ result }: ActionRun, key: string): number => Date.parse(textAt(result, 'rollout', key));
+const readRolloutTime = ({ result }: ActionRun, key: string): number =>
+  Date.parse(getStringAtPath(result, 'rollout', key));
 
 const expectTraceInJaeger = async (
-  { claims, stack }: Context,
-  { trace, span }: Workflow,
+  { claims, stack }: SuiteContext,
+  { trace, span }: WorkflowTraceIds,
   run: ActionRun,
 ): Promise<void> => {
   const status = run.outputs['status'];
   await stack.processes.until('the trace', async () =>
-    (await spansOf(trace)).some((candidate) => candidate.operationName === `verdict: ${status}`),
+    (await fetchJaegerSpans(trace)).some((candidate) => candidate.operationName === `verdict: ${status}`),
   );
-  const spans = await spansOf(trace);
+  const spans = await fetchJaegerSpans(trace);
   const ids = [span, ...spans.map(({ spanID }) => spanID)];
   const root = spans.find(({ references }) => references[0]?.spanID === span);
   const isTree = spans.every(({ references }) => references.every(({ spanID }) => ids.includes(spanID)));
@@ -50,8 +68,8 @@ const expectTraceInJaeger = async (
   );
 };
 
-const expectCollectorMetrics = async ({ claims }: Context, { outputs }: ActionRun): Promise<void> => {
-  const lines = await metricLines();
+const expectCollectorMetrics = async ({ claims }: SuiteContext, { outputs }: ActionRun): Promise<void> => {
+  const lines = await fetchCollectorMetricLines();
   const weight = lines
     .find((line) => line.startsWith('canary_rollout_weight_percent{'))
     ?.split(' ')
@@ -64,7 +82,11 @@ const expectCollectorMetrics = async ({ claims }: Context, { outputs }: ActionRu
   );
 };
 
-const expectChatMessages = ({ claims }: Context, { slack, teams }: Receivers, runs: readonly ActionRun[]): void => {
+const expectChatMessages = (
+  { claims }: SuiteContext,
+  { slack, teams }: MockNotificationTargets,
+  runs: readonly ActionRun[],
+): void => {
   const threads = [...slack.values(), ...teams.values()];
   const holds = threads.map(({ replies }) => replies.length).join() === '0,1,0,1';
   claims.claim('each release is one message in each chat, and only the rollback has a reply', holds, {
@@ -79,11 +101,11 @@ const expectChatMessages = ({ claims }: Context, { slack, teams }: Receivers, ru
 
 /** Checks the dashboard of a preset whose series the stack has. The good release ended with a step at 50%. */
 const expectDashboardData = (
-  { claims }: Context,
-  { title, panels, annotations }: Dashboard,
+  { claims }: SuiteContext,
+  { title, panels, annotations }: EvaluatedDashboard,
   goodRun: ActionRun,
 ): void => {
-  const end = Date.parse(textAt(listAt(goodRun.result, 'steps').at(-1), 'endedAt'));
+  const end = Date.parse(getStringAtPath(getArrayAtPath(goodRun.result, 'steps').at(-1), 'endedAt'));
   const sharePoints = panels[0]?.lines[1]?.points.filter(([ms]) => ms > end - 8_000 && ms < end) ?? [];
   const share = sharePoints.reduce((sum, [, value]) => sum + value, 0) / sharePoints.length;
   const failed = panels[2]?.lines.map(({ points }) => points.some(([, value]) => value > 0)).join();
@@ -97,9 +119,13 @@ const expectDashboardData = (
   });
 };
 
-const openCheckoutUnderLoad = (context: Context, namespace: string) => {
-  const route = httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
-  const objects = [deployment({ namespace, name: APP, version: '1.4.1' }), service(namespace, APP), route];
+const openCheckoutUnderLoad = (context: SuiteContext, namespace: string) => {
+  const route = buildAppHttpRoute(namespace, APP_NAME, [{ backendRefs: [{ name: APP_NAME, port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: APP_NAME, version: '1.4.1' }),
+    buildHttpService(namespace, APP_NAME),
+    route,
+  ];
   return openCase(context, { namespace, objects, rps: 200 });
 };
 
@@ -109,11 +135,11 @@ const COMMITS = [
 ] as const;
 
 /** Sets up jobs that use every notification target, and every input that reports clusters to GitHub. */
-const setUpNotifyingJobs = async (context: Context) => {
-  const [mockReceivers, opened] = [await startReceivers(), await openCheckoutUnderLoad(context, 'shop')];
-  const github = await startGitHub({ commits: COMMITS });
+const setUpNotifyingJobs = async (context: SuiteContext) => {
+  const [mockReceivers, opened] = [await startMockNotificationTargets(), await openCheckoutUnderLoad(context, 'shop')];
+  const github = await startMockGitHub({ commits: COMMITS });
   const baseInputs = {
-    ...releaseInputs(opened.shop, '', APP),
+    ...buildShortReleaseInputs(opened.shop, '', APP_NAME),
     ...mockReceivers.inputs,
     ...{
       'github-token': github.token,
@@ -124,7 +150,7 @@ const setUpNotifyingJobs = async (context: Context) => {
     },
     ...{ metrics: '- preset: http', weights: '10, 25, 50', interval: '15s' },
   };
-  const runJob = (inputs: Inputs, workflow: Workflow, extraEnv: Inputs = {}): Promise<ActionRun> =>
+  const runJob = (inputs: ActionInputs, workflow: WorkflowTraceIds, extraEnv: ActionInputs = {}): Promise<ActionRun> =>
     startAction({ ...baseInputs, ...inputs }, github.url, null, {
       OTEL_EXPORTER_OTLP_ENDPOINT: OTLP_URL,
       TRACEPARENT: `00-${workflow.trace}-${workflow.span}-01`,
@@ -136,66 +162,73 @@ const setUpNotifyingJobs = async (context: Context) => {
     told: mockReceivers,
     opened,
     job: runJob,
-    stop: () => Promise.all([mockReceivers.stop(), github.stop(), abandon(context, 'shop')]),
+    stop: () => Promise.all([mockReceivers.stop(), github.stop(), deleteCostlyObjects(context, 'shop')]),
   };
 };
 
 /** Runs a good release over two jobs with OTLP as Protobuf, then a bad release with OTLP as gzipped JSON. */
-const runNotificationsCase = async (context: Context): Promise<void> => {
-  await startTelemetry(context);
+const runNotificationsCase = async (context: SuiteContext): Promise<void> => {
+  await startCollectorAndJaeger(context);
   const { told: mockReceivers, opened, job, stop } = await setUpNotifyingJobs(context);
-  const firstRun = await job({ image: imageOf(APP, '1.4.2'), until: '10' }, GOOD_WORKFLOW);
+  const firstRun = await job({ image: buildImageRef(APP_NAME, '1.4.2'), until: '10' }, GOOD_WORKFLOW);
   await sleep(20_000); // A real runner takes time to start the next job, and a shorter pause would not count as a gap.
   const goodRun = await job({ command: 'resume' }, GOOD_WORKFLOW);
-  await endWorkflow(GOOD_WORKFLOW, firstRun.startedAt);
-  claimStatus(context, goodRun, 'promoted', 'completed', 0);
+  await sendWorkflowSpan(GOOD_WORKFLOW, firstRun.startedAt);
+  expectRunStatus(context, goodRun, 'promoted', 'completed', 0);
   await expectCollectorMetrics(context, goodRun);
   const jsonExporterEnv = {
     OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
     OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
     GITHUB_RUN_ID: '43',
   };
-  const badRun = await job({ image: imageOf(APP, BAD_VERSION) }, BAD_WORKFLOW, jsonExporterEnv);
-  claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+  const badRun = await job({ image: buildImageRef(APP_NAME, BAD_VERSION) }, BAD_WORKFLOW, jsonExporterEnv);
+  expectRunStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
   await expectCollectorMetrics(context, badRun);
   await sleep(3_000); // Leaves a margin to the right of the dashboard's last annotation region.
   const range = [firstRun.startedAt, Date.now()] as const;
   await opened.traffic.end();
-  claimNoneLostSince(context, opened, firstRun.startedAt, BAD_VERSION);
+  expectNoLostRequestsSince(context, opened, firstRun.startedAt, BAD_VERSION);
   expectChatMessages(context, mockReceivers, [firstRun, goodRun, badRun]);
   await expectTraceInJaeger(context, GOOD_WORKFLOW, goodRun);
   await expectTraceInJaeger(context, BAD_WORKFLOW, badRun);
-  const loadDashboard = (name: string): Promise<Dashboard> =>
-    openDashboard(name, range, mockReceivers.taken<Annotation>('/grafana'));
+  const loadDashboard = (name: string): Promise<EvaluatedDashboard> =>
+    evaluateDashboard(name, range, mockReceivers.taken<DashboardAnnotation>('/grafana'));
   context.claims.note(
     'dashboards whose queries Prometheus takes',
-    (await Promise.all(DASHBOARDS.map(loadDashboard))).length,
+    (await Promise.all(DASHBOARD_FILES.map(loadDashboard))).length,
   );
   for (const name of ['http.json', 'traefik.json']) expectDashboardData(context, await loadDashboard(name), goodRun);
-  claimStatus(context, await job({ command: 'status', page: 'site' }, BAD_WORKFLOW), 'accepted', 'listed', 0);
+  expectRunStatus(context, await job({ command: 'status', page: 'site' }, BAD_WORKFLOW), 'accepted', 'listed', 0);
   const site = join(context.stack.folders.run, 'site/index.html');
-  if (PICTURES !== null)
-    await takePictures(PICTURES, { dashboard: await loadDashboard('http.json'), trace: GOOD_WORKFLOW.trace, site });
+  if (SCREENSHOT_FOLDER !== null)
+    await saveDocsScreenshots(SCREENSHOT_FOLDER, {
+      dashboard: await loadDashboard('http.json'),
+      trace: GOOD_WORKFLOW.trace,
+      site,
+    });
   await stop();
 };
 
 /** Notification targets get 5 s. The limit is twice that, because other processes may share the machine. */
 const MAX_NOTIFICATION_DELAY_MS = 10_000;
 
-const runFailingReceiversCase = (context: Context, failureMode: (typeof FAILURES)[number]): Promise<void> =>
-  inScene(context, `receivers-${failureMode}`, async ({ opened }) => {
-    const mockReceivers = await startReceivers();
-    await fail(mockReceivers, failureMode);
-    const runJob = (version: string, inputs: Inputs): Promise<ActionRun> =>
-      startAction(quickInputs(opened, { version, inputs }), context.github.url, null, {
+const runFailingReceiversCase = (
+  context: SuiteContext,
+  failureMode: (typeof NOTIFICATION_FAILURE_MODES)[number],
+): Promise<void> =>
+  withWatchedCase(context, `receivers-${failureMode}`, async ({ opened }) => {
+    const mockReceivers = await startMockNotificationTargets();
+    await failNotificationTargets(mockReceivers, failureMode);
+    const runJob = (version: string, inputs: ActionInputs): Promise<ActionRun> =>
+      startAction(buildQuickReleaseInputs(opened, { version, inputs }), context.github.url, null, {
         OTEL_EXPORTER_OTLP_ENDPOINT: `${mockReceivers.url}/otlp`,
       }).done;
     const badRun = await runJob('2.0-bad', { ...mockReceivers.inputs, interval: '30s' });
     const goodRun = await runJob('2.0', mockReceivers.inputs);
     await mockReceivers.stop();
-    claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
-    claimStatus(context, goodRun, 'promoted', 'completed', 0);
-    claimNoneLostSince(context, opened, badRun.startedAt, '2.0-bad');
+    expectRunStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+    expectRunStatus(context, goodRun, 'promoted', 'completed', 0);
+    expectNoLostRequestsSince(context, opened, badRun.startedAt, '2.0-bad');
     const ends = [badRun, goodRun].map((run) => ({
       warnings: listNotificationWarnings(run).length,
       afterMs: run.endedAt - readRolloutTime(run, 'finishedAt'),
@@ -205,10 +238,10 @@ const runFailingReceiversCase = (context: Context, failureMode: (typeof FAILURES
       ends.every(({ warnings, afterMs }) => warnings === 8 && afterMs < MAX_NOTIFICATION_DELAY_MS),
       ends,
     );
-    await claimRestored(context, opened, [`HTTPRoute/${APP}`]);
+    await expectClusterRestored(context, opened, [`HTTPRoute/${APP_NAME}`]);
   });
 
-export const receivers: Suite = {
+export const receiversSuite: E2eSuite = {
   name: 'receivers',
   title: 'chats, dashboards and a real collector are told of releases under load; their trouble changes nothing',
   alone: false,
@@ -217,6 +250,7 @@ export const receivers: Suite = {
   run: async (context) => {
     const isWanted = (name: string): boolean => context.only.length === 0 || context.only.includes(name);
     if (isWanted('shown')) await runNotificationsCase(context);
-    for (const failureMode of isWanted('failing') ? FAILURES : []) await runFailingReceiversCase(context, failureMode);
+    for (const failureMode of isWanted('failing') ? NOTIFICATION_FAILURE_MODES : [])
+      await runFailingReceiversCase(context, failureMode);
   },
 };

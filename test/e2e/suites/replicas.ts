@@ -1,10 +1,22 @@
-import { claimNoneLost, claimPromoted, claimRestored, claimStatus, openCase, runAction } from '../harness/case.ts';
-import { listAt, numberAt, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { type Answered, fits, percent, shareOf } from '../harness/traffic.ts';
+import {
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  openCase,
+  runActionOnStack,
+} from '../harness/case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import {
+  formatSharePercent,
+  isShareWithinTolerance,
+  measureVersionShare,
+  type UserResponse,
+} from '../harness/traffic.ts';
 
 const NAMESPACE = 'replicas';
 /** This is longer than Traefik needs to apply an endpoint change. */
@@ -19,18 +31,18 @@ interface EndpointCounts {
 }
 
 /** Counts the Service's ready endpoints by version, as kube-proxy would see them. */
-const countReadyEndpoints = async ({ kube }: Context): Promise<EndpointCounts> => {
-  const slices = await kube.list(paths.endpointSlices(NAMESPACE));
+const countReadyEndpoints = async ({ kube }: SuiteContext): Promise<EndpointCounts> => {
+  const slices = await kube.list(apiPaths.endpointSlices(NAMESPACE));
   const names = slices
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web')
-    .flatMap((slice) => listAt(slice, 'endpoints'))
-    .filter((endpoint) => textAt(endpoint, 'conditions', 'ready') === 'true')
-    .map((endpoint) => textAt(endpoint, 'targetRef', 'name'));
+    .flatMap((slice) => getArrayAtPath(slice, 'endpoints'))
+    .filter((endpoint) => getStringAtPath(endpoint, 'conditions', 'ready') === 'true')
+    .map((endpoint) => getStringAtPath(endpoint, 'targetRef', 'name'));
   const canary = names.filter((name) => name.startsWith('web-canary-')).length;
   return { at: Date.now(), canary, stable: names.length - canary, pods: names.toSorted().join(' ') };
 };
 
-const startEndpointPolling = (context: Context): { seen: readonly EndpointCounts[]; stop(): void } => {
+const startEndpointPolling = (context: SuiteContext): { seen: readonly EndpointCounts[]; stop(): void } => {
   const samples: EndpointCounts[] = [];
   const timer = setInterval(() => {
     countReadyEndpoints(context).then(
@@ -46,9 +58,9 @@ const startEndpointPolling = (context: Context): { seen: readonly EndpointCounts
  * version too.
  */
 const expectShareMatchesPodCounts = (
-  context: Context,
+  context: SuiteContext,
   samples: readonly EndpointCounts[],
-  answers: readonly Answered[],
+  answers: readonly UserResponse[],
   canary: number,
   stable: number,
 ): void => {
@@ -56,32 +68,36 @@ const expectShareMatchesPodCounts = (
   const samePodSamples = samples.filter(({ pods }) => pods === firstSample?.pods);
   const from = (samePodSamples.at(0)?.at ?? 0) + SETTLE_MS;
   const to = samePodSamples.at(-1)?.at ?? 0;
-  const share = shareOf(answers, '2.0', from, to);
+  const share = measureVersionShare(answers, '2.0', from, to);
   const expected = canary / (canary + stable);
-  const measured = `${percent(share.share)} of ${share.requests} requests with ${canary} + ${stable} pods`;
+  const measured = `${formatSharePercent(share.share)} of ${share.requests} requests with ${canary} + ${stable} pods`;
   context.claims.figure({ kind: 'share-error', value: Math.abs(share.share - expected) });
-  context.claims.claim(`${percent(expected)} by pods is what users get`, fits(share, expected), measured);
+  context.claims.claim(
+    `${formatSharePercent(expected)} by pods is what users get`,
+    isShareWithinTolerance(share, expected),
+    measured,
+  );
 };
 
-const runReplicasRelease = async (context: Context): Promise<void> => {
+const runReplicasRelease = async (context: SuiteContext): Promise<void> => {
   const labels = { app: 'web', track: 'stable' };
-  const route = httpRoute(NAMESPACE, 'web', [{ backendRefs: [{ name: 'web', port: 80 }] }]);
+  const route = buildAppHttpRoute(NAMESPACE, 'web', [{ backendRefs: [{ name: 'web', port: 80 }] }]);
   const objects = [
-    deployment({ namespace: NAMESPACE, name: 'web', version: '1.0', labels }),
-    service(NAMESPACE, 'web'),
+    buildAppDeployment({ namespace: NAMESPACE, name: 'web', version: '1.0', labels }),
+    buildHttpService(NAMESPACE, 'web'),
     route,
   ];
-  const image = imageOf('web', '2.0');
+  const image = buildImageRef('web', '2.0');
 
   const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 100 });
   const polling = startEndpointPolling(context);
-  const inputs = { ...releaseInputs(opened.shop, image, 'web'), route: 'replicas', weights: '25, 50' };
-  const run = await runAction(context, inputs);
+  const inputs = { ...buildShortReleaseInputs(opened.shop, image, 'web'), route: 'replicas', weights: '25, 50' };
+  const run = await runActionOnStack(context, inputs);
   polling.stop();
   const report = await opened.traffic.end();
 
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  claimNoneLost(context, report);
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  expectNoLostRequests(context, report);
   expectShareMatchesPodCounts(context, polling.seen, opened.traffic.answers, 1, 3);
   expectShareMatchesPodCounts(context, polling.seen, opened.traffic.answers, 3, 3);
   const fewestReadyPods = Math.min(...polling.seen.map(({ stable, canary }) => stable + canary));
@@ -90,13 +106,13 @@ const runReplicasRelease = async (context: Context): Promise<void> => {
     fewestReadyPods >= 3,
     `at least ${fewestReadyPods}`,
   );
-  const steps = listAt(run.result, 'steps').map((step) => numberAt(step, 'weight'));
+  const steps = getArrayAtPath(run.result, 'steps').map((step) => getNumberAtPath(step, 'weight'));
   context.claims.claim('the steps are those that pods can express', steps.join() === '25,50', steps);
-  await claimPromoted(context, opened, 'web', image);
-  await claimRestored(context, opened, ['Service/web', 'HTTPRoute/web']);
+  await expectStablePromoted(context, opened, 'web', image);
+  await expectClusterRestored(context, opened, ['Service/web', 'HTTPRoute/web']);
 };
 
-export const replicas: Suite = {
+export const replicasSuite: E2eSuite = {
   name: 'replicas',
   title: 'without a router the number of pods is the weight',
   alone: false,

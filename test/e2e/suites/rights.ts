@@ -1,19 +1,25 @@
-import { type ActionRun, type Inputs, tailOf } from '../harness/action.ts';
-import { auditOf, writesOf } from '../harness/audit.ts';
+import { type ActionInputs, type ActionRun, formatLogTail } from '../harness/action.ts';
+import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
 import {
-  type Case,
-  claimNoneLost,
-  claimPromoted,
-  claimRestored,
-  claimStatus,
+  type E2eCase,
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
   openCase,
-  runAction,
+  runActionOnStack,
 } from '../harness/case.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { grant, optionalIn, quickStartAccount, type Right, rightsIn } from '../harness/roles.ts';
-import { type Context, identityOf, releaseInputs } from '../harness/shop.ts';
-import { someOf } from '../harness/some-of.ts';
-import type { Suite } from '../harness/suite.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import {
+  applyQuickStartAccount,
+  createAccountWithPermissions,
+  parseOptionalPermissions,
+  parsePrintedPermissions,
+  type RbacGrant,
+} from '../harness/roles.ts';
+import { buildShortReleaseInputs, createAccountKubeconfig, type SuiteContext } from '../harness/shop.ts';
+import { pickSeededSample } from '../harness/some-of.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 
 const NAMESPACE = 'rights';
 /** The number of permissions that the short form removes, one at a time. The seed decides which ones. */
@@ -21,48 +27,48 @@ const SHORT_FORM_PERMISSION_COUNT = 8;
 const formatServiceAccountUser = (account: string): string => `system:serviceaccount:${NAMESPACE}:${account}`;
 
 const expectRejectedWithoutPermission = async (
-  context: Context,
-  inputs: Inputs,
-  permissions: readonly Right[],
-  missing: Right,
+  context: SuiteContext,
+  inputs: ActionInputs,
+  permissions: readonly RbacGrant[],
+  missing: RbacGrant,
 ): Promise<void> => {
   const { verb, resource } = missing;
   const account = `without-${verb}-${resource.replaceAll('/', '-')}`;
-  const kubeconfig = await grant(
+  const kubeconfig = await createAccountWithPermissions(
     context,
     NAMESPACE,
     account,
     permissions.filter((permission) => permission !== missing),
   );
-  const run: ActionRun = await runAction(context, { ...inputs, kubeconfig });
+  const run: ActionRun = await runActionOnStack(context, { ...inputs, kubeconfig });
   const reason = run.outputs['reason'] ?? '';
   // Route discovery reports a denied `list` in different words.
   const isPermissionNamed =
     [`${resource}: ${verb}`, `${verb} ${resource}`].some((text) => reason.includes(text)) && reason.includes(NAMESPACE);
-  const writes = writesOf(auditOf(context.stack.auditLog, formatServiceAccountUser(account))).map(
+  const writes = selectWriteEvents(readAuditEvents(context.stack.auditLog, formatServiceAccountUser(account))).map(
     (write) => `${write.verb} ${write.uri}`,
   );
   const ended = `${run.outputs['status']}, ${run.outputs['reason-code']}`;
   const holds = ended === 'rejected, forbidden' && run.exitCode === 1 && isPermissionNamed && writes.length === 0;
   const measured = holds
     ? `${ended}: ${run.outputs['reason']}`
-    : { ended, named: isPermissionNamed, writes, reason: run.outputs['reason'], log: tailOf(run) };
+    : { ended, named: isPermissionNamed, writes, reason: run.outputs['reason'], log: formatLogTail(run) };
   context.claims.claim(`without ${verb} ${resource} nothing is touched and the right is named`, holds, measured);
 };
 
 const expectPromotedWithPlannedRole = async (
-  context: Context,
-  opened: Case,
-  inputs: Inputs,
-  permissions: readonly Right[],
+  context: SuiteContext,
+  opened: E2eCase,
+  inputs: ActionInputs,
+  permissions: readonly RbacGrant[],
 ): Promise<void> => {
   const account = 'least';
-  const run = await runAction(context, {
+  const run = await runActionOnStack(context, {
     ...inputs,
-    kubeconfig: await grant(context, NAMESPACE, account, permissions),
+    kubeconfig: await createAccountWithPermissions(context, NAMESPACE, account, permissions),
   });
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  const forbiddenRequests = auditOf(context.stack.auditLog, formatServiceAccountUser(account)).filter(
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  const forbiddenRequests = readAuditEvents(context.stack.auditLog, formatServiceAccountUser(account)).filter(
     ({ status }) => status === 403,
   );
   const texts = forbiddenRequests.map(({ verb, uri }) => `${verb} ${uri}`);
@@ -71,16 +77,20 @@ const expectPromotedWithPlannedRole = async (
     texts.length === 0,
     texts.length === 0 ? 'nothing' : texts,
   );
-  await claimPromoted(context, opened, 'checkout', inputs['image'] ?? '');
+  await expectStablePromoted(context, opened, 'checkout', inputs['image'] ?? '');
 };
 
 /** Releases with the permissions of a user who only followed the README's quick start. */
-const expectPromotedWithQuickStartRole = async (context: Context, opened: Case, inputs: Inputs): Promise<void> => {
-  const kubeconfig = await quickStartAccount(context, NAMESPACE);
-  const image = imageOf('checkout', '3.0');
-  const run = await runAction(context, { ...inputs, image, kubeconfig });
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  await claimPromoted(context, opened, 'checkout', image);
+const expectPromotedWithQuickStartRole = async (
+  context: SuiteContext,
+  opened: E2eCase,
+  inputs: ActionInputs,
+): Promise<void> => {
+  const kubeconfig = await applyQuickStartAccount(context, NAMESPACE);
+  const image = buildImageRef('checkout', '3.0');
+  const run = await runActionOnStack(context, { ...inputs, image, kubeconfig });
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  await expectStablePromoted(context, opened, 'checkout', image);
 };
 
 const HPA_AND_NETWORK_POLICY = [
@@ -106,27 +116,31 @@ const HPA_AND_NETWORK_POLICY = [
  * Starts with a ServiceAccount without permissions, a route to discover, an HPA, a NetworkPolicy and Prometheus in
  * another namespace. Applying the RBAC from the first rejection must be enough.
  */
-const expectPrintedRbacSufficesAtOnce = async (context: Context, opened: Case, baseInputs: Inputs): Promise<void> => {
+const expectPrintedRbacSufficesAtOnce = async (
+  context: SuiteContext,
+  opened: E2eCase,
+  baseInputs: ActionInputs,
+): Promise<void> => {
   const { stack, claims } = context;
   await stack.kubectl(
     ['apply', '-f', '-'],
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: HPA_AND_NETWORK_POLICY }),
   );
-  const image = imageOf('checkout', '4.0');
-  const kubeconfig = await identityOf(context, NAMESPACE, 'newcomer');
+  const image = buildImageRef('checkout', '4.0');
+  const kubeconfig = await createAccountKubeconfig(context, NAMESPACE, 'newcomer');
   const inputs = { ...baseInputs, image, kubeconfig, prometheus: 'service://monitoring/prometheus:9090' };
-  const rejectedRun = await runAction(context, inputs);
-  claimStatus(context, rejectedRun, 'rejected', 'forbidden', 1);
+  const rejectedRun = await runActionOnStack(context, inputs);
+  expectRunStatus(context, rejectedRun, 'rejected', 'forbidden', 1);
   const blocks = [...rejectedRun.summary.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
   claims.claim(
     'the rejection prints one YAML block',
     blocks.length === 1,
-    `${rightsIn(rejectedRun.summary).length} permissions`,
+    `${parsePrintedPermissions(rejectedRun.summary).length} permissions`,
   );
   await stack.kubectl(['apply', '-f', '-'], blocks.join(''));
-  claimStatus(context, await runAction(context, inputs), 'promoted', 'completed', 0);
-  await claimPromoted(context, opened, 'checkout', image);
-  const created = writesOf(auditOf(stack.auditLog, formatServiceAccountUser('newcomer'))).flatMap(
+  expectRunStatus(context, await runActionOnStack(context, inputs), 'promoted', 'completed', 0);
+  await expectStablePromoted(context, opened, 'checkout', image);
+  const created = selectWriteEvents(readAuditEvents(stack.auditLog, formatServiceAccountUser('newcomer'))).flatMap(
     ({ verb, resource }) => (verb === 'create' ? [resource] : []),
   );
   const isCopied = ['networkpolicies', 'horizontalpodautoscalers'].every((resource) => created.includes(resource));
@@ -138,9 +152,9 @@ const expectPrintedRbacSufficesAtOnce = async (context: Context, opened: Case, b
 };
 
 /** Prints the permissions that the Role grants but that this release did not use. */
-const reportUnusedPermissions = (context: Context, permissions: readonly Right[]): void => {
+const reportUnusedPermissions = (context: SuiteContext, permissions: readonly RbacGrant[]): void => {
   const used = new Set(
-    auditOf(context.stack.auditLog, formatServiceAccountUser('least')).map(
+    readAuditEvents(context.stack.auditLog, formatServiceAccountUser('least')).map(
       ({ verb, resource, subresource }) => `${verb} ${subresource ? `${resource}/${subresource}` : resource}`,
     ),
   );
@@ -150,45 +164,48 @@ const reportUnusedPermissions = (context: Context, permissions: readonly Right[]
   context.claims.note('rights that this release did not use', unused.join(', ') || 'none');
 };
 
-export const rights: Suite = {
+export const rightsSuite: E2eSuite = {
   name: 'rights',
   title: 'the Role that plan prints is enough, and each of its rights is checked before any write',
   alone: false,
   run: async (context) => {
-    const route = httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-    const app = deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
+    const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+    const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
     const opened = await openCase(context, {
       namespace: NAMESPACE,
-      objects: [app, service(NAMESPACE, 'checkout'), route],
+      objects: [app, buildHttpService(NAMESPACE, 'checkout'), route],
       rps: 50,
     });
-    const inputs = { ...releaseInputs(opened.shop, imageOf('checkout', '2.0'), 'checkout'), weights: '50' };
-    const plan = await runAction(context, { ...inputs, command: 'plan' });
-    claimStatus(context, plan, 'planned', 'planned', 0);
-    const planWrites = writesOf(auditOf(context.stack.auditLog, opened.shop.user));
+    const inputs = {
+      ...buildShortReleaseInputs(opened.shop, buildImageRef('checkout', '2.0'), 'checkout'),
+      weights: '50',
+    };
+    const plan = await runActionOnStack(context, { ...inputs, command: 'plan' });
+    expectRunStatus(context, plan, 'planned', 'planned', 0);
+    const planWrites = selectWriteEvents(readAuditEvents(context.stack.auditLog, opened.shop.user));
     context.claims.claim(
       'plan writes nothing',
       planWrites.length === 0,
       planWrites.map(({ verb, uri }) => `${verb} ${uri}`),
     );
-    const printedPermissions = rightsIn(`${plan.summary}\n${plan.log}`);
+    const printedPermissions = parsePrintedPermissions(`${plan.summary}\n${plan.log}`);
     context.claims.claim('plan prints the Role', printedPermissions.length > 0, `${printedPermissions.length} rights`);
 
-    const optional = optionalIn(`${plan.summary}\n${plan.log}`);
+    const optional = parseOptionalPermissions(`${plan.summary}\n${plan.log}`);
     const requiredPermissions = printedPermissions.filter(
       ({ verb, resource, group }) => !optional.includes(`${verb} ${resource}.${group}`),
     );
     const permissionsToDrop = context.full
       ? requiredPermissions
-      : someOf(requiredPermissions, SHORT_FORM_PERMISSION_COUNT, 'rights', context.seed);
+      : pickSeededSample(requiredPermissions, SHORT_FORM_PERMISSION_COUNT, 'rights', context.seed);
     for (const missing of permissionsToDrop)
       await expectRejectedWithoutPermission(context, inputs, printedPermissions, missing);
-    await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
+    await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
     await expectPromotedWithPlannedRole(context, opened, inputs, printedPermissions);
     reportUnusedPermissions(context, printedPermissions);
     await expectPromotedWithQuickStartRole(context, opened, inputs);
     await expectPrintedRbacSufficesAtOnce(context, opened, inputs);
-    claimNoneLost(context, await opened.traffic.end());
-    await claimRestored(context, opened, ['HTTPRoute/checkout']);
+    expectNoLostRequests(context, await opened.traffic.end());
+    await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);
   },
 };

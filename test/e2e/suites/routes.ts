@@ -1,17 +1,24 @@
 import {
-  claimNoneLost,
-  claimPromoted,
-  claimRestored,
-  claimShares,
-  claimStatus,
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  expectTrafficSplits,
   openCase,
-  runWatched,
+  runActionWatchingWeights,
 } from '../harness/case.ts';
 import type { KubeObject } from '../harness/json.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { fits, httpSender, percent, shareOf, startTraffic, untilServed } from '../harness/traffic.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import {
+  createGatewayHttpSender,
+  formatSharePercent,
+  isShareWithinTolerance,
+  measureVersionShare,
+  startUserTraffic,
+  waitUntilAppResponds,
+} from '../harness/traffic.ts';
 
 const NAMESPACE = 'routes';
 
@@ -39,33 +46,33 @@ const ROUTE_RULES = [
 ];
 
 const buildShopWithCatalog = (route: KubeObject): readonly KubeObject[] => [
-  deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' }),
-  deployment({ namespace: NAMESPACE, name: 'catalog', version: '9.0', replicas: 1 }),
-  service(NAMESPACE, 'checkout'),
-  service(NAMESPACE, 'catalog'),
+  buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' }),
+  buildAppDeployment({ namespace: NAMESPACE, name: 'catalog', version: '9.0', replicas: 1 }),
+  buildHttpService(NAMESPACE, 'checkout'),
+  buildHttpService(NAMESPACE, 'catalog'),
   route,
 ];
 
-const runMultiRuleRouteRelease = async (context: Context): Promise<void> => {
-  const route = httpRoute(NAMESPACE, 'shop', ROUTE_RULES);
+const runMultiRuleRouteRelease = async (context: SuiteContext): Promise<void> => {
+  const route = buildAppHttpRoute(NAMESPACE, 'shop', ROUTE_RULES);
   const objects = buildShopWithCatalog(route);
-  const image = imageOf('checkout', '2.0');
+  const image = buildImageRef('checkout', '2.0');
   const host = `${NAMESPACE}.example`;
 
   const opened = await openCase(context, {
     namespace: NAMESPACE,
     objects,
     rps: 100,
-    sender: httpSender(host, '/api/a'),
+    sender: createGatewayHttpSender(host, '/api/a'),
   });
-  const paySender = httpSender(host, '/pay');
-  await untilServed(paySender);
-  const payTraffic = startTraffic({ sender: paySender, rps: context.full ? 100 : 50, seed: context.seed });
+  const paySender = createGatewayHttpSender(host, '/pay');
+  await waitUntilAppResponds(paySender);
+  const payTraffic = startUserTraffic({ sender: paySender, rps: context.full ? 100 : 50, seed: context.seed });
   const startedAt = Date.now();
-  const { run, held } = await runWatched(
+  const { run, held } = await runActionWatchingWeights(
     context,
     opened.shop,
-    releaseInputs(opened.shop, image, 'checkout'),
+    buildShortReleaseInputs(opened.shop, image, 'checkout'),
     route,
     'checkout-canary',
     1,
@@ -73,19 +80,28 @@ const runMultiRuleRouteRelease = async (context: Context): Promise<void> => {
   const apiReport = await opened.traffic.end();
   const payReport = await payTraffic.end();
 
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  claimNoneLost(context, apiReport, 'no request of the shared rule is lost');
-  claimNoneLost(context, payReport, 'no request of the own rule is lost');
-  claimShares(context, held, payTraffic.answers, '2.0', [0.1, 0.5]);
-  const catalogShare = shareOf(opened.traffic.answers, '9.0', startedAt, run.endedAt);
-  const measured = `${percent(catalogShare.share)} of ${catalogShare.requests} requests`;
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  expectNoLostRequests(context, apiReport, 'no request of the shared rule is lost');
+  expectNoLostRequests(context, payReport, 'no request of the own rule is lost');
+  expectTrafficSplits(context, held, payTraffic.answers, '2.0', [0.1, 0.5]);
+  const catalogShare = measureVersionShare(opened.traffic.answers, '9.0', startedAt, run.endedAt);
+  const measured = `${formatSharePercent(catalogShare.share)} of ${catalogShare.requests} requests`;
   context.claims.figure({ kind: 'share-error', value: Math.abs(catalogShare.share - 0.2) });
-  context.claims.claim('the foreign backend keeps its 20 % throughout', fits(catalogShare, 0.2), measured);
-  await claimPromoted(context, opened, 'checkout', image);
-  await claimRestored(context, opened, ['HTTPRoute/shop', 'Deployment/catalog', 'Service/catalog', 'Service/checkout']);
+  context.claims.claim(
+    'the foreign backend keeps its 20 % throughout',
+    isShareWithinTolerance(catalogShare, 0.2),
+    measured,
+  );
+  await expectStablePromoted(context, opened, 'checkout', image);
+  await expectClusterRestored(context, opened, [
+    'HTTPRoute/shop',
+    'Deployment/catalog',
+    'Service/catalog',
+    'Service/checkout',
+  ]);
 };
 
-export const routes: Suite = {
+export const routesSuite: E2eSuite = {
   name: 'routes',
   title: 'an HTTPRoute with several rules, filters, timeouts and a foreign backend comes back as it was',
   alone: false,

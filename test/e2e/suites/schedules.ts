@@ -1,12 +1,12 @@
-import { inLanes, type OpenWorld } from '../faults/lanes.ts';
-import { openSandboxWorld } from '../faults/sandbox-world.ts';
-import { scheduleOf, scheduleText } from '../faults/schedule.ts';
-import { openStackWorld } from '../faults/stack-world.ts';
-import { cellOf } from '../faults/table.ts';
-import { dossierOf, problemsOf, runTrial } from '../faults/trial.ts';
-import type { World } from '../faults/world.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
+import { type OpenEnvironment, runInParallelEnvironments } from '../faults/lanes.ts';
+import { openSandboxEnvironment } from '../faults/sandbox-world.ts';
+import { buildRandomFaultSchedule, describeFaultSchedule } from '../faults/schedule.ts';
+import { openStackEnvironment } from '../faults/stack-world.ts';
+import { formatFaultTableCell } from '../faults/table.ts';
+import { formatTrialDiagnostics, listTrialProblems, runFaultTrial } from '../faults/trial.ts';
+import type { FaultEnvironment } from '../faults/world.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 
 /** If set, such as to `stack 7-3` or `sandbox 7-3`, only that fault schedule runs. */
 const SCHEDULE_FILTER = process.env['CANARY_SCHEDULE'] ?? '';
@@ -22,7 +22,7 @@ interface ScheduleTarget {
   readonly first: number;
   /** The number of schedules that run at the same time. They spend most of their time waiting. */
   readonly lanes: number;
-  open(context: Context, name: string): Promise<OpenWorld>;
+  open(context: SuiteContext, name: string): Promise<OpenEnvironment>;
 }
 
 const SCHEDULE_TARGETS: readonly ScheduleTarget[] = [
@@ -32,39 +32,39 @@ const SCHEDULE_TARGETS: readonly ScheduleTarget[] = [
     short: 2,
     first: 1,
     lanes: 8,
-    open: (context, name) => openStackWorld(context, `schedule-${name}`),
+    open: (context, name) => openStackEnvironment(context, `schedule-${name}`),
   },
-  { name: 'sandbox', full: 200, short: 4, first: 101, lanes: 10, open: () => openSandboxWorld(1) },
+  { name: 'sandbox', full: 200, short: 4, first: 101, lanes: 10, open: () => openSandboxEnvironment(1) },
 ];
 
-const listScheduleSeeds = ({ name, full, short, first }: ScheduleTarget, context: Context): readonly string[] => {
+const listScheduleSeeds = ({ name, full, short, first }: ScheduleTarget, context: SuiteContext): readonly string[] => {
   if (SCHEDULE_FILTER !== '')
     return SCHEDULE_FILTER.startsWith(`${name} `) ? [SCHEDULE_FILTER.slice(name.length + 1)] : [];
   return Array.from({ length: context.full ? full : short }, (_, index) => `${context.seed}-${first + index}`);
 };
 
 const runFaultSchedule = async (
-  context: Context,
+  context: SuiteContext,
   target: ScheduleTarget,
-  environment: World,
+  environment: FaultEnvironment,
   seed: string,
 ): Promise<{ readonly isClean: boolean }> => {
   const { claims } = context;
-  const schedule = scheduleOf(seed);
+  const schedule = buildRandomFaultSchedule(seed);
   // The tag includes the seed, because stable may already run the plain tag after the previous schedule.
   const trial = { ...schedule, tag: `${schedule.tag}-${seed}` };
-  const result = await runTrial(environment, trial);
-  const problems = problemsOf(environment, result);
-  const text = `${cellOf(result)}: ${scheduleText(schedule)}`;
+  const result = await runFaultTrial(environment, trial);
+  const problems = listTrialProblems(environment, result);
+  const text = `${formatFaultTableCell(result)}: ${describeFaultSchedule(schedule)}`;
   claims.figure({ kind: 'requests', sent: result.sent, lost: result.lost });
   claims.claim(`${target.name} ${seed}`, problems.length === 0, problems.length === 0 ? text : [text, ...problems]);
   if (problems.length === 0) return { isClean: true };
-  console.log(dossierOf(result));
+  console.log(formatTrialDiagnostics(result));
   console.log(`      this one alone: CANARY_SCHEDULE="${target.name} ${seed}" npm run e2e -- schedules`);
   return { isClean: false };
 };
 
-export const schedules: Suite = {
+export const schedulesSuite: E2eSuite = {
   name: 'schedules',
   title: 'random faults, cancels and kills: every rollout ends, on a healthy version, with nothing left behind',
   alone: 'full',
@@ -73,7 +73,7 @@ export const schedules: Suite = {
     for (const target of SCHEDULE_TARGETS) {
       const seeds = listScheduleSeeds(target, context);
       const startedAt = Date.now();
-      await inLanes(
+      await runInParallelEnvironments(
         seeds,
         target.lanes,
         (name) => target.open(context, name),

@@ -1,15 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActionRun, type Inputs, startAction } from '../harness/action.ts';
-import { type AuditEvent, auditOf } from '../harness/audit.ts';
-import { type Case, claimNoneLost, claimPromoted, claimRestored, claimStatus, openCase } from '../harness/case.ts';
-import { type KubeObject, listAt, numberAt, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { grant, rightsIn } from '../harness/roles.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import { median, spread } from '../harness/statistics.ts';
-import type { Suite } from '../harness/suite.ts';
-import { lostSince } from '../harness/traffic.ts';
+import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
+import { type AuditEvent, readAuditEvents } from '../harness/audit.ts';
+import {
+  type E2eCase,
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  openCase,
+} from '../harness/case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { listLostRequestsSince } from '../harness/traffic.ts';
 import { PORT, PROMETHEUS_URL } from '../stack/settings.ts';
 
 const METRICS = `
@@ -35,35 +42,40 @@ const POLL_MS = 50;
 const MAX_FIRST_SCRAPE_DELAY_MS = 2_000;
 
 const openScrapeShop = (
-  context: Context,
+  context: SuiteContext,
   namespace: string,
   extraObjects: readonly KubeObject[] = [],
-): Promise<Case> => {
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  const objects = [deployment({ namespace, name: 'checkout', version: '1.0' }), service(namespace, 'checkout'), route];
+): Promise<E2eCase> => {
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const objects = [
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
+    buildHttpService(namespace, 'checkout'),
+    route,
+  ];
   return openCase(context, { namespace, objects: [...objects, ...extraObjects], rps: context.full ? 200 : 50 });
 };
 
-const buildScrapeInputs = ({ shop }: Case, version: string): Inputs => ({
-  ...releaseInputs(shop, imageOf('checkout', version), 'checkout'),
+const buildScrapeInputs = ({ shop }: E2eCase, version: string): ActionInputs => ({
+  ...buildShortReleaseInputs(shop, buildImageRef('checkout', version), 'checkout'),
   prometheus: '',
   scrape: ':9102/metrics',
   metrics: METRICS,
 });
 
 /** Lists the user's scrapes of pods through the API server's proxy. */
-const listProxiedPodReads = ({ stack }: Context, user: string): readonly AuditEvent[] =>
-  auditOf(stack.auditLog, user).filter(({ subresource }) => subresource === 'proxy');
+const listProxiedPodReads = ({ stack }: SuiteContext, user: string): readonly AuditEvent[] =>
+  readAuditEvents(stack.auditLog, user).filter(({ subresource }) => subresource === 'proxy');
 
 /** Polls the pods with this name prefix, and records when each was first seen Ready. */
-const pollPodReadyTimes = (context: Context, namespace: string, prefix: string) => {
+const pollPodReadyTimes = (context: SuiteContext, namespace: string, prefix: string) => {
   const ready = new Map<string, number>();
   const ended = new AbortController();
   const poll = async (): Promise<void> => {
     while (!ended.signal.aborted) {
-      for (const pod of await context.kube.list(paths.pods(namespace))) {
-        const isReady = listAt(pod, 'status', 'conditions').some(
-          (condition) => textAt(condition, 'type') === 'Ready' && textAt(condition, 'status') === 'True',
+      for (const pod of await context.kube.list(apiPaths.pods(namespace))) {
+        const isReady = getArrayAtPath(pod, 'status', 'conditions').some(
+          (condition) =>
+            getStringAtPath(condition, 'type') === 'Ready' && getStringAtPath(condition, 'status') === 'True',
         );
         const { name } = pod.metadata;
         if (isReady && name.startsWith(prefix) && !ready.has(name)) ready.set(name, Date.now());
@@ -86,25 +98,28 @@ const pollPodReadyTimes = (context: Context, namespace: string, prefix: string) 
  * through the API server, but this ServiceAccount may not use `pods/proxy`. So all scraped data came from the pods'
  * IPs.
  */
-const runDirectScrapeCase = async (context: Context, namespace: string): Promise<void> => {
+const runDirectScrapeCase = async (context: SuiteContext, namespace: string): Promise<void> => {
   const opened = await openScrapeShop(context, namespace);
-  const inputs = { ...releaseInputs(opened.shop, imageOf('checkout', '2.0'), 'checkout'), scrape: ':9102/metrics' };
+  const inputs = {
+    ...buildShortReleaseInputs(opened.shop, buildImageRef('checkout', '2.0'), 'checkout'),
+    scrape: ':9102/metrics',
+  };
   const plan = await startAction({ ...inputs, command: 'plan' }, context.github.url).done;
-  const permissions = rightsIn(plan.summary).filter(({ resource }) => resource !== 'pods/proxy');
-  const kubeconfig = await grant(context, namespace, 'near', permissions);
+  const permissions = parsePrintedPermissions(plan.summary).filter(({ resource }) => resource !== 'pods/proxy');
+  const kubeconfig = await createAccountWithPermissions(context, namespace, 'near', permissions);
   const run = await startAction({ ...inputs, kubeconfig }, context.github.url).done;
   const report = await opened.traffic.end();
 
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  claimNoneLost(context, report);
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  expectNoLostRequests(context, report);
   const reads = listProxiedPodReads(context, `system:serviceaccount:${namespace}:near`);
   context.claims.claim(
     'pods are read at their own addresses',
     reads.length > 0 && reads.every(({ status }) => status === 403),
     `${reads.length} reads through the API server, all refused`,
   );
-  await claimPromoted(context, opened, 'checkout', imageOf('checkout', '2.0'));
-  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
+  await expectStablePromoted(context, opened, 'checkout', buildImageRef('checkout', '2.0'));
+  await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
 interface ScrapeMeasurement {
@@ -121,8 +136,8 @@ interface ScrapeMeasurement {
   readonly harmed: number;
 }
 
-const expectReportedHarmWithinActual = (context: Context, run: ActionRun, harmed: number): void => {
-  const reportedFailures = numberAt(run.result, 'harm', 'canaryFailures');
+const expectReportedHarmWithinActual = (context: SuiteContext, run: ActionRun, harmed: number): void => {
+  const reportedFailures = getNumberAtPath(run.result, 'harm', 'canaryFailures');
   context.claims.claim(
     'the report tells harm that there was, and no more',
     reportedFailures > 0 && reportedFailures <= harmed,
@@ -131,7 +146,7 @@ const expectReportedHarmWithinActual = (context: Context, run: ActionRun, harmed
 };
 
 /** Simulates a runner that can reach only the API server. */
-const runProxiedScrapeCase = async (context: Context, namespace: string): Promise<ScrapeMeasurement> => {
+const runProxiedScrapeCase = async (context: SuiteContext, namespace: string): Promise<ScrapeMeasurement> => {
   const opened = await openScrapeShop(context, namespace);
   const ready = pollPodReadyTimes(context, namespace, 'checkout-canary-');
   const inputs = { ...buildScrapeInputs(opened, '2.0-bad20'), interval: '30s' };
@@ -139,8 +154,8 @@ const runProxiedScrapeCase = async (context: Context, namespace: string): Promis
   const readyAt = await ready.stop();
   const report = await opened.traffic.end();
 
-  claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
-  const stableFailures = lostSince(opened.traffic.answers, run.startedAt, '2.0-bad20');
+  expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
+  const stableFailures = listLostRequestsSince(opened.traffic.answers, run.startedAt, '2.0-bad20');
   context.claims.claim(
     'only the canary failed requests',
     stableFailures.length === 0 && report.notSent === 0,
@@ -148,7 +163,7 @@ const runProxiedScrapeCase = async (context: Context, namespace: string): Promis
   );
   const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
   expectReportedHarmWithinActual(context, run, harmed);
-  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
+  await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
   const reads = listProxiedPodReads(context, opened.shop.user).filter(({ status }) => status === 200);
   const firstReadMs = [...readyAt].flatMap(([name, at]) => {
@@ -182,7 +197,9 @@ const queryFirstCanarySampleTime = async (namespace: string): Promise<number> =>
   const answer: unknown = await (
     await fetch(`${PROMETHEUS_URL}/api/v1/query?query=${encodeURIComponent(query)}`)
   ).json();
-  const firstSampleTimes = listAt(answer, 'data', 'result').map((series) => 1000 * numberAt(series, 'values', 0, 0));
+  const firstSampleTimes = getArrayAtPath(answer, 'data', 'result').map(
+    (series) => 1000 * getNumberAtPath(series, 'values', 0, 0),
+  );
   return firstSampleTimes.length === 0 ? Number.NaN : Math.min(...firstSampleTimes);
 };
 
@@ -190,10 +207,10 @@ const queryFirstCanarySampleTime = async (namespace: string): Promise<number> =>
  * Scrapes Traefik's own counters. A pod in the cluster acts as Traefik, because Traefik's metrics port answers at that
  * pod's IP.
  */
-const runRouterScrapeCase = async (context: Context, namespace: string): Promise<void> => {
+const runRouterScrapeCase = async (context: SuiteContext, namespace: string): Promise<void> => {
   const opened = await openScrapeShop(context, namespace, [
-    deployment({ namespace, name: 'traefik', version: '3', replicas: 1 }),
-    service(namespace, 'traefik'),
+    buildAppDeployment({ namespace, name: 'traefik', version: '3', replicas: 1 }),
+    buildHttpService(namespace, 'traefik'),
   ]);
   const inputs = {
     ...buildScrapeInputs(opened, '2.0-bad20'),
@@ -205,7 +222,7 @@ const runRouterScrapeCase = async (context: Context, namespace: string): Promise
   const run = await startAction(inputs, context.github.url, null, UNREACHABLE_PODS_ENV).done;
   const report = await opened.traffic.end();
 
-  claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
+  expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
   expectReportedHarmWithinActual(context, run, harmed);
   const reads = listProxiedPodReads(context, opened.shop.user).filter(({ uri }) => !uri.includes(`/pods/traefik-`));
@@ -214,17 +231,17 @@ const runRouterScrapeCase = async (context: Context, namespace: string): Promise
     reads.length === 0,
     reads.map(({ uri }) => uri),
   );
-  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
+  await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 };
 
-const runAllProxiedScrapeCases = async (context: Context): Promise<readonly ScrapeMeasurement[]> => {
+const runAllProxiedScrapeCases = async (context: SuiteContext): Promise<readonly ScrapeMeasurement[]> => {
   const measurements: ScrapeMeasurement[] = [];
   for (let attempt = 1; attempt <= (context.full ? 20 : 1); attempt += 1)
     measurements.push(await runProxiedScrapeCase(context, `scrape-far-${attempt}`));
   return measurements;
 };
 
-export const scrape: Suite = {
+export const scrapeSuite: E2eSuite = {
   name: 'scrape',
   title: "releases are judged by the app's and the router's pods themselves, with a metrics store and without",
   alone: 'full',
@@ -237,13 +254,13 @@ export const scrape: Suite = {
       label: string,
       pickValues: (measurement: ScrapeMeasurement) => number | readonly number[],
       unit = 'ms',
-    ): void => context.claims.note(label, spread(measurements.flatMap(pickValues), unit));
+    ): void => context.claims.note(label, formatMedianAndRange(measurements.flatMap(pickValues), unit));
     note('from Ready to the first reading of a canary pod', ({ firstReadMs }) => firstReadMs);
     note('from the first canary request to the next reading', ({ seenMs }) => seenMs);
     note("the same to the first sample in the stack's Prometheus", ({ storedMs }) => storedMs);
     note('from the first to the last canary request', ({ exposureMs }) => exposureMs);
     note('failed requests of users', ({ harmed }) => harmed, 'requests');
-    const medianDelayMs = median(measurements.map(({ seenMs }) => seenMs));
+    const medianDelayMs = computeSampleMedian(measurements.map(({ seenMs }) => seenMs));
     if (context.full)
       context.claims.claim(
         'a new version is seen at once',

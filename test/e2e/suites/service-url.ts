@@ -1,32 +1,39 @@
-import { auditOf } from '../harness/audit.ts';
-import { claimNoneLost, claimPromoted, claimRestored, claimStatus, openCase, runAction } from '../harness/case.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
+import { readAuditEvents } from '../harness/audit.ts';
+import {
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  openCase,
+  runActionOnStack,
+} from '../harness/case.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
 
 const NAMESPACE = 'service-url';
 
-export const serviceUrl: Suite = {
+export const serviceUrlSuite: E2eSuite = {
   name: 'service-url',
   title: 'Prometheus inside the cluster is asked through the API server',
   alone: false,
   run: async (context) => {
-    const route = httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-    const app = deployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
-    const objects = [app, service(NAMESPACE, 'checkout'), route];
-    const image = imageOf('checkout', '2.0');
+    const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+    const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
+    const objects = [app, buildHttpService(NAMESPACE, 'checkout'), route];
+    const image = buildImageRef('checkout', '2.0');
 
     const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 100 });
     const prometheus = 'service://monitoring/prometheus:9090';
-    const run = await runAction(context, {
-      ...releaseInputs(opened.shop, image, 'checkout'),
+    const run = await runActionOnStack(context, {
+      ...buildShortReleaseInputs(opened.shop, image, 'checkout'),
       prometheus,
       weights: '50',
     });
 
-    claimStatus(context, run, 'promoted', 'completed', 0);
-    claimNoneLost(context, await opened.traffic.end());
-    const proxiedReads = auditOf(context.stack.auditLog, opened.shop.user).filter(
+    expectRunStatus(context, run, 'promoted', 'completed', 0);
+    expectNoLostRequests(context, await opened.traffic.end());
+    const proxiedReads = readAuditEvents(context.stack.auditLog, opened.shop.user).filter(
       ({ subresource }) => subresource === 'proxy',
     );
     const hasOnlySuccessfulReads =
@@ -36,7 +43,7 @@ export const serviceUrl: Suite = {
       hasOnlySuccessfulReads,
       `${proxiedReads.length} reads`,
     );
-    await claimPromoted(context, opened, 'checkout', image);
-    await claimRestored(context, opened, ['HTTPRoute/checkout']);
+    await expectStablePromoted(context, opened, 'checkout', image);
+    await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);
   },
 };

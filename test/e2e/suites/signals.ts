@@ -1,22 +1,42 @@
-import { type ActionRun, type Inputs, type RunningAction, startAction, tailOf } from '../harness/action.ts';
-import { auditOf, writesOf } from '../harness/audit.ts';
-import { claimNoneLost, claimRestored, claimStatus } from '../harness/case.ts';
-import { isLoss, leftOf } from '../harness/crash-case.ts';
-import { type Place, placesOf } from '../harness/crash-points.ts';
-import { createGate, type Gate } from '../harness/gate.ts';
-import { NEW, openRelease, post, UNTOUCHED, untilBaking, weightNow } from '../harness/interrupted.ts';
-import { type Blow, GOOD, inScene, live, quickInputs, rehearse } from '../harness/scene.ts';
-import type { Context } from '../harness/shop.ts';
-import { median, spread } from '../harness/statistics.ts';
-import type { Suite } from '../harness/suite.ts';
-import { aligned } from '../harness/table.ts';
-import { fits, percent, shareOf } from '../harness/traffic.ts';
+import {
+  type ActionInputs,
+  type ActionRun,
+  formatLogTail,
+  type RunningAction,
+  startAction,
+} from '../harness/action.ts';
+import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
+import { expectClusterRestored, expectNoLostRequests, expectRunStatus } from '../harness/case.ts';
+import { isLostRequest, waitAndListLeftovers } from '../harness/crash-case.ts';
+import { type CrashSite, listCrashSites } from '../harness/crash-points.ts';
+import { createSemaphore, type Semaphore } from '../harness/gate.ts';
+import {
+  APP_OBJECT_NAMES,
+  getCurrentWeight,
+  NEW_VERSION,
+  prepareWatchedRelease,
+  runPostStep,
+  waitForFirstStepTraffic,
+} from '../harness/interrupted.ts';
+import {
+  buildQuickReleaseInputs,
+  type CrashAction,
+  GOOD_RELEASE_SCENARIO,
+  runThroughCrashProxy,
+  runUndisturbedScenario,
+  withWatchedCase,
+} from '../harness/scene.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatAlignedTable } from '../harness/table.ts';
+import { formatSharePercent, isShareWithinTolerance, measureVersionShare } from '../harness/traffic.ts';
 
 /** Few cases run at once, so that a measured case has most of the machine to itself. */
 const MAX_CONCURRENT_CASES = 3;
 /** With half of the traffic, the canary gets a request every 40 ms. */
 const RPS = 50;
-const LONG_STEP_INPUTS: Inputs = { weights: '50', interval: '60s' };
+const LONG_STEP_INPUTS: ActionInputs = { weights: '50', interval: '60s' };
 const SAMPLE_COUNT = 20;
 /** These limits are twice the targets, because other processes may share the machine. */
 const MAX_ROLLBACK_WRITE_MS = 600;
@@ -51,30 +71,39 @@ interface CancelLatency {
 }
 
 /** Returns when the API server received the first successful HTTPRoute write after `since`. */
-const findRouteWriteTime = ({ stack }: Context, user: string, since: number): number =>
-  writesOf(auditOf(stack.auditLog, user)).find(
+const findRouteWriteTime = ({ stack }: SuiteContext, user: string, since: number): number =>
+  selectWriteEvents(readAuditEvents(stack.auditLog, user)).find(
     ({ resource, at, status }) => resource === 'httproutes' && at >= since && status < 300,
   )?.at ?? Number.NaN;
 
 /** Signals the action in the middle of a step, and measures how fast traffic returns to stable. */
-const runCancelDuringStep = async (context: Context, namespace: string, send: SignalSender): Promise<CancelLatency> => {
+const runCancelDuringStep = async (
+  context: SuiteContext,
+  namespace: string,
+  send: SignalSender,
+): Promise<CancelLatency> => {
   const { claims } = context;
-  const release = await openRelease(context, namespace, RPS);
+  const release = await prepareWatchedRelease(context, namespace, RPS);
   const { opened, weights } = release;
   const inputs = { ...release.inputs, ...LONG_STEP_INPUTS };
   const action = startAction(inputs, context.github.url);
-  await untilBaking(context, action, release);
+  await waitForFirstStepTraffic(context, action, release);
   const signalledAt = Date.now();
   const mainRun = await send(action);
-  const postRun = await post(context, inputs, mainRun);
+  const postRun = await runPostStep(context, inputs, mainRun);
   weights.stop();
   const report = await opened.traffic.end();
   // The runner kills the main step after ten seconds. The post step then finishes the rollback.
-  claimStatus(context, mainRun.outputs['status'] === undefined ? postRun : mainRun, 'aborted', 'cancelled', 1);
-  claims.claim('users are back on stable', weightNow(weights) === 0, percent(weightNow(weights)));
-  claimNoneLost(context, report);
-  await claimRestored(context, opened, UNTOUCHED);
-  const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? Number.NaN;
+  expectRunStatus(context, mainRun.outputs['status'] === undefined ? postRun : mainRun, 'aborted', 'cancelled', 1);
+  claims.claim(
+    'users are back on stable',
+    getCurrentWeight(weights) === 0,
+    formatSharePercent(getCurrentWeight(weights)),
+  );
+  expectNoLostRequests(context, report);
+  await expectClusterRestored(context, opened, APP_OBJECT_NAMES);
+  const lastCanaryRequestAt =
+    opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? Number.NaN;
   const rollbackWriteAt = findRouteWriteTime(context, opened.shop.user, signalledAt);
   return {
     wayBackMs: Math.round(rollbackWriteAt - signalledAt),
@@ -82,29 +111,29 @@ const runCancelDuringStep = async (context: Context, namespace: string, send: Si
   };
 };
 
-const expectFastRollbackOnSignal = ({ claims, full }: Context, latencies: readonly CancelLatency[]): void => {
+const expectFastRollbackOnSignal = ({ claims, full }: SuiteContext, latencies: readonly CancelLatency[]): void => {
   const rollbackLatencies = latencies.map(({ wayBackMs }) => wayBackMs);
   const trafficLatencies = latencies.map(({ trafficMs }) => trafficMs);
   for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', what: 'way back', ms });
   for (const ms of trafficLatencies) claims.figure({ kind: 'latency', what: 'traffic', ms });
-  claims.note('from the signal to the request that returns the traffic', spread(rollbackLatencies, 'ms'));
-  claims.note('from the signal to the last canary request', spread(trafficLatencies, 'ms'));
+  claims.note('from the signal to the request that returns the traffic', formatMedianAndRange(rollbackLatencies, 'ms'));
+  claims.note('from the signal to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
   if (!full) return; // The short form has too few samples for a median.
   claims.claim(
     'the way back leaves at once',
-    median(rollbackLatencies) <= MAX_ROLLBACK_WRITE_MS,
-    spread(rollbackLatencies, 'ms'),
+    computeSampleMedian(rollbackLatencies) <= MAX_ROLLBACK_WRITE_MS,
+    formatMedianAndRange(rollbackLatencies, 'ms'),
   );
   claims.claim(
     'traffic leaves within a second',
-    median(trafficLatencies) <= MAX_TRAFFIC_RETURN_MS,
-    spread(trafficLatencies, 'ms'),
+    computeSampleMedian(trafficLatencies) <= MAX_TRAFFIC_RETURN_MS,
+    formatMedianAndRange(trafficLatencies, 'ms'),
   );
 };
 
 /** The result of a cancel during one write, which is delayed for longer than the rollback takes. */
 interface CancelledWriteResult {
-  readonly place: Place;
+  readonly place: CrashSite;
   readonly said: string;
   readonly postMs: number;
   readonly weight: number;
@@ -115,29 +144,39 @@ interface CancelledWriteResult {
 
 const WRITE_DELAY_MS = 500;
 
-const runCancelAtWrite = (context: Context, namespace: string, place: Place): Promise<CancelledWriteResult> =>
-  inScene(context, namespace, async (scene) => {
-    const cancelAndDelay: Blow = async (action) => {
+const runCancelAtWrite = (context: SuiteContext, namespace: string, place: CrashSite): Promise<CancelledWriteResult> =>
+  withWatchedCase(context, namespace, async (scene) => {
+    const cancelAndDelay: CrashAction = async (action) => {
       action.cancel().catch(() => {}); // The process's exit is awaited elsewhere.
       await new Promise((resolve) => void setTimeout(resolve, WRITE_DELAY_MS));
       return 'alive' as const;
     };
-    const { run, proxy } = await live(context, scene, GOOD, place.crash, cancelAndDelay);
+    const { run, proxy } = await runThroughCrashProxy(
+      context,
+      scene,
+      GOOD_RELEASE_SCENARIO,
+      place.crash,
+      cancelAndDelay,
+    );
     const postStartedAt = Date.now();
-    const postRun = await startAction(quickInputs(scene.opened, GOOD), context.github.url, run.state).done;
+    const postRun = await startAction(
+      buildQuickReleaseInputs(scene.opened, GOOD_RELEASE_SCENARIO),
+      context.github.url,
+      run.state,
+    ).done;
     const postMs = Date.now() - postStartedAt;
     const statuses = [run, postRun].map(({ outputs }) => outputs['status']).filter((status) => status !== undefined);
     const isOver = statuses.at(-1) !== 'halted';
-    const left = isOver ? await leftOf(context, scene) : [];
+    const left = isOver ? await waitAndListLeftovers(context, scene) : [];
     await scene.opened.traffic.end();
     return {
       place,
       said: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
       postMs,
-      weight: weightNow(scene.weights),
-      lost: scene.opened.traffic.answers.filter(isLoss).length,
+      weight: getCurrentWeight(scene.weights),
+      lost: scene.opened.traffic.answers.filter(isLostRequest).length,
       left,
-      log: `${tailOf(run)} ⏎ ${tailOf(postRun)}`,
+      log: `${formatLogTail(run)} ⏎ ${formatLogTail(postRun)}`,
     };
   });
 
@@ -154,9 +193,9 @@ const isSafeCancelResult = ({ place, said, weight, lost, left, postMs }: Cancell
 };
 
 /** Returns a point before the first write of each stage, and a point within each stage that only waits. */
-const discoverCancelPoints = async (context: Context): Promise<readonly Place[]> => {
-  const { proxy } = await rehearse(context, 'signal-none', GOOD);
-  return placesOf(GOOD.name, proxy.writes).filter(({ crash }) => crash.when !== 'after');
+const discoverCancelPoints = async (context: SuiteContext): Promise<readonly CrashSite[]> => {
+  const { proxy } = await runUndisturbedScenario(context, 'signal-none', GOOD_RELEASE_SCENARIO);
+  return listCrashSites(GOOD_RELEASE_SCENARIO.name, proxy.writes).filter(({ crash }) => crash.when !== 'after');
 };
 
 const TABLE_HEADER = ['cancelled at', 'ends as', 'canary at end', 'left', 'lost', 'post'];
@@ -164,13 +203,13 @@ const TABLE_HEADER = ['cancelled at', 'ends as', 'canary at end', 'left', 'lost'
 const formatCancelRow = ({ place, said, weight, left, lost, postMs }: CancelledWriteResult): readonly string[] => [
   place.name,
   said,
-  percent(weight),
+  formatSharePercent(weight),
   `${left.length}`,
   `${lost}`,
   `${(postMs / 1000).toFixed(1)} s`,
 ];
 
-const runCancelInEveryStage = async (context: Context, gate: Gate): Promise<void> => {
+const runCancelInEveryStage = async (context: SuiteContext, gate: Semaphore): Promise<void> => {
   const places = await discoverCancelPoints(context);
   const rows = await Promise.all(
     places.map((place, index) =>
@@ -183,48 +222,52 @@ const runCancelInEveryStage = async (context: Context, gate: Gate): Promise<void
   const label =
     'cancelled with a write on its way, in each stage: back before the point of no return, forward after it';
   claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} wrong`);
-  claims.print(`\n${aligned([TABLE_HEADER, ...rows.map(formatCancelRow)])}\n`);
+  claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows.map(formatCancelRow)])}\n`);
 };
 
 /** With `on-cancel: keep`, a cancelled rollout pauses, and the canary keeps its traffic. */
-const runOnCancelKeepCase = async (context: Context): Promise<void> => {
+const runOnCancelKeepCase = async (context: SuiteContext): Promise<void> => {
   const { claims } = context;
-  const release = await openRelease(context, 'signal-keep', RPS);
+  const release = await prepareWatchedRelease(context, 'signal-keep', RPS);
   const { opened, weights } = release;
-  const inputs: Inputs = { ...release.inputs, ...LONG_STEP_INPUTS, 'on-cancel': 'keep' };
+  const inputs: ActionInputs = { ...release.inputs, ...LONG_STEP_INPUTS, 'on-cancel': 'keep' };
   const action = startAction(inputs, context.github.url);
-  await untilBaking(context, action, release);
+  await waitForFirstStepTraffic(context, action, release);
   const mainRun = await action.cancel();
-  const postRun = await post(context, inputs, mainRun);
-  claimStatus(context, mainRun, 'paused', 'cancelled', 0);
+  const postRun = await runPostStep(context, inputs, mainRun);
+  expectRunStatus(context, mainRun, 'paused', 'cancelled', 0);
   const from = Date.now();
   await context.kube.until(
     'enough answers',
     async () => opened.traffic.answers.filter(({ sentAt }) => sentAt > from).length > 150,
   );
-  const share = shareOf(opened.traffic.answers, NEW, from, Date.now());
-  claims.claim('kept: the canary keeps its share', fits(share, 0.5), `${percent(share.share)} of ${share.requests}`);
-  claims.claim('kept: its post step leaves it so', postRun.exitCode === 0, tailOf(postRun));
+  const share = measureVersionShare(opened.traffic.answers, NEW_VERSION, from, Date.now());
+  claims.claim(
+    'kept: the canary keeps its share',
+    isShareWithinTolerance(share, 0.5),
+    `${formatSharePercent(share.share)} of ${share.requests}`,
+  );
+  claims.claim('kept: its post step leaves it so', postRun.exitCode === 0, formatLogTail(postRun));
   const { namespace, kubeconfig } = opened.shop;
-  const abort: Inputs = { ...release.inputs, command: 'abort', deployment: 'checkout', namespace, kubeconfig };
-  claimStatus(context, await startAction(abort, context.github.url).done, 'aborted', 'aborted-by-user', 1);
+  const abort: ActionInputs = { ...release.inputs, command: 'abort', deployment: 'checkout', namespace, kubeconfig };
+  expectRunStatus(context, await startAction(abort, context.github.url).done, 'aborted', 'aborted-by-user', 1);
   weights.stop();
-  claimNoneLost(context, await opened.traffic.end());
-  await claimRestored(context, opened, UNTOUCHED);
+  expectNoLostRequests(context, await opened.traffic.end());
+  await expectClusterRestored(context, opened, APP_OBJECT_NAMES);
 };
 
-const runWithSemaphore = async <T>(gate: Gate, task: () => Promise<T>): Promise<T> => {
+const runWithSemaphore = async <T>(gate: Semaphore, task: () => Promise<T>): Promise<T> => {
   const freeSlot = await gate.enter();
   return task().finally(freeSlot);
 };
 
 /** The full form runs alone, because it measures latencies. */
-export const signals: Suite = {
+export const signalsSuite: E2eSuite = {
   name: 'signals',
   title: 'a cancelled rollout gives the traffic back at once, whatever the signal and wherever it stands',
   alone: 'full',
   run: async (context) => {
-    const gate = createGate(MAX_CONCURRENT_CASES);
+    const gate = createSemaphore(MAX_CONCURRENT_CASES);
     const sends = context.full ? Object.keys(SIGNAL_SENDERS) : ['runner'];
     const names = sends.flatMap((name) =>
       Array.from(

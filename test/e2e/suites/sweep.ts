@@ -1,69 +1,92 @@
 import { type ActionRun, startAction } from '../harness/action.ts';
-import { claimNoneLost, claimPromoted, claimRestored, claimStatus, runAction } from '../harness/case.ts';
-import { during, IMAGE, type Opened, openRelease, UNTOUCHED, untilBaking, weightNow } from '../harness/interrupted.ts';
-import { at, listAt, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import type { Context } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { percent } from '../harness/traffic.ts';
+import {
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  runActionOnStack,
+} from '../harness/case.ts';
+import {
+  APP_OBJECT_NAMES,
+  getCurrentWeight,
+  NEW_VERSION_IMAGE,
+  type PreparedRelease,
+  prepareWatchedRelease,
+  waitForFirstStepTraffic,
+  waitWhileActionRuns,
+} from '../harness/interrupted.ts';
+import { getArrayAtPath, getStringAtPath, getValueAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import type { SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatSharePercent } from '../harness/traffic.ts';
 
 /** Kills the action while it holds the first weight. */
-const killDuringFirstStep = async (context: Context, release: Opened): Promise<void> => {
+const killDuringFirstStep = async (context: SuiteContext, release: PreparedRelease): Promise<void> => {
   const action = startAction({ ...release.inputs, interval: '60s' }, context.github.url);
-  await untilBaking(context, action, release);
+  await waitForFirstStepTraffic(context, action, release);
   action.kill('SIGKILL');
   await action.done;
 };
 
 /** Kills the action while stable is being updated. */
-const killDuringStableUpdate = async (context: Context, { inputs, opened }: Opened): Promise<void> => {
+const killDuringStableUpdate = async (context: SuiteContext, { inputs, opened }: PreparedRelease): Promise<void> => {
   const action = startAction({ ...inputs, weights: '50' }, context.github.url);
-  const path = `${paths.deployments(opened.shop.namespace)}/checkout`;
+  const path = `${apiPaths.deployments(opened.shop.namespace)}/checkout`;
   const isUpdated = async (): Promise<boolean> =>
-    textAt(await context.kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') === IMAGE;
-  await during(context, action, 'the update of stable', isUpdated);
+    getStringAtPath(await context.kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') ===
+    NEW_VERSION_IMAGE;
+  await waitWhileActionRuns(context, action, 'the update of stable', isUpdated);
   action.kill('SIGKILL');
   await action.done;
 };
 
 const findSweepEntry = (runs: readonly ActionRun[], namespace: string): unknown =>
-  runs.flatMap((run) => listAt(run.result, 'rollouts')).find((entry) => textAt(entry, 'namespace') === namespace);
+  runs
+    .flatMap((run) => getArrayAtPath(run.result, 'rollouts'))
+    .find((entry) => getStringAtPath(entry, 'namespace') === namespace);
 
-const expectSweptPhase = (context: Context, runs: readonly ActionRun[], namespace: string, phase: string): void => {
+const expectSweptPhase = (
+  context: SuiteContext,
+  runs: readonly ActionRun[],
+  namespace: string,
+  phase: string,
+): void => {
   const entry = findSweepEntry(runs, namespace);
   context.claims.claim(
     `${namespace} is reported as ${phase}`,
-    textAt(entry, 'phase') === phase,
+    getStringAtPath(entry, 'phase') === phase,
     entry ?? runs.map(({ log }) => log.slice(-400)),
   );
 };
 
 const SWEPT_NAMESPACES = ['swept-step', 'swept-late', 'swept-kept', 'swept-over'] as const;
 
-const runSweepSuite = async (context: Context): Promise<void> => {
+const runSweepSuite = async (context: SuiteContext): Promise<void> => {
   const { claims } = context;
   const [killedInStep, killedLate, stillHeld, holdExpired] = await Promise.all(
-    SWEPT_NAMESPACES.map((name) => openRelease(context, name)),
+    SWEPT_NAMESPACES.map((name) => prepareWatchedRelease(context, name)),
   );
   if (!killedInStep || !killedLate || !stillHeld || !holdExpired) throw new Error('four shops were to be opened');
   const firstRuns = await Promise.all([
-    runAction(context, { ...stillHeld.inputs, until: '10' }),
-    runAction(context, { ...holdExpired.inputs, until: '10', hold: '1s' }),
+    runActionOnStack(context, { ...stillHeld.inputs, until: '10' }),
+    runActionOnStack(context, { ...holdExpired.inputs, until: '10', hold: '1s' }),
     killDuringFirstStep(context, killedInStep),
     killDuringStableUpdate(context, killedLate),
   ]);
-  for (const pausedRun of firstRuns.slice(0, 2)) if (pausedRun) claimStatus(context, pausedRun, 'paused', 'paused', 0);
+  for (const pausedRun of firstRuns.slice(0, 2))
+    if (pausedRun) expectRunStatus(context, pausedRun, 'paused', 'paused', 0);
 
   const { prometheus = '' } = killedInStep.inputs;
   const startedAt = Date.now();
   // The short form sweeps one namespace at a time, because other suites are running and have killed runs of their own.
   const runs = await Promise.all(
     (context.full ? ['*'] : SWEPT_NAMESPACES).map((namespace) =>
-      runAction(context, { command: 'sweep', namespace, kubeconfig: context.stack.kubeconfig, prometheus }),
+      runActionOnStack(context, { command: 'sweep', namespace, kubeconfig: context.stack.kubeconfig, prometheus }),
     ),
   );
   // Rollouts that other suites left halted rightly make a sweep of all namespaces fail.
-  if (!context.full) for (const sweepRun of runs) claimStatus(context, sweepRun, 'accepted', 'swept', 0);
+  if (!context.full) for (const sweepRun of runs) expectRunStatus(context, sweepRun, 'accepted', 'swept', 0);
   const statuses = runs.map(({ outputs }) => outputs['status']);
   claims.claim(
     'the sweep is made',
@@ -79,21 +102,25 @@ const runSweepSuite = async (context: Context): Promise<void> => {
   expectSweptPhase(context, runs, 'swept-late', 'promoted');
   expectSweptPhase(context, runs, 'swept-kept', 'paused');
   expectSweptPhase(context, runs, 'swept-over', 'rolled-back');
-  const heldWeight = weightNow(stillHeld.weights);
-  claims.claim('the one that may wait keeps its weight', Math.abs(heldWeight - 0.1) < 0.0005, percent(heldWeight));
-  const expiryNote = at(findSweepEntry(runs, 'swept-over'), 'note');
+  const heldWeight = getCurrentWeight(stillHeld.weights);
+  claims.claim(
+    'the one that may wait keeps its weight',
+    Math.abs(heldWeight - 0.1) < 0.0005,
+    formatSharePercent(heldWeight),
+  );
+  const expiryNote = getValueAtPath(findSweepEntry(runs, 'swept-over'), 'note');
   claims.claim('the one whose hold is over is told why', String(expiryNote).includes('not resumed within'), expiryNote);
   for (const release of [killedInStep, holdExpired]) {
-    claimNoneLost(context, await release.opened.traffic.end());
-    await claimRestored(context, release.opened, UNTOUCHED);
+    expectNoLostRequests(context, await release.opened.traffic.end());
+    await expectClusterRestored(context, release.opened, APP_OBJECT_NAMES);
   }
-  claimNoneLost(context, await killedLate.opened.traffic.end());
-  await claimPromoted(context, killedLate.opened, 'checkout', IMAGE);
-  await claimRestored(context, killedLate.opened, ['HTTPRoute/checkout', 'Service/checkout']);
-  claimNoneLost(context, await stillHeld.opened.traffic.end());
+  expectNoLostRequests(context, await killedLate.opened.traffic.end());
+  await expectStablePromoted(context, killedLate.opened, 'checkout', NEW_VERSION_IMAGE);
+  await expectClusterRestored(context, killedLate.opened, ['HTTPRoute/checkout', 'Service/checkout']);
+  expectNoLostRequests(context, await stillHeld.opened.traffic.end());
 };
 
-export const sweep: Suite = {
+export const sweepSuite: E2eSuite = {
   name: 'sweep',
   title: 'one sweep of all namespaces makes safe what nobody drives, and leaves alone what may wait',
   alone: 'full',

@@ -1,75 +1,82 @@
-import { type ActionRun, type Inputs, startAction, tailOf } from '../harness/action.ts';
+import { type ActionInputs, type ActionRun, formatLogTail, startAction } from '../harness/action.ts';
 import {
-  type Case,
-  claimNoneLost,
-  claimPromoted,
-  claimRestored,
-  claimStatus,
+  type E2eCase,
+  expectClusterRestored,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
   openCase,
-  runAction,
+  runActionOnStack,
 } from '../harness/case.ts';
-import { type Watched, watchWeights } from '../harness/journal.ts';
+import { type WeightWatch, watchWeights } from '../harness/journal.ts';
 import type { KubeObject } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { httpSender, startTraffic, type Traffic, untilServed } from '../harness/traffic.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import {
+  createGatewayHttpSender,
+  startUserTraffic,
+  type UserTraffic,
+  waitUntilAppResponds,
+} from '../harness/traffic.ts';
 
 const NAMESPACE = 'two';
 const APPS = ['cart', 'pay'] as const;
 
 /** Deploys both apps behind one route, which has a rule for each. */
-const openTwoAppShop = async (context: Context): Promise<{ opened: Case; pay: Traffic; route: KubeObject }> => {
+const openTwoAppShop = async (
+  context: SuiteContext,
+): Promise<{ opened: E2eCase; pay: UserTraffic; route: KubeObject }> => {
   const rules = APPS.map((name) => ({
     matches: [{ path: { type: 'PathPrefix', value: `/${name}` } }],
     backendRefs: [{ name, port: 80 }],
   }));
-  const route = httpRoute(NAMESPACE, 'shop', rules);
-  const apps = APPS.map((name) => deployment({ namespace: NAMESPACE, name, version: '1.0' }));
-  const services = APPS.map((name) => service(NAMESPACE, name));
+  const route = buildAppHttpRoute(NAMESPACE, 'shop', rules);
+  const apps = APPS.map((name) => buildAppDeployment({ namespace: NAMESPACE, name, version: '1.0' }));
+  const services = APPS.map((name) => buildHttpService(NAMESPACE, name));
   const host = `${NAMESPACE}.example`;
-  const sender = httpSender(host, '/cart');
+  const sender = createGatewayHttpSender(host, '/cart');
   const opened = await openCase(context, {
     namespace: NAMESPACE,
     objects: [...apps, ...services, route],
     rps: 60,
     sender,
   });
-  const paySender = httpSender(host, '/pay');
-  await untilServed(paySender);
-  return { opened, pay: startTraffic({ sender: paySender, rps: 60, seed: context.seed }), route };
+  const paySender = createGatewayHttpSender(host, '/pay');
+  await waitUntilAppResponds(paySender);
+  return { opened, pay: startUserTraffic({ sender: paySender, rps: 60, seed: context.seed }), route };
 };
 
-const buildAppReleaseInputs = ({ shop }: Case, name: string, version: string): Inputs =>
-  releaseInputs(shop, imageOf(name, version), name);
+const buildAppReleaseInputs = ({ shop }: E2eCase, name: string, version: string): ActionInputs =>
+  buildShortReleaseInputs(shop, buildImageRef(name, version), name);
 
 /** Releases both apps concurrently, and asserts that a duplicate release of the first app is rejected. */
 const releaseBothAppsConcurrently = async (
-  context: Context,
-  opened: Case,
+  context: SuiteContext,
+  opened: E2eCase,
 ): Promise<readonly [ActionRun, ActionRun]> => {
   const cart = startAction(buildAppReleaseInputs(opened, 'cart', '2.0'), context.github.url);
   const endedEarly = cart.done.then((run) =>
-    Promise.reject(new Error(`it ended before it took the lock: ${tailOf(run)}`)),
+    Promise.reject(new Error(`it ended before it took the lock: ${formatLogTail(run)}`)),
   );
-  const isLocked = async (): Promise<boolean> => (await context.kube.list(paths.leases(NAMESPACE))).length > 0;
+  const isLocked = async (): Promise<boolean> => (await context.kube.list(apiPaths.leases(NAMESPACE))).length > 0;
   await Promise.race([endedEarly, context.kube.until('the lock', isLocked)]);
   endedEarly.catch(() => {}); // Once the lock is taken, the run is expected to end.
   // The rejection takes a while, because the duplicate run first watches the lock for a renewal.
-  const duplicateRun = runAction(context, buildAppReleaseInputs(opened, 'cart', '2.0'));
-  const payRun = await runAction(context, buildAppReleaseInputs(opened, 'pay', '2.0'));
-  claimStatus(context, await duplicateRun, 'rejected', 'lock-held', 1);
+  const duplicateRun = runActionOnStack(context, buildAppReleaseInputs(opened, 'cart', '2.0'));
+  const payRun = await runActionOnStack(context, buildAppReleaseInputs(opened, 'pay', '2.0'));
+  expectRunStatus(context, await duplicateRun, 'rejected', 'lock-held', 1);
   return [await cart.done, payRun];
 };
 
-const expectAppReachedItsWeights = ({ claims }: Context, name: string, weightWatch: Watched): void => {
+const expectAppReachedItsWeights = ({ claims }: SuiteContext, name: string, weightWatch: WeightWatch): void => {
   const reached = weightWatch.held().map(({ weight }) => weight);
   const hasReachedBoth = [0.1, 0.5].every((weight) => reached.some((held) => Math.abs(held - weight) < 0.0005));
   claims.claim(`${name} went through its own weights`, hasReachedBoth, reached);
 };
 
-const runSharedRouteSuite = async (context: Context): Promise<void> => {
+const runSharedRouteSuite = async (context: SuiteContext): Promise<void> => {
   const { opened, pay, route } = await openTwoAppShop(context);
   const weights = [
     await watchWeights(context.kube, route, 'cart-canary', 0),
@@ -78,27 +85,27 @@ const runSharedRouteSuite = async (context: Context): Promise<void> => {
   const [cartRun, payRun] = await releaseBothAppsConcurrently(context, opened);
   for (const weightWatch of weights) weightWatch.stop();
 
-  claimStatus(context, cartRun, 'promoted', 'completed', 0);
-  claimStatus(context, payRun, 'promoted', 'completed', 0);
+  expectRunStatus(context, cartRun, 'promoted', 'completed', 0);
+  expectRunStatus(context, payRun, 'promoted', 'completed', 0);
   for (const [index, weightWatch] of weights.entries())
     expectAppReachedItsWeights(context, APPS[index] ?? '', weightWatch);
   const overlap = Math.min(cartRun.endedAt, payRun.endedAt) - payRun.startedAt;
   context.claims.claim('both were under way at the same time', overlap > 10_000, `${(overlap / 1000).toFixed(1)} s`);
-  for (const name of APPS) await claimPromoted(context, opened, name, imageOf(name, '2.0'));
-  await claimRestored(context, opened, ['HTTPRoute/shop']);
+  for (const name of APPS) await expectStablePromoted(context, opened, name, buildImageRef(name, '2.0'));
+  await expectClusterRestored(context, opened, ['HTTPRoute/shop']);
 
   // One further release is enough for the short form. The full form releases both apps again.
   for (const name of context.full ? APPS : APPS.slice(0, 1)) {
     const inputs = { ...buildAppReleaseInputs(opened, name, '3.0'), weights: '50' };
-    claimStatus(context, await runAction(context, inputs), 'promoted', 'completed', 0);
-    await claimPromoted(context, opened, name, imageOf(name, '3.0'));
+    expectRunStatus(context, await runActionOnStack(context, inputs), 'promoted', 'completed', 0);
+    await expectStablePromoted(context, opened, name, buildImageRef(name, '3.0'));
   }
-  claimNoneLost(context, await opened.traffic.end(), 'no request to cart is lost');
-  claimNoneLost(context, await pay.end(), 'no request to pay is lost');
-  await claimRestored(context, opened, ['HTTPRoute/shop']);
+  expectNoLostRequests(context, await opened.traffic.end(), 'no request to cart is lost');
+  expectNoLostRequests(context, await pay.end(), 'no request to pay is lost');
+  await expectClusterRestored(context, opened, ['HTTPRoute/shop']);
 };
 
-export const two: Suite = {
+export const twoRolloutsSuite: E2eSuite = {
   name: 'two',
   title:
     'two rollouts share a route, at a time and one after another, without touching each other; a Deployment has one rollout at a time',

@@ -1,71 +1,85 @@
-import { type ActionRun, type Inputs, type RunningAction, startAction } from '../harness/action.ts';
-import { auditOf, writesOf } from '../harness/audit.ts';
-import { type Case, claimNoneLost, claimStatus, openCase } from '../harness/case.ts';
-import { during, weightNow } from '../harness/interrupted.ts';
-import { type Watched, watchWeights } from '../harness/journal.ts';
-import { listAt, numberAt, textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import { percent, shareOf } from '../harness/traffic.ts';
+import { type ActionInputs, type ActionRun, type RunningAction, startAction } from '../harness/action.ts';
+import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
+import { type E2eCase, expectNoLostRequests, expectRunStatus, openCase } from '../harness/case.ts';
+import { getCurrentWeight, waitWhileActionRuns } from '../harness/interrupted.ts';
+import { type WeightWatch, watchWeights } from '../harness/journal.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import { formatSharePercent, measureVersionShare } from '../harness/traffic.ts';
 import {
-  AFTER_SECONDS,
-  allowWatchdog,
-  podText,
-  restrictedProblem,
+  fetchWatchdogJob,
+  findPodSecurityViolation,
+  formatWatchdogPodStatus,
+  getWatchdogUserName,
+  grantWatchdogPermissions,
   startWatchdogPod,
+  WATCHDOG_AFTER_SECONDS,
   type WatchdogPod,
   watchdogInputs,
-  watchdogJob,
-  watchdogUser,
 } from '../harness/watchdog-pod.ts';
 
 const APP = 'checkout';
 const STABLE_VERSION = '1.0';
 const CANARY_VERSION = '2.0';
-const CANARY_IMAGE = imageOf(APP, CANARY_VERSION);
+const CANARY_IMAGE = buildImageRef(APP, CANARY_VERSION);
 /**
  * The time allowed beyond the watchdog's timeout, for its poll interval, one Lease renewal, and slow processes on a
  * busy machine.
  */
 const SLACK_MS = 25_000;
-const WATCHDOG_AFTER_MS = AFTER_SECONDS * 1000;
+const WATCHDOG_AFTER_MS = WATCHDOG_AFTER_SECONDS * 1000;
 /** This many stable responses in a row cannot be chance while the canary has half of the traffic. */
 const MIN_CONSECUTIVE_STABLE_RESPONSES = 50;
 
 interface WatchdogScene {
-  readonly opened: Case;
-  readonly weights: Watched;
+  readonly opened: E2eCase;
+  readonly weights: WeightWatch;
   readonly action: RunningAction;
   readonly pod: WatchdogPod;
 }
 
 const buildCheckoutRoute = (namespace: string) =>
-  httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
+  buildAppHttpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
 
 /** Starts a release with a watchdog, and runs the watchdog's pod. */
 const startReleaseWithWatchdog = async (
-  context: Context,
+  context: SuiteContext,
   namespace: string,
-  extraInputs: Inputs,
+  extraInputs: ActionInputs,
 ): Promise<WatchdogScene> => {
   // Stable has one more label than the Service selects by. With `route: replicas`, the canary's pods must differ in
   // some label.
   const labels = { app: APP, track: 'stable' };
-  const app = deployment({ namespace, name: APP, version: STABLE_VERSION, replicas: 2, labels });
-  const objects = [app, service(namespace, APP), buildCheckoutRoute(namespace)];
+  const app = buildAppDeployment({ namespace, name: APP, version: STABLE_VERSION, replicas: 2, labels });
+  const objects = [app, buildHttpService(namespace, APP), buildCheckoutRoute(namespace)];
   const opened = await openCase(context, { namespace, objects, rps: 30 });
   const weights = await watchWeights(context.kube, buildCheckoutRoute(namespace), `${APP}-canary`);
-  const inputs = { ...releaseInputs(opened.shop, CANARY_IMAGE, APP), ...extraInputs };
-  await allowWatchdog(context, opened.shop, inputs);
+  const inputs = { ...buildShortReleaseInputs(opened.shop, CANARY_IMAGE, APP), ...extraInputs };
+  await grantWatchdogPermissions(context, opened.shop, inputs);
   const action = startAction({ ...inputs, ...watchdogInputs }, context.github.url);
-  await during(context, action, 'the watchdog', async () => (await watchdogJob(context, namespace, APP)) !== null);
+  await waitWhileActionRuns(
+    context,
+    action,
+    'the watchdog',
+    async () => (await fetchWatchdogJob(context, namespace, APP)) !== null,
+  );
   return { opened, weights, action, pod: await startWatchdogPod(context, namespace, APP) };
 };
 
-const waitForCanaryWeight = (context: Context, { action, weights }: WatchdogScene, weight: number): Promise<void> =>
-  during(context, action, `the weight ${weight}`, async () => Math.abs(weightNow(weights) - weight) < 0.001);
+const waitForCanaryWeight = (
+  context: SuiteContext,
+  { action, weights }: WatchdogScene,
+  weight: number,
+): Promise<void> =>
+  waitWhileActionRuns(
+    context,
+    action,
+    `the weight ${weight}`,
+    async () => Math.abs(getCurrentWeight(weights) - weight) < 0.001,
+  );
 
 const killRunner = async ({ action }: WatchdogScene): Promise<number> => {
   action.kill('SIGKILL');
@@ -73,10 +87,10 @@ const killRunner = async ({ action }: WatchdogScene): Promise<number> => {
   return Date.now();
 };
 
-const listWatchdogWrites = (context: Context, { opened }: WatchdogScene) =>
-  writesOf(auditOf(context.stack.auditLog, watchdogUser(opened.shop)));
+const listWatchdogWrites = (context: SuiteContext, { opened }: WatchdogScene) =>
+  selectWriteEvents(readAuditEvents(context.stack.auditLog, getWatchdogUserName(opened.shop)));
 
-const waitUnderLoad = (context: Context, { opened }: WatchdogScene, ms: number): Promise<void> => {
+const waitUnderLoad = (context: SuiteContext, { opened }: WatchdogScene, ms: number): Promise<void> => {
   const from = Date.now();
   return context.kube.until(
     'time to pass under load',
@@ -85,14 +99,18 @@ const waitUnderLoad = (context: Context, { opened }: WatchdogScene, ms: number):
   );
 };
 
-const finishWatchdogCase = async (context: Context, { opened, weights, pod }: WatchdogScene): Promise<void> => {
+const finishWatchdogCase = async (context: SuiteContext, { opened, weights, pod }: WatchdogScene): Promise<void> => {
   weights.stop();
   pod.kill();
-  claimNoneLost(context, await opened.traffic.end(), `${opened.shop.namespace}: no request is lost`);
+  expectNoLostRequests(context, await opened.traffic.end(), `${opened.shop.namespace}: no request is lost`);
 };
 
 /** Waits for the data plane to apply the change, and asserts that stable answers every request from then on. */
-const expectTrafficOnStable = async (context: Context, scene: WatchdogScene, returnedAt: number): Promise<void> => {
+const expectTrafficOnStable = async (
+  context: SuiteContext,
+  scene: WatchdogScene,
+  returnedAt: number,
+): Promise<void> => {
   const { answers } = scene.opened.traffic;
   const { namespace } = scene.opened.shop;
   const findStableStreakStart = (): number => answers.findLastIndex(({ version }) => version !== STABLE_VERSION) + 1;
@@ -103,12 +121,12 @@ const expectTrafficOnStable = async (context: Context, scene: WatchdogScene, ret
   const from = answers[findStableStreakStart()]?.sentAt ?? Number.NaN;
   context.claims.figure({ kind: 'latency', what: 'users follow', ms: Math.max(0, Math.round(from - returnedAt)) });
   await waitUnderLoad(context, scene, 3_000);
-  const { share, requests } = shareOf(answers, STABLE_VERSION, from, Date.now());
-  context.claims.claim(`${namespace}: users are on stable`, share === 1, `${percent(share)} of ${requests}`);
+  const { share, requests } = measureVersionShare(answers, STABLE_VERSION, from, Date.now());
+  context.claims.claim(`${namespace}: users are on stable`, share === 1, `${formatSharePercent(share)} of ${requests}`);
 };
 
 const expectWatchdogActedOnTime = (
-  context: Context,
+  context: SuiteContext,
   label: string,
   killedAt: number,
   now: number,
@@ -121,13 +139,13 @@ const expectWatchdogActedOnTime = (
 };
 
 /** Asserts that the watchdog's pod meets the `restricted` Pod Security level, and that no Service selects it. */
-const expectWatchdogPodIsolated = async (context: Context, { opened, pod }: WatchdogScene): Promise<void> => {
-  const problem = await restrictedProblem(context, pod);
+const expectWatchdogPodIsolated = async (context: SuiteContext, { opened, pod }: WatchdogScene): Promise<void> => {
+  const problem = await findPodSecurityViolation(context, pod);
   context.claims.claim('a namespace of the restricted profile takes its pod', problem === null, problem ?? 'taken');
-  const slices = await context.kube.list(paths.endpointSlices(opened.shop.namespace));
+  const slices = await context.kube.list(apiPaths.endpointSlices(opened.shop.namespace));
   const pods = slices
-    .flatMap((slice) => listAt(slice, 'endpoints'))
-    .map((endpoint) => textAt(endpoint, 'targetRef', 'name'));
+    .flatMap((slice) => getArrayAtPath(slice, 'endpoints'))
+    .map((endpoint) => getStringAtPath(endpoint, 'targetRef', 'name'));
   const watchdogEndpoints = pods.filter((name) => name.includes('watchdog'));
   context.claims.claim(
     'no Service sends anything to it',
@@ -137,8 +155,10 @@ const expectWatchdogPodIsolated = async (context: Context, { opened, pod }: Watc
 };
 
 /** Asserts that the API server denied none of the watchdog's requests for lack of RBAC permissions. */
-const expectWatchdogRoleSuffices = (context: Context, { opened }: WatchdogScene): void => {
-  const events = auditOf(context.stack.auditLog, watchdogUser(opened.shop)).filter(({ resource }) => resource !== '');
+const expectWatchdogRoleSuffices = (context: SuiteContext, { opened }: WatchdogScene): void => {
+  const events = readAuditEvents(context.stack.auditLog, getWatchdogUserName(opened.shop)).filter(
+    ({ resource }) => resource !== '',
+  );
   const verbs = [...new Set(events.map(({ verb, resource }) => `${verb} ${resource}`))];
   const forbiddenRequests = events.filter(({ status }) => status === 403).map(({ verb, uri }) => `${verb} ${uri}`);
   context.claims.claim(
@@ -149,22 +169,26 @@ const expectWatchdogRoleSuffices = (context: Context, { opened }: WatchdogScene)
 };
 
 /** Waits longer than the watchdog waits for a dead runner, and asserts that it has written nothing. */
-const expectNoWritesWhileRunnerLives = async (context: Context, scene: WatchdogScene): Promise<void> => {
+const expectNoWritesWhileRunnerLives = async (context: SuiteContext, scene: WatchdogScene): Promise<void> => {
   await waitUnderLoad(context, scene, WATCHDOG_AFTER_MS + 5_000);
   const earlyWrites = listWatchdogWrites(context, scene);
-  const isHeld = weightNow(scene.weights) === 0.5;
+  const isHeld = getCurrentWeight(scene.weights) === 0.5;
   context.claims.claim('it writes nothing while the runner lives', earlyWrites.length === 0 && isHeld, earlyWrites);
 };
 
 /** Kills the runner in the middle of a step, so that the watchdog alone must return traffic to stable. */
-const runKilledInStepCase = async (context: Context): Promise<void> => {
+const runKilledInStepCase = async (context: SuiteContext): Promise<void> => {
   const scene = await startReleaseWithWatchdog(context, 'watchdog-killed', { weights: '50', interval: '5m' });
   const { weights, pod, opened } = scene;
   await waitForCanaryWeight(context, scene, 0.5);
   await expectWatchdogPodIsolated(context, scene);
   if (context.full) await expectNoWritesWhileRunnerLives(context, scene);
   const killedAt = await killRunner(scene);
-  await context.kube.until('the return', async () => weightNow(weights) === 0, WATCHDOG_AFTER_MS + SLACK_MS + 30_000);
+  await context.kube.until(
+    'the return',
+    async () => getCurrentWeight(weights) === 0,
+    WATCHDOG_AFTER_MS + SLACK_MS + 30_000,
+  );
   const returnedAt = weights.held().at(-1)?.from ?? 0;
   expectWatchdogActedOnTime(
     context,
@@ -173,27 +197,32 @@ const runKilledInStepCase = async (context: Context): Promise<void> => {
     returnedAt,
     WATCHDOG_AFTER_MS,
   );
-  const { share } = shareOf(opened.traffic.answers, CANARY_VERSION, killedAt, returnedAt);
-  context.claims.claim('until then the canary keeps its share', Math.abs(share - 0.5) < 0.06, percent(share));
+  const { share } = measureVersionShare(opened.traffic.answers, CANARY_VERSION, killedAt, returnedAt);
+  context.claims.claim(
+    'until then the canary keeps its share',
+    Math.abs(share - 0.5) < 0.06,
+    formatSharePercent(share),
+  );
   await expectTrafficOnStable(context, scene, returnedAt);
   expectWatchdogRoleSuffices(context, scene);
   const { namespace } = opened.shop;
-  await context.kube.call('DELETE', `${paths.configMaps(namespace)}/canary-rollout-${APP}`);
+  await context.kube.call('DELETE', `${apiPaths.configMaps(namespace)}/canary-rollout-${APP}`);
   await context.kube.until('the end of the watchdog', async () => pod.ended() !== null);
-  context.claims.claim('it ends when the state is gone', pod.ended() === 0, podText(pod));
-  const isGone = async (): Promise<boolean> => (await watchdogJob(context, namespace, APP)) === null;
+  context.claims.claim('it ends when the state is gone', pod.ended() === 0, formatWatchdogPodStatus(pod));
+  const isGone = async (): Promise<boolean> => (await fetchWatchdogJob(context, namespace, APP)) === null;
   await context.kube.until('the garbage collector', isGone);
   await finishWatchdogCase(context, scene);
 };
 
 /** Once stable is being updated, only the canary is known to be good, so the watchdog must leave the traffic on it. */
-const runKilledAfterCommitCase = async (context: Context): Promise<void> => {
+const runKilledAfterCommitCase = async (context: SuiteContext): Promise<void> => {
   const scene = await startReleaseWithWatchdog(context, 'watchdog-late', { weights: '50', interval: '2s' });
   const { opened, weights, pod, action } = scene;
-  const path = `${paths.deployments(opened.shop.namespace)}/${APP}`;
+  const path = `${apiPaths.deployments(opened.shop.namespace)}/${APP}`;
   const isUpdated = async (): Promise<boolean> =>
-    textAt(await context.kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') === CANARY_IMAGE;
-  await during(context, action, 'the update of stable', isUpdated);
+    getStringAtPath(await context.kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') ===
+    CANARY_IMAGE;
+  await waitWhileActionRuns(context, action, 'the update of stable', isUpdated);
   await killRunner(scene);
   await context.kube.until(
     'its look',
@@ -202,7 +231,7 @@ const runKilledAfterCommitCase = async (context: Context): Promise<void> => {
   );
   const noticedAt = Date.now();
   await waitUnderLoad(context, scene, 10_000);
-  const { share, requests } = shareOf(opened.traffic.answers, CANARY_VERSION, noticedAt, Date.now());
+  const { share, requests } = measureVersionShare(opened.traffic.answers, CANARY_VERSION, noticedAt, Date.now());
   const attemptedWrites = listWatchdogWrites(context, scene).map(({ status }) => status);
   context.claims.claim(
     'past the point of no return its one patch is refused',
@@ -211,30 +240,30 @@ const runKilledAfterCommitCase = async (context: Context): Promise<void> => {
   );
   context.claims.claim(
     'and everything stays with the canary',
-    share === 1 && weightNow(weights) === 1,
-    `${percent(share)} of ${requests}`,
+    share === 1 && getCurrentWeight(weights) === 1,
+    `${formatSharePercent(share)} of ${requests}`,
   );
   await finishWatchdogCase(context, scene);
 };
 
 /** A paused rollout has no runner on purpose, so the watchdog must wait until `hold` expires. */
-const runHoldExpiryCase = async (context: Context): Promise<void> => {
+const runHoldExpiryCase = async (context: SuiteContext): Promise<void> => {
   const holdMs = 60_000;
   const namespace = 'watchdog-paused';
   const inputs = { weights: '50, 80', interval: '2s', until: '50', hold: `${holdMs / 1000}s` };
   const scene = await startReleaseWithWatchdog(context, namespace, inputs);
   const { weights, action } = scene;
-  const lease = `${paths.leases(namespace)}/canary-rollout-${APP}`;
+  const lease = `${apiPaths.leases(namespace)}/canary-rollout-${APP}`;
   const isReleased = async (): Promise<boolean> =>
-    textAt(await context.kube.get(lease), 'spec', 'holderIdentity') === '';
+    getStringAtPath(await context.kube.get(lease), 'spec', 'holderIdentity') === '';
   await context.kube.until('the end of the job', isReleased, 180_000);
   const releasedAt = Date.now();
   const run: ActionRun = await action.done;
-  claimStatus(context, run, 'paused', 'paused', 0);
+  expectRunStatus(context, run, 'paused', 'paused', 0);
   await waitUnderLoad(context, scene, releasedAt + WATCHDOG_AFTER_MS + 8_000 - Date.now());
-  const held = weightNow(weights);
-  context.claims.claim('it leaves a rollout alone that was left on purpose', held === 0.5, percent(held));
-  await context.kube.until('the end of the hold', async () => weightNow(weights) === 0, holdMs + SLACK_MS);
+  const held = getCurrentWeight(weights);
+  context.claims.claim('it leaves a rollout alone that was left on purpose', held === 0.5, formatSharePercent(held));
+  await context.kube.until('the end of the hold', async () => getCurrentWeight(weights) === 0, holdMs + SLACK_MS);
   const returnedAt = weights.held().at(-1)?.from ?? 0;
   expectWatchdogActedOnTime(context, 'it returns the traffic when the hold has ended', releasedAt, returnedAt, holdMs);
   await expectTrafficOnStable(context, scene, returnedAt);
@@ -242,18 +271,18 @@ const runHoldExpiryCase = async (context: Context): Promise<void> => {
 };
 
 /** With `route: replicas`, the pod count is the weight, so the watchdog scales the canary to zero. */
-const runReplicasRouterCase = async (context: Context): Promise<void> => {
+const runReplicasRouterCase = async (context: SuiteContext): Promise<void> => {
   const scene = await startReleaseWithWatchdog(context, 'watchdog-pods', {
     route: 'replicas',
     weights: '50',
     interval: '5m',
   });
   const { opened, action } = scene;
-  const path = `${paths.deployments(opened.shop.namespace)}/${APP}-canary`;
+  const path = `${apiPaths.deployments(opened.shop.namespace)}/${APP}-canary`;
   const hasCanaryPods = async (count: number): Promise<boolean> =>
-    numberAt(await context.kube.get(path), 'spec', 'replicas') === count &&
-    (numberAt(await context.kube.get(path), 'status', 'readyReplicas') || 0) === count;
-  await during(context, action, 'the canary pods', () => hasCanaryPods(2));
+    getNumberAtPath(await context.kube.get(path), 'spec', 'replicas') === count &&
+    (getNumberAtPath(await context.kube.get(path), 'status', 'readyReplicas') || 0) === count;
+  await waitWhileActionRuns(context, action, 'the canary pods', () => hasCanaryPods(2));
   const killedAt = await killRunner(scene);
   await context.kube.until('the return', () => hasCanaryPods(0), WATCHDOG_AFTER_MS + SLACK_MS + 30_000);
   expectWatchdogActedOnTime(
@@ -269,7 +298,7 @@ const runReplicasRouterCase = async (context: Context): Promise<void> => {
 };
 
 /** Creates an admission policy that denies this user's updates of the route. */
-const denyRouteUpdatesByUser = async ({ kube }: Context, namespace: string, user: string): Promise<void> => {
+const denyRouteUpdatesByUser = async ({ kube }: SuiteContext, namespace: string, user: string): Promise<void> => {
   const group = '/apis/admissionregistration.k8s.io/v1';
   const kind = { apiVersion: 'admissionregistration.k8s.io/v1' };
   const metadata = { name: namespace };
@@ -301,15 +330,20 @@ const denyRouteUpdatesByUser = async ({ kube }: Context, namespace: string, user
 };
 
 /** If the route rejects the watchdog's patches, the watchdog points the canary Service at stable's pods. */
-const runRejectedRoutePatchCase = async (context: Context): Promise<void> => {
+const runRejectedRoutePatchCase = async (context: SuiteContext): Promise<void> => {
   const scene = await startReleaseWithWatchdog(context, 'watchdog-refused', { weights: '50', interval: '5m' });
   const { opened, weights } = scene;
   const { namespace } = opened.shop;
   await waitForCanaryWeight(context, scene, 0.5);
-  await denyRouteUpdatesByUser(context, namespace, watchdogUser(opened.shop));
+  await denyRouteUpdatesByUser(context, namespace, getWatchdogUserName(opened.shop));
   const killedAt = await killRunner(scene);
   const selectsStablePods = async (): Promise<boolean> =>
-    textAt(await context.kube.get(`${paths.services(namespace)}/${APP}-canary`), 'spec', 'selector', 'app') === APP;
+    getStringAtPath(
+      await context.kube.get(`${apiPaths.services(namespace)}/${APP}-canary`),
+      'spec',
+      'selector',
+      'app',
+    ) === APP;
   await context.kube.until('the last resort', selectsStablePods, WATCHDOG_AFTER_MS + SLACK_MS + 30_000);
   expectWatchdogActedOnTime(
     context,
@@ -325,11 +359,15 @@ const runRejectedRoutePatchCase = async (context: Context): Promise<void> => {
     attemptedWrites.filter((write) => write === 'httproutes 422').length === 3,
     attemptedWrites,
   );
-  context.claims.claim('and keeps its weight', weightNow(weights) === 0.5, percent(weightNow(weights)));
+  context.claims.claim(
+    'and keeps its weight',
+    getCurrentWeight(weights) === 0.5,
+    formatSharePercent(getCurrentWeight(weights)),
+  );
   await finishWatchdogCase(context, scene);
 };
 
-export const watchdog: Suite = {
+export const watchdogSuite: E2eSuite = {
   name: 'watchdog',
   title: 'the Job in the cluster returns the traffic of a dead runner, and of nobody else',
   alone: false,

@@ -1,16 +1,23 @@
 import http from 'node:http';
-import { claimNoneLostSince, claimPromoted, claimRestored, claimStatus, openCase, runAction } from '../harness/case.ts';
-import { textAt } from '../harness/json.ts';
-import { paths } from '../harness/kube.ts';
-import { deployment, imageOf } from '../harness/objects.ts';
-import { type Context, releaseInputs } from '../harness/shop.ts';
-import type { Suite } from '../harness/suite.ts';
-import type { Reply, Sender } from '../stack/senders.ts';
+import {
+  expectClusterRestored,
+  expectNoLostRequestsSince,
+  expectRunStatus,
+  expectStablePromoted,
+  openCase,
+  runActionOnStack,
+} from '../harness/case.ts';
+import { getStringAtPath } from '../harness/json.ts';
+import { apiPaths } from '../harness/kube.ts';
+import { buildAppDeployment, buildImageRef } from '../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
+import type { E2eSuite } from '../harness/suite.ts';
+import type { RequestSender, SenderResponse } from '../stack/senders.ts';
 import { PORT } from '../stack/settings.ts';
 
 const NAMESPACE = 'worker';
 
-const sendJobToWorker = (ip: string): Promise<Reply> =>
+const sendJobToWorker = (ip: string): Promise<SenderResponse> =>
   new Promise((resolve, reject) => {
     const request = http.request({ host: ip, port: PORT.farm, method: 'POST', agent: false }, (response) => {
       response.resume();
@@ -23,15 +30,19 @@ const sendJobToWorker = (ip: string): Promise<Reply> =>
   });
 
 /** Simulates a queue. Every running worker pod takes an equal share of the jobs, whichever Deployment owns it. */
-const createMockJobQueue = ({ kube }: Context): Sender => {
+const createMockJobQueue = ({ kube }: SuiteContext): RequestSender => {
   let workers: readonly string[] = [];
   let jobCount = 0;
   const refreshWorkers = async (): Promise<void> => {
-    const { status, body } = await kube.call('GET', paths.pods(NAMESPACE));
+    const { status, body } = await kube.call('GET', apiPaths.pods(NAMESPACE));
     const items = status === 200 ? ((body as { items: readonly unknown[] }).items ?? []) : [];
     workers = items
-      .filter((pod) => textAt(pod, 'status', 'phase') === 'Running' && !textAt(pod, 'metadata', 'deletionTimestamp'))
-      .map((pod) => textAt(pod, 'status', 'podIP'));
+      .filter(
+        (pod) =>
+          getStringAtPath(pod, 'status', 'phase') === 'Running' &&
+          !getStringAtPath(pod, 'metadata', 'deletionTimestamp'),
+      )
+      .map((pod) => getStringAtPath(pod, 'status', 'podIP'));
   };
   const timer = setInterval(() => void refreshWorkers().catch(() => {}), 250);
   return {
@@ -44,9 +55,9 @@ const createMockJobQueue = ({ kube }: Context): Sender => {
   };
 };
 
-const runWorkerSuite = async (context: Context): Promise<void> => {
+const runWorkerSuite = async (context: SuiteContext): Promise<void> => {
   const labels = { app: 'mailer', track: 'stable' };
-  const app = deployment({ namespace: NAMESPACE, name: 'mailer', version: '1.0', labels });
+  const app = buildAppDeployment({ namespace: NAMESPACE, name: 'mailer', version: '1.0', labels });
   const opened = await openCase(context, {
     namespace: NAMESPACE,
     objects: [app],
@@ -54,29 +65,29 @@ const runWorkerSuite = async (context: Context): Promise<void> => {
     sender: createMockJobQueue(context),
   });
   const inputs = {
-    ...releaseInputs(opened.shop, imageOf('mailer', '2.0'), 'mailer'),
+    ...buildShortReleaseInputs(opened.shop, buildImageRef('mailer', '2.0'), 'mailer'),
     route: 'replicas',
     weights: '25, 50',
   };
 
-  const badRun = await runAction(context, { ...inputs, image: imageOf('mailer', '2.0-bad50') });
+  const badRun = await runActionOnStack(context, { ...inputs, image: buildImageRef('mailer', '2.0-bad50') });
   const failedJobs = opened.traffic.answers.filter(({ code }) => code !== 200);
-  claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+  expectRunStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
   const hasOnlyCanaryFailed = failedJobs.length > 0 && failedJobs.every(({ version }) => version === '2.0-bad50');
   context.claims.claim('only the bad canary failed jobs', hasOnlyCanaryFailed, `${failedJobs.length} jobs`);
-  await claimRestored(context, opened, ['Deployment/mailer']);
+  await expectClusterRestored(context, opened, ['Deployment/mailer']);
 
-  const run = await runAction(context, inputs);
+  const run = await runActionOnStack(context, inputs);
   const report = await opened.traffic.end();
-  claimStatus(context, run, 'promoted', 'completed', 0);
-  claimNoneLostSince(context, opened, run.startedAt, '2.0-bad50');
+  expectRunStatus(context, run, 'promoted', 'completed', 0);
+  expectNoLostRequestsSince(context, opened, run.startedAt, '2.0-bad50');
   const jobs = report.versions['2.0']?.total ?? 0;
   context.claims.claim('the new version did work', jobs > 0, `${jobs} jobs`);
-  await claimPromoted(context, opened, 'mailer', imageOf('mailer', '2.0'));
-  await claimRestored(context, opened, []);
+  await expectStablePromoted(context, opened, 'mailer', buildImageRef('mailer', '2.0'));
+  await expectClusterRestored(context, opened, []);
 };
 
-export const worker: Suite = {
+export const workerSuite: E2eSuite = {
   name: 'worker',
   title: 'a queue worker without a Service is released by the number of pods',
   alone: false,

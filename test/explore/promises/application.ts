@@ -1,102 +1,116 @@
-import { tagOf } from '../../sandbox/cluster/behaviour.ts';
+import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { HELM_RECORD } from '../../sandbox/helm.ts';
-import { asOf, CANARY, happenedOf, imageIn, statusOf, versionsOf } from '../reading.ts';
-import type { Story } from '../story.ts';
-import { first, type Promised } from './promise.ts';
+import { HELM_SECRET_PREFIX } from '../../sandbox/helm.ts';
+import {
+  getObjectAtTime,
+  getRunStatusOutput,
+  getSnapshotImage,
+  listFiredEvents,
+  listObjectSnapshots,
+  SHOP_CANARY_NAME,
+} from '../reading.ts';
+import type { ScheduleTrace } from '../story.ts';
+import { findFirstViolation, type Invariant } from './promise.ts';
 
-const releasesConfig = ({ schedule: { shape } }: Story): boolean =>
+const releasesConfig = ({ schedule: { shape } }: ScheduleTrace): boolean =>
   shape.whole !== undefined && shape.whole !== 'followers';
 
 const getConfigVersion = (config: KubeObject | null): string =>
   (config?.['data'] as { VERSION?: string } | undefined)?.VERSION ?? 'none';
 
 /** Returns the first snapshot of each canary Deployment that was created. */
-const listCreatedCanaries = (trace: Story): readonly { readonly at: number; readonly object: KubeObject }[] =>
-  versionsOf(trace, 'Deployment', CANARY).flatMap(({ at, object }, index, snapshots) =>
+const listCreatedCanaries = (trace: ScheduleTrace): readonly { readonly at: number; readonly object: KubeObject }[] =>
+  listObjectSnapshots(trace, 'Deployment', SHOP_CANARY_NAME).flatMap(({ at, object }, index, snapshots) =>
     object !== null && snapshots[index - 1]?.object == null ? [{ at, object }] : [],
   );
 
-const canaryUsesOwnConfig: Promised = {
+const canaryUsesOwnConfig: Invariant = {
   says: 'the canary runs with the config of its own version',
   brokenBy: (trace) =>
-    first(releasesConfig(trace) ? listCreatedCanaries(trace) : [], ({ at, object }) => {
+    findFirstViolation(releasesConfig(trace) ? listCreatedCanaries(trace) : [], ({ at, object }) => {
       const name = /"(settings[\w-]*)"/.exec(JSON.stringify(object.spec))?.[1] ?? '';
-      const version = getConfigVersion(asOf(trace, 'ConfigMap', name, at));
-      return version === tagOf(imageIn(object)) ? null : `${imageIn(object)} read the config of ${version}`;
+      const version = getConfigVersion(getObjectAtTime(trace, 'ConfigMap', name, at));
+      return version === getImageTag(getSnapshotImage(object))
+        ? null
+        : `${getSnapshotImage(object)} read the config of ${version}`;
     }),
 };
 
-const migrationPrecedesCanary: Promised = {
+const migrationPrecedesCanary: Invariant = {
   says: 'the migration completes before the canary is created',
   brokenBy: (trace) =>
-    first(trace.schedule.shape.whole === undefined ? [] : listCreatedCanaries(trace), ({ at, object }) => {
-      const job = asOf(trace, 'Job', 'migrate', at);
-      const isDone = imageIn(job) === imageIn(object) && JSON.stringify(job?.status).includes('"Complete"');
-      return isDone ? null : `the canary of ${imageIn(object)} came first`;
+    findFirstViolation(trace.schedule.shape.whole === undefined ? [] : listCreatedCanaries(trace), ({ at, object }) => {
+      const job = getObjectAtTime(trace, 'Job', 'migrate', at);
+      const isDone =
+        getSnapshotImage(job) === getSnapshotImage(object) && JSON.stringify(job?.status).includes('"Complete"');
+      return isDone ? null : `the canary of ${getSnapshotImage(object)} came first`;
     }),
 };
 
-const migrationRunsOnce: Promised = {
+const migrationRunsOnce: Invariant = {
   says: 'one release runs its migration once',
   brokenBy: (trace) => {
-    if (happenedOf(trace, 'run').length > 0) return null;
-    const jobs = versionsOf(trace, 'Job', 'migrate').filter(({ object }) => imageIn(object) === trace.runs[0]?.image);
+    if (listFiredEvents(trace, 'run').length > 0) return null;
+    const jobs = listObjectSnapshots(trace, 'Job', 'migrate').filter(
+      ({ object }) => getSnapshotImage(object) === trace.runs[0]?.image,
+    );
     const runCount = new Set(jobs.map(({ object }) => object?.metadata.uid)).size;
     return runCount <= 1 ? null : `it ran ${runCount} times`;
   },
 };
 
-const applicationIsAllOrNothing: Promised = {
+const applicationIsAllOrNothing: Invariant = {
   says: 'the worker and the config have the new version when a release is promoted, and not when it is rolled back',
   brokenBy: (trace) => {
-    if (trace.schedule.shape.whole === undefined || happenedOf(trace, 'run').length > 0) return null;
-    return first([...trace.runs, ...trace.rescues], (run) => {
-      const status = statusOf(run);
+    if (trace.schedule.shape.whole === undefined || listFiredEvents(trace, 'run').length > 0) return null;
+    return findFirstViolation([...trace.runs, ...trace.rescues], (run) => {
+      const status = getRunStatusOutput(run);
       if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
       const versions = [
-        tagOf(imageIn(asOf(trace, 'Deployment', 'worker', run.endedAt))),
-        ...(releasesConfig(trace) ? [getConfigVersion(asOf(trace, 'ConfigMap', 'settings', run.endedAt))] : []),
+        getImageTag(getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'worker', run.endedAt))),
+        ...(releasesConfig(trace)
+          ? [getConfigVersion(getObjectAtTime(trace, 'ConfigMap', 'settings', run.endedAt))]
+          : []),
       ];
-      const isRight = versions.every((version) => (version === tagOf(run.image)) === (status === 'promoted'));
+      const isRight = versions.every((version) => (version === getImageTag(run.image)) === (status === 'promoted'));
       return isRight ? null : `${run.name} is ${status}, and they have ${versions.join(' and ')}`;
     });
   },
 };
 
-const dataIsNeverDeleted: Promised = {
+const dataIsNeverDeleted: Invariant = {
   says: 'no volume claim and no Secret of the application is deleted',
   brokenBy: ({ versions }) =>
-    first(versions, ({ kind, name, object, byHand }) => {
+    findFirstViolation(versions, ({ kind, name, object, byHand }) => {
       const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !name.includes('-canary-'));
       return isData && object === null && !byHand ? `${kind} ${name} was deleted` : null;
     }),
 };
 
-const runningMigrationIsKept: Promised = {
+const runningMigrationIsKept: Invariant = {
   says: 'a migration is not deleted while it runs',
   brokenBy: (trace) => {
-    const jobs = versionsOf(trace, 'Job', 'migrate');
+    const jobs = listObjectSnapshots(trace, 'Job', 'migrate');
     const deleted = jobs.filter((_, index) => jobs[index + 1]?.object === null);
-    return first(deleted, ({ object }) =>
-      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status)) ? null : `that of ${imageIn(object)} was`,
+    return findFirstViolation(deleted, ({ object }) =>
+      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status)) ? null : `that of ${getSnapshotImage(object)} was`,
     );
   },
 };
 
-const noHelmRevisionStaysPending: Promised = {
+const noHelmRevisionStaysPending: Invariant = {
   says: 'in the end no Helm revision is pending',
   brokenBy: ({ versions }) => {
     const records = new Map(
-      versions.filter(({ name }) => name.startsWith(HELM_RECORD)).map(({ name, object }) => [name, object]),
+      versions.filter(({ name }) => name.startsWith(HELM_SECRET_PREFIX)).map(({ name, object }) => [name, object]),
     );
-    return first([...records], ([name, record]) =>
+    return findFirstViolation([...records], ([name, record]) =>
       record?.metadata.labels?.['status']?.startsWith('pending') ? `${name} is` : null,
     );
   },
 };
 
-export const application: readonly Promised[] = [
+export const APPLICATION_INVARIANTS: readonly Invariant[] = [
   canaryUsesOwnConfig,
   migrationPrecedesCanary,
   migrationRunsOnce,

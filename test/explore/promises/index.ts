@@ -1,39 +1,39 @@
-import type { Story } from '../story.ts';
-import { ahead } from './ahead.ts';
-import { application } from './application.ts';
-import { commands } from './commands.ts';
-import { ends } from './ends.ts';
-import { judgement } from './judgement.ts';
-import { lifecycle } from './lifecycle.ts';
-import { load } from './load.ts';
-import type { Promised } from './promise.ts';
-import { reports } from './reports.ts';
-import { sticky } from './sticky.ts';
-import { weights } from './weights.ts';
-import { writers } from './writers.ts';
+import type { ScheduleTrace } from '../story.ts';
+import { EARLY_EXPOSURE_INVARIANTS } from './ahead.ts';
+import { APPLICATION_INVARIANTS } from './application.ts';
+import { COMMAND_INVARIANTS } from './commands.ts';
+import { OUTCOME_INVARIANTS } from './ends.ts';
+import { ANALYSIS_INVARIANTS } from './judgement.ts';
+import { LIFECYCLE_INVARIANTS } from './lifecycle.ts';
+import { LOAD_INVARIANTS } from './load.ts';
+import type { Invariant } from './promise.ts';
+import { REPORT_INVARIANTS } from './reports.ts';
+import { STICKY_INVARIANTS } from './sticky.ts';
+import { WEIGHT_INVARIANTS } from './weights.ts';
+import { LOCK_INVARIANTS } from './writers.ts';
 
 /** The invariants that are checked against every trace. */
-export const PROMISES: readonly Promised[] = [
-  ...judgement,
-  ...weights,
-  ...ahead,
-  ...load,
-  ...sticky,
-  ...writers,
-  ...commands,
-  ...lifecycle,
-  ...application,
-  ...reports,
-  ...ends,
+export const INVARIANTS: readonly Invariant[] = [
+  ...ANALYSIS_INVARIANTS,
+  ...WEIGHT_INVARIANTS,
+  ...EARLY_EXPOSURE_INVARIANTS,
+  ...LOAD_INVARIANTS,
+  ...STICKY_INVARIANTS,
+  ...LOCK_INVARIANTS,
+  ...COMMAND_INVARIANTS,
+  ...LIFECYCLE_INVARIANTS,
+  ...APPLICATION_INVARIANTS,
+  ...REPORT_INVARIANTS,
+  ...OUTCOME_INVARIANTS,
 ];
 
-export interface Broken {
+export interface InvariantViolation {
   readonly says: string;
   readonly seen: string;
 }
 
-export const brokenIn = (trace: Story): readonly Broken[] =>
-  PROMISES.flatMap(({ says, brokenBy }) => {
+export const findInvariantViolations = (trace: ScheduleTrace): readonly InvariantViolation[] =>
+  INVARIANTS.flatMap(({ says, brokenBy }) => {
     const violation = brokenBy(trace);
     return violation === null ? [] : [{ says, seen: violation }];
   });

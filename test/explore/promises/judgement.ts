@@ -1,24 +1,24 @@
-import { tagOf } from '../../sandbox/cluster/behaviour.ts';
+import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
 import {
-  asOf,
-  disturbances,
-  happenedOf,
-  has,
-  imageIn,
-  isAnswered,
-  reachesCluster,
-  secondsText,
-  shiftsOf,
-  statusOf,
-  versionsOf,
+  formatElapsedSeconds,
+  getObjectAtTime,
+  getRunStatusOutput,
+  getSnapshotImage,
+  isClusterReachable,
+  isEveryGateResumed,
+  listDisturbances,
+  listFiredEvents,
+  listObjectSnapshots,
+  listWeightChanges,
+  schedulesAnyChange,
 } from '../reading.ts';
-import { type App, isBad, type Shape } from '../schedule.ts';
-import { imageOf, STABLE } from '../shop.ts';
-import type { Story } from '../story.ts';
-import { first, type Promised } from './promise.ts';
+import { hasBadVersion, type NewVersionBehaviour, type ReleaseShape } from '../schedule.ts';
+import { getImageForBehaviour, SHOP_STABLE_IMAGE } from '../shop.ts';
+import type { ScheduleTrace } from '../story.ts';
+import { findFirstViolation, type Invariant } from './promise.ts';
 
 /** The kinds of metrics that detect each bad version. A version that never becomes ready is detected without any. */
-const DETECTING_METRICS: Readonly<Record<App, readonly Shape['metrics'][]>> = {
+const DETECTING_METRICS: Readonly<Record<NewVersionBehaviour, readonly ReleaseShape['metrics'][]>> = {
   good: [],
   'fails half': ['counted', 'scrape', 'query'],
   // With so few requests this error rate may go undetected, so no invariant requires a rollback.
@@ -27,15 +27,17 @@ const DETECTING_METRICS: Readonly<Record<App, readonly Shape['metrics'][]>> = {
   crashes: ['counted', 'scrape', 'query', 'latency', 'none'],
 };
 
-const isFaultDetectable = ({ schedule: { app, shape } }: Story): boolean =>
+const isFaultDetectable = ({ schedule: { app, shape } }: ScheduleTrace): boolean =>
   DETECTING_METRICS[app].includes(shape.metrics);
 
-const badVersionIsNeverPromoted: Promised = {
+const badVersionIsNeverPromoted: Invariant = {
   says: 'a version that fails far more than stable is never promoted',
   brokenBy: (trace) => {
-    if (!isFaultDetectable(trace) || has(trace.schedule, 'incident')) return null;
-    const image = imageOf(trace.schedule.app);
-    const version = versionsOf(trace, 'Deployment', 'checkout').find(({ object }) => imageIn(object) === image);
+    if (!isFaultDetectable(trace) || schedulesAnyChange(trace.schedule, 'incident')) return null;
+    const image = getImageForBehaviour(trace.schedule.app);
+    const version = listObjectSnapshots(trace, 'Deployment', 'checkout').find(
+      ({ object }) => getSnapshotImage(object) === image,
+    );
     return version === undefined ? null : `stable was updated to ${image}`;
   },
 };
@@ -43,12 +45,12 @@ const badVersionIsNeverPromoted: Promised = {
 /** Allows for a scrape, a query, a few failures as evidence, and the rollback itself. */
 const MAX_ROLLBACK_DELAY_MS = 7_000;
 
-const badVersionLosesTrafficQuickly: Promised = {
+const badVersionLosesTrafficQuickly: Invariant = {
   says: 'a version that fails half of its requests loses its traffic within seconds',
   brokenBy: (trace) => {
     const { schedule, users } = trace;
-    const hasOnlyCommands = disturbances(schedule).every(({ kind }) => kind === 'command');
-    if (schedule.app !== 'fails half' || !isFaultDetectable(trace) || !hasOnlyCommands || !reachesCluster(schedule))
+    const hasOnlyCommands = listDisturbances(schedule).every(({ kind }) => kind === 'command');
+    if (schedule.app !== 'fails half' || !isFaultDetectable(trace) || !hasOnlyCommands || !isClusterReachable(schedule))
       return null;
     const failures = users.filter(({ code, version }) => code >= 500 && version !== null && version.includes('bad'));
     const [firstFailureAt, lastFailureAt] = [failures[0]?.at ?? 0, failures.at(-1)?.at ?? 0];
@@ -56,16 +58,16 @@ const badVersionLosesTrafficQuickly: Promised = {
     const allowedMs = MAX_ROLLBACK_DELAY_MS * (minWeight < 20 ? 2 : 1);
     return lastFailureAt - firstFailureAt <= allowedMs
       ? null
-      : `users met its failures for ${secondsText(lastFailureAt - firstFailureAt)}`;
+      : `users met its failures for ${formatElapsedSeconds(lastFailureAt - firstFailureAt)}`;
   },
 };
 
-const goodVersionIsPromoted: Promised = {
+const goodVersionIsPromoted: Invariant = {
   says: 'a good version without any trouble is promoted',
   brokenBy: ({ schedule, runs }) => {
-    if (isBad(schedule) || !isAnswered(schedule) || disturbances(schedule).length > 0) return null;
-    const outcomes = runs.map((run) => `${statusOf(run)} (${run.outputs['reason-code']})`);
-    return runs.some((run) => statusOf(run) === 'promoted') ? null : `it ended as ${outcomes.join(', ')}`;
+    if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || listDisturbances(schedule).length > 0) return null;
+    const outcomes = runs.map((run) => `${getRunStatusOutput(run)} (${run.outputs['reason-code']})`);
+    return runs.some((run) => getRunStatusOutput(run) === 'promoted') ? null : `it ended as ${outcomes.join(', ')}`;
   },
 };
 
@@ -73,34 +75,35 @@ const goodVersionIsPromoted: Promised = {
 const FATAL_FAULTS: readonly string[] = ['422', '401'];
 const MAX_SHORT_FAULT_MS = 5_000;
 
-const goodVersionSurvivesShortFaults: Promised = {
+const goodVersionSurvivesShortFaults: Invariant = {
   says: 'a good version is promoted through short trouble with servers, and any with GitHub',
   brokenBy: ({ schedule, runs }) => {
-    const acts = disturbances(schedule);
+    const acts = listDisturbances(schedule);
     const isShort = acts.every(
       (act) =>
         act.kind === 'trouble' &&
         (act.side === 'github' || (act.forMs <= MAX_SHORT_FAULT_MS && !FATAL_FAULTS.includes(act.fault))),
     );
-    if (isBad(schedule) || !isAnswered(schedule) || acts.length !== 1 || !isShort) return null;
+    if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || acts.length !== 1 || !isShort) return null;
     const [run] = runs;
-    const isDone = runs.some((candidate) => statusOf(candidate) === 'promoted');
-    return isDone || run === undefined ? null : `it ended as ${statusOf(run)}: ${run.outputs['reason']}`;
+    const isDone = runs.some((candidate) => getRunStatusOutput(candidate) === 'promoted');
+    return isDone || run === undefined ? null : `it ended as ${getRunStatusOutput(run)}: ${run.outputs['reason']}`;
   },
 };
 
-const goodVersionIsNotBlamed: Promised = {
+const goodVersionIsNotBlamed: Invariant = {
   says: 'a version that fails no more than stable is not blamed for its failures',
   brokenBy: ({ schedule, runs, users }) => {
-    if (isBad(schedule)) return null;
-    return first(runs, (run) => {
+    if (hasBadVersion(schedule)) return null;
+    return findFirstViolation(runs, (run) => {
       if (run.outputs['reason-code'] !== 'metric-failed') return null;
       const requestsDuringRun = users.filter(({ at }) => at >= run.startedAt && at <= run.endedAt);
       const computeErrorRate = (isStable: boolean): number => {
         const requests = requestsDuringRun.filter(
           ({ service, version }) =>
-            (schedule.shape.route === 'selector' ? version === tagOf(STABLE) : service === 'shop/checkout') ===
-            isStable,
+            (schedule.shape.route === 'selector'
+              ? version === getImageTag(SHOP_STABLE_IMAGE)
+              : service === 'shop/checkout') === isStable,
         );
         return requests.filter(({ code }) => code >= 500).length / Math.max(1, requests.length);
       };
@@ -111,20 +114,25 @@ const goodVersionIsNotBlamed: Promised = {
 
 const NO_DATA_FAULTS: readonly string[] = ['down', 'stall', '401', '429', 'broken JSON', 'NaN', 'missing arm'];
 
-const noWeightIncreaseWithoutMetrics: Promised = {
+const noWeightIncreaseWithoutMetrics: Invariant = {
   says: 'no weight grows while nothing can be judged',
   brokenBy: (trace) => {
     const { schedule } = trace;
     const usesMetricsProvider = schedule.shape.metrics === 'counted' || schedule.shape.metrics === 'query';
-    if (!usesMetricsProvider || happenedOf(trace, 'command').length > 0 || happenedOf(trace, 'run').length > 0)
+    if (
+      !usesMetricsProvider ||
+      listFiredEvents(trace, 'command').length > 0 ||
+      listFiredEvents(trace, 'run').length > 0
+    )
       return null;
-    const changes = shiftsOf(trace).filter(({ byHand }) => !byHand);
-    const outages = happenedOf(trace, 'trouble').filter(
+    const changes = listWeightChanges(trace).filter(({ byHand }) => !byHand);
+    const outages = listFiredEvents(trace, 'trouble').filter(
       ({ act }) => act.side === 'metrics' && NO_DATA_FAULTS.includes(act.fault),
     );
-    return first(changes, ({ at, from, to }) => {
+    return findFirstViolation(changes, ({ at, from, to }) => {
       const since = changes.findLast((change) => change.at < at)?.at ?? 0;
-      const isBeforePromotion = imageIn(asOf(trace, 'Deployment', 'checkout', at)) === STABLE;
+      const isBeforePromotion =
+        getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', at)) === SHOP_STABLE_IMAGE;
       if (!(to > from && from > 0) || !isBeforePromotion) return null;
       const coveringOutage = outages.find((outage) => outage.at <= since && outage.at + outage.act.forMs >= at);
       return coveringOutage === undefined
@@ -134,7 +142,7 @@ const noWeightIncreaseWithoutMetrics: Promised = {
   },
 };
 
-export const judgement: readonly Promised[] = [
+export const ANALYSIS_INVARIANTS: readonly Invariant[] = [
   badVersionIsNeverPromoted,
   badVersionLosesTrafficQuickly,
   goodVersionIsPromoted,

@@ -1,9 +1,9 @@
-import { statusOf } from '../reading.ts';
-import { actsOf } from '../schedule.ts';
-import type { Ran, Story } from '../story.ts';
-import { first, type Promised } from './promise.ts';
+import { getRunStatusOutput } from '../reading.ts';
+import { listScheduledActions } from '../schedule.ts';
+import type { RunRecord, ScheduleTrace } from '../story.ts';
+import { findFirstViolation, type Invariant } from './promise.ts';
 
-const noSecretIsShown: Promised = {
+const noSecretIsShown: Invariant = {
   says: 'no secret is ever shown',
   brokenBy: ({ runs, rescues, comments, statuses, versions, secrets }) => {
     const texts = [
@@ -12,25 +12,28 @@ const noSecretIsShown: Promised = {
       ...statuses.map(({ description }) => ['the commit status', description] as const),
       ...versions.map(({ kind, name, object }) => [`${kind} ${name}`, JSON.stringify(object)] as const),
     ];
-    const leakLocation = first(texts, ([location, text]) =>
+    const leakLocation = findFirstViolation(texts, ([location, text]) =>
       secrets.some((secret) => text.includes(secret)) ? location : null,
     );
-    return leakLocation ?? first(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`));
+    return (
+      leakLocation ??
+      findFirstViolation(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`))
+    );
   },
 };
 
-const secretsAreMasked: Promised = {
+const secretsAreMasked: Invariant = {
   says: 'every secret is masked for whatever else prints it',
   brokenBy: ({ runs, schedule, secrets }) => {
     const [password = ''] = secrets;
     if (schedule.shape.metrics === 'scrape') return null;
-    return first(runs, ({ name, masks, interrupted }) =>
+    return findFirstViolation(runs, ({ name, masks, interrupted }) =>
       interrupted !== null || masks.some((mask) => mask.includes(password)) ? null : `${name} did not mask ${password}`,
     );
   },
 };
 
-const gitHubCallsMatchContract: Promised = {
+const gitHubCallsMatchContract: Invariant = {
   says: 'GitHub is asked as it describes itself',
   brokenBy: ({ violations }) => violations[0] ?? null,
 };
@@ -46,24 +49,24 @@ const COMMIT_STATE_BY_STATUS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the run only if it ended undisturbed, no other run reports on the same commit, and GitHub was reachable. */
-const findSoleReportingRun = ({ schedule, runs, rescues }: Story): Ran | null => {
+const findSoleReportingRun = ({ schedule, runs, rescues }: ScheduleTrace): RunRecord | null => {
   const isGitHubReachable =
-    actsOf(schedule, 'trouble').every(({ side }) => side !== 'github') && schedule.latency.spikes === 0;
+    listScheduledActions(schedule, 'trouble').every(({ side }) => side !== 'github') && schedule.latency.spikes === 0;
   const [run] = runs;
   if (!isGitHubReachable || runs.length !== 1 || rescues.length > 0 || run === undefined || run.interrupted !== null)
     return null;
-  return statusOf(run) in COMMIT_STATE_BY_STATUS ? run : null;
+  return getRunStatusOutput(run) in COMMIT_STATE_BY_STATUS ? run : null;
 };
 
-const reportsAgree: Promised = {
+const reportsAgree: Invariant = {
   says: 'the log’s last line, the commit status and the comment say the same',
   brokenBy: (trace) => {
     const run = findSoleReportingRun(trace);
     if (run === null) return null;
     const status = trace.statuses.at(-1);
     const comment = stripMarkdown(trace.comments.find(({ body }) => body.startsWith('<!--'))?.body ?? '');
-    if (status?.state !== COMMIT_STATE_BY_STATUS[statusOf(run)])
-      return `${statusOf(run)}, and the commit is ${status?.state}`;
+    if (status?.state !== COMMIT_STATE_BY_STATUS[getRunStatusOutput(run)])
+      return `${getRunStatusOutput(run)}, and the commit is ${status?.state}`;
     const lastLine = stripMarkdown(run.lastLine.replace(/…$/, ''));
     if (status?.description !== run.lastLine.replace(/^\S+ /, ''))
       return `"${status?.description}" is not "${run.lastLine}"`;
@@ -71,4 +74,9 @@ const reportsAgree: Promised = {
   },
 };
 
-export const reports: readonly Promised[] = [noSecretIsShown, secretsAreMasked, gitHubCallsMatchContract, reportsAgree];
+export const REPORT_INVARIANTS: readonly Invariant[] = [
+  noSecretIsShown,
+  secretsAreMasked,
+  gitHubCallsMatchContract,
+  reportsAgree,
+];

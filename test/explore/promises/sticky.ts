@@ -1,37 +1,45 @@
 // Invariants for `sticky: true`.
-import { savedIn } from '../journal.ts';
-import { CANARY, has, reachesCluster, updatedAt, versionsOf } from '../reading.ts';
-import { NAMESPACE } from '../shop.ts';
-import type { Story } from '../story.ts';
-import { first, type Promised } from './promise.ts';
+import { parseSavedRolloutView } from '../journal.ts';
+import {
+  getStableUpdateTime,
+  isClusterReachable,
+  listObjectSnapshots,
+  SHOP_CANARY_NAME,
+  schedulesAnyChange,
+} from '../reading.ts';
+import { SHOP_NAMESPACE } from '../shop.ts';
+import type { ScheduleTrace } from '../story.ts';
+import { findFirstViolation, type Invariant } from './promise.ts';
 
 /** The time until a route change in the API server reaches the data plane. */
 const DATA_PLANE_DELAY_MS = 1_000;
 
-const listSavedStates = (trace: Story) =>
-  versionsOf(trace, 'ConfigMap', 'canary-rollout-checkout').flatMap((version) => {
-    const saved = savedIn(version);
+const listSavedStates = (trace: ScheduleTrace) =>
+  listObjectSnapshots(trace, 'ConfigMap', 'canary-rollout-checkout').flatMap((version) => {
+    const saved = parseSavedRolloutView(version);
     return saved === null ? [] : [{ at: version.at, saved }];
   });
 
 /**
  * Stickiness is only checked until a later rollout reassigns all clients, or stable is updated to the canary's version.
  */
-const getFirstRolloutEnd = (trace: Story): number => {
+const getFirstRolloutEnd = (trace: ScheduleTrace): number => {
   const states = listSavedStates(trace);
   const next = states.find(({ saved }) => saved.plan.target.rolloutId !== states[0]?.saved.plan.target.rolloutId);
-  return Math.min(next?.at ?? Number.POSITIVE_INFINITY, updatedAt(trace));
+  return Math.min(next?.at ?? Number.POSITIVE_INFINITY, getStableUpdateTime(trace));
 };
 
-const isCanaryRequest = ({ service }: Story['users'][number]): boolean => service === `${NAMESPACE}/${CANARY}`;
+const isCanaryRequest = ({ service }: ScheduleTrace['users'][number]): boolean =>
+  service === `${SHOP_NAMESPACE}/${SHOP_CANARY_NAME}`;
 
-const stickyClientDoesNotFlap: Promised = {
+const stickyClientDoesNotFlap: Invariant = {
   says: 'no sticky client goes from the canary to stable and back',
   brokenBy: (trace) => {
-    if (!trace.schedule.shape.sticky || has(trace.schedule, 'weights edited', 'entry removed')) return null;
+    if (!trace.schedule.shape.sticky || schedulesAnyChange(trace.schedule, 'weights edited', 'entry removed'))
+      return null;
     const until = getFirstRolloutEnd(trace);
     const requests = trace.users.filter(({ at }) => at < until);
-    return first([...Map.groupBy(requests, ({ client }) => client)], ([client, clientRequests]) => {
+    return findFirstViolation([...Map.groupBy(requests, ({ client }) => client)], ([client, clientRequests]) => {
       const visits = clientRequests.filter(
         (request, index) =>
           isCanaryRequest(request) && !isCanaryRequest(clientRequests[index - 1] ?? { ...request, service: '' }),
@@ -41,10 +49,10 @@ const stickyClientDoesNotFlap: Promised = {
   },
 };
 
-const rollbackUnpinsClientsFirst: Promised = {
+const rollbackUnpinsClientsFirst: Invariant = {
   says: 'a rollback releases all sticky clients before it drains',
   brokenBy: (trace) => {
-    if (!trace.schedule.shape.sticky || !reachesCluster(trace.schedule)) return null;
+    if (!trace.schedule.shape.sticky || !isClusterReachable(trace.schedule)) return null;
     const until = getFirstRolloutEnd(trace);
     const drain = listSavedStates(trace).find(
       ({ saved }) => saved.phase === 'rolling-back' && saved.stage.name === 'drain',
@@ -57,4 +65,4 @@ const rollbackUnpinsClientsFirst: Promised = {
   },
 };
 
-export const sticky: readonly Promised[] = [stickyClientDoesNotFlap, rollbackUnpinsClientsFirst];
+export const STICKY_INVARIANTS: readonly Invariant[] = [stickyClientDoesNotFlap, rollbackUnpinsClientsFirst];

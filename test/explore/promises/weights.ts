@@ -1,34 +1,37 @@
 import type { Condition, KubeObject } from '../../sandbox/cluster/objects.ts';
 import { type RouteSpec, viewSpec, viewStatus, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
 import {
-  asOf,
-  CANARY,
-  countsOf,
-  happenedOf,
-  has,
-  imageIn,
-  isCopying,
-  ROUTES,
-  type Shift,
-  secondsText,
-  shareIn,
-  shiftsOf,
-  stateAt,
-  updatedAt,
-  versionsOf,
+  computeCanaryShare,
+  formatElapsedSeconds,
+  GATEWAY_ROUTE_KINDS,
+  getDeploymentCounts,
+  getObjectAtTime,
+  getSavedStateAtTime,
+  getSnapshotImage,
+  getStableUpdateTime,
+  isCanaryMirrorFilter,
+  listFiredEvents,
+  listObjectSnapshots,
+  listWeightChanges,
+  SHOP_CANARY_NAME,
+  schedulesAnyChange,
+  type WeightChange,
 } from '../reading.ts';
-import { STABLE } from '../shop.ts';
-import type { Story } from '../story.ts';
-import { first, type Promised } from './promise.ts';
+import { SHOP_STABLE_IMAGE } from '../shop.ts';
+import type { ScheduleTrace } from '../story.ts';
+import { findFirstViolation, type Invariant } from './promise.ts';
 
 const formatSharePercent = (share: number): string => `${Math.round(share * 1000) / 10} %`;
-const formatWeightChange = ({ from, to }: Shift): string =>
+const formatWeightChange = ({ from, to }: WeightChange): string =>
   `from ${formatSharePercent(from)} to ${formatSharePercent(to)}`;
 
 /** Lists the weight increases that runs made before stable's update, including those of recovery releases. */
-const listWeightIncreases = (trace: Story): readonly Shift[] =>
-  shiftsOf(trace).filter(
-    ({ at, from, to, byHand }) => to > from && !byHand && imageIn(asOf(trace, 'Deployment', 'checkout', at)) === STABLE,
+const listWeightIncreases = (trace: ScheduleTrace): readonly WeightChange[] =>
+  listWeightChanges(trace).filter(
+    ({ at, from, to, byHand }) =>
+      to > from &&
+      !byHand &&
+      getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', at)) === SHOP_STABLE_IMAGE,
   );
 
 const isRouteConfirmed = (route: KubeObject): boolean => {
@@ -39,48 +42,59 @@ const isRouteConfirmed = (route: KubeObject): boolean => {
   return acceptedCondition?.observedGeneration === route.metadata.generation;
 };
 
-const weightIsConfirmedFirst: Promised = {
+const weightIsConfirmedFirst: Invariant = {
   says: 'no weight grows before the router has confirmed the last one',
   brokenBy: (trace) =>
-    first(listWeightIncreases(trace), (increase) =>
+    findFirstViolation(listWeightIncreases(trace), (increase) =>
       increase.afterHand || isRouteConfirmed(increase.before) ? null : `${formatWeightChange(increase)}, unconfirmed`,
     ),
 };
 
-const weightIsHeldForInterval: Promised = {
+const weightIsHeldForInterval: Invariant = {
   says: 'no weight grows before the last one was held for its interval',
   brokenBy: (trace) => {
-    if (happenedOf(trace, 'command').some(({ act }) => act.word === 'promote')) return null;
+    if (listFiredEvents(trace, 'command').some(({ act }) => act.word === 'promote')) return null;
     const { intervalMs } = trace.schedule.shape;
-    const changes = shiftsOf(trace);
-    return first(listWeightIncreases(trace), (increase) => {
+    const changes = listWeightChanges(trace);
+    return findFirstViolation(listWeightIncreases(trace), (increase) => {
       const since = changes.findLast(({ at }) => at < increase.at)?.at ?? 0;
       const isFirst = increase.from === 0 || trace.rescues.some(({ startedAt }) => increase.at >= startedAt);
       return isFirst || increase.at - since >= intervalMs
         ? null
-        : `${formatWeightChange(increase)} after ${secondsText(increase.at - since)}`;
+        : `${formatWeightChange(increase)} after ${formatElapsedSeconds(increase.at - since)}`;
     });
   },
 };
 
-const weightIsSavedFirst: Promised = {
+const weightIsSavedFirst: Invariant = {
   says: 'a weight is in the saved state before it is in the route',
   brokenBy: (trace) =>
-    first(listWeightIncreases(trace), (increase) => {
-      const saved = (stateAt(trace, increase.at)?.traffic.wanted.canary ?? 0) / 10_000;
+    findFirstViolation(listWeightIncreases(trace), (increase) => {
+      const saved = (getSavedStateAtTime(trace, increase.at)?.traffic.wanted.canary ?? 0) / 10_000;
       return saved + 0.001 >= increase.to
         ? null
         : `${formatWeightChange(increase)}, and the state knew of ${formatSharePercent(saved)}`;
     }),
 };
 
-const podsAreReadyFirst: Promised = {
+const podsAreReadyFirst: Invariant = {
   says: 'the canary has the pods for a weight before it gets it',
   brokenBy: (trace) => {
-    if (has(trace.schedule, 'canary deleted', 'canary pod dies', 'canary evicted', 'stable scaled', 'stable shrunk'))
+    if (
+      schedulesAnyChange(
+        trace.schedule,
+        'canary deleted',
+        'canary pod dies',
+        'canary evicted',
+        'stable scaled',
+        'stable shrunk',
+      )
+    )
       return null;
-    return first(listWeightIncreases(trace), (increase) => {
-      const { readyReplicas = 0 } = countsOf(asOf(trace, 'Deployment', CANARY, increase.at));
+    return findFirstViolation(listWeightIncreases(trace), (increase) => {
+      const { readyReplicas = 0 } = getDeploymentCounts(
+        getObjectAtTime(trace, 'Deployment', SHOP_CANARY_NAME, increase.at),
+      );
       const needed = Math.ceil(increase.to * 3 - 0.001);
       return readyReplicas >= needed
         ? null
@@ -91,31 +105,31 @@ const podsAreReadyFirst: Promised = {
 
 const ROLLBACK_KEY_PREFIX = 'canary-rollout.github.io/way-back-';
 
-const rollbackIsClosedBeforeUpdate: Promised = {
+const rollbackIsClosedBeforeUpdate: Invariant = {
   says: 'every way back is closed before stable is updated',
   brokenBy: (trace) => {
-    const at = updatedAt(trace);
+    const at = getStableUpdateTime(trace);
     if (!Number.isFinite(at)) return null;
     const fencedObjects = [
-      ...ROUTES.map((kind) => [kind, 'checkout']),
-      ['Service', CANARY],
+      ...GATEWAY_ROUTE_KINDS.map((kind) => [kind, 'checkout']),
+      ['Service', SHOP_CANARY_NAME],
       ['Service', 'checkout'],
       ['Deployment', 'checkout'],
     ] as const;
-    return first(fencedObjects, ([kind = '', name = '']) => {
-      const { labels, annotations } = asOf(trace, kind, name, at)?.metadata ?? {};
+    return findFirstViolation(fencedObjects, ([kind = '', name = '']) => {
+      const { labels, annotations } = getObjectAtTime(trace, kind, name, at)?.metadata ?? {};
       const isOpen = Object.keys({ ...labels, ...annotations }).some((key) => key.startsWith(ROLLBACK_KEY_PREFIX));
       return isOpen ? `it was open on ${kind} ${name}` : null;
     });
   },
 };
 
-const stableIsReadyBeforeTraffic: Promised = {
+const stableIsReadyBeforeTraffic: Invariant = {
   says: 'after the point of no return stable gets traffic only when it is ready with the new version',
   brokenBy: (trace) => {
     const { schedule, rescues } = trace;
     if (
-      has(
+      schedulesAnyChange(
         schedule,
         'canary deleted',
         'canary pod dies',
@@ -127,14 +141,14 @@ const stableIsReadyBeforeTraffic: Promised = {
       )
     )
       return null;
-    const since = updatedAt(trace);
+    const since = getStableUpdateTime(trace);
     const until = rescues[0]?.startedAt ?? Number.POSITIVE_INFINITY;
-    const decreases = shiftsOf(trace).filter(
+    const decreases = listWeightChanges(trace).filter(
       ({ at, from, to, byHand }) => at > since && at < until && to < from && !byHand,
     );
-    return first(decreases, (change) => {
-      const stable = asOf(trace, 'Deployment', 'checkout', change.at);
-      const { replicas, updatedReplicas, readyReplicas, observedGeneration } = countsOf(stable);
+    return findFirstViolation(decreases, (change) => {
+      const stable = getObjectAtTime(trace, 'Deployment', 'checkout', change.at);
+      const { replicas, updatedReplicas, readyReplicas, observedGeneration } = getDeploymentCounts(stable);
       const isReady =
         observedGeneration === stable?.metadata.generation &&
         replicas === updatedReplicas &&
@@ -154,7 +168,7 @@ const serialiseUnmanagedRouteFields = (route: KubeObject): string => {
   const { rules = [], ...rest } = viewSpec<RouteSpec>(route);
   // Skips the rules that `sticky` adds, which match on its cookie.
   const [firstRule, ...others] = rules.filter(({ matches }) => !JSON.stringify(matches ?? []).includes('"Cookie"'));
-  const filters = firstRule?.filters?.filter((filter) => !isCopying(filter));
+  const filters = firstRule?.filters?.filter((filter) => !isCanaryMirrorFilter(filter));
   return JSON.stringify([rest, { ...firstRule, filters, backendRefs: [] }, others]);
 };
 
@@ -168,20 +182,22 @@ const serialiseUnmanagedDeploymentFields = (deployment: KubeObject): string => {
   ]);
 };
 
-const serialiseUnmanagedServiceFields = ({ schedule }: Story, { spec }: KubeObject): string =>
-  schedule.shape.route === 'selector' ? JSON.stringify(spec).replace(CANARY, 'checkout') : JSON.stringify(spec);
+const serialiseUnmanagedServiceFields = ({ schedule }: ScheduleTrace, { spec }: KubeObject): string =>
+  schedule.shape.route === 'selector'
+    ? JSON.stringify(spec).replace(SHOP_CANARY_NAME, 'checkout')
+    : JSON.stringify(spec);
 
-const unmanagedFieldsAreKept: Promised = {
+const unmanagedFieldsAreKept: Invariant = {
   says: 'what is not the rollout’s stays as it is at any time',
   brokenBy: (trace) => {
     const parts = [
-      ...ROUTES.map((kind) => [kind, 'checkout', serialiseUnmanagedRouteFields] as const),
+      ...GATEWAY_ROUTE_KINDS.map((kind) => [kind, 'checkout', serialiseUnmanagedRouteFields] as const),
       ['Deployment', 'checkout', serialiseUnmanagedDeploymentFields] as const,
       ['Service', 'checkout', (service: KubeObject) => serialiseUnmanagedServiceFields(trace, service)] as const,
       ['Service', 'assets', ({ spec }: KubeObject) => JSON.stringify(spec)] as const,
     ];
-    return first(parts, ([kind, name, serialise]) => {
-      const snapshots = versionsOf(trace, kind, name);
+    return findFirstViolation(parts, ([kind, name, serialise]) => {
+      const snapshots = listObjectSnapshots(trace, kind, name);
       const original = snapshots[0]?.object == null ? '' : serialise(snapshots[0].object);
       const changed = snapshots.find(({ object }) => object === null || serialise(object) !== original);
       return changed === undefined
@@ -191,14 +207,14 @@ const unmanagedFieldsAreKept: Promised = {
   },
 };
 
-const routeIsRestored: Promised = {
+const routeIsRestored: Invariant = {
   says: 'in the end the route is as it was',
   brokenBy: (trace) => {
-    if (shareIn(versionsOf(trace, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
+    if (computeCanaryShare(listObjectSnapshots(trace, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
       return 'the Service still selects the canary';
-    if (has(trace.schedule, 'weights edited', 'entry removed')) return null;
-    return first(ROUTES, (kind) => {
-      const snapshots = versionsOf(trace, kind, 'checkout');
+    if (schedulesAnyChange(trace.schedule, 'weights edited', 'entry removed')) return null;
+    return findFirstViolation(GATEWAY_ROUTE_KINDS, (kind) => {
+      const snapshots = listObjectSnapshots(trace, kind, 'checkout');
       const serialiseFirstRule = ({ object }: { readonly object: KubeObject | null }): string =>
         JSON.stringify(object === null ? null : viewSpec<RouteSpec>(object).rules?.[0]);
       const [firstSnapshot, lastSnapshot] = [snapshots[0], snapshots.at(-1)];
@@ -210,7 +226,7 @@ const routeIsRestored: Promised = {
   },
 };
 
-export const weights: readonly Promised[] = [
+export const WEIGHT_INVARIANTS: readonly Invariant[] = [
   weightIsConfirmedFirst,
   weightIsHeldForInterval,
   weightIsSavedFirst,

@@ -1,8 +1,8 @@
 import { isObject } from '../../sandbox/cluster/objects.ts';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import { isAboutObjects, reachesCluster, secondsText } from '../reading.ts';
-import type { Ran, Story } from '../story.ts';
-import { first, type Promised } from './promise.ts';
+import type { AuditEntry } from '../../sandbox/cluster/requests.ts';
+import { formatElapsedSeconds, isClusterReachable, targetsManagedObject } from '../reading.ts';
+import type { RunRecord, ScheduleTrace } from '../story.ts';
+import { findFirstViolation, type Invariant } from './promise.ts';
 
 interface PatchOperation {
   readonly op: string;
@@ -10,19 +10,19 @@ interface PatchOperation {
   readonly value?: unknown;
 }
 
-const getPatchOperations = ({ body }: Call): readonly PatchOperation[] =>
+const getPatchOperations = ({ body }: AuditEntry): readonly PatchOperation[] =>
   Array.isArray(body) ? (body as unknown as readonly PatchOperation[]) : [];
 
-const formatApiCall = ({ user, verb, resource, name }: Call): string => `${user}: ${verb} ${resource} ${name}`;
-const isSuccessfulCall = ({ code }: Call): boolean => code >= 200 && code < 300;
-const listSuccessfulWrites = ({ writes }: Story): readonly Call[] => writes.filter(isSuccessfulCall);
+const formatApiCall = ({ user, verb, resource, name }: AuditEntry): string => `${user}: ${verb} ${resource} ${name}`;
+const isSuccessfulCall = ({ code }: AuditEntry): boolean => code >= 200 && code < 300;
+const listSuccessfulWrites = ({ writes }: ScheduleTrace): readonly AuditEntry[] => writes.filter(isSuccessfulCall);
 
-const runsNeverInterleaveWrites: Promised = {
+const runsNeverInterleaveWrites: Invariant = {
   says: 'two runs never write in turn',
   brokenBy: (trace) => {
-    const objectWrites = listSuccessfulWrites(trace).filter(isAboutObjects);
+    const objectWrites = listSuccessfulWrites(trace).filter(targetsManagedObject);
     const turns = objectWrites.filter(({ user }, index) => user !== objectWrites[index - 1]?.user);
-    return first(turns, (turn) => {
+    return findFirstViolation(turns, (turn) => {
       const laterTurn = turns.find(({ user, at }) => user === turn.user && at > turn.at);
       return laterTurn === undefined ? null : `${formatApiCall(laterTurn)}, after others had written`;
     });
@@ -30,15 +30,15 @@ const runsNeverInterleaveWrites: Promised = {
 };
 
 /** A run acquires the Lease by creating it or by writing its whole spec. A renewal only writes the renew time. */
-const isLockAcquisition = (call: Call): boolean =>
+const isLockAcquisition = (call: AuditEntry): boolean =>
   call.resource === 'leases' &&
   (call.verb === 'create' || getPatchOperations(call).some(({ op, path }) => op !== 'test' && path === '/spec'));
 
-const onlyLockHolderWrites: Promised = {
+const onlyLockHolderWrites: Invariant = {
   says: 'only the run that has the lock writes',
   brokenBy: (trace) => {
     const writes = listSuccessfulWrites(trace);
-    return first(writes.filter(isAboutObjects), (call) => {
+    return findFirstViolation(writes.filter(targetsManagedObject), (call) => {
       const holder = writes.findLast((write) => isLockAcquisition(write) && write.at <= call.at)?.user;
       return holder === call.user ? null : `${formatApiCall(call)}, while ${holder ?? 'nobody'} had the lock`;
     });
@@ -52,7 +52,7 @@ const RESOURCE_VERSION_PATH = '/metadata/resourceVersion';
  * A patch must test a fencing token, or the resourceVersion of an object that has no token yet. A delete must have a
  * uid precondition.
  */
-const isGuardedWrite = (call: Call): boolean => {
+const isGuardedWrite = (call: AuditEntry): boolean => {
   if (call.verb === 'create') return true;
   if (call.verb === 'delete') return /"preconditions":\{"uid":"[^"]/.test(JSON.stringify(call.body));
   const metadata = isObject(call.body) ? call.body['metadata'] : null;
@@ -62,27 +62,27 @@ const isGuardedWrite = (call: Call): boolean => {
   );
 };
 
-const everyWriteIsGuarded: Promised = {
+const everyWriteIsGuarded: Invariant = {
   says: 'each write is guarded by the mark of its run',
   brokenBy: ({ writes }) =>
-    first(writes.filter(isAboutObjects), (call) =>
+    findFirstViolation(writes.filter(targetsManagedObject), (call) =>
       isGuardedWrite(call) ? null : `${formatApiCall(call)} tests no mark`,
     ),
 };
 
-const isRunAlive = ({ startedAt, endedAt, interrupted }: Ran, at: number): boolean =>
+const isRunAlive = ({ startedAt, endedAt, interrupted }: RunRecord, at: number): boolean =>
   at > startedAt && at < (interrupted?.at ?? endedAt);
 
-const isLockRelease = (call: Call): boolean =>
+const isLockRelease = (call: AuditEntry): boolean =>
   call.verb === 'delete' ||
   getPatchOperations(call).some(({ op, path }) => op === 'remove' && path === '/spec/holderIdentity');
 
-const liveLockIsNotStolen: Promised = {
+const liveLockIsNotStolen: Invariant = {
   says: 'nobody takes the lock of a run that lives',
   brokenBy: (trace) => {
-    if (!reachesCluster(trace.schedule)) return null;
+    if (!isClusterReachable(trace.schedule)) return null;
     const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
-    return first(leases.filter(isLockAcquisition), (acquisition) => {
+    return findFirstViolation(leases.filter(isLockAcquisition), (acquisition) => {
       const last = leases.findLast(({ at }) => at < acquisition.at);
       if (last === undefined || isLockRelease(last)) return null;
       const previousHolder = trace.runs.find(({ name }) => name === last.user && name !== acquisition.user);
@@ -96,21 +96,21 @@ const liveLockIsNotStolen: Promised = {
 /** A run renews its Lease every ten seconds, and the Lease lasts for thirty. */
 const MAX_RENEWAL_GAP_MS = 15_000;
 
-const liveRunRenewsLock: Promised = {
+const liveRunRenewsLock: Invariant = {
   says: 'a run that lives renews its lock',
   brokenBy: (trace) => {
-    if (!reachesCluster(trace.schedule)) return null;
+    if (!isClusterReachable(trace.schedule)) return null;
     const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
-    return first(listSuccessfulWrites(trace).filter(isAboutObjects), (call) => {
+    return findFirstViolation(listSuccessfulWrites(trace).filter(targetsManagedObject), (call) => {
       const last = leases.findLast(({ user, at }) => user === call.user && at <= call.at)?.at ?? call.at;
       return call.at - last <= MAX_RENEWAL_GAP_MS
         ? null
-        : `${formatApiCall(call)}, ${secondsText(call.at - last)} after its last sign`;
+        : `${formatApiCall(call)}, ${formatElapsedSeconds(call.at - last)} after its last sign`;
     });
   },
 };
 
-export const writers: readonly Promised[] = [
+export const LOCK_INVARIANTS: readonly Invariant[] = [
   runsNeverInterleaveWrites,
   onlyLockHolderWrites,
   liveLockIsNotStolen,

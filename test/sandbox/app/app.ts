@@ -1,10 +1,16 @@
 // Simulates a realistic application and its users. It has several routes and statuses, its counters include probes and
 // scrapes, and each pod has its own scrape offset.
-import { append, type Samples } from '../prometheus/samples.ts';
-import { namedStreams } from '../random.ts';
-import { countInPod, countInRouter, deleteService, newTarget, type Target } from './exporters.ts';
-import { HANGS, type Response, ROUTES, type Scenario } from './scenario.ts';
-import { type Visitor, visitorsOf } from './sessions.ts';
+import { appendSample, type SeriesStore } from '../prometheus/samples.ts';
+import { createNamedRandomStreams } from '../random.ts';
+import {
+  countRequestInPod,
+  countRequestInRouter,
+  createScrapeTarget,
+  deleteTraefikServiceSeries,
+  type ScrapeTarget,
+} from './exporters.ts';
+import { DEFAULT_APP_ROUTES, type Response, type Scenario, STATUS_HANGS } from './scenario.ts';
+import { createVisitorPicker, type Visitor } from './sessions.ts';
 
 export const TICK_MS = 500;
 const CLIENT_TIMEOUT_MS = 30_000;
@@ -19,7 +25,7 @@ export interface PodStatus {
   readonly isReady: boolean;
 }
 
-export interface Backend {
+export interface AppBackend {
   readonly service: string;
   readonly weight: number;
   /** The names of the Service's ready pods. */
@@ -29,15 +35,15 @@ export interface Backend {
 /** The cluster that the app runs on. */
 export interface Platform {
   pods(): readonly PodStatus[];
-  backends(): readonly Backend[];
+  backends(): readonly AppBackend[];
   restart(pod: string): void;
   /** The time series database that stores the scrapes. */
-  readonly samples: Samples;
+  readonly samples: SeriesStore;
   readonly scrapeMs: number;
 }
 
 /** Counts of user requests since the app started. */
-export interface Totals {
+export interface RequestTotals {
   readonly users: number;
   readonly onNew: number;
   readonly harmed: number;
@@ -46,7 +52,7 @@ export interface Totals {
 export interface App {
   /** Simulates the interval of `TICK_MS` that ends at `now`. */
   tick(now: number): void;
-  totals(): Totals;
+  totals(): RequestTotals;
 }
 
 interface Pod {
@@ -57,7 +63,7 @@ interface Pod {
   readonly createdAt: number;
   /** The offset of the pod's probes and scrapes, as a fraction of their interval. */
   readonly phase: number;
-  readonly target: Target;
+  readonly target: ScrapeTarget;
   isReady: boolean;
   readyAt: number | null;
   startedAt: number;
@@ -71,7 +77,7 @@ interface AppState {
   readonly random: Readonly<Record<'users' | 'fault' | 'phases', () => number>>;
   readonly visitor: (now: number) => Visitor | null;
   readonly pods: Map<string, Pod>;
-  readonly router: Target;
+  readonly router: ScrapeTarget;
   readonly routerPhase: number;
   readonly totals: { users: number; onNew: number; harmed: number };
   inFlight: { readonly at: number; readonly finish: () => void }[];
@@ -80,8 +86,8 @@ interface AppState {
   firstOnNewAt: number | null;
 }
 
-const scrapeTarget = ({ platform }: AppState, target: Target, at: number, isGone = false): void => {
-  for (const { labels, value } of target.series) append(platform.samples, labels, at, isGone ? null : value);
+const scrapeTarget = ({ platform }: AppState, target: ScrapeTarget, at: number, isGone = false): void => {
+  for (const { labels, value } of target.series) appendSample(platform.samples, labels, at, isGone ? null : value);
 };
 
 const syncPods = (state: AppState, now: number): void => {
@@ -90,7 +96,7 @@ const syncPods = (state: AppState, now: number): void => {
     const pod = state.pods.get(name) ?? {
       ...{ name, isNew, nth: isNew ? state.newPods++ : -1, createdAt: now, phase: state.random.phases() },
       index: state.pods.size,
-      ...{ target: newTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
+      ...{ target: createScrapeTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
     };
     pod.isReady = isReady;
     if (isReady) pod.readyAt ??= now;
@@ -117,7 +123,7 @@ const pickWeighted = <Item>(
 
 type Destination = { readonly pod: Pod; readonly service: string };
 
-const pickDestination = ({ scenario, random, pods }: AppState, backends: readonly Backend[]): Destination | null => {
+const pickDestination = ({ scenario, random, pods }: AppState, backends: readonly AppBackend[]): Destination | null => {
   const bypasses = random.users() < (scenario.bypass ?? 0);
   const backend = bypasses
     ? backends.find(({ service }) => service === STABLE_SERVICE)
@@ -127,10 +133,10 @@ const pickDestination = ({ scenario, random, pods }: AppState, backends: readonl
 };
 
 /** The sticky cookie is set and honoured only while both versions have a weight above 0. */
-const isStickyCookieActive = (backends: readonly Backend[]): boolean =>
+const isStickyCookieActive = (backends: readonly AppBackend[]): boolean =>
   backends.filter(({ weight }) => weight > 0).length > 1;
 
-const selectVisitorBackends = (visitor: Visitor | null, backends: readonly Backend[]): readonly Backend[] =>
+const selectVisitorBackends = (visitor: Visitor | null, backends: readonly AppBackend[]): readonly AppBackend[] =>
   visitor?.pinned != null && isStickyCookieActive(backends)
     ? backends.filter(({ service }) => service === visitor.pinned)
     : backends;
@@ -148,7 +154,7 @@ const drawLatencyMs = ({ scenario: { spread = 0.5 }, random }: AppState, medianM
   medianMs * Math.exp(spread * Math.sqrt(-2 * Math.log(1 - random.users())) * Math.cos(2 * Math.PI * random.users()));
 
 const drawHealthyResponse = (state: AppState, visitor: Visitor | null): Response => {
-  const { routes = ROUTES } = state.scenario;
+  const { routes = DEFAULT_APP_ROUTES } = state.scenario;
   const errorRate = visitor?.isFailing === true ? 0.5 : (state.scenario.errorRate ?? 0.005);
   const draw = state.random.users;
   const { name = '/', ms = 0, clientError } = pickWeighted(routes, ({ share }) => share, draw()) ?? {};
@@ -157,16 +163,16 @@ const drawHealthyResponse = (state: AppState, visitor: Visitor | null): Response
 };
 
 const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
-  const finalResponse = response.code === HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
+  const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
   const finish = (): void => {
-    countInPod(state.scenario, pod, finalResponse);
-    countInRouter(state.scenario, state.router, service, finalResponse);
+    countRequestInPod(state.scenario, pod, finalResponse);
+    countRequestInRouter(state.scenario, state.router, service, finalResponse);
   };
   if (finalResponse.ms < TICK_MS) finish();
   else state.inFlight.push({ at: now + finalResponse.ms, finish });
 };
 
-const computeNewVersionShare = ({ pods }: AppState, backends: readonly Backend[]): number => {
+const computeNewVersionShare = ({ pods }: AppState, backends: readonly AppBackend[]): number => {
   const computeNewPodShare = (names: readonly string[]): number =>
     names.filter((name) => pods.get(name)?.isNew).length / Math.max(1, names.length);
   const total = backends.reduce((sum, { weight }) => sum + weight, 0);
@@ -176,7 +182,7 @@ const computeNewVersionShare = ({ pods }: AppState, backends: readonly Backend[]
 const getSecondsSinceNewVersionServed = ({ firstOnNewAt }: AppState, now: number): number =>
   firstOnNewAt === null ? -1 : (now - firstOnNewAt) / 1000;
 
-const serveUsers = (state: AppState, backends: readonly Backend[], now: number): void => {
+const serveUsers = (state: AppState, backends: readonly AppBackend[], now: number): void => {
   const { scenario, totals } = state;
   const newShare = computeNewVersionShare(state, backends);
   const age = (state.ticks * TICK_MS) / 1000;
@@ -199,7 +205,7 @@ const serveUsers = (state: AppState, backends: readonly Backend[], now: number):
       ...{ random: state.random.fault, newShare, seconds: getSecondsSinceNewVersionServed(state, now), age },
     });
     // The sticky cookie is set by the response, so a request that hangs does not pin its user.
-    if (visitor !== null && isStickyCookieActive(backends) && change?.code !== HANGS)
+    if (visitor !== null && isStickyCookieActive(backends) && change?.code !== STATUS_HANGS)
       visitor.pinned = destination.service;
     pod.served += 1;
     totals.users += 1;
@@ -209,7 +215,7 @@ const serveUsers = (state: AppState, backends: readonly Backend[], now: number):
   }
 };
 
-const serveExtraClient = (state: AppState, backends: readonly Backend[], now: number): void => {
+const serveExtraClient = (state: AppState, backends: readonly AppBackend[], now: number): void => {
   const { client } = state.scenario;
   const seconds = getSecondsSinceNewVersionServed(state, now);
   if (client === undefined || seconds < client.from || seconds >= client.from + client.seconds) return;
@@ -232,7 +238,7 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
   const listensAt = scenario.listensEarly ? pod.createdAt + 5_000 : pod.readyAt;
   if (listensAt === null || now < listensAt) return;
   const countRequest = (route: string, code: number, ms: number): void => {
-    if (countsProbes) countInPod(scenario, pod, { route, code, ms });
+    if (countsProbes) countRequestInPod(scenario, pod, { route, code, ms });
   };
   if (isDueThisTick(now, probeSeconds * 1000, pod.phase)) countRequest(probePath, pod.isReady ? 200 : 503, 1);
   if (isDueThisTick(now, probeSeconds * 1000, pod.phase + 0.4)) countRequest(probePath, 200, 1);
@@ -254,10 +260,10 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
  * Traefik deletes the series of a Service that has left its configuration, after one last scrape (`Collect` in
  * pkg/observability/metrics/prometheus.go). The next canary's counters start at 0. The other routers keep counting.
  */
-const scrapeRouter = (state: AppState, backends: readonly Backend[], now: number): void => {
+const scrapeRouter = (state: AppState, backends: readonly AppBackend[], now: number): void => {
   scrapeTarget(state, state.router, now);
   const hasCanary = backends.some(({ service }) => service === CANARY_SERVICE);
-  if (state.scenario.exporter === 'traefik' && !hasCanary) deleteService(state.router, CANARY_SERVICE);
+  if (state.scenario.exporter === 'traefik' && !hasCanary) deleteTraefikServiceSeries(state.router, CANARY_SERVICE);
 };
 
 const runAppTick = (state: AppState, now: number): void => {
@@ -273,12 +279,12 @@ const runAppTick = (state: AppState, now: number): void => {
 };
 
 export const createApp = (scenario: Scenario, platform: Platform, seed: number): App => {
-  const streams = namedStreams(seed * 7919);
+  const streams = createNamedRandomStreams(seed * 7919);
   const random = { users: streams('users'), fault: streams('fault'), phases: streams('phases') };
   const { sessions, rps = 50 } = scenario;
   const state: AppState = {
-    visitor: sessions === undefined ? () => null : visitorsOf(sessions, rps, streams('sessions')),
-    ...{ scenario, platform, random, pods: new Map(), router: newTarget(), routerPhase: random.phases() },
+    visitor: sessions === undefined ? () => null : createVisitorPicker(sessions, rps, streams('sessions')),
+    ...{ scenario, platform, random, pods: new Map(), router: createScrapeTarget(), routerPhase: random.phases() },
     ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, newPods: 0, firstOnNewAt: null },
   };
   return { tick: (now) => runAppTick(state, now), totals: () => ({ ...state.totals }) };

@@ -1,7 +1,7 @@
 // Simulates the series that client libraries and routers export. A series appears with its first request.
 import type { Labels } from '../counters.ts';
 import { LATENCY_BUCKETS } from '../counters.ts';
-import { DROPS, HANGS, type Response, type Scenario } from './scenario.ts';
+import { type Response, type Scenario, STATUS_DROPS, STATUS_HANGS } from './scenario.ts';
 
 interface Counter {
   readonly labels: Labels;
@@ -14,25 +14,25 @@ interface Histogram {
 }
 
 /** The series that one Prometheus scrape target exports. */
-export interface Target {
+export interface ScrapeTarget {
   readonly series: Counter[];
   readonly counters: Map<string, Counter>;
   readonly histograms: Map<string, Histogram>;
 }
 
-export const newTarget = (): Target => ({ series: [], counters: new Map(), histograms: new Map() });
+export const createScrapeTarget = (): ScrapeTarget => ({ series: [], counters: new Map(), histograms: new Map() });
 
 /** Traefik's default `metrics.prometheus.buckets`, and Istio's for `istio_request_duration_milliseconds`. */
 const TRAEFIK_BUCKETS = [0.1, 0.3, 1.2, 5];
 const ISTIO_BUCKETS = [0.5, 1, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 30_000, 60_000];
 
-const addCounterSeries = (target: Target, name: string, labels: Labels): Counter => {
+const addCounterSeries = (target: ScrapeTarget, name: string, labels: Labels): Counter => {
   const counter = { labels: { __name__: name, ...labels }, value: 0 };
   target.series.push(counter);
   return counter;
 };
 
-const incrementCounter = (target: Target, key: string, name: string, labels: Labels): void => {
+const incrementCounter = (target: ScrapeTarget, key: string, name: string, labels: Labels): void => {
   const counter = target.counters.get(key) ?? addCounterSeries(target, name, labels);
   target.counters.set(key, counter);
   counter.value += 1;
@@ -46,7 +46,7 @@ interface HistogramFamily {
 }
 
 const createHistogram = (
-  target: Target,
+  target: ScrapeTarget,
   { name, bounds, withoutCount }: HistogramFamily,
   labels: Labels,
 ): Histogram => ({
@@ -61,7 +61,7 @@ const createHistogram = (
 });
 
 const observeHistogram = (
-  target: Target,
+  target: ScrapeTarget,
   key: string,
   family: HistogramFamily,
   labels: Labels,
@@ -77,9 +77,9 @@ const DURATION_METRIC = 'http_request_duration_seconds';
 const OTEL_DURATION_METRIC = 'http_server_request_duration_seconds';
 
 /** Counts a request in the pod's own metrics. An app only counts requests to which it has responded. */
-export const countInPod = (
+export const countRequestInPod = (
   { exporter = 'pods', newBuckets, newNames }: Scenario,
-  pod: { readonly name: string; readonly isNew: boolean; readonly target: Target },
+  pod: { readonly name: string; readonly isNew: boolean; readonly target: ScrapeTarget },
   { route, code, ms }: Response,
 ): void => {
   if (code <= 0 || (exporter !== 'pods' && exporter !== 'express')) return;
@@ -116,7 +116,7 @@ export const countInPod = (
  * `service` are the controller's. Every request is labelled with stable's Service, and the `canary` label holds the
  * canary's upstream (rootfs/etc/nginx/lua/monitor.lua, v1.15.1).
  */
-const countRequestInNginx = (target: Target, service: string, { code, ms }: Response): void => {
+const countRequestInNginx = (target: ScrapeTarget, service: string, { code, ms }: Response): void => {
   const labels = {
     pod: 'ingress-nginx-controller-0',
     namespace: 'ingress-nginx',
@@ -125,7 +125,7 @@ const countRequestInNginx = (target: Target, service: string, { code, ms }: Resp
     exported_service: 'checkout',
     method: 'GET',
     path: '/',
-    status: String(code === HANGS ? 499 : code),
+    status: String(code === STATUS_HANGS ? 499 : code),
     ...(service !== 'checkout' && { canary: `shop-${service}-80` }),
   };
   const family = { name: 'nginx_ingress_controller_request_duration_seconds', bounds: LATENCY_BUCKETS };
@@ -136,7 +136,7 @@ const countRequestInNginx = (target: Target, service: string, { code, ms }: Resp
 const toTraefikServiceName = (service: string): string => `shop-${service}-http-80@kubernetesgateway`;
 
 /** Deletes Traefik's series of a Service. */
-export const deleteService = ({ series, counters, histograms }: Target, service: string): void => {
+export const deleteTraefikServiceSeries = ({ series, counters, histograms }: ScrapeTarget, service: string): void => {
   const otherSeries = series.filter(({ labels }) => labels['service'] !== toTraefikServiceName(service));
   series.splice(0, series.length, ...otherSeries);
   for (const family of [counters, histograms])
@@ -144,8 +144,13 @@ export const deleteService = ({ series, counters, histograms }: Target, service:
 };
 
 /** A router counts a request whose client gave up as 499 (Traefik, nginx) or 0 (Istio), and a dropped connection as 502. */
-export const countInRouter = ({ exporter }: Scenario, target: Target, service: string, response: Response): void => {
-  const code = response.code === DROPS ? 502 : response.code;
+export const countRequestInRouter = (
+  { exporter }: Scenario,
+  target: ScrapeTarget,
+  service: string,
+  response: Response,
+): void => {
+  const code = response.code === STATUS_DROPS ? 502 : response.code;
   const key = `${service} ${code}`;
   if (exporter === 'traefik') {
     const labels = {
@@ -154,7 +159,7 @@ export const countInRouter = ({ exporter }: Scenario, target: Target, service: s
       service: toTraefikServiceName(service),
       protocol: 'http',
       method: 'GET',
-      code: String(code === HANGS ? 499 : code),
+      code: String(code === STATUS_HANGS ? 499 : code),
     };
     const family = { name: 'traefik_service_request_duration_seconds', bounds: TRAEFIK_BUCKETS };
     incrementCounter(target, key, 'traefik_service_requests_total', labels);

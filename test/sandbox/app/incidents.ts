@@ -30,7 +30,11 @@ export const INCIDENTS = {
  * Builds the quick start's service at 12 requests/s. Its new version fails `errorRate` of the requests, in addition to
  * those that the incident fails.
  */
-export const afterIncident = (incident: Incident, errorRate: number, overrides: Partial<Scenario> = {}): Scenario => ({
+export const buildAfterIncidentScenario = (
+  incident: Incident,
+  errorRate: number,
+  overrides: Partial<Scenario> = {},
+): Scenario => ({
   name: 'after-an-incident',
   expect: errorRate === 0 ? 'promoted' : 'rolled-back',
   rps: 12,
@@ -46,7 +50,7 @@ export const afterIncident = (incident: Incident, errorRate: number, overrides: 
  * Builds two equal versions behind a proxy that retries a failed request on other pods of the same version. The retries
  * fail too.
  */
-export const behindRetryingProxy = (retries: number, overrides: Partial<Scenario> = {}): Scenario => {
+export const buildRetryingProxyScenario = (retries: number, overrides: Partial<Scenario> = {}): Scenario => {
   const pendingFailures = { canary: 0, stable: 0 };
   return {
     ...{ name: 'proxy-retries', expect: 'promoted', exporter: 'express', rps: 30, errorRate: 0, countsProbes: false },

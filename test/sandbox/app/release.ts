@@ -2,13 +2,13 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import type { Rule } from '../cluster/access.ts';
-import { isReady } from '../cluster/kubelet.ts';
+import type { RbacRule } from '../cluster/access.ts';
+import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
 import { type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
-import { randomStream } from '../random.ts';
+import { createRandomStream } from '../random.ts';
 import type { RunResult } from '../runner/index.ts';
-import { shopObjects } from '../shop.ts';
+import { buildShopObjects } from '../shop.ts';
 import { type App, createApp, type Platform, type PodStatus, TICK_MS } from './app.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -19,12 +19,14 @@ const HISTORY_MS = 16 * 60_000;
 /** A scrape interval that disables the sandbox's own scraping, because the app stores its own scrapes. */
 const NEVER_MS = 2_000_000_000;
 
-const QUICK_START_RBAC_RULES: readonly Rule[] = parseAllDocuments(readFileSync(join(ROOT, 'docs/account.yaml'), 'utf8'))
+const QUICK_START_RBAC_RULES: readonly RbacRule[] = parseAllDocuments(
+  readFileSync(join(ROOT, 'docs/account.yaml'), 'utf8'),
+)
   .map((document) => document.toJS())
   .filter(({ kind }) => kind === 'Role')
-  .flatMap(({ rules, metadata }) => rules.map((rule: Rule) => ({ ...rule, namespaces: [metadata.namespace] })));
+  .flatMap(({ rules, metadata }) => rules.map((rule: RbacRule) => ({ ...rule, namespaces: [metadata.namespace] })));
 
-export interface Played {
+export interface AppReleaseResult {
   readonly run: RunResult;
   readonly seconds: number;
   /**
@@ -37,11 +39,11 @@ export interface Played {
 
 export interface AppSandbox {
   readonly sandbox: Sandbox;
-  release(inputs?: Readonly<Record<string, string>>): Promise<Played>;
+  release(inputs?: Readonly<Record<string, string>>): Promise<AppReleaseResult>;
 }
 
 /** Odd seeds are scraped every 15 s, even ones every 30 s. */
-export const scrapeMsOf = (seed: number): number => (seed % 2 === 1 ? 15_000 : 30_000);
+export const getScrapeIntervalMs = (seed: number): number => (seed % 2 === 1 ? 15_000 : 30_000);
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -50,7 +52,7 @@ const buildShopWithProbes = ({
   probePath = '/healthz',
   probeSeconds = 10,
 }: Scenario): readonly object[] => {
-  const objects = shopObjects({ replicas }) as KubeObject[];
+  const objects = buildShopObjects({ replicas }) as KubeObject[];
   const probe = { httpGet: { path: probePath, port: 'http' }, periodSeconds: probeSeconds };
   for (const deployment of objects.filter(({ kind }) => kind === 'Deployment'))
     for (const container of viewSpec<{ template: PodTemplate }>(deployment).template.spec.containers)
@@ -59,7 +61,7 @@ const buildShopWithProbes = ({
 };
 
 /** The objects that run in the cluster, and the route through which users reach them. */
-export interface Deployed {
+export interface DeployedApp {
   readonly objects: readonly object[];
   readonly newImage: string;
   /** The route's key in the data plane, such as `httproute/shop/checkout`. Null if users call the Service directly. */
@@ -72,7 +74,7 @@ const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
 
 const createPlatform = (
   sandbox: Sandbox,
-  { newImage, route }: Deployed,
+  { newImage, route }: DeployedApp,
   scrapeMs: number,
   isAppPod: (pod: string) => boolean,
 ): Platform => {
@@ -83,7 +85,7 @@ const createPlatform = (
     if (revision === cache.revision) return cache.pods;
     const statuses = cluster.list('v1', 'Pod', 'shop').map((pod): [string, PodStatus] => {
       const isNew = viewSpec<PodTemplate['spec']>(pod).containers[0]?.image.startsWith(newImage) === true;
-      return [pod.metadata.uid ?? '', { name: pod.metadata.name, isNew, isReady: isReady(pod) }];
+      return [pod.metadata.uid ?? '', { name: pod.metadata.name, isNew, isReady: isSandboxPodReady(pod) }];
     });
     return Object.assign(cache, { revision, pods: new Map(statuses) }).pods;
   };
@@ -107,7 +109,7 @@ const runQuickStartRelease = async (
   sandbox: Sandbox,
   app: App,
   inputs: Readonly<Record<string, string>>,
-): Promise<Played> => {
+): Promise<AppReleaseResult> => {
   const [before, startedAt] = [app.totals(), Date.now()];
   const run = await sandbox.run({
     bundle: join(ROOT, 'dist/index.js'),
@@ -129,9 +131,9 @@ const runQuickStartRelease = async (
 };
 
 /** Runs `body` while the scenario's users send requests to the deployed application. Needs virtual time. */
-export const withUsers = async <Value>(
+export const runWithUserTraffic = async <Value>(
   scenario: Scenario,
-  deployed: Deployed,
+  deployed: DeployedApp,
   options: Pick<SandboxOptions, 'github' | 'namespaces'> & { readonly seed: number },
   body: (sandbox: Sandbox, app: App) => Promise<Value>,
 ): Promise<Value> => {
@@ -144,7 +146,12 @@ export const withUsers = async <Value>(
   const findOwnerDeployment = (pod: string): string | undefined =>
     others.find(({ name }) => pod.startsWith(`${name}-`))?.name;
   const createPlatformForRoute = (route: string | null, owner?: string): Platform =>
-    createPlatform(sandbox, { ...deployed, route }, scrapeMsOf(seed), (pod) => findOwnerDeployment(pod) === owner);
+    createPlatform(
+      sandbox,
+      { ...deployed, route },
+      getScrapeIntervalMs(seed),
+      (pod) => findOwnerDeployment(pod) === owner,
+    );
   const app = createApp(scenario, createPlatformForRoute(deployed.route), seed);
   const healthy: Scenario = { name: 'healthy', expect: 'promoted', rps: 10 };
   const apps = [
@@ -157,7 +164,7 @@ export const withUsers = async <Value>(
   for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tickAllApps(at);
   const timer = setInterval(() => tickAllApps(Date.now()), TICK_MS);
   try {
-    await sleep(Math.floor(randomStream(seed)() * 30_000));
+    await sleep(Math.floor(createRandomStream(seed)() * 30_000));
     return await body(sandbox, app);
   } finally {
     clearInterval(timer);
@@ -166,14 +173,14 @@ export const withUsers = async <Value>(
 };
 
 /** Runs `body` while the scenario's app serves its users behind an HTTPRoute. Needs virtual time. */
-export const withApp = <Value>(
+export const runWithRealisticApp = <Value>(
   scenario: Scenario,
   seed: number,
   body: (app: AppSandbox) => Promise<Value>,
 ): Promise<Value> => {
   const deployed = { objects: buildShopWithProbes(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
   const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
-  return withUsers(scenario, deployed, { seed }, (sandbox, app) =>
+  return runWithUserTraffic(scenario, deployed, { seed }, (sandbox, app) =>
     body({
       sandbox,
       release: (inputs) => runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }),
@@ -182,5 +189,5 @@ export const withApp = <Value>(
 };
 
 /** Runs one whole release of the scenario. */
-export const play = (scenario: Scenario, seed: number): Promise<Played> =>
-  withApp(scenario, seed, (app) => app.release());
+export const runAppScenario = (scenario: Scenario, seed: number): Promise<AppReleaseResult> =>
+  runWithRealisticApp(scenario, seed, (app) => app.release());

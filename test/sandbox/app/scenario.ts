@@ -10,7 +10,7 @@ export interface Route {
   readonly clientError?: readonly [code: number, share: number];
 }
 
-export const ROUTES: readonly Route[] = [
+export const DEFAULT_APP_ROUTES: readonly Route[] = [
   { name: '/products', share: 0.6, ms: 20, clientError: [404, 0.02] },
   { name: '/cart', share: 0.26, ms: 35, clientError: [401, 0.03] },
   { name: '/search', share: 0.12, ms: 90 },
@@ -21,9 +21,9 @@ export const ROUTES: readonly Route[] = [
  * A pseudo-status for a request to which the pod never responds. The pod does not count it, and the client gives up
  * after 30 s.
  */
-export const HANGS = 0;
+export const STATUS_HANGS = 0;
 /** A pseudo-status for a request whose connection the pod drops. The pod does not count it. */
-export const DROPS = -1;
+export const STATUS_DROPS = -1;
 
 export interface Response {
   readonly route: string;
@@ -56,7 +56,7 @@ export interface Request {
 /**
  * A client, such as a bot, in addition to the users. It starts `from` seconds after the new version's first request.
  */
-export interface Client extends Response {
+export interface ExtraClient extends Response {
   readonly rps: number;
   readonly from: number;
   readonly seconds: number;
@@ -101,7 +101,7 @@ export interface Scenario {
   readonly bypass?: number;
   /** Returns the fields that differ from the healthy response, or null to leave it unchanged. */
   readonly change?: (response: Response, request: Request) => Partial<Response> | null;
-  readonly client?: Client;
+  readonly client?: ExtraClient;
   /** Gives users sessions, which keep them on one version. If unset, every request comes from a different user. */
   readonly sessions?: Sessions;
   /** The new version's histogram bounds, in seconds. */

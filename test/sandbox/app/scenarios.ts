@@ -1,13 +1,13 @@
 // Good and bad releases of the realistic application. The expected outcomes are model-labelled.
 import {
-  type Client,
-  DROPS,
-  HANGS,
+  DEFAULT_APP_ROUTES,
+  type ExtraClient,
   type Request,
   type Response,
-  ROUTES,
   type Route,
   type Scenario,
+  STATUS_DROPS,
+  STATUS_HANGS,
 } from './scenario.ts';
 
 type Change = NonNullable<Scenario['change']>;
@@ -52,10 +52,12 @@ const buildBadRelease = (name: string, change: Change, settings: Settings = {}):
 });
 
 const buildSingleRoute = (ms: number): readonly Route[] => [{ name: '/api', share: 1, ms }];
-const ROUTES_WITH_RARE_CHECKOUT = ROUTES.map((route) =>
+const ROUTES_WITH_RARE_CHECKOUT = DEFAULT_APP_ROUTES.map((route) =>
   route.name === '/checkout' ? { ...route, share: 0.003 } : route,
 );
-const ROUTES_WITH_ROOT = ROUTES.map((route) => (route.name === '/products' ? { ...route, name: '/' } : route));
+const ROUTES_WITH_ROOT = DEFAULT_APP_ROUTES.map((route) =>
+  route.name === '/products' ? { ...route, name: '/' } : route,
+);
 
 /** Makes a new pod four times as slow at first. The extra latency decays to about a third every `seconds`. */
 const simulateColdStart =
@@ -83,7 +85,7 @@ const addSlowExportRoute: Change = (_, { isNew, random, newShare }) => {
 };
 
 const RETRY_STORM = { rps: 3, from: 20, seconds: 20, route: '/cart', code: 500, ms: 35 };
-export const STICKY_BOT: Client = {
+export const STICKY_BOT: ExtraClient = {
   rps: 1,
   from: 10,
   seconds: 3600,
@@ -95,7 +97,7 @@ export const STICKY_BOT: Client = {
 const IGNORE_FIRST = { 'ignore-first': '30s' };
 
 /** These scenarios are analysed with the pods' own counters, unless the name includes a router. */
-export const SCENARIOS: readonly Scenario[] = [
+export const APP_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('equal'),
   buildBadRelease('500-for-5%', injectFault(matchShareOfRequests(0.05), failWith500)),
   buildBadRelease('500-for-all', injectFault(matchEveryRequest, failWith500)),
@@ -114,19 +116,19 @@ export const SCENARIOS: readonly Scenario[] = [
   buildBadRelease('route-2%-400', injectFault(isCheckoutRequest, respondWithStatus(400))),
   buildUndecidableRelease('200-fast-and-empty', { change: injectFault(matchEveryRequest, respondWithStatus(200)) }),
   // Releases that hang or drop connections.
-  buildBadRelease('hangs-all', injectFault(matchEveryRequest, respondWithStatus(HANGS))),
-  buildBadRelease('hangs-all-probes-not-counted', injectFault(matchEveryRequest, respondWithStatus(HANGS)), {
+  buildBadRelease('hangs-all', injectFault(matchEveryRequest, respondWithStatus(STATUS_HANGS))),
+  buildBadRelease('hangs-all-probes-not-counted', injectFault(matchEveryRequest, respondWithStatus(STATUS_HANGS)), {
     countsProbes: false,
   }),
-  buildBadRelease('hangs-30%', injectFault(matchShareOfRequests(0.3), respondWithStatus(HANGS))),
+  buildBadRelease('hangs-30%', injectFault(matchShareOfRequests(0.3), respondWithStatus(STATUS_HANGS))),
   buildBadRelease(
     'hangs-after-200-requests',
-    injectFault((_, { served }) => served >= 200, respondWithStatus(HANGS)),
+    injectFault((_, { served }) => served >= 200, respondWithStatus(STATUS_HANGS)),
   ),
   buildUndecidableRelease('drops-connection-10%', {
-    change: injectFault(matchShareOfRequests(0.1), respondWithStatus(DROPS)),
+    change: injectFault(matchShareOfRequests(0.1), respondWithStatus(STATUS_DROPS)),
   }),
-  buildBadRelease('hangs-30%-traefik', injectFault(matchShareOfRequests(0.3), respondWithStatus(HANGS)), {
+  buildBadRelease('hangs-30%-traefik', injectFault(matchShareOfRequests(0.3), respondWithStatus(STATUS_HANGS)), {
     exporter: 'traefik',
   }),
   // Bad releases with little or no traffic.
@@ -203,8 +205,8 @@ const SCENARIOS_AT_20_RPS: readonly Scenario[] = [
   buildBadRelease('404-for-30%', injectFault(matchShareOfRequests(0.3), respondWithStatus(404))),
   buildBadRelease('route-2%-400', injectFault(isCheckoutRequest, respondWithStatus(400))),
   buildBadRelease('route-2%-500', injectFault(isCheckoutRequest, failWith500)),
-  buildBadRelease('hangs-all', injectFault(matchEveryRequest, respondWithStatus(HANGS))),
-  buildBadRelease('hangs-50%', injectFault(matchShareOfRequests(0.5), respondWithStatus(HANGS))),
+  buildBadRelease('hangs-all', injectFault(matchEveryRequest, respondWithStatus(STATUS_HANGS))),
+  buildBadRelease('hangs-50%', injectFault(matchShareOfRequests(0.5), respondWithStatus(STATUS_HANGS))),
   buildBadRelease('gets-no-user', injectFault(matchEveryRequest, failWith500), { bypass: 1 }),
   buildBadRelease('overloads-errors', simulateSharedOverload(failWith500, 0.5)),
   buildBadRelease('overloads-latency', simulateSharedOverload(slowDownBy(20), 1.2)),
@@ -227,7 +229,7 @@ const SCENARIOS_AT_20_RPS: readonly Scenario[] = [
  * The same faults at 20 requests/s with each exporter, plus cases where no path label separates probes from user
  * requests.
  */
-export const VARIANTS: readonly Scenario[] = [
+export const EXPORTER_SCENARIOS: readonly Scenario[] = [
   ...(['pods', 'express', 'traefik', 'istio'] as const).flatMap((exporter) =>
     SCENARIOS_AT_20_RPS.map(
       (scenario): Scenario => ({ rps: 20, ...scenario, exporter, name: `${exporter}/${scenario.name}` }),
@@ -247,7 +249,7 @@ export const VARIANTS: readonly Scenario[] = [
     routes: ROUTES_WITH_ROOT,
     rps: 0,
   }),
-  buildBadRelease('root-probe/hangs-all', injectFault(matchEveryRequest, respondWithStatus(HANGS)), {
+  buildBadRelease('root-probe/hangs-all', injectFault(matchEveryRequest, respondWithStatus(STATUS_HANGS)), {
     probePath: '/',
     routes: ROUTES_WITH_ROOT,
     rps: 20,

@@ -27,7 +27,11 @@ const drawStandardNormal = (random: () => number): number =>
  * Returns a function that picks the client of the next request. A client whose session has ended is replaced by a new
  * one.
  */
-export const visitorsOf = (sessions: Sessions, rps: number, random: () => number): ((now: number) => Visitor) => {
+export const createVisitorPicker = (
+  sessions: Sessions,
+  rps: number,
+  random: () => number,
+): ((now: number) => Visitor) => {
   const { gapSeconds, seconds, failing = 0, spread = 0 } = sessions;
   const createVisitor = (now: number, activity: number): Visitor => ({
     activity,

@@ -2,7 +2,7 @@
  * An RBAC rule of a Role. `*` matches everything. If `resourceNames` or `namespaces` is unset, the rule applies to all
  * of them.
  */
-export interface Rule {
+export interface RbacRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
   readonly verbs: readonly string[];
@@ -12,7 +12,7 @@ export interface Rule {
 
 export interface Identity {
   readonly user: string;
-  readonly rules: readonly Rule[];
+  readonly rules: readonly RbacRule[];
 }
 
 export interface AccessRequest {
@@ -25,14 +25,14 @@ export interface AccessRequest {
   readonly namespace: string;
 }
 
-export const EVERYTHING: readonly Rule[] = [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
+export const CLUSTER_ADMIN_RULES: readonly RbacRule[] = [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
 export const ANONYMOUS: Identity = { user: 'system:anonymous', rules: [] };
 
 const includesOrWildcard = (list: readonly string[], value: string): boolean =>
   list.includes('*') || list.includes(value);
 
 /** Makes the RBAC decision for a request or a SelfSubjectAccessReview. */
-export const isAllowed = ({ rules }: Identity, request: AccessRequest): boolean =>
+export const isAllowedByRbac = ({ rules }: Identity, request: AccessRequest): boolean =>
   rules.some(
     (rule) =>
       includesOrWildcard(rule.apiGroups, request.group) &&

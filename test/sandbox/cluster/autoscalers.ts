@@ -1,8 +1,8 @@
-import type { Context } from './context.ts';
+import type { ClusterContext } from './context.ts';
 import { AUTOSCALERS, DEPLOYMENTS } from './context.ts';
 import type { KubeObject } from './objects.ts';
 import { isObject } from './objects.ts';
-import { find, list, update } from './store.ts';
+import { findStoredObject, listStoredObjects, updateStoredObject } from './store.ts';
 
 /**
  * This annotation on an HPA sets the replica count that its metrics call for. Without it, the HPA acts as if it had no
@@ -28,23 +28,23 @@ const computeDesiredReplicas = (autoscaler: KubeObject, replicas: number): numbe
   );
 };
 
-export const autoscalersOf = (context: Context, deployment: KubeObject): KubeObject[] =>
-  list(context.store, AUTOSCALERS, deployment.metadata.namespace ?? '').filter((autoscaler) => {
+export const listTargetingAutoscalers = (context: ClusterContext, deployment: KubeObject): KubeObject[] =>
+  listStoredObjects(context.store, AUTOSCALERS, deployment.metadata.namespace ?? '').filter((autoscaler) => {
     const target = getSpec(autoscaler)['scaleTargetRef'];
     return isObject(target) && target['kind'] === 'Deployment' && target['name'] === deployment.metadata.name;
   });
 
 /** Scales the Deployment that the HPA targets. */
-export const reconcileAutoscaler = (context: Context, changedAutoscaler: KubeObject): void => {
+export const reconcileAutoscaler = (context: ClusterContext, changedAutoscaler: KubeObject): void => {
   const { namespace = '', name } = changedAutoscaler.metadata;
-  const autoscaler = find(context.store, AUTOSCALERS, namespace, name);
+  const autoscaler = findStoredObject(context.store, AUTOSCALERS, namespace, name);
   const target = autoscaler === undefined ? null : getSpec(autoscaler)['scaleTargetRef'];
   if (autoscaler === undefined || !isObject(target) || target['kind'] !== 'Deployment') return;
-  const deployment = find(context.store, DEPLOYMENTS, namespace, String(target['name']));
+  const deployment = findStoredObject(context.store, DEPLOYMENTS, namespace, String(target['name']));
   if (deployment === undefined || deployment.metadata.deletionTimestamp !== undefined) return;
   const spec = getSpec(deployment);
   const replicas = computeDesiredReplicas(autoscaler, asNumberOrNull(spec['replicas']) ?? 1);
   if (replicas === spec['replicas']) return;
   const scaledDeployment = { ...deployment, spec: { ...spec, replicas } } as KubeObject;
-  update(context.store, DEPLOYMENTS, deployment, scaledDeployment, { manager: 'kube-controller-manager' });
+  updateStoredObject(context.store, DEPLOYMENTS, deployment, scaledDeployment, { manager: 'kube-controller-manager' });
 };

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { durationMs } from './context.ts';
+import { parseDurationMs } from './context.ts';
 
 /**
  * A pod's behaviour, set by its image tag and its annotations. The e2e stack's pod farm uses the same tags and
  * annotations.
  */
-export interface Behaviour {
+export interface SandboxPodBehaviour {
   readonly version: string;
   /**
    * The share of requests that fail with 500. It is 0.5 for the tag `bad` and 0.05 for `bad5`. The annotation
@@ -34,7 +34,10 @@ const parseNumberInTag = (word: string, tag: string, defaultValue: number): numb
   return digits === undefined || digits === '' ? defaultValue : Number(digits);
 };
 
-const getStartBehaviour = (tag: string, annotations: Readonly<Record<string, string>>): Behaviour['start'] => {
+const getStartBehaviour = (
+  tag: string,
+  annotations: Readonly<Record<string, string>>,
+): SandboxPodBehaviour['start'] => {
   if (tag.includes('crash')) return 'crash';
   if (tag.includes('missing')) return 'missing';
   return annotations['farm/ready'] === 'false' ? 'never-ready' : 'ready';
@@ -42,13 +45,16 @@ const getStartBehaviour = (tag: string, annotations: Readonly<Record<string, str
 
 const readDelayAnnotation = (annotations: Readonly<Record<string, string>>, name: string): number | null => {
   const text = annotations[`sandbox/${name}`] ?? annotations[`farm/${name}`];
-  return text === undefined ? null : durationMs(text, 0);
+  return text === undefined ? null : parseDurationMs(text, 0);
 };
 
-export const tagOf = (image: string): string => image.split(/[:@]/).at(-1) ?? image;
+export const getImageTag = (image: string): string => image.split(/[:@]/).at(-1) ?? image;
 
-export const behaviourOf = (image: string, annotations: Readonly<Record<string, string>> = {}): Behaviour => {
-  const version = tagOf(image);
+export const getPodBehaviour = (
+  image: string,
+  annotations: Readonly<Record<string, string>> = {},
+): SandboxPodBehaviour => {
+  const version = getImageTag(image);
   const latencyMs = Number(annotations['farm/latency-ms'] ?? parseNumberInTag('slow', version, 300) ?? 2);
   return {
     version,
@@ -74,7 +80,7 @@ export interface NodeImages {
 }
 
 /** Returns the `imageID` of a container. A tag always resolves to the same digest, unless a test moves the tag. */
-export const imageIdOf = (image: string, { moved, named }: NodeImages): string => {
+export const resolveImageId = (image: string, { moved, named }: NodeImages): string => {
   const repository = named.get(image) ?? image.replace(/(@.*|:[^:/@]+)$/, '');
   const pinnedDigest = /@(sha256:[0-9a-f]{64})$/.exec(image)?.[1];
   const digest =

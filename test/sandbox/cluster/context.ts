@@ -1,12 +1,12 @@
 import type { KubeObject, LabelSelector } from './objects.ts';
-import type { Resource } from './resources.ts';
-import { resourceOf } from './resources.ts';
+import type { ApiResource } from './resources.ts';
+import { findResourceByPlural } from './resources.ts';
 import { matchesSelector } from './selectors.ts';
-import type { Store } from './store.ts';
-import { list } from './store.ts';
+import type { ObjectStore } from './store.ts';
+import { listStoredObjects } from './store.ts';
 
 /** The delays of the simulated cluster, in ms. Tests can change them while it runs. */
-export interface Pace {
+export interface ClusterPace {
   /**
    * The time from a pod's creation until it is ready. The template annotation `sandbox/start-delay` (`2s`, `500ms`)
    * overrides it.
@@ -24,17 +24,17 @@ export interface Pace {
   controllersAreFrozen: boolean;
 }
 
-export interface Context {
-  readonly store: Store;
-  readonly pace: Pace;
+export interface ClusterContext {
+  readonly store: ObjectStore;
+  readonly pace: ClusterPace;
   readonly timers: Set<NodeJS.Timeout>;
   /** The keys of the pending reconciliations, so that many events cause only one. */
   readonly due: Set<string>;
   readonly state: { stopped: boolean };
 }
 
-const requireResource = (group: string, plural: string): Resource => {
-  const resource = resourceOf(group, plural);
+const requireResource = (group: string, plural: string): ApiResource => {
+  const resource = findResourceByPlural(group, plural);
   if (resource === undefined) throw new Error(`${plural} is not served`);
   return resource;
 };
@@ -52,7 +52,7 @@ export const KNATIVE_SERVICES = requireResource('serving.knative.dev', 'services
 export const REVISIONS = requireResource('serving.knative.dev', 'revisions');
 export const GATEWAYS = requireResource('gateway.networking.k8s.io', 'gateways');
 
-export const DEFAULT_PACE: Readonly<Pace> = {
+export const DEFAULT_PACE: Readonly<ClusterPace> = {
   startDelayMs: 300,
   stopDelayMs: 300,
   routeStatusDelayMs: 30,
@@ -61,7 +61,7 @@ export const DEFAULT_PACE: Readonly<Pace> = {
   controllersAreFrozen: false,
 };
 
-export const later = (context: Context, ms: number, action: () => void): void => {
+export const scheduleAfter = (context: ClusterContext, ms: number, action: () => void): void => {
   const timer = setTimeout(() => {
     context.timers.delete(timer);
     if (!context.state.stopped) action();
@@ -70,40 +70,44 @@ export const later = (context: Context, ms: number, action: () => void): void =>
 };
 
 /** Runs the action after `ms`, unless an action with the same key is already pending. */
-export const soon = (context: Context, key: string, ms: number, action: () => void): void => {
+export const scheduleOnce = (context: ClusterContext, key: string, ms: number, action: () => void): void => {
   if (context.due.has(key)) return;
   context.due.add(key);
-  later(context, ms, () => {
+  scheduleAfter(context, ms, () => {
     context.due.delete(key);
     action();
   });
 };
 
-export const ownedBy = (owner: KubeObject, object: KubeObject): boolean =>
+export const isControllerOwner = (owner: KubeObject, object: KubeObject): boolean =>
   object.metadata.ownerReferences?.some(({ uid, controller }) => controller === true && uid === owner.metadata.uid) ??
   false;
 
-export const owned = (context: Context, resource: Resource, owner: KubeObject): KubeObject[] =>
-  list(context.store, resource, owner.metadata.namespace ?? '').filter((object) => ownedBy(owner, object));
+export const listOwnedObjects = (context: ClusterContext, resource: ApiResource, owner: KubeObject): KubeObject[] =>
+  listStoredObjects(context.store, resource, owner.metadata.namespace ?? '').filter((object) =>
+    isControllerOwner(owner, object),
+  );
 
-export const selected = (
-  context: Context,
-  resource: Resource,
+export const listSelectedObjects = (
+  context: ClusterContext,
+  resource: ApiResource,
   namespace: string,
   selector: LabelSelector,
 ): KubeObject[] =>
-  list(context.store, resource, namespace).filter(({ metadata }) => matchesSelector(selector, metadata.labels));
+  listStoredObjects(context.store, resource, namespace).filter(({ metadata }) =>
+    matchesSelector(selector, metadata.labels),
+  );
 
-export const timestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
+export const formatCurrentTimestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
 
 /** Parses a duration such as `2s` or `300ms`. Returns the fallback for any other text. */
-export const durationMs = (text: string | undefined, fallback: number): number => {
+export const parseDurationMs = (text: string | undefined, fallback: number): number => {
   const [, amount, unit] = /^([\d.]+)(ms|s|m)$/.exec(text ?? '') ?? [];
   if (amount === undefined) return fallback;
   return Number(amount) * (unit === 'm' ? 60_000 : unit === 's' ? 1000 : 1);
 };
 
-export const controllerReference = (
+export const buildControllerReference = (
   owner: KubeObject,
 ): NonNullable<KubeObject['metadata']['ownerReferences']>[number] => ({
   apiVersion: owner.apiVersion,

@@ -1,56 +1,61 @@
-import { autoscalersOf, reconcileAutoscaler } from './autoscalers.ts';
+import { listTargetingAutoscalers, reconcileAutoscaler } from './autoscalers.ts';
 import type { NodeImages } from './behaviour.ts';
-import type { Context } from './context.ts';
-import { AUTOSCALERS, DEPLOYMENTS, JOBS, PODS, REPLICA_SETS, SERVICES, soon } from './context.ts';
+import type { ClusterContext } from './context.ts';
+import { AUTOSCALERS, DEPLOYMENTS, JOBS, PODS, REPLICA_SETS, SERVICES, scheduleOnce } from './context.ts';
 import { reconcileDeployment } from './deployments.ts';
 import { reconcileEndpoints } from './endpoints.ts';
-import { collectOrphans, finishForeground } from './garbage.ts';
+import { advanceForegroundDeletion, deleteOrphanedDependents } from './garbage.ts';
 import { reconcileJob } from './jobs.ts';
-import type { Addresses } from './kubelet.ts';
+import type { PodIpAllocator } from './kubelet.ts';
 import { startPod, stopPod } from './kubelet.ts';
 import type { KubeObject } from './objects.ts';
 import { reconcileReplicaSet } from './replica-sets.ts';
-import type { Resource } from './resources.ts';
-import { qualified } from './resources.ts';
+import type { ApiResource } from './resources.ts';
+import { formatQualifiedResource } from './resources.ts';
 import type { StoreEvent } from './store.ts';
-import { find, list } from './store.ts';
+import { findStoredObject, listStoredObjects } from './store.ts';
 
 const buildQueueKey = (kind: string, { metadata }: KubeObject): string =>
   `${kind} ${metadata.namespace}/${metadata.name}`;
 
-const findOwner = (context: Context, resource: Resource, object: KubeObject): KubeObject | undefined => {
+const findOwner = (context: ClusterContext, resource: ApiResource, object: KubeObject): KubeObject | undefined => {
   const reference = object.metadata.ownerReferences?.find(({ kind }) => kind === resource.kind);
-  return reference && find(context.store, resource, object.metadata.namespace ?? '', reference.name);
+  return reference && findStoredObject(context.store, resource, object.metadata.namespace ?? '', reference.name);
 };
 
-const areControllersFrozen = ({ pace }: Context): boolean => pace.controllersAreFrozen;
+const areControllersFrozen = ({ pace }: ClusterContext): boolean => pace.controllersAreFrozen;
 
 /** Schedules a reconciliation. While the controllers are frozen, it is postponed 50 ms at a time. */
-const enqueueReconcile = (context: Context, key: string, action: () => void): void =>
-  soon(context, key, areControllersFrozen(context) ? 50 : 1, () =>
+const enqueueReconcile = (context: ClusterContext, key: string, action: () => void): void =>
+  scheduleOnce(context, key, areControllersFrozen(context) ? 50 : 1, () =>
     areControllersFrozen(context) ? enqueueReconcile(context, key, action) : action(),
   );
 
-const enqueueDeployment = (context: Context, deployment: KubeObject): void =>
+const enqueueDeployment = (context: ClusterContext, deployment: KubeObject): void =>
   enqueueReconcile(context, buildQueueKey('Deployment', deployment), () => reconcileDeployment(context, deployment));
 
-const enqueueReplicaSet = (context: Context, replicaSet: KubeObject): void =>
+const enqueueReplicaSet = (context: ClusterContext, replicaSet: KubeObject): void =>
   enqueueReconcile(context, buildQueueKey('ReplicaSet', replicaSet), () => {
     const { namespace = '', name } = replicaSet.metadata;
-    const current = find(context.store, REPLICA_SETS, namespace, name);
+    const current = findStoredObject(context.store, REPLICA_SETS, namespace, name);
     if (current) reconcileReplicaSet(context, current);
   });
 
-const enqueueJob = (context: Context, job: KubeObject): void =>
+const enqueueJob = (context: ClusterContext, job: KubeObject): void =>
   enqueueReconcile(context, buildQueueKey('Job', job), () => reconcileJob(context, job));
 
-const enqueueAutoscaler = (context: Context, autoscaler: KubeObject): void =>
+const enqueueAutoscaler = (context: ClusterContext, autoscaler: KubeObject): void =>
   enqueueReconcile(context, buildQueueKey('Autoscaler', autoscaler), () => reconcileAutoscaler(context, autoscaler));
 
-const enqueueService = (context: Context, service: KubeObject): void =>
+const enqueueService = (context: ClusterContext, service: KubeObject): void =>
   enqueueReconcile(context, buildQueueKey('Service', service), () => reconcileEndpoints(context, service));
 
-const onPodChanged = (context: Context, addresses: Addresses, images: NodeImages, event: StoreEvent): void => {
+const onPodChanged = (
+  context: ClusterContext,
+  addresses: PodIpAllocator,
+  images: NodeImages,
+  event: StoreEvent,
+): void => {
   const { object, before, type } = event;
   if (type === 'ADDED') startPod(context, addresses, images, object);
   const isStopping = object.metadata.deletionTimestamp !== undefined;
@@ -63,27 +68,29 @@ const onPodChanged = (context: Context, addresses: Addresses, images: NodeImages
   }
   const job = findOwner(context, JOBS, object);
   if (job) enqueueJob(context, job);
-  for (const service of list(context.store, SERVICES, object.metadata.namespace ?? ''))
+  for (const service of listStoredObjects(context.store, SERVICES, object.metadata.namespace ?? ''))
     enqueueService(context, service);
 };
 
-const enqueueOwnersWithFinalizers = (context: Context, object: KubeObject): void => {
+const enqueueOwnersWithFinalizers = (context: ClusterContext, object: KubeObject): void => {
   for (const resource of [DEPLOYMENTS, REPLICA_SETS]) {
     const owner = findOwner(context, resource, object);
     if (owner?.metadata.finalizers?.length)
-      enqueueReconcile(context, buildQueueKey('Finish', owner), () => finishForeground(context, resource, owner));
+      enqueueReconcile(context, buildQueueKey('Finish', owner), () =>
+        advanceForegroundDeletion(context, resource, owner),
+      );
   }
 };
 
 /** Simulates kube-controller-manager and the kubelet, by reacting to every change in the object store. */
-export const startControllers = (context: Context, images: NodeImages): void => {
-  const addresses: Addresses = { next: 0 };
+export const startControllers = (context: ClusterContext, images: NodeImages): void => {
+  const addresses: PodIpAllocator = { next: 0 };
   context.store.listeners.add((event) => {
     const { resource, object, type } = event;
     if (resource === PODS) onPodChanged(context, addresses, images, event);
     if (resource === DEPLOYMENTS && type !== 'DELETED') {
       enqueueDeployment(context, object);
-      for (const autoscaler of autoscalersOf(context, object)) enqueueAutoscaler(context, autoscaler);
+      for (const autoscaler of listTargetingAutoscalers(context, object)) enqueueAutoscaler(context, autoscaler);
     }
     if (resource === AUTOSCALERS && type !== 'DELETED') enqueueAutoscaler(context, object);
     if (resource === REPLICA_SETS) {
@@ -94,12 +101,14 @@ export const startControllers = (context: Context, images: NodeImages): void => 
     if (resource === JOBS && type !== 'DELETED') enqueueJob(context, object);
     if (resource === SERVICES && type !== 'DELETED') enqueueService(context, object);
     if (type === 'DELETED') {
-      enqueueReconcile(context, `Orphans ${qualified(resource)} ${object.metadata.uid}`, () =>
-        collectOrphans(context, object),
+      enqueueReconcile(context, `Orphans ${formatQualifiedResource(resource)} ${object.metadata.uid}`, () =>
+        deleteOrphanedDependents(context, object),
       );
       enqueueOwnersWithFinalizers(context, object);
     } else if (object.metadata.finalizers?.includes('foregroundDeletion')) {
-      enqueueReconcile(context, buildQueueKey('Finish', object), () => finishForeground(context, resource, object));
+      enqueueReconcile(context, buildQueueKey('Finish', object), () =>
+        advanceForegroundDeletion(context, resource, object),
+      );
     }
   });
 };

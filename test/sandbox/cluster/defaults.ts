@@ -1,5 +1,5 @@
 import type { Json, JsonObject, KubeObject } from './objects.ts';
-import { clone, isObject } from './objects.ts';
+import { cloneJson, isObject } from './objects.ts';
 
 const fillMissingFields = (target: JsonObject, defaults: JsonObject): void => {
   for (const [key, value] of Object.entries(defaults)) target[key] ??= value;
@@ -165,8 +165,8 @@ const DEFAULTERS_BY_KIND: Readonly<Record<string, (object: KubeObject) => void>>
  * Returns a copy of the object with the API server's defaults filled in. Only the defaults that a client reads are
  * simulated.
  */
-export const withDefaults = (object: KubeObject): KubeObject => {
-  const defaulted = clone(object);
+export const withServerDefaults = (object: KubeObject): KubeObject => {
+  const defaulted = cloneJson(object);
   const versionedKind = `${defaulted.kind} ${defaulted.apiVersion}`;
   DEFAULTERS_BY_KIND[versionedKind in DEFAULTERS_BY_KIND ? versionedKind : defaulted.kind]?.(defaulted);
   return defaulted;

@@ -1,10 +1,23 @@
-import type { Context } from './context.ts';
-import { controllerReference, DEPLOYMENTS, later, owned, REPLICA_SETS, timestamp } from './context.ts';
-import { isReady } from './kubelet.ts';
+import type { ClusterContext } from './context.ts';
+import {
+  buildControllerReference,
+  DEPLOYMENTS,
+  formatCurrentTimestamp,
+  listOwnedObjects,
+  REPLICA_SETS,
+  scheduleAfter,
+} from './context.ts';
+import { isSandboxPodReady } from './kubelet.ts';
 import type { Condition, KubeObject, WorkloadSpec } from './objects.ts';
-import { asJson, clone, sameJson, viewSpec, viewStatus } from './objects.ts';
-import { HASH_LABEL, isTemplateOf, livePods, scaleReplicaSet, templateHash } from './replica-sets.ts';
-import { create, find, remove, update } from './store.ts';
+import { asJson, cloneJson, isEqualAsJson, viewSpec, viewStatus } from './objects.ts';
+import {
+  computePodTemplateHash,
+  hasPodTemplate,
+  listOwnedLivePods,
+  POD_TEMPLATE_HASH_LABEL,
+  scaleReplicaSet,
+} from './replica-sets.ts';
+import { createStoredObject, deleteStoredObject, findStoredObject, updateStoredObject } from './store.ts';
 
 const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
 const CONTROLLER_WRITE_OPTIONS = { manager: 'kube-controller-manager' };
@@ -44,29 +57,29 @@ const buildReplicaSetAnnotations = (deployment: KubeObject, revision: number): R
   };
 };
 
-const createReplicaSet = (context: Context, deployment: KubeObject, revision: number): KubeObject => {
+const createReplicaSet = (context: ClusterContext, deployment: KubeObject, revision: number): KubeObject => {
   const { selector, template } = viewSpec<WorkloadSpec>(deployment);
   const { name, namespace = '' } = deployment.metadata;
   const isHashTaken = (hash: string): boolean =>
-    find(context.store, REPLICA_SETS, namespace, `${name}-${hash}`) !== undefined;
+    findStoredObject(context.store, REPLICA_SETS, namespace, `${name}-${hash}`) !== undefined;
   let collision = 0;
-  while (isHashTaken(templateHash(template, collision))) collision += 1;
-  const hash = templateHash(template, collision);
-  const labels = { ...template.metadata?.labels, [HASH_LABEL]: hash };
+  while (isHashTaken(computePodTemplateHash(template, collision))) collision += 1;
+  const hash = computePodTemplateHash(template, collision);
+  const labels = { ...template.metadata?.labels, [POD_TEMPLATE_HASH_LABEL]: hash };
   const spec = {
     replicas: 0,
-    selector: { ...selector, matchLabels: { ...selector.matchLabels, [HASH_LABEL]: hash } },
-    template: { ...clone(template), metadata: { ...clone(template.metadata), labels } },
+    selector: { ...selector, matchLabels: { ...selector.matchLabels, [POD_TEMPLATE_HASH_LABEL]: hash } },
+    template: { ...cloneJson(template), metadata: { ...cloneJson(template.metadata), labels } },
   };
   const metadata = {
     name: `${name}-${hash}`,
     namespace,
     labels,
     annotations: buildReplicaSetAnnotations(deployment, revision),
-    ownerReferences: [controllerReference(deployment)],
+    ownerReferences: [buildControllerReference(deployment)],
   };
   const object = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec: asJson(spec), status: { replicas: 0 } };
-  return create(context.store, REPLICA_SETS, object, CONTROLLER_WRITE_OPTIONS);
+  return createStoredObject(context.store, REPLICA_SETS, object, CONTROLLER_WRITE_OPTIONS);
 };
 
 /**
@@ -74,19 +87,19 @@ const createReplicaSet = (context: Context, deployment: KubeObject, revision: nu
  * revision.
  */
 const ensureCurrentReplicaSet = (
-  context: Context,
+  context: ClusterContext,
   deployment: KubeObject,
   replicaSets: readonly KubeObject[],
 ): KubeObject => {
   const { template } = viewSpec<WorkloadSpec>(deployment);
-  const others = replicaSets.filter((replicaSet) => !isTemplateOf(replicaSet, template));
+  const others = replicaSets.filter((replicaSet) => !hasPodTemplate(replicaSet, template));
   const latestRevision = Math.max(0, ...others.map(getRevisionNumber));
-  const existing = replicaSets.find((replicaSet) => isTemplateOf(replicaSet, template));
+  const existing = replicaSets.find((replicaSet) => hasPodTemplate(replicaSet, template));
   if (existing === undefined) return createReplicaSet(context, deployment, latestRevision + 1);
   const revision = Math.max(getRevisionNumber(existing), latestRevision + 1);
   const annotations = { ...existing.metadata.annotations, ...buildReplicaSetAnnotations(deployment, revision) };
-  if (sameJson(annotations, existing.metadata.annotations)) return existing;
-  return update(
+  if (isEqualAsJson(annotations, existing.metadata.annotations)) return existing;
+  return updateStoredObject(
     context.store,
     REPLICA_SETS,
     existing,
@@ -95,9 +108,14 @@ const ensureCurrentReplicaSet = (
   );
 };
 
-const countReplicaSetPods = (context: Context, replicaSet: KubeObject): ReplicaSetCounts => {
-  const pods = livePods(context, replicaSet);
-  return { replicaSet, wanted: getSpecReplicas(replicaSet), pods: pods.length, ready: pods.filter(isReady).length };
+const countReplicaSetPods = (context: ClusterContext, replicaSet: KubeObject): ReplicaSetCounts => {
+  const pods = listOwnedLivePods(context, replicaSet);
+  return {
+    replicaSet,
+    wanted: getSpecReplicas(replicaSet),
+    pods: pods.length,
+    ready: pods.filter(isSandboxPodReady).length,
+  };
 };
 
 const sumReplicaCounts = (counts: readonly ReplicaSetCounts[], field: 'wanted' | 'pods' | 'ready'): number =>
@@ -105,7 +123,7 @@ const sumReplicaCounts = (counts: readonly ReplicaSetCounts[], field: 'wanted' |
 
 /** Makes one step of a rolling update. Like the real controller, it honours `maxSurge` and `maxUnavailable`. */
 const advanceRollingUpdate = (
-  context: Context,
+  context: ClusterContext,
   deployment: KubeObject,
   next: ReplicaSetCounts,
   old: readonly ReplicaSetCounts[],
@@ -134,11 +152,16 @@ const advanceRollingUpdate = (
   }
 };
 
-const pruneOldReplicaSets = (context: Context, deployment: KubeObject, old: readonly ReplicaSetCounts[]): void => {
+const pruneOldReplicaSets = (
+  context: ClusterContext,
+  deployment: KubeObject,
+  old: readonly ReplicaSetCounts[],
+): void => {
   const { revisionHistoryLimit = 10 } = viewSpec<WorkloadSpec>(deployment);
   const idle = old.filter(({ wanted, pods }) => wanted === 0 && pods === 0).map(({ replicaSet }) => replicaSet);
   const byAge = [...idle].sort((left, right) => getRevisionNumber(right) - getRevisionNumber(left));
-  for (const replicaSet of byAge.slice(revisionHistoryLimit)) remove(context.store, REPLICA_SETS, replicaSet);
+  for (const replicaSet of byAge.slice(revisionHistoryLimit))
+    deleteStoredObject(context.store, REPLICA_SETS, replicaSet);
 };
 
 const buildCondition = (
@@ -151,7 +174,7 @@ const buildCondition = (
   const old = before.find((entry) => entry.type === type);
   if (old?.status === status && old.reason === reason && old.message === message) return old;
   const now = new Date().toISOString();
-  const lastTransitionTime = old?.status === status ? (old.lastTransitionTime ?? now) : timestamp();
+  const lastTransitionTime = old?.status === status ? (old.lastTransitionTime ?? now) : formatCurrentTimestamp();
   return { type, status, reason, message, lastUpdateTime: now.replace(/\.\d+Z$/, 'Z'), lastTransitionTime };
 };
 
@@ -174,7 +197,7 @@ const buildProgressingCondition = (
   const old = before.find(({ type }) => type === 'Progressing');
   const progressMessage = `ReplicaSet "${name}" is progressing (${next.ready} of ${next.wanted} ready).`;
   const isSame = old?.message === progressMessage || old?.reason === 'ProgressDeadlineExceeded';
-  const since = Date.parse(old?.lastUpdateTime ?? timestamp());
+  const since = Date.parse(old?.lastUpdateTime ?? formatCurrentTimestamp());
   if (isSame && Date.now() - since >= progressDeadlineSeconds * 1000)
     return buildCondition(
       before,
@@ -187,7 +210,7 @@ const buildProgressingCondition = (
 };
 
 const updateDeploymentStatus = (
-  context: Context,
+  context: ClusterContext,
   deployment: KubeObject,
   next: ReplicaSetCounts,
   old: readonly ReplicaSetCounts[],
@@ -217,22 +240,25 @@ const updateDeploymentStatus = (
   const revision = next.replicaSet.metadata.annotations?.[REVISION_ANNOTATION] ?? '1';
   const annotations = { ...deployment.metadata.annotations, [REVISION_ANNOTATION]: revision };
   const updated = { ...deployment, metadata: { ...deployment.metadata, annotations }, status: asJson(status) };
-  update(context.store, DEPLOYMENTS, deployment, updated, { ...CONTROLLER_WRITE_OPTIONS, statusOnly: true });
+  updateStoredObject(context.store, DEPLOYMENTS, deployment, updated, {
+    ...CONTROLLER_WRITE_OPTIONS,
+    statusOnly: true,
+  });
   const { progressDeadlineSeconds = 600 } = viewSpec<WorkloadSpec>(deployment);
   if (!isComplete && progressDeadlineSeconds < 60)
-    later(context, progressDeadlineSeconds * 1000 + 1000, () => reconcileDeployment(context, deployment));
+    scheduleAfter(context, progressDeadlineSeconds * 1000 + 1000, () => reconcileDeployment(context, deployment));
 };
 
 /** Moves a Deployment's ReplicaSets one step towards its spec, and updates its status. It is level-triggered. */
-export const reconcileDeployment = (context: Context, changedDeployment: KubeObject): void => {
+export const reconcileDeployment = (context: ClusterContext, changedDeployment: KubeObject): void => {
   const { namespace = '', name, uid } = changedDeployment.metadata;
-  const deployment = find(context.store, DEPLOYMENTS, namespace, name);
+  const deployment = findStoredObject(context.store, DEPLOYMENTS, namespace, name);
   if (deployment === undefined || deployment.metadata.uid !== uid || deployment.metadata.deletionTimestamp) return;
-  const replicaSets = owned(context, REPLICA_SETS, deployment);
+  const replicaSets = listOwnedObjects(context, REPLICA_SETS, deployment);
   const { paused = false } = viewSpec<WorkloadSpec>(deployment);
   const newest = [...replicaSets].sort((left, right) => getRevisionNumber(right) - getRevisionNumber(left))[0];
   const current = paused && newest !== undefined ? newest : ensureCurrentReplicaSet(context, deployment, replicaSets);
-  const old = owned(context, REPLICA_SETS, deployment)
+  const old = listOwnedObjects(context, REPLICA_SETS, deployment)
     .filter(({ metadata }) => metadata.uid !== current.metadata.uid)
     .map((replicaSet) => countReplicaSetPods(context, replicaSet));
   const next = countReplicaSetPods(context, current);

@@ -1,11 +1,11 @@
 import type { JsonObject } from './objects.ts';
-import type { Resource } from './resources.ts';
-import { groupVersions, RESOURCES } from './resources.ts';
+import type { ApiResource } from './resources.ts';
+import { API_RESOURCES, listGroupVersions } from './resources.ts';
 
-const listApiGroups = (served: readonly Resource[]): string[] =>
+const listApiGroups = (served: readonly ApiResource[]): string[] =>
   [...new Set(served.map(({ group }) => group))].filter((group) => group !== '');
 
-const buildApiGroup = (served: readonly Resource[], group: string): JsonObject => {
+const buildApiGroup = (served: readonly ApiResource[], group: string): JsonObject => {
   const versions = [
     ...new Set(
       served.filter((entry) => entry.group === group).flatMap(({ versions: groupVersionNames }) => groupVersionNames),
@@ -15,7 +15,7 @@ const buildApiGroup = (served: readonly Resource[], group: string): JsonObject =
   return { name: group, versions: entries, preferredVersion: entries[0] ?? {} };
 };
 
-const buildApiResources = (resource: Resource): JsonObject[] => {
+const buildApiResources = (resource: ApiResource): JsonObject[] => {
   const { plural, kind, namespaced } = resource;
   const verbs = ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'];
   const mainResource = { name: plural, singularName: kind.toLowerCase(), namespaced, kind, verbs };
@@ -23,8 +23,8 @@ const buildApiResources = (resource: Resource): JsonObject[] => {
   return resource.status ? [mainResource, status] : [mainResource];
 };
 
-const buildApiResourceList = (served: readonly Resource[], groupVersion: string): JsonObject | null => {
-  const inGroup = served.filter((entry) => groupVersions(entry).includes(groupVersion));
+const buildApiResourceList = (served: readonly ApiResource[], groupVersion: string): JsonObject | null => {
+  const inGroup = served.filter((entry) => listGroupVersions(entry).includes(groupVersion));
   return inGroup.length === 0
     ? null
     : { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: inGroup.flatMap(buildApiResources) };
@@ -34,9 +34,12 @@ const buildApiResourceList = (served: readonly Resource[], groupVersion: string)
  * Builds the response for a discovery path (`/api`, `/apis`, `/apis/GROUP`, `/apis/GROUP/VERSION`). Returns null if
  * nothing is served there. `unserved` lists the kinds that this cluster does not have.
  */
-export const discovery = (segments: readonly string[], unserved: ReadonlySet<string>): JsonObject | null => {
+export const buildDiscoveryResponse = (
+  segments: readonly string[],
+  unserved: ReadonlySet<string>,
+): JsonObject | null => {
   const [root, group, version] = segments;
-  const served = RESOURCES.filter(({ kind }) => !unserved.has(kind));
+  const served = API_RESOURCES.filter(({ kind }) => !unserved.has(kind));
   if (root === 'api') {
     return group === undefined
       ? { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs: [] }
@@ -50,7 +53,7 @@ export const discovery = (segments: readonly string[], unserved: ReadonlySet<str
   return groups.includes(group) ? { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(served, group) } : null;
 };
 
-export const VERSION: JsonObject = {
+export const API_SERVER_VERSION: JsonObject = {
   major: '1',
   minor: '34',
   gitVersion: 'v1.34.3',

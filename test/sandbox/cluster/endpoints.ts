@@ -1,16 +1,16 @@
-import type { Context } from './context.ts';
-import { controllerReference, ENDPOINT_SLICES, owned, PODS, SERVICES } from './context.ts';
-import { nameSuffix } from './handlers.ts';
+import type { ClusterContext } from './context.ts';
+import { buildControllerReference, ENDPOINT_SLICES, listOwnedObjects, PODS, SERVICES } from './context.ts';
+import { generateNameSuffix } from './handlers.ts';
 import type { PodStatus } from './kubelet.ts';
-import { isReady } from './kubelet.ts';
+import { isSandboxPodReady } from './kubelet.ts';
 import type { KubeObject, PodTemplate, ServiceSpec } from './objects.ts';
 import { asJson, viewSpec, viewStatus } from './objects.ts';
 import { serviceSelects } from './selectors.ts';
-import { create, find, list, update } from './store.ts';
+import { createStoredObject, findStoredObject, listStoredObjects, updateStoredObject } from './store.ts';
 
-const listSelectedPodsWithIp = (context: Context, service: KubeObject): KubeObject[] => {
+const listSelectedPodsWithIp = (context: ClusterContext, service: KubeObject): KubeObject[] => {
   const { selector } = viewSpec<ServiceSpec>(service);
-  return list(context.store, PODS, service.metadata.namespace ?? '').filter(
+  return listStoredObjects(context.store, PODS, service.metadata.namespace ?? '').filter(
     (pod) => serviceSelects(selector, pod.metadata.labels) && viewStatus<PodStatus>(pod).podIP !== undefined,
   );
 };
@@ -22,7 +22,7 @@ const hasServiceTargetPort = (service: KubeObject, pod: KubeObject): boolean => 
 };
 
 /** Lists the pods that a Service selects, and that have an IP address and one of its ports. */
-export const podsOfService = (context: Context, service: KubeObject): KubeObject[] =>
+export const listServicePods = (context: ClusterContext, service: KubeObject): KubeObject[] =>
   listSelectedPodsWithIp(context, service).filter((pod) => hasServiceTargetPort(service, pod));
 
 const buildEndpoint = (pod: KubeObject): object => {
@@ -30,7 +30,7 @@ const buildEndpoint = (pod: KubeObject): object => {
   const { name, namespace, uid } = pod.metadata;
   return {
     addresses: [viewStatus<PodStatus>(pod).podIP ?? ''],
-    conditions: { ready: isReady(pod) && !terminating, serving: isReady(pod), terminating },
+    conditions: { ready: isSandboxPodReady(pod) && !terminating, serving: isSandboxPodReady(pod), terminating },
     nodeName: 'node-1',
     targetRef: { kind: 'Pod', namespace, name, uid },
   };
@@ -51,13 +51,13 @@ const buildEndpointPorts = (service: KubeObject, pods: readonly KubeObject[]): o
 /**
  * Syncs a Service's EndpointSlice with its pods. Pods that have none of its ports go into a second slice without ports.
  */
-export const reconcileEndpoints = (context: Context, changedService: KubeObject): void => {
+export const reconcileEndpoints = (context: ClusterContext, changedService: KubeObject): void => {
   const { namespace = '', name } = changedService.metadata;
-  const service = find(context.store, SERVICES, namespace, name);
+  const service = findStoredObject(context.store, SERVICES, namespace, name);
   if (service === undefined || viewSpec<ServiceSpec>(service).selector === undefined) return;
-  const pods = podsOfService(context, service);
+  const pods = listServicePods(context, service);
   const podsWithoutPort = listSelectedPodsWithIp(context, service).filter((pod) => !pods.includes(pod));
-  const slices = owned(context, ENDPOINT_SLICES, service);
+  const slices = listOwnedObjects(context, ENDPOINT_SLICES, service);
   const isPortless = (slice: KubeObject): boolean => Array.isArray(slice['ports']) && slice['ports'].length === 0;
   const hasPorts = (viewSpec<ServiceSpec>(service).ports ?? []).length > 0;
   const portlessSlice = hasPorts ? slices.find(isPortless) : undefined;
@@ -73,7 +73,7 @@ export const reconcileEndpoints = (context: Context, changedService: KubeObject)
 };
 
 const upsertEndpointSlice = (
-  context: Context,
+  context: ClusterContext,
   service: KubeObject,
   slice: KubeObject | undefined,
   pods: readonly KubeObject[],
@@ -83,11 +83,11 @@ const upsertEndpointSlice = (
   const content = { addressType: 'IPv4', endpoints: asJson(pods.map(buildEndpoint)), ports: asJson(ports) };
   const options = { manager: 'kube-controller-manager' };
   if (slice !== undefined) {
-    update(context.store, ENDPOINT_SLICES, slice, { ...slice, ...content }, options);
+    updateStoredObject(context.store, ENDPOINT_SLICES, slice, { ...slice, ...content }, options);
     return;
   }
   const metadata = {
-    name: `${name}-${nameSuffix()}`,
+    name: `${name}-${generateNameSuffix()}`,
     generateName: `${name}-`,
     namespace,
     labels: {
@@ -95,8 +95,8 @@ const upsertEndpointSlice = (
       'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
       'kubernetes.io/service-name': name,
     },
-    ownerReferences: [controllerReference(service)],
+    ownerReferences: [buildControllerReference(service)],
   };
   const object = { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata, ...content };
-  create(context.store, ENDPOINT_SLICES, object, options);
+  createStoredObject(context.store, ENDPOINT_SLICES, object, options);
 };

@@ -1,15 +1,24 @@
-import type { Context } from './context.ts';
-import { GATEWAYS, GRPC_ROUTES, HTTP_ROUTES, later, PODS, SERVICES, soon, timestamp } from './context.ts';
-import { podsOfService } from './endpoints.ts';
-import { isReady } from './kubelet.ts';
+import type { ClusterContext } from './context.ts';
+import {
+  formatCurrentTimestamp,
+  GATEWAYS,
+  GRPC_ROUTES,
+  HTTP_ROUTES,
+  PODS,
+  SERVICES,
+  scheduleAfter,
+  scheduleOnce,
+} from './context.ts';
+import { listServicePods } from './endpoints.ts';
+import { isSandboxPodReady } from './kubelet.ts';
 import type { BackendRef, Condition, KubeObject, RouteSpec } from './objects.ts';
-import { asJson, sameJson, viewSpec, viewStatus } from './objects.ts';
-import type { Resource } from './resources.ts';
-import { find, list, update } from './store.ts';
+import { asJson, isEqualAsJson, viewSpec, viewStatus } from './objects.ts';
+import type { ApiResource } from './resources.ts';
+import { findStoredObject, listStoredObjects, updateStoredObject } from './store.ts';
 
-export const CONTROLLER_NAME = 'sandbox.example/gateway-controller';
+export const GATEWAY_CONTROLLER_NAME = 'sandbox.example/gateway-controller';
 
-export interface Backend {
+export interface DataPlaneBackend {
   readonly service: string;
   /**
    * Limits the backend to the Service's pods with these labels. Null if the route names a subset that is not defined.
@@ -21,13 +30,13 @@ export interface Backend {
 }
 
 /** A route rule, as configured in the data plane. */
-export interface Rule {
+export interface DataPlaneRule {
   /** The route's key, such as `httproute/NAMESPACE/NAME`. `index` is the rule's position in that route. */
   readonly route: string;
   readonly index: number;
-  readonly backends: readonly Backend[];
+  readonly backends: readonly DataPlaneBackend[];
   /** The Services that get mirrored requests. Each weight is the percentage of requests that is mirrored. */
-  readonly mirrors?: readonly Backend[];
+  readonly mirrors?: readonly DataPlaneBackend[];
   /** The rule's matches other than the `Cookie` header, serialised. `cookie` is the pattern for that header. */
   readonly matches?: string;
   readonly cookie?: RegExp | undefined;
@@ -35,7 +44,7 @@ export interface Rule {
 
 /** The proxy's view of routes and endpoints, which lags behind the API server. */
 export interface DataPlane {
-  readonly rules: Map<string, readonly Rule[]>;
+  readonly rules: Map<string, readonly DataPlaneRule[]>;
   /** Maps `NAMESPACE/SERVICE` to the uids of its ready pods. A Service that does not exist has no entry. */
   readonly endpoints: Map<string, readonly string[]>;
 }
@@ -44,41 +53,42 @@ interface ParentStatus {
   parents: { parentRef: object; controllerName: string; conditions: Condition[] }[];
 }
 
-export const routeKey = (kind: string, namespace: string, name: string): string =>
+export const buildDataPlaneRouteKey = (kind: string, namespace: string, name: string): string =>
   `${kind.toLowerCase()}/${namespace}/${name}`;
 
 const buildServiceKey = (backend: BackendRef, namespace: string): string =>
   `${backend.namespace ?? namespace}/${backend.name}`;
 
-const listMissingBackends = (context: Context, route: KubeObject): string[] => {
+const listMissingBackends = (context: ClusterContext, route: KubeObject): string[] => {
   const { namespace = '' } = route.metadata;
   const backends = (viewSpec<RouteSpec>(route).rules ?? []).flatMap(({ backendRefs }) => backendRefs ?? []);
   return backends
     .filter(({ kind }) => kind !== 'InferencePool')
     .filter(
       ({ kind = 'Service', name, namespace: refNamespace }) =>
-        kind !== 'Service' || !find(context.store, SERVICES, refNamespace ?? namespace, name),
+        kind !== 'Service' || !findStoredObject(context.store, SERVICES, refNamespace ?? namespace, name),
     )
     .map(({ name }) => name);
 };
 
 const withTransitionTime = (before: readonly Condition[], condition: Condition): Condition => {
   const old = before.find(({ type }) => type === condition.type);
-  const lastTransitionTime = old?.status === condition.status ? (old.lastTransitionTime ?? timestamp()) : timestamp();
+  const lastTransitionTime =
+    old?.status === condition.status ? (old.lastTransitionTime ?? formatCurrentTimestamp()) : formatCurrentTimestamp();
   return { ...condition, lastTransitionTime };
 };
 
-const buildRouteStatus = (context: Context, route: KubeObject): ParentStatus => {
+const buildRouteStatus = (context: ClusterContext, route: KubeObject): ParentStatus => {
   const { namespace = '', generation = 1, annotations = {} } = route.metadata;
   const missing = listMissingBackends(context, route);
   const rejectionReason = annotations['sandbox/not-accepted'];
   const before = viewStatus<ParentStatus>(route).parents ?? [];
   const existingParents = (viewSpec<RouteSpec>(route).parentRefs ?? []).filter(
     ({ kind = 'Gateway', name, namespace: refNamespace }) =>
-      kind !== 'Gateway' || find(context.store, GATEWAYS, refNamespace ?? namespace, name),
+      kind !== 'Gateway' || findStoredObject(context.store, GATEWAYS, refNamespace ?? namespace, name),
   );
   const parents = existingParents.map((parentRef) => {
-    const old = before.find((entry) => sameJson(entry.parentRef, parentRef))?.conditions ?? [];
+    const old = before.find((entry) => isEqualAsJson(entry.parentRef, parentRef))?.conditions ?? [];
     const accepted: Condition =
       rejectionReason === undefined
         ? { type: 'Accepted', status: 'True', reason: 'Accepted', message: '' }
@@ -95,14 +105,14 @@ const buildRouteStatus = (context: Context, route: KubeObject): ParentStatus => 
     const conditions = [accepted, resolved].map((entry) =>
       withTransitionTime(old, { ...entry, observedGeneration: generation }),
     );
-    return { parentRef, controllerName: annotations['sandbox/controller'] ?? CONTROLLER_NAME, conditions };
+    return { parentRef, controllerName: annotations['sandbox/controller'] ?? GATEWAY_CONTROLLER_NAME, conditions };
   });
   return { parents };
 };
 
 type Matches = NonNullable<NonNullable<RouteSpec['rules']>[number]['matches']>;
 
-const parseRouteMatches = (matches: Matches): Pick<Rule, 'matches' | 'cookie'> => {
+const parseRouteMatches = (matches: Matches): Pick<DataPlaneRule, 'matches' | 'cookie'> => {
   const pattern = matches[0]?.headers?.find(({ name, type }) => name === 'Cookie' && type === 'RegularExpression');
   const nonCookieMatches = matches.map(({ headers = [], ...rest }) => [
     rest,
@@ -115,11 +125,11 @@ const findSetCookieHeader = ({ filters = [] }: BackendRef): string | undefined =
   filters.flatMap((filter) => filter.responseHeaderModifier?.add ?? []).find(({ name }) => name === 'Set-Cookie')
     ?.value;
 
-const toDataPlaneRules = (route: KubeObject): Rule[] => {
+const toDataPlaneRules = (route: KubeObject): DataPlaneRule[] => {
   const { namespace = '', name } = route.metadata;
   return (viewSpec<RouteSpec>(route).rules ?? []).map(({ backendRefs = [], filters = [], matches = [] }, index) => ({
     ...parseRouteMatches(matches),
-    route: routeKey(route.kind, namespace, name),
+    route: buildDataPlaneRouteKey(route.kind, namespace, name),
     index,
     backends: backendRefs.map((backend) => ({
       service: buildServiceKey(backend, namespace),
@@ -135,49 +145,54 @@ const toDataPlaneRules = (route: KubeObject): Rule[] => {
 };
 
 /** Schedules the action, and keeps postponing it while the gateway is frozen. */
-const scheduleWhenUnfrozen = (context: Context, key: string, ms: number, action: () => void): void =>
-  soon(context, key, ms, () =>
+const scheduleWhenUnfrozen = (context: ClusterContext, key: string, ms: number, action: () => void): void =>
+  scheduleOnce(context, key, ms, () =>
     context.pace.gatewayIsFrozen ? scheduleWhenUnfrozen(context, key, 50, action) : action(),
   );
 
-const updateRouteStatus = (context: Context, resource: Resource, changedRoute: KubeObject): void => {
-  const route = find(context.store, resource, changedRoute.metadata.namespace ?? '', changedRoute.metadata.name);
+const updateRouteStatus = (context: ClusterContext, resource: ApiResource, changedRoute: KubeObject): void => {
+  const route = findStoredObject(
+    context.store,
+    resource,
+    changedRoute.metadata.namespace ?? '',
+    changedRoute.metadata.name,
+  );
   if (route === undefined) return;
   const updated = { ...route, status: asJson(buildRouteStatus(context, route)) };
-  update(context.store, resource, route, updated, { statusOnly: true, manager: 'sandbox-gateway' });
+  updateStoredObject(context.store, resource, route, updated, { statusOnly: true, manager: 'sandbox-gateway' });
 };
 
 const applyRouteToDataPlane = (
-  context: Context,
+  context: ClusterContext,
   plane: DataPlane,
-  resource: Resource,
+  resource: ApiResource,
   changedRoute: KubeObject,
 ): void => {
   const { namespace = '', name } = changedRoute.metadata;
-  const route = find(context.store, resource, namespace, name);
-  const key = routeKey(resource.kind, namespace, name);
+  const route = findStoredObject(context.store, resource, namespace, name);
+  const key = buildDataPlaneRouteKey(resource.kind, namespace, name);
   if (route === undefined) plane.rules.delete(key);
   else if (route.metadata.annotations?.['sandbox/not-accepted'] === undefined)
     plane.rules.set(key, toDataPlaneRules(route));
 };
 
-const onRouteChanged = (context: Context, plane: DataPlane, resource: Resource, route: KubeObject): void => {
-  const key = routeKey(route.kind, route.metadata.namespace ?? '', route.metadata.name);
+const onRouteChanged = (context: ClusterContext, plane: DataPlane, resource: ApiResource, route: KubeObject): void => {
+  const key = buildDataPlaneRouteKey(route.kind, route.metadata.namespace ?? '', route.metadata.name);
   scheduleWhenUnfrozen(context, `status ${key}`, context.pace.routeStatusDelayMs, () =>
     updateRouteStatus(context, resource, route),
   );
   // Each change is applied after its own delay, so two writes in a row cause two changes of traffic.
-  later(context, context.pace.routeApplyDelayMs, () => {
+  scheduleAfter(context, context.pace.routeApplyDelayMs, () => {
     if (context.pace.gatewayIsFrozen)
       scheduleWhenUnfrozen(context, `apply ${key}`, 50, () => applyRouteToDataPlane(context, plane, resource, route));
     else applyRouteToDataPlane(context, plane, resource, route);
   });
 };
 
-const refreshEndpoints = (context: Context, plane: DataPlane, namespace: string): void => {
-  for (const service of list(context.store, SERVICES, namespace)) {
-    const ready = podsOfService(context, service).filter(
-      (pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined,
+const refreshEndpoints = (context: ClusterContext, plane: DataPlane, namespace: string): void => {
+  for (const service of listStoredObjects(context.store, SERVICES, namespace)) {
+    const ready = listServicePods(context, service).filter(
+      (pod) => isSandboxPodReady(pod) && pod.metadata.deletionTimestamp === undefined,
     );
     plane.endpoints.set(
       `${namespace}/${service.metadata.name}`,
@@ -186,11 +201,12 @@ const refreshEndpoints = (context: Context, plane: DataPlane, namespace: string)
   }
   for (const key of plane.endpoints.keys()) {
     const [serviceNamespace = '', name = ''] = key.split('/');
-    if (serviceNamespace === namespace && !find(context.store, SERVICES, namespace, name)) plane.endpoints.delete(key);
+    if (serviceNamespace === namespace && !findStoredObject(context.store, SERVICES, namespace, name))
+      plane.endpoints.delete(key);
   }
 };
 
-const updateGatewayStatus = (context: Context, gateway: KubeObject): void => {
+const updateGatewayStatus = (context: ClusterContext, gateway: KubeObject): void => {
   const observedGeneration = gateway.metadata.generation ?? 1;
   const conditions = ['Accepted', 'Programmed'].map((type) => ({
     type,
@@ -198,37 +214,48 @@ const updateGatewayStatus = (context: Context, gateway: KubeObject): void => {
     reason: type,
     message: '',
     observedGeneration,
-    lastTransitionTime: gateway.metadata.creationTimestamp ?? timestamp(),
+    lastTransitionTime: gateway.metadata.creationTimestamp ?? formatCurrentTimestamp(),
   }));
   const status = asJson({ addresses: [{ type: 'IPAddress', value: '127.0.0.1' }], conditions });
-  update(context.store, GATEWAYS, gateway, { ...gateway, status }, { statusOnly: true, manager: 'sandbox-gateway' });
+  updateStoredObject(
+    context.store,
+    GATEWAYS,
+    gateway,
+    { ...gateway, status },
+    { statusOnly: true, manager: 'sandbox-gateway' },
+  );
 };
 
-const listGatewayRoutes = (context: Context, namespace: string): readonly (readonly [Resource, KubeObject])[] =>
+const listGatewayRoutes = (
+  context: ClusterContext,
+  namespace: string,
+): readonly (readonly [ApiResource, KubeObject])[] =>
   [HTTP_ROUTES, GRPC_ROUTES].flatMap((resource) =>
-    list(context.store, resource, namespace).map((route) => [resource, route] as const),
+    listStoredObjects(context.store, resource, namespace).map((route) => [resource, route] as const),
   );
 
 /** Simulates the gateway controller, which writes route statuses and configures the data plane. */
-export const startGateway = (context: Context): DataPlane => {
+export const startGatewayController = (context: ClusterContext): DataPlane => {
   const plane: DataPlane = { rules: new Map(), endpoints: new Map() };
   context.store.listeners.add(({ resource, object, before, type }) => {
     const { namespace = '' } = object.metadata;
     if (resource === HTTP_ROUTES || resource === GRPC_ROUTES) {
-      if (type === 'DELETED' || !sameJson(before?.spec, object.spec)) onRouteChanged(context, plane, resource, object);
+      if (type === 'DELETED' || !isEqualAsJson(before?.spec, object.spec))
+        onRouteChanged(context, plane, resource, object);
     }
-    if (resource === GATEWAYS && type !== 'DELETED') later(context, 1, () => updateGatewayStatus(context, object));
+    if (resource === GATEWAYS && type !== 'DELETED')
+      scheduleAfter(context, 1, () => updateGatewayStatus(context, object));
     if (resource === SERVICES && type !== 'MODIFIED') {
       for (const [kind, route] of listGatewayRoutes(context, namespace))
         scheduleWhenUnfrozen(
           context,
-          `status ${routeKey(route.kind, namespace, route.metadata.name)}`,
+          `status ${buildDataPlaneRouteKey(route.kind, namespace, route.metadata.name)}`,
           context.pace.routeStatusDelayMs,
           () => updateRouteStatus(context, kind, route),
         );
     }
     if (resource === SERVICES || resource === PODS)
-      soon(context, `endpoints ${namespace}`, context.pace.routeApplyDelayMs, () =>
+      scheduleOnce(context, `endpoints ${namespace}`, context.pace.routeApplyDelayMs, () =>
         refreshEndpoints(context, plane, namespace),
       );
   });

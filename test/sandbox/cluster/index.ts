@@ -1,33 +1,41 @@
 import { randomBytes } from 'node:crypto';
 import type { AddressInfo } from 'node:net';
-import type { Rule as AccessRule, Identity } from './access.ts';
-import { EVERYTHING } from './access.ts';
-import type { Context, Pace } from './context.ts';
+import type { Identity, RbacRule } from './access.ts';
+import { CLUSTER_ADMIN_RULES } from './access.ts';
+import type { ClusterContext, ClusterPace } from './context.ts';
 import { DEFAULT_PACE, GATEWAYS } from './context.ts';
 import { startControllers } from './controllers.ts';
-import { withDefaults } from './defaults.ts';
+import { withServerDefaults } from './defaults.ts';
 import type { DataPlane } from './gateway.ts';
-import { startGateway } from './gateway.ts';
-import type { Activator } from './knative.ts';
+import { startGatewayController } from './gateway.ts';
+import type { KnativeActivator } from './knative.ts';
 import { startKnative } from './knative.ts';
 import type { KubeObject } from './objects.ts';
-import { startProxies } from './proxies.ts';
-import type { PodPage } from './proxy.ts';
-import type { Call } from './requests.ts';
-import type { Resource } from './resources.ts';
-import { RARE_KINDS, resourceOfKind } from './resources.ts';
+import { startNginxAndIstioProxies } from './proxies.ts';
+import type { PodHttpHandler } from './proxy.ts';
+import type { AuditEntry } from './requests.ts';
+import type { ApiResource } from './resources.ts';
+import { findResourceByKind, RARE_KINDS } from './resources.ts';
 import type { ApiServerState, ClusterFault } from './server.ts';
 import { createApiServer } from './server.ts';
-import { create, createStore, find, forgetHistory, list, remove, update } from './store.ts';
-import { validate } from './validate.ts';
+import {
+  compactWatchHistory,
+  createObjectStore,
+  createStoredObject,
+  deleteStoredObject,
+  findStoredObject,
+  listStoredObjects,
+  updateStoredObject,
+} from './store.ts';
+import { validateObject } from './validate.ts';
 
-export interface Cluster {
+export interface SandboxCluster {
   readonly url: string;
   readonly adminToken: string;
   /** The cluster's delays. Tests can change them while it runs. */
-  readonly pace: Pace;
+  readonly pace: ClusterPace;
   /** All requests so far, including reads. `writes` returns only the write requests. */
-  readonly calls: Call[];
+  readonly calls: AuditEntry[];
   readonly faults: ClusterFault[];
   /** Kinds, such as `ServiceMonitor`, that this cluster treats as not installed. */
   readonly unserved: Set<string>;
@@ -40,15 +48,15 @@ export interface Cluster {
   /** Maps `NAMESPACE/NAME:PORT` to the URL to which the Service proxy forwards requests. */
   readonly proxied: Map<string, string>;
   /** The HTTP endpoints that pods serve through the API server's proxy. */
-  readonly podPages: PodPage[];
+  readonly podPages: PodHttpHandler[];
   readonly dataPlane: DataPlane;
   /** Knative's activator, which receives the requests for a revision that has no pods. */
-  readonly activator: Activator;
-  readonly context: Context;
+  readonly activator: KnativeActivator;
+  readonly context: ClusterContext;
   /** Returns the requests that tried to change an object. Dry runs and access reviews are left out. */
-  writes(): Call[];
+  writes(): AuditEntry[];
   /** Creates a token with exactly these RBAC permissions. */
-  token(user: string, rules: readonly AccessRule[]): string;
+  token(user: string, rules: readonly RbacRule[]): string;
   revokeToken(token: string): void;
   /** Creates or replaces objects as a cluster admin. This is not recorded in `calls`. */
   apply(objects: readonly object[]): void;
@@ -63,23 +71,23 @@ export interface Cluster {
   stop(): Promise<void>;
 }
 
-const requireServedResource = (apiVersion: string, kind: string): Resource => {
-  const resource = resourceOfKind(apiVersion, kind);
+const requireServedResource = (apiVersion: string, kind: string): ApiResource => {
+  const resource = findResourceByKind(apiVersion, kind);
   if (resource === undefined) throw new Error(`the sandbox does not serve ${apiVersion} ${kind}`);
   return resource;
 };
 
-const applyObject = (context: Context, manifest: KubeObject): void => {
+const applyObject = (context: ClusterContext, manifest: KubeObject): void => {
   const resource = requireServedResource(manifest.apiVersion, manifest.kind);
   const namespace = resource.namespaced ? (manifest.metadata.namespace ?? 'default') : '';
-  const object = withDefaults({
+  const object = withServerDefaults({
     ...manifest,
     metadata: { ...manifest.metadata, ...(resource.namespaced && { namespace }) },
   });
-  const before = find(context.store, resource, namespace, object.metadata.name);
-  validate(resource, object, before ?? null);
-  if (before === undefined) create(context.store, resource, object, { manager: 'kubectl' });
-  else update(context.store, resource, before, object, { manager: 'kubectl' });
+  const before = findStoredObject(context.store, resource, namespace, object.metadata.name);
+  validateObject(resource, object, before ?? null);
+  if (before === undefined) createStoredObject(context.store, resource, object, { manager: 'kubectl' });
+  else updateStoredObject(context.store, resource, before, object, { manager: 'kubectl' });
 };
 
 const buildKubeconfig = (server: string, token: string, namespace: string): string =>
@@ -110,38 +118,40 @@ const buildInitialObjects = (namespaces: readonly string[]): KubeObject[] => [
   },
 ];
 
-const isWriteRequest = ({ verb, dryRun, resource }: Call): boolean =>
+const isWriteRequest = ({ verb, dryRun, resource }: AuditEntry): boolean =>
   ['create', 'update', 'patch', 'delete'].includes(verb) && !dryRun && !resource.endsWith('accessreviews');
 
 const createObjectAccess = (
-  context: Context,
+  context: ClusterContext,
   unserved: Set<string>,
-): Pick<Cluster, 'apply' | 'get' | 'list' | 'delete'> => ({
+): Pick<SandboxCluster, 'apply' | 'get' | 'list' | 'delete'> => ({
   apply: (objects) => {
     for (const object of objects as readonly KubeObject[]) {
-      if (resourceOfKind(object.apiVersion, object.kind)?.isRare === true) unserved.delete(object.kind);
+      if (findResourceByKind(object.apiVersion, object.kind)?.isRare === true) unserved.delete(object.kind);
       applyObject(context, object);
     }
   },
   get: (apiVersion, kind, namespace, name) =>
-    find(context.store, requireServedResource(apiVersion, kind), namespace, name) ?? null,
-  list: (apiVersion, kind, namespace) => [...list(context.store, requireServedResource(apiVersion, kind), namespace)],
+    findStoredObject(context.store, requireServedResource(apiVersion, kind), namespace, name) ?? null,
+  list: (apiVersion, kind, namespace) => [
+    ...listStoredObjects(context.store, requireServedResource(apiVersion, kind), namespace),
+  ],
   delete: (apiVersion, kind, namespace, name) => {
     const resource = requireServedResource(apiVersion, kind);
-    const object = find(context.store, resource, namespace, name);
-    if (object) remove(context.store, resource, object);
+    const object = findStoredObject(context.store, resource, namespace, name);
+    if (object) deleteStoredObject(context.store, resource, object);
   },
 });
 
-const createClusterContext = (pace: Partial<Pace>): Context => ({
-  store: createStore(),
+const createClusterContext = (pace: Partial<ClusterPace>): ClusterContext => ({
+  store: createObjectStore(),
   pace: { ...DEFAULT_PACE, ...pace },
   timers: new Set(),
   due: new Set(),
   state: { stopped: false },
 });
 
-const createApiServerState = (context: Context): ApiServerState => ({
+const createApiServerState = (context: ClusterContext): ApiServerState => ({
   store: context.store,
   tokens: new Map<string, Identity>(),
   calls: [],
@@ -152,14 +162,14 @@ const createApiServerState = (context: Context): ApiServerState => ({
   podPages: [],
 });
 
-const addToken = (state: ApiServerState, user: string, rules: readonly AccessRule[]): string => {
+const addToken = (state: ApiServerState, user: string, rules: readonly RbacRule[]): string => {
   const token = `sandbox-${randomBytes(16).toString('hex')}`;
   state.tokens.set(token, { user, rules });
   return token;
 };
 
 const dropWatches = (state: ApiServerState, forget: boolean): void => {
-  if (forget) forgetHistory(state.store);
+  if (forget) compactWatchHistory(state.store);
   for (const response of [...state.watches]) response.destroy();
 };
 
@@ -168,15 +178,19 @@ const dropWatches = (state: ApiServerState, forget: boolean): void => {
  * gateway.
  */
 export const startCluster = async (
-  options: { readonly pace?: Partial<Pace>; readonly namespaces?: readonly string[]; readonly namespace?: string } = {},
-): Promise<Cluster> => {
+  options: {
+    readonly pace?: Partial<ClusterPace>;
+    readonly namespaces?: readonly string[];
+    readonly namespace?: string;
+  } = {},
+): Promise<SandboxCluster> => {
   const context = createClusterContext(options.pace ?? {});
   const movedImages = new Map<string, string>();
   const namedImages = new Map<string, string>();
   const goneImages = new Set<string>();
   startControllers(context, { moved: movedImages, named: namedImages, gone: goneImages });
-  const dataPlane = startGateway(context);
-  startProxies(context, dataPlane);
+  const dataPlane = startGatewayController(context);
+  startNginxAndIstioProxies(context, dataPlane);
   const activator = startKnative(context, dataPlane);
   const state = createApiServerState(context);
   const server = createApiServer(state);
@@ -184,7 +198,7 @@ export const startCluster = async (
   server.keepAliveTimeout = 180_000;
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const adminToken = addToken(state, 'admin', EVERYTHING);
+  const adminToken = addToken(state, 'admin', CLUSTER_ADMIN_RULES);
   const access = createObjectAccess(context, state.unserved);
   const namespaces = ['default', 'monitoring', ...(options.namespaces ?? ['shop'])];
   access.apply([...buildInitialObjects(namespaces), buildGateway(options.namespace ?? 'shop', namespaces)]);
@@ -224,7 +238,7 @@ const buildGateway = (namespace: string, namespaces: readonly string[]): KubeObj
   spec: { gatewayClassName: 'sandbox', listeners: [{ name: 'http', protocol: 'HTTP', port: 80 }] },
 });
 
-const stopCluster = async (context: Context, server: ReturnType<typeof createApiServer>): Promise<void> => {
+const stopCluster = async (context: ClusterContext, server: ReturnType<typeof createApiServer>): Promise<void> => {
   context.state.stopped = true;
   for (const timer of context.timers) clearTimeout(timer);
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));

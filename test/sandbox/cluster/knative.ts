@@ -1,12 +1,20 @@
-import type { Context } from './context.ts';
-import { controllerReference, DEPLOYMENTS, KNATIVE_SERVICES, REVISIONS, soon } from './context.ts';
+import type { ClusterContext } from './context.ts';
+import { buildControllerReference, DEPLOYMENTS, KNATIVE_SERVICES, REVISIONS, scheduleOnce } from './context.ts';
 import type { DataPlane } from './gateway.ts';
-import { routeKey } from './gateway.ts';
-import type { Asked } from './knative-revisions.ts';
-import { ask, condition, isTrue, MANAGER, reconcileRevision, revisionsOf, watchIdle } from './knative-revisions.ts';
+import { buildDataPlaneRouteKey } from './gateway.ts';
+import type { LastRequestTimes } from './knative-revisions.ts';
+import {
+  activateRevision,
+  createKnativeStatusCondition,
+  hasTrueCondition,
+  KNATIVE_WRITE_OPTIONS,
+  listServiceRevisions,
+  reconcileRevision,
+  scheduleScaleToZero,
+} from './knative-revisions.ts';
 import type { Condition, Json, KubeObject } from './objects.ts';
-import { asJson, clone, sameJson, viewSpec, viewStatus } from './objects.ts';
-import { create, find, update } from './store.ts';
+import { asJson, cloneJson, isEqualAsJson, viewSpec, viewStatus } from './objects.ts';
+import { createStoredObject, findStoredObject, updateStoredObject } from './store.ts';
 
 interface TrafficTarget {
   readonly revisionName?: string;
@@ -34,10 +42,10 @@ interface KnativeState {
   readonly made: Map<string, { readonly template: Json; readonly generation: number }>;
   /** The traffic split that the data plane has applied, by the Knative Service's uid. */
   readonly applied: Map<string, readonly TrafficTarget[]>;
-  readonly asked: Asked;
+  readonly asked: LastRequestTimes;
 }
 
-export interface Activator {
+export interface KnativeActivator {
   /** Records a request to a revision, so that it keeps its pods or is scaled up from zero. */
   ask(service: string): void;
 }
@@ -49,13 +57,13 @@ const formatRevisionName = (service: KubeObject, generation: number): string =>
  * Creates a revision if the template has changed, and returns the newest generation. Other changes to the Service
  * create none (pkg/reconciler/configuration).
  */
-const ensureRevision = (context: Context, state: KnativeState, service: KubeObject): number => {
+const ensureRevision = (context: ClusterContext, state: KnativeState, service: KubeObject): number => {
   const { uid = '', namespace = '', name } = service.metadata;
   const { template } = viewSpec<ServiceSpec>(service);
   const last = state.made.get(uid);
-  if (last !== undefined && sameJson(last.template, template)) return last.generation;
+  if (last !== undefined && isEqualAsJson(last.template, template)) return last.generation;
   const generation = (last?.generation ?? 0) + 1;
-  state.made.set(uid, { template: asJson(clone(template)), generation });
+  state.made.set(uid, { template: asJson(cloneJson(template)), generation });
   const labels = {
     ...template.metadata?.labels,
     'serving.knative.dev/configuration': name,
@@ -67,10 +75,10 @@ const ensureRevision = (context: Context, state: KnativeState, service: KubeObje
     namespace,
     labels,
     annotations: { ...template.metadata?.annotations },
-    ownerReferences: [controllerReference(service)],
+    ownerReferences: [buildControllerReference(service)],
   };
-  const revision = { apiVersion: 'serving.knative.dev/v1', kind: 'Revision', metadata, spec: clone(template.spec) };
-  create(context.store, REVISIONS, revision, MANAGER);
+  const revision = { apiVersion: 'serving.knative.dev/v1', kind: 'Revision', metadata, spec: cloneJson(template.spec) };
+  createStoredObject(context.store, REVISIONS, revision, KNATIVE_WRITE_OPTIONS);
   return generation;
 };
 
@@ -82,15 +90,15 @@ const getConfigurationGeneration = ({ metadata }: KubeObject): number =>
  * Knative leaves the traffic unchanged (traffic.go).
  */
 const resolveTrafficTargets = (
-  context: Context,
+  context: ClusterContext,
   service: KubeObject,
   latestReadyName: string,
 ): readonly TrafficTarget[] | null => {
   const { traffic = [] } = viewSpec<ServiceSpec>(service);
   const targets = traffic.map((entry) => ({ ...entry, revisionName: entry.revisionName ?? latestReadyName }));
   const isServed = targets.every((entry) => {
-    const revision = find(context.store, REVISIONS, service.metadata.namespace ?? '', entry.revisionName);
-    return revision !== undefined && isTrue(revision, 'Ready');
+    const revision = findStoredObject(context.store, REVISIONS, service.metadata.namespace ?? '', entry.revisionName);
+    return revision !== undefined && hasTrueCondition(revision, 'Ready');
   });
   return isServed ? targets : null;
 };
@@ -100,33 +108,34 @@ const buildConfigurationsReadyCondition = (revisions: readonly KubeObject[], lat
   const ready = viewStatus<{ conditions: Condition[] }>(revision ?? ({} as KubeObject)).conditions?.find(
     ({ type }) => type === 'Ready',
   );
-  if (ready?.status === 'True') return condition('ConfigurationsReady', 'True');
+  if (ready?.status === 'True') return createKnativeStatusCondition('ConfigurationsReady', 'True');
   return ready?.status === 'False'
-    ? condition(
+    ? createKnativeStatusCondition(
         'ConfigurationsReady',
         'False',
         'RevisionFailed',
         `Revision "${latestCreatedName}" failed with message: ${ready.message}.`,
       )
-    : condition('ConfigurationsReady', 'Unknown');
+    : createKnativeStatusCondition('ConfigurationsReady', 'Unknown');
 };
 
 const buildRoutesReadyCondition = (targets: readonly TrafficTarget[] | null, isApplied: boolean): Condition => {
-  if (targets === null) return condition('RoutesReady', 'False', 'RevisionMissing', 'A revision is not ready.');
+  if (targets === null)
+    return createKnativeStatusCondition('RoutesReady', 'False', 'RevisionMissing', 'A revision is not ready.');
   return isApplied
-    ? condition('RoutesReady', 'True')
-    : condition('RoutesReady', 'Unknown', 'OutOfDate', 'The Route is still working.');
+    ? createKnativeStatusCondition('RoutesReady', 'True')
+    : createKnativeStatusCondition('RoutesReady', 'Unknown', 'OutOfDate', 'The Route is still working.');
 };
 
 const applyTrafficToDataPlane = (
-  context: Context,
+  context: ClusterContext,
   plane: DataPlane,
   state: KnativeState,
   service: KubeObject,
   targets: readonly TrafficTarget[],
 ): void => {
   const { uid = '', namespace = '', name } = service.metadata;
-  const route = routeKey('ksvc', namespace, name);
+  const route = buildDataPlaneRouteKey('ksvc', namespace, name);
   const backends = targets.map((target) => ({
     service: `${namespace}/${target.revisionName}`,
     weight: target.percent ?? 0,
@@ -136,9 +145,19 @@ const applyTrafficToDataPlane = (
   reconcileKnativeService(context, plane, state, service);
 };
 
-const scheduleTrafficUpdate = (context: Context, plane: DataPlane, state: KnativeState, service: KubeObject): void =>
-  soon(context, `ksvc ${service.metadata.uid}`, context.pace.routeApplyDelayMs, () => {
-    const current = find(context.store, KNATIVE_SERVICES, service.metadata.namespace ?? '', service.metadata.name);
+const scheduleTrafficUpdate = (
+  context: ClusterContext,
+  plane: DataPlane,
+  state: KnativeState,
+  service: KubeObject,
+): void =>
+  scheduleOnce(context, `ksvc ${service.metadata.uid}`, context.pace.routeApplyDelayMs, () => {
+    const current = findStoredObject(
+      context.store,
+      KNATIVE_SERVICES,
+      service.metadata.namespace ?? '',
+      service.metadata.name,
+    );
     if (current === undefined) return;
     const latestReadyName = viewStatus<ServiceStatus>(current).latestReadyRevisionName ?? '';
     const targets = resolveTrafficTargets(context, current, latestReadyName);
@@ -151,22 +170,22 @@ const scheduleTrafficUpdate = (context: Context, plane: DataPlane, state: Knativ
  * Route.
  */
 const reconcileKnativeService = (
-  context: Context,
+  context: ClusterContext,
   plane: DataPlane,
   state: KnativeState,
   changedService: KubeObject,
 ): void => {
   const { namespace = '', name } = changedService.metadata;
-  const service = find(context.store, KNATIVE_SERVICES, namespace, name);
+  const service = findStoredObject(context.store, KNATIVE_SERVICES, namespace, name);
   if (service === undefined || service.metadata.uid !== changedService.metadata.uid) return;
   const latestCreatedName = formatRevisionName(service, ensureRevision(context, state, service));
-  const revisions = revisionsOf(context, service).sort(
+  const revisions = listServiceRevisions(context, service).sort(
     (a, b) => getConfigurationGeneration(b) - getConfigurationGeneration(a),
   );
-  const latestReadyName = revisions.find((revision) => isTrue(revision, 'Ready'))?.metadata.name ?? '';
+  const latestReadyName = revisions.find((revision) => hasTrueCondition(revision, 'Ready'))?.metadata.name ?? '';
   const targets = latestReadyName === '' ? null : resolveTrafficTargets(context, service, latestReadyName);
   const applied = state.applied.get(service.metadata.uid ?? '') ?? [];
-  const isApplied = targets !== null && sameJson(targets, applied);
+  const isApplied = targets !== null && isEqualAsJson(targets, applied);
   const conditions = [
     buildConfigurationsReadyCondition(revisions, latestCreatedName),
     buildRoutesReadyCondition(targets, isApplied),
@@ -175,24 +194,32 @@ const reconcileKnativeService = (
     conditions.find(({ status }) => status === 'False') ?? conditions.find(({ status }) => status === 'Unknown');
   const status = asJson({
     observedGeneration: service.metadata.generation ?? 1,
-    conditions: [...conditions, { ...(worst ?? condition('Ready', 'True')), type: 'Ready' }],
+    conditions: [...conditions, { ...(worst ?? createKnativeStatusCondition('Ready', 'True')), type: 'Ready' }],
     latestCreatedRevisionName: latestCreatedName,
     latestReadyRevisionName: latestReadyName,
     traffic: applied.map((entry) => ({ ...entry, latestRevision: entry.latestRevision === true })),
   });
-  update(context.store, KNATIVE_SERVICES, service, { ...service, status }, { ...MANAGER, statusOnly: true });
+  updateStoredObject(
+    context.store,
+    KNATIVE_SERVICES,
+    service,
+    { ...service, status },
+    { ...KNATIVE_WRITE_OPTIONS, statusOnly: true },
+  );
   if (targets !== null && !isApplied) scheduleTrafficUpdate(context, plane, state, service);
 };
 
 /**
  * Simulates Knative Serving. It creates revisions from templates, scales idle ones to zero, and applies `spec.traffic`.
  */
-export const startKnative = (context: Context, plane: DataPlane): Activator => {
+export const startKnative = (context: ClusterContext, plane: DataPlane): KnativeActivator => {
   const state: KnativeState = { made: new Map(), applied: new Map(), asked: new Map() };
   const enqueueService = (service: KubeObject): void =>
-    soon(context, `Knative ${service.metadata.uid}`, 1, () => reconcileKnativeService(context, plane, state, service));
+    scheduleOnce(context, `Knative ${service.metadata.uid}`, 1, () =>
+      reconcileKnativeService(context, plane, state, service),
+    );
   const enqueueRevision = (revision: KubeObject): void =>
-    soon(context, `Revision ${revision.metadata.uid}`, 1, () => reconcileRevision(context, revision));
+    scheduleOnce(context, `Revision ${revision.metadata.uid}`, 1, () => reconcileRevision(context, revision));
   const findKnativeOwnerName = (object: KubeObject, kind: string): string | undefined =>
     object.metadata.ownerReferences?.find((owner) => owner.kind === kind && owner.apiVersion.startsWith('serving.'))
       ?.name;
@@ -202,14 +229,24 @@ export const startKnative = (context: Context, plane: DataPlane): Activator => {
     if (resource === KNATIVE_SERVICES) enqueueService(object);
     if (resource === REVISIONS) {
       enqueueRevision(object);
-      if (type === 'ADDED') watchIdle(context, state.asked, object);
-      const service = find(context.store, KNATIVE_SERVICES, namespace, findKnativeOwnerName(object, 'Service') ?? '');
+      if (type === 'ADDED') scheduleScaleToZero(context, state.asked, object);
+      const service = findStoredObject(
+        context.store,
+        KNATIVE_SERVICES,
+        namespace,
+        findKnativeOwnerName(object, 'Service') ?? '',
+      );
       if (service !== undefined) enqueueService(service);
     }
     if (resource === DEPLOYMENTS) {
-      const revision = find(context.store, REVISIONS, namespace, findKnativeOwnerName(object, 'Revision') ?? '');
+      const revision = findStoredObject(
+        context.store,
+        REVISIONS,
+        namespace,
+        findKnativeOwnerName(object, 'Revision') ?? '',
+      );
       if (revision !== undefined) enqueueRevision(revision);
     }
   });
-  return { ask: (service) => ask(context, state.asked, service) };
+  return { ask: (service) => activateRevision(context, state.asked, service) };
 };

@@ -1,9 +1,9 @@
-import { behaviourOf, imageIdOf, type NodeImages } from './behaviour.ts';
-import type { Context } from './context.ts';
-import { later, PODS, timestamp } from './context.ts';
+import { getPodBehaviour, type NodeImages, resolveImageId } from './behaviour.ts';
+import type { ClusterContext } from './context.ts';
+import { formatCurrentTimestamp, PODS, scheduleAfter } from './context.ts';
 import type { Condition, Container, Json, KubeObject, PodTemplate } from './objects.ts';
 import { asJson, viewSpec, viewStatus } from './objects.ts';
-import { find, remove, update } from './store.ts';
+import { deleteStoredObject, findStoredObject, updateStoredObject } from './store.ts';
 
 export interface PodStatus {
   phase: string;
@@ -11,11 +11,11 @@ export interface PodStatus {
   conditions: Condition[];
 }
 
-export const isReady = (pod: KubeObject): boolean =>
+export const isSandboxPodReady = (pod: KubeObject): boolean =>
   viewStatus<PodStatus>(pod).conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
 
 /** Allocates pod IP addresses. `next` is the index of the next address. */
-export interface Addresses {
+export interface PodIpAllocator {
   next: number;
 }
 
@@ -24,11 +24,13 @@ const formatPodIp = (number: number): string => `10.244.${Math.floor(number / 25
 const getFirstImage = (pod: KubeObject): string => viewSpec<PodTemplate['spec']>(pod).containers[0]?.image ?? '';
 
 /** A pod behaves like its first container, except that the image of any container can keep it from starting. */
-export const podBehaviour = (pod: KubeObject): ReturnType<typeof behaviourOf> => {
+export const getCombinedPodBehaviour = (pod: KubeObject): ReturnType<typeof getPodBehaviour> => {
   const annotations = pod.metadata.annotations ?? {};
-  const behaviours = viewSpec<PodTemplate['spec']>(pod).containers.map(({ image }) => behaviourOf(image, annotations));
+  const behaviours = viewSpec<PodTemplate['spec']>(pod).containers.map(({ image }) =>
+    getPodBehaviour(image, annotations),
+  );
   const stuck = behaviours.find(({ start }) => start !== 'ready');
-  const first = behaviours[0] ?? behaviourOf(getFirstImage(pod), annotations);
+  const first = behaviours[0] ?? getPodBehaviour(getFirstImage(pod), annotations);
   return { ...first, start: stuck?.start ?? 'ready' };
 };
 
@@ -60,10 +62,10 @@ const buildContainerStatus = (container: Container, kind: string, imageId: strin
 };
 
 const getContainerStartState = (container: Container, pod: KubeObject, phase: 'creating' | 'started'): string =>
-  phase === 'creating' ? 'creating' : behaviourOf(container.image, pod.metadata.annotations).start;
+  phase === 'creating' ? 'creating' : getPodBehaviour(container.image, pod.metadata.annotations).start;
 
 const buildPodStatus = (pod: KubeObject, ip: string, phase: 'creating' | 'started', images: NodeImages): Json => {
-  const now = timestamp();
+  const now = formatCurrentTimestamp();
   const { containers } = viewSpec<PodTemplate['spec']>(pod);
   const kinds = containers.map((container) =>
     phase === 'started' && images.gone.has(container.image) ? 'missing' : getContainerStartState(container, pod, phase),
@@ -92,28 +94,34 @@ const buildPodStatus = (pod: KubeObject, ip: string, phase: 'creating' | 'starte
       buildCondition('Ready', ready),
     ],
     containerStatuses: containers.map((container, index) =>
-      buildContainerStatus(container, kinds[index] ?? 'creating', imageIdOf(container.image, images), now),
+      buildContainerStatus(container, kinds[index] ?? 'creating', resolveImageId(container.image, images), now),
     ),
   });
 };
 
-const findCurrentPod = (context: Context, pod: KubeObject): KubeObject | null => {
-  const livePod = find(context.store, PODS, pod.metadata.namespace ?? '', pod.metadata.name);
+const findCurrentPod = (context: ClusterContext, pod: KubeObject): KubeObject | null => {
+  const livePod = findStoredObject(context.store, PODS, pod.metadata.namespace ?? '', pod.metadata.name);
   return livePod !== undefined && livePod.metadata.uid === pod.metadata.uid ? livePod : null;
 };
 
-const updatePodStatus = (context: Context, pod: KubeObject, status: Json): void => {
+const updatePodStatus = (context: ClusterContext, pod: KubeObject, status: Json): void => {
   const livePod = findCurrentPod(context, pod);
-  if (livePod) update(context.store, PODS, livePod, { ...livePod, status }, { statusOnly: true, manager: 'kubelet' });
+  if (livePod)
+    updateStoredObject(context.store, PODS, livePod, { ...livePod, status }, { statusOnly: true, manager: 'kubelet' });
 };
 
 /** Starts a scheduled pod. It is in ContainerCreating until its start delay has passed. */
-export const startPod = (context: Context, addresses: Addresses, images: NodeImages, pod: KubeObject): void => {
+export const startPod = (
+  context: ClusterContext,
+  addresses: PodIpAllocator,
+  images: NodeImages,
+  pod: KubeObject,
+): void => {
   const ip = formatPodIp(addresses.next);
   addresses.next += 1;
-  const { startDelayMs } = podBehaviour(pod);
+  const { startDelayMs } = getCombinedPodBehaviour(pod);
   updatePodStatus(context, pod, buildPodStatus(pod, ip, 'creating', images));
-  later(context, startDelayMs ?? context.pace.startDelayMs, () => {
+  scheduleAfter(context, startDelayMs ?? context.pace.startDelayMs, () => {
     if (findCurrentPod(context, pod)?.metadata.deletionTimestamp === undefined)
       updatePodStatus(context, pod, buildPodStatus(pod, ip, 'started', images));
   });
@@ -125,8 +133,8 @@ interface RunningContainerStatus {
 }
 
 /** Restarts the containers of a running pod, without replacing the pod. */
-export const restartContainers = (context: Context, pod: KubeObject): void => {
-  const now = timestamp();
+export const restartContainers = (context: ClusterContext, pod: KubeObject): void => {
+  const now = formatCurrentTimestamp();
   const status = viewStatus<{ containerStatuses: readonly RunningContainerStatus[] }>(pod);
   const containerStatuses = (status.containerStatuses ?? []).map((container) => ({
     ...container,
@@ -138,10 +146,10 @@ export const restartContainers = (context: Context, pod: KubeObject): void => {
 };
 
 /** Removes a terminating pod after its stop delay. The pod serves requests until then. */
-export const stopPod = (context: Context, pod: KubeObject): void => {
-  const { stopDelayMs } = podBehaviour(pod);
-  later(context, stopDelayMs ?? context.pace.stopDelayMs, () => {
+export const stopPod = (context: ClusterContext, pod: KubeObject): void => {
+  const { stopDelayMs } = getCombinedPodBehaviour(pod);
+  scheduleAfter(context, stopDelayMs ?? context.pace.stopDelayMs, () => {
     const livePod = findCurrentPod(context, pod);
-    if (livePod) remove(context.store, PODS, livePod, { gracePeriodSeconds: 0 });
+    if (livePod) deleteStoredObject(context.store, PODS, livePod, { gracePeriodSeconds: 0 });
   });
 };

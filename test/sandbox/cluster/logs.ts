@@ -1,6 +1,6 @@
 import type { KubeObject, PodTemplate } from './objects.ts';
 import { viewSpec } from './objects.ts';
-import { badRequest } from './status.ts';
+import { buildBadRequestError } from './status.ts';
 
 const CRASH_LOG = [
   'starting checkout',
@@ -18,7 +18,7 @@ const buildContainerLog = (pod: KubeObject, container: string, image: string, pr
   if (annotatedLog !== undefined) return annotatedLog;
   if (/:[^:/]*crash/.test(image)) return CRASH_LOG;
   if (previous)
-    throw badRequest(`previous terminated container "${container}" in pod "${pod.metadata.name}" not found`);
+    throw buildBadRequestError(`previous terminated container "${container}" in pod "${pod.metadata.name}" not found`);
   return [`starting ${image}`, 'listening on :8080', ...(/:[^:/]*(bad|noisy)/.test(image) ? ERROR_LOG_LINES : [])].join(
     '\n',
   );
@@ -28,17 +28,20 @@ const buildContainerLog = (pod: KubeObject, container: string, image: string, pr
  * Returns a container's log. The annotation `sandbox/logs-CONTAINER` or `sandbox/logs` sets it, and otherwise it
  * depends on the image tag.
  */
-export const podLog = (pod: KubeObject, query: URLSearchParams): string => {
+export const readSandboxPodLog = (pod: KubeObject, query: URLSearchParams): string => {
   const { containers } = viewSpec<PodTemplate['spec']>(pod);
   const requestedContainer = query.get('container');
   const names = containers.map(({ name }) => name);
   const { name } = pod.metadata;
   if (requestedContainer === null && containers.length > 1)
-    throw badRequest(`a container name must be specified for pod ${name}, choose one of: [${names.join(' ')}]`);
+    throw buildBadRequestError(
+      `a container name must be specified for pod ${name}, choose one of: [${names.join(' ')}]`,
+    );
   const container = containers.find((entry) => entry.name === (requestedContainer ?? names[0]));
-  if (container === undefined) throw badRequest(`container ${requestedContainer} is not valid for pod ${name}`);
+  if (container === undefined)
+    throw buildBadRequestError(`container ${requestedContainer} is not valid for pod ${name}`);
   if (/:[^:/]*missing/.test(container.image))
-    throw badRequest(
+    throw buildBadRequestError(
       `container "${container.name}" in pod "${name}" is waiting to start: trying and failing to pull image`,
     );
   const lines = buildContainerLog(pod, container.name, container.image, query.get('previous') === 'true').split('\n');

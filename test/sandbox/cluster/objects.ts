@@ -105,12 +105,12 @@ export const viewStatus = <Status>(object: KubeObject): Partial<Status> =>
 export const asJson = (value: object): Json => JSON.parse(JSON.stringify(value)) as Json;
 
 /** Deep-copies a JSON value. `structuredClone` takes ten times as long, and each write makes several copies. */
-export const clone = <Value>(value: Value): Value => {
+export const cloneJson = <Value>(value: Value): Value => {
   if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(clone) as Value;
+  if (Array.isArray(value)) return value.map(cloneJson) as Value;
   const copy = { ...value } as Record<string, unknown>;
   for (const name of Object.keys(copy)) {
-    if (typeof copy[name] === 'object') copy[name] = clone(copy[name]);
+    if (typeof copy[name] === 'object') copy[name] = cloneJson(copy[name]);
   }
   return copy as Value;
 };
@@ -119,13 +119,13 @@ export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Compares two values as JSON, ignoring the order of keys. A missing key equals `undefined`. */
-export const sameJson = (left: unknown, right: unknown): boolean => {
+export const isEqualAsJson = (left: unknown, right: unknown): boolean => {
   if (left === right) return true;
   if (Array.isArray(left) && Array.isArray(right))
-    return left.length === right.length && left.every((item, index) => sameJson(item, right[index]));
+    return left.length === right.length && left.every((item, index) => isEqualAsJson(item, right[index]));
   if (!isObject(left) || !isObject(right)) return false;
   return (
-    Object.keys(left).every((key) => sameJson(left[key], right[key])) &&
+    Object.keys(left).every((key) => isEqualAsJson(left[key], right[key])) &&
     Object.keys(right).every((key) => right[key] === undefined || left[key] !== undefined)
   );
 };

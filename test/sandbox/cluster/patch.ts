@@ -1,6 +1,6 @@
 import type { Json, JsonObject } from './objects.ts';
-import { clone, isObject, sameJson } from './objects.ts';
-import { badRequest, patchRejected } from './status.ts';
+import { cloneJson, isEqualAsJson, isObject } from './objects.ts';
+import { buildBadRequestError, buildPatchRejectedError } from './status.ts';
 
 interface PatchOperation {
   readonly op: string;
@@ -11,7 +11,7 @@ interface PatchOperation {
 
 const parseJsonPointer = (path: string): string[] => {
   if (path === '') return [];
-  if (!path.startsWith('/')) throw patchRejected();
+  if (!path.startsWith('/')) throw buildPatchRejectedError();
   return path
     .slice(1)
     .split('/')
@@ -19,7 +19,7 @@ const parseJsonPointer = (path: string): string[] => {
 };
 
 const parseArrayIndex = (key: string, limit: number): number => {
-  if (!/^(0|[1-9]\d*)$/.test(key) || Number(key) > limit) throw patchRejected();
+  if (!/^(0|[1-9]\d*)$/.test(key) || Number(key) > limit) throw buildPatchRejectedError();
   return Number(key);
 };
 
@@ -34,7 +34,7 @@ const getChildNode = (node: Json, key: string): Json | undefined => {
 const getParentNode = (root: Json, parts: readonly string[]): Json => {
   let node: Json | undefined = root;
   for (const part of parts.slice(0, -1)) node = node === undefined ? undefined : getChildNode(node, part);
-  if (node === undefined || node === null || typeof node !== 'object') throw patchRejected();
+  if (node === undefined || node === null || typeof node !== 'object') throw buildPatchRejectedError();
   return node;
 };
 
@@ -57,10 +57,10 @@ const setAtPointer = (root: Json, path: string, value: Json, mode: 'add' | 'repl
 const removeAtPointer = (root: Json, path: string): Json => {
   const parts = parseJsonPointer(path);
   const key = parts.at(-1);
-  if (key === undefined) throw patchRejected();
+  if (key === undefined) throw buildPatchRejectedError();
   const parent = getParentNode(root, parts);
   const value = getChildNode(parent, key);
-  if (value === undefined) throw patchRejected();
+  if (value === undefined) throw buildPatchRejectedError();
   if (Array.isArray(parent)) parent.splice(Number(key), 1);
   else if (isObject(parent)) delete parent[key];
   return value;
@@ -74,11 +74,11 @@ const readAtPointer = (root: Json, path: string): Json | undefined => {
 
 const applyPatchOperation = (root: Json, operation: PatchOperation): Json => {
   const { op, path, from, value } = operation;
-  if (typeof path !== 'string') throw patchRejected();
+  if (typeof path !== 'string') throw buildPatchRejectedError();
   switch (op) {
     case 'add':
     case 'replace':
-      return setAtPointer(root, path, clone(value ?? null), op);
+      return setAtPointer(root, path, cloneJson(value ?? null), op);
     case 'remove':
       removeAtPointer(root, path);
       return root;
@@ -86,36 +86,36 @@ const applyPatchOperation = (root: Json, operation: PatchOperation): Json => {
       return setAtPointer(root, path, removeAtPointer(root, from ?? ''), 'add');
     case 'copy': {
       const copied = readAtPointer(root, from ?? '');
-      if (copied === undefined) throw patchRejected();
-      return setAtPointer(root, path, clone(copied), 'add');
+      if (copied === undefined) throw buildPatchRejectedError();
+      return setAtPointer(root, path, cloneJson(copied), 'add');
     }
     case 'test':
       // A missing member equals null, but a missing parent fails the test.
-      if (!sameJson(readAtPointer(root, path) ?? null, value ?? null)) throw patchRejected();
+      if (!isEqualAsJson(readAtPointer(root, path) ?? null, value ?? null)) throw buildPatchRejectedError();
       return root;
     default:
-      throw patchRejected();
+      throw buildPatchRejectedError();
   }
 };
 
 /**
  * Applies a JSON Patch (RFC 6902). Any operation that cannot be applied, including a failed `test`, gives the same 422.
  */
-export const jsonPatch = (document: Json, operations: Json): Json => {
+export const applySandboxJsonPatch = (document: Json, operations: Json): Json => {
   if (!Array.isArray(operations))
-    throw badRequest(
+    throw buildBadRequestError(
       'error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp',
     );
-  return (operations as unknown as PatchOperation[]).reduce(applyPatchOperation, clone(document));
+  return (operations as unknown as PatchOperation[]).reduce(applyPatchOperation, cloneJson(document));
 };
 
 /** Applies a JSON Merge Patch (RFC 7386). */
-export const mergePatch = (document: Json, patch: Json): Json => {
+export const applySandboxMergePatch = (document: Json, patch: Json): Json => {
   if (!isObject(patch)) return patch;
   const merged: JsonObject = isObject(document) ? { ...document } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete merged[key];
-    else merged[key] = mergePatch(merged[key] ?? null, value);
+    else merged[key] = applySandboxMergePatch(merged[key] ?? null, value);
   }
   return merged;
 };

@@ -1,11 +1,11 @@
-import type { Context } from './context.ts';
-import { soon } from './context.ts';
-import type { Backend, DataPlane, Rule } from './gateway.ts';
-import { routeKey } from './gateway.ts';
+import type { ClusterContext } from './context.ts';
+import { scheduleOnce } from './context.ts';
+import type { DataPlane, DataPlaneBackend, DataPlaneRule } from './gateway.ts';
+import { buildDataPlaneRouteKey } from './gateway.ts';
 import type { KubeObject } from './objects.ts';
 import { viewSpec } from './objects.ts';
-import { resourceOf } from './resources.ts';
-import { list } from './store.ts';
+import { findResourceByPlural } from './resources.ts';
+import { listStoredObjects } from './store.ts';
 
 interface IngressPath {
   readonly path?: string;
@@ -49,14 +49,14 @@ const buildIngressRules = (
   plane: DataPlane,
   ingresses: readonly KubeObject[],
   ingress: KubeObject,
-): readonly Rule[] => {
+): readonly DataPlaneRule[] => {
   const { namespace = '', name } = ingress.metadata;
   const canaryIngresses = ingresses.filter(
     (candidate) => isCanaryIngress(candidate) && candidate.metadata.namespace === namespace,
   );
   const hasEndpoints = (service: string): boolean => (plane.endpoints.get(service) ?? []).length > 0;
   return listIngressPaths(ingress).map(({ host, path, backend }, index) => {
-    const stable: Backend = { service: `${namespace}/${backend.service.name}`, weight: 1 };
+    const stable: DataPlaneBackend = { service: `${namespace}/${backend.service.name}`, weight: 1 };
     const canary = canaryIngresses.flatMap((canaryIngress) =>
       listIngressPaths(canaryIngress)
         .filter((canaryPath) => canaryPath.host === host && canaryPath.path === path)
@@ -74,7 +74,7 @@ const buildIngressRules = (
           { service: canary.service, weight },
         ]
       : [stable];
-    return { route: routeKey('Ingress', namespace, name), index, backends };
+    return { route: buildDataPlaneRouteKey('Ingress', namespace, name), index, backends };
   });
 };
 
@@ -97,14 +97,14 @@ const findSubsetLabels = (
 };
 
 /** Converts a VirtualService to data plane rules. A single destination without a weight gets all traffic. */
-const buildVirtualServiceRules = (route: KubeObject, rules: readonly KubeObject[]): readonly Rule[] => {
+const buildVirtualServiceRules = (route: KubeObject, rules: readonly KubeObject[]): readonly DataPlaneRule[] => {
   const { namespace = '', name } = route.metadata;
   // Skips `directResponse` rules. Their requests reach no pod, but must not count as lost.
   const forwardingRules = (viewSpec<VirtualServiceSpec>(route).http ?? []).filter(
     (rule) => rule.directResponse === undefined,
   );
   return forwardingRules.map(({ route: entries = [] }, index) => ({
-    route: routeKey(route.kind, namespace, name),
+    route: buildDataPlaneRouteKey(route.kind, namespace, name),
     index,
     backends: entries.map(({ destination, weight = entries.length === 1 ? 1 : 0 }) => {
       const { host, subset } = destination;
@@ -115,7 +115,7 @@ const buildVirtualServiceRules = (route: KubeObject, rules: readonly KubeObject[
 };
 
 const requireResource = (group: string, plural: string) => {
-  const resource = resourceOf(group, plural);
+  const resource = findResourceByPlural(group, plural);
   if (resource === undefined) throw new Error(`${plural} is not served`);
   return resource;
 };
@@ -124,26 +124,26 @@ const VIRTUAL_SERVICES = requireResource('networking.istio.io', 'virtualservices
 const DESTINATION_RULES = requireResource('networking.istio.io', 'destinationrules');
 
 /** Simulates the weighted routing of ingress-nginx and Istio, in the same data plane as the gateway. */
-export const startProxies = (context: Context, plane: DataPlane): void => {
+export const startNginxAndIstioProxies = (context: ClusterContext, plane: DataPlane): void => {
   const refreshRules = (): void => {
-    const ingresses = list(context.store, INGRESSES, '');
+    const ingresses = listStoredObjects(context.store, INGRESSES, '');
     for (const ingress of ingresses.filter((candidate) => !isCanaryIngress(candidate))) {
       const { namespace = '', name } = ingress.metadata;
-      plane.rules.set(routeKey('Ingress', namespace, name), buildIngressRules(plane, ingresses, ingress));
+      plane.rules.set(buildDataPlaneRouteKey('Ingress', namespace, name), buildIngressRules(plane, ingresses, ingress));
     }
-    for (const route of list(context.store, VIRTUAL_SERVICES, '')) {
+    for (const route of listStoredObjects(context.store, VIRTUAL_SERVICES, '')) {
       const { namespace = '', name } = route.metadata;
       plane.rules.set(
-        routeKey(route.kind, namespace, name),
-        buildVirtualServiceRules(route, list(context.store, DESTINATION_RULES, '')),
+        buildDataPlaneRouteKey(route.kind, namespace, name),
+        buildVirtualServiceRules(route, listStoredObjects(context.store, DESTINATION_RULES, '')),
       );
     }
   };
   context.store.listeners.add(({ resource }) => {
     if ([INGRESSES, VIRTUAL_SERVICES, DESTINATION_RULES].includes(resource))
-      soon(context, 'proxies', context.pace.routeApplyDelayMs, refreshRules);
+      scheduleOnce(context, 'proxies', context.pace.routeApplyDelayMs, refreshRules);
     // Waits twice as long, because these proxies use the endpoints that the gateway refreshes first.
-    if (resource.kind === 'Pod' && list(context.store, INGRESSES, '').length > 0)
-      soon(context, 'proxies of pods', 2 * context.pace.routeApplyDelayMs, refreshRules);
+    if (resource.kind === 'Pod' && listStoredObjects(context.store, INGRESSES, '').length > 0)
+      scheduleOnce(context, 'proxies of pods', 2 * context.pace.routeApplyDelayMs, refreshRules);
   });
 };

@@ -1,16 +1,16 @@
 import type { IncomingMessage } from 'node:http';
 import type { Identity } from './access.ts';
-import { isAllowed } from './access.ts';
+import { isAllowedByRbac } from './access.ts';
 import type { Json } from './objects.ts';
-import type { Resource } from './resources.ts';
-import { groupVersions, resourceOf } from './resources.ts';
-import { ApiError, badRequest, forbidden, noSuchResource } from './status.ts';
+import type { ApiResource } from './resources.ts';
+import { findResourceByPlural, listGroupVersions } from './resources.ts';
+import { ApiError, buildBadRequestError, buildForbiddenError, buildUnknownResourceError } from './status.ts';
 
 /**
  * An entry of the audit log. `resource` is `deployments`, `deployments/status`, `services/proxy` and so on, or empty
  * for other paths.
  */
-export interface Call {
+export interface AuditEntry {
   readonly at: number;
   readonly verb: string;
   readonly method: string;
@@ -28,7 +28,7 @@ export interface Call {
 }
 
 /** A parsed request for an object or a collection. */
-export interface Target {
+export interface RequestTarget {
   readonly verb: string;
   readonly apiVersion: string;
   readonly group: string;
@@ -55,7 +55,7 @@ const getRequestVerb = (method: string, name: string, query: URLSearchParams): s
 };
 
 /** Returns null if the path does not address a resource. */
-export const targetOf = (method: string, url: URL): Target | null => {
+export const parseRequestTarget = (method: string, url: URL): RequestTarget | null => {
   const segments = url.pathname
     .split('/')
     .filter((part) => part !== '')
@@ -85,7 +85,7 @@ export const targetOf = (method: string, url: URL): Target | null => {
  * A list or a watch of one name counts as a request for that name:
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources
  */
-const getRbacResourceName = ({ verb, name, query }: Target): string => {
+const getRbacResourceName = ({ verb, name, query }: RequestTarget): string => {
   if (verb === 'create') return '';
   if (verb !== 'list' && verb !== 'watch') return name;
   return /(?:^|,)metadata\.name==?([^,]+)/.exec(query.get('fieldSelector') ?? '')?.[1] ?? '';
@@ -95,12 +95,12 @@ const getRbacResourceName = ({ verb, name, query }: Target): string => {
  * Throws a 403 unless RBAC allows the request. The error names the object, except for a create request, which has no
  * name yet.
  */
-export const authorize = (identity: Identity, target: Target): void => {
+export const authorizeRequest = (identity: Identity, target: RequestTarget): void => {
   const { verb, group, plural, subresource, namespace } = target;
   const name = getRbacResourceName(target);
   const resource = subresource === '' ? plural : `${plural}/${subresource}`;
-  if (!isAllowed(identity, { verb, group, resource, name, namespace }))
-    throw forbidden(identity.user, verb, { group, plural, subresource }, name, namespace);
+  if (!isAllowedByRbac(identity, { verb, group, resource, name, namespace }))
+    throw buildForbiddenError(identity.user, verb, { group, plural, subresource }, name, namespace);
 };
 
 /**
@@ -120,24 +120,24 @@ const BUILT_IN_GROUPS = new Set([
 ]);
 
 /** Returns the requested resource, or throws a 404. `unserved` lists the kinds that this cluster does not have. */
-export const servedResource = (target: Target, unserved: ReadonlySet<string>): Resource => {
-  const resource = resourceOf(target.group, target.plural);
-  if (resource !== undefined && groupVersions(resource).includes(target.apiVersion) && !unserved.has(resource.kind))
+export const resolveServedResource = (target: RequestTarget, unserved: ReadonlySet<string>): ApiResource => {
+  const resource = findResourceByPlural(target.group, target.plural);
+  if (resource !== undefined && listGroupVersions(resource).includes(target.apiVersion) && !unserved.has(resource.kind))
     return resource;
-  if (BUILT_IN_GROUPS.has(target.group)) throw noSuchResource();
+  if (BUILT_IN_GROUPS.has(target.group)) throw buildUnknownResourceError();
   throw new ApiError({ code: 404, reason: 'PageNotFound', message: '404 page not found' });
 };
 
-export const readBody = async (request: IncomingMessage): Promise<string> => {
+export const readRequestBody = async (request: IncomingMessage): Promise<string> => {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks).toString('utf8');
 };
 
-export const parseJson = (text: string, errorPrefix: string): Json => {
+export const parseJsonBody = (text: string, errorPrefix: string): Json => {
   try {
     return JSON.parse(text) as Json;
   } catch (error) {
-    throw badRequest(`${errorPrefix}: ${error instanceof Error ? error.message : String(error)}`);
+    throw buildBadRequestError(`${errorPrefix}: ${error instanceof Error ? error.message : String(error)}`);
   }
 };

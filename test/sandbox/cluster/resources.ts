@@ -1,5 +1,5 @@
 /** A resource that the mock API server serves. To add one, add a line to `API_RESOURCES`. */
-export interface Resource {
+export interface ApiResource {
   readonly group: string;
   /** The served versions. The first is the preferred version and the storage version. */
   readonly versions: readonly string[];
@@ -31,8 +31,8 @@ const defineResource = (
   versions: string,
   plural: string,
   kind: string,
-  overrides: Partial<Resource> = {},
-): Resource => ({
+  overrides: Partial<ApiResource> = {},
+): ApiResource => ({
   group,
   versions: versions.split(' '),
   plural,
@@ -55,7 +55,7 @@ const ISTIO_NETWORK = 'networking.istio.io';
 const ISTIO_SECURITY = 'security.istio.io';
 const MONITORING = 'monitoring.coreos.com';
 
-export const RESOURCES: readonly Resource[] = [
+export const API_RESOURCES: readonly ApiResource[] = [
   defineResource('', 'v1', 'namespaces', 'Namespace', { namespaced: false, status: true }),
   defineResource('', 'v1', 'configmaps', 'ConfigMap', {
     topFields: ['apiVersion', 'kind', 'metadata', 'data', 'binaryData', 'immutable'],
@@ -177,21 +177,22 @@ export const RESOURCES: readonly Resource[] = [
 ];
 
 /** A kind that several API groups define, such as AuthorizationPolicy, is rare only if it is rare in all of them. */
-export const RARE_KINDS: readonly string[] = RESOURCES.filter(
-  ({ kind }) => !RESOURCES.some((other) => other.kind === kind && !other.isRare),
+export const RARE_KINDS: readonly string[] = API_RESOURCES.filter(
+  ({ kind }) => !API_RESOURCES.some((other) => other.kind === kind && !other.isRare),
 ).map(({ kind }) => kind);
 
-export const resourceOf = (group: string, plural: string): Resource | undefined =>
-  RESOURCES.find((entry) => entry.group === group && entry.plural === plural);
+export const findResourceByPlural = (group: string, plural: string): ApiResource | undefined =>
+  API_RESOURCES.find((entry) => entry.group === group && entry.plural === plural);
 
-export const resourceOfKind = (apiVersion: string, kind: string): Resource | undefined =>
-  RESOURCES.find((entry) => entry.kind === kind && groupVersions(entry).includes(apiVersion));
+export const findResourceByKind = (apiVersion: string, kind: string): ApiResource | undefined =>
+  API_RESOURCES.find((entry) => entry.kind === kind && listGroupVersions(entry).includes(apiVersion));
 
-export const groupVersions = ({ group, versions }: Resource): readonly string[] =>
+export const listGroupVersions = ({ group, versions }: ApiResource): readonly string[] =>
   versions.map((version) => (group === '' ? version : `${group}/${version}`));
 
 /** Formats a resource as the API server's messages do, such as `deployments.apps` or `configmaps`. */
-export const qualified = ({ group, plural }: Resource): string => (group === '' ? plural : `${plural}.${group}`);
+export const formatQualifiedResource = ({ group, plural }: ApiResource): string =>
+  group === '' ? plural : `${plural}.${group}`;
 
 /** Formats a kind as the API server's messages do, such as `Deployment.apps` or `ConfigMap`. */
-export const qualifiedKind = ({ group, kind }: Resource): string => (group === '' ? kind : `${kind}.${group}`);
+export const formatQualifiedKind = ({ group, kind }: ApiResource): string => (group === '' ? kind : `${kind}.${group}`);

@@ -1,5 +1,5 @@
 import type { LabelSelector } from './objects.ts';
-import { badRequest } from './status.ts';
+import { buildBadRequestError } from './status.ts';
 
 type Labels = Readonly<Record<string, string>>;
 type Requirement = (labels: Labels) => boolean;
@@ -32,7 +32,7 @@ const parseRequirement = (text: string): Requirement => {
   const absent = new RegExp(`^!\\s*(${LABEL_KEY_PATTERN})$`).exec(text);
   if (absent) return buildSetRequirement(absent[1] ?? '', 'doesnotexist', []);
   if (new RegExp(`^${LABEL_KEY_PATTERN}$`).test(text)) return buildSetRequirement(text, 'exists', []);
-  throw badRequest(`unable to parse requirement: ${JSON.stringify(text)}`);
+  throw buildBadRequestError(`unable to parse requirement: ${JSON.stringify(text)}`);
 };
 
 /** Parses a `labelSelector` parameter with equality-based and set-based requirements, such as `a=b,c in (d, e),!f`. */
@@ -66,7 +66,7 @@ export const parseFieldSelector = (text: string, plural: string): ((object: obje
       field !== 'metadata.namespace' &&
       !(plural === 'events' && EVENT_SELECTOR_FIELDS.includes(field))
     )
-      throw badRequest(
+      throw buildBadRequestError(
         `${JSON.stringify(field ?? part)} is not a known field selector: only "metadata.name", "metadata.namespace"`,
       );
     const readField = (object: object): unknown =>

@@ -1,9 +1,9 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
 import type { Identity } from './access.ts';
-import { ANONYMOUS, isAllowed } from './access.ts';
-import { discovery, VERSION } from './discovery.ts';
-import type { Answer, WriteRequest } from './handlers.ts';
+import { ANONYMOUS, isAllowedByRbac } from './access.ts';
+import { API_SERVER_VERSION, buildDiscoveryResponse } from './discovery.ts';
+import type { HandlerResponse, ObjectWriteRequest } from './handlers.ts';
 import {
   handleAccessReview,
   handleCreate,
@@ -13,22 +13,28 @@ import {
   handlePatch,
   handleUpdate,
 } from './handlers.ts';
-import { podLog } from './logs.ts';
+import { readSandboxPodLog } from './logs.ts';
 import type { Json } from './objects.ts';
 import { isObject } from './objects.ts';
-import { type Proxied, proxy } from './proxy.ts';
-import type { Call, Target } from './requests.ts';
-import { authorize, parseJson, readBody, servedResource, targetOf } from './requests.ts';
-import type { Resource } from './resources.ts';
+import { handleProxyRequest, type ProxyState } from './proxy.ts';
+import type { AuditEntry, RequestTarget } from './requests.ts';
+import {
+  authorizeRequest,
+  parseJsonBody,
+  parseRequestTarget,
+  readRequestBody,
+  resolveServedResource,
+} from './requests.ts';
+import type { ApiResource } from './resources.ts';
 import { sendJson, sendText } from './respond.ts';
-import { ApiError, badRequest, forbidden, statusBody, unauthorized } from './status.ts';
-import type { Store } from './store.ts';
-import { get } from './store.ts';
+import { ApiError, buildBadRequestError, buildForbiddenError, buildUnauthorizedError, toStatusBody } from './status.ts';
+import type { ObjectStore } from './store.ts';
+import { getStoredObject } from './store.ts';
 import { serveWatch } from './watch.ts';
 
 /** An injected API server fault. The first fault that matches a request decides its response. */
 export interface ClusterFault {
-  readonly matches: (call: Call) => boolean;
+  readonly matches: (call: AuditEntry) => boolean;
   readonly answer:
     | { readonly kind: 'status'; readonly code: number; readonly reason: string; readonly message: string }
     | { readonly kind: 'reset' }
@@ -39,10 +45,10 @@ export interface ClusterFault {
   times?: number;
 }
 
-export interface ApiServerState extends Proxied {
-  readonly store: Store;
+export interface ApiServerState extends ProxyState {
+  readonly store: ObjectStore;
   readonly tokens: Map<string, Identity>;
-  readonly calls: Call[];
+  readonly calls: AuditEntry[];
   readonly faults: ClusterFault[];
   readonly watches: Set<ServerResponse>;
   /** Kinds that the API server treats as not installed. */
@@ -53,7 +59,7 @@ const authenticateRequest = (state: ApiServerState, request: IncomingMessage): I
   const { authorization } = request.headers;
   if (authorization === undefined) return ANONYMOUS;
   const identity = state.tokens.get(authorization.replace(/^Bearer /i, ''));
-  if (identity === undefined) throw unauthorized();
+  if (identity === undefined) throw buildUnauthorizedError();
   const user = request.headers['impersonate-user'];
   return typeof user === 'string' ? impersonateUser(state, identity, user) : identity;
 };
@@ -65,8 +71,8 @@ const authenticateRequest = (state: ApiServerState, request: IncomingMessage): I
 const impersonateUser = ({ tokens }: ApiServerState, caller: Identity, user: string): Identity => {
   const [, namespace = '', account] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
   const [plural, name] = account === undefined ? ['users', user] : ['serviceaccounts', account];
-  if (!isAllowed(caller, { verb: 'impersonate', group: '', resource: plural, name, namespace }))
-    throw forbidden(caller.user, 'impersonate', { group: '', plural, subresource: '' }, name, namespace);
+  if (!isAllowedByRbac(caller, { verb: 'impersonate', group: '', resource: plural, name, namespace }))
+    throw buildForbiddenError(caller.user, 'impersonate', { group: '', plural, subresource: '' }, name, namespace);
   return [...tokens.values()].findLast((identity) => identity.user === user) ?? { user, rules: [] };
 };
 
@@ -84,10 +90,10 @@ const isDryRun = (url: URL, method: string, body: Json): boolean =>
 const buildAuditEntry = (
   request: IncomingMessage,
   url: URL,
-  target: Target | null,
+  target: RequestTarget | null,
   user: string,
   text: string,
-): Call => {
+): AuditEntry => {
   const { method = 'GET' } = request;
   const resource = target === null ? '' : [target.plural, target.subresource].filter((part) => part !== '').join('/');
   const body = parseBodyForAuditLog(text);
@@ -108,7 +114,7 @@ const buildAuditEntry = (
   };
 };
 
-const handleWriteRequest = (verb: string, request: WriteRequest): Answer => {
+const handleWriteRequest = (verb: string, request: ObjectWriteRequest): HandlerResponse => {
   switch (verb) {
     case 'create':
       return handleCreate(request);
@@ -120,23 +126,27 @@ const handleWriteRequest = (verb: string, request: WriteRequest): Answer => {
       if (request.target.name !== '') return handleDelete(request);
       throw new ApiError({ code: 405, reason: 'MethodNotAllowed', message: 'collections are not deleted here' });
     default:
-      throw badRequest(`verb ${verb} is not served`);
+      throw buildBadRequestError(`verb ${verb} is not served`);
   }
 };
 
 const serveResource = (
   state: ApiServerState,
-  resource: Resource,
-  target: Target,
-  call: Call,
+  resource: ApiResource,
+  target: RequestTarget,
+  call: AuditEntry,
   text: string,
   response: ServerResponse,
 ): ServerResponse => {
   const { store } = state;
-  const sendResponse = ({ code, body }: Answer): ServerResponse => sendJson(response, code, body);
-  if (target.subresource === 'proxy') return proxy(state, resource, target, text, response);
+  const sendResponse = ({ code, body }: HandlerResponse): ServerResponse => sendJson(response, code, body);
+  if (target.subresource === 'proxy') return handleProxyRequest(state, resource, target, text, response);
   if (target.subresource === 'log')
-    return sendText(response, 200, podLog(get(store, resource, target.namespace, target.name), target.query));
+    return sendText(
+      response,
+      200,
+      readSandboxPodLog(getStoredObject(store, resource, target.namespace, target.name), target.query),
+    );
   if (target.verb === 'watch') return serveWatch(store, resource, target, response, state.watches);
   if (target.verb === 'list') return sendResponse(handleList(store, resource, target));
   if (target.verb === 'get') return sendResponse(handleGet(store, resource, target));
@@ -151,18 +161,18 @@ const serveNonResourcePath = (
   response: ServerResponse,
 ): ServerResponse => {
   const { pathname } = url;
-  if (pathname === '/version') return sendJson(response, 200, VERSION);
+  if (pathname === '/version') return sendJson(response, 200, API_SERVER_VERSION);
   if (['/readyz', '/healthz', '/livez'].includes(pathname)) return sendText(response, 200, 'ok');
   if (identity === ANONYMOUS) {
     const message = `forbidden: User "${ANONYMOUS.user}" cannot get path "${pathname}"`;
     throw new ApiError({ code: 403, reason: 'Forbidden', message, details: {} });
   }
   const segments = pathname.split('/').filter((part) => part !== '');
-  const body = /^\/apis?(\/|$)/.test(pathname) ? discovery(segments, unserved) : null;
+  const body = /^\/apis?(\/|$)/.test(pathname) ? buildDiscoveryResponse(segments, unserved) : null;
   return body === null ? sendText(response, 404, '404 page not found\n') : sendJson(response, 200, body);
 };
 
-const takeMatchingFault = (state: ApiServerState, call: Call): ClusterFault['answer'] | null => {
+const takeMatchingFault = (state: ApiServerState, call: AuditEntry): ClusterFault['answer'] | null => {
   const fault = state.faults.find(({ matches, times }) => times !== 0 && matches(call));
   if (fault === undefined) return null;
   if (fault.times !== undefined) fault.times -= 1;
@@ -173,7 +183,7 @@ const takeMatchingFault = (state: ApiServerState, call: Call): ClusterFault['ans
 const injectClusterFault = (fault: ClusterFault['answer'] | null, response: ServerResponse): boolean => {
   if (fault?.kind === 'status') {
     const headers = fault.code === 429 ? { 'retry-after': '1' } : {};
-    sendJson(response, fault.code, statusBody(fault), headers);
+    sendJson(response, fault.code, toStatusBody(fault), headers);
   } else if (fault?.kind === 'reset') response.destroy();
   return fault !== null && fault.kind !== 'lost-answer';
 };
@@ -184,8 +194,8 @@ const serveApiRequest = async (
   response: ServerResponse,
 ): Promise<ServerResponse> => {
   const url = new URL(request.url ?? '/', 'http://cluster');
-  const target = targetOf(request.method ?? 'GET', url);
-  const text = await readBody(request);
+  const target = parseRequestTarget(request.method ?? 'GET', url);
+  const text = await readRequestBody(request);
   const call = buildAuditEntry(request, url, target, '', text);
   response.on('close', () => {
     call.code = response.headersSent ? response.statusCode : 0;
@@ -198,9 +208,9 @@ const serveApiRequest = async (
   if (fault?.kind === 'lost-answer') response.end = () => response.destroy();
   if (target === null) return serveNonResourcePath(url, identity, state.unserved, response);
   if (target.plural === 'selfsubjectaccessreviews')
-    return sendJson(response, 201, handleAccessReview(identity, parseJson(text, 'error decoding body')).body);
-  authorize(identity, target);
-  return serveResource(state, servedResource(target, state.unserved), target, call, text, response);
+    return sendJson(response, 201, handleAccessReview(identity, parseJsonBody(text, 'error decoding body')).body);
+  authorizeRequest(identity, target);
+  return serveResource(state, resolveServedResource(target, state.unserved), target, call, text, response);
 };
 
 const sendErrorResponse = (response: ServerResponse, error: unknown): ServerResponse => {
@@ -210,7 +220,7 @@ const sendErrorResponse = (response: ServerResponse, error: unknown): ServerResp
     error instanceof ApiError
       ? error.failure
       : { code: 500, reason: 'InternalError', message: error instanceof Error ? `${error.stack}` : String(error) };
-  return sendJson(response, failure.code, statusBody(failure));
+  return sendJson(response, failure.code, toStatusBody(failure));
 };
 
 export const createApiServer = (state: ApiServerState): Server =>

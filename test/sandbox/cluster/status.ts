@@ -1,15 +1,15 @@
 import type { JsonObject } from './objects.ts';
-import type { Resource } from './resources.ts';
-import { qualified, qualifiedKind } from './resources.ts';
+import type { ApiResource } from './resources.ts';
+import { formatQualifiedKind, formatQualifiedResource } from './resources.ts';
 
-export interface Cause {
+export interface StatusCause {
   readonly reason: string;
   readonly message: string;
   readonly field: string;
 }
 
 /** An error Status, worded as the real API server words it. `test/conformance/api-server.ts` compares the two. */
-export interface Failure {
+export interface FailureStatus {
   readonly code: number;
   readonly reason: string;
   readonly message: string;
@@ -17,40 +17,40 @@ export interface Failure {
 }
 
 export class ApiError extends Error {
-  readonly failure: Failure;
-  constructor(failure: Failure) {
+  readonly failure: FailureStatus;
+  constructor(failure: FailureStatus) {
     super(failure.message);
     this.failure = failure;
   }
 }
 
-const buildStatusDetails = ({ group, plural }: Resource, name: string): JsonObject => ({
+const buildStatusDetails = ({ group, plural }: ApiResource, name: string): JsonObject => ({
   ...(name !== '' && { name }),
   ...(group !== '' && { group }),
   kind: plural,
 });
 
-export const notFound = (resource: Resource, name: string): ApiError =>
+export const buildNotFoundError = (resource: ApiResource, name: string): ApiError =>
   new ApiError({
     code: 404,
     reason: 'NotFound',
-    message: `${qualified(resource)} "${name}" not found`,
+    message: `${formatQualifiedResource(resource)} "${name}" not found`,
     details: buildStatusDetails(resource, name),
   });
 
-export const alreadyExists = (resource: Resource, name: string): ApiError =>
+export const buildAlreadyExistsError = (resource: ApiResource, name: string): ApiError =>
   new ApiError({
     code: 409,
     reason: 'AlreadyExists',
-    message: `${qualified(resource)} "${name}" already exists`,
+    message: `${formatQualifiedResource(resource)} "${name}" already exists`,
     details: buildStatusDetails(resource, name),
   });
 
-export const modified = (resource: Resource, name: string): ApiError =>
+export const buildConflictError = (resource: ApiResource, name: string): ApiError =>
   new ApiError({
     code: 409,
     reason: 'Conflict',
-    message: `Operation cannot be fulfilled on ${qualified(resource)} "${name}": the object has been modified; please apply your changes to the latest version and try again`,
+    message: `Operation cannot be fulfilled on ${formatQualifiedResource(resource)} "${name}": the object has been modified; please apply your changes to the latest version and try again`,
     details: buildStatusDetails(resource, name),
   });
 
@@ -58,20 +58,20 @@ export const modified = (resource: Resource, name: string): ApiError =>
  * Builds the 409 for a delete whose precondition fails. Its message names the kind, while other conflicts name the
  * resource.
  */
-export const preconditionFailed = (resource: Resource, name: string, mismatch: string, hint: string): ApiError =>
+export const buildPreconditionError = (resource: ApiResource, name: string, mismatch: string, hint: string): ApiError =>
   new ApiError({
     code: 409,
     reason: 'Conflict',
-    message: `Operation cannot be fulfilled on ${qualifiedKind(resource)} "${name}": ${mismatch}. ${hint}`,
+    message: `Operation cannot be fulfilled on ${formatQualifiedKind(resource)} "${name}": ${mismatch}. ${hint}`,
     details: { name, ...(resource.group !== '' && { group: resource.group }), kind: resource.kind },
   });
 
-export const invalid = (resource: Resource, name: string, causes: readonly Cause[]): ApiError => {
+export const buildInvalidError = (resource: ApiResource, name: string, causes: readonly StatusCause[]): ApiError => {
   const texts = causes.map(({ field, message }) => `${field}: ${message}`);
   return new ApiError({
     code: 422,
     reason: 'Invalid',
-    message: `${qualifiedKind(resource)} "${name}" is invalid: ${texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`}`,
+    message: `${formatQualifiedKind(resource)} "${name}" is invalid: ${texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`}`,
     details: {
       ...(name !== '' && { name }),
       ...(resource.group !== '' && { group: resource.group }),
@@ -82,7 +82,7 @@ export const invalid = (resource: Resource, name: string, causes: readonly Cause
 };
 
 /** Builds the 422 for a JSON Patch that cannot be applied, including one with a failed `test`. */
-export const patchRejected = (): ApiError =>
+export const buildPatchRejectedError = (): ApiError =>
   new ApiError({
     code: 422,
     reason: 'Invalid',
@@ -90,12 +90,13 @@ export const patchRejected = (): ApiError =>
     details: {},
   });
 
-export const badRequest = (message: string): ApiError => new ApiError({ code: 400, reason: 'BadRequest', message });
+export const buildBadRequestError = (message: string): ApiError =>
+  new ApiError({ code: 400, reason: 'BadRequest', message });
 
-export const unauthorized = (): ApiError =>
+export const buildUnauthorizedError = (): ApiError =>
   new ApiError({ code: 401, reason: 'Unauthorized', message: 'Unauthorized' });
 
-export const noSuchResource = (): ApiError =>
+export const buildUnknownResourceError = (): ApiError =>
   new ApiError({
     code: 404,
     reason: 'NotFound',
@@ -103,13 +104,13 @@ export const noSuchResource = (): ApiError =>
     details: {},
   });
 
-export const expired = (from: string, oldest: number): Failure => ({
+export const buildExpiredStatus = (from: string, oldest: number): FailureStatus => ({
   code: 410,
   reason: 'Expired',
   message: `too old resource version: ${from} (${oldest})`,
 });
 
-export const forbidden = (
+export const buildForbiddenError = (
   user: string,
   verb: string,
   resource: { readonly group: string; readonly plural: string; readonly subresource: string },
@@ -128,7 +129,7 @@ export const forbidden = (
   });
 };
 
-export const statusBody = ({ code, reason, message, details }: Failure): JsonObject => ({
+export const toStatusBody = ({ code, reason, message, details }: FailureStatus): JsonObject => ({
   kind: 'Status',
   apiVersion: 'v1',
   metadata: {},

@@ -1,20 +1,20 @@
 import { randomUUID } from 'node:crypto';
 import type { Json, JsonObject, KubeObject, Metadata } from './objects.ts';
-import { clone, isObject, sameJson } from './objects.ts';
-import type { Resource } from './resources.ts';
-import { groupVersions, qualified } from './resources.ts';
-import { alreadyExists, modified, notFound, preconditionFailed } from './status.ts';
+import { cloneJson, isEqualAsJson, isObject } from './objects.ts';
+import type { ApiResource } from './resources.ts';
+import { formatQualifiedResource, listGroupVersions } from './resources.ts';
+import { buildAlreadyExistsError, buildConflictError, buildNotFoundError, buildPreconditionError } from './status.ts';
 
 export interface StoreEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
-  readonly resource: Resource;
+  readonly resource: ApiResource;
   readonly object: KubeObject;
   readonly before: KubeObject | null;
   readonly revision: number;
 }
 
 /** Holds all objects of the cluster. Every change goes through this module's functions, so that watchers miss none. */
-export interface Store {
+export interface ObjectStore {
   readonly objects: Map<string, KubeObject>;
   readonly history: StoreEvent[];
   readonly listeners: Set<(event: StoreEvent) => void>;
@@ -33,7 +33,7 @@ export interface WriteOptions {
   readonly statusOnly?: boolean;
 }
 
-export interface DeleteOptions {
+export interface StoreDeleteOptions {
   readonly dryRun?: boolean;
   readonly uid?: string;
   readonly resourceVersion?: string;
@@ -44,7 +44,7 @@ export interface DeleteOptions {
 const MAX_HISTORY_EVENTS = 5000;
 const FOREGROUND_FINALIZER = 'foregroundDeletion';
 
-export const createStore = (): Store => ({
+export const createObjectStore = (): ObjectStore => ({
   objects: new Map(),
   history: [],
   listeners: new Set(),
@@ -52,22 +52,35 @@ export const createStore = (): Store => ({
   listed: new Map(),
 });
 
-const buildStoreKey = (resource: Resource, namespace: string, name: string): string =>
-  `${qualified(resource)}|${namespace}|${name}`;
+const buildStoreKey = (resource: ApiResource, namespace: string, name: string): string =>
+  `${formatQualifiedResource(resource)}|${namespace}|${name}`;
 const formatCurrentTimestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
 
-export const find = (store: Store, resource: Resource, namespace: string, name: string): KubeObject | undefined =>
-  store.objects.get(buildStoreKey(resource, namespace, name));
+export const findStoredObject = (
+  store: ObjectStore,
+  resource: ApiResource,
+  namespace: string,
+  name: string,
+): KubeObject | undefined => store.objects.get(buildStoreKey(resource, namespace, name));
 
-export const get = (store: Store, resource: Resource, namespace: string, name: string): KubeObject => {
-  const object = find(store, resource, namespace, name);
-  if (object === undefined) throw notFound(resource, name);
+export const getStoredObject = (
+  store: ObjectStore,
+  resource: ApiResource,
+  namespace: string,
+  name: string,
+): KubeObject => {
+  const object = findStoredObject(store, resource, namespace, name);
+  if (object === undefined) throw buildNotFoundError(resource, name);
   return object;
 };
 
 /** Lists objects, sorted by name. An empty namespace means all namespaces. */
-export const list = (store: Store, resource: Resource, namespace: string): readonly KubeObject[] => {
-  const prefix = `${qualified(resource)}|${namespace === '' ? '' : `${namespace}|`}`;
+export const listStoredObjects = (
+  store: ObjectStore,
+  resource: ApiResource,
+  namespace: string,
+): readonly KubeObject[] => {
+  const prefix = `${formatQualifiedResource(resource)}|${namespace === '' ? '' : `${namespace}|`}`;
   const cached = store.listed.get(prefix);
   if (cached !== undefined) return cached;
   const keys = [...store.objects.keys()].filter((key) => key.startsWith(prefix));
@@ -77,18 +90,18 @@ export const list = (store: Store, resource: Resource, namespace: string): reado
 };
 
 /** Drops the event history, so that a watch from an older resourceVersion gets 410. */
-export const forgetHistory = (store: Store): void => {
+export const compactWatchHistory = (store: ObjectStore): void => {
   store.counter.forgotten = store.counter.revision;
   store.history.length = 0;
 };
 
-const emitStoreEvent = (store: Store, event: StoreEvent): void => {
+const emitStoreEvent = (store: ObjectStore, event: StoreEvent): void => {
   store.history.push(event);
   if (store.history.length > MAX_HISTORY_EVENTS) store.counter.forgotten = store.history.shift()?.revision ?? 0;
   for (const listener of store.listeners) listener(event);
 };
 
-const advanceRevision = (store: Store): number => {
+const advanceRevision = (store: ObjectStore): number => {
   store.listed.clear();
   store.counter.revision += 1;
   return store.counter.revision;
@@ -98,12 +111,14 @@ const advanceRevision = (store: Store): number => {
 const buildChangedFieldSet = (before: KubeObject | null, after: KubeObject): JsonObject => {
   const fields: JsonObject = {};
   for (const [section, value] of Object.entries(after)) {
-    if (section === 'apiVersion' || section === 'kind' || sameJson(before?.[section], value)) continue;
+    if (section === 'apiVersion' || section === 'kind' || isEqualAsJson(before?.[section], value)) continue;
     const names = section === 'metadata' ? ['labels', 'annotations'] : isObject(value) ? Object.keys(value) : [];
     const old = before?.[section];
     const changed = names.filter(
       (name) =>
-        isObject(value) && value[name] !== undefined && !sameJson(isObject(old) ? old[name] : undefined, value[name]),
+        isObject(value) &&
+        value[name] !== undefined &&
+        !isEqualAsJson(isObject(old) ? old[name] : undefined, value[name]),
     );
     if (changed.length > 0) fields[`f:${section}`] = Object.fromEntries(changed.map((name) => [`f:${name}`, {}]));
   }
@@ -129,18 +144,18 @@ const buildManagedFields = (before: KubeObject | null, after: KubeObject, option
 };
 
 /** Stores a new object, which must already be defaulted and valid. Its server-owned metadata is replaced. */
-export const create = (
-  store: Store,
-  resource: Resource,
+export const createStoredObject = (
+  store: ObjectStore,
+  resource: ApiResource,
   object: KubeObject,
   options: WriteOptions = {},
 ): KubeObject => {
   const { name, namespace = '' } = object.metadata;
   const key = buildStoreKey(resource, namespace, name);
-  if (store.objects.has(key)) throw alreadyExists(resource, name);
-  const created = clone(object);
+  if (store.objects.has(key)) throw buildAlreadyExistsError(resource, name);
+  const created = cloneJson(object);
   const { resourceVersion: _resourceVersion, ...metadata } = created.metadata;
-  created.apiVersion = groupVersions(resource)[0] ?? created.apiVersion;
+  created.apiVersion = listGroupVersions(resource)[0] ?? created.apiVersion;
   created.metadata = {
     ...metadata,
     uid: randomUUID(),
@@ -156,12 +171,12 @@ export const create = (
   return created;
 };
 
-const shouldIncrementGeneration = (resource: Resource, before: KubeObject, after: KubeObject): boolean => {
+const shouldIncrementGeneration = (resource: ApiResource, before: KubeObject, after: KubeObject): boolean => {
   if (resource.generation === 'none') return false;
-  if (!sameJson(before.spec, after.spec)) return true;
+  if (!isEqualAsJson(before.spec, after.spec)) return true;
   return (
     resource.generation === 'spec-and-annotations' &&
-    !sameJson(before.metadata.annotations ?? {}, after.metadata.annotations ?? {})
+    !isEqualAsJson(before.metadata.annotations ?? {}, after.metadata.annotations ?? {})
   );
 };
 
@@ -181,7 +196,12 @@ const pickServerOwnedMetadata = ({ metadata }: KubeObject): Partial<Metadata> =>
   );
 };
 
-const commitObjectChange = (store: Store, resource: Resource, before: KubeObject, after: KubeObject): KubeObject => {
+const commitObjectChange = (
+  store: ObjectStore,
+  resource: ApiResource,
+  before: KubeObject,
+  after: KubeObject,
+): KubeObject => {
   const key = buildStoreKey(resource, after.metadata.namespace ?? '', after.metadata.name);
   const revision = advanceRevision(store);
   after.metadata.resourceVersion = String(revision);
@@ -214,44 +234,44 @@ const withStatus = (before: KubeObject, desired: KubeObject): KubeObject => {
  * Replaces an object with `desired`, which must be complete, defaulted and valid. A write that changes nothing keeps
  * the resourceVersion.
  */
-export const update = (
-  store: Store,
-  resource: Resource,
+export const updateStoredObject = (
+  store: ObjectStore,
+  resource: ApiResource,
   before: KubeObject,
   desired: KubeObject,
   options: WriteOptions = {},
 ): KubeObject => {
   const { name, resourceVersion } = desired.metadata;
   if (resourceVersion !== undefined && resourceVersion !== before.metadata.resourceVersion)
-    throw modified(resource, name);
+    throw buildConflictError(resource, name);
   const source = options.statusOnly ? withStatus(before, desired) : desired;
   const after = {
-    ...clone(source),
-    metadata: { ...clone(source.metadata), ...pickServerOwnedMetadata(before) },
+    ...cloneJson(source),
+    metadata: { ...cloneJson(source.metadata), ...pickServerOwnedMetadata(before) },
   } as KubeObject;
   if (resource.status && !options.statusOnly) {
     if (before.status === undefined) delete after.status;
-    else after.status = clone(before.status);
+    else after.status = cloneJson(before.status);
   }
   after.apiVersion = before.apiVersion;
-  if (sameJson(before, after)) return before;
+  if (isEqualAsJson(before, after)) return before;
   if (!options.statusOnly && shouldIncrementGeneration(resource, before, after))
     after.metadata.generation = (before.metadata.generation ?? 0) + 1;
   after.metadata.managedFields = buildManagedFields(before, after, options);
   return options.dryRun ? after : commitObjectChange(store, resource, before, after);
 };
 
-const checkPreconditions = (resource: Resource, object: KubeObject, options: DeleteOptions): void => {
+const checkPreconditions = (resource: ApiResource, object: KubeObject, options: StoreDeleteOptions): void => {
   const { name, uid, resourceVersion } = object.metadata;
   if (options.uid !== undefined && options.uid !== uid)
-    throw preconditionFailed(
+    throw buildPreconditionError(
       resource,
       name,
       `the UID in the precondition (${options.uid}) does not match the UID in record (${uid})`,
       'The object might have been deleted and then recreated',
     );
   if (options.resourceVersion !== undefined && options.resourceVersion !== resourceVersion)
-    throw preconditionFailed(
+    throw buildPreconditionError(
       resource,
       name,
       `the ResourceVersion in the precondition (${options.resourceVersion}) does not match the ResourceVersion in record (${resourceVersion})`,
@@ -259,8 +279,8 @@ const checkPreconditions = (resource: Resource, object: KubeObject, options: Del
     );
 };
 
-const markForDeletion = (resource: Resource, object: KubeObject, graceSeconds: number): KubeObject => {
-  const after = clone(object);
+const markForDeletion = (resource: ApiResource, object: KubeObject, graceSeconds: number): KubeObject => {
+  const after = cloneJson(object);
   if (after.metadata.deletionTimestamp === undefined && resource.generation !== 'none')
     after.metadata.generation = (after.metadata.generation ?? 0) + 1;
   after.metadata.deletionTimestamp ??= formatCurrentTimestamp();
@@ -280,11 +300,11 @@ const withPropagationFinalizers = (object: KubeObject, policy: string | undefine
  * Deletes an object, or only marks it for deletion if a finalizer or a kubelet holds it. Dependents are left to the
  * garbage collector.
  */
-export const remove = (
-  store: Store,
-  resource: Resource,
+export const deleteStoredObject = (
+  store: ObjectStore,
+  resource: ApiResource,
   object: KubeObject,
-  options: DeleteOptions = {},
+  options: StoreDeleteOptions = {},
 ): { readonly object: KubeObject; readonly gone: boolean } => {
   checkPreconditions(resource, object, options);
   const desired = withPropagationFinalizers(object, options.propagationPolicy);
@@ -299,5 +319,5 @@ export const remove = (
     return { object: deleted, gone };
   }
   const after = markForDeletion(resource, desired, waitsForKubelet ? (options.gracePeriodSeconds ?? 30) : 0);
-  return { object: sameJson(after, object) ? object : commitObjectChange(store, resource, object, after), gone };
+  return { object: isEqualAsJson(after, object) ? object : commitObjectChange(store, resource, object, after), gone };
 };

@@ -1,9 +1,9 @@
 import type { Json, KubeObject, RouteSpec, ServiceSpec, WorkloadSpec } from './objects.ts';
-import { isObject, sameJson, viewSpec } from './objects.ts';
-import type { Resource } from './resources.ts';
+import { isEqualAsJson, isObject, viewSpec } from './objects.ts';
+import type { ApiResource } from './resources.ts';
 import { matchesSelector } from './selectors.ts';
-import type { Cause } from './status.ts';
-import { ApiError, badRequest, invalid } from './status.ts';
+import type { StatusCause } from './status.ts';
+import { ApiError, buildBadRequestError, buildInvalidError } from './status.ts';
 
 const INVALID_SUBDOMAIN_MESSAGE =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
@@ -12,18 +12,18 @@ const INVALID_DNS_LABEL_MESSAGE =
 const INVALID_LABEL_VALUE_MESSAGE =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
-const buildInvalidValueCause = (field: string, value: unknown, message: string): Cause => ({
+const buildInvalidValueCause = (field: string, value: unknown, message: string): StatusCause => ({
   reason: 'FieldValueInvalid',
   message: `Invalid value: ${JSON.stringify(value)}: ${message}`,
   field,
 });
-const buildRequiredValueCause = (field: string, detail = ''): Cause => ({
+const buildRequiredValueCause = (field: string, detail = ''): StatusCause => ({
   reason: 'FieldValueRequired',
   message: `Required value${detail === '' ? '' : `: ${detail}`}`,
   field,
 });
 
-const validateName = (resource: Resource, name: string): Cause[] => {
+const validateName = (resource: ApiResource, name: string): StatusCause[] => {
   if (name === '') return [buildRequiredValueCause('metadata.name', 'name or generateName is required')];
   const needsDnsLabel = resource.kind === 'Service' || resource.kind === 'Namespace';
   const pattern = needsDnsLabel
@@ -43,7 +43,7 @@ const validateName = (resource: Resource, name: string): Cause[] => {
       ];
 };
 
-const validateLabels = (labels: Readonly<Record<string, string>> | undefined, field: string): Cause[] =>
+const validateLabels = (labels: Readonly<Record<string, string>> | undefined, field: string): StatusCause[] =>
   Object.entries(labels ?? {}).flatMap(([key, value]) => {
     const name = key.slice(key.indexOf('/') + 1);
     if (name.length > 63) return [buildInvalidValueCause(field, key, 'name part must be no more than 63 characters')];
@@ -53,7 +53,7 @@ const validateLabels = (labels: Readonly<Record<string, string>> | undefined, fi
       : [buildInvalidValueCause(field, value, INVALID_LABEL_VALUE_MESSAGE)];
   });
 
-const validateDeployment = (object: KubeObject): Cause[] => {
+const validateDeployment = (object: KubeObject): StatusCause[] => {
   const { replicas, selector, template } = viewSpec<Partial<WorkloadSpec>>(object);
   const labels = template?.metadata?.labels;
   const matches = selector !== undefined && matchesSelector(selector, labels);
@@ -76,7 +76,7 @@ const validateDeployment = (object: KubeObject): Cause[] => {
   ];
 };
 
-const validateJob = (object: KubeObject): Cause[] => {
+const validateJob = (object: KubeObject): StatusCause[] => {
   const { template } = viewSpec<Partial<WorkloadSpec>>(object);
   const podSpec: Json | undefined = template?.spec as unknown as Json | undefined;
   const policy = isObject(podSpec) ? podSpec['restartPolicy'] : undefined;
@@ -88,7 +88,7 @@ const validateJob = (object: KubeObject): Cause[] => {
   ];
 };
 
-const validateService = (object: KubeObject): Cause[] => {
+const validateService = (object: KubeObject): StatusCause[] => {
   const ports = viewSpec<ServiceSpec>(object).ports ?? [];
   return ports.length < 2
     ? []
@@ -97,7 +97,7 @@ const validateService = (object: KubeObject): Cause[] => {
       );
 };
 
-const validateRouteWeights = (object: KubeObject): Cause[] =>
+const validateRouteWeights = (object: KubeObject): StatusCause[] =>
   (viewSpec<RouteSpec>(object).rules ?? []).flatMap((rule, ruleIndex) =>
     (rule.backendRefs ?? []).flatMap(({ weight }, index) => {
       const field = `spec.rules[${ruleIndex}].backendRefs[${index}].weight`;
@@ -119,7 +119,7 @@ const validateRouteWeights = (object: KubeObject): Cause[] =>
     }),
   );
 
-const validateLease = (object: KubeObject): Cause[] => {
+const validateLease = (object: KubeObject): StatusCause[] => {
   const { leaseDurationSeconds: seconds } = viewSpec<{ leaseDurationSeconds?: number }>(object);
   return seconds !== undefined && seconds <= 0
     ? [buildInvalidValueCause('spec.leaseDurationSeconds', seconds, 'must be greater than 0')]
@@ -133,7 +133,7 @@ interface KnativeTrafficTarget {
 }
 
 /** Validates `spec.traffic` like pkg/apis/serving/v1/route_validation.go of knative/serving. */
-const validateKnativeTraffic = (object: KubeObject): Cause[] => {
+const validateKnativeTraffic = (object: KubeObject): StatusCause[] => {
   const { traffic = [] } = viewSpec<{ traffic?: readonly KnativeTrafficTarget[] }>(object);
   const sum = traffic.reduce((total, { percent = 0 }) => total + percent, 0);
   return [
@@ -146,7 +146,7 @@ const validateKnativeTraffic = (object: KubeObject): Cause[] => {
   ];
 };
 
-const VALIDATORS_BY_KIND: Readonly<Record<string, (object: KubeObject) => Cause[]>> = {
+const VALIDATORS_BY_KIND: Readonly<Record<string, (object: KubeObject) => StatusCause[]>> = {
   'Service serving.knative.dev': validateKnativeTraffic,
   Deployment: validateDeployment,
   Job: validateJob,
@@ -157,7 +157,7 @@ const VALIDATORS_BY_KIND: Readonly<Record<string, (object: KubeObject) => Cause[
 };
 
 /** Throws a 422 that lists every validation error. `before` is null when the object is created. */
-export const validate = (resource: Resource, object: KubeObject, before: KubeObject | null): void => {
+export const validateObject = (resource: ApiResource, object: KubeObject, before: KubeObject | null): void => {
   const { name, labels, uid } = object.metadata;
   const causes = [...validateName(resource, name ?? ''), ...validateLabels(labels, 'metadata.labels')];
   if (before !== null && uid !== undefined && uid !== before.metadata.uid)
@@ -170,18 +170,18 @@ export const validate = (resource: Resource, object: KubeObject, before: KubeObj
   }
   if (before !== null && resource.kind === 'Deployment') {
     const selector = viewSpec<WorkloadSpec>(object).selector;
-    if (!sameJson(selector, viewSpec<WorkloadSpec>(before).selector))
+    if (!isEqualAsJson(selector, viewSpec<WorkloadSpec>(before).selector))
       causes.push(buildInvalidValueCause('spec.selector', selector, 'field is immutable'));
   }
   if (before !== null && resource.kind === 'Job') {
     const { template } = viewSpec<Partial<WorkloadSpec>>(object);
-    if (!sameJson(template, viewSpec<Partial<WorkloadSpec>>(before).template))
+    if (!isEqualAsJson(template, viewSpec<Partial<WorkloadSpec>>(before).template))
       causes.push(buildInvalidValueCause('spec.template', template, 'field is immutable'));
   }
-  if (causes.length > 0) throw invalid(resource, name ?? '', causes);
+  if (causes.length > 0) throw buildInvalidError(resource, name ?? '', causes);
 };
 
-const listUnknownFields = (resource: Resource, object: KubeObject): string[] => {
+const listUnknownFields = (resource: ApiResource, object: KubeObject): string[] => {
   const top = Object.keys(object).filter((field) => !resource.topFields.includes(field));
   const { spec } = object;
   const specFields = resource.specFields;
@@ -203,13 +203,17 @@ const listUnknownFields = (resource: Resource, object: KubeObject): string[] => 
  * Simulates strict field validation for the fields that a client is likely to get wrong. A patch gets 422, and a create
  * or update gets 400.
  */
-export const validateFields = (resource: Resource, object: KubeObject, verb: 'create' | 'update' | 'patch'): void => {
+export const rejectUnknownFields = (
+  resource: ApiResource,
+  object: KubeObject,
+  verb: 'create' | 'update' | 'patch',
+): void => {
   const unknown = listUnknownFields(resource, object).map((field) => `unknown field ${JSON.stringify(field)}`);
   if (unknown.length === 0) return;
   const message = `strict decoding error: ${unknown.join(', ')}`;
   const { kind } = resource;
   if (verb !== 'patch')
-    throw badRequest(
+    throw buildBadRequestError(
       `${kind} in version "${object.apiVersion.split('/').at(-1)}" cannot be handled as a ${kind}: ${message}`,
     );
   const cause = {
@@ -226,7 +230,7 @@ export const validateFields = (resource: Resource, object: KubeObject, verb: 'cr
 };
 
 /** Returns the object without its unknown fields, which the API server prunes. */
-export const pruned = (resource: Resource, object: KubeObject): KubeObject => {
+export const pruneUnknownFields = (resource: ApiResource, object: KubeObject): KubeObject => {
   const kept = Object.fromEntries(Object.entries(object).filter(([field]) => resource.topFields.includes(field)));
   const { spec } = object;
   const specFields = resource.specFields;

@@ -1,11 +1,11 @@
 import type { ServerResponse } from 'node:http';
-import { present, selectionOf } from './handlers.ts';
+import { buildSelectorFilter, toResponseObject } from './handlers.ts';
 import type { JsonObject, KubeObject } from './objects.ts';
-import type { Target } from './requests.ts';
-import type { Resource } from './resources.ts';
-import { ApiError, expired, statusBody } from './status.ts';
-import type { Store, StoreEvent } from './store.ts';
-import { list } from './store.ts';
+import type { RequestTarget } from './requests.ts';
+import type { ApiResource } from './resources.ts';
+import { ApiError, buildExpiredStatus, toStatusBody } from './status.ts';
+import type { ObjectStore, StoreEvent } from './store.ts';
+import { listStoredObjects } from './store.ts';
 
 type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED';
 
@@ -17,7 +17,7 @@ const getWatchEventType = (event: StoreEvent, selects: (object: KubeObject) => b
   return matchedBefore ? 'DELETED' : null;
 };
 
-const parseStartResourceVersion = (target: Target): number | null => {
+const parseStartResourceVersion = (target: RequestTarget): number | null => {
   const text = target.query.get('resourceVersion') ?? '';
   if (text === '' || text === '0') return null;
   if (/^\d+$/.test(text)) return Number(text);
@@ -33,13 +33,13 @@ const parseStartResourceVersion = (target: Target): number | null => {
  * `openWatches`.
  */
 export const serveWatch = (
-  store: Store,
-  resource: Resource,
-  target: Target,
+  store: ObjectStore,
+  resource: ApiResource,
+  target: RequestTarget,
   response: ServerResponse,
   openWatches: Set<ServerResponse>,
 ): ServerResponse => {
-  const selects = selectionOf(target);
+  const selects = buildSelectorFilter(target);
   const from = parseStartResourceVersion(target);
   const isInWatchedNamespace = ({ metadata }: KubeObject): boolean =>
     target.namespace === '' || metadata.namespace === target.namespace;
@@ -48,17 +48,17 @@ export const serveWatch = (
   const onStoreEvent = (event: StoreEvent): void => {
     if (event.resource !== resource || !isInWatchedNamespace(event.object)) return;
     const eventType = getWatchEventType(event, selects);
-    if (eventType !== null) writeEvent(eventType, present(event.object, target.apiVersion));
+    if (eventType !== null) writeEvent(eventType, toResponseObject(event.object, target.apiVersion));
   };
   response.writeHead(200, { 'content-type': 'application/json' });
   response.flushHeaders();
   if (from !== null && from < store.counter.forgotten) {
-    writeEvent('ERROR', statusBody(expired(String(from), store.counter.forgotten)));
+    writeEvent('ERROR', toStatusBody(buildExpiredStatus(String(from), store.counter.forgotten)));
     return response.end();
   }
   if (from === null) {
-    for (const object of list(store, resource, target.namespace))
-      if (selects(object)) writeEvent('ADDED', present(object, target.apiVersion));
+    for (const object of listStoredObjects(store, resource, target.namespace))
+      if (selects(object)) writeEvent('ADDED', toResponseObject(object, target.apiVersion));
   } else {
     store.history.filter(({ revision }) => revision > from).forEach(onStoreEvent);
   }

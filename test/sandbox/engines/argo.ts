@@ -1,19 +1,19 @@
-import { controllerReference } from '../cluster/context.ts';
-import type { Cluster } from '../cluster/index.ts';
+import { buildControllerReference } from '../cluster/context.ts';
+import type { SandboxCluster } from '../cluster/index.ts';
 import { viewSpec, viewStatus } from '../cluster/objects.ts';
-import { shopObjects } from '../shop.ts';
+import { buildShopObjects } from '../shop.ts';
 import {
-  change,
-  every,
-  getter,
-  hashOf,
-  imageIn,
-  isBad,
-  merged,
-  type Player,
-  STEP_MS,
-  templateIn,
-  WEIGHTS,
+  createObjectGetter,
+  getTemplateImage,
+  getWorkloadTemplate,
+  hasBadMarker,
+  hashWorkloadTemplate,
+  MOCK_STEP_MS,
+  MOCK_STEP_WEIGHTS,
+  type MockRolloutController,
+  patchClusterObject,
+  reconcilePeriodically,
+  withMergePatch,
 } from './player.ts';
 
 interface Status {
@@ -30,13 +30,18 @@ interface Spec {
 }
 
 const HASH_LABEL = 'rollouts-pod-template-hash';
-const STEPS = WEIGHTS.flatMap((setWeight) => [{ setWeight }, { pause: { duration: STEP_MS / 1000 } }]);
+const STEPS = MOCK_STEP_WEIGHTS.flatMap((setWeight) => [{ setWeight }, { pause: { duration: MOCK_STEP_MS / 1000 } }]);
 const ABORT_MESSAGE =
   'Rollout aborted update to revision 2: Metric "success" assessed Failed due to failed (1) > failureLimit (0)';
 const CLEARED_STATUS_FIELDS = { abort: null, promoteFull: null, pauseConditions: null, conditions: null };
 
 /** Follows `isRollbackWithinWindow` in rollout/sync.go of argoproj/argo-rollouts 1.10.0-rc1. */
-const isWithinRollbackWindow = (cluster: Cluster, controller: Player, hash: string, stableHash: string): boolean => {
+const isWithinRollbackWindow = (
+  cluster: SandboxCluster,
+  controller: MockRolloutController,
+  hash: string,
+  stableHash: string,
+): boolean => {
   const replicaSets = cluster.list('apps/v1', 'ReplicaSet', 'shop').map(({ metadata }) => metadata);
   const [from = '', to = ''] = [hash, stableHash].map(
     (templateHash) => replicaSets.find(({ labels }) => labels?.[HASH_LABEL] === templateHash)?.creationTimestamp,
@@ -46,9 +51,9 @@ const isWithinRollbackWindow = (cluster: Cluster, controller: Player, hash: stri
   return from < to && between.length < (rollbackWindow?.revisions ?? 0);
 };
 
-const computeNextRolloutStatus = (cluster: Cluster, controller: Player): object => {
+const computeNextRolloutStatus = (cluster: SandboxCluster, controller: MockRolloutController): object => {
   const status = viewStatus<Status>(controller.object());
-  const hash = hashOf(controller.holder());
+  const hash = hashWorkloadTemplate(controller.holder());
   const { stableRS = hash, currentStepIndex: index = 0, pauseConditions: [pause] = [] } = status;
   const healthyStatus = {
     ...CLEARED_STATUS_FIELDS,
@@ -72,8 +77,8 @@ const computeNextRolloutStatus = (cluster: Cluster, controller: Player): object 
       pauseConditions: [{ reason: 'CanaryPauseStep', startTime: new Date().toISOString() }],
     };
   const { steps } = viewSpec<Spec>(controller.object()).strategy.canary;
-  if (steps[index]?.pause?.duration === undefined || Date.now() - Date.parse(pause.startTime) < STEP_MS) return {};
-  return isBad(controller.holder())
+  if (steps[index]?.pause?.duration === undefined || Date.now() - Date.parse(pause.startTime) < MOCK_STEP_MS) return {};
+  return hasBadMarker(controller.holder())
     ? { abort: true, conditions: [{ type: 'Progressing', reason: 'RolloutAborted', message: ABORT_MESSAGE }] }
     : { currentStepIndex: index + 1, pauseConditions: null };
 };
@@ -86,19 +91,19 @@ const computeReplicaSetSize = (hash: string | undefined, status: Partial<Status>
   return isInProgress && hash === status.currentPodHash ? 1 + Number(isHalf) : 0;
 };
 
-const reconcileArgoRollout = (cluster: Cluster, controller: Player): void => {
-  const hash = hashOf(controller.holder());
+const reconcileArgoRollout = (cluster: SandboxCluster, controller: MockRolloutController): void => {
+  const hash = hashWorkloadTemplate(controller.holder());
   const labels = { app: 'checkout', [HASH_LABEL]: hash };
   const metadata = {
     name: `checkout-${hash}`,
     namespace: 'shop',
     labels,
-    ownerReferences: [controllerReference(controller.object())],
+    ownerReferences: [buildControllerReference(controller.object())],
   };
   const spec = {
     replicas: 0,
     selector: { matchLabels: labels },
-    template: merged(templateIn(controller.holder()), { metadata: { labels } }),
+    template: withMergePatch(getWorkloadTemplate(controller.holder()), { metadata: { labels } }),
   };
   if (cluster.get('apps/v1', 'ReplicaSet', 'shop', metadata.name) === null)
     cluster.apply([{ apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec }]);
@@ -108,9 +113,11 @@ const reconcileArgoRollout = (cluster: Cluster, controller: Player): void => {
       workloadObservedGeneration: String(controller.holder().metadata.generation),
     }),
   };
-  change(cluster, controller.object(), { status: { ...computeNextRolloutStatus(cluster, controller), ...observed } });
+  patchClusterObject(cluster, controller.object(), {
+    status: { ...computeNextRolloutStatus(cluster, controller), ...observed },
+  });
   for (const replicaSet of cluster.list('apps/v1', 'ReplicaSet', 'shop'))
-    change(cluster, replicaSet, {
+    patchClusterObject(cluster, replicaSet, {
       spec: {
         replicas: computeReplicaSetSize(
           replicaSet.metadata.labels?.[HASH_LABEL],
@@ -124,24 +131,26 @@ const reconcileArgoRollout = (cluster: Cluster, controller: Player): void => {
  * Starts a mock Argo Rollouts controller. With `usesWorkloadRef`, the pod template is in a Deployment that the Rollout
  * references.
  */
-export const playArgo = (cluster: Cluster, usesWorkloadRef = false): Player => {
-  const [deployment = {}, ...others] = shopObjects({ replicas: 0 });
+export const startMockArgoRollouts = (cluster: SandboxCluster, usesWorkloadRef = false): MockRolloutController => {
+  const [deployment = {}, ...others] = buildShopObjects({ replicas: 0 });
   const reference = {
     template: null,
     selector: null,
     workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
   };
   const spec = { replicas: 4, strategy: { canary: { steps: STEPS } }, ...(usesWorkloadRef ? reference : {}) };
-  const rollout = merged(deployment, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', spec });
+  const rollout = withMergePatch(deployment, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', spec });
   cluster.apply([rollout, ...others, ...(usesWorkloadRef ? [deployment] : [])]);
-  const object = getter(cluster, rollout.apiVersion, 'Rollout');
-  const controller: Player = {
+  const object = createObjectGetter(cluster, rollout.apiVersion, 'Rollout');
+  const controller: MockRolloutController = {
     isDown: false,
     object,
-    holder: usesWorkloadRef ? getter(cluster, 'apps/v1', 'Deployment') : object,
+    holder: usesWorkloadRef ? createObjectGetter(cluster, 'apps/v1', 'Deployment') : object,
     stableImage: () =>
-      imageIn(getter(cluster, 'apps/v1', 'ReplicaSet', `checkout-${viewStatus<Status>(object()).stableRS}`)()),
+      getTemplateImage(
+        createObjectGetter(cluster, 'apps/v1', 'ReplicaSet', `checkout-${viewStatus<Status>(object()).stableRS}`)(),
+      ),
   };
   reconcileArgoRollout(cluster, controller);
-  return every(cluster, 2_000, controller, () => reconcileArgoRollout(cluster, controller));
+  return reconcilePeriodically(cluster, 2_000, controller, () => reconcileArgoRollout(cluster, controller));
 };

@@ -1,21 +1,21 @@
 // Simulates Flagger, based on pkg/controller/scheduler.go, pkg/canary/status.go and spec.go of fluxcd/flagger 1.44.
 
-import { controllerReference, timestamp } from '../cluster/context.ts';
-import type { Cluster } from '../cluster/index.ts';
+import { buildControllerReference, formatCurrentTimestamp } from '../cluster/context.ts';
+import type { SandboxCluster } from '../cluster/index.ts';
 import { viewSpec, viewStatus } from '../cluster/objects.ts';
-import { shopObjects } from '../shop.ts';
+import { buildShopObjects } from '../shop.ts';
 import {
-  change,
-  every,
-  getter,
-  hashOf,
-  imageIn,
-  isBad,
-  merged,
-  type Player,
-  STEP_MS,
-  templateIn,
-  WEIGHTS,
+  createObjectGetter,
+  getTemplateImage,
+  getWorkloadTemplate,
+  hasBadMarker,
+  hashWorkloadTemplate,
+  MOCK_STEP_MS,
+  MOCK_STEP_WEIGHTS,
+  type MockRolloutController,
+  patchClusterObject,
+  reconcilePeriodically,
+  withMergePatch,
 } from './player.ts';
 
 interface Status {
@@ -45,20 +45,21 @@ const CANARY = {
     provider: 'gatewayapi:v1',
     targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
     analysis: {
-      interval: `${STEP_MS / 1000}s`,
+      interval: `${MOCK_STEP_MS / 1000}s`,
       threshold: MAX_FAILED_CHECKS,
-      stepWeights: WEIGHTS,
+      stepWeights: MOCK_STEP_WEIGHTS,
       metrics: [{ name: 'request-success-rate', thresholdRange: { min: 70 } }],
     },
   },
 };
 
-const getPrimaryDeployment = (cluster: Cluster) => getter(cluster, 'apps/v1', 'Deployment', 'checkout-primary')();
+const getPrimaryDeployment = (cluster: SandboxCluster) =>
+  createObjectGetter(cluster, 'apps/v1', 'Deployment', 'checkout-primary')();
 
 /** Sets the Canary's phase, together with the route's weights and the target's replicas for that phase. */
 const enterFlaggerPhase = (
-  cluster: Cluster,
-  controller: Player,
+  cluster: SandboxCluster,
+  controller: MockRolloutController,
   phase: string,
   weight: number,
   extraStatus: Partial<Status> = {},
@@ -67,58 +68,63 @@ const enterFlaggerPhase = (
     { name: 'checkout-primary', port: 80, weight: 100 - weight },
     { name: 'checkout-canary', port: 80, weight },
   ];
-  change(cluster, getter(cluster, 'gateway.networking.k8s.io/v1', 'HTTPRoute')(), {
+  patchClusterObject(cluster, createObjectGetter(cluster, 'gateway.networking.k8s.io/v1', 'HTTPRoute')(), {
     spec: { rules: [{ backendRefs }] },
   });
-  change(cluster, controller.holder(), { spec: { replicas: phase.endsWith('ing') ? 2 : 0 } }, 'flagger');
+  patchClusterObject(cluster, controller.holder(), { spec: { replicas: phase.endsWith('ing') ? 2 : 0 } }, 'flagger');
   const isPhaseChange = viewStatus<Status>(controller.object()).phase !== phase;
   const conditionUpdate = isPhaseChange
-    ? { conditions: [{ type: 'Promoted', reason: phase, lastUpdateTime: timestamp() }] }
+    ? { conditions: [{ type: 'Promoted', reason: phase, lastUpdateTime: formatCurrentTimestamp() }] }
     : {};
-  change(cluster, controller.object(), {
+  patchClusterObject(cluster, controller.object(), {
     status: {
       phase,
       canaryWeight: weight,
       iterations: 0,
-      lastTransitionTime: timestamp(),
+      lastTransitionTime: formatCurrentTimestamp(),
       ...conditionUpdate,
       ...extraStatus,
     },
   });
 };
 
-const emitHaltEvent = (cluster: Cluster, controller: Player): void =>
+const emitHaltEvent = (cluster: SandboxCluster, controller: MockRolloutController): void =>
   cluster.apply([
     {
       ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: 'halt', namespace: 'shop' }, type: 'Warning' },
       involvedObject: { uid: controller.object().metadata.uid },
       message: 'Halt checkout.shop advancement success rate 50.00% < 70%',
-      lastTimestamp: timestamp(),
+      lastTimestamp: formatCurrentTimestamp(),
     },
   ]);
 
 /** The ConfigMap `checkout`, if it exists, represents all ConfigMaps that the pods mount. */
-const findTrackedConfigMap = (cluster: Cluster) => cluster.get('v1', 'ConfigMap', 'shop', 'checkout');
+const findTrackedConfigMap = (cluster: SandboxCluster) => cluster.get('v1', 'ConfigMap', 'shop', 'checkout');
 
 /** Returns the status fields that Flagger's `SyncStatus` writes. */
-const buildSyncedStatus = (cluster: Cluster, controller: Player): Partial<Status> => {
+const buildSyncedStatus = (cluster: SandboxCluster, controller: MockRolloutController): Partial<Status> => {
   const data = findTrackedConfigMap(cluster)?.['data'];
   const tracked = data === undefined ? {} : { trackedConfigs: { 'configmap/checkout': JSON.stringify(data) } };
-  return { lastAppliedSpec: hashOf(controller.holder()), failedChecks: 0, ...tracked };
+  return { lastAppliedSpec: hashWorkloadTemplate(controller.holder()), failedChecks: 0, ...tracked };
 };
 
-const copyTemplateToPrimary = (cluster: Cluster, controller: Player): void => {
-  const { metadata, spec } = templateIn(controller.holder());
-  const dropped = Object.keys(templateIn(getPrimaryDeployment(cluster)).metadata?.annotations ?? {}).map((key) => [
-    key,
-    null,
-  ]);
-  const annotations = { ...Object.fromEntries(dropped), ...metadata?.annotations, 'flagger-id': timestamp() };
+const copyTemplateToPrimary = (cluster: SandboxCluster, controller: MockRolloutController): void => {
+  const { metadata, spec } = getWorkloadTemplate(controller.holder());
+  const dropped = Object.keys(getWorkloadTemplate(getPrimaryDeployment(cluster)).metadata?.annotations ?? {}).map(
+    (key) => [key, null],
+  );
+  const annotations = {
+    ...Object.fromEntries(dropped),
+    ...metadata?.annotations,
+    'flagger-id': formatCurrentTimestamp(),
+  };
   const labels = { ...metadata?.labels, app: 'checkout-primary' };
-  change(cluster, getPrimaryDeployment(cluster), { spec: { template: { metadata: { labels, annotations }, spec } } });
+  patchClusterObject(cluster, getPrimaryDeployment(cluster), {
+    spec: { template: { metadata: { labels, annotations }, spec } },
+  });
 };
 
-const runFlaggerAnalysis = (cluster: Cluster, controller: Player, meshProvider: string): void => {
+const runFlaggerAnalysis = (cluster: SandboxCluster, controller: MockRolloutController, meshProvider: string): void => {
   const { provider = meshProvider, analysis } = viewSpec<Spec>(controller.object());
   const { canaryWeight: weight = 0, failedChecks = 0, iterations = 0 } = viewStatus<Status>(controller.object());
   const keepProgressing = (newWeight: number, extraStatus?: Partial<Status>): void =>
@@ -127,7 +133,7 @@ const runFlaggerAnalysis = (cluster: Cluster, controller: Player, meshProvider: 
   const next = isRouterless ? undefined : analysis.stepWeights?.find((stepWeight) => stepWeight > weight);
   if (
     weight + iterations > 0 &&
-    [controller.holder(), findTrackedConfigMap(cluster)].some((object) => object !== null && isBad(object))
+    [controller.holder(), findTrackedConfigMap(cluster)].some((object) => object !== null && hasBadMarker(object))
   ) {
     emitHaltEvent(cluster, controller);
     keepProgressing(weight, { failedChecks: failedChecks + 1, iterations });
@@ -139,7 +145,11 @@ const runFlaggerAnalysis = (cluster: Cluster, controller: Player, meshProvider: 
   }
 };
 
-const reconcileFlaggerCanary = (cluster: Cluster, controller: Player, meshProvider: string): void => {
+const reconcileFlaggerCanary = (
+  cluster: SandboxCluster,
+  controller: MockRolloutController,
+  meshProvider: string,
+): void => {
   const { suspend, skipAnalysis } = viewSpec<Spec>(controller.object());
   const { phase = '', failedChecks = 0, ...last } = viewStatus<Status>(controller.object());
   const syncedStatus = buildSyncedStatus(cluster, controller);
@@ -163,28 +173,30 @@ const reconcileFlaggerCanary = (cluster: Cluster, controller: Player, meshProvid
 /**
  * Starts a mock Flagger. `meshProvider` is the controller's flag, which applies to a Canary without `spec.provider`.
  */
-export const playFlagger = (cluster: Cluster, meshProvider = 'istio'): Player => {
-  const [target = {}, service = {}, route = {}] = shopObjects({ replicas: 0 });
-  const [primary = {}, primaryService = {}] = shopObjects({ name: 'checkout-primary', replicas: 2 });
+export const startMockFlagger = (cluster: SandboxCluster, meshProvider = 'istio'): MockRolloutController => {
+  const [target = {}, service = {}, route = {}] = buildShopObjects({ replicas: 0 });
+  const [primary = {}, primaryService = {}] = buildShopObjects({ name: 'checkout-primary', replicas: 2 });
   cluster.apply([CANARY, target]);
-  const controller: Player = {
+  const controller: MockRolloutController = {
     isDown: false,
-    object: getter(cluster, CANARY.apiVersion, 'Canary'),
-    holder: getter(cluster, 'apps/v1', 'Deployment'),
-    stableImage: () => imageIn(getPrimaryDeployment(cluster)),
+    object: createObjectGetter(cluster, CANARY.apiVersion, 'Canary'),
+    holder: createObjectGetter(cluster, 'apps/v1', 'Deployment'),
+    stableImage: () => getTemplateImage(getPrimaryDeployment(cluster)),
   };
   const generatedObjects = [
-    merged(primary, { spec: { template: { spec: templateIn(controller.holder()).spec } } }),
-    merged(service, { metadata: { name: 'checkout-canary' } }),
+    withMergePatch(primary, { spec: { template: { spec: getWorkloadTemplate(controller.holder()).spec } } }),
+    withMergePatch(service, { metadata: { name: 'checkout-canary' } }),
     primaryService,
     route,
   ];
   cluster.apply(
     generatedObjects.map((object) =>
-      merged(object, { metadata: { ownerReferences: [controllerReference(controller.object())] } }),
+      withMergePatch(object, { metadata: { ownerReferences: [buildControllerReference(controller.object())] } }),
     ),
   );
-  const hash = hashOf(controller.holder());
+  const hash = hashWorkloadTemplate(controller.holder());
   enterFlaggerPhase(cluster, controller, 'Initialized', 0, { lastAppliedSpec: hash, lastPromotedSpec: hash });
-  return every(cluster, STEP_MS, controller, () => reconcileFlaggerCanary(cluster, controller, meshProvider));
+  return reconcilePeriodically(cluster, MOCK_STEP_MS, controller, () =>
+    reconcileFlaggerCanary(cluster, controller, meshProvider),
+  );
 };

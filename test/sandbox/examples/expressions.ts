@@ -2,7 +2,7 @@
 // for the workflows of this repository.
 // https://docs.github.com/en/actions/reference/workflows-and-actions/expressions
 
-export type Contexts = Readonly<Record<string, unknown>>;
+export type ExpressionContexts = Readonly<Record<string, unknown>>;
 
 const toLowerCaseString = (value: unknown): string => String(value ?? '').toLowerCase();
 
@@ -20,7 +20,7 @@ const FUNCTIONS = {
  * A property of a missing object is empty, and a property name may contain hyphens. An unknown context or function
  * throws.
  */
-export const evaluate = (expression: string, contexts: Contexts): unknown => {
+export const evaluateWorkflowExpression = (expression: string, contexts: ExpressionContexts): unknown => {
   const code = expression.replace(/'[^']*'|\.([A-Za-z_][\w-]*)/g, (token, name?: string) =>
     name === undefined ? token : `?.['${name}']`,
   );
@@ -28,9 +28,12 @@ export const evaluate = (expression: string, contexts: Contexts): unknown => {
   return new Function(...Object.keys(scope), `return (${code});`)(...Object.values(scope));
 };
 
-export const interpolate = (value: unknown, contexts: Contexts): string =>
-  String(value).replace(/\$\{\{(.*?)\}\}/gs, (_, expression: string) => String(evaluate(expression, contexts) ?? ''));
+export const interpolateExpressions = (value: unknown, contexts: ExpressionContexts): string =>
+  String(value).replace(/\$\{\{(.*?)\}\}/gs, (_, expression: string) =>
+    String(evaluateWorkflowExpression(expression, contexts) ?? ''),
+  );
 
 /** Evaluates the `if` of a job or step, with or without `${{ }}`. */
-export const holds = (condition: string | undefined, contexts: Contexts): boolean =>
-  condition === undefined || Boolean(evaluate(condition.replace(/^\$\{\{(.*)\}\}$/s, '$1'), contexts));
+export const evaluateIfCondition = (condition: string | undefined, contexts: ExpressionContexts): boolean =>
+  condition === undefined ||
+  Boolean(evaluateWorkflowExpression(condition.replace(/^\$\{\{(.*)\}\}$/s, '$1'), contexts));

@@ -2,9 +2,9 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import type { Rule } from '../cluster/access.ts';
+import type { RbacRule } from '../cluster/access.ts';
 import type { KubeObject } from '../cluster/objects.ts';
-import type { WorkflowFile } from './jobs.ts';
+import type { ExampleWorkflow } from './jobs.ts';
 
 export const EXAMPLES_ROOT = join(import.meta.dirname, '../../../examples');
 
@@ -13,38 +13,38 @@ export interface Example {
   readonly path: string;
   readonly manifests: readonly KubeObject[];
   readonly rbac: readonly KubeObject[];
-  readonly workflows: readonly WorkflowFile[];
+  readonly workflows: readonly ExampleWorkflow[];
 }
 
 interface RbacObject extends KubeObject {
-  readonly rules?: readonly Rule[];
+  readonly rules?: readonly RbacRule[];
   readonly roleRef?: { readonly kind: string; readonly name: string };
   readonly subjects?: readonly { readonly kind: string; readonly name: string; readonly namespace?: string }[];
 }
 
-export const objectsIn = (file: string): readonly KubeObject[] =>
+export const readYamlObjects = (file: string): readonly KubeObject[] =>
   parseAllDocuments(readFileSync(file, 'utf8')).map((document) => document.toJS() as KubeObject);
 
 export const readExample = (name: string): Example => {
   const path = join(EXAMPLES_ROOT, name);
   const workflows = globSync('workflows/*.yml', { cwd: path })
     .sort()
-    .map((file) => ({ ...parse(readFileSync(join(path, file), 'utf8')), file: basename(file) }) as WorkflowFile);
-  const [manifests, rbac] = [objectsIn(join(path, 'manifests.yaml')), objectsIn(join(path, 'rbac.yaml'))];
+    .map((file) => ({ ...parse(readFileSync(join(path, file), 'utf8')), file: basename(file) }) as ExampleWorkflow);
+  const [manifests, rbac] = [readYamlObjects(join(path, 'manifests.yaml')), readYamlObjects(join(path, 'rbac.yaml'))];
   return { name, path, manifests, rbac, workflows };
 };
 
 /**
  * Reads every example folder except the dashboards. A folder that lacks the usual files fails instead of being skipped.
  */
-export const allExamples = (): readonly Example[] =>
+export const readAllExamples = (): readonly Example[] =>
   [...new Set(globSync('*/*', { cwd: EXAMPLES_ROOT }).map(dirname))]
     .filter((name) => name !== 'dashboards')
     .sort()
     .map(readExample);
 
 /** The rules of the Roles that are bound to the ServiceAccount. A Role without a binding grants nothing. */
-export const grantedRules = (rbac: readonly RbacObject[]): readonly Rule[] => {
+export const listGrantedRules = (rbac: readonly RbacObject[]): readonly RbacRule[] => {
   const account = rbac.find(({ kind }) => kind === 'ServiceAccount')?.metadata;
   const isServiceAccountSubject = ({ kind, name, namespace }: NonNullable<RbacObject['subjects']>[number]): boolean =>
     kind === 'ServiceAccount' && name === account?.name && namespace === account.namespace;

@@ -1,13 +1,18 @@
 // Runs the jobs of a workflow in file order, with `needs`, `if`, `outputs`, `environment`, `run` steps and a matrix,
 // whose jobs run in parallel.
 import type { RunResult } from '../runner/index.ts';
-import { type Contexts, evaluate, holds, interpolate } from './expressions.ts';
+import {
+  type ExpressionContexts,
+  evaluateIfCondition,
+  evaluateWorkflowExpression,
+  interpolateExpressions,
+} from './expressions.ts';
 import type { ShellResult } from './shell.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 type StringMap = Readonly<Record<string, string>>;
 
-export interface Step {
+export interface ExampleStep {
   readonly id?: string;
   readonly if?: string;
   readonly uses?: string;
@@ -16,22 +21,22 @@ export interface Step {
   readonly env?: Values;
 }
 
-export interface Job {
+export interface ExampleJob {
   readonly needs?: string | readonly string[];
   readonly if?: string;
   readonly environment?: string;
   readonly strategy?: { readonly matrix: Readonly<Record<string, readonly unknown[] | string>> };
   readonly outputs?: StringMap;
-  readonly steps: readonly Step[];
+  readonly steps: readonly ExampleStep[];
 }
 
-export interface WorkflowFile {
+export interface ExampleWorkflow {
   readonly file: string;
   readonly on: Values;
-  readonly jobs: Readonly<Record<string, Job>>;
+  readonly jobs: Readonly<Record<string, ExampleJob>>;
 }
 
-export interface Runner {
+export interface StepRunner {
   /** Runs a step that uses this action. */
   action(inputs: StringMap, isCheckedOut: boolean): Promise<RunResult>;
   /** Runs a `run` step. */
@@ -50,20 +55,25 @@ interface JobResult {
   readonly outputs: StringMap;
 }
 
-const interpolateAll = (values: Values | undefined, contexts: Contexts): StringMap =>
-  Object.fromEntries(Object.entries(values ?? {}).map(([name, value]) => [name, interpolate(value, contexts)]));
+const interpolateAll = (values: Values | undefined, contexts: ExpressionContexts): StringMap =>
+  Object.fromEntries(
+    Object.entries(values ?? {}).map(([name, value]) => [name, interpolateExpressions(value, contexts)]),
+  );
 
 /**
  * A matrix dimension is a list, or an expression such as `fromJSON(…)`. GitHub fails a job whose matrix has an empty
  * list.
  */
-const resolveMatrixValues = (values: readonly unknown[] | string, contexts: Contexts): readonly unknown[] => {
-  const list = typeof values === 'string' ? evaluate(values.replace(/^\$\{\{(.*)\}\}$/s, '$1'), contexts) : values;
+const resolveMatrixValues = (values: readonly unknown[] | string, contexts: ExpressionContexts): readonly unknown[] => {
+  const list =
+    typeof values === 'string'
+      ? evaluateWorkflowExpression(values.replace(/^\$\{\{(.*)\}\}$/s, '$1'), contexts)
+      : values;
   if (!Array.isArray(list) || list.length === 0) throw new Error(`The matrix has no values: ${JSON.stringify(list)}`);
   return list;
 };
 
-const expandMatrix = ({ strategy }: Job, contexts: Contexts): readonly Values[] =>
+const expandMatrix = ({ strategy }: ExampleJob, contexts: ExpressionContexts): readonly Values[] =>
   Object.entries(strategy?.matrix ?? {}).reduce<readonly Values[]>(
     (combinations, [key, values]) =>
       combinations.flatMap((combination) =>
@@ -72,13 +82,13 @@ const expandMatrix = ({ strategy }: Job, contexts: Contexts): readonly Values[] 
     [{}],
   );
 
-const runJob = async (job: Job, baseContexts: Contexts, runner: Runner): Promise<JobResult> => {
+const runJob = async (job: ExampleJob, baseContexts: ExpressionContexts, runner: StepRunner): Promise<JobResult> => {
   const steps: Record<string, ShellResult> = {};
   const contexts = { ...baseContexts, steps };
   const runs: RunResult[] = [];
   let isCheckedOut = false;
   for (const step of job.steps) {
-    if (!holds(step.if, contexts)) continue;
+    if (!evaluateIfCondition(step.if, contexts)) continue;
     if (step.uses?.startsWith('actions/checkout@')) isCheckedOut = true;
     else if (step.uses?.includes('/canary-rollout@')) {
       const run = await runner.action(interpolateAll(step.with, contexts), isCheckedOut);
@@ -86,7 +96,11 @@ const runJob = async (job: Job, baseContexts: Contexts, runner: Runner): Promise
       if (step.id !== undefined) steps[step.id] = run;
       if (run.code !== 0) break;
     } else if (step.run !== undefined) {
-      const run = runner.shell(interpolate(step.run, contexts), interpolateAll(step.env, contexts), isCheckedOut);
+      const run = runner.shell(
+        interpolateExpressions(step.run, contexts),
+        interpolateAll(step.env, contexts),
+        isCheckedOut,
+      );
       if (run.code !== 0) throw new Error(`A run step exited with ${run.code}:\n${run.stdout}`);
       if (step.id !== undefined) steps[step.id] = run;
     } else throw new Error(`test/sandbox/examples/jobs.ts cannot play this step: ${JSON.stringify(step)}`);
@@ -95,16 +109,17 @@ const runJob = async (job: Job, baseContexts: Contexts, runner: Runner): Promise
 };
 
 export const runWorkflow = async (
-  workflow: WorkflowFile,
-  baseContexts: Contexts,
-  runner: Runner,
+  workflow: ExampleWorkflow,
+  baseContexts: ExpressionContexts,
+  runner: StepRunner,
 ): Promise<StepRun[]> => {
   /** The `needs` context, which holds only the jobs that succeeded. */
   const needs: Record<string, Pick<JobResult, 'outputs'>> = {};
   const contexts = { ...baseContexts, needs };
   const stepRuns: StepRun[] = [];
   for (const [name, job] of Object.entries(workflow.jobs)) {
-    if (![job.needs ?? []].flat().every((neededJob) => neededJob in needs) || !holds(job.if, contexts)) continue;
+    if (![job.needs ?? []].flat().every((neededJob) => neededJob in needs) || !evaluateIfCondition(job.if, contexts))
+      continue;
     if (job.environment !== undefined && !(await runner.review(job.environment))) continue;
     const results = await Promise.all(
       expandMatrix(job, contexts).map((matrix) => runJob(job, { ...contexts, matrix }, runner)),

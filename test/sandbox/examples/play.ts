@@ -3,24 +3,24 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { App } from '../app/app.ts';
-import { withUsers } from '../app/release.ts';
+import { runWithUserTraffic } from '../app/release.ts';
 import type { Exporter, Scenario } from '../app/scenario.ts';
-import { isAllowed } from '../cluster/access.ts';
-import { routeKey } from '../cluster/gateway.ts';
+import { isAllowedByRbac } from '../cluster/access.ts';
+import { buildDataPlaneRouteKey } from '../cluster/gateway.ts';
 import type { KubeObject } from '../cluster/objects.ts';
 import type { Sandbox } from '../index.ts';
 import type { RunEvent } from '../runner/index.ts';
-import { scratchFolder } from '../scratch.ts';
-import { type Example, grantedRules } from './folder.ts';
-import { type Runner, runWorkflow, type StepRun } from './jobs.ts';
-import { runShell } from './shell.ts';
+import { createScratchFolder } from '../scratch.ts';
+import { type Example, listGrantedRules } from './folder.ts';
+import { runWorkflow, type StepRun, type StepRunner } from './jobs.ts';
+import { runShellStep } from './shell.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
 /** The commit that is released, its image, and its pull request. `mona` has write access. */
-export const COMMIT = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
-export const NEW_IMAGE = `ghcr.io/acme/checkout:${COMMIT}`;
-export const PULL = 7;
+export const EXAMPLE_COMMIT = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
+export const EXAMPLE_IMAGE = `ghcr.io/acme/checkout:${EXAMPLE_COMMIT}`;
+export const EXAMPLE_PULL_NUMBER = 7;
 
 /** The route kinds that the sandbox has a data plane for, and the exporter whose metrics Prometheus has for each. */
 const EXPORTERS_BY_ROUTE_KIND: Readonly<Record<string, Exporter>> = {
@@ -45,11 +45,11 @@ export interface TriggerOptions {
   /** The directory that `actions/checkout` provides. Defaults to the example's folder. */
   readonly workspace?: string;
   /** By default, reviewers approve at once. */
-  readonly review?: Runner['review'];
+  readonly review?: StepRunner['review'];
   readonly onLine?: (line: string) => void;
 }
 
-export interface Playing {
+export interface RunningExample {
   readonly sandbox: Sandbox;
   readonly app: App;
   /** Runs the workflows that this event starts. */
@@ -69,23 +69,23 @@ const installPrometheus = ({ cluster, prometheus }: Sandbox): void => {
 };
 
 const createShellStepRunner =
-  (example: Example, { cluster }: Sandbox, kubeconfig: string, temp: string, workspace: string): Runner['shell'] =>
+  (example: Example, { cluster }: Sandbox, kubeconfig: string, temp: string, workspace: string): StepRunner['shell'] =>
   (script, env, isCheckedOut) => {
-    const user = { user: 'canary-rollout', rules: grantedRules(example.rbac) };
+    const user = { user: 'canary-rollout', rules: listGrantedRules(example.rbac) };
     const request = { verb: 'get', group: 'apps', resource: 'deployments', name: '', namespace: 'shop' };
-    return runShell({
+    return runShellStep({
       ...{ script, env, temp: mkdtempSync(join(temp, 'step-')), workspace: isCheckedOut ? workspace : temp },
-      kubeconfig: isAllowed(user, request) ? kubeconfig : 'none',
+      kubeconfig: isAllowedByRbac(user, request) ? kubeconfig : 'none',
       deployments: cluster.list('apps/v1', 'Deployment', 'shop'),
     });
   };
 
-const createWorkflowTrigger = (example: Example, sandbox: Sandbox, temp: string): Playing['trigger'] => {
+const createWorkflowTrigger = (example: Example, sandbox: Sandbox, temp: string): RunningExample['trigger'] => {
   const { cluster } = sandbox;
-  const secrets = { KUBECONFIG: cluster.kubeconfig(cluster.token('canary-rollout', grantedRules(example.rbac))) };
+  const secrets = { KUBECONFIG: cluster.kubeconfig(cluster.token('canary-rollout', listGrantedRules(example.rbac))) };
   return async (event, { file, actor = 'mona', review = async () => true, workspace = example.path, onLine } = {}) => {
     const { inputs } = event.payload as { readonly inputs?: object };
-    const github = { sha: event.sha ?? COMMIT, event: event.payload, event_name: event.name };
+    const github = { sha: event.sha ?? EXAMPLE_COMMIT, event: event.payload, event_name: event.name };
     const contexts = { secrets, inputs, github, runner: { temp } };
     const shell = createShellStepRunner(example, sandbox, secrets.KUBECONFIG, temp, workspace);
     const triggeredWorkflows = example.workflows.filter(
@@ -99,7 +99,7 @@ const createWorkflowTrigger = (example: Example, sandbox: Sandbox, temp: string)
         GITHUB_TRIGGERING_ACTOR: actor,
         GITHUB_WORKFLOW_REF: `acme/checkout/.github/workflows/${workflow.file}@refs/heads/main`,
       };
-      const action: Runner['action'] = async (stepInputs, isCheckedOut) => {
+      const action: StepRunner['action'] = async (stepInputs, isCheckedOut) => {
         const run = await sandbox.run({
           ...{ bundle: join(ROOT, 'dist/index.js'), inputs: stepInputs, event, env, timeoutMs: 6 * 3_600_000 },
           ...(isCheckedOut && { workspace }),
@@ -114,31 +114,32 @@ const createWorkflowTrigger = (example: Example, sandbox: Sandbox, temp: string)
   };
 };
 
-const getRouteKey = ({ kind, metadata }: KubeObject): string => routeKey(kind, metadata.namespace ?? '', metadata.name);
+const getRouteKey = ({ kind, metadata }: KubeObject): string =>
+  buildDataPlaneRouteKey(kind, metadata.namespace ?? '', metadata.name);
 
 /**
  * Runs `body` while users call the example's app. The version built from `commit` behaves as the scenario says. Any
  * further route sends traffic to a healthy app with the route's name. Needs virtual time.
  */
-export const withExample = <Value>(
+export const runWithExample = <Value>(
   example: Example,
   scenario: Scenario,
-  body: (running: Playing) => Promise<Value>,
-  commit = COMMIT,
+  body: (running: RunningExample) => Promise<Value>,
+  commit = EXAMPLE_COMMIT,
 ): Promise<Value> => {
   const [route, ...others] = example.manifests.filter(({ kind }) => kind in EXPORTERS_BY_ROUTE_KIND);
   const deployed = {
     objects: example.manifests.filter((object) => !isIstioGateway(object)),
-    newImage: NEW_IMAGE.replace(COMMIT, commit),
+    newImage: EXAMPLE_IMAGE.replace(EXAMPLE_COMMIT, commit),
     route: route === undefined ? null : getRouteKey(route),
     others: others.map((otherRoute) => ({ name: otherRoute.metadata.name, route: getRouteKey(otherRoute) })),
   };
   const exporter = EXPORTERS_BY_ROUTE_KIND[route?.kind ?? ''] ?? 'pods';
-  const github = { pulls: [{ number: PULL, headSha: commit }], roles: { mona: 'write' } } as const;
+  const github = { pulls: [{ number: EXAMPLE_PULL_NUMBER, headSha: commit }], roles: { mona: 'write' } } as const;
   const options = { seed: 1, github, namespaces: ['shop', 'istio-system'] };
-  return withUsers({ ...scenario, exporter }, deployed, options, (sandbox, app) => {
+  return runWithUserTraffic({ ...scenario, exporter }, deployed, options, (sandbox, app) => {
     installPrometheus(sandbox);
-    const temp = scratchFolder('canary-example-');
+    const temp = createScratchFolder('canary-example-');
     return body({ sandbox, app, trigger: createWorkflowTrigger(example, sandbox, temp) }).finally(() =>
       rmSync(temp, { recursive: true, force: true }),
     );

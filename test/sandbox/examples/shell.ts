@@ -48,7 +48,7 @@ const installMockKubectl = (folder: string, { kubeconfig, deployments }: ShellSt
 };
 
 /** Without `shell:`, GitHub runs `bash -e FILE`. */
-export const runShell = (step: ShellStep): ShellResult => {
+export const runShellStep = (step: ShellStep): ShellResult => {
   const { script, workspace, temp } = step;
   const [bin, file, output] = [join(temp, 'bin'), join(temp, 'step.sh'), join(temp, 'output')];
   installMockKubectl(bin, step);

@@ -30,7 +30,7 @@ interface OpenApiDescription {
 }
 
 /** Validates requests and responses against GitHub's OpenAPI description. */
-export interface Contract {
+export interface GitHubApiContract {
   /** Lists the schema violations of a request body. The list is empty if the body is valid. */
   readonly request: (template: string, method: string, body: unknown) => string[];
   readonly answer: (template: string, method: string, code: number, body: unknown) => string[];
@@ -58,7 +58,7 @@ const listSchemaViolations = (ajv: Ajv, path: readonly string[], body: unknown, 
 };
 
 /** Loads the OpenAPI description. The mock GitHub calls this on its first request. */
-export const loadContract = (): Contract => {
+export const loadGitHubApiContract = (): GitHubApiContract => {
   const description = readOpenApiDescription();
   const ajv = new Ajv({ strict: false, allErrors: true, logger: false });
   formats.default(ajv);

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { ROUTES } from './routes.ts';
+import { GITHUB_API_ROUTES } from './routes.ts';
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 type Path = readonly string[];
@@ -38,10 +38,10 @@ const listReferences = (value: Json): string[] => {
 };
 
 /** Extracts the operations that the mock implements, and everything that they reference. */
-export const describedPart = (): unknown => {
+export const extractUsedOperations = (): unknown => {
   const document = readFullDescription();
   const tree: Tree = new Map();
-  const pendingPaths: Path[] = ROUTES.map(([method, template]) => ['paths', template, method.toLowerCase()]);
+  const pendingPaths: Path[] = GITHUB_API_ROUTES.map(([method, template]) => ['paths', template, method.toLowerCase()]);
   const visitedPaths = new Set<string>();
   for (let path = pendingPaths.pop(); path !== undefined; path = pendingPaths.pop()) {
     const name = path.join('\n');
@@ -62,6 +62,7 @@ const rewriteNullableSchema = (_key: string, value: Json): unknown => {
     : value;
 };
 
-export const descriptionText = (): string => `${JSON.stringify(describedPart(), rewriteNullableSchema)}\n`;
+export const renderDescriptionFile = (): string =>
+  `${JSON.stringify(extractUsedOperations(), rewriteNullableSchema)}\n`;
 
-if (import.meta.main) writeFileSync(join(import.meta.dirname, 'description.json'), descriptionText());
+if (import.meta.main) writeFileSync(join(import.meta.dirname, 'description.json'), renderDescriptionFile());

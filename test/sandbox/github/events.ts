@@ -1,9 +1,9 @@
 import type { RunEvent } from '../runner/index.ts';
-import { userOf } from './people.ts';
+import { buildGitHubUser } from './people.ts';
 import type { Comment } from './state.ts';
 
 /** Builds a `pull_request` event. For a fork, the head and base repositories differ. */
-export const pullRequestEvent = (pull: {
+export const buildPullRequestEvent = (pull: {
   readonly number: number;
   readonly headSha: string;
   readonly repository?: string;
@@ -34,7 +34,7 @@ export const pullRequestEvent = (pull: {
  * Builds the `merge_group` event for a pull request in a merge queue. Its commit is the queue's own, and belongs to no
  * pull request.
  */
-export const mergeGroupEvent = (number: number, headSha: string, repository = 'acme/checkout'): RunEvent => {
+export const buildMergeGroupEvent = (number: number, headSha: string, repository = 'acme/checkout'): RunEvent => {
   const ref = `refs/heads/gh-readonly-queue/main/pr-${number}-${headSha}`;
   const merge_group = { head_sha: headSha, head_ref: ref, base_ref: 'refs/heads/main' };
   return {
@@ -45,7 +45,7 @@ export const mergeGroupEvent = (number: number, headSha: string, repository = 'a
   };
 };
 
-export const pushEvent = (sha: string, repository = 'acme/checkout'): RunEvent => ({
+export const buildPushEvent = (sha: string, repository = 'acme/checkout'): RunEvent => ({
   name: 'push',
   sha,
   ref: 'refs/heads/main',
@@ -53,7 +53,7 @@ export const pushEvent = (sha: string, repository = 'acme/checkout'): RunEvent =
 });
 
 /** Builds an `issue_comment` event. Its workflow runs on the default branch, not on the pull request's branch. */
-export const commentEvent = (
+export const buildCommentEvent = (
   comment: Comment,
   changes: {
     readonly action?: 'created' | 'edited' | 'deleted';
@@ -72,13 +72,13 @@ export const commentEvent = (
       comment: {
         id: comment.id,
         body: comment.body,
-        user: userOf(comment.author),
+        user: buildGitHubUser(comment.author),
         created_at: comment.createdAt,
         updated_at: comment.updatedAt,
         author_association: 'OWNER',
         performed_via_github_app: null,
       },
-      sender: userOf(comment.author),
+      sender: buildGitHubUser(comment.author),
       repository: { full_name: repository, private: false },
     },
   };
@@ -88,7 +88,7 @@ export const commentEvent = (
  * Builds a `workflow_run` event. It describes the triggering run, but lacks the payload of the event that started that
  * run.
  */
-export const workflowRunEvent = (triggeringRun: {
+export const buildWorkflowRunEvent = (triggeringRun: {
   /** The event that started the triggering run. It is `workflow_run` if that run was itself triggered by another. */
   readonly event: string;
   readonly actor: string;
@@ -108,11 +108,11 @@ export const workflowRunEvent = (triggeringRun: {
         head_branch: 'main',
         head_sha: 'c0ffeec0ffeec0ffeec0ffeec0ffeec0ffeec0ff',
         head_repository: { full_name: headRepository, fork: headRepository !== repository },
-        actor: userOf(actor),
-        triggering_actor: userOf(actor),
+        actor: buildGitHubUser(actor),
+        triggering_actor: buildGitHubUser(actor),
         pull_requests: [],
       },
-      sender: userOf(actor),
+      sender: buildGitHubUser(actor),
       repository: { full_name: repository, private: false },
     },
   };

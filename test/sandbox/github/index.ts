@@ -1,14 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Contract } from './contract.ts';
-import { loadContract } from './contract.ts';
-import { RECORD } from './history.ts';
-import { createRateLimit, etagOf, type RateLimit } from './rate-limit.ts';
-import { findRoute, keepComment } from './routes.ts';
-import type { Answer, Comment, GitHubState } from './state.ts';
+import type { GitHubApiContract } from './contract.ts';
+import { loadGitHubApiContract } from './contract.ts';
+import { DEPLOYMENT_RECORD_PATH } from './history.ts';
+import { computeEtag, createRateLimit, type RateLimit } from './rate-limit.ts';
+import { findGitHubApiRoute, storeComment } from './routes.ts';
+import type { Comment, GitHubResponse, GitHubState } from './state.ts';
 
-export type { Comment, CommitStatus, PlayedRun, PlayedWorkflow, PullRequest, Reaction } from './state.ts';
+export type { Comment, MockWorkflow, MockWorkflowRun, PullRequest, Reaction, StoredCommitStatus } from './state.ts';
 
 export interface GitHubRequest {
   readonly at: number;
@@ -46,7 +46,7 @@ export interface GitHubOptions {
   readonly requestsPerHour?: number;
 }
 
-export interface GitHub extends GitHubState {
+export interface MockGitHub extends GitHubState {
   /** The value for `GITHUB_API_URL`. */
   readonly url: string;
   readonly serverUrl: string;
@@ -74,18 +74,18 @@ interface ServerState {
   readonly violations: string[];
   readonly basePath: string;
   readonly token: string;
-  readonly contract: () => Contract;
+  readonly contract: () => GitHubApiContract;
 }
 
 const DOCUMENTATION_URL = 'https://docs.github.com/rest';
 
-const sendResponse = (response: ServerResponse, { code, body, headers = {} }: Answer): void => {
+const sendResponse = (response: ServerResponse, { code, body, headers = {} }: GitHubResponse): void => {
   const date = new Date().toUTCString();
   response.writeHead(code, { 'content-type': 'application/json; charset=utf-8', date, ...headers });
   response.end(code === 204 || code === 304 ? undefined : JSON.stringify(body));
 };
 
-const buildErrorResponse = (code: number, message: string, headers: Record<string, string> = {}): Answer => ({
+const buildErrorResponse = (code: number, message: string, headers: Record<string, string> = {}): GitHubResponse => ({
   code,
   body: { message, documentation_url: DOCUMENTATION_URL, status: String(code) },
   headers,
@@ -119,8 +119,8 @@ const injectGitHubFault = (server: ServerState, request: GitHubRequest, response
   return true;
 };
 
-const dispatchToRoute = (server: ServerState, entry: GitHubRequest, url: URL): Answer => {
-  const route = findRoute(entry.method, url.pathname.slice(server.basePath.length));
+const dispatchToRoute = (server: ServerState, entry: GitHubRequest, url: URL): GitHubResponse => {
+  const route = findGitHubApiRoute(entry.method, url.pathname.slice(server.basePath.length));
   if (route === null) {
     server.violations.push(`${entry.method} ${entry.path} is not played`);
     return buildErrorResponse(404, 'Not Found');
@@ -130,7 +130,9 @@ const dispatchToRoute = (server: ServerState, entry: GitHubRequest, url: URL): A
   const [owner, repository] = route.parameters;
   const repositoryName = server.state.repository;
   const isKnownRepository =
-    route.template === RECORD ? repositoryName.startsWith(`${owner}/`) : `${owner}/${repository}` === repositoryName;
+    route.template === DEPLOYMENT_RECORD_PATH
+      ? repositoryName.startsWith(`${owner}/`)
+      : `${owner}/${repository}` === repositoryName;
   if (route.template !== '/user' && !isKnownRepository) return buildErrorResponse(404, 'Not Found');
   const routeResponse = route.handle({
     state: server.state,
@@ -150,12 +152,12 @@ const respondWithRateLimit = (
   entry: GitHubRequest,
   url: URL,
   ifNoneMatch: string | undefined,
-): Answer => {
+): GitHubResponse => {
   const { rateLimit } = server;
   if (rateLimit.isExceeded())
     return buildErrorResponse(403, 'API rate limit exceeded for installation.', rateLimit.headers());
   const routeResponse = dispatchToRoute(server, entry, url);
-  const etag = entry.method === 'GET' && routeResponse.code === 200 ? etagOf(routeResponse.body) : null;
+  const etag = entry.method === 'GET' && routeResponse.code === 200 ? computeEtag(routeResponse.body) : null;
   const isUnchanged = etag !== null && etag === ifNoneMatch;
   if (!isUnchanged) rateLimit.count();
   const headers = { ...routeResponse.headers, ...rateLimit.headers(), ...(etag === null ? {} : { etag }) };
@@ -196,13 +198,13 @@ const memoizeOnce = <Value>(create: () => Value): (() => Value) => {
 };
 
 /** All mock servers share one contract, so that the schemas are compiled once per process. */
-const getContract = memoizeOnce(loadContract);
+const getContract = memoizeOnce(loadGitHubApiContract);
 
 /**
  * Starts a mock of the parts of GitHub's REST API that a release uses, on 127.0.0.1. It is validated against
  * @octokit/openapi.
  */
-export const startGitHub = async (options: GitHubOptions = {}): Promise<GitHub> => {
+export const startMockGitHub = async (options: GitHubOptions = {}): Promise<MockGitHub> => {
   const state: GitHubState = {
     repository: options.repository ?? 'acme/checkout',
     isPrivate: options.isPrivate ?? false,
@@ -237,7 +239,7 @@ export const startGitHub = async (options: GitHubOptions = {}): Promise<GitHub> 
     url: `${serverUrl}${basePath}`,
     serverUrl,
     token,
-    say: (comment) => keepComment(state, comment),
+    say: (comment) => storeComment(state, comment),
     stop: async () => {
       const closed = new Promise<void>((resolve) => http.close(() => resolve()));
       http.closeAllConnections();

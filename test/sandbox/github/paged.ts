@@ -1,7 +1,7 @@
-import type { Answer, RouteRequest } from './state.ts';
+import type { GitHubResponse, RouteRequest } from './state.ts';
 
 /** Returns one page of a list, with the `Link` header for pagination. */
-export const paged = (request: RouteRequest, items: readonly object[]): Answer => {
+export const buildPagedResponse = (request: RouteRequest, items: readonly object[]): GitHubResponse => {
   const size = Math.min(100, Number(request.url.searchParams.get('per_page') ?? '30') || 30);
   const page = Math.max(1, Number(request.url.searchParams.get('page') ?? '1') || 1);
   const lastPage = Math.max(1, Math.ceil(items.length / size));

@@ -1,10 +1,10 @@
-import type { Answer, RouteRequest } from './state.ts';
+import type { GitHubResponse, RouteRequest } from './state.ts';
 
-export const BOT = 'github-actions[bot]';
-export const PERMISSION = '/repos/{owner}/{repo}/collaborators/{username}/permission';
-export const REACTIONS = '/repos/{owner}/{repo}/issues/comments/{comment_id}/reactions';
+export const ACTIONS_BOT_LOGIN = 'github-actions[bot]';
+export const PERMISSION_PATH = '/repos/{owner}/{repo}/collaborators/{username}/permission';
+export const REACTIONS_PATH = '/repos/{owner}/{repo}/issues/comments/{comment_id}/reactions';
 
-export const notFound: Answer = {
+export const NOT_FOUND_RESPONSE: GitHubResponse = {
   code: 404,
   body: { message: 'Not Found', documentation_url: 'https://docs.github.com/rest' },
 };
@@ -13,7 +13,7 @@ export const notFound: Answer = {
 const deriveUserId = (login: string): number =>
   [...login].reduce((sum, character) => (sum * 31 + (character.codePointAt(0) ?? 0)) % 1_000_003, 7);
 
-export const userOf = (
+export const buildGitHubUser = (
   login: string,
 ): { readonly login: string; readonly id: number; readonly type: 'Bot' | 'User' } => ({
   login,
@@ -21,7 +21,10 @@ export const userOf = (
   type: login.endsWith('[bot]') ? 'Bot' : 'User',
 });
 
-export const userBody = (example: unknown, login: string): object => ({ ...(example as object), ...userOf(login) });
+export const toUserBody = (example: unknown, login: string): object => ({
+  ...(example as object),
+  ...buildGitHubUser(login),
+});
 
 /** Maps each repository role to the base role that the API reports as `permission`. */
 const PERMISSION_BY_ROLE: Readonly<Record<string, string>> = {
@@ -31,25 +34,28 @@ const PERMISSION_BY_ROLE: Readonly<Record<string, string>> = {
   triage: 'read',
 };
 
-export const readPermission = ({ contract, state, parameters }: RouteRequest): Answer => {
+export const getCollaboratorPermission = ({ contract, state, parameters }: RouteRequest): GitHubResponse => {
   const login = parameters[2] ?? '';
   const role = state.roles[login] ?? (state.isPrivate ? 'none' : 'read');
-  const example = contract.example(PERMISSION, 'GET');
+  const example = contract.example(PERMISSION_PATH, 'GET');
   const permission = PERMISSION_BY_ROLE[role] ?? role;
   // The OpenAPI example lacks the `role_name` of its user.
-  const user = { ...userBody(example['user'], login), role_name: role };
+  const user = { ...toUserBody(example['user'], login), role_name: role };
   return { code: 200, body: { permission, role_name: role, user } };
 };
 
 /** Responds with 201 for a new reaction, and with 200 if it already exists. */
-export const createReaction = ({ contract, state, parameters, body }: RouteRequest): Answer => {
+export const createReaction = ({ contract, state, parameters, body }: RouteRequest): GitHubResponse => {
   const comment = Number(parameters[2]);
   const content = String((body as Record<string, unknown> | null)?.['content']);
-  if (!state.comments.some(({ id }) => id === comment)) return notFound;
+  if (!state.comments.some(({ id }) => id === comment)) return NOT_FOUND_RESPONSE;
   const alreadyExists = state.reactions.some(
     (reaction) => reaction.comment === comment && reaction.content === content,
   );
-  if (!alreadyExists) state.reactions.push({ comment, content, author: BOT });
-  const example = contract.example(REACTIONS, 'POST');
-  return { code: alreadyExists ? 200 : 201, body: { ...example, content, user: userBody(example['user'], BOT) } };
+  if (!alreadyExists) state.reactions.push({ comment, content, author: ACTIONS_BOT_LOGIN });
+  const example = contract.example(REACTIONS_PATH, 'POST');
+  return {
+    code: alreadyExists ? 200 : 201,
+    body: { ...example, content, user: toUserBody(example['user'], ACTIONS_BOT_LOGIN) },
+  };
 };

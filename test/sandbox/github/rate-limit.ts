@@ -49,5 +49,5 @@ export const createRateLimit = (limit = 1_000): RateLimit => {
   };
 };
 
-export const etagOf = (body: unknown): string =>
+export const computeEtag = (body: unknown): string =>
   `W/"${createHash('sha256').update(JSON.stringify(body)).digest('hex')}"`;

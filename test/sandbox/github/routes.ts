@@ -1,12 +1,28 @@
-import { HISTORY_ROUTES, statusBody } from './history.ts';
-import { paged } from './paged.ts';
-import { BOT, createReaction, notFound, PERMISSION, REACTIONS, readPermission, userBody } from './people.ts';
-import type { Answer, Comment, CommitStatus, GitHubState, PullRequest, Route, RouteRequest } from './state.ts';
+import { HISTORY_ROUTES, toCommitStatusBody } from './history.ts';
+import { buildPagedResponse } from './paged.ts';
+import {
+  ACTIONS_BOT_LOGIN,
+  createReaction,
+  getCollaboratorPermission,
+  NOT_FOUND_RESPONSE,
+  PERMISSION_PATH,
+  REACTIONS_PATH,
+  toUserBody,
+} from './people.ts';
+import type {
+  Comment,
+  GitHubApiRoute,
+  GitHubResponse,
+  GitHubState,
+  PullRequest,
+  RouteRequest,
+  StoredCommitStatus,
+} from './state.ts';
 import { WORKFLOW_ROUTES } from './workflows.ts';
 
 const MAX_COMMENT_LENGTH = 65_536;
 
-const buildValidationFailure = (resource: string, field: string, message: string): Answer => ({
+const buildValidationFailure = (resource: string, field: string, message: string): GitHubResponse => ({
   code: 422,
   body: {
     message: 'Validation Failed',
@@ -30,7 +46,7 @@ const REPOSITORY_PATH = '/repos/{owner}/{repo}';
 const USER_PATH = '/user';
 
 /** GitHub's timestamps have no fractional seconds. */
-export const wholeSeconds = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '');
+export const formatGitHubTimestamp = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '');
 
 const toCommentResponseBody = ({ contract, state, url }: RouteRequest, comment: Comment): object => {
   const example = contract.example(COMMENT_PATH, 'GET');
@@ -39,7 +55,7 @@ const toCommentResponseBody = ({ contract, state, url }: RouteRequest, comment: 
     ...example,
     id: comment.id,
     body: comment.body,
-    user: userBody(example['user'], comment.author),
+    user: toUserBody(example['user'], comment.author),
     created_at: comment.createdAt,
     updated_at: comment.updatedAt,
     html_url: `${root}/${state.repository}/pull/${comment.issue}#issuecomment-${comment.id}`,
@@ -47,32 +63,32 @@ const toCommentResponseBody = ({ contract, state, url }: RouteRequest, comment: 
   };
 };
 
-const listComments = (request: RouteRequest): Answer => {
+const listComments = (request: RouteRequest): GitHubResponse => {
   const issue = Number(request.parameters[2]);
   const issueComments = request.state.comments.filter((comment) => comment.issue === issue);
-  return paged(
+  return buildPagedResponse(
     request,
     issueComments.map((comment) => toCommentResponseBody(request, comment)),
   );
 };
 
 /** Stores a new comment, and gives it an id that no comment has had before. */
-export const keepComment = (
+export const storeComment = (
   { comments, deleted }: GitHubState,
   newComment: Pick<Comment, 'issue' | 'body' | 'author'> & { readonly at?: number },
 ): Comment => {
   const { at = Date.now(), ...rest } = newComment;
-  const createdAt = wholeSeconds(at);
+  const createdAt = formatGitHubTimestamp(at);
   const id = Math.max(1000, ...[...comments, ...deleted].map((comment) => comment.id)) + 1;
   const comment: Comment = { id, ...rest, edits: 0, createdAt, updatedAt: createdAt };
   comments.push(comment);
   return comment;
 };
 
-const createComment = (request: RouteRequest): Answer => {
+const createComment = (request: RouteRequest): GitHubResponse => {
   const issue = Number(request.parameters[2]);
   const text = readStringField(request.body, 'body');
-  if (!request.state.pulls.some(({ number }) => number === issue)) return notFound;
+  if (!request.state.pulls.some(({ number }) => number === issue)) return NOT_FOUND_RESPONSE;
   if (text === null || text === '') return buildValidationFailure('IssueComment', 'body', "body can't be blank");
   if (text.length > MAX_COMMENT_LENGTH)
     return buildValidationFailure(
@@ -80,7 +96,7 @@ const createComment = (request: RouteRequest): Answer => {
       'body',
       `body is too long (maximum is ${MAX_COMMENT_LENGTH} characters)`,
     );
-  const comment = keepComment(request.state, { issue, body: text, author: BOT });
+  const comment = storeComment(request.state, { issue, body: text, author: ACTIONS_BOT_LOGIN });
   return {
     code: 201,
     body: toCommentResponseBody(request, comment),
@@ -88,10 +104,10 @@ const createComment = (request: RouteRequest): Answer => {
   };
 };
 
-const editComment = (request: RouteRequest): Answer => {
+const editComment = (request: RouteRequest): GitHubResponse => {
   const comment = request.state.comments.find(({ id }) => id === Number(request.parameters[2]));
   const text = readStringField(request.body, 'body');
-  if (comment === undefined) return notFound;
+  if (comment === undefined) return NOT_FOUND_RESPONSE;
   if (text === null || text === '') return buildValidationFailure('IssueComment', 'body', "body can't be blank");
   if (text.length > MAX_COMMENT_LENGTH)
     return buildValidationFailure(
@@ -101,21 +117,21 @@ const editComment = (request: RouteRequest): Answer => {
     );
   comment.body = text;
   comment.edits += 1;
-  comment.updatedAt = wholeSeconds(Date.now());
+  comment.updatedAt = formatGitHubTimestamp(Date.now());
   return { code: 200, body: toCommentResponseBody(request, comment) };
 };
 
-const deleteComment = ({ state, parameters }: RouteRequest): Answer => {
+const deleteComment = ({ state, parameters }: RouteRequest): GitHubResponse => {
   const index = state.comments.findIndex(({ id }) => id === Number(parameters[2]));
-  if (index < 0) return notFound;
+  if (index < 0) return NOT_FOUND_RESPONSE;
   state.deleted.push(...state.comments.splice(index, 1));
   return { code: 204, body: null };
 };
 
-const createCommitStatus = ({ state, contract, parameters, body }: RouteRequest): Answer => {
-  const status: CommitStatus = {
+const createCommitStatus = ({ state, contract, parameters, body }: RouteRequest): GitHubResponse => {
+  const status: StoredCommitStatus = {
     id: state.statuses.length + 1,
-    createdAt: wholeSeconds(Date.now()),
+    createdAt: formatGitHubTimestamp(Date.now()),
     sha: parameters[2] ?? '',
     state: readStringField(body, 'state') ?? '',
     context: readStringField(body, 'context') ?? 'default',
@@ -128,7 +144,7 @@ const createCommitStatus = ({ state, contract, parameters, body }: RouteRequest)
   if (/[\u{10000}-\u{10ffff}]/u.test(status.description))
     return buildValidationFailure('Status', 'description', "description doesn't accept 4-byte Unicode");
   state.statuses.push(status);
-  return { code: 201, body: statusBody(contract.example(STATUSES_PATH, 'POST'), status) };
+  return { code: 201, body: toCommitStatusBody(contract.example(STATUSES_PATH, 'POST'), status) };
 };
 
 const toPullResponseBody = ({ contract, state }: RouteRequest, template: string, pull: PullRequest): object => {
@@ -151,21 +167,21 @@ const toPullResponseBody = ({ contract, state }: RouteRequest, template: string,
   };
 };
 
-const listPullsOfCommit = (request: RouteRequest): Answer => {
+const listPullsOfCommit = (request: RouteRequest): GitHubResponse => {
   const sha = request.parameters[2] ?? '';
   const commitPulls = request.state.pulls.filter((pull) => pull.headSha === sha || pull.commits?.includes(sha));
-  return paged(
+  return buildPagedResponse(
     request,
     commitPulls.map((pull) => toPullResponseBody(request, COMMIT_PULLS_PATH, pull)),
   );
 };
 
-const getPullRequest = (request: RouteRequest): Answer => {
+const getPullRequest = (request: RouteRequest): GitHubResponse => {
   const pull = request.state.pulls.find(({ number }) => number === Number(request.parameters[2]));
-  return pull === undefined ? notFound : { code: 200, body: toPullResponseBody(request, PULL_PATH, pull) };
+  return pull === undefined ? NOT_FOUND_RESPONSE : { code: 200, body: toPullResponseBody(request, PULL_PATH, pull) };
 };
 
-const readRepository = ({ contract, state }: RouteRequest): Answer => {
+const readRepository = ({ contract, state }: RouteRequest): GitHubResponse => {
   const {
     source: _source,
     parent: _parent,
@@ -187,12 +203,12 @@ const readRepository = ({ contract, state }: RouteRequest): Answer => {
 };
 
 /** A workflow's token does not belong to a user, so `GET /user` gets 403. */
-const rejectUserRequest = (): Answer => ({
+const rejectUserRequest = (): GitHubResponse => ({
   code: 403,
   body: { message: 'Resource not accessible by integration', documentation_url: 'https://docs.github.com/rest' },
 });
 
-export const ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
+export const GITHUB_API_ROUTES: readonly (readonly [string, string, GitHubApiRoute['handle']])[] = [
   ['GET', COMMENTS_PATH, listComments],
   ['POST', COMMENTS_PATH, createComment],
   [
@@ -200,19 +216,19 @@ export const ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
     COMMENT_PATH,
     (request) => {
       const comment = request.state.comments.find(({ id }) => id === Number(request.parameters[2]));
-      return comment === undefined ? notFound : { code: 200, body: toCommentResponseBody(request, comment) };
+      return comment === undefined ? NOT_FOUND_RESPONSE : { code: 200, body: toCommentResponseBody(request, comment) };
     },
   ],
   ['PATCH', COMMENT_PATH, editComment],
-  ['POST', REACTIONS, createReaction],
-  ['GET', PERMISSION, readPermission],
+  ['POST', REACTIONS_PATH, createReaction],
+  ['GET', PERMISSION_PATH, getCollaboratorPermission],
   ['POST', STATUSES_PATH, createCommitStatus],
   ['DELETE', COMMENT_PATH, deleteComment],
   [
     'GET',
     PULLS_PATH,
     (request) =>
-      paged(
+      buildPagedResponse(
         request,
         request.state.pulls.map((pull) => toPullResponseBody(request, COMMIT_PULLS_PATH, pull)),
       ),
@@ -225,8 +241,8 @@ export const ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
   ...WORKFLOW_ROUTES,
 ];
 
-export const findRoute = (method: string, path: string): Route | null => {
-  for (const [routeMethod, template, handle] of ROUTES) {
+export const findGitHubApiRoute = (method: string, path: string): GitHubApiRoute | null => {
+  for (const [routeMethod, template, handle] of GITHUB_API_ROUTES) {
     const pattern = new RegExp(`^${template.replaceAll(/\{[^}]+\}/g, '([^/]+)')}$`);
     const match = routeMethod === method ? pattern.exec(path) : null;
     if (match !== null) return { method, template, handle, parameters: match.slice(1).map(decodeURIComponent) };

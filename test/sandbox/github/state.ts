@@ -1,4 +1,4 @@
-import type { Contract } from './contract.ts';
+import type { GitHubApiContract } from './contract.ts';
 
 export interface Reaction {
   readonly comment: number;
@@ -18,7 +18,7 @@ export interface Comment {
   updatedAt: string;
 }
 
-export interface CommitStatus {
+export interface StoredCommitStatus {
   readonly id: number;
   readonly createdAt: string;
   readonly sha: string;
@@ -39,7 +39,7 @@ export interface PullRequest {
 }
 
 /** A workflow file in the repository, and the behaviour of its runs. */
-export interface PlayedWorkflow {
+export interface MockWorkflow {
   /** The file's name in `.github/workflows`. */
   readonly file: string;
   readonly text: string;
@@ -47,10 +47,10 @@ export interface PlayedWorkflow {
   readonly on?: readonly string[];
   readonly isDisabled?: boolean;
   /** Returns the fields that differ from the default run, which succeeds after a few seconds. */
-  readonly plays?: (run: PlayedRun) => Partial<PlayedRun>;
+  readonly plays?: (run: MockWorkflowRun) => Partial<MockWorkflowRun>;
 }
 
-export interface PlayedRun {
+export interface MockWorkflowRun {
   readonly id: number;
   readonly file: string;
   readonly ref: string;
@@ -78,16 +78,16 @@ export interface GitHubState {
   readonly reactions: Reaction[];
   /** Each collaborator's role, by login. Any other user can read a public repository. */
   readonly roles: Record<string, string>;
-  readonly statuses: CommitStatus[];
-  readonly workflows: readonly PlayedWorkflow[];
-  readonly runs: PlayedRun[];
+  readonly statuses: StoredCommitStatus[];
+  readonly workflows: readonly MockWorkflow[];
+  readonly runs: MockWorkflowRun[];
   /** The permissions that the job's token lacks. */
   readonly lacks: readonly ('actions' | 'contents')[];
   /** Whether a dispatch can return the run that it started. GitHub Enterprise Server up to 3.19 cannot. */
   readonly hasRunDetails: boolean;
 }
 
-export interface Answer {
+export interface GitHubResponse {
   readonly code: number;
   readonly body: unknown;
   readonly headers?: Record<string, string>;
@@ -95,15 +95,15 @@ export interface Answer {
 
 export interface RouteRequest {
   readonly state: GitHubState;
-  readonly contract: Contract;
+  readonly contract: GitHubApiContract;
   readonly url: URL;
   readonly parameters: readonly string[];
   readonly body: unknown;
 }
 
-export interface Route {
+export interface GitHubApiRoute {
   readonly method: string;
   readonly template: string;
   readonly parameters: readonly string[];
-  readonly handle: (request: RouteRequest) => Answer;
+  readonly handle: (request: RouteRequest) => GitHubResponse;
 }

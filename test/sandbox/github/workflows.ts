@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
-import { notFound } from './people.ts';
-import type { Answer, PlayedRun, PlayedWorkflow, Route, RouteRequest } from './state.ts';
+import { NOT_FOUND_RESPONSE } from './people.ts';
+import type { GitHubApiRoute, GitHubResponse, MockWorkflow, MockWorkflowRun, RouteRequest } from './state.ts';
 
 const WORKFLOW_PATH = '/repos/{owner}/{repo}/actions/workflows/{workflow_id}';
 const RUN_PATH = '/repos/{owner}/{repo}/actions/runs/{run_id}';
@@ -9,50 +9,50 @@ const CONTENTS_PATH = '/repos/{owner}/{repo}/contents/{path}';
 const WORKFLOWS_FOLDER = '.github/workflows';
 const DEFAULT_BRANCH = 'main';
 
-const buildErrorResponse = (code: number, message: string): Answer => ({
+const buildErrorResponse = (code: number, message: string): GitHubResponse => ({
   code,
   body: { message, documentation_url: 'https://docs.github.com/rest', status: String(code) },
 });
 
 const FORBIDDEN_RESPONSE = buildErrorResponse(403, 'Resource not accessible by integration');
 
-const getWorkflowBranches = ({ on = [DEFAULT_BRANCH] }: PlayedWorkflow): readonly string[] => on;
+const getWorkflowBranches = ({ on = [DEFAULT_BRANCH] }: MockWorkflow): readonly string[] => on;
 const toShortRef = (ref: string): string => ref.replace(/^refs\/(heads|tags)\//, '');
 
 /**
  * A workflow can only be dispatched if it exists on the default branch (github/docs@22c2c79, branch-requirement.md).
  */
-const findWorkflow = ({ state, parameters }: RouteRequest): PlayedWorkflow | undefined =>
+const findWorkflow = ({ state, parameters }: RouteRequest): MockWorkflow | undefined =>
   state.workflows.find(
     (candidate) => candidate.file === parameters[2] && getWorkflowBranches(candidate).includes(DEFAULT_BRANCH),
   );
 
-const readWorkflow = (request: RouteRequest): Answer => {
+const readWorkflow = (request: RouteRequest): GitHubResponse => {
   const workflow = findWorkflow(request);
   if (request.state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
-  if (workflow === undefined) return notFound;
+  if (workflow === undefined) return NOT_FOUND_RESPONSE;
   const { file, isDisabled } = workflow;
   const example = request.contract.example(WORKFLOW_PATH, 'GET');
   const state = isDisabled === true ? 'disabled_manually' : 'active';
   return { code: 200, body: { ...example, name: file, path: `${WORKFLOWS_FOLDER}/${file}`, state } };
 };
 
-const getRepositoryContents = ({ state, contract, parameters, url }: RouteRequest): Answer => {
+const getRepositoryContents = ({ state, contract, parameters, url }: RouteRequest): GitHubResponse => {
   const path = parameters[2] ?? '';
   const ref = toShortRef(url.searchParams.get('ref') ?? DEFAULT_BRANCH);
   // In a private repository, a token without `contents` permission gets 404 instead of 403.
-  if (state.lacks.includes('contents')) return state.isPrivate ? notFound : FORBIDDEN_RESPONSE;
+  if (state.lacks.includes('contents')) return state.isPrivate ? NOT_FOUND_RESPONSE : FORBIDDEN_RESPONSE;
   const workflowsAtRef = state.workflows.filter((candidate) => getWorkflowBranches(candidate).includes(ref));
   const { content: _content, encoding: _encoding, ...example } = contract.example(CONTENTS_PATH, 'GET');
-  const toContentsEntry = ({ file }: PlayedWorkflow): object => ({
+  const toContentsEntry = ({ file }: MockWorkflow): object => ({
     ...example,
     name: file,
     path: `${WORKFLOWS_FOLDER}/${file}`,
   });
   if (path === WORKFLOWS_FOLDER)
-    return workflowsAtRef.length === 0 ? notFound : { code: 200, body: workflowsAtRef.map(toContentsEntry) };
+    return workflowsAtRef.length === 0 ? NOT_FOUND_RESPONSE : { code: 200, body: workflowsAtRef.map(toContentsEntry) };
   const workflow = workflowsAtRef.find(({ file }) => `${WORKFLOWS_FOLDER}/${file}` === path);
-  if (workflow === undefined) return notFound;
+  if (workflow === undefined) return NOT_FOUND_RESPONSE;
   const content = Buffer.from(workflow.text).toString('base64').replaceAll(/.{60}/g, '$&\n');
   return { code: 200, body: { ...toContentsEntry(workflow), content, encoding: 'base64' } };
 };
@@ -69,7 +69,7 @@ const parseDispatchTrigger = (text: string): DispatchTrigger | undefined => {
   return 'workflow_dispatch' in triggers ? (triggers['workflow_dispatch'] ?? {}) : undefined;
 };
 
-const formatRunTitle = ({ text, file }: PlayedWorkflow, inputs: PlayedRun['inputs']): string => {
+const formatRunTitle = ({ text, file }: MockWorkflow, inputs: MockWorkflowRun['inputs']): string => {
   const { 'run-name': name = file } = parse(text) as { readonly 'run-name'?: string };
   return name.replaceAll(/\$\{\{\s*inputs\.([\w-]+)\s*\}\}/g, (_, input: string) => inputs[input] ?? '');
 };
@@ -78,7 +78,7 @@ const formatRunTitle = ({ text, file }: PlayedWorkflow, inputs: PlayedRun['input
  * Returns GitHub's error message for an invalid dispatch, or null if it starts a run. The messages come from user
  * reports: benc-uk/workflow-dispatch#86, #65, #72 and #51, and Codex-/return-dispatch#188.
  */
-const findDispatchError = ({ state }: RouteRequest, workflow: PlayedWorkflow, body: DispatchBody): string | null => {
+const findDispatchError = ({ state }: RouteRequest, workflow: MockWorkflow, body: DispatchBody): string | null => {
   if (!state.hasRunDetails && body.return_run_details !== undefined)
     return 'Invalid request.\n\n"return_run_details" is not a permitted key.';
   const ref = toShortRef(body.ref);
@@ -105,11 +105,11 @@ interface DispatchBody {
   readonly return_run_details?: boolean;
 }
 
-const dispatchWorkflow = (request: RouteRequest): Answer => {
+const dispatchWorkflow = (request: RouteRequest): GitHubResponse => {
   const { state, url } = request;
   if (state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
   const workflow = findWorkflow(request);
-  if (workflow === undefined) return notFound;
+  if (workflow === undefined) return NOT_FOUND_RESPONSE;
   const body = request.body as DispatchBody;
   const dispatchError = findDispatchError(request, workflow, body);
   if (dispatchError !== null) return buildErrorResponse(422, dispatchError);
@@ -120,7 +120,7 @@ const dispatchWorkflow = (request: RouteRequest): Answer => {
       (candidate) => candidate.file === workflow.file && getWorkflowBranches(candidate).includes(ref),
     ) ?? workflow;
   const id = 9_000 + state.runs.length;
-  const run: PlayedRun = {
+  const run: MockWorkflowRun = {
     ...{
       id,
       file: workflowAtRef.file,
@@ -139,7 +139,9 @@ const dispatchWorkflow = (request: RouteRequest): Answer => {
 };
 
 /** Returns a workflow run's current status and conclusion (github/docs@1509b28, workflow-run-statuses.md). */
-export const statusOf = (run: PlayedRun): { readonly status: string; readonly conclusion: string | null } => {
+export const getMockRunStatus = (
+  run: MockWorkflowRun,
+): { readonly status: string; readonly conclusion: string | null } => {
   const elapsedMs = Date.now() - run.startedAt;
   if (run.cancelledAt !== null) return { status: 'completed', conclusion: 'cancelled' };
   if (elapsedMs < run.queuedMs) return { status: run.waits, conclusion: null };
@@ -147,9 +149,9 @@ export const statusOf = (run: PlayedRun): { readonly status: string; readonly co
   return { status: 'completed', conclusion: run.conclusion };
 };
 
-const toRunResponseBody = ({ contract, state, url }: RouteRequest, run: PlayedRun): object => ({
+const toRunResponseBody = ({ contract, state, url }: RouteRequest, run: MockWorkflowRun): object => ({
   ...contract.example(RUN_PATH, 'GET'),
-  ...statusOf(run),
+  ...getMockRunStatus(run),
   id: run.id,
   name: run.file,
   display_title: run.title,
@@ -158,9 +160,9 @@ const toRunResponseBody = ({ contract, state, url }: RouteRequest, run: PlayedRu
   html_url: `${url.origin}/${state.repository}/actions/runs/${run.id}`,
 });
 
-const listWorkflowRuns = (request: RouteRequest): Answer => {
+const listWorkflowRuns = (request: RouteRequest): GitHubResponse => {
   if (request.state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
-  if (findWorkflow(request) === undefined) return notFound;
+  if (findWorkflow(request) === undefined) return NOT_FOUND_RESPONSE;
   const runs = request.state.runs.filter(({ file }) => file === request.parameters[2]).reverse();
   return {
     code: 200,
@@ -168,25 +170,25 @@ const listWorkflowRuns = (request: RouteRequest): Answer => {
   };
 };
 
-const findRequestedRun = ({ state, parameters }: RouteRequest): PlayedRun | undefined =>
+const findRequestedRun = ({ state, parameters }: RouteRequest): MockWorkflowRun | undefined =>
   state.runs.find(({ id }) => id === Number(parameters[2]));
 
-const getWorkflowRun = (request: RouteRequest): Answer => {
+const getWorkflowRun = (request: RouteRequest): GitHubResponse => {
   const run = findRequestedRun(request);
-  return run === undefined ? notFound : { code: 200, body: toRunResponseBody(request, run) };
+  return run === undefined ? NOT_FOUND_RESPONSE : { code: 200, body: toRunResponseBody(request, run) };
 };
 
-const cancelWorkflowRun = (request: RouteRequest): Answer => {
+const cancelWorkflowRun = (request: RouteRequest): GitHubResponse => {
   const run = findRequestedRun(request);
   if (request.state.lacks.includes('actions')) return FORBIDDEN_RESPONSE;
-  if (run === undefined) return notFound;
-  if (statusOf(run).status === 'completed')
+  if (run === undefined) return NOT_FOUND_RESPONSE;
+  if (getMockRunStatus(run).status === 'completed')
     return buildErrorResponse(409, 'Cannot cancel a workflow run that is completed.');
   run.cancelledAt = Date.now();
   return { code: 202, body: {} };
 };
 
-export const WORKFLOW_ROUTES: readonly (readonly [string, string, Route['handle']])[] = [
+export const WORKFLOW_ROUTES: readonly (readonly [string, string, GitHubApiRoute['handle']])[] = [
   ['GET', CONTENTS_PATH, getRepositoryContents],
   ['GET', WORKFLOW_PATH, readWorkflow],
   ['POST', `${WORKFLOW_PATH}/dispatches`, dispatchWorkflow],

@@ -1,21 +1,22 @@
 import type { Labels } from '../counters.ts';
-import { seriesKey } from './samples.ts';
-import type { RangeSeries, Value, VectorSample } from './values.ts';
-import { dropLabels, withoutName } from './values.ts';
+import { getCachedSeriesKey } from './samples.ts';
+import type { PromqlValue, RangeSeries, VectorSample } from './values.ts';
+import { dropLabels, withoutMetricName } from './values.ts';
 
-type ValueKind = Value['kind'];
+type ValueKind = PromqlValue['kind'];
 
 export interface PromFunction {
   readonly takes: readonly ValueKind[];
   /** The number of arguments that can be omitted. */
   readonly optional?: number;
-  readonly call: (args: readonly Value[], atMs: number, absentLabels: Labels) => Value;
+  readonly call: (args: readonly PromqlValue[], atMs: number, absentLabels: Labels) => PromqlValue;
 }
 
-const asVectorSamples = (value: Value | undefined): readonly VectorSample[] =>
+const asVectorSamples = (value: PromqlValue | undefined): readonly VectorSample[] =>
   value?.kind === 'vector' ? value.samples : [];
-const asScalarNumber = (value: Value | undefined): number => (value?.kind === 'scalar' ? value.value : Number.NaN);
-const toVector = (samples: readonly VectorSample[]): Value => ({ kind: 'vector', samples });
+const asScalarNumber = (value: PromqlValue | undefined): number =>
+  value?.kind === 'scalar' ? value.value : Number.NaN;
+const toVector = (samples: readonly VectorSample[]): PromqlValue => ({ kind: 'vector', samples });
 
 const computeRawIncrease = (points: RangeSeries['points']): number =>
   points.reduce((total, [, value], index) => {
@@ -44,7 +45,7 @@ const defineRangeFunction = (compute: (series: RangeSeries) => number | null): P
     toVector(
       (range?.kind === 'matrix' ? range.series : []).flatMap((series) => {
         const value = compute(series);
-        return value === null ? [] : [{ labels: withoutName(series.labels), value }];
+        return value === null ? [] : [{ labels: withoutMetricName(series.labels), value }];
       }),
     ),
 });
@@ -71,7 +72,7 @@ const defineElementwiseFunction = (
   call: ([samples, ...rest]) =>
     toVector(
       asVectorSamples(samples).map(({ labels, value }) => ({
-        labels: withoutName(labels),
+        labels: withoutMetricName(labels),
         value: compute(value, rest.map(asScalarNumber)),
       })),
     ),
@@ -101,8 +102,8 @@ const computeHistogramQuantile = (q: number, samples: readonly VectorSample[]): 
   for (const { labels, value } of samples) {
     if (labels['le'] === undefined) continue;
     const rest = dropLabels(labels, ['le']);
-    const group = groups.get(seriesKey(rest)) ?? { labels: rest, buckets: [] };
-    groups.set(seriesKey(rest), group);
+    const group = groups.get(getCachedSeriesKey(rest)) ?? { labels: rest, buckets: [] };
+    groups.set(getCachedSeriesKey(rest), group);
     group.buckets.push([parseBucketBound(labels['le']), value]);
   }
   return [...groups.values()].map(({ labels, buckets }) => ({
@@ -114,7 +115,7 @@ const computeHistogramQuantile = (q: number, samples: readonly VectorSample[]): 
   }));
 };
 
-export const FUNCTIONS: Readonly<Record<string, PromFunction>> = {
+export const PROMQL_FUNCTIONS: Readonly<Record<string, PromFunction>> = {
   rate: defineRangeFunction(computeRate),
   increase: defineRangeFunction(computeExtrapolatedIncrease),
   irate: defineRangeFunction(computeInstantRate),

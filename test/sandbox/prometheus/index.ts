@@ -1,14 +1,14 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Exposed, Labels } from '../counters.ts';
-import { evaluate } from './promql.ts';
-import { type RelabelRule, relabelling } from './relabel.ts';
-import type { Replica, ReplicaOptions } from './replicas.ts';
-import { answering, createReplicas, scrapeInto } from './replicas.ts';
-import type { Samples } from './samples.ts';
-import { seriesKey } from './samples.ts';
-import type { Value } from './values.ts';
+import type { ExposedSample, Labels } from '../counters.ts';
+import { evaluatePromql } from './promql.ts';
+import { createRelabeller, type RelabelRule } from './relabel.ts';
+import type { PrometheusReplica, ReplicaOptions } from './replicas.ts';
+import { createPrometheusReplicas, createReplicaSelector, recordScrapeRound } from './replicas.ts';
+import type { SeriesStore } from './samples.ts';
+import { getCachedSeriesKey } from './samples.ts';
+import type { PromqlValue } from './values.ts';
 import { ExecutionError, ParseError } from './values.ts';
 
 export interface PrometheusFault {
@@ -34,7 +34,7 @@ export interface MetricsRequest {
 }
 
 /** Returns the current samples of each scrape target. A target keeps its key for as long as it exists. */
-export type Targets = () => ReadonlyMap<string, readonly Exposed[]>;
+export type ScrapeSource = () => ReadonlyMap<string, readonly ExposedSample[]>;
 
 export interface PrometheusOptions {
   readonly scrapeIntervalMs?: number;
@@ -46,13 +46,13 @@ export interface PrometheusOptions {
   readonly relabel?: readonly RelabelRule[];
 }
 
-export interface Prometheus {
+export interface MockPrometheus {
   readonly url: string;
   readonly faults: PrometheusFault[];
   readonly requests: MetricsRequest[];
   /** The stored samples. With two replicas, these are the first replica's. */
-  readonly samples: Samples;
-  readonly replicas: readonly Replica[];
+  readonly samples: SeriesStore;
+  readonly replicas: readonly PrometheusReplica[];
   readonly scrapeIntervalMs: number;
   /** Adds a series with this value to every later scrape. A null value removes the series. */
   set(labels: Labels, value: number | null): void;
@@ -63,12 +63,12 @@ export interface Prometheus {
 }
 
 interface ServerState {
-  readonly replicas: readonly [Replica, ...Replica[]];
+  readonly replicas: readonly [PrometheusReplica, ...PrometheusReplica[]];
   /** Returns the samples against which the next query is evaluated. */
-  readonly samples: () => Samples;
+  readonly samples: () => SeriesStore;
   readonly faults: PrometheusFault[];
   readonly requests: MetricsRequest[];
-  readonly extra: Map<string, Exposed>;
+  readonly extra: Map<string, ExposedSample>;
   readonly control: { paused: boolean };
   readonly authorization: string | null;
 }
@@ -76,7 +76,7 @@ interface ServerState {
 const formatGoFloat = (value: number): string =>
   value === Number.POSITIVE_INFINITY ? '+Inf' : value === Number.NEGATIVE_INFINITY ? '-Inf' : String(value);
 
-const toQueryResultData = (value: Value, atMs: number): object => {
+const toQueryResultData = (value: PromqlValue, atMs: number): object => {
   const at = atMs / 1000;
   switch (value.kind) {
     case 'scalar':
@@ -135,7 +135,7 @@ const handleInstantQuery = (
       `invalid parameter "time": Invalid time value for 'time': cannot parse "${parameters.get('time')}" to a valid timestamp`,
     );
   try {
-    const value = evaluate(parameters.get('query') ?? '', state.samples(), atMs);
+    const value = evaluatePromql(parameters.get('query') ?? '', state.samples(), atMs);
     return sendJson(response, 200, { status: 'success', data: toQueryResultData(value, atMs) });
   } catch (error) {
     if (error instanceof ParseError)
@@ -205,11 +205,11 @@ const listenOnLoopback = async (server: Server): Promise<string> => {
 };
 
 /** Starts a scrape loop for each replica, offset by the replica's skew. */
-const startScrapes = (state: ServerState, targets: Targets, intervalMs: number): ReadonlySet<NodeJS.Timeout> => {
+const startScrapes = (state: ServerState, targets: ScrapeSource, intervalMs: number): ReadonlySet<NodeJS.Timeout> => {
   const timers = new Set<NodeJS.Timeout>();
-  const scrape = (replica: Replica): void => {
+  const scrape = (replica: PrometheusReplica): void => {
     if (state.control.paused) return;
-    scrapeInto(replica, new Map([...targets(), ['', [...state.extra.values()]] as const]), Date.now());
+    recordScrapeRound(replica, new Map([...targets(), ['', [...state.extra.values()]] as const]), Date.now());
   };
   for (const replica of state.replicas) {
     const startInterval = (): void => void timers.add(setInterval(() => scrape(replica), intervalMs));
@@ -220,14 +220,17 @@ const startScrapes = (state: ServerState, targets: Targets, intervalMs: number):
 };
 
 const createServerState = ({ replicas: replicaOptions, authorization }: PrometheusOptions): ServerState => {
-  const replicas = createReplicas(replicaOptions);
-  const samples = answering(replicas, replicaOptions);
-  const empty = { faults: [], requests: [], extra: new Map<string, Exposed>(), control: { paused: false } };
+  const replicas = createPrometheusReplicas(replicaOptions);
+  const samples = createReplicaSelector(replicas, replicaOptions);
+  const empty = { faults: [], requests: [], extra: new Map<string, ExposedSample>(), control: { paused: false } };
   return { ...empty, replicas, samples, authorization: authorization ?? null };
 };
 
 /** Starts a mock Prometheus on 127.0.0.1, which scrapes the targets and serves the HTTP query API. */
-export const startPrometheus = async (targets: Targets, options: PrometheusOptions = {}): Promise<Prometheus> => {
+export const startMockPrometheus = async (
+  targets: ScrapeSource,
+  options: PrometheusOptions = {},
+): Promise<MockPrometheus> => {
   const { scrapeIntervalMs = 1000 } = options;
   const state = createServerState(options);
   const server = createServer((request, response) => {
@@ -237,8 +240,8 @@ export const startPrometheus = async (targets: Targets, options: PrometheusOptio
   });
   server.keepAliveTimeout = 180_000;
   const url = await listenOnLoopback(server);
-  const relabel = relabelling(options.relabel ?? []);
-  const relabelledTargets: Targets = () =>
+  const relabel = createRelabeller(options.relabel ?? []);
+  const relabelledTargets: ScrapeSource = () =>
     new Map([...targets()].map(([target, samples]) => [target, relabel(samples)]));
   const timers = startScrapes(state, options.relabel === undefined ? targets : relabelledTargets, scrapeIntervalMs);
   const { replicas, faults, requests, extra, control } = state;
@@ -250,8 +253,8 @@ export const startPrometheus = async (targets: Targets, options: PrometheusOptio
     replicas,
     scrapeIntervalMs,
     set: (labels, value) => {
-      if (value === null) extra.delete(seriesKey(labels));
-      else extra.set(seriesKey(labels), { labels, value });
+      if (value === null) extra.delete(getCachedSeriesKey(labels));
+      else extra.set(getCachedSeriesKey(labels), { labels, value });
     },
     pause: () => {
       control.paused = true;

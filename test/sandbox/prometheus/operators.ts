@@ -1,17 +1,17 @@
 import type { Labels } from '../counters.ts';
-import { seriesKey } from './samples.ts';
-import type { Value, VectorSample } from './values.ts';
-import { dropLabels, ExecutionError, pickLabels, withoutName } from './values.ts';
+import { getCachedSeriesKey } from './samples.ts';
+import type { PromqlValue, VectorSample } from './values.ts';
+import { dropLabels, ExecutionError, pickLabels, withoutMetricName } from './values.ts';
 
-export interface Matching {
+export interface VectorMatching {
   readonly kind: 'on' | 'ignoring';
   readonly labels: readonly string[];
 }
 
-export interface Operation {
+export interface BinaryOperation {
   readonly op: string;
   readonly bool: boolean;
-  readonly matching: Matching;
+  readonly matching: VectorMatching;
 }
 
 const ARITHMETIC: Readonly<Record<string, (left: number, right: number) => number>> = {
@@ -33,19 +33,24 @@ const COMPARISON: Readonly<Record<string, (left: number, right: number) => boole
 };
 
 /** Applies a binary operator to two numbers. Returns null if a comparison filters the sample out. */
-const applyOperator = ({ op, bool }: Operation, left: number, right: number, valueIfTrue: number): number | null => {
+const applyOperator = (
+  { op, bool }: BinaryOperation,
+  left: number,
+  right: number,
+  valueIfTrue: number,
+): number | null => {
   const compare = COMPARISON[op];
   if (compare === undefined) return (ARITHMETIC[op] ?? (() => Number.NaN))(left, right);
   if (bool) return compare(left, right) ? 1 : 0;
   return compare(left, right) ? valueIfTrue : null;
 };
 
-const keepsMetricName = ({ op, bool }: Operation): boolean => COMPARISON[op] !== undefined && !bool;
+const keepsMetricName = ({ op, bool }: BinaryOperation): boolean => COMPARISON[op] !== undefined && !bool;
 
-const buildMatchGroupKey = (labels: Labels, { kind, labels: names }: Matching): string =>
-  seriesKey(kind === 'on' ? pickLabels(labels, names) : dropLabels(labels, names));
+const buildMatchGroupKey = (labels: Labels, { kind, labels: names }: VectorMatching): string =>
+  getCachedSeriesKey(kind === 'on' ? pickLabels(labels, names) : dropLabels(labels, names));
 
-const buildResultLabels = (labels: Labels, operation: Operation): Labels => {
+const buildResultLabels = (labels: Labels, operation: BinaryOperation): Labels => {
   if (keepsMetricName(operation)) return labels;
   const { kind, labels: names } = operation.matching;
   return kind === 'on' ? pickLabels(labels, names) : dropLabels(labels, names);
@@ -53,7 +58,7 @@ const buildResultLabels = (labels: Labels, operation: Operation): Labels => {
 
 const indexByMatchGroup = (
   samples: readonly VectorSample[],
-  matching: Matching,
+  matching: VectorMatching,
   side: string,
 ): Map<string, VectorSample> => {
   const groups = new Map<string, VectorSample>();
@@ -69,7 +74,7 @@ const indexByMatchGroup = (
 };
 
 const applyVectorOperation = (
-  operation: Operation,
+  operation: BinaryOperation,
   left: readonly VectorSample[],
   right: readonly VectorSample[],
 ): VectorSample[] => {
@@ -84,7 +89,7 @@ const applyVectorOperation = (
 };
 
 const applySetOperation = (
-  { op, matching }: Operation,
+  { op, matching }: BinaryOperation,
   left: readonly VectorSample[],
   right: readonly VectorSample[],
 ): VectorSample[] => {
@@ -99,7 +104,7 @@ const applySetOperation = (
 };
 
 const applyScalarOperation = (
-  operation: Operation,
+  operation: BinaryOperation,
   samples: readonly VectorSample[],
   scalar: number,
   scalarIsLeft: boolean,
@@ -109,14 +114,18 @@ const applyScalarOperation = (
     const result = applyOperator(operation, left, right, value);
     return result === null
       ? []
-      : [{ labels: keepsMetricName(operation) ? labels : withoutName(labels), value: result }];
+      : [{ labels: keepsMetricName(operation) ? labels : withoutMetricName(labels), value: result }];
   });
 
 export const isSetOperator = (op: string): boolean => ['and', 'or', 'unless'].includes(op);
-export const isComparison = (op: string): boolean => COMPARISON[op] !== undefined;
+export const isComparisonOperator = (op: string): boolean => COMPARISON[op] !== undefined;
 
 /** The operands must be scalars or instant vectors. The caller has checked their types. */
-export const operate = (operation: Operation, left: Value, right: Value): Value => {
+export const applyBinaryOperation = (
+  operation: BinaryOperation,
+  left: PromqlValue,
+  right: PromqlValue,
+): PromqlValue => {
   if (left.kind === 'vector' && right.kind === 'vector') {
     const compute = isSetOperator(operation.op) ? applySetOperation : applyVectorOperation;
     return { kind: 'vector', samples: compute(operation, left.samples, right.samples) };
@@ -138,17 +147,17 @@ const AGGREGATES: Readonly<Record<string, (values: readonly number[]) => number>
   group: () => 1,
 };
 
-export interface Grouping {
+export interface AggregationGrouping {
   readonly kind: 'by' | 'without';
   readonly labels: readonly string[];
 }
 
-const groupSamples = (samples: readonly VectorSample[], { kind, labels: names }: Grouping) => {
+const groupSamples = (samples: readonly VectorSample[], { kind, labels: names }: AggregationGrouping) => {
   const groups = new Map<string, { readonly labels: Labels; readonly samples: VectorSample[] }>();
   for (const sample of samples) {
     const labels = kind === 'by' ? pickLabels(sample.labels, names) : dropLabels(sample.labels, names);
-    const group = groups.get(seriesKey(labels)) ?? { labels, samples: [] };
-    groups.set(seriesKey(labels), group);
+    const group = groups.get(getCachedSeriesKey(labels)) ?? { labels, samples: [] };
+    groups.set(getCachedSeriesKey(labels), group);
     group.samples.push(sample);
   }
   return [...groups.values()];
@@ -158,10 +167,10 @@ const groupSamples = (samples: readonly VectorSample[], { kind, labels: names }:
  * Applies an aggregation operator. `count` is the parameter of `topk` and `bottomk`, which return the selected samples
  * unchanged.
  */
-export const aggregate = (
+export const aggregateSamples = (
   name: string,
   samples: readonly VectorSample[],
-  grouping: Grouping,
+  grouping: AggregationGrouping,
   count: number,
 ): VectorSample[] => {
   const groups = groupSamples(samples, grouping);

@@ -1,17 +1,24 @@
 import type { SyntaxNode } from '@lezer/common';
 import type { PromFunction } from './functions.ts';
-import { FUNCTIONS } from './functions.ts';
-import type { Matching } from './operators.ts';
-import { aggregate, isComparison, isSetOperator, operate } from './operators.ts';
-import type { Matcher, Samples } from './samples.ts';
-import { pointsIn, select, valueAt } from './samples.ts';
-import { childOf, children, depth, descendants, expressionsIn, rootOf } from './syntax.ts';
-import type { Value } from './values.ts';
+import { PROMQL_FUNCTIONS } from './functions.ts';
+import type { VectorMatching } from './operators.ts';
+import { aggregateSamples, applyBinaryOperation, isComparisonOperator, isSetOperator } from './operators.ts';
+import type { Matcher, SeriesStore } from './samples.ts';
+import { findLatestValue, listPointsInRange, selectStoredSeries } from './samples.ts';
+import {
+  countUnclosedBrackets,
+  findChildNode,
+  findDescendantNodes,
+  getCachedChildNodes,
+  getCachedSyntaxTree,
+  listChildExpressions,
+} from './syntax.ts';
+import type { PromqlValue } from './values.ts';
 import { ExecutionError, ParseError, TYPE_NAMES } from './values.ts';
 
 interface Query {
   readonly text: string;
-  readonly samples: Samples;
+  readonly samples: SeriesStore;
   readonly atMs: number;
 }
 
@@ -50,17 +57,17 @@ const parseNumberLiteral = (text: string): number => {
 };
 
 const findMatcherNodes = (node: SyntaxNode): readonly SyntaxNode[] =>
-  ['UnquotedLabelMatcher', 'QuotedLabelMatcher'].flatMap((type) => descendants(node, type));
+  ['UnquotedLabelMatcher', 'QuotedLabelMatcher'].flatMap((type) => findDescendantNodes(node, type));
 
 const validateMatcherRegexes = (query: Query, node: SyntaxNode): void => {
   for (const matcher of findMatcherNodes(node)) {
-    const [, op, literal] = children(matcher);
+    const [, op, literal] = getCachedChildNodes(matcher);
     if (op === undefined || literal === undefined || !getNodeText(query, op).endsWith('~')) continue;
     const pattern = `^(?:${unquoteString(getNodeText(query, literal))})$`;
     try {
       new RegExp(pattern);
     } catch {
-      const reason = depth(pattern, '(', ')') > 0 ? 'missing closing )' : 'invalid pattern';
+      const reason = countUnclosedBrackets(pattern, '(', ')') > 0 ? 'missing closing )' : 'invalid pattern';
       throw new ParseError(matcher.from + 1, `error parsing regexp: ${reason}: \`${pattern}\``);
     }
   }
@@ -80,9 +87,9 @@ const parseSelectorMatchers = (query: Query, node: SyntaxNode): readonly Matcher
   validateMatcherRegexes(query, node);
   const readName = (part: SyntaxNode): string =>
     part.name === 'QuotedLabelName' ? unquoteString(getNodeText(query, part)) : getNodeText(query, part);
-  const name = childOf(node, 'Identifier') ?? node.getChild('LabelMatchers')?.getChild('QuotedLabelName') ?? null;
+  const name = findChildNode(node, 'Identifier') ?? node.getChild('LabelMatchers')?.getChild('QuotedLabelName') ?? null;
   const matchers = findMatcherNodes(node).map((matcher): Matcher => {
-    const [label, op, value] = children(matcher);
+    const [label, op, value] = getCachedChildNodes(matcher);
     return {
       name: label ? readName(label) : '',
       op: (op ? getNodeText(query, op) : '=') as Matcher['op'],
@@ -92,33 +99,33 @@ const parseSelectorMatchers = (query: Query, node: SyntaxNode): readonly Matcher
   return name === null ? matchers : [{ name: '__name__', op: '=', value: readName(name) }, ...matchers];
 };
 
-const evaluateVectorSelector = (query: Query, node: SyntaxNode, atMs: number): Value => {
+const evaluateVectorSelector = (query: Query, node: SyntaxNode, atMs: number): PromqlValue => {
   const matchers = getCachedMatchers(query, node);
   if (matchers.every(({ op, value }) => value === '' || (op.startsWith('!') && value !== '')))
     throw new ParseError(node.from + 1, 'vector selector must contain at least one non-empty matcher');
-  const samples = select(query.samples, matchers).flatMap((series) => {
-    const value = valueAt(series, atMs);
+  const samples = selectStoredSeries(query.samples, matchers).flatMap((series) => {
+    const value = findLatestValue(series, atMs);
     return value === null ? [] : [{ labels: series.labels, value }];
   });
   return { kind: 'vector', samples };
 };
 
-const evaluateMatrixSelector = (query: Query, node: SyntaxNode, toMs: number): Value => {
-  const selector = childOf(node, 'VectorSelector');
-  const [duration] = descendants(node, 'NumberDurationLiteralInDurationContext');
+const evaluateMatrixSelector = (query: Query, node: SyntaxNode, toMs: number): PromqlValue => {
+  const selector = findChildNode(node, 'VectorSelector');
+  const [duration] = findDescendantNodes(node, 'NumberDurationLiteralInDurationContext');
   if (selector === null || duration === undefined)
     throw new ParseError(node.from + 1, 'ranges only allowed for vector selectors');
   const fromMs = toMs - parsePromDurationMs(getNodeText(query, duration));
-  const series = select(query.samples, getCachedMatchers(query, selector)).flatMap((entry) => {
-    const points = pointsIn(entry, fromMs, toMs);
+  const series = selectStoredSeries(query.samples, getCachedMatchers(query, selector)).flatMap((entry) => {
+    const points = listPointsInRange(entry, fromMs, toMs);
     return points.length === 0 ? [] : [{ labels: entry.labels, points, fromMs, toMs }];
   });
   return { kind: 'matrix', series };
 };
 
-const evaluateOffset = (query: Query, node: SyntaxNode): Value => {
-  const [inner] = expressionsIn(node);
-  const [duration] = descendants(node, 'NumberDurationLiteralInDurationContext');
+const evaluateOffset = (query: Query, node: SyntaxNode): PromqlValue => {
+  const [inner] = listChildExpressions(node);
+  const [duration] = findDescendantNodes(node, 'NumberDurationLiteralInDurationContext');
   if (inner === undefined) throw new ParseError(node.from + 1, 'offset modifier must be preceded by a selector');
   return evaluateSyntaxNode(
     { ...query, atMs: query.atMs - parsePromDurationMs(duration ? getNodeText(query, duration) : '0') },
@@ -126,12 +133,12 @@ const evaluateOffset = (query: Query, node: SyntaxNode): Value => {
   );
 };
 
-const evaluateFunctionCall = (query: Query, node: SyntaxNode): Value => {
-  const [identifier] = children(node);
+const evaluateFunctionCall = (query: Query, node: SyntaxNode): PromqlValue => {
+  const [identifier] = getCachedChildNodes(node);
   const name = identifier ? getNodeText(query, identifier) : '';
-  const definition: PromFunction | undefined = FUNCTIONS[name];
+  const definition: PromFunction | undefined = PROMQL_FUNCTIONS[name];
   if (definition === undefined) throw new ExecutionError(`the sandbox does not play the function ${name}`);
-  const nodes = expressionsIn(childOf(node, 'FunctionCallBody'));
+  const nodes = listChildExpressions(findChildNode(node, 'FunctionCallBody'));
   const { takes } = definition;
   if (nodes.length !== takes.length)
     throw new ParseError(
@@ -158,13 +165,13 @@ const evaluateFunctionCall = (query: Query, node: SyntaxNode): Value => {
 };
 
 const readLabelNames = (query: Query, node: SyntaxNode | null): string[] =>
-  node === null ? [] : descendants(node, 'LabelName').map((label) => getNodeText(query, label));
+  node === null ? [] : findDescendantNodes(node, 'LabelName').map((label) => getNodeText(query, label));
 
-const evaluateAggregation = (query: Query, node: SyntaxNode): Value => {
-  const [op] = children(node);
+const evaluateAggregation = (query: Query, node: SyntaxNode): PromqlValue => {
+  const [op] = getCachedChildNodes(node);
   const name = op ? getNodeText(query, op) : '';
-  const modifier = childOf(node, 'AggregateModifier');
-  const argumentNodes = expressionsIn(childOf(node, 'FunctionCallBody'));
+  const modifier = findChildNode(node, 'AggregateModifier');
+  const argumentNodes = listChildExpressions(findChildNode(node, 'FunctionCallBody'));
   const [argument] = argumentNodes.slice(-1);
   if (argument === undefined) throw new ParseError(node.from + 1, 'no arguments for aggregate expression provided');
   const value = evaluateSyntaxNode(query, argument);
@@ -173,29 +180,29 @@ const evaluateAggregation = (query: Query, node: SyntaxNode): Value => {
       argument.from + 1,
       `expected type instant vector in aggregation expression, got ${TYPE_NAMES[value.kind]}`,
     );
-  const kind = childOf(modifier, 'Without') ? 'without' : 'by';
+  const kind = findChildNode(modifier, 'Without') ? 'without' : 'by';
   const parameter = argumentNodes.length > 1 && argumentNodes[0] ? evaluateSyntaxNode(query, argumentNodes[0]) : null;
   const count = parameter?.kind === 'scalar' ? parameter.value : 0;
   return {
     kind: 'vector',
-    samples: aggregate(name, value.samples, { kind, labels: readLabelNames(query, modifier) }, count),
+    samples: aggregateSamples(name, value.samples, { kind, labels: readLabelNames(query, modifier) }, count),
   };
 };
 
-const parseVectorMatching = (query: Query, node: SyntaxNode): Matching => {
-  const clause = childOf(node, 'MatchingModifierClause');
-  if (childOf(clause, 'GroupLeft') || childOf(clause, 'GroupRight'))
+const parseVectorMatching = (query: Query, node: SyntaxNode): VectorMatching => {
+  const clause = findChildNode(node, 'MatchingModifierClause');
+  if (findChildNode(clause, 'GroupLeft') || findChildNode(clause, 'GroupRight'))
     throw new ExecutionError('the sandbox does not play group_left and group_right');
-  return { kind: childOf(clause, 'On') ? 'on' : 'ignoring', labels: readLabelNames(query, clause) };
+  return { kind: findChildNode(clause, 'On') ? 'on' : 'ignoring', labels: readLabelNames(query, clause) };
 };
 
-const evaluateBinaryExpression = (query: Query, node: SyntaxNode): Value => {
-  const [leftNode, rightNode] = expressionsIn(node);
+const evaluateBinaryExpression = (query: Query, node: SyntaxNode): PromqlValue => {
+  const [leftNode, rightNode] = listChildExpressions(node);
   if (leftNode === undefined || rightNode === undefined)
     throw new ParseError(node.from + 1, 'incomplete binary expression');
   const op = query.text.slice(leftNode.to, rightNode.from).trim().split(/[\s(]/)[0]?.toLowerCase() ?? '';
   const [left, right] = [evaluateSyntaxNode(query, leftNode), evaluateSyntaxNode(query, rightNode)];
-  const bool = childOf(node, 'BoolModifier') !== null;
+  const bool = findChildNode(node, 'BoolModifier') !== null;
   for (const [side, sideNode] of [
     [left, leftNode],
     [right, rightNode],
@@ -205,21 +212,21 @@ const evaluateBinaryExpression = (query: Query, node: SyntaxNode): Value => {
     if (side.kind === 'scalar' && isSetOperator(op))
       throw new ParseError(sideNode.from + 1, `set operator "${op}" not allowed in binary scalar expression`);
   }
-  if (isComparison(op) && left.kind === 'scalar' && right.kind === 'scalar' && !bool)
+  if (isComparisonOperator(op) && left.kind === 'scalar' && right.kind === 'scalar' && !bool)
     throw new ParseError(leftNode.to + 2, 'comparisons between scalars must use BOOL modifier');
-  return operate({ op, bool, matching: parseVectorMatching(query, node) }, left, right);
+  return applyBinaryOperation({ op, bool, matching: parseVectorMatching(query, node) }, left, right);
 };
 
-const evaluateUnaryExpression = (query: Query, node: SyntaxNode): Value => {
-  const [inner] = expressionsIn(node);
+const evaluateUnaryExpression = (query: Query, node: SyntaxNode): PromqlValue => {
+  const [inner] = listChildExpressions(node);
   if (inner === undefined) throw new ParseError(node.from + 1, 'incomplete unary expression');
   const value = evaluateSyntaxNode(query, inner);
   if (query.text[node.from] !== '-') return value;
-  const matching: Matching = { kind: 'ignoring', labels: [] };
-  return operate({ op: '*', bool: false, matching }, { kind: 'scalar', value: -1 }, value);
+  const matching: VectorMatching = { kind: 'ignoring', labels: [] };
+  return applyBinaryOperation({ op: '*', bool: false, matching }, { kind: 'scalar', value: -1 }, value);
 };
 
-const evaluateSyntaxNode = (query: Query, node: SyntaxNode): Value => {
+const evaluateSyntaxNode = (query: Query, node: SyntaxNode): PromqlValue => {
   switch (node.name) {
     case 'NumberDurationLiteral':
       return { kind: 'scalar', value: parseNumberLiteral(getNodeText(query, node)) };
@@ -240,7 +247,7 @@ const evaluateSyntaxNode = (query: Query, node: SyntaxNode): Value => {
     case 'UnaryExpr':
       return evaluateUnaryExpression(query, node);
     case 'ParenExpr': {
-      const [inner] = expressionsIn(node);
+      const [inner] = listChildExpressions(node);
       if (inner !== undefined) return evaluateSyntaxNode(query, inner);
       throw new ParseError(node.from + 1, 'empty parentheses');
     }
@@ -250,5 +257,5 @@ const evaluateSyntaxNode = (query: Query, node: SyntaxNode): Value => {
 };
 
 /** Evaluates a PromQL query at one instant. Throws `ParseError` or `ExecutionError`. */
-export const evaluate = (text: string, samples: Samples, atMs: number): Value =>
-  evaluateSyntaxNode({ text, samples, atMs }, rootOf(text, samples));
+export const evaluatePromql = (text: string, samples: SeriesStore, atMs: number): PromqlValue =>
+  evaluateSyntaxNode({ text, samples, atMs }, getCachedSyntaxTree(text, samples));

@@ -1,4 +1,4 @@
-import type { Exposed, Labels } from '../counters.ts';
+import type { ExposedSample, Labels } from '../counters.ts';
 
 /**
  * An entry of `metric_relabel_configs`, with the fields that the scenarios need (prometheus v3.5,
@@ -26,7 +26,9 @@ const applyRelabelRule = (labels: Labels, rule: RelabelRule): Labels | null => {
 };
 
 /** Returns the same relabelled object at every scrape, because series keys are cached by object identity. */
-export const relabelling = (rules: readonly RelabelRule[]): ((samples: readonly Exposed[]) => readonly Exposed[]) => {
+export const createRelabeller = (
+  rules: readonly RelabelRule[],
+): ((samples: readonly ExposedSample[]) => readonly ExposedSample[]) => {
   const cache = new WeakMap<Labels, { readonly labels: Labels | null }>();
   const relabel = (labels: Labels): Labels | null => {
     const cached = cache.get(labels);

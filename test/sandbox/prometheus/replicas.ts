@@ -1,6 +1,6 @@
-import type { Exposed, Labels } from '../counters.ts';
-import type { Samples } from './samples.ts';
-import { append, seriesKey } from './samples.ts';
+import type { ExposedSample, Labels } from '../counters.ts';
+import type { SeriesStore } from './samples.ts';
+import { appendSample, getCachedSeriesKey } from './samples.ts';
 
 /**
  * Configures two Prometheus replicas that scrape the same targets at different times. With `in-turn`, they answer
@@ -13,20 +13,22 @@ export interface ReplicaOptions {
   readonly skewMs: number;
 }
 
-export interface Replica {
-  readonly samples: Samples;
+export interface PrometheusReplica {
+  readonly samples: SeriesStore;
   readonly skewMs: number;
   /** The labels that the replica adds to every series. */
   readonly labels: Labels;
   /** The series of the replica's last scrape, by target. */
-  readonly seen: Map<string, readonly Exposed[]>;
+  readonly seen: Map<string, readonly ExposedSample[]>;
 }
 
-export const createReplicas = (options?: ReplicaOptions): readonly [Replica, ...Replica[]] => {
-  const first: Replica = { samples: new Map(), skewMs: 0, labels: {}, seen: new Map() };
+export const createPrometheusReplicas = (
+  options?: ReplicaOptions,
+): readonly [PrometheusReplica, ...PrometheusReplica[]] => {
+  const first: PrometheusReplica = { samples: new Map(), skewMs: 0, labels: {}, seen: new Map() };
   if (options === undefined) return [first];
   const { mode, skewMs } = options;
-  const second = { ...first, skewMs, seen: new Map<string, readonly Exposed[]>() };
+  const second = { ...first, skewMs, seen: new Map<string, readonly ExposedSample[]>() };
   return mode === 'in-turn'
     ? [first, { ...second, samples: new Map() }]
     : [
@@ -36,7 +38,10 @@ export const createReplicas = (options?: ReplicaOptions): readonly [Replica, ...
 };
 
 /** Returns a function that gives the samples of the replica that serves the next query. */
-export const answering = (replicas: readonly [Replica, ...Replica[]], options?: ReplicaOptions): (() => Samples) => {
+export const createReplicaSelector = (
+  replicas: readonly [PrometheusReplica, ...PrometheusReplica[]],
+  options?: ReplicaOptions,
+): (() => SeriesStore) => {
   let turn = 0;
   return () => {
     if (options?.mode !== 'in-turn') return replicas[0].samples;
@@ -49,22 +54,27 @@ const withReplicaLabels = (labels: Labels, replicaLabels: Labels): Labels =>
   Object.keys(replicaLabels).length === 0 ? labels : { ...labels, ...replicaLabels };
 
 /** Stores the samples from one scrape of one target. */
-export const record = ({ samples, labels: replicaLabels }: Replica, exposed: readonly Exposed[], at: number): void => {
-  for (const { labels, value } of exposed) append(samples, withReplicaLabels(labels, replicaLabels), at, value);
+export const recordScrape = (
+  { samples, labels: replicaLabels }: PrometheusReplica,
+  exposed: readonly ExposedSample[],
+  at: number,
+): void => {
+  for (const { labels, value } of exposed) appendSample(samples, withReplicaLabels(labels, replicaLabels), at, value);
 };
 
 /** Stores one scrape of all targets, and a staleness marker for each series that has disappeared since the last. */
-export const scrapeInto = (
-  replica: Replica,
-  samplesByTarget: ReadonlyMap<string, readonly Exposed[]>,
+export const recordScrapeRound = (
+  replica: PrometheusReplica,
+  samplesByTarget: ReadonlyMap<string, readonly ExposedSample[]>,
   at: number,
 ): void => {
   const { samples, labels: replicaLabels, seen } = replica;
-  for (const exposed of samplesByTarget.values()) record(replica, exposed, at);
+  for (const exposed of samplesByTarget.values()) recordScrape(replica, exposed, at);
   for (const [target, exposed] of seen) {
-    const currentKeys = new Set((samplesByTarget.get(target) ?? []).map(({ labels }) => seriesKey(labels)));
+    const currentKeys = new Set((samplesByTarget.get(target) ?? []).map(({ labels }) => getCachedSeriesKey(labels)));
     for (const { labels } of exposed) {
-      if (!currentKeys.has(seriesKey(labels))) append(samples, withReplicaLabels(labels, replicaLabels), at, null);
+      if (!currentKeys.has(getCachedSeriesKey(labels)))
+        appendSample(samples, withReplicaLabels(labels, replicaLabels), at, null);
     }
   }
   seen.clear();

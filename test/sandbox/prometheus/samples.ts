@@ -8,7 +8,7 @@ export interface StoredSeries {
   readonly points: Point[];
 }
 
-export type Samples = Map<string, StoredSeries>;
+export type SeriesStore = Map<string, StoredSeries>;
 
 const formatSortedLabels = (labels: Labels): string =>
   Object.keys(labels)
@@ -19,14 +19,14 @@ const formatSortedLabels = (labels: Labels): string =>
 const seriesKeyCache = new WeakMap<Labels, string>();
 
 /** Caches the key by object identity. A labels object never changes, and is reused at every scrape. */
-export const seriesKey = (labels: Labels): string => {
+export const getCachedSeriesKey = (labels: Labels): string => {
   const key = seriesKeyCache.get(labels) ?? formatSortedLabels(labels);
   seriesKeyCache.set(labels, key);
   return key;
 };
 
-export const append = (samples: Samples, labels: Labels, atMs: number, value: number | null): void => {
-  const key = seriesKey(labels);
+export const appendSample = (samples: SeriesStore, labels: Labels, atMs: number, value: number | null): void => {
+  const key = getCachedSeriesKey(labels);
   const series = samples.get(key) ?? { labels, points: [] };
   samples.set(key, series);
   series.points.push([atMs, value]);
@@ -47,7 +47,7 @@ const compileMatcher = ({ name, op, value }: Matcher): LabelPredicate => {
   return (labels) => pattern.test(labels[name] ?? '') === (op === '=~');
 };
 
-export const select = (samples: Samples, matchers: readonly Matcher[]): StoredSeries[] => {
+export const selectStoredSeries = (samples: SeriesStore, matchers: readonly Matcher[]): StoredSeries[] => {
   const predicates = matchers.map(compileMatcher);
   return [...samples.values()].filter(({ labels }) => predicates.every((predicate) => predicate(labels)));
 };
@@ -57,7 +57,7 @@ const LOOKBACK_MS = 300_000;
 /**
  * Returns the newest value of the five minutes up to `atMs`. Returns null if there is none, or if the series is stale.
  */
-export const valueAt = ({ points }: StoredSeries, atMs: number): number | null => {
+export const findLatestValue = ({ points }: StoredSeries, atMs: number): number | null => {
   const last = points.findLast(([at]) => at <= atMs);
   return last === undefined || last[0] <= atMs - LOOKBACK_MS ? null : last[1];
 };
@@ -66,7 +66,11 @@ export const valueAt = ({ points }: StoredSeries, atMs: number): number | null =
  * Returns the raw points with `fromMs < at <= toMs`. It searches from the end, because most queries read the newest
  * points.
  */
-export const pointsIn = ({ points }: StoredSeries, fromMs: number, toMs: number): (readonly [number, number])[] =>
+export const listPointsInRange = (
+  { points }: StoredSeries,
+  fromMs: number,
+  toMs: number,
+): (readonly [number, number])[] =>
   points
     .slice(points.findLastIndex(([at]) => at <= fromMs) + 1)
     .flatMap(([at, value]) => (at <= toMs && value !== null ? [[at, value] as const] : []));

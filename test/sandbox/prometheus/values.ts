@@ -12,7 +12,7 @@ export interface RangeSeries {
   readonly toMs: number;
 }
 
-export type Value =
+export type PromqlValue =
   | { readonly kind: 'scalar'; readonly value: number }
   | { readonly kind: 'string'; readonly value: string }
   | { readonly kind: 'vector'; readonly samples: readonly VectorSample[] }
@@ -28,7 +28,7 @@ export class ParseError extends Error {
 /** A valid query that cannot be evaluated, which gets 422 `execution`. */
 export class ExecutionError extends Error {}
 
-export const withoutName = (labels: Labels): Labels => {
+export const withoutMetricName = (labels: Labels): Labels => {
   const { __name__: _name, ...rest } = labels;
   return rest;
 };
@@ -39,7 +39,7 @@ export const pickLabels = (labels: Labels, names: readonly string[]): Labels =>
 export const dropLabels = (labels: Labels, names: readonly string[]): Labels =>
   Object.fromEntries(Object.entries(labels).filter(([name]) => name !== '__name__' && !names.includes(name)));
 
-export const TYPE_NAMES: Readonly<Record<Value['kind'], string>> = {
+export const TYPE_NAMES: Readonly<Record<PromqlValue['kind'], string>> = {
   scalar: 'scalar',
   string: 'string',
   vector: 'instant vector',

@@ -21,7 +21,7 @@ export interface ChildResult {
 export const SIGTERM_AFTER_MS = 7500;
 export const SIGKILL_AFTER_MS = 2500;
 
-export const whenAborted = (signal: AbortSignal | undefined, action: () => void): void => {
+export const onAbortSignal = (signal: AbortSignal | undefined, action: () => void): void => {
   if (signal === undefined) return;
   if (signal.aborted) action();
   else signal.addEventListener('abort', action, { once: true });
@@ -66,8 +66,8 @@ const runInChildProcess: RunScript = async (script, env, signals, onLine) => {
       child.kill('SIGKILL');
     }, signals.timeoutMs),
   );
-  whenAborted(signals.cancel, () => sendCancelSignals(child, timers));
-  whenAborted(signals.die, () => child.kill('SIGKILL'));
+  onAbortSignal(signals.cancel, () => sendCancelSignals(child, timers));
+  onAbortSignal(signals.die, () => child.kill('SIGKILL'));
   const exit = await new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code, signal) => resolve({ code, signal }));
@@ -83,7 +83,7 @@ const runner = { run: runInChildProcess };
  * Replaces the way in which all later scripts are run. In virtual time, a run is not a separate process
  * (`../virtual/`).
  */
-export const useRunner = (run: RunScript): void => {
+export const setScriptRunner = (run: RunScript): void => {
   runner.run = run;
 };
 

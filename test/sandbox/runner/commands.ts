@@ -1,5 +1,5 @@
 /** An error, warning or notice that the runner creates from a step's workflow command. */
-export interface Annotation {
+export interface StepAnnotation {
   readonly level: 'error' | 'warning' | 'notice';
   readonly message: string;
   readonly properties: Readonly<Record<string, string>>;
@@ -8,7 +8,7 @@ export interface Annotation {
 export interface LineReader {
   /** Processes the next raw line of the step's output. */
   readonly read: (line: string) => void;
-  readonly annotations: Annotation[];
+  readonly annotations: StepAnnotation[];
   /** The log as a user sees it, with workflow commands processed and masked values shown as `***`. */
   readonly shown: string[];
   readonly masks: string[];
@@ -40,7 +40,7 @@ const maskSecrets = (line: string, masks: readonly string[]): string =>
   masks.reduce((text, mask) => text.replaceAll(mask, '***'), line);
 
 interface ReaderState {
-  readonly annotations: Annotation[];
+  readonly annotations: StepAnnotation[];
   readonly shown: string[];
   readonly masks: string[];
   readonly leaks: string[];

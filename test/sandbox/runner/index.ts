@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
-import { scratchFolder } from '../scratch.ts';
+import { createScratchFolder } from '../scratch.ts';
 import type { ChildResult } from './child.ts';
 import { runScript } from './child.ts';
-import type { Annotation } from './commands.ts';
+import type { StepAnnotation } from './commands.ts';
 import { createLineReader, parseFileCommands } from './commands.ts';
 
 export interface RunEvent {
@@ -14,7 +14,7 @@ export interface RunEvent {
   readonly ref?: string;
 }
 
-export interface RunOptions {
+export interface ActionBundleOptions {
   /** The path of `dist/index.js`. Its `action.yml` is one folder up, unless `actionFile` is set. */
   readonly bundle: string;
   readonly actionFile?: string;
@@ -54,7 +54,7 @@ export interface StepResult {
   readonly state: Readonly<Record<string, string>>;
   readonly exported: Readonly<Record<string, string>>;
   readonly summary: string;
-  readonly annotations: readonly Annotation[];
+  readonly annotations: readonly StepAnnotation[];
   readonly masks: readonly string[];
   /**
    * The places where a masked value appeared: a raw line, `output NAME` or `summary`. Tests expect this to be empty.
@@ -88,7 +88,7 @@ const COMMAND_FILES = {
 
 const actionMetadataCache = new Map<string, ActionMetadata>();
 
-const readActionMetadata = (options: RunOptions): ActionMetadata => {
+const readActionMetadata = (options: ActionBundleOptions): ActionMetadata => {
   const file = options.actionFile ?? resolve(dirname(options.bundle), '..', 'action.yml');
   const text = readFileSync(file, 'utf8');
   const action = actionMetadataCache.get(text) ?? (parse(text) as ActionMetadata);
@@ -101,10 +101,10 @@ const toInputEnvName = (name: string): string => `INPUT_${name.replaceAll(' ', '
 /**
  * Evaluates an input's `default:`. The only supported expression is `github.token`, which is all that this action uses.
  */
-const evaluateInputDefault = (value: unknown, options: RunOptions): string =>
+const evaluateInputDefault = (value: unknown, options: ActionBundleOptions): string =>
   String(value ?? '').replaceAll(/\$\{\{\s*github\.token\s*\}\}/g, options.github?.token ?? '');
 
-const buildInputEnv = (action: ActionMetadata, options: RunOptions): Record<string, string> => {
+const buildInputEnv = (action: ActionMetadata, options: ActionBundleOptions): Record<string, string> => {
   const defaults = Object.entries(action.inputs ?? {}).map(
     ([name, input]) => [name, evaluateInputDefault(input?.default, options)] as const,
   );
@@ -116,7 +116,7 @@ const buildInputEnv = (action: ActionMetadata, options: RunOptions): Record<stri
 const DEFAULT_EVENT: RunEvent = { name: 'workflow_dispatch', payload: { inputs: {} } };
 const DEFAULT_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 
-const buildGitHubEnv = (options: RunOptions, workspace: string, temp: string): Record<string, string> => {
+const buildGitHubEnv = (options: ActionBundleOptions, workspace: string, temp: string): Record<string, string> => {
   const event = options.event ?? DEFAULT_EVENT;
   const repository = options.github?.repository ?? 'acme/checkout';
   const server = options.github?.serverUrl ?? 'http://127.0.0.1:9';
@@ -176,7 +176,7 @@ const findSecretLeaks = (textsByLocation: Readonly<Record<string, string>>, mask
   );
 
 const runActionStep = async (
-  options: RunOptions,
+  options: ActionBundleOptions,
   step: 'main' | 'post',
   script: string,
   env: Readonly<Record<string, string>>,
@@ -216,8 +216,8 @@ const buildStateEnv = (state: Readonly<Record<string, string>>): Record<string, 
  * Runs the bundle's main and post steps as the GitHub runner does, with its inputs, command files, workflow commands
  * and signals.
  */
-export const runAction = async (options: RunOptions): Promise<RunResult> => {
-  const temp = scratchFolder('canary-sandbox-run-');
+export const runActionBundle = async (options: ActionBundleOptions): Promise<RunResult> => {
+  const temp = createScratchFolder('canary-sandbox-run-');
   const workspace = options.workspace ?? join(temp, 'workspace');
   mkdirSync(workspace, { recursive: true });
   const eventPath = join(temp, 'event.json');

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 
 type StringMap = Readonly<Record<string, string>>;
 
-export interface Job {
+export interface DocumentedJob {
   readonly needs?: string | readonly string[];
   readonly if?: string;
   readonly strategy?: { readonly matrix: { readonly cluster: readonly string[] }; readonly 'fail-fast'?: boolean };
@@ -12,33 +12,33 @@ export interface Job {
   readonly steps: readonly { readonly uses?: string; readonly with?: Readonly<Record<string, unknown>> }[];
 }
 
-export interface Workflow {
+export interface DocumentedWorkflow {
   readonly name: string;
-  readonly jobs: Readonly<Record<string, Job>>;
+  readonly jobs: Readonly<Record<string, DocumentedJob>>;
 }
 
-export interface Ended {
+export interface ClusterStepResult {
   readonly code: number | null;
   readonly outputs: StringMap;
 }
 
 /** Runs the action and its post step against one cluster of the matrix. */
-export type RunStep = (cluster: string, inputs: StringMap, cancel: AbortSignal) => Promise<Ended>;
+export type ClusterStepRunner = (cluster: string, inputs: StringMap, cancel: AbortSignal) => Promise<ClusterStepResult>;
 
 /** Parses the YAML blocks on a page of docs/, so that tests use the same text that users copy. */
-export const blocksOn = <Block>(page: string): readonly Block[] => {
+export const readDocsYamlBlocks = <Block>(page: string): readonly Block[] => {
   const text = readFileSync(join(import.meta.dirname, '../../../docs', page), 'utf8');
   return [...text.matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, block = '']) => parse(block) as Block);
 };
 
-export const documented = (page: string, name: string): Workflow => {
-  const workflow = blocksOn<Workflow>(page).find((block) => block.name === name);
+export const readDocumentedWorkflow = (page: string, name: string): DocumentedWorkflow => {
+  const workflow = readDocsYamlBlocks<DocumentedWorkflow>(page).find((block) => block.name === name);
   if (workflow === undefined) throw new Error(`docs/${page} has no workflow "${name}"`);
   return workflow;
 };
 
 /** The inputs of the action's steps in a job. An expression that `values` lacks is empty, as on GitHub. */
-export const inputsIn = (job: Job | undefined, values: StringMap): readonly StringMap[] =>
+export const getActionStepInputs = (job: DocumentedJob | undefined, values: StringMap): readonly StringMap[] =>
   (job?.steps ?? [])
     .filter(({ uses }) => uses?.includes('/canary-rollout@'))
     .map((step) => {
@@ -47,9 +47,9 @@ export const inputsIn = (job: Job | undefined, values: StringMap): readonly Stri
       return Object.fromEntries(Object.entries(step.with ?? {}).map(([name, value]) => [name, interpolate(value)]));
     });
 
-type ResultsByJob = Readonly<Record<string, readonly Ended[]>>;
+type ResultsByJob = Readonly<Record<string, readonly ClusterStepResult[]>>;
 
-const canJobStart = (job: Job, { jobs }: Workflow, resultsByJob: ResultsByJob): boolean => {
+const canJobStart = (job: DocumentedJob, { jobs }: DocumentedWorkflow, resultsByJob: ResultsByJob): boolean => {
   const needs = [job.needs ?? []].flat().map((name) => resultsByJob[name] ?? []);
   const hasFailed = needs.flat().some(({ code }) => code !== 0);
   if (job.if === 'failure() || cancelled()') return hasFailed;
@@ -67,15 +67,15 @@ const canJobStart = (job: Job, { jobs }: Workflow, resultsByJob: ResultsByJob): 
  * Runs a multi-cluster workflow's jobs in order, honouring `needs`, `if` and `fail-fast`. Returns each job's `status`
  * outputs, which are empty for a skipped job.
  */
-export const playWorkflow = async (
-  workflow: Workflow,
-  run: RunStep,
+export const runDocumentedWorkflow = async (
+  workflow: DocumentedWorkflow,
+  run: ClusterStepRunner,
 ): Promise<Readonly<Record<string, readonly string[]>>> => {
-  const resultsByJob: Record<string, readonly Ended[]> = {};
+  const resultsByJob: Record<string, readonly ClusterStepResult[]> = {};
   for (const [name, job] of Object.entries(workflow.jobs)) {
     const failFast = new AbortController();
-    const runOnCluster = async (cluster: string): Promise<Ended> => {
-      const [inputs = {}] = inputsIn(job, { 'matrix.cluster': cluster });
+    const runOnCluster = async (cluster: string): Promise<ClusterStepResult> => {
+      const [inputs = {}] = getActionStepInputs(job, { 'matrix.cluster': cluster });
       const result = await run(cluster, inputs, failFast.signal);
       if (result.code !== 0 && job.strategy?.['fail-fast'] !== false) failFast.abort();
       return result;

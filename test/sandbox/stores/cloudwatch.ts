@@ -1,5 +1,5 @@
-import { DROPS, HANGS } from '../app/scenario.ts';
-import { type Dialect, deploymentOf, type Hit } from './counting.ts';
+import { STATUS_DROPS, STATUS_HANGS } from '../app/scenario.ts';
+import { getDeploymentFromPodName, type MockProviderApi, type RecordedRequest } from './counting.ts';
 
 // Mocks GetMetricData as botocore 1.45.8 describes it (data/cloudwatch/2010-08-01/service-2.json). The ALB metrics
 // follow awsdocs/elb-application-load-balancers-user-guide at fb24293, doc_source/load-balancer-cloudwatch-metrics.md.
@@ -30,16 +30,16 @@ const MAX_QUERIES = 500;
  */
 const toMetricObservations = (
   name: string,
-  { at, code, latencyMs }: Hit,
+  { at, code, latencyMs }: RecordedRequest,
 ): readonly (readonly [at: number, value: number])[] => {
   if (name === 'RequestCount') return [[at, 1]];
-  if (code === HANGS || code === DROPS) return [];
+  if (code === STATUS_HANGS || code === STATUS_DROPS) return [];
   if (name === 'TargetResponseTime') return [[at + latencyMs, latencyMs / 1000]];
   return name === `HTTPCode_Target_${Math.floor(code / 100)}XX_Count` ? [[at + latencyMs, 1]] : [];
 };
 
 const computeMetricPoints = (
-  requests: readonly Hit[],
+  requests: readonly RecordedRequest[],
   { Metric: { Namespace, MetricName, Dimensions }, Period, Stat }: MetricStat,
   { StartTime, EndTime }: MetricData,
 ): readonly (readonly [seconds: number, value: number])[] => {
@@ -52,7 +52,7 @@ const computeMetricPoints = (
   // An ALB reports once a minute, whatever the period.
   const periodMs = Math.max(MINUTE_MS, Period * 1000);
   const observations = requests.flatMap((hit) =>
-    deploymentOf(hit.pod) === service ? toMetricObservations(MetricName, hit) : [],
+    getDeploymentFromPodName(hit.pod) === service ? toMetricObservations(MetricName, hit) : [],
   );
   return [...Map.groupBy(observations, ([at]) => (Math.floor(at / periodMs) * periodMs) / 1000)]
     .filter(([start]) => start >= StartTime && start < EndTime)
@@ -63,7 +63,7 @@ const computeMetricPoints = (
     ]);
 };
 
-export const cloudwatch: Dialect = {
+export const mockCloudWatchApi: MockProviderApi = {
   route: /^POST \/$/,
   error: (errorMessage) => ({ __type: 'com.amazon.coral.service#Exception', message: errorMessage }),
   answer: ({ body, hits }, isPartial) => {

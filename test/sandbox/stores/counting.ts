@@ -1,5 +1,5 @@
 /** A request that a pod received. */
-export interface Hit {
+export interface RecordedRequest {
   readonly at: number;
   readonly pod: string;
   readonly code: number;
@@ -8,7 +8,7 @@ export interface Hit {
   readonly itemCount?: number;
 }
 
-export interface Asked {
+export interface BucketQuery {
   readonly text: string;
   readonly from: number;
   readonly to: number;
@@ -20,23 +20,23 @@ export interface Asked {
   readonly isWeighted?: boolean;
 }
 
-export interface Line {
+export interface PodBucketSeries {
   readonly pod: string | null;
   readonly points: readonly (readonly [start: number, value: number])[];
 }
 
-export interface Incoming {
+export interface IncomingProviderQuery {
   readonly url: URL;
   readonly body: string;
-  readonly hits: readonly Hit[];
-  readonly count: (query: Asked) => readonly Line[];
+  readonly hits: readonly RecordedRequest[];
+  readonly count: (query: BucketQuery) => readonly PodBucketSeries[];
 }
 
 /**
  * A mock of a metrics provider's API, based on its documentation. It recognises the queries of usages.ts, and does not
  * parse the query language.
  */
-export interface Dialect {
+export interface MockProviderApi {
   /** Matches the request's method and path. */
   readonly route: RegExp;
   /**
@@ -44,24 +44,27 @@ export interface Dialect {
    */
   refusal?(request: { readonly url: URL; readonly headers: object }): readonly [number, unknown] | null;
   /** Returns the response body, as text or as a value to serialise as JSON. Throws if the request is incomplete. */
-  answer(incoming: Incoming, isPartial: boolean): unknown;
+  answer(incoming: IncomingProviderQuery, isPartial: boolean): unknown;
   /** Builds the body of an error response. */
   error(message: string): unknown;
 }
 
-export const deploymentOf = (pod: string): string => pod.split('-').slice(0, -2).join('-');
+export const getDeploymentFromPodName = (pod: string): string => pod.split('-').slice(0, -2).join('-');
 
-const buildPodFilter = ({ text, isLoose }: Asked): ((pod: string) => boolean) => {
+const buildPodFilter = ({ text, isLoose }: BucketQuery): ((pod: string) => boolean) => {
   const source = /\^?\(+checkout[^'"/]*\{5\}\)\$?|checkout[\w-]*(?:\[a-z0-9\]){5}/.exec(text)?.[0];
   const name = /checkout(?:-canary)?/.exec(text)?.[0];
   const pattern = new RegExp(isLoose ? `${source}` : `^(?:${source})$`);
-  return (pod) => (source === undefined ? deploymentOf(pod) === name : pattern.test(pod));
+  return (pod) => (source === undefined ? getDeploymentFromPodName(pod) === name : pattern.test(pod));
 };
 
 const FAILURE_QUERY_PATTERN = /5xx|>= ?500|error\.count|failures|== false/i;
 const LATENCY_QUERY_PATTERN = /(?<!count\([\w.]*)duration|latencies/i;
 
-export const countIn = (hits: readonly Hit[], query: Asked): readonly Line[] => {
+export const aggregateIntoBuckets = (
+  hits: readonly RecordedRequest[],
+  query: BucketQuery,
+): readonly PodBucketSeries[] => {
   const { text, from, to, bucketMs, byPod } = query;
   if (!(from < to && bucketMs > 0)) throw new Error('the time or the length of a bucket is missing');
   const [isSelectedPod, minStatus, isLatency] = [
@@ -72,7 +75,7 @@ export const countIn = (hits: readonly Hit[], query: Asked): readonly Line[] => 
   const matchingHits = hits.filter(
     ({ at, code, pod }) => at >= from && at < to && code >= minStatus && isSelectedPod(pod),
   );
-  const countHits = (bucketHits: readonly Hit[]): number =>
+  const countHits = (bucketHits: readonly RecordedRequest[]): number =>
     bucketHits.reduce((sum, { itemCount = 1 }) => sum + (query.isWeighted ? itemCount : 1), 0);
   return [...Map.groupBy(matchingHits, ({ pod }) => (byPod ? pod : null))].map(([pod, podHits]) => ({
     pod,
@@ -86,9 +89,9 @@ export const countIn = (hits: readonly Hit[], query: Asked): readonly Line[] => 
 };
 
 /** Returns a point for every bucket, with `gap` for the empty ones, as some metrics providers do. */
-export const filled = <Gap>(
-  { points }: Line,
-  { from, to, bucketMs }: Asked,
+export const fillEmptyBuckets = <Gap>(
+  { points }: PodBucketSeries,
+  { from, to, bucketMs }: BucketQuery,
   gap: Gap,
 ): (readonly [number, number | Gap])[] => {
   const valuesByStart = new Map(points);
@@ -98,5 +101,5 @@ export const filled = <Gap>(
   ]);
 };
 
-export const parameter = (url: URL, name: string): string => url.searchParams.get(name) ?? '';
-export const numberIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1]);
+export const getQueryParameter = (url: URL, name: string): string => url.searchParams.get(name) ?? '';
+export const extractNumber = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1]);

@@ -2,31 +2,39 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import type { Sandbox } from '../index.ts';
-import { cloudwatch } from './cloudwatch.ts';
-import { countIn, type Dialect, type Hit } from './counting.ts';
-import { azure, loki, search, splunk } from './log-dialects.ts';
-import { datadog, dynatrace, google, graphite, influxdb, newrelic, signalflow } from './metric-dialects.ts';
-import { STORE_KEY, usageOf } from './usages.ts';
+import { mockCloudWatchApi } from './cloudwatch.ts';
+import { aggregateIntoBuckets, type MockProviderApi, type RecordedRequest } from './counting.ts';
+import { mockAzureMonitorApi, mockElasticsearchApi, mockLokiApi, mockSplunkApi } from './log-dialects.ts';
+import {
+  mockDatadogApi,
+  mockDynatraceApi,
+  mockGoogleMonitoringApi,
+  mockGraphiteApi,
+  mockInfluxDbApi,
+  mockNewRelicApi,
+  mockSignalFlowApi,
+} from './metric-dialects.ts';
+import { getProviderExample, PROVIDER_API_KEY } from './usages.ts';
 
-const MOCK_APIS: Readonly<Record<string, Dialect>> = {
-  azure,
-  cloudwatch,
-  datadog,
-  dynatrace,
-  elasticsearch: search,
-  google,
-  graphite,
-  influxdb,
-  loki,
-  newrelic,
-  opensearch: search,
-  splunk,
-  'splunk-observability': signalflow,
+const MOCK_APIS: Readonly<Record<string, MockProviderApi>> = {
+  azure: mockAzureMonitorApi,
+  cloudwatch: mockCloudWatchApi,
+  datadog: mockDatadogApi,
+  dynatrace: mockDynatraceApi,
+  elasticsearch: mockElasticsearchApi,
+  google: mockGoogleMonitoringApi,
+  graphite: mockGraphiteApi,
+  influxdb: mockInfluxDbApi,
+  loki: mockLokiApi,
+  newrelic: mockNewRelicApi,
+  opensearch: mockElasticsearchApi,
+  splunk: mockSplunkApi,
+  'splunk-observability': mockSignalFlowApi,
 };
 
-export type Trouble = 'partial' | 'refused' | 'limited' | 'broken' | 'invalid';
+export type ProviderFault = 'partial' | 'refused' | 'limited' | 'broken' | 'invalid';
 
-export interface Call {
+export interface ProviderCall {
   readonly method: string;
   readonly url: URL;
   /** The request's headers, with lower-case names. */
@@ -34,46 +42,51 @@ export interface Call {
   readonly body: string;
 }
 
-export interface Reply {
+export interface ProviderResponse {
   readonly status: number;
   readonly body: string;
   readonly retryAfterMs: number | null;
 }
 
-export const RETRY_AFTER_MS = 150_000;
+export const PROVIDER_RETRY_AFTER_MS = 150_000;
 
-const buildResponse = (status: number, body: unknown): Reply => ({
+const buildResponse = (status: number, body: unknown): ProviderResponse => ({
   status,
   body: typeof body === 'string' ? body : JSON.stringify(body),
-  retryAfterMs: status === 429 ? RETRY_AFTER_MS : null,
+  retryAfterMs: status === 429 ? PROVIDER_RETRY_AFTER_MS : null,
 });
 
-const isAuthenticated = (name: string, { headers }: Call): boolean => {
+const isAuthenticated = (name: string, { headers }: ProviderCall): boolean => {
   // Loki and Graphite have no authentication of their own.
   if (['loki', 'graphite'].includes(name) && !('authorization' in headers)) return true;
   return name === 'cloudwatch'
     ? /^AWS4-HMAC-SHA256 .*\/eu-west-1\/monitoring\//.test(`${headers['authorization']}`)
-    : usageOf(name).headers.every((headerPrefix) =>
-        `${headers[headerPrefix.replace(/:.*/, '').toLowerCase()]}`.endsWith(STORE_KEY),
+    : getProviderExample(name).headers.every((headerPrefix) =>
+        `${headers[headerPrefix.replace(/:.*/, '').toLowerCase()]}`.endsWith(PROVIDER_API_KEY),
       );
 };
 
 /** Returns the response of the named metrics provider, whose data is the given requests. */
-export const answerOf = (name: string, call: Call, hits: readonly Hit[], fault: Trouble | null): Reply => {
+export const handleProviderCall = (
+  name: string,
+  call: ProviderCall,
+  hits: readonly RecordedRequest[],
+  fault: ProviderFault | null,
+): ProviderResponse => {
   const api = MOCK_APIS[name];
   if (api === undefined) throw new Error(`test/sandbox/stores/index.ts has no stand-in for the store ${name}`);
   if (!api.route.test(`${call.method} ${call.url.pathname}`)) return buildResponse(404, 'not found');
   const refusal = api.refusal?.(call) ?? null;
   if (refusal !== null) return buildResponse(...refusal);
   if (fault === 'refused' || !isAuthenticated(name, call))
-    return buildResponse(403, api.error(`not valid: (${STORE_KEY})`));
+    return buildResponse(403, api.error(`not valid: (${PROVIDER_API_KEY})`));
   if (fault === 'limited') return buildResponse(429, api.error('too many requests'));
   if (fault === 'invalid') return buildResponse(400, api.error('unexpected token'));
   if (fault === 'broken') return buildResponse(200, '<html><title>Sign in</title></html>');
   try {
     return buildResponse(
       200,
-      api.answer({ ...call, hits, count: (query) => countIn(hits, query) }, fault === 'partial'),
+      api.answer({ ...call, hits, count: (query) => aggregateIntoBuckets(hits, query) }, fault === 'partial'),
     );
   } catch (error) {
     return buildResponse(400, api.error(String(error)));
@@ -81,7 +94,7 @@ export const answerOf = (name: string, call: Call, hits: readonly Hit[], fault: 
 };
 
 /** Builds the TargetGroupBinding that the AWS Load Balancer Controller creates for each Service of an Ingress. */
-export const bindingOf = (namespace: string, service: string) => ({
+export const buildTargetGroupBinding = (namespace: string, service: string) => ({
   apiVersion: 'elbv2.k8s.aws/v1beta1',
   kind: 'TargetGroupBinding',
   metadata: { namespace, name: `k8s-${service}` },
@@ -91,20 +104,28 @@ export const bindingOf = (namespace: string, service: string) => ({
   },
 });
 
-export interface StandIn {
+export interface MockMetricsProvider {
   readonly url: string;
   /** The time of each query that the provider received. */
   readonly asked: readonly number[];
   /** A user request becomes visible to queries after `lateMs`. `shown` can alter it, or hide it by returning null. */
-  readonly control: { lateMs: number; trouble: Trouble | null; shown: (hit: Hit) => Hit | null };
+  readonly control: {
+    lateMs: number;
+    trouble: ProviderFault | null;
+    shown: (hit: RecordedRequest) => RecordedRequest | null;
+  };
   stop(): void;
 }
 
 /** Starts a mock metrics provider that records every request of the sandbox's users. */
-export const startStandIn = async (name: string, { traffic, cluster }: Sandbox, lateMs: number): Promise<StandIn> => {
+export const startMockMetricsProvider = async (
+  name: string,
+  { traffic, cluster }: Sandbox,
+  lateMs: number,
+): Promise<MockMetricsProvider> => {
   if (name === 'cloudwatch')
-    cluster.apply(['checkout', 'checkout-canary'].map((service) => bindingOf('shop', service)));
-  const control: StandIn['control'] = { lateMs, trouble: null, shown: (hit) => hit };
+    cluster.apply(['checkout', 'checkout-canary'].map((service) => buildTargetGroupBinding('shop', service)));
+  const control: MockMetricsProvider['control'] = { lateMs, trouble: null, shown: (hit) => hit };
   const requestTimes: number[] = [];
   const server = createServer(async (request, response) => {
     const { method = '', url = '', headers } = request;
@@ -114,7 +135,7 @@ export const startStandIn = async (name: string, { traffic, cluster }: Sandbox, 
     const hits = traffic.records.flatMap(({ at, pod, code, latencyMs }) =>
       pod === null || at > visibleUntil ? [] : (control.shown({ at, pod, code, latencyMs }) ?? []),
     );
-    const { status, body, retryAfterMs } = answerOf(name, call, hits, control.trouble);
+    const { status, body, retryAfterMs } = handleProviderCall(name, call, hits, control.trouble);
     response.writeHead(status, retryAfterMs === null ? {} : { 'retry-after': `${retryAfterMs / 1000}` });
     response.end(body);
   });

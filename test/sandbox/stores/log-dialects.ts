@@ -1,6 +1,6 @@
-import { type Dialect, numberIn, parameter } from './counting.ts';
+import { extractNumber, getQueryParameter, type MockProviderApi } from './counting.ts';
 
-export const azure: Dialect = {
+export const mockAzureMonitorApi: MockProviderApi = {
   route: /^POST \/v1\/workspaces\/[\w-]{36}\/query$/,
   error: (errorMessage) => ({
     error: {
@@ -13,7 +13,7 @@ export const azure: Dialect = {
     const { query, timespan } = JSON.parse(body) as { readonly query: string; readonly timespan: string };
     const [from = 0, to = 0] = timespan.split('/').map(Date.parse);
     const rows = query.split('),\n(').flatMap((text) => {
-      const bucketMs = 1000 * numberIn(text, /bin\(TimeGenerated, (\d+)s\)/);
+      const bucketMs = 1000 * extractNumber(text, /bin\(TimeGenerated, (\d+)s\)/);
       return count({
         text,
         from,
@@ -23,7 +23,7 @@ export const azure: Dialect = {
         isLoose: true,
         isWeighted: text.includes('column_ifexists("ItemCount", 1)') && text.includes('sum(Items_)'),
       }).flatMap(({ pod, points }) =>
-        points.map(([at, value]) => [numberIn(text, /Query_ = (\d+)/), pod ?? '', new Date(at), value]),
+        points.map(([at, value]) => [extractNumber(text, /Query_ = (\d+)/), pod ?? '', new Date(at), value]),
       );
     });
     return {
@@ -33,15 +33,15 @@ export const azure: Dialect = {
   },
 };
 
-export const search: Dialect = {
+export const mockElasticsearchApi: MockProviderApi = {
   route: /^(?:GET|POST) \/logs-\*\/_search$/,
   error: (errorMessage) => ({ error: { root_cause: [{ reason: errorMessage }], reason: 'all shards failed' } }),
   answer: ({ url, body, count }, isPartial) => {
-    const source = body || parameter(url, 'source');
+    const source = body || getQueryParameter(url, 'source');
     const time = {
-      from: numberIn(source, /"gte":(\d+)/),
-      to: numberIn(source, /"lt":(\d+)/),
-      bucketMs: 1000 * numberIn(source, /"fixed_interval":"(\d+)s/),
+      from: extractNumber(source, /"gte":(\d+)/),
+      to: extractNumber(source, /"lt":(\d+)/),
+      bucketMs: 1000 * extractNumber(source, /"fixed_interval":"(\d+)s/),
     };
     const aggregations = Object.entries((JSON.parse(source) as { readonly aggs: object }).aggs).map(
       ([name, aggregation]) => {
@@ -75,20 +75,22 @@ export const search: Dialect = {
   },
 };
 
-export const loki: Dialect = {
+export const mockLokiApi: MockProviderApi = {
   route: /^GET \/loki\/api\/v1\/query_range$/,
   error: (errorMessage) => errorMessage,
   // Loki requires a tenant, because `auth_enabled: true` is the default of Grafana's chart 6.55.0. A gateway that
   // checks credentials sets the tenant itself.
   refusal: ({ headers }) => ('x-scope-orgid' in headers || 'authorization' in headers ? null : [401, 'no org id\n']),
   answer: ({ url, count }, isPartial) => {
-    const result = parameter(url, 'query')
+    const result = getQueryParameter(url, 'query')
       .split(' or ')
       .flatMap((text) => {
-        const bucketMs = text.includes(`[${parameter(url, 'step')}]`) ? 1000 * numberIn(text, /\[(\d+)s\]/) : 0;
+        const bucketMs = text.includes(`[${getQueryParameter(url, 'step')}]`)
+          ? 1000 * extractNumber(text, /\[(\d+)s\]/)
+          : 0;
         const time = {
-          from: Date.parse(parameter(url, 'start')) - bucketMs,
-          to: Date.parse(parameter(url, 'end')),
+          from: Date.parse(getQueryParameter(url, 'start')) - bucketMs,
+          to: Date.parse(getQueryParameter(url, 'end')),
           bucketMs,
         };
         const [, label = '', name] = /"(\w+)", "(\w+)", "", ""\)$/.exec(text) ?? [];
@@ -105,7 +107,7 @@ export const loki: Dialect = {
   },
 };
 
-export const splunk: Dialect = {
+export const mockSplunkApi: MockProviderApi = {
   route: /^POST \/services\/search\/jobs$/,
   error: (errorMessage) => ({ messages: [{ type: 'FATAL', text: errorMessage }] }),
   answer: ({ body, count }, isPartial) => {
@@ -114,7 +116,7 @@ export const splunk: Dialect = {
     const time = {
       from: 1000 * Number(form.get('earliest_time')),
       to: 1000 * Number(form.get('latest_time')),
-      bucketMs: 1000 * numberIn(searchText, /_time\/(\d+)/),
+      bucketMs: 1000 * extractNumber(searchText, /_time\/(\d+)/),
     };
     // The fields are those that Splunk's OpenTelemetry Collector chart at 8876653 writes. A search for other fields
     // finds nothing.
@@ -122,7 +124,7 @@ export const splunk: Dialect = {
     const results = searches.flatMap((text) =>
       count({ text, ...time, byPod: searchText.endsWith('cr_pod'), isLoose: true }).flatMap(({ pod, points }) =>
         points.map(([at, value]) => ({
-          cr_query: `${numberIn(text, /cr_query=(\d+)/)}`,
+          cr_query: `${extractNumber(text, /cr_query=(\d+)/)}`,
           cr_at: `${at / 1000}`,
           cr_pod: pod ?? undefined,
           cr_value: `${value}`,

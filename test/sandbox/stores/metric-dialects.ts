@@ -1,14 +1,17 @@
-import { type Dialect, filled, numberIn, parameter } from './counting.ts';
+import { extractNumber, fillEmptyBuckets, getQueryParameter, type MockProviderApi } from './counting.ts';
 
-export const datadog: Dialect = {
+export const mockDatadogApi: MockProviderApi = {
   route: /^GET \/api\/v1\/query$/,
   error: (errorMessage) => ({ errors: [errorMessage] }),
   answer: ({ url, count }, isPartial) => {
-    const time = { from: 1000 * Number(parameter(url, 'from')), to: 1000 * Number(parameter(url, 'to')) + 1 };
-    const series = parameter(url, 'query')
+    const time = {
+      from: 1000 * Number(getQueryParameter(url, 'from')),
+      to: 1000 * Number(getQueryParameter(url, 'to')) + 1,
+    };
+    const series = getQueryParameter(url, 'query')
       .split(/(?<=\)),/)
       .flatMap((text, index) => {
-        const interval = numberIn(
+        const interval = extractNumber(
           text,
           text.startsWith('sum:') ? /\.as_count\(\)\.rollup\(sum, (\d+)\)$/ : /\.rollup\((\d+)\)$/,
         );
@@ -30,24 +33,24 @@ export const datadog: Dialect = {
   },
 };
 
-export const newrelic: Dialect = {
+export const mockNewRelicApi: MockProviderApi = {
   route: /^POST \/graphql$/,
   error: (errorMessage) => ({ errors: [{ message: errorMessage }] }),
   answer: ({ body, count }, isPartial) => {
     const { query } = JSON.parse(body) as { readonly query: string };
     const fields = [...query.matchAll(/(\w+): nrql\(query: ("(?:\\.|[^"\\])*")/g)].map(([, alias, quoted = '']) => {
       const text = JSON.parse(quoted) as string;
-      const bucketMs = 1000 * numberIn(text, /TIMESERIES (\d+) seconds/);
+      const bucketMs = 1000 * extractNumber(text, /TIMESERIES (\d+) seconds/);
       const bucketQuery = {
         text,
-        from: numberIn(text, /SINCE (\d+)/),
-        to: numberIn(text, /UNTIL (\d+)/),
+        from: extractNumber(text, /SINCE (\d+)/),
+        to: extractNumber(text, /UNTIL (\d+)/),
         bucketMs,
         byPod: text.includes('FACET'),
       };
       const column = /SELECT (\w+)\(([\w.]+)/.exec(text)?.slice(1).join('.') ?? '';
       const results = count(bucketQuery).flatMap((line) =>
-        filled(line, bucketQuery, column.startsWith('count') ? 0 : null).map(([at, value]) => ({
+        fillEmptyBuckets(line, bucketQuery, column.startsWith('count') ? 0 : null).map(([at, value]) => ({
           beginTimeSeconds: at / 1000,
           endTimeSeconds: (at + bucketMs) / 1000,
           [column]: value,
@@ -66,13 +69,14 @@ export const newrelic: Dialect = {
 const METRIC_KEYS = ['shop.requests.count', 'shop.duration'];
 const DIMENSION_KEYS = ['k8s.namespace.name', 'k8s.workload.name', 'k8s.pod.name', 'status'];
 
-const parseMetricSelectors = (url: URL): readonly string[] => parameter(url, 'metricSelector').split(/,(?=shop\.)/);
+const parseMetricSelectors = (url: URL): readonly string[] =>
+  getQueryParameter(url, 'metricSelector').split(/,(?=shop\.)/);
 
 /**
  * Follows Dynatrace's "Metrics API - GET metric data points". An unknown metric gets 404, and an unknown dimension gets
  * 200 with a warning.
  */
-export const dynatrace: Dialect = {
+export const mockDynatraceApi: MockProviderApi = {
   route: /^GET \/api\/v2\/metrics\/query$/,
   refusal: ({ url }) => {
     const key = parseMetricSelectors(url)
@@ -82,7 +86,7 @@ export const dynatrace: Dialect = {
   },
   error: (errorMessage) => ({ error: { code: 400, message: errorMessage } }),
   answer: ({ url, count }, isPartial) => {
-    const bucketMs = 60_000 * numberIn(parameter(url, 'resolution'), /^(\d+)m$/);
+    const bucketMs = 60_000 * extractNumber(getQueryParameter(url, 'resolution'), /^(\d+)m$/);
     const result = parseMetricSelectors(url).map((text) => {
       const unknown = [...text.matchAll(/(?:eq|splitBy)\("([^"]*)"/g)].find(
         ([, key = '']) => !DIMENSION_KEYS.includes(key),
@@ -95,34 +99,34 @@ export const dynatrace: Dialect = {
         };
       const bucketQuery = {
         text,
-        from: Number(parameter(url, 'from')),
-        to: Number(parameter(url, 'to')),
+        from: Number(getQueryParameter(url, 'from')),
+        to: Number(getQueryParameter(url, 'to')),
         bucketMs,
         byPod: !text.includes('splitBy()'),
       };
       const data = count(bucketQuery).map((line) => ({
         dimensionMap: line.pod === null ? {} : { 'k8s.pod.name': line.pod },
-        timestamps: filled(line, bucketQuery, null).map(([at]) => at + bucketMs),
-        values: filled(line, bucketQuery, null).map(([, value]) => value),
+        timestamps: fillEmptyBuckets(line, bucketQuery, null).map(([at]) => at + bucketMs),
+        values: fillEmptyBuckets(line, bucketQuery, null).map(([, value]) => value),
       }));
       return { metricId: text, data, ...(isPartial && { warnings: ['The limit of tuples was reached'] }) };
     });
-    return { nextPageKey: null, resolution: parameter(url, 'resolution'), result };
+    return { nextPageKey: null, resolution: getQueryParameter(url, 'resolution'), result };
   },
 };
 
-export const google: Dialect = {
+export const mockGoogleMonitoringApi: MockProviderApi = {
   route: /^GET \/v3\/projects\/acme-shop\/timeSeries$/,
   error: (errorMessage) => ({ error: { code: 400, message: errorMessage } }),
   answer: ({ url, count }, isPartial) => {
-    const bucketMs = 1000 * numberIn(parameter(url, 'aggregation.alignmentPeriod'), /^(\d+)s$/);
+    const bucketMs = 1000 * extractNumber(getQueryParameter(url, 'aggregation.alignmentPeriod'), /^(\d+)s$/);
     const time = {
-      from: Date.parse(parameter(url, 'interval.startTime')),
-      to: Date.parse(parameter(url, 'interval.endTime')),
+      from: Date.parse(getQueryParameter(url, 'interval.startTime')),
+      to: Date.parse(getQueryParameter(url, 'interval.endTime')),
     };
-    const isCount = parameter(url, 'aggregation.crossSeriesReducer') === 'REDUCE_SUM';
+    const isCount = getQueryParameter(url, 'aggregation.crossSeriesReducer') === 'REDUCE_SUM';
     const lines = count({
-      text: parameter(url, 'filter'),
+      text: getQueryParameter(url, 'filter'),
       ...time,
       bucketMs,
       byPod: url.searchParams.has('aggregation.groupByFields'),
@@ -141,24 +145,24 @@ export const google: Dialect = {
   },
 };
 
-export const graphite: Dialect = {
+export const mockGraphiteApi: MockProviderApi = {
   route: /^GET \/render$/,
   error: (errorMessage) => errorMessage,
   answer: ({ url, count }, isPartial) => {
     const time = {
-      from: 1000 * (Number(parameter(url, 'from')) + 1),
-      to: 1000 * (Number(parameter(url, 'until')) + 1),
+      from: 1000 * (Number(getQueryParameter(url, 'from')) + 1),
+      to: 1000 * (Number(getQueryParameter(url, 'until')) + 1),
     };
     const series = url.searchParams.getAll('target').flatMap((text) => {
       const bucketQuery = {
         text,
         ...time,
-        bucketMs: 1000 * (numberIn(text, /'(\d+)s'/) || 10),
+        bucketMs: 1000 * (extractNumber(text, /'(\d+)s'/) || 10),
         byPod: text.includes('aliasByTags'),
       };
       return count(bucketQuery).map((line) => ({
         target: `${/'([^']*)'\)$/.exec(text)?.[1]}${line.pod ?? ''}`,
-        datapoints: filled(line, bucketQuery, null).map(([at, value]) => [value, at / 1000]),
+        datapoints: fillEmptyBuckets(line, bucketQuery, null).map(([at, value]) => [value, at / 1000]),
       }));
     });
     // Graphite cannot report a partial result, so the mock truncates the response instead.
@@ -166,17 +170,17 @@ export const graphite: Dialect = {
   },
 };
 
-export const influxdb: Dialect = {
+export const mockInfluxDbApi: MockProviderApi = {
   route: /^GET \/query$/,
   error: (errorMessage) => ({ error: errorMessage }),
   answer: ({ url, count }, isPartial) => ({
-    results: parameter(url, 'q')
+    results: getQueryParameter(url, 'q')
       .split(';')
       .map((text, index) => {
         const time = {
-          from: numberIn(text, /time >= (\d+)ms/),
-          to: numberIn(text, /time < (\d+)ms/),
-          bucketMs: 1000 * numberIn(text, /time\((\d+)s\)/),
+          from: extractNumber(text, /time >= (\d+)ms/),
+          to: extractNumber(text, /time < (\d+)ms/),
+          bucketMs: 1000 * extractNumber(text, /time\((\d+)s\)/),
         };
         const series = count({ text, ...time, byPod: text.includes(', "pod"'), isLoose: true }).map(
           ({ pod, points }) => ({
@@ -195,14 +199,14 @@ export const influxdb: Dialect = {
 const formatServerSentEvent = (type: string, data: object): string =>
   `event: ${type}\n${JSON.stringify(data, null, 1).replace(/^/gm, 'data: ')}\n\n`;
 
-export const signalflow: Dialect = {
+export const mockSignalFlowApi: MockProviderApi = {
   route: /^POST \/v2\/signalflow\/execute$/,
   error: (errorMessage) => ({ message: errorMessage }),
   answer: ({ url, body, count }, isPartial) => {
     const time = {
-      from: Number(parameter(url, 'start')),
-      to: Number(parameter(url, 'stop')),
-      bucketMs: Number(parameter(url, 'resolution')),
+      from: Number(getQueryParameter(url, 'start')),
+      to: Number(getQueryParameter(url, 'stop')),
+      bucketMs: Number(getQueryParameter(url, 'resolution')),
     };
     const events = body.split('\n').flatMap((text) =>
       count({ text, ...time, byPod: text.includes('by=[') }).flatMap(({ pod, points }) => {

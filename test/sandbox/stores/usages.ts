@@ -1,5 +1,5 @@
 /** An example configuration for a metrics provider. The provider's page in docs/ shows the same one. */
-export interface Usage {
+export interface ProviderExample {
   readonly settings: string;
   /** The start of each authentication header. The API key is appended to it. */
   readonly headers: readonly string[];
@@ -22,7 +22,7 @@ const SPL = 'index=access k8s.namespace.name={{namespace}}';
 const SIGNALFLOW_FILTER =
   "filter=filter('k8s.namespace.name', '{{namespace}}') and filter('k8s.deployment.name', '{{deployment}}')";
 
-const ELASTICSEARCH_EXAMPLE: Usage = {
+const ELASTICSEARCH_EXAMPLE: ProviderExample = {
   settings: 'index: logs-*\npod: kubernetes.pod.name',
   headers: ['Authorization: ApiKey'],
   requests: `${LUCENE} AND status:*`,
@@ -30,7 +30,7 @@ const ELASTICSEARCH_EXAMPLE: Usage = {
   query: `p99(duration) where ${LUCENE}`,
 };
 
-export const USAGES: Readonly<Record<string, Usage>> = {
+export const PROVIDER_EXAMPLES: Readonly<Record<string, ProviderExample>> = {
   azure: {
     settings: 'workspace: 0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30\npod: AppRoleInstance',
     headers: ['Authorization: Bearer'],
@@ -113,31 +113,35 @@ export const USAGES: Readonly<Record<string, Usage>> = {
 };
 
 /** The second metric on CloudWatch's docs page, which counts requests that got no response from a target. */
-export const ALB_UNANSWERED = {
+export const ALB_UNANSWERED_METRIC = {
   name: 'unanswered',
   requests: `Sum AWS/ApplicationELB RequestCount ${ALB_DIMENSIONS}`,
   failures: `Sum AWS/ApplicationELB RequestCount - HTTPCode_Target_2XX_Count - HTTPCode_Target_3XX_Count - HTTPCode_Target_4XX_Count - HTTPCode_Target_5XX_Count ${ALB_DIMENSIONS}`,
 } as const;
 
-export const STORE_KEY = 'k3y-0f-the-st0re-7c1a3f52';
+export const PROVIDER_API_KEY = 'k3y-0f-the-st0re-7c1a3f52';
 /** The job's AWS credentials for CloudWatch, as environment variables. */
-export const AWS_KEYS = { AWS_ACCESS_KEY_ID: 'AKIAOFTHESANDBOX0001', AWS_SECRET_ACCESS_KEY: STORE_KEY } as const;
+export const AWS_KEYS = { AWS_ACCESS_KEY_ID: 'AKIAOFTHESANDBOX0001', AWS_SECRET_ACCESS_KEY: PROVIDER_API_KEY } as const;
 
-export const usageOf = (name: string): Usage => {
-  const example = USAGES[name];
+export const getProviderExample = (name: string): ProviderExample => {
+  const example = PROVIDER_EXAMPLES[name];
   if (example === undefined) throw new Error(`test/sandbox/stores/usages.ts has no example for the store ${name}`);
   return example;
 };
 
 /** Builds the inputs of a release whose error rate is analysed with the named metrics provider. */
-export const storeInputs = (name: string, url: string, extraSettings = ''): Readonly<Record<string, string>> => {
-  const { settings, headers, requests, failures } = usageOf(name);
+export const buildProviderInputs = (
+  name: string,
+  url: string,
+  extraSettings = '',
+): Readonly<Record<string, string>> => {
+  const { settings, headers, requests, failures } = getProviderExample(name);
   return {
     prometheus: '',
     store: name,
     'store-url': url,
     'store-settings': `${settings}\n${extraSettings}`,
-    'store-headers': headers.map((headerPrefix) => `${headerPrefix} ${STORE_KEY}`).join('\n'),
+    'store-headers': headers.map((headerPrefix) => `${headerPrefix} ${PROVIDER_API_KEY}`).join('\n'),
     metrics: JSON.stringify([{ name: 'errors', requests, failures }]),
   };
 };

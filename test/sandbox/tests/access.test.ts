@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Cluster } from '../../sandbox/cluster/index.ts';
+import type { SandboxCluster } from '../../sandbox/cluster/index.ts';
 import { startCluster } from '../../sandbox/cluster/index.ts';
 
-const fixture = {} as { cluster: Cluster };
+const fixture = {} as { cluster: SandboxCluster };
 beforeAll(async () => {
   fixture.cluster = await startCluster({ namespaces: ['shop', 'other'] });
 });

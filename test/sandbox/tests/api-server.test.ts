@@ -1,21 +1,21 @@
 import { afterAll, beforeAll, describe } from 'vitest';
-import type { Entrance, Rule } from '../../conformance/api-client.ts';
-import { apiServerConformance } from '../../conformance/api-server.ts';
-import { storeConformance } from '../../conformance/store.ts';
-import type { Cluster } from '../../sandbox/cluster/index.ts';
+import type { AdminConnection, GrantedRbacRule } from '../../conformance/api-client.ts';
+import { defineApiServerConformanceTests } from '../../conformance/api-server.ts';
+import { defineStateStoreConformanceTests } from '../../conformance/store.ts';
+import type { SandboxCluster } from '../../sandbox/cluster/index.ts';
 import { startCluster } from '../../sandbox/cluster/index.ts';
 
-const limitRulesToNamespace = (rules: readonly Rule[]) =>
+const limitRulesToNamespace = (rules: readonly GrantedRbacRule[]) =>
   rules.map((rule) => ({ ...rule, namespaces: ['conformance'] }));
 
 describe("the sandbox's API server", () => {
-  const fixture = {} as { cluster: Cluster };
+  const fixture = {} as { cluster: SandboxCluster };
   beforeAll(async () => {
     fixture.cluster = await startCluster({ namespaces: ['conformance'] });
   });
   afterAll(() => fixture.cluster.stop());
 
-  const connect = async (): Promise<Entrance> => {
+  const connect = async (): Promise<AdminConnection> => {
     const { url, adminToken } = fixture.cluster;
     return {
       url,
@@ -24,6 +24,6 @@ describe("the sandbox's API server", () => {
       grant: async (rules) => fixture.cluster.token('limited', limitRulesToNamespace(rules)),
     };
   };
-  apiServerConformance(connect);
-  describe('rollout state and lock storage', () => storeConformance(connect));
+  defineApiServerConformanceTests(connect);
+  describe('rollout state and lock storage', () => defineStateStoreConformanceTests(connect));
 });

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
 
 const fixture = {} as { sandbox: Sandbox };
 
 beforeEach(async () => {
   fixture.sandbox = await startSandbox({ pace: { startDelayMs: 1, stopDelayMs: 1 } });
-  fixture.sandbox.cluster.apply(shopObjects());
+  fixture.sandbox.cluster.apply(buildShopObjects());
   await fixture.sandbox.ready('shop', 'checkout');
 });
 
@@ -47,6 +47,6 @@ test("the sandbox's HPA scales to the replicas that its metrics need, but not be
 
 test("the sandbox's HPA scales a Deployment back up after it is set below `minReplicas`", async () => {
   fixture.sandbox.cluster.apply([buildAutoscaler({ minReplicas: 3 })]);
-  fixture.sandbox.cluster.apply(shopObjects({ replicas: 1 }));
+  fixture.sandbox.cluster.apply(buildShopObjects({ replicas: 1 }));
   await expectScaledTo(3);
 });

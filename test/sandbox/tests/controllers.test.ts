@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
 
 const GATEWAY_API = 'gateway.networking.k8s.io/v1';
 const fixture = {} as { sandbox: Sandbox };
@@ -20,7 +20,7 @@ const toJsonText = (value: unknown): string => JSON.stringify(value);
 
 describe("the sandbox's Deployment controller", () => {
   test('creates a ReplicaSet, ready pods and endpoints for a Deployment', async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.ready('shop', 'checkout');
 
     const [replicaSet] = listReplicaSets();
@@ -36,7 +36,7 @@ describe("the sandbox's Deployment controller", () => {
   });
 
   test("sets a Deployment's revision annotation without raising its generation", async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.ready('shop', 'checkout');
 
     expect(getDeployment()?.metadata.annotations?.['deployment.kubernetes.io/revision']).toBe('1');
@@ -44,7 +44,7 @@ describe("the sandbox's Deployment controller", () => {
   });
 
   test('keeps the desired number of pods ready in a rolling update, and scales the old ReplicaSet to 0', async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.ready('shop', 'checkout');
     const readyCounts: number[] = [];
     fixture.sandbox.cluster.context.store.listeners.add(() => {
@@ -55,7 +55,7 @@ describe("the sandbox's Deployment controller", () => {
         ).length,
       );
     });
-    fixture.sandbox.cluster.apply(shopObjects({ image: buildImageRef('1.4.2') }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ image: buildImageRef('1.4.2') }));
     await fixture.sandbox.ready('shop', 'checkout');
 
     expect(Math.min(...readyCounts)).toBe(3);
@@ -69,7 +69,7 @@ describe("the sandbox's Deployment controller", () => {
 
   test('reuses the old ReplicaSet when a Deployment returns to its earlier template', async () => {
     for (const tag of ['1.4.1', '1.4.2', '1.4.1']) {
-      fixture.sandbox.cluster.apply(shopObjects({ image: buildImageRef(tag) }));
+      fixture.sandbox.cluster.apply(buildShopObjects({ image: buildImageRef(tag) }));
       await fixture.sandbox.ready('shop', 'checkout');
     }
 
@@ -78,7 +78,7 @@ describe("the sandbox's Deployment controller", () => {
   });
 
   test("copies a Deployment's annotations to its ReplicaSet", async () => {
-    fixture.sandbox.cluster.apply(shopObjects({ annotations: { team: 'shop' } }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ annotations: { team: 'shop' } }));
     await fixture.sandbox.ready('shop', 'checkout');
 
     expect(listReplicaSets()[0]?.metadata.annotations).toMatchObject({
@@ -91,7 +91,7 @@ describe("the sandbox's Deployment controller", () => {
     ['2.0-crash', 'CrashLoopBackOff'],
     ['2.0-missing', 'ImagePullBackOff'],
   ])('leaves pods with the image tag %s waiting in %s', async (tag, reason) => {
-    fixture.sandbox.cluster.apply(shopObjects({ image: buildImageRef(tag) }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ image: buildImageRef(tag) }));
     await fixture.sandbox.until(
       reason,
       () => listPods().length === 3 && listPods().every(({ status }) => toJsonText(status).includes(reason)),
@@ -102,13 +102,13 @@ describe("the sandbox's Deployment controller", () => {
   });
 
   test('resolves an image tag to the same digest until the tag is pushed again', async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.ready('shop', 'checkout');
     const listImageIds = (): (string | undefined)[] =>
       listPods().map(({ status }) => /"imageID":"([^"]+)"/.exec(toJsonText(status))?.[1]);
     const [first, ...others] = listImageIds();
     fixture.sandbox.cluster.movedImages.set(buildImageRef('1.4.1'), 'another build');
-    fixture.sandbox.cluster.apply(shopObjects({ templateAnnotations: { restarted: 'now' } }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ templateAnnotations: { restarted: 'now' } }));
     await fixture.sandbox.ready('shop', 'checkout');
     await fixture.sandbox.until('the old pods gone', () => listPods().length === 3);
 
@@ -119,7 +119,7 @@ describe("the sandbox's Deployment controller", () => {
 
   test("can report a pod's `imageID` under a different repository name", async () => {
     fixture.sandbox.cluster.namedImages.set(buildImageRef('1.4.1'), 'docker.io/acme/checkout');
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.ready('shop', 'checkout');
 
     expect(toJsonText(listPods()[0]?.status)).toMatch(/"imageID":"docker\.io\/acme\/checkout@sha256:[0-9a-f]{64}"/);
@@ -131,7 +131,7 @@ describe('garbage collection in the sandbox', () => {
     "deletes a Deployment's ReplicaSets and pods with %s propagation",
     async (propagationPolicy) => {
       const { cluster } = fixture.sandbox;
-      cluster.apply(shopObjects());
+      cluster.apply(buildShopObjects());
       await fixture.sandbox.ready('shop', 'checkout');
       await fetch(`${cluster.url}/apis/apps/v1/namespaces/shop/deployments/checkout`, {
         method: 'DELETE',
@@ -150,7 +150,7 @@ describe('garbage collection in the sandbox', () => {
 
   test('deletes an EndpointSlice together with its Service', async () => {
     const { cluster } = fixture.sandbox;
-    cluster.apply(shopObjects());
+    cluster.apply(buildShopObjects());
     const listSlices = (): KubeObject[] => cluster.list('discovery.k8s.io/v1', 'EndpointSlice', 'shop');
     await fixture.sandbox.until('a slice', () => listSlices().length === 1);
     cluster.delete('v1', 'Service', 'shop', 'checkout');
@@ -173,7 +173,7 @@ describe("the sandbox's gateway controller", () => {
   };
 
   test('accepts an HTTPRoute, and reports the observed generation', async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
 
     await fixture.sandbox.until(
       'accepted',
@@ -182,7 +182,7 @@ describe("the sandbox's gateway controller", () => {
   });
 
   test('reports `ResolvedRefs: False` until a missing backend Service is created', async () => {
-    const [deploymentOnly, service, route] = shopObjects();
+    const [deploymentOnly, service, route] = buildShopObjects();
     fixture.sandbox.cluster.apply([deploymentOnly ?? {}, route ?? {}]);
     await fixture.sandbox.until('unresolved', () => getRouteConditions()['ResolvedRefs'] === 'False@1');
     fixture.sandbox.cluster.apply([service ?? {}]);
@@ -191,16 +191,16 @@ describe("the sandbox's gateway controller", () => {
   });
 
   test('neither applies nor acknowledges a route change while the gateway is frozen', async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.until('accepted', () => getRouteConditions()['Accepted'] === 'True@1');
     fixture.sandbox.cluster.pace.gatewayIsFrozen = true;
-    const [, , route] = shopObjects() as KubeObject[];
+    const [, , route] = buildShopObjects() as KubeObject[];
     const changed = {
       ...route,
       spec: { ...(route?.spec as object), rules: [{ backendRefs: [{ name: 'checkout', port: 80, weight: 7 }] }] },
     };
     fixture.sandbox.cluster.pace.startDelayMs = 150;
-    fixture.sandbox.cluster.apply([changed, ...shopObjects({ name: 'slower', route: null })]);
+    fixture.sandbox.cluster.apply([changed, ...buildShopObjects({ name: 'slower', route: null })]);
     // An unfrozen gateway would have updated the route's status long before these pods are ready.
     await fixture.sandbox.ready('shop', 'slower');
     expect(getRouteConditions()['Accepted']).toBe('True@1');

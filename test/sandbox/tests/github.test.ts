@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { descriptionText } from '../../sandbox/github/describe.ts';
-import { commentEvent } from '../../sandbox/github/events.ts';
-import type { GitHub } from '../../sandbox/github/index.ts';
-import { startGitHub } from '../../sandbox/github/index.ts';
+import { renderDescriptionFile } from '../../sandbox/github/describe.ts';
+import { buildCommentEvent } from '../../sandbox/github/events.ts';
+import type { MockGitHub } from '../../sandbox/github/index.ts';
+import { startMockGitHub } from '../../sandbox/github/index.ts';
 
-const fixture = {} as { github: GitHub };
+const fixture = {} as { github: MockGitHub };
 const SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 beforeEach(async () => {
-  fixture.github = await startGitHub({ pulls: [{ number: 7, headSha: SHA }] });
+  fixture.github = await startMockGitHub({ pulls: [{ number: 7, headSha: SHA }] });
 });
 afterEach(() => fixture.github.stop());
 
@@ -32,7 +32,7 @@ const COMMENTS_PATH = `${REPOSITORY_PATH}/issues/7/comments`;
 test("the GitHub mock's description.json matches the output of `node test/sandbox/github/describe.ts`", () => {
   const file = new URL('../../sandbox/github/description.json', import.meta.url);
 
-  expect(readFileSync(file, 'utf8') === descriptionText()).toBe(true);
+  expect(readFileSync(file, 'utf8') === renderDescriptionFile()).toBe(true);
 });
 
 describe('the GitHub mock', () => {
@@ -146,7 +146,7 @@ describe('the GitHub mock', () => {
       user: {
         login: 'mona',
         type: 'User',
-        id: (commentEvent(comment).payload as { sender: { id: number } }).sender.id,
+        id: (buildCommentEvent(comment).payload as { sender: { id: number } }).sender.id,
       },
       created_at: '2026-11-21T10:00:05Z',
       updated_at: '2026-11-21T10:00:05Z',
@@ -194,7 +194,7 @@ describe('workflow runs in the GitHub mock', () => {
   const WORKFLOWS = `${REPOSITORY_PATH}/actions/workflows`;
 
   test('takes a dispatched workflow run from queued to completed, with valid API responses', async () => {
-    const github = await startGitHub({ workflows: [{ file: 'smoke.yml', text: 'on: workflow_dispatch' }] });
+    const github = await startMockGitHub({ workflows: [{ file: 'smoke.yml', text: 'on: workflow_dispatch' }] });
     const callWorkflowApi = async (method: string, path: string, body?: object): Promise<unknown> => {
       const headers = { authorization: `token ${github.token}` };
       const response = await fetch(`${github.url}${path}`, {

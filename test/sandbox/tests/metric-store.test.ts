@@ -1,9 +1,9 @@
 import { afterAll, describe } from 'vitest';
-import { type LiveStore, metricStoreConformance } from '../../conformance/metric-store.ts';
+import { definePrometheusServerConformanceTests, type LivePrometheus } from '../../conformance/metric-store.ts';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
 import type { ReplicaOptions } from '../../sandbox/prometheus/replicas.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
 
 const SCRAPE_INTERVAL_MS = 500;
 
@@ -16,12 +16,12 @@ describe.each<[string, ReplicaOptions | undefined]>([
     for (const sandbox of sandboxes) await sandbox.stop();
   });
 
-  metricStoreConformance(async (): Promise<LiveStore> => {
+  definePrometheusServerConformanceTests(async (): Promise<LivePrometheus> => {
     const sandbox = await startSandbox({
       prometheus: { scrapeIntervalMs: SCRAPE_INTERVAL_MS, ...(replicas && { replicas }) },
     });
     sandboxes.push(sandbox);
-    sandbox.cluster.apply(shopObjects({ templateAnnotations: { 'farm/error-rate': '0.2' } }));
+    sandbox.cluster.apply(buildShopObjects({ templateAnnotations: { 'farm/error-rate': '0.2' } }));
     await sandbox.ready('shop', 'checkout');
     sandbox.past({ app: 'checkout', ms: 12 * 60_000, rps: 20 });
     sandbox.traffic.start({ rps: 50, target: 'httproute/checkout' });

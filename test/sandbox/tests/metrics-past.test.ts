@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Sandbox, SandboxOptions } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
 
 const sandboxes: Sandbox[] = [];
 afterEach(async () => {
@@ -11,7 +11,7 @@ afterEach(async () => {
 const startShopSandbox = async (options: SandboxOptions = {}): Promise<Sandbox> => {
   const sandbox = await startSandbox({ prometheus: { scrapeIntervalMs: 100, ...options.prometheus } });
   sandboxes.push(sandbox);
-  sandbox.cluster.apply(shopObjects({ replicas: 2, templateAnnotations: { 'farm/error-rate': '0.1' } }));
+  sandbox.cluster.apply(buildShopObjects({ replicas: 2, templateAnnotations: { 'farm/error-rate': '0.1' } }));
   await sandbox.ready('shop', 'checkout');
   return sandbox;
 };

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
 
 const sandboxes: Sandbox[] = [];
 afterEach(async () => {
@@ -12,7 +12,7 @@ const startSinglePodSandbox = async () => {
   const sandbox = await startSandbox();
   sandboxes.push(sandbox);
   const { cluster } = sandbox;
-  cluster.apply(shopObjects({ replicas: 1 }));
+  cluster.apply(buildShopObjects({ replicas: 1 }));
   await sandbox.ready('shop', 'checkout');
   const [pod] = cluster.list('v1', 'Pod', 'shop');
   const name = pod?.metadata.name ?? '';

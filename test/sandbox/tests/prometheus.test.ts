@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Prometheus } from '../../sandbox/prometheus/index.ts';
-import { startPrometheus } from '../../sandbox/prometheus/index.ts';
-import { evaluate } from '../../sandbox/prometheus/promql.ts';
-import type { Samples } from '../../sandbox/prometheus/samples.ts';
-import { append } from '../../sandbox/prometheus/samples.ts';
-import type { Value } from '../../sandbox/prometheus/values.ts';
+import type { MockPrometheus } from '../../sandbox/prometheus/index.ts';
+import { startMockPrometheus } from '../../sandbox/prometheus/index.ts';
+import { evaluatePromql } from '../../sandbox/prometheus/promql.ts';
+import type { SeriesStore } from '../../sandbox/prometheus/samples.ts';
+import { appendSample } from '../../sandbox/prometheus/samples.ts';
+import type { PromqlValue } from '../../sandbox/prometheus/values.ts';
 
 const START_MS = 1_700_000_000_000;
 
@@ -12,29 +12,29 @@ const START_MS = 1_700_000_000_000;
  * Builds two pods' counters, a histogram, and a gauge that goes stale at 30 s. Pod a counts 2 a second. Pod b counts 4,
  * and resets every 30 s.
  */
-const buildSampleStore = (): Samples => {
-  const samples: Samples = new Map();
+const buildSampleStore = (): SeriesStore => {
+  const samples: SeriesStore = new Map();
   for (let second = 0; second <= 60; second += 5) {
     const at = START_MS + second * 1000;
-    append(samples, { __name__: 'requests', pod: 'a', code: '200' }, at, second * 2);
-    append(samples, { __name__: 'requests', pod: 'b', code: '500' }, at, (second % 30) * 4);
+    appendSample(samples, { __name__: 'requests', pod: 'a', code: '200' }, at, second * 2);
+    appendSample(samples, { __name__: 'requests', pod: 'b', code: '500' }, at, (second % 30) * 4);
     for (const [le, count] of [
       ['0.1', 50],
       ['0.5', 90],
       ['+Inf', 100],
     ] as const)
-      append(samples, { __name__: 'latency_bucket', le }, at, (count * second) / 60);
-    append(samples, { __name__: 'ended' }, at, second < 30 ? 1 : null);
+      appendSample(samples, { __name__: 'latency_bucket', le }, at, (count * second) / 60);
+    appendSample(samples, { __name__: 'ended' }, at, second < 30 ? 1 : null);
   }
   return samples;
 };
 
 const toEpochMs = (seconds: number): number => START_MS + seconds * 1000;
-const evaluateAtSecond = (query: string, seconds = 60): Value =>
-  evaluate(query, buildSampleStore(), toEpochMs(seconds));
-const listVectorValues = (value: Value): number[] =>
+const evaluateAtSecond = (query: string, seconds = 60): PromqlValue =>
+  evaluatePromql(query, buildSampleStore(), toEpochMs(seconds));
+const listVectorValues = (value: PromqlValue): number[] =>
   value.kind === 'vector' ? value.samples.map((sample) => sample.value) : [];
-const listVectorLabels = (value: Value): object[] =>
+const listVectorLabels = (value: PromqlValue): object[] =>
   value.kind === 'vector' ? value.samples.map((sample) => sample.labels) : [];
 
 describe("the sandbox's PromQL engine", () => {
@@ -149,9 +149,12 @@ describe("the sandbox's PromQL engine", () => {
 });
 
 describe("the sandbox's Prometheus HTTP API", () => {
-  const fixture = {} as { prometheus: Prometheus };
+  const fixture = {} as { prometheus: MockPrometheus };
   beforeEach(async () => {
-    fixture.prometheus = await startPrometheus(() => new Map(), { scrapeIntervalMs: 20, authorization: 'Bearer t' });
+    fixture.prometheus = await startMockPrometheus(() => new Map(), {
+      scrapeIntervalMs: 20,
+      authorization: 'Bearer t',
+    });
   });
   afterEach(() => fixture.prometheus.stop());
 

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
+import { buildPullRequestEvent } from '../../sandbox/github/events.ts';
 import { parseFileCommands } from '../../sandbox/runner/commands.ts';
-import type { RunOptions, RunResult } from '../../sandbox/runner/index.ts';
-import { runAction } from '../../sandbox/runner/index.ts';
+import type { ActionBundleOptions, RunResult } from '../../sandbox/runner/index.ts';
+import { runActionBundle } from '../../sandbox/runner/index.ts';
 
 const FIXTURES = join(import.meta.dirname, 'fixtures');
 const GITHUB = {
@@ -13,13 +13,13 @@ const GITHUB = {
   repository: 'acme/checkout',
 };
 
-const runStubAction = (script: string, options: Partial<RunOptions> = {}): Promise<RunResult> =>
-  runAction({
+const runStubAction = (script: string, options: Partial<ActionBundleOptions> = {}): Promise<RunResult> =>
+  runActionBundle({
     bundle: join(FIXTURES, 'stub.mjs'),
     actionFile: join(FIXTURES, 'action.yml'),
     inputs: { script, 'with space': 'yes' },
     github: GITHUB,
-    event: pullRequestEvent({ number: 7, headSha: 'abc' }),
+    event: buildPullRequestEvent({ number: 7, headSha: 'abc' }),
     ...options,
   });
 

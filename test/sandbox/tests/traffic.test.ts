@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
-import { namedStreams, randomStream } from '../../sandbox/random.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
-import { shareOf } from '../../sandbox/traffic-report.ts';
+import { createNamedRandomStreams, createRandomStream } from '../../sandbox/random.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
+import { computeVersionShare } from '../../sandbox/traffic-report.ts';
 
 const fixture = {} as { sandbox: Sandbox };
 beforeEach(async () => {
@@ -30,8 +30,8 @@ const buildWeightedRoute = (stable: number, canary: number): object => ({
 
 const deployStableAndCanary = async (canaryTag = '2.0'): Promise<void> => {
   const { cluster } = fixture.sandbox;
-  cluster.apply(shopObjects({ route: null, image: 'registry.example/checkout:1.0' }));
-  cluster.apply(shopObjects({ route: null, name: 'canary', image: `registry.example/checkout:${canaryTag}` }));
+  cluster.apply(buildShopObjects({ route: null, image: 'registry.example/checkout:1.0' }));
+  cluster.apply(buildShopObjects({ route: null, name: 'canary', image: `registry.example/checkout:${canaryTag}` }));
   await fixture.sandbox.ready('shop', 'checkout');
   await fixture.sandbox.ready('shop', 'canary');
   await fixture.sandbox.until('endpoints', () =>
@@ -50,7 +50,8 @@ describe('user traffic in the sandbox', () => {
     fixture.sandbox.traffic.start({ rps: 1000, target: 'httproute/checkout' });
     await waitForRequests(2000);
 
-    const share = shareOf(fixture.sandbox.traffic.records.slice(0, 2000), '2.0', 0, Number.POSITIVE_INFINITY) ?? 0;
+    const share =
+      computeVersionShare(fixture.sandbox.traffic.records.slice(0, 2000), '2.0', 0, Number.POSITIVE_INFINITY) ?? 0;
     // The traffic is seeded, and its share must be within 4 standard errors of the weight.
     expect(Math.abs(share - 0.2)).toBeLessThan(4 * Math.sqrt((0.2 * 0.8) / 2000));
     expect(fixture.sandbox.traffic.report().lost).toBe(0);
@@ -86,14 +87,14 @@ describe('user traffic in the sandbox', () => {
   });
 
   test('loses no requests during a rolling update', async () => {
-    fixture.sandbox.cluster.apply(shopObjects());
+    fixture.sandbox.cluster.apply(buildShopObjects());
     await fixture.sandbox.ready('shop', 'checkout');
     await fixture.sandbox.until(
       'endpoints',
       () => fixture.sandbox.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3,
     );
     fixture.sandbox.traffic.start({ rps: 1000, target: 'httproute/checkout' });
-    fixture.sandbox.cluster.apply(shopObjects({ image: 'registry.example/checkout:1.4.2' }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ image: 'registry.example/checkout:1.4.2' }));
     await fixture.sandbox.until('only the new version', () =>
       fixture.sandbox.traffic.records.slice(-50).every(({ version }) => version === '1.4.2'),
     );
@@ -103,7 +104,7 @@ describe('user traffic in the sandbox', () => {
 
   test('loses requests when a pod stops without a delay', async () => {
     const templateAnnotations = { 'sandbox/stop-delay': '0s' };
-    fixture.sandbox.cluster.apply(shopObjects({ templateAnnotations, replicas: 1 }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ templateAnnotations, replicas: 1 }));
     await fixture.sandbox.ready('shop', 'checkout');
     await fixture.sandbox.until(
       'endpoints',
@@ -111,13 +112,13 @@ describe('user traffic in the sandbox', () => {
     );
     fixture.sandbox.traffic.start({ rps: 1000, target: 'httproute/checkout' });
     await waitForRequests(10);
-    fixture.sandbox.cluster.apply(shopObjects({ replicas: 0 }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ replicas: 0 }));
 
     await fixture.sandbox.until('a loss', () => (fixture.sandbox.traffic.report().lostBy['refused'] ?? 0) > 0);
   });
 
   test("spreads a Service's traffic over its ready pods when there is no route", async () => {
-    fixture.sandbox.cluster.apply(shopObjects({ route: null }));
+    fixture.sandbox.cluster.apply(buildShopObjects({ route: null }));
     await fixture.sandbox.ready('shop', 'checkout');
     fixture.sandbox.traffic.start({ rps: 1000, target: 'service/checkout' });
     await waitForRequests(200);
@@ -127,7 +128,7 @@ describe('user traffic in the sandbox', () => {
 
   test('draws the same failures from a named random stream for the same seed', () => {
     const drawFailures = (seed: number): boolean[] => {
-      const random = namedStreams(seed)('failures 2.0-bad5');
+      const random = createNamedRandomStreams(seed)('failures 2.0-bad5');
       return Array.from({ length: 2000 }, () => random() < 0.05);
     };
 
@@ -143,7 +144,7 @@ describe('user traffic in the sandbox', () => {
 
 test('a seeded random stream is reproducible, stays in [0, 1) and averages 0.5', () => {
   const draw = (seed: number): number[] => {
-    const random = randomStream(seed);
+    const random = createRandomStream(seed);
     return Array.from({ length: 4000 }, random);
   };
   const numbers = draw(1);

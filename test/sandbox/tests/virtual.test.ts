@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { SETTING_WEIGHT_50 } from '../../acceptance/log-lines.ts';
 import { inShop, openShop } from '../../acceptance/shop.ts';
-import { virtual } from '../../virtual-world.ts';
+import { virtualAction } from '../../virtual-world.ts';
 
 describe('virtual time', () => {
   test('advances virtual time to each timer in the order in which they are due', async () => {
@@ -25,14 +25,14 @@ describe('virtual time', () => {
 
   test('resets the simulated network latency when virtual time restarts', async () => {
     const runPlanAndGetEndTime = async () => {
-      await virtual.restart(1);
+      await virtualAction.restart(1);
       const shop = await openShop();
       await shop.release({ command: 'plan' });
       await shop.stop();
       return Date.now();
     };
     const first = await runPlanAndGetEndTime();
-    virtual.latency(() => 40);
+    virtualAction.latency(() => 40);
 
     expect(await runPlanAndGetEndTime()).toBe(first);
   });

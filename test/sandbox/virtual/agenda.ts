@@ -2,7 +2,7 @@
  * A callback that is due at an instant. As in Node, timers for the same instant fire in the order in which they were
  * set.
  */
-export interface Entry {
+export interface TimerEntry {
   readonly at: number;
   readonly order: number;
   readonly act: () => void;
@@ -10,18 +10,18 @@ export interface Entry {
   cancelled: boolean;
 }
 
-export interface Agenda {
-  add(entry: Entry): void;
+export interface TimerQueue {
+  add(entry: TimerEntry): void;
   /** Removes and returns the timer that is due next, or undefined if the queue is empty. */
-  next(): Entry | undefined;
+  next(): TimerEntry | undefined;
 }
 
-const isDueBefore = (a: Entry, b: Entry): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
+const isDueBefore = (a: TimerEntry, b: TimerEntry): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
 
 /** The queue is a binary heap, because a release sets tens of thousands of timers. */
-export const createAgenda = (): Agenda => {
-  const heap: Entry[] = [];
-  const siftUp = (entry: Entry, from: number): void => {
+export const createTimerQueue = (): TimerQueue => {
+  const heap: TimerEntry[] = [];
+  const siftUp = (entry: TimerEntry, from: number): void => {
     let index = from;
     while (index > 0) {
       const parentIndex = (index - 1) >> 1;
@@ -32,7 +32,7 @@ export const createAgenda = (): Agenda => {
     }
     heap[index] = entry;
   };
-  const siftDown = (entry: Entry): void => {
+  const siftDown = (entry: TimerEntry): void => {
     let index = 0;
     for (;;) {
       const [left, right] = [heap[2 * index + 1], heap[2 * index + 2]];

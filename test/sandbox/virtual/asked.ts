@@ -2,7 +2,7 @@ import http, { type ClientRequestArgs } from 'node:http';
 import type { LookupFunction } from 'node:net';
 
 /** An HTTP request, as Node derives it from the URL and options of `http.request`. */
-export interface Asked {
+export interface ParsedHttpRequest {
   readonly method: string;
   readonly host: string;
   readonly port: number;
@@ -36,7 +36,7 @@ const normaliseHeaders = ({ headers = {}, auth }: Options, host: string): Record
 /**
  * Returns null for a request that needs a socket, such as TLS, a tunnel, or an agent that makes its own connections.
  */
-export const readAsked = (args: readonly unknown[]): Asked | null => {
+export const parseHttpRequestArgs = (args: readonly unknown[]): ParsedHttpRequest | null => {
   const [first, second] = args;
   const url = typeof first === 'string' ? new URL(first) : first instanceof URL ? first : null;
   const options = ((url === null ? first : second) ?? {}) as Options;

@@ -1,8 +1,8 @@
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
-import { randomStream } from '../random.ts';
+import { createRandomStream } from '../random.ts';
 
-export interface Chance {
+export interface SeededRandomness {
   /** Reseeds the generator, so that the same seed always gives the same sequence from here on. */
   restart(seed: number): void;
 }
@@ -11,8 +11,8 @@ export interface Chance {
  * Permanently replaces this process's sources of randomness with one seeded generator, for tokens, uids, names and
  * jitter.
  */
-export const installChance = (seed: number): Chance => {
-  const state = { next: randomStream(seed) };
+export const installSeededRandomness = (seed: number): SeededRandomness => {
+  const state = { next: createRandomStream(seed) };
   const random = (): number => state.next();
   const randomBytes = (size: number): Buffer =>
     Buffer.from(Array.from({ length: size }, () => Math.floor(random() * 256)));
@@ -27,7 +27,7 @@ export const installChance = (seed: number): Chance => {
   syncBuiltinESMExports();
   return {
     restart: (newSeed) => {
-      state.next = randomStream(newSeed);
+      state.next = createRandomStream(newSeed);
     },
   };
 };

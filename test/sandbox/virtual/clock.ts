@@ -2,9 +2,9 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
-import type { Entry } from './agenda.ts';
-import { as, owners } from './owner.ts';
-import type { Time } from './time.ts';
+import type { TimerEntry } from './agenda.ts';
+import { ownerStorage, runAsOwner } from './owner.ts';
+import type { VirtualTime } from './time.ts';
 
 type Callback = (...values: readonly unknown[]) => void;
 
@@ -27,7 +27,7 @@ interface Timer {
   [Symbol.dispose](): void;
 }
 
-const createTimerHandle = (schedule: () => Entry): Timer => {
+const createTimerHandle = (schedule: () => TimerEntry): Timer => {
   let entry = schedule();
   const timer: Timer = {
     refresh: () => {
@@ -48,18 +48,18 @@ const createTimerHandle = (schedule: () => Entry): Timer => {
   return timer;
 };
 
-const createVirtualTimers = (time: Time) => {
+const createVirtualTimers = (time: VirtualTime) => {
   const setTimeout = (callback: Callback, ms?: number, ...values: readonly unknown[]): Timer => {
-    const owner = owners.getStore();
-    return createTimerHandle(() => time.after(normaliseDelay(ms), () => as(owner, () => callback(...values))));
+    const owner = ownerStorage.getStore();
+    return createTimerHandle(() => time.after(normaliseDelay(ms), () => runAsOwner(owner, () => callback(...values))));
   };
   const setInterval = (callback: Callback, ms?: number, ...values: readonly unknown[]): Timer => {
-    const owner = owners.getStore();
+    const owner = ownerStorage.getStore();
     const timer = createTimerHandle(() =>
       time.after(normaliseDelay(ms), () => {
         // Reschedules the timer before the callback, because the callback may clear it.
         timer.refresh();
-        as(owner, () => callback(...values));
+        runAsOwner(owner, () => callback(...values));
       }),
     );
     return timer;
@@ -69,7 +69,7 @@ const createVirtualTimers = (time: Time) => {
 };
 
 /** Tracks `setImmediate` callbacks, so that virtual time does not advance until they have run. */
-const createTrackedImmediates = ({ busy }: Time) => {
+const createTrackedImmediates = ({ busy }: VirtualTime) => {
   const realSetImmediate = globalThis.setImmediate;
   const pending = new WeakSet<object>();
   const markDone = (immediate: object): void => {
@@ -100,7 +100,7 @@ const buildAbortError = (signal: AbortSignal): Error =>
 
 /** Creates a virtual replacement for the `setTimeout` of `node:timers/promises`. */
 const createVirtualSleep =
-  (time: Time) =>
+  (time: VirtualTime) =>
   <Value>(ms?: number, value?: Value, { signal }: { readonly signal?: AbortSignal } = {}): Promise<Value | undefined> =>
     new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(buildAbortError(signal));
@@ -124,7 +124,7 @@ const TIMEOUT_REASON = new DOMException('The operation was aborted due to timeou
 const DEFAULT_ABORT_REASON = new DOMException('This operation was aborted', 'AbortError');
 
 const createVirtualSignalTimeout =
-  (time: Time) =>
+  (time: VirtualTime) =>
   (ms: number): AbortSignal => {
     const control = new AbortController();
     time.after(normaliseDelay(ms), () => control.abort(TIMEOUT_REASON));
@@ -138,7 +138,7 @@ const installSharedAbortReason = (): void => {
   };
 };
 
-const createVirtualDateClass = (time: Time): DateConstructor => {
+const createVirtualDateClass = (time: VirtualTime): DateConstructor => {
   const RealDate = globalThis.Date;
   const construct = (args: readonly unknown[]): Date =>
     Reflect.construct(RealDate, args.length === 0 ? [time.now()] : args);
@@ -151,7 +151,7 @@ const createVirtualDateClass = (time: Time): DateConstructor => {
 };
 
 /** Permanently puts the whole process on virtual time. */
-export const installClock = (time: Time): void => {
+export const installVirtualClock = (time: VirtualTime): void => {
   const virtualTimers = { ...createVirtualTimers(time), ...createTrackedImmediates(time) };
   Object.assign(globalThis, virtualTimers, { Date: createVirtualDateClass(time) });
   Object.assign(timers, virtualTimers);

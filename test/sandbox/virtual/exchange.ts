@@ -3,25 +3,25 @@
 import { EventEmitter } from 'node:events';
 import { type ClientRequest, type IncomingMessage, type Server, STATUS_CODES } from 'node:http';
 import { Readable } from 'node:stream';
-import type { Asked } from './asked.ts';
-import { type Piece, type Served, serve } from './served.ts';
-import type { Line } from './socket.ts';
+import type { ParsedHttpRequest } from './asked.ts';
+import { createServerSide, type ResponsePart, type ServerExchange } from './served.ts';
+import type { VirtualLink } from './socket.ts';
 
-export interface Ending {
+export interface Destroyable {
   destroy(): unknown;
 }
 
 /** A connection to an in-process HTTP server. */
-export interface Way {
-  readonly line: Line;
+export interface ServerConnection {
+  readonly line: VirtualLink;
   readonly server: Server;
   /** The sets that track the open request, so that it is destroyed when its run dies or the sandbox restarts. */
-  readonly clients: readonly Set<Ending>[];
+  readonly clients: readonly Set<Destroyable>[];
   /** The responses that the server has not finished. */
-  readonly serving: Set<Ending>;
+  readonly serving: Set<Destroyable>;
 }
 
-export type Find = (parsed: Asked, done: (result: Way | Error) => void) => void;
+export type ConnectToServer = (parsed: ParsedHttpRequest, done: (result: ServerConnection | Error) => void) => void;
 
 const buildConnectionResetError = (message: string): Error => Object.assign(new Error(message), { code: 'ECONNRESET' });
 
@@ -29,7 +29,7 @@ const buildAbortError = ({ reason }: AbortSignal): Error =>
   Object.assign(new Error('The operation was aborted', { cause: reason }), { name: 'AbortError', code: 'ABORT_ERR' });
 
 /** Delivers messages in one direction and in order, even if their latencies differ. */
-const createOrderedChannel = ({ now, latency, deliver }: Line): ((act: () => void) => void) => {
+const createOrderedChannel = ({ now, latency, deliver }: VirtualLink): ((act: () => void) => void) => {
   const state = { arrivesAt: 0 };
   return (act) => {
     state.arrivesAt = Math.max(state.arrivesAt, now() + latency());
@@ -38,7 +38,7 @@ const createOrderedChannel = ({ now, latency, deliver }: Line): ((act: () => voi
 };
 
 /** Creates the response stream that the client reads. `onDestroy` also runs if the client stops reading early. */
-const createIncomingResponse = ({ status, headers }: Piece, onDestroy: () => void): IncomingMessage => {
+const createIncomingResponse = ({ status, headers }: ResponsePart, onDestroy: () => void): IncomingMessage => {
   const response = new Readable({
     read: () => {
       // Data is pushed as it arrives.
@@ -69,14 +69,14 @@ interface RequestState {
 
 /** Creates the server's request and response objects, and relays the response to the client. */
 const createServerExchange = (
-  parsed: Asked,
+  parsed: ParsedHttpRequest,
   body: Buffer | null,
-  connection: Way,
-  receive: (part: Piece) => void,
+  connection: ServerConnection,
+  receive: (part: ResponsePart) => void,
   onHangUp: () => void,
-): Served => {
+): ServerExchange => {
   const toClient = createOrderedChannel(connection.line);
-  const served = serve(
+  const served = createServerSide(
     parsed,
     body,
     (part) => toClient(() => connection.line.as(() => receive(part))),
@@ -87,7 +87,7 @@ const createServerExchange = (
   return served;
 };
 
-export const createRequest = (parsed: Asked, connect: Find): ClientRequest => {
+export const createInMemoryRequest = (parsed: ParsedHttpRequest, connect: ConnectToServer): ClientRequest => {
   const state: RequestState = { body: [], answer: null, close: () => undefined, isOver: false };
   const finish = (): boolean => {
     if (state.isOver) return false;
@@ -104,7 +104,7 @@ export const createRequest = (parsed: Asked, connect: Find): ClientRequest => {
     else process.nextTick(() => request.emit('error', error));
   };
   const abort = (): void => fail(buildAbortError(parsed.signal as AbortSignal));
-  const receive = (part: Piece): void => {
+  const receive = (part: ResponsePart): void => {
     if (state.isOver) return;
     if (state.answer === null) {
       state.answer = createIncomingResponse(part, finish);
@@ -115,7 +115,7 @@ export const createRequest = (parsed: Asked, connect: Find): ClientRequest => {
     state.answer.push(null);
     finish();
   };
-  const open = (connection: Way): void => {
+  const open = (connection: ServerConnection): void => {
     const toServer = createOrderedChannel(connection.line);
     const body = state.body.length === 0 ? null : Buffer.concat(state.body);
     const served = createServerExchange(parsed, body, connection, receive, () =>

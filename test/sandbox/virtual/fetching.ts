@@ -3,10 +3,10 @@
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Agent, type Dispatcher, fetch, setGlobalDispatcher } from 'undici';
-import { type Owner, owners } from './owner.ts';
-import type { installWire } from './wire.ts';
+import { ownerStorage, type RunOwner } from './owner.ts';
+import type { installVirtualNetwork } from './wire.ts';
 
-type Connect = ReturnType<typeof installWire>['connect'];
+type Connect = ReturnType<typeof installVirtualNetwork>['connect'];
 
 const createInMemoryAgent = (connect: Connect): Agent =>
   new Agent({
@@ -31,17 +31,17 @@ export const warmUpFetch = async (): Promise<void> => {
   await new Promise((resolve) => server.close(resolve));
 };
 
-export const installFetch = (connect: Connect): void => {
-  const agents = new WeakMap<Owner, Agent>();
+export const installInMemoryFetch = (connect: Connect): void => {
+  const agents = new WeakMap<RunOwner, Agent>();
   const defaultAgent = createInMemoryAgent(connect);
-  const getAgent = (owner: Owner | undefined): Agent => {
+  const getAgent = (owner: RunOwner | undefined): Agent => {
     if (owner === undefined) return defaultAgent;
     const agent = agents.get(owner) ?? createInMemoryAgent(connect);
     agents.set(owner, agent);
     return agent;
   };
   const perRunDispatcher: Pick<Dispatcher, 'dispatch'> = {
-    dispatch: (options, handler) => getAgent(owners.getStore()).dispatch(options, handler),
+    dispatch: (options, handler) => getAgent(ownerStorage.getStore()).dispatch(options, handler),
   };
   setGlobalDispatcher(perRunDispatcher as Dispatcher);
 };

@@ -1,7 +1,7 @@
 import disk from 'node:fs';
 import files from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import type { Time } from './time.ts';
+import type { VirtualTime } from './time.ts';
 
 type FileOperation = (...args: readonly unknown[]) => unknown;
 
@@ -32,7 +32,7 @@ for (const name of implementations.keys())
  * Makes file I/O synchronous, with the result in the next turn of the event loop. Node's thread pool would do it in
  * real time.
  */
-export const installFiles = ({ busy }: Time): void => {
+export const installSynchronousFileIo = ({ busy }: VirtualTime): void => {
   const wrapAsAsync = (operation: FileOperation): FileOperation => {
     return async (...args) => {
       busy.begin();

@@ -1,15 +1,15 @@
-import { type RunScript, useRunner } from '../runner/child.ts';
-import { type Chance, installChance } from './chance.ts';
-import { installClock } from './clock.ts';
-import { installFetch, warmUpFetch } from './fetching.ts';
-import { installFiles } from './files.ts';
-import { installProcess } from './process.ts';
-import { type Program, runInside } from './run.ts';
-import { createTime, type Time } from './time.ts';
-import { installWire, type Wire } from './wire.ts';
+import { type RunScript, setScriptRunner } from '../runner/child.ts';
+import { installSeededRandomness, type SeededRandomness } from './chance.ts';
+import { installVirtualClock } from './clock.ts';
+import { installInMemoryFetch, warmUpFetch } from './fetching.ts';
+import { installSynchronousFileIo } from './files.ts';
+import { installVirtualProcess } from './process.ts';
+import { createInProcessRunner, type ProgramMain } from './run.ts';
+import { createVirtualTime, type VirtualTime } from './time.ts';
+import { installVirtualNetwork, type VirtualNetwork } from './wire.ts';
 
 /** Controls virtual time, which stays installed for the rest of this process. */
-export interface Virtual {
+export interface VirtualEnvironment {
   /** Advances virtual time while `work` runs. Outside such a call, time stands still. */
   during<Value>(work: () => Promise<Value>): Promise<Value>;
   /**
@@ -24,22 +24,22 @@ export interface Virtual {
 const START_TIME = Date.parse('2026-03-01T10:00:00Z');
 
 interface VirtualRuntime {
-  readonly time: Time;
-  readonly chance: Chance;
-  readonly wire: Wire;
+  readonly time: VirtualTime;
+  readonly chance: SeededRandomness;
+  readonly wire: VirtualNetwork;
   readonly run: RunScript;
 }
 
-const installVirtualRuntime = async (program: Program): Promise<VirtualRuntime> => {
+const installVirtualRuntime = async (program: ProgramMain): Promise<VirtualRuntime> => {
   await warmUpFetch();
-  const time = createTime(START_TIME);
-  const chance = installChance(1);
-  const wire = installWire(time);
-  installFiles(time);
-  installProcess();
-  installFetch(wire.connect);
-  installClock(time);
-  return { time, chance, wire, run: runInside(time, program) };
+  const time = createVirtualTime(START_TIME);
+  const chance = installSeededRandomness(1);
+  const wire = installVirtualNetwork(time);
+  installSynchronousFileIo(time);
+  installVirtualProcess();
+  installInMemoryFetch(wire.connect);
+  installVirtualClock(time);
+  return { time, chance, wire, run: createInProcessRunner(time, program) };
 };
 
 const RUNTIME_KEY = Symbol.for('canary-rollout.virtual');
@@ -53,10 +53,10 @@ const globalSlot = globalThis as { [RUNTIME_KEY]?: Promise<VirtualRuntime> };
  * Puts this process into virtual time, shared by the sandbox and each run of the action (`program`). The clock jumps to
  * the next timer as soon as no work is pending. No network traffic leaves the process.
  */
-export const startVirtual = async (program: Program): Promise<Virtual> => {
+export const startVirtualTime = async (program: ProgramMain): Promise<VirtualEnvironment> => {
   globalSlot[RUNTIME_KEY] ??= installVirtualRuntime(program);
   const { time, chance, wire, run } = await globalSlot[RUNTIME_KEY];
-  useRunner(run);
+  setScriptRunner(run);
   return {
     during: time.during,
     restart: async (seed) => {

@@ -2,9 +2,9 @@
 // async context, and all other code sees the real process.
 import { EventEmitter } from 'node:events';
 import { Writable } from 'node:stream';
-import { type Owner, owners } from './owner.ts';
+import { ownerStorage, type RunOwner } from './owner.ts';
 
-export interface Inside extends Owner {
+export interface VirtualProcess extends RunOwner {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly argv: readonly string[];
   readonly signals: EventEmitter;
@@ -15,7 +15,7 @@ export interface Inside extends Owner {
 const SIGNALS: ReadonlySet<unknown> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP']);
 
 /** Creates the stream that receives both stdout and stderr of a run. */
-export const outputTo = (print: (text: string) => void): Writable =>
+export const createOutputStream = (print: (text: string) => void): Writable =>
   new Writable({
     decodeStrings: false,
     write: (chunk: string | Buffer, _encoding, done) => {
@@ -24,10 +24,14 @@ export const outputTo = (print: (text: string) => void): Writable =>
     },
   });
 
-const getCurrentVirtualProcess = (): Inside | undefined => owners.getStore() as Inside | undefined;
+const getCurrentVirtualProcess = (): VirtualProcess | undefined =>
+  ownerStorage.getStore() as VirtualProcess | undefined;
 
 /** Redefines a property of `process`, so that a run sees its own value and other code sees the real one. */
-const definePerRunProperty = (name: 'env' | 'argv' | 'stdout' | 'stderr', getValue: (run: Inside) => unknown): void => {
+const definePerRunProperty = (
+  name: 'env' | 'argv' | 'stdout' | 'stderr',
+  getValue: (run: VirtualProcess) => unknown,
+): void => {
   const real = process[name];
   Object.defineProperty(process, name, {
     configurable: true,
@@ -41,7 +45,7 @@ const definePerRunProperty = (name: 'env' | 'argv' | 'stdout' | 'stderr', getVal
 
 type ListenerMethod = (event: string, handler: (...values: readonly unknown[]) => void) => unknown;
 
-export const installProcess = (): void => {
+export const installVirtualProcess = (): void => {
   definePerRunProperty('env', ({ env }) => env);
   definePerRunProperty('argv', ({ argv }) => argv);
   definePerRunProperty('stdout', ({ output }) => output);
@@ -66,4 +70,4 @@ export const installProcess = (): void => {
   }
 };
 
-export const createSignals = (): EventEmitter => new EventEmitter();
+export const createSignalEmitter = (): EventEmitter => new EventEmitter();

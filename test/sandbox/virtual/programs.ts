@@ -53,7 +53,7 @@ const installSpawnHook = (): Map<string, MockProgram> => {
 /**
  * Makes a run whose PATH is `folder` start `program` when it spawns `name`. Returns a function that removes the mock.
  */
-export const provideProgram = (folder: string, name: string, program: MockProgram): (() => void) => {
+export const registerMockProgram = (folder: string, name: string, program: MockProgram): (() => void) => {
   globalSlot[REGISTRY] ??= installSpawnHook();
   const programs = globalSlot[REGISTRY];
   programs.set(`${folder}/${name}`, program);

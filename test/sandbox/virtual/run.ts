@@ -1,11 +1,11 @@
 import type { ChildResult, RunScript } from '../runner/child.ts';
-import { SIGKILL_AFTER_MS, SIGTERM_AFTER_MS, whenAborted } from '../runner/child.ts';
-import { as, asNobody } from './owner.ts';
-import { createSignals, type Inside, outputTo } from './process.ts';
-import type { Time } from './time.ts';
+import { onAbortSignal, SIGKILL_AFTER_MS, SIGTERM_AFTER_MS } from '../runner/child.ts';
+import { runAsOwner, runWithoutOwner } from './owner.ts';
+import { createOutputStream, createSignalEmitter, type VirtualProcess } from './process.ts';
+import type { VirtualTime } from './time.ts';
 
 /** The entry point of a process, which runs from its start to its exit. */
-export type Program = () => Promise<void>;
+export type ProgramMain = () => Promise<void>;
 
 type ExitStatus = Pick<ChildResult, 'code' | 'signal'>;
 
@@ -16,7 +16,7 @@ const NODE_SHUTDOWN_MS = 100;
 const EMPTY_ENV: Readonly<Record<string, string>> = {};
 
 interface StartedProcess {
-  readonly run: Inside;
+  readonly run: VirtualProcess;
   readonly ended: Promise<ExitStatus>;
 }
 
@@ -27,15 +27,15 @@ const createVirtualProcess = (
 ): StartedProcess => {
   const { promise: ended, resolve } = Promise.withResolvers<ExitStatus>();
   const state = { isDead: false };
-  const connections: Inside['connections'] = new Set();
-  const run: Inside = {
+  const connections: VirtualProcess['connections'] = new Set();
+  const run: VirtualProcess = {
     // A killed run gets an empty environment, so that code that is still executing cannot find the runner's files.
     get env() {
       return state.isDead ? EMPTY_ENV : env;
     },
     argv: [process.execPath, script],
-    signals: createSignals(),
-    output: outputTo((text) => state.isDead || print(text)),
+    signals: createSignalEmitter(),
+    output: createOutputStream((text) => state.isDead || print(text)),
     connections,
     isDead: () => state.isDead,
     exit: (code, signal) => {
@@ -48,10 +48,10 @@ const createVirtualProcess = (
   return { run, ended };
 };
 
-const sendSignal = (run: Inside, signal: NodeJS.Signals): void => {
+const sendSignal = (run: VirtualProcess, signal: NodeJS.Signals): void => {
   if (run.isDead()) return;
   if (signal === 'SIGKILL' || run.signals.listenerCount(signal) === 0) run.exit(null, signal);
-  else as(run, () => run.signals.emit(signal, signal));
+  else runAsOwner(run, () => run.signals.emit(signal, signal));
 };
 
 /** Emits each line once it is complete, and any unterminated text at the end. */
@@ -70,10 +70,11 @@ const createLineSplitter = (onLine: (line: string) => void) => {
 };
 
 /** Runs scripts like `runInChildProcess`, but executes `program` in this process. */
-export const runInside =
-  (time: Time, program: Program): RunScript =>
+export const createInProcessRunner =
+  (time: VirtualTime, program: ProgramMain): RunScript =>
   (script, env, signals, onLine) => {
-    const sleep = (ms: number): Promise<void> => asNobody(() => new Promise((resolve) => time.after(ms, resolve)));
+    const sleep = (ms: number): Promise<void> =>
+      runWithoutOwner(() => new Promise((resolve) => time.after(ms, resolve)));
     const runToExit = async (): Promise<ChildResult> => {
       const startedAt = time.now();
       const lines: string[] = [];
@@ -81,24 +82,24 @@ export const runInside =
       const reader = createLineSplitter((line) => {
         result.firstLineMs ??= time.now() - startedAt;
         lines.push(line);
-        asNobody(() => onLine(line));
+        runWithoutOwner(() => onLine(line));
       });
       const { run, ended } = createVirtualProcess(script, env, reader.read);
       const timeout = time.after(signals.timeoutMs, () => {
         result.timedOut = !run.isDead();
         sendSignal(run, 'SIGKILL');
       });
-      whenAborted(signals.cancel, () => {
+      onAbortSignal(signals.cancel, () => {
         sendSignal(run, 'SIGINT');
-        asNobody(() => {
+        runWithoutOwner(() => {
           time.after(SIGTERM_AFTER_MS, () => sendSignal(run, 'SIGTERM'));
           time.after(SIGTERM_AFTER_MS + SIGKILL_AFTER_MS, () => sendSignal(run, 'SIGKILL'));
         });
       });
-      whenAborted(signals.die, () => sendSignal(run, 'SIGKILL'));
+      onAbortSignal(signals.die, () => sendSignal(run, 'SIGKILL'));
       await sleep(NODE_STARTUP_MS);
       if (!run.isDead())
-        as(run, () => {
+        runAsOwner(run, () => {
           program().catch((error: unknown) => {
             reader.read(`${error instanceof Error ? error.stack : String(error)}\n`);
             run.exit(1, null);
@@ -110,5 +111,5 @@ export const runInside =
       reader.end();
       return { ...exitStatus, ...result, stdout: lines.join('\n'), durationMs: time.now() - startedAt };
     };
-    return time.during(() => asNobody(runToExit));
+    return time.during(() => runWithoutOwner(runToExit));
   };

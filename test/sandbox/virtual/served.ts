@@ -1,16 +1,16 @@
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Asked } from './asked.ts';
+import type { ParsedHttpRequest } from './asked.ts';
 
 /** The part of a response that is sent in one write. */
-export interface Piece {
+export interface ResponsePart {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly chunk: Buffer | null;
   readonly isLast: boolean;
 }
 
-export interface Served {
+export interface ServerExchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** Closes the response, because the client has stopped waiting for it. */
@@ -20,7 +20,7 @@ export interface Served {
 type Chunk = string | Buffer | undefined;
 
 /** Implements only the parts of IncomingMessage that the sandbox's servers read. */
-const createIncomingRequest = ({ method, path, headers }: Asked, body: Buffer | null): IncomingMessage =>
+const createIncomingRequest = ({ method, path, headers }: ParsedHttpRequest, body: Buffer | null): IncomingMessage =>
   ({
     method,
     url: path,
@@ -34,7 +34,12 @@ const createIncomingRequest = ({ method, path, headers }: Asked, body: Buffer | 
  * Creates the request and response objects that a server handles. `hangUp` is called if the connection breaks before
  * the response is complete.
  */
-export const serve = (parsed: Asked, body: Buffer | null, send: (part: Piece) => void, hangUp: () => void): Served => {
+export const createServerSide = (
+  parsed: ParsedHttpRequest,
+  body: Buffer | null,
+  send: (part: ResponsePart) => void,
+  hangUp: () => void,
+): ServerExchange => {
   const headers: Record<string, string> = {};
   const state = { hasEnded: false, isClosed: false };
   const request = createIncomingRequest(parsed, body);

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 
 /** The simulated network link between the two ends of a connection. */
-export interface Line {
+export interface VirtualLink {
   readonly now: () => number;
   readonly latency: () => number;
   /** Runs `act` after `ms`, even if the sender has died in the meantime. */
@@ -71,8 +71,8 @@ const createMemorySocket = (send: SendToPeer): MemorySocket => {
  * Creates the client and server ends of a connection. Data arrives in order, even if the latencies of its chunks
  * differ.
  */
-export const socketPair = (line: Line): readonly [client: MemorySocket, served: MemorySocket] => {
-  const createChannel = (getPeer: () => MemorySocket, runInContext: Line['as']) => {
+export const createSocketPair = (line: VirtualLink): readonly [client: MemorySocket, served: MemorySocket] => {
+  const createChannel = (getPeer: () => MemorySocket, runInContext: VirtualLink['as']) => {
     const state = { arrivesAt: 0 };
     return (act: (peer: MemorySocket) => void): void => {
       state.arrivesAt = Math.max(state.arrivesAt, line.now() + line.latency());
@@ -93,7 +93,7 @@ export const socketPair = (line: Line): readonly [client: MemorySocket, served: 
 };
 
 /** Creates a socket whose connection attempt fails with this error. */
-export const failedSocket = (error: Error): MemorySocket => {
+export const createFailedSocket = (error: Error): MemorySocket => {
   const socket = createMemorySocket(() => undefined);
   process.nextTick(() => socket.destroy(error));
   return socket;

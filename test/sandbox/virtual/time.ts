@@ -1,19 +1,19 @@
-import { type Agenda, createAgenda, type Entry } from './agenda.ts';
-import { asNobody, owners } from './owner.ts';
+import { createTimerQueue, type TimerEntry, type TimerQueue } from './agenda.ts';
+import { ownerStorage, runWithoutOwner } from './owner.ts';
 
-export interface Busy {
+export interface PendingWorkCounter {
   begin(): void;
   end(): void;
 }
 
 /** A clock that only advances when no work is pending, and then jumps straight to the next timer. */
-export interface Time {
+export interface VirtualTime {
   /** Returns the virtual time in epoch ms. */
   now(): number;
   /** Sets a timer that belongs to the current run. A dead run's timers never fire. */
-  after(ms: number, act: () => void): Entry;
+  after(ms: number, act: () => void): TimerEntry;
   /** Counts pending work that has no timer. The clock does not advance until that work is done. */
-  readonly busy: Busy;
+  readonly busy: PendingWorkCounter;
   /** Advances virtual time until `work` is done. */
   during<Value>(work: () => Promise<Value>): Promise<Value>;
   /** Sets the clock to this instant, and discards all timers. */
@@ -28,13 +28,13 @@ const realSetImmediate = globalThis.setImmediate;
 /** Closing a connection takes several turns of the event loop, because each end notifies the other. */
 const QUIET_TURNS = 10;
 
-const takeNextActiveTimer = (agenda: Agenda): Entry | undefined => {
+const takeNextActiveTimer = (agenda: TimerQueue): TimerEntry | undefined => {
   const next = agenda.next();
   return next?.cancelled === true ? takeNextActiveTimer(agenda) : next;
 };
 
-export const createTime = (start: number): Time => {
-  const state = { now: start, order: 0, waiting: 0, busy: 0, passes: false, agenda: createAgenda() };
+export const createVirtualTime = (start: number): VirtualTime => {
+  const state = { now: start, order: 0, waiting: 0, busy: 0, passes: false, agenda: createTimerQueue() };
 
   /** Fires one timer per turn of the event loop, once all the work that the previous timer caused is done. */
   const fireNextTimer = (): void => {
@@ -52,9 +52,9 @@ export const createTime = (start: number): Time => {
   const resumeClock = (): void => {
     if (state.passes || state.waiting === 0) return;
     state.passes = true;
-    asNobody(() => realSetImmediate(fireNextTimer));
+    runWithoutOwner(() => realSetImmediate(fireNextTimer));
   };
-  const busy: Busy = {
+  const busy: PendingWorkCounter = {
     begin: () => {
       state.busy += 1;
     },
@@ -66,8 +66,8 @@ export const createTime = (start: number): Time => {
   return {
     now: () => state.now,
     after: (ms, act) => {
-      const owner = owners.getStore();
-      const entry: Entry = {
+      const owner = ownerStorage.getStore();
+      const entry: TimerEntry = {
         at: state.now + ms,
         order: state.order,
         act: () => owner?.isDead() !== true && act(),
@@ -88,7 +88,7 @@ export const createTime = (start: number): Time => {
       }
     },
     restart: (at) => {
-      Object.assign(state, { now: at, order: 0, agenda: createAgenda() });
+      Object.assign(state, { now: at, order: 0, agenda: createTimerQueue() });
     },
     settled: async () => {
       for (let quietTurns = 0; quietTurns < QUIET_TURNS; quietTurns = state.busy === 0 ? quietTurns + 1 : 0)

@@ -4,13 +4,13 @@ import http from 'node:http';
 import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import { isIP, type LookupFunction } from 'node:net';
-import { readAsked } from './asked.ts';
-import { createRequest, type Ending, type Find } from './exchange.ts';
-import { as, asNobody, type Owner, owners } from './owner.ts';
-import { failedSocket, type Line, type MemorySocket, socketPair } from './socket.ts';
-import type { Time } from './time.ts';
+import { parseHttpRequestArgs } from './asked.ts';
+import { type ConnectToServer, createInMemoryRequest, type Destroyable } from './exchange.ts';
+import { ownerStorage, type RunOwner, runAsOwner, runWithoutOwner } from './owner.ts';
+import { createFailedSocket, createSocketPair, type MemorySocket, type VirtualLink } from './socket.ts';
+import type { VirtualTime } from './time.ts';
 
-export interface Wire {
+export interface VirtualNetwork {
   /**
    * Returns the one-way latency in ms. It is at least 1, so that data never arrives in the instant in which it is sent.
    */
@@ -61,10 +61,10 @@ const resolveHostAddress = (
 };
 
 /** Each server's unfinished responses to requests that were made without a socket. */
-const openResponsesByServer = new WeakMap<http.Server, Set<Ending>>();
+const openResponsesByServer = new WeakMap<http.Server, Set<Destroyable>>();
 
-const getOpenResponses = (server: http.Server): Set<Ending> => {
-  const responses = openResponsesByServer.get(server) ?? new Set<Ending>();
+const getOpenResponses = (server: http.Server): Set<Destroyable> => {
+  const responses = openResponsesByServer.get(server) ?? new Set<Destroyable>();
   openResponsesByServer.set(server, responses);
   return responses;
 };
@@ -104,7 +104,11 @@ const patchHttpServers = (servers: Map<number, http.Server>, nextPort: () => num
   });
 };
 
-type FindServer = (to: Endpoint, owner: Owner | undefined, done: (target: http.Server | Error | null) => void) => void;
+type FindServer = (
+  to: Endpoint,
+  owner: RunOwner | undefined,
+  done: (target: http.Server | Error | null) => void,
+) => void;
 
 /**
  * Finds the server at an address. The callback gets an error if there is none, and null if the calling run has died.
@@ -121,13 +125,13 @@ const createServerFinder =
     });
   };
 
-type CreateLink = (owner: Owner | undefined) => Line;
+type CreateLink = (owner: RunOwner | undefined) => VirtualLink;
 
 const createSocketConnector =
-  (openConnections: Set<Ending>, findServer: FindServer, createLink: CreateLink): Connect =>
+  (openConnections: Set<Destroyable>, findServer: FindServer, createLink: CreateLink): Connect =>
   (to) => {
-    const owner = owners.getStore();
-    const [client, serverSide] = socketPair(createLink(owner));
+    const owner = ownerStorage.getStore();
+    const [client, serverSide] = createSocketPair(createLink(owner));
     for (const connections of [openConnections, owner?.connections]) {
       connections?.add(client);
       client.once('close', () => connections?.delete(client));
@@ -135,7 +139,7 @@ const createSocketConnector =
     process.nextTick(() =>
       findServer(to, owner, (target) => {
         if (target === null || target instanceof Error) return void client.destroy(target ?? undefined);
-        asNobody(() => target.emit('connection', serverSide));
+        runWithoutOwner(() => target.emit('connection', serverSide));
         client.connected();
       }),
     );
@@ -146,27 +150,27 @@ type Request = (...args: readonly unknown[]) => http.ClientRequest;
 
 /** Replaces `http.request`. A request that does not need a socket is passed to the server directly. */
 const createRequestFunction =
-  (openConnections: Set<Ending>, findServer: FindServer, createLink: CreateLink, realRequest: Request): Request =>
+  (openConnections: Set<Destroyable>, findServer: FindServer, createLink: CreateLink, realRequest: Request): Request =>
   (...args) => {
-    const parsed = readAsked(args);
+    const parsed = parseHttpRequestArgs(args);
     if (parsed === null) return realRequest(...args);
-    const owner = owners.getStore();
+    const owner = ownerStorage.getStore();
     const clients = owner === undefined ? [openConnections] : [openConnections, owner.connections];
-    const find: Find = (to, done) =>
+    const find: ConnectToServer = (to, done) =>
       findServer(to, owner, (target) => {
         if (target instanceof Error) done(target);
         else if (target !== null)
           done({ line: createLink(owner), server: target, clients, serving: getOpenResponses(target) });
       });
-    const request = createRequest(parsed, find);
+    const request = createInMemoryRequest(parsed, find);
     const callback = args.at(-1);
     if (typeof callback === 'function') request.once('response', callback as (answer: http.IncomingMessage) => void);
     return request;
   };
 
-export const installWire = (time: Time): Wire & { readonly connect: Connect } => {
+export const installVirtualNetwork = (time: VirtualTime): VirtualNetwork & { readonly connect: Connect } => {
   const servers = new Map<number, http.Server>();
-  const openConnections = new Set<Ending>();
+  const openConnections = new Set<Destroyable>();
   const state = { port: FIRST_PORT, start: 0 };
   const network = {
     latency: getMinLatencyMs,
@@ -190,11 +194,11 @@ export const installWire = (time: Time): Wire & { readonly connect: Connect } =>
     const { start } = state;
     return {
       deliver: (ms, act) => {
-        if (start === state.start) asNobody(() => time.after(ms, act));
+        if (start === state.start) runWithoutOwner(() => time.after(ms, act));
       },
       now: time.now,
       latency: () => (start === state.start ? network.latency() : 1),
-      as: (act) => as(owner, act),
+      as: (act) => runAsOwner(owner, act),
     };
   };
   const findServer = createServerFinder(servers);
@@ -204,7 +208,7 @@ export const installWire = (time: Time): Wire & { readonly connect: Connect } =>
     request: createRequestFunction(openConnections, findServer, createLink, http.request as Request),
   });
   Object.assign(https.Agent.prototype, {
-    createConnection: ({ host }: Endpoint) => failedSocket(buildHostNotFoundError(host ?? 'localhost')),
+    createConnection: ({ host }: Endpoint) => createFailedSocket(buildHostNotFoundError(host ?? 'localhost')),
   });
   Object.assign(dns, { lookup: lookUpLocalhostOnly });
   syncBuiltinESMExports();

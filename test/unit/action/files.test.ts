@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { writeOutputs } from '../../../src/action/runner/outputs.ts';
 import { loadSavedRun, saveRunForPostStep } from '../../../src/action/runner/state.ts';
 import { buildActionOutputs } from '../../../src/report/result.ts';
-import { rolledBack } from '../../fakes/stories.ts';
+import { rolledBackRollout } from '../../fakes/stories.ts';
 
 const RUNNER_VARIABLES = ['GITHUB_OUTPUT', 'GITHUB_STATE', 'STATE_rollout'];
 
@@ -36,7 +36,7 @@ describe('GITHUB_OUTPUT and GITHUB_STATE', () => {
     process.env['GITHUB_OUTPUT'] = path;
     const reason = { code: 'metric-failed', text: 'a\nstatus=promoted\nstatus<<x\n', metric: 'e|`r' } as const;
     const outputs = buildActionOutputs(
-      { kind: 'finished', rollout: { ...rolledBack, reason } },
+      { kind: 'finished', rollout: { ...rolledBackRollout, reason } },
       { commentUrl: null, reportPath: null },
     );
 

@@ -14,9 +14,9 @@ import { readRunContext } from '../../../src/github/context.ts';
 import { createCoalescingWriter } from '../../../src/github/latest-only.ts';
 import { createJobSummaryReporter, resolvePodLogsMode } from '../../../src/github/reporters.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
-import { aRollout, at } from '../../fakes/rollout.ts';
-import { promoted, STORIES } from '../../fakes/stories.ts';
-import { aContext } from '../github/server.ts';
+import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout, REPORT_FIXTURES } from '../../fakes/stories.ts';
+import { buildTestRunContext } from '../github/server.ts';
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -169,10 +169,10 @@ describe('the run context', () => {
   });
 
   test('turns pod logs off by default unless the repository is known to be private', () => {
-    expect(resolvePodLogsMode('auto', aContext({ isPrivate: true }))).toBe('summary');
-    expect(resolvePodLogsMode('auto', aContext({ isPrivate: false }))).toBe('off');
-    expect(resolvePodLogsMode('auto', aContext({ isPrivate: null }))).toBe('off');
-    expect(resolvePodLogsMode('comment', aContext({ isPrivate: false }))).toBe('comment');
+    expect(resolvePodLogsMode('auto', buildTestRunContext({ isPrivate: true }))).toBe('summary');
+    expect(resolvePodLogsMode('auto', buildTestRunContext({ isPrivate: false }))).toBe('off');
+    expect(resolvePodLogsMode('auto', buildTestRunContext({ isPrivate: null }))).toBe('off');
+    expect(resolvePodLogsMode('comment', buildTestRunContext({ isPrivate: false }))).toBe('comment');
   });
 });
 
@@ -182,7 +182,12 @@ describe('the action log', () => {
     writeLog(createActionLog((line) => lines.push(line)));
     return lines;
   };
-  const buildEntry = (group: string, text: string) => ({ at: at('10:02:05'), group, level: 'info' as const, text });
+  const buildEntry = (group: string, text: string) => ({
+    at: toEpochMs('10:02:05'),
+    group,
+    level: 'info' as const,
+    text,
+  });
 
   test('folds log lines into groups, and prints the headline outside them', () => {
     const lines = captureLog((log) => {
@@ -241,12 +246,12 @@ describe('the action log', () => {
 describe('workflow annotations', () => {
   const captureAnnotations = (outcome: RunOutcome, fails = true): readonly string[] => {
     const lines: string[] = [];
-    printOutcomeAnnotations(outcome, { now: at('10:20:00'), fails }, (line) => lines.push(line));
+    printOutcomeAnnotations(outcome, { now: toEpochMs('10:20:00'), fails }, (line) => lines.push(line));
     return lines;
   };
 
   test("annotates a config error at its file and line, and an input error with the input's name", () => {
-    const lines = captureAnnotations(STORIES['rejected-by-config']?.situation as RunOutcome);
+    const lines = captureAnnotations(REPORT_FIXTURES['rejected-by-config']?.situation as RunOutcome);
 
     expect(lines[0]).toBe(
       '::error title=weights::weights: `10, 5`: weights must rise; did you mean `5, 10`? [invalid-steps]',
@@ -273,7 +278,7 @@ describe('workflow annotations', () => {
   });
 
   test('annotates the reason of a rejection that has no findings', () => {
-    expect(captureAnnotations(STORIES['lock-held']?.situation as RunOutcome)).toEqual([
+    expect(captureAnnotations(REPORT_FIXTURES['lock-held']?.situation as RunOutcome)).toEqual([
       '::error::another rollout has held the lock since 10:01 UTC (run 811). Wait for that run, or set `lock-wait`',
     ]);
   });
@@ -295,7 +300,7 @@ describe('workflow annotations', () => {
   });
 
   test('annotates a rollback as an error, or as a warning if it does not fail the job', () => {
-    const rolledBack = STORIES['rolled-back-counted']?.situation as RunOutcome;
+    const rolledBack = REPORT_FIXTURES['rolled-back-counted']?.situation as RunOutcome;
 
     expect(captureAnnotations(rolledBack)).toEqual([
       expect.stringMatching(
@@ -303,7 +308,7 @@ describe('workflow annotations', () => {
       ),
     ]);
     expect(captureAnnotations(rolledBack, false)[0]).toMatch(/^::warning::/);
-    expect(captureAnnotations({ kind: 'finished', rollout: promoted })).toEqual([]);
+    expect(captureAnnotations({ kind: 'finished', rollout: promotedRollout })).toEqual([]);
   });
 });
 
@@ -314,14 +319,14 @@ describe('the job summary', () => {
     writeFileSync(summaryPath, '');
     vi.stubEnv('GITHUB_STEP_SUMMARY', summaryPath);
     const reporter = createJobSummaryReporter({
-      context: aContext({ summaryPath, temporary: folder }),
+      context: buildTestRunContext({ summaryPath, temporary: folder }),
       podLines: false,
       now: () => 0,
       warn: () => {},
     });
 
-    await reporter.report(aRollout(), []);
-    await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
+    await reporter.report(buildTestRollout(), []);
+    await reporter.conclude({ kind: 'finished', rollout: promotedRollout }, [], []);
 
     expect(readFileSync(summaryPath, 'utf8').match(/^### /gm)).toHaveLength(1);
     expect(readFileSync(summaryPath, 'utf8')).toMatch(/^### 🟢 checkout/);
@@ -332,14 +337,14 @@ describe('the job summary', () => {
     const warnings: string[] = [];
     vi.stubEnv('GITHUB_STEP_SUMMARY', '/does/not/exist/summary.md');
     const reporter = createJobSummaryReporter({
-      context: aContext({ summaryPath: '/does/not/exist/summary.md' }),
+      context: buildTestRunContext({ summaryPath: '/does/not/exist/summary.md' }),
       podLines: false,
       now: () => 0,
       warn: (text) => warnings.push(text),
     });
 
-    await reporter.report(aRollout(), []);
-    await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
+    await reporter.report(buildTestRollout(), []);
+    await reporter.conclude({ kind: 'finished', rollout: promotedRollout }, [], []);
 
     expect(warnings).toHaveLength(1);
   });

@@ -6,12 +6,18 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
-import { cases } from '../../many.ts';
-import { baking, evidenceOf, fold, inStep, metricOf } from '../rollout/folding.ts';
-import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
+import { chooseCaseCount } from '../../many.ts';
+import {
+  buildRolloutAtFirstWeight,
+  getFirstMetricEvidence,
+  getFirstMetricState,
+  recordCounterTotals,
+  withCurrentStep,
+} from '../rollout/folding.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */
-const PROPERTY_OPTIONS = { seed: 20_261_227, numRuns: cases(150, 1_500) };
+const PROPERTY_OPTIONS = { seed: 20_261_227, numRuns: chooseCaseCount(150, 1_500) };
 
 const INSENSITIVE_CALIBRATION: Calibration = { phi: 1e6, tolerance: 2, bounds: [], part: 1, history: null };
 
@@ -27,11 +33,18 @@ const anyCalibration: fc.Arbitrary<Calibration> = fc.record(
   { requiredKeys: ['phi', 'tolerance', 'part', 'bounds', 'history'] },
 );
 
-const buildCalibratedRollout = (calibration: Calibration, spec: CountedSpec = ERRORS): Rollout =>
-  fold(baking({ metrics: [spec], judgement: { ...JUDGEMENT, metrics: { errors: calibration } } }), 1, {
-    canary: [0, 0],
-    stable: [0, 0],
-  });
+const buildCalibratedRollout = (calibration: Calibration, spec: CountedSpec = COUNTED_ERROR_METRIC): Rollout =>
+  recordCounterTotals(
+    buildRolloutAtFirstWeight({
+      metrics: [spec],
+      judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: calibration } },
+    }),
+    1,
+    {
+      canary: [0, 0],
+      stable: [0, 0],
+    },
+  );
 
 /**
  * Records one poll a second at a weight of 5%. Returns the number of canary requests until the rollback, or Infinity.
@@ -46,8 +59,8 @@ const countRequestsUntilRollback = (
   for (let poll = 1; poll * perPoll <= 300; poll += 1) {
     const [canary, stable] = [poll * perPoll, 19 * poll * perPoll];
     const totals = { canary: [canaryRate * canary, canary], stable: [stableRate * stable, stable] } as const;
-    rollout = fold(rollout, 1 + poll, totals);
-    if (metricOf(rollout).verdict.kind === 'failed') return canary;
+    rollout = recordCounterTotals(rollout, 1 + poll, totals);
+    if (getFirstMetricState(rollout).verdict.kind === 'failed') return canary;
   }
   return Number.POSITIVE_INFINITY;
 };
@@ -76,13 +89,18 @@ describe('the obvious-failure rule under any calibration', () => {
 
   test('forecasts the cost of a total failure to within one request of the real analysis', () => {
     const steps = [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 }));
-    const schedule = { steps, judgement: JUDGEMENT, sampleMs: 100, scrapeMs: 0 };
+    const schedule = { steps, judgement: DEFAULT_PLANNED_ANALYSIS, sampleMs: 100, scrapeMs: 0 };
     fc.assert(
       fc.property(
         anyCalibration,
         fc.constantFrom(0, 0.004, 0.2, 0.5),
         ({ learns: _, ...calibration }, failureRatio) => {
-          const profile = { spec: ERRORS, calibration, requestsPerSecond: 12, rates: [{ bound: null, failureRatio }] };
+          const profile = {
+            spec: COUNTED_ERROR_METRIC,
+            calibration,
+            requestsPerSecond: 12,
+            rates: [{ bound: null, failureRatio }],
+          };
           const forecast = estimateTotalFailureCost(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
 
           expect(forecast).toBeLessThanOrEqual(25);
@@ -108,9 +126,9 @@ describe('the obvious-failure rule under any calibration', () => {
             canary: [totals.canary[0] + rate * canary, totals.canary[1] + canary],
             stable: [totals.stable[0] + rate * stable, totals.stable[1] + stable],
           };
-          rollout = fold(rollout, 2 + index, totals);
+          rollout = recordCounterTotals(rollout, 2 + index, totals);
 
-          expect(metricOf(rollout).verdict.kind).not.toBe('failed');
+          expect(getFirstMetricState(rollout).verdict.kind).not.toBe('failed');
         }
       }),
       PROPERTY_OPTIONS,
@@ -134,8 +152,8 @@ describe('the obvious-failure rule', () => {
 
   test("does not roll back an error rate below the user's `floor`", () => {
     const verdictWith = (floor: number): string =>
-      metricOf(
-        fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION, { ...ERRORS, floor }), 2, {
+      getFirstMetricState(
+        recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION, { ...COUNTED_ERROR_METRIC, floor }), 2, {
           canary: [200, 1_000],
           stable: [0, 19_000],
         }),
@@ -145,31 +163,39 @@ describe('the obvious-failure rule', () => {
   });
 
   test('rolls back an obvious failure even after a long healthy step', () => {
-    const healthy = fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, {
+    const healthy = recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, {
       canary: [0, 5_000],
       stable: [0, 95_000],
     });
-    const failing = fold(inStep(healthy, 1), 3, { canary: [10, 5_010], stable: [0, 95_090] });
+    const failing = recordCounterTotals(withCurrentStep(healthy, 1), 3, { canary: [10, 5_010], stable: [0, 95_090] });
 
-    expect(metricOf(failing).verdict).toMatchObject({ kind: 'failed', explanation: expect.stringContaining('10/10') });
+    expect(getFirstMetricState(failing).verdict).toMatchObject({
+      kind: 'failed',
+      explanation: expect.stringContaining('10/10'),
+    });
   });
 
   test("compares with stable's earlier counts when the canary has all traffic", () => {
-    const healthy = inStep(
-      fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [0, 50], stable: [4, 950] }),
+    const healthy = withCurrentStep(
+      recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [0, 50], stable: [4, 950] }),
       1,
     );
     const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, wanted: toWeightOnlyTraffic(10_000) } };
 
-    expect(metricOf(fold(allOnCanary, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind).toBe('failed');
+    expect(
+      getFirstMetricState(recordCounterTotals(allOnCanary, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind,
+    ).toBe('failed');
   });
 
   test('saves and restores the risk difference with the rollout', () => {
-    const rollout = fold(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [4, 4], stable: [0, 76] });
+    const rollout = recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, {
+      canary: [4, 4],
+      stable: [0, 76],
+    });
     const stateBounds = { namespace: 'shop', deployment: 'checkout', routeKinds: [] };
     const starts = [{ difference: { weight: 3.8, sum: 3.8 } }];
 
-    expect(evidenceOf(rollout).starts).toMatchObject(starts);
+    expect(getFirstMetricEvidence(rollout).starts).toMatchObject(starts);
     expect(deserialiseRollout(serialiseRollout(rollout, { id: 'run', runUrl: null }), stateBounds)).toMatchObject({
       rollout: { metrics: [{ streams: [{ evidence: { starts } }] }] },
     });
@@ -181,7 +207,7 @@ describe('the warning about large error bursts', () => {
     [9, 0],
     [40, 1],
   ])('a burst size of %i produces %i warnings', (phi, count) => {
-    const rollout = fold(buildCalibratedRollout({ ...INSENSITIVE_CALIBRATION, phi }), 2, {
+    const rollout = recordCounterTotals(buildCalibratedRollout({ ...INSENSITIVE_CALIBRATION, phi }), 2, {
       canary: [0, 5],
       stable: [0, 95],
     });

@@ -4,10 +4,12 @@ import { computeEvidenceScore } from '../../../src/analysis/evidence.ts';
 import { createEvidenceStream, NO_REQUEST_COUNTS } from '../../../src/analysis/metric-state.ts';
 import type { EvidenceStream, RequestCounts } from '../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../src/model/sample.ts';
-import { randomStream } from '../../sandbox/random.ts';
-import { targetOf } from '../routers/routes.ts';
+import { createRandomStream } from '../../sandbox/random.ts';
+import { buildRouterTarget } from '../routers/routes.ts';
 
-const target = targetOf([], { selectors: { stable: { app: 'checkout' }, canary: { app: 'checkout-canary' } } });
+const target = buildRouterTarget([], {
+  selectors: { stable: { app: 'checkout' }, canary: { app: 'checkout-canary' } },
+});
 
 const buildServiceSeries = (service: string, label = 'service'): Series => ({
   id: JSON.stringify([[label, service]]),
@@ -74,7 +76,7 @@ describe("the test against stable's baseline", () => {
   });
 
   test.each([0.002, 0.05])('rolls back at most 1 in 30 good versions at an error rate of %f, over 40 polls', (rate) => {
-    const random = randomStream(38);
+    const random = createRandomStream(38);
     const drawCounts = (requests: number): RequestCounts => ({
       requests,
       failures: Array.from({ length: requests }, random).filter((draw) => draw < rate).length,

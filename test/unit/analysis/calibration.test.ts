@@ -3,7 +3,7 @@ import { calibrateMetric, computeMetricWeights } from '../../../src/analysis/cal
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { BucketSeries, Sample } from '../../../src/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
-import { bucketsOf, countersOf, type Past } from '../rollout/past.ts';
+import { type GeneratedHistoryOptions, generateCounterHistory, generateHistogramHistory } from '../rollout/past.ts';
 
 const COMMON_METRIC_FIELDS = {
   onNoData: 'wait',
@@ -46,10 +46,10 @@ const TRAFFIC_LEVELS = [
 ] as const;
 
 const calibrateAtEachTrafficLevel = (
-  historyOptions: Omit<Past, 'seed' | 'rate' | 'base'>,
+  historyOptions: Omit<GeneratedHistoryOptions, 'seed' | 'rate' | 'base'>,
 ): readonly (readonly Omit<Calibration, 'part'>[])[] =>
   TRAFFIC_LEVELS.map((traffic) =>
-    SEEDS.map((seed) => calibrateMetric(ERRORS, countersOf({ seed, ...traffic, ...historyOptions }), 1)),
+    SEEDS.map((seed) => calibrateMetric(ERRORS, generateCounterHistory({ seed, ...traffic, ...historyOptions }), 1)),
   );
 
 const computeMedian = (numbers: readonly number[]): number =>
@@ -97,22 +97,23 @@ describe('calibration of the burst size (phi)', () => {
         : sample;
 
     const [steadyPhi, burstPhi, incidentPhi] = [{}, { clump: 3 }, { incident: 8 }].map(
-      (disturbance) => calibrateMetric(ERRORS, countersOf({ ...historyOptions, ...disturbance }), 1).phi,
+      (disturbance) => calibrateMetric(ERRORS, generateCounterHistory({ ...historyOptions, ...disturbance }), 1).phi,
     );
 
     expect(steadyPhi).toBe(1);
     expect(burstPhi).toBeGreaterThan(2.3);
     expect(incidentPhi).toBe(1);
     expect(
-      calibrateMetric(ERRORS, withoutPodNames(countersOf({ ...historyOptions, pods: 3, incident: 8 })), 1).phi,
+      calibrateMetric(ERRORS, withoutPodNames(generateCounterHistory({ ...historyOptions, pods: 3, incident: 8 })), 1)
+        .phi,
     ).toBe(1);
   });
 
   test('detects bursts with a scrape interval of 15s', () => {
     const historyOptions = { seed: 3, pods: 4, rate: 200, base: 0.01, scrapeMs: 15_000 };
 
-    expect(calibrateMetric(ERRORS, countersOf(historyOptions), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, countersOf({ ...historyOptions, clump: 4 }), 1).phi).toBeGreaterThan(3);
+    expect(calibrateMetric(ERRORS, generateCounterHistory(historyOptions), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, generateCounterHistory({ ...historyOptions, clump: 4 }), 1).phi).toBeGreaterThan(3);
   });
 
   test('estimates a phi of 1 for a few isolated failures, and above 4 for two bursts of five', () => {
@@ -161,7 +162,7 @@ describe('calibration of the tolerance', () => {
 
   test('raises the tolerance, but not phi, if stable’s pods differ, and less so with more canary pods', () => {
     const factors = [0.6, 1.4, 0.7, 1.3, 0.8, 1.2, 0.9, 1.1, 0.75, 1.25];
-    const history = countersOf({ seed: 1, pods: 10, rate: 1_000, base: 0.01, factors });
+    const history = generateCounterHistory({ seed: 1, pods: 10, rate: 1_000, base: 0.01, factors });
     // The standard deviation of `factors`.
     const deviation = 0.284;
 
@@ -174,7 +175,7 @@ describe('calibration of the tolerance', () => {
 
   test('caps the tolerance at 2 if one stable pod is broken', () => {
     const factors = [1, 1, 1, 40, 1, 1, 1, 1];
-    const history = countersOf({ seed: 1, pods: 8, rate: 400, base: 0.01, factors });
+    const history = generateCounterHistory({ seed: 1, pods: 8, rate: 400, base: 0.01, factors });
 
     expect(calibrateMetric(ERRORS, history, 1).tolerance).toBe(2);
   });
@@ -196,29 +197,29 @@ describe('selection of latency bounds', () => {
   };
 
   test('selects at most six latency bounds that some of stable’s requests exceed, over the whole range', () => {
-    expect(calibrateMetric(LATENCY, bucketsOf(historyOptions, shareAboveBound), 1).bounds).toEqual([
+    expect(calibrateMetric(LATENCY, generateHistogramHistory(historyOptions, shareAboveBound), 1).bounds).toEqual([
       0.05, 0.1, 0.25, 0.5, 1, 2.5,
     ]);
-    expect(calibrateMetric(LATENCY, bucketsOf(historyOptions, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds).toEqual([
-      0.5,
-    ]);
+    expect(
+      calibrateMetric(LATENCY, generateHistogramHistory(historyOptions, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds,
+    ).toEqual([0.5]);
   });
 
   test('uses only the metric’s `bound` if it has one', () => {
-    const history = bucketsOf(historyOptions, shareAboveBound);
+    const history = generateHistogramHistory(historyOptions, shareAboveBound);
 
     expect(calibrateMetric({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5]);
     expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5]);
   });
 
   test('skips latency bounds that the same requests exceed', () => {
-    const history = bucketsOf(historyOptions, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
+    const history = generateHistogramHistory(historyOptions, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
 
     expect(calibrateMetric(LATENCY, history, 1).bounds).toEqual([0.1, 0.2, 1]);
   });
 
   test('adds the lowest bound that stable meets if stable always exceeds the metric’s `bound`', () => {
-    const history = bucketsOf(historyOptions, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
+    const history = generateHistogramHistory(historyOptions, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
 
     expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, history, 1).bounds).toEqual([0.1, 0.25]);
     expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, null, 1, history).bounds).toEqual([0.1, 0.25]);
@@ -229,7 +230,7 @@ describe('selection of latency bounds', () => {
     ['minutes', 300_000],
     ['seconds', 860_000],
   ])('selects the lowest latency bound that stable meets again, %s after a long incident', (_, end) => {
-    const history = bucketsOf(historyOptions, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
+    const history = generateHistogramHistory(historyOptions, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
     const afterIncident = (series: BucketSeries): BucketSeries => {
       const missed = series.points.findLast(([at]) => at < end)?.[1] ?? 0;
       const points = series.points.map(([at, value]) => [at, Math.max(0, value - missed)] as const);
@@ -248,7 +249,7 @@ describe('selection of latency bounds', () => {
 
 describe('the summary of stable’s history', () => {
   test('reports the history’s length, request rate and error rate', () => {
-    const { history } = calibrateMetric(ERRORS, countersOf({ seed: 2, pods: 3, rate: 100, base: 0.01 }), 1);
+    const { history } = calibrateMetric(ERRORS, generateCounterHistory({ seed: 2, pods: 3, rate: 100, base: 0.01 }), 1);
 
     expect(history?.ms).toBeGreaterThan(895_000);
     expect(history?.requestsPerSecond).toBeGreaterThan(98);
@@ -261,7 +262,7 @@ describe('the summary of stable’s history', () => {
 
     const { history } = calibrateMetric(
       { ...LATENCY, bound: 0.5 },
-      bucketsOf(historyOptions, { 0.1: 0.2, 0.5: 0.05 }),
+      generateHistogramHistory(historyOptions, { 0.1: 0.2, 0.5: 0.05 }),
       1,
     );
 
@@ -271,7 +272,11 @@ describe('the summary of stable’s history', () => {
   test('reports the request rate even if the metric’s `bound` is not a bucket of the histogram', () => {
     const historyOptions = { seed: 9, pods: 3, rate: 300, base: 0 };
 
-    const { bounds, history } = calibrateMetric({ ...LATENCY, bound: 0.7 }, bucketsOf(historyOptions, { 0.1: 0.2 }), 1);
+    const { bounds, history } = calibrateMetric(
+      { ...LATENCY, bound: 0.7 },
+      generateHistogramHistory(historyOptions, { 0.1: 0.2 }),
+      1,
+    );
 
     expect(bounds).toEqual([0.7]);
     expect(history?.requestsPerSecond).toBeCloseTo(300, -1);
@@ -281,7 +286,7 @@ describe('the summary of stable’s history', () => {
     ['no history', null],
     ['no data', { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' }],
     ['no series', { metric: 'errors', arm: 'stable', kind: 'counters', requests: [], failures: [] }],
-    ['no traffic', countersOf({ seed: 1, pods: 2, rate: 0, base: 0 })],
+    ['no traffic', generateCounterHistory({ seed: 1, pods: 2, rate: 0, base: 0 })],
   ])('reports no history with %s, and leaves phi to be estimated during the rollout', (_, history) => {
     expect(calibrateMetric(ERRORS, history, 1)).toEqual({
       phi: 1,

@@ -4,11 +4,11 @@ import type { Sample, Series } from '../../../src/model/sample.ts';
 import { recordRolloutEvent } from '../../../src/rollout/machine/record.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Ms, VersionRole } from '../../../src/util/units.ts';
-import { cases } from '../../many.ts';
-import { seen } from '../rollout/counting.ts';
-import { LOOK } from '../rollout/folding.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { seeded } from '../rollout/random.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { buildStatusWithInstances } from '../rollout/counting.ts';
+import { EMPTY_OBSERVATION } from '../rollout/folding.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import { createMulberry32Random } from '../rollout/random.ts';
 
 const START = 1_000_000;
 const DURATION_SECONDS = 240;
@@ -86,7 +86,7 @@ const buildQuerySample = (
 };
 
 const buildBakingRollout = (): Rollout => {
-  const rollout = createInitialRollout(aPlan(), START);
+  const rollout = createInitialRollout(buildThreeStepPlan(), START);
   return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
 };
 
@@ -100,10 +100,10 @@ const recordPodPoll = (rollout: Rollout, pods: readonly SimulatedPod[], now: Ms)
         .map(({ name, restartsAt }) => [name, restartsAt !== null && now >= restartsAt * 1_000 ? 'u/1/' : 'u/0/']),
     );
   const observation = {
-    ...LOOK,
+    ...EMPTY_OBSERVATION,
     at: START + now,
-    stable: seen(getContainerInstances('stable')),
-    canary: seen(getContainerInstances('canary')),
+    stable: buildStatusWithInstances(getContainerInstances('stable')),
+    canary: buildStatusWithInstances(getContainerInstances('canary')),
   };
   const effect: Effect = {
     kind: 'observe',
@@ -128,7 +128,7 @@ interface SimulationResult {
 }
 
 const runCountingSimulation = (seed: number, scenario: ReplicaScenario): SimulationResult => {
-  const random = seeded(seed);
+  const random = createMulberry32Random(seed);
   const pods = VERSIONS.flatMap((arm) =>
     [0, 1, 2].map((index) => buildSimulatedPod(`${arm}-${index}`, arm, random, scenario)),
   );
@@ -189,7 +189,7 @@ const SCENARIOS: readonly (readonly [string, ReplicaScenario])[] = [
   ],
 ];
 
-const SEEDS = Array.from({ length: cases(8, 40) }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: chooseCaseCount(8, 40) }, (_, index) => index + 1);
 
 const getScenarioByName = (name: string): ReplicaScenario => {
   const entry = SCENARIOS.find(([title]) => title === name);

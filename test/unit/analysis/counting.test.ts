@@ -1,28 +1,39 @@
 import { describe, expect, test } from 'vitest';
 import { recordObservedContainerInstances } from '../../../src/analysis/counting.ts';
 import { createMetricState } from '../../../src/analysis/metric-state.ts';
-import { analysed, buckets, countAll, counters, living, NEW, type Points, seen } from '../rollout/counting.ts';
+import {
+  buildPodBucketSample,
+  buildPodCounterSample,
+  buildStateWithInstances,
+  buildStatusWithInstances,
+  type CounterPoints,
+  countSamplesInOrder,
+  EMPTY_ERROR_METRIC_STATE,
+  sumAnalysedReadings,
+} from '../rollout/counting.ts';
 
-const RISING_POINTS: Points = [
+const RISING_POINTS: CounterPoints = [
   [1_000, 50],
   [2_000, 60],
 ];
 
 describe('request counts of a version', () => {
   test('treats a pod’s first point as the start, and does not analyse earlier requests', () => {
-    const [first, second] = countAll([
-      [counters({ a: [[[1_000, 500]], [[1_000, 9]]] })],
-      [counters({ a: [[[2_000, 510]], [[2_000, 10]]], b: [[[2_000, 700]], [[2_000, 70]]] })],
+    const [first, second] = countSamplesInOrder([
+      [buildPodCounterSample({ a: [[[1_000, 500]], [[1_000, 9]]] })],
+      [buildPodCounterSample({ a: [[[2_000, 510]], [[2_000, 10]]], b: [[[2_000, 700]], [[2_000, 70]]] })],
     ]);
 
-    expect(analysed(first)).toEqual([]);
-    expect(analysed(second)).toEqual([{ requests: 10, failures: 1 }]);
+    expect(sumAnalysedReadings(first)).toEqual([]);
+    expect(sumAnalysedReadings(second)).toEqual([{ requests: 10, failures: 1 }]);
   });
 
   test('includes a new canary pod’s first point in the totals, but not a stable pod’s', () => {
-    const stable = countAll([[counters({ a: [RISING_POINTS] }, 'stable'), { arm: 'stable' }]]);
+    const stable = countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] }, 'stable'), { arm: 'stable' }]]);
 
-    expect(countAll([[counters({ a: [RISING_POINTS] }), { isNew: () => true }]])[0]?.all).toEqual({
+    expect(
+      countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] }), { isNew: () => true }]])[0]?.all,
+    ).toEqual({
       requests: 60,
       failures: 0,
     });
@@ -30,49 +41,57 @@ describe('request counts of a version', () => {
   });
 
   test('leaves requests from before the rollout, such as an earlier canary’s, out of the totals', () => {
-    const [counted] = countAll([[counters({ a: [RISING_POINTS] }), { since: 1_500, isNew: () => true }]]);
+    const [counted] = countSamplesInOrder([
+      [buildPodCounterSample({ a: [RISING_POINTS] }), { since: 1_500, isNew: () => true }],
+    ]);
 
     expect(counted?.all).toEqual({ requests: 10, failures: 0 });
   });
 
   test('analyses the requests in a new pod’s first scrape for a preset', () => {
-    const [counted] = countAll([
-      [counters({ a: [[[1_000, 21]], [[1_000, 21]]] }), { isNew: () => true, firstSince: 0 }],
+    const [counted] = countSamplesInOrder([
+      [buildPodCounterSample({ a: [[[1_000, 21]], [[1_000, 21]]] }), { isNew: () => true, firstSince: 0 }],
     ]);
 
-    expect(analysed(counted)).toEqual([{ requests: 21, failures: 21 }]);
+    expect(sumAnalysedReadings(counted)).toEqual([{ requests: 21, failures: 21 }]);
   });
 
   test('counts nothing if a response has no new points', () => {
-    const polls = countAll([[counters({ a: [RISING_POINTS] })], [counters({ a: [RISING_POINTS] })]]);
+    const polls = countSamplesInOrder([
+      [buildPodCounterSample({ a: [RISING_POINTS] })],
+      [buildPodCounterSample({ a: [RISING_POINTS] })],
+    ]);
 
-    expect(analysed(polls[1])).toEqual([]);
+    expect(sumAnalysedReadings(polls[1])).toEqual([]);
   });
 
   test('counts failures whose requests only arrive with the next response', () => {
-    const [, late] = countAll([
-      [counters({ a: [RISING_POINTS, RISING_POINTS] })],
-      [counters({ a: [RISING_POINTS, [...RISING_POINTS, [3_000, 62]]] })],
+    const [, late] = countSamplesInOrder([
+      [buildPodCounterSample({ a: [RISING_POINTS, RISING_POINTS] })],
+      [buildPodCounterSample({ a: [RISING_POINTS, [...RISING_POINTS, [3_000, 62]]] })],
     ]);
 
-    expect(analysed(late)).toEqual([{ requests: 0, failures: 2 }]);
+    expect(sumAnalysedReadings(late)).toEqual([{ requests: 0, failures: 2 }]);
   });
 
   test('counts each pod’s requests during `ignore-first`, but does not analyse them', () => {
-    const buildPointsFrom = (from: number): Points =>
+    const buildPointsFrom = (from: number): CounterPoints =>
       [0, 1, 2, 3].map((second) => [from + second * 10_000, second * 10] as const);
-    const [counted] = countAll([
-      [counters({ a: [buildPointsFrom(10_000)], b: [buildPointsFrom(30_000)] }), { ignoreFirstMs: 15_000 }],
+    const [counted] = countSamplesInOrder([
+      [
+        buildPodCounterSample({ a: [buildPointsFrom(10_000)], b: [buildPointsFrom(30_000)] }),
+        { ignoreFirstMs: 15_000 },
+      ],
     ]);
 
-    expect(analysed(counted)).toEqual([{ requests: 40, failures: 0 }]);
+    expect(sumAnalysedReadings(counted)).toEqual([{ requests: 40, failures: 0 }]);
     expect(counted?.step).toEqual({ requests: 60, failures: 0 });
   });
 
   test('attributes failures to the pod on which they happened', () => {
-    const [counted] = countAll([
+    const [counted] = countSamplesInOrder([
       [
-        counters({
+        buildPodCounterSample({
           a: [RISING_POINTS, RISING_POINTS],
           b: [
             RISING_POINTS,
@@ -91,16 +110,16 @@ describe('request counts of a version', () => {
   test.each(['__proto__', 'constructor', ''])('counts a pod named %j like any other', (name) => {
     const pods = Object.fromEntries([[name, [RISING_POINTS, RISING_POINTS]]]) as Record<
       string,
-      readonly [Points, Points]
+      readonly [CounterPoints, CounterPoints]
     >;
-    const low = Object.fromEntries([[name, [[[3_000, 4]]]]]) as Record<string, readonly [Points]>;
-    const [counted, afterDecrease, afterPodPoll] = countAll([
-      [counters(pods)],
-      [counters(low), { now: 10 }],
-      [counters(low), { podStatus: seen({}), podStatusAt: 20, now: 30 }],
+    const low = Object.fromEntries([[name, [[[3_000, 4]]]]]) as Record<string, readonly [CounterPoints]>;
+    const [counted, afterDecrease, afterPodPoll] = countSamplesInOrder([
+      [buildPodCounterSample(pods)],
+      [buildPodCounterSample(low), { now: 10 }],
+      [buildPodCounterSample(low), { podStatus: buildStatusWithInstances({}), podStatusAt: 20, now: 30 }],
     ]);
 
-    expect(analysed(counted)).toEqual([{ requests: 10, failures: 10 }]);
+    expect(sumAnalysedReadings(counted)).toEqual([{ requests: 10, failures: 10 }]);
     expect(Object.entries(counted?.failuresByPod ?? {})).toEqual([[name, 10]]);
     expect(afterDecrease?.doubts.map(({ pod }) => pod)).toEqual([name]);
     expect(afterPodPoll?.dropped).toEqual([name]);
@@ -109,50 +128,55 @@ describe('request counts of a version', () => {
 });
 
 describe('a counter that decreased', () => {
-  const before = counters({ a: [RISING_POINTS, [[2_000, 5]]], b: [RISING_POINTS] });
-  const after = counters({ a: [[[3_000, 7]], [[3_000, 2]]], b: [[[3_000, 66]]] });
+  const before = buildPodCounterSample({ a: [RISING_POINTS, [[2_000, 5]]], b: [RISING_POINTS] });
+  const after = buildPodCounterSample({ a: [[[3_000, 7]], [[3_000, 2]]], b: [[[3_000, 66]]] });
   const decreaseOptions = { now: 3_100 } as const;
 
   test('stops counting only the pod whose counter decreased, until the next pod poll', () => {
-    const [, afterDecrease] = countAll([[before], [after, decreaseOptions]], living({ a: 'uid/0/' }));
+    const [, afterDecrease] = countSamplesInOrder(
+      [[before], [after, decreaseOptions]],
+      buildStateWithInstances({ a: 'uid/0/' }),
+    );
 
-    expect(analysed(afterDecrease)).toEqual([{ requests: 6, failures: 0 }]);
+    expect(sumAnalysedReadings(afterDecrease)).toEqual([{ requests: 6, failures: 0 }]);
     expect(afterDecrease?.doubts).toEqual([{ arm: 'canary', pod: 'a', since: 3_100 }]);
   });
 
   test('keeps a counter decrease unresolved if the pod poll began before it or read no pods', () => {
     const podPolls = [
-      { seen: seen({ a: 'uid/1/' }), seenAt: 3_100 },
-      { seen: seen(null), seenAt: 3_200 },
+      { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 3_100 },
+      { seen: buildStatusWithInstances(null), seenAt: 3_200 },
       { seen: null, seenAt: 0 },
     ];
     const doubtsByPoll = podPolls.map(
       (podPoll) =>
-        countAll([[before], [after, decreaseOptions], [after, { ...podPoll, now: 8_100 }]], living({ a: 'uid/0/' }))[2]
-          ?.doubts,
+        countSamplesInOrder(
+          [[before], [after, decreaseOptions], [after, { ...podPoll, now: 8_100 }]],
+          buildStateWithInstances({ a: 'uid/0/' }),
+        )[2]?.doubts,
     );
 
     expect(doubtsByPoll).toEqual(podPolls.map(() => [{ arm: 'canary', pod: 'a', since: 3_100 }]));
   });
 
   test('counts all of a pod’s counters from zero if the pod restarted', () => {
-    const podPoll = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
-    const [, , afterPodPoll] = countAll(
+    const podPoll = { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
+    const [, , afterPodPoll] = countSamplesInOrder(
       [[before], [after, decreaseOptions], [after, podPoll]],
-      living({ a: 'uid/0/' }),
+      buildStateWithInstances({ a: 'uid/0/' }),
     );
 
-    expect(analysed(afterPodPoll)).toEqual([{ requests: 7, failures: 2 }]);
+    expect(sumAnalysedReadings(afterPodPoll)).toEqual([{ requests: 7, failures: 2 }]);
     expect([afterPodPoll?.doubts, afterPodPoll?.dropped]).toEqual([[], []]);
     expect(afterPodPoll?.lives).toEqual({ 'canary|a': 'uid/1/' });
   });
 
   test('attributes a slight decrease to a lagging Prometheus replica, even if the pod restarts then', () => {
-    const slightlyLower = counters({ a: [[[3_000, 57]], [[3_000, 5]]] });
-    const podPoll = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
-    const laterPodPoll = { seen: seen({ a: 'uid/1/' }), seenAt: 9_200, now: 13_100 };
-    const low = counters({ a: [[[9_000, 3]], [[9_000, 1]]] });
-    const counted = countAll(
+    const slightlyLower = buildPodCounterSample({ a: [[[3_000, 57]], [[3_000, 5]]] });
+    const podPoll = { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
+    const laterPodPoll = { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 9_200, now: 13_100 };
+    const low = buildPodCounterSample({ a: [[[9_000, 3]], [[9_000, 1]]] });
+    const counted = countSamplesInOrder(
       [
         [before],
         [slightlyLower, decreaseOptions],
@@ -160,28 +184,28 @@ describe('a counter that decreased', () => {
         [low, { now: 9_100 }],
         [low, laterPodPoll],
       ],
-      living({ a: 'uid/0/' }),
+      buildStateWithInstances({ a: 'uid/0/' }),
     );
 
-    expect(analysed(counted[2])).toEqual([{ requests: 0, failures: 0 }]);
-    expect(analysed(counted[4])).toEqual([{ requests: 3, failures: 1 }]);
+    expect(sumAnalysedReadings(counted[2])).toEqual([{ requests: 0, failures: 0 }]);
+    expect(sumAnalysedReadings(counted[4])).toEqual([{ requests: 3, failures: 1 }]);
   });
 
   test.each([
-    ['did not begin anew', living({ a: 'uid/0/' }), { a: 'uid/0/' }],
-    ['is gone', living({ a: 'uid/0/' }), {}],
-    ['was never looked at before', NEW, { a: 'uid/1/' }],
+    ['did not begin anew', buildStateWithInstances({ a: 'uid/0/' }), { a: 'uid/0/' }],
+    ['is gone', buildStateWithInstances({ a: 'uid/0/' }), {}],
+    ['was never looked at before', EMPTY_ERROR_METRIC_STATE, { a: 'uid/1/' }],
   ])('ignores and reports a counter decrease if the pod %s', (_, metric, lives) => {
-    const podPoll = { seen: seen(lives), seenAt: 3_200, now: 8_100 };
-    const counted = countAll([[before], [after, decreaseOptions], [after, podPoll]], metric);
+    const podPoll = { seen: buildStatusWithInstances(lives), seenAt: 3_200, now: 8_100 };
+    const counted = countSamplesInOrder([[before], [after, decreaseOptions], [after, podPoll]], metric);
 
-    expect(analysed(counted[2])).toEqual([]);
+    expect(sumAnalysedReadings(counted[2])).toEqual([]);
     expect(counted[2]?.dropped).toEqual(['a']);
   });
 
   test('resumes counting once a decreased counter exceeds its previous maximum', () => {
-    const podPoll = { seen: seen({ a: 'uid/0/' }), seenAt: 3_200, now: 8_100 };
-    const later = counters({
+    const podPoll = { seen: buildStatusWithInstances({ a: 'uid/0/' }), seenAt: 3_200, now: 8_100 };
+    const later = buildPodCounterSample({
       a: [
         [
           [3_000, 7],
@@ -193,24 +217,28 @@ describe('a counter that decreased', () => {
         ],
       ],
     });
-    const counted = countAll(
+    const counted = countSamplesInOrder(
       [[before], [after, decreaseOptions], [after, podPoll], [later, { now: 9_100 }]],
-      living({ a: 'uid/0/' }),
+      buildStateWithInstances({ a: 'uid/0/' }),
     );
 
-    expect(analysed(counted[3])).toEqual([{ requests: 3, failures: 1 }]);
+    expect(sumAnalysedReadings(counted[3])).toEqual([{ requests: 3, failures: 1 }]);
     expect(counted[3]?.doubts).toEqual([]);
   });
 
   test('forgets a counter decrease once the pod disappears from the responses', () => {
-    const counted = countAll([[before], [after, decreaseOptions], [counters({ b: [[[4_000, 70]]] }), { now: 8_000 }]]);
+    const counted = countSamplesInOrder([
+      [before],
+      [after, decreaseOptions],
+      [buildPodCounterSample({ b: [[[4_000, 70]]] }), { now: 8_000 }],
+    ]);
 
     expect(counted[2]?.doubts).toEqual([]);
   });
 
   test('keeps stable’s unresolved counter decreases when the canary is counted', () => {
     const doubt = { arm: 'stable', pod: 'a', since: 5 } as const;
-    const [counted] = countAll([[before]], { ...NEW, doubts: [doubt] });
+    const [counted] = countSamplesInOrder([[before]], { ...EMPTY_ERROR_METRIC_STATE, doubts: [doubt] });
 
     expect(counted?.doubts).toEqual([doubt]);
   });
@@ -218,14 +246,19 @@ describe('a counter that decreased', () => {
 
 describe('the container instance that a pod’s counters belong to', () => {
   test('records the newest container instance while nothing has been counted for the pod', () => {
-    const metric = recordObservedContainerInstances(living({ a: 'uid/0/' }), 'canary', { a: 'uid/1/' });
+    const metric = recordObservedContainerInstances(buildStateWithInstances({ a: 'uid/0/' }), 'canary', {
+      a: 'uid/1/',
+    });
 
     expect(metric.lives).toEqual({ 'canary|a': 'uid/1/' });
   });
 
   test('keeps a pod’s container instance once counting has begun', () => {
-    const [counted] = countAll([[counters({ a: [RISING_POINTS] })]], living({ a: 'uid/0/' }));
-    const metric = { ...NEW, cursors: counted?.cursors ?? {}, lives: counted?.lives ?? {} };
+    const [counted] = countSamplesInOrder(
+      [[buildPodCounterSample({ a: [RISING_POINTS] })]],
+      buildStateWithInstances({ a: 'uid/0/' }),
+    );
+    const metric = { ...EMPTY_ERROR_METRIC_STATE, cursors: counted?.cursors ?? {}, lives: counted?.lives ?? {} };
 
     expect(recordObservedContainerInstances(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).lives).toEqual({
       'canary|a': 'uid/0/',
@@ -234,10 +267,12 @@ describe('the container instance that a pod’s counters belong to', () => {
   });
 
   test('takes the container instance from the next pod poll if none was known at the first count', () => {
-    const [counted] = countAll([[counters({ a: [RISING_POINTS] })]]);
+    const [counted] = countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] })]]);
 
     expect(
-      recordObservedContainerInstances({ ...NEW, cursors: counted?.cursors ?? {} }, 'canary', { a: 'uid/1/' }).lives,
+      recordObservedContainerInstances({ ...EMPTY_ERROR_METRIC_STATE, cursors: counted?.cursors ?? {} }, 'canary', {
+        a: 'uid/1/',
+      }).lives,
     ).toEqual({
       'canary|a': 'uid/1/',
     });
@@ -246,7 +281,7 @@ describe('the container instance that a pod’s counters belong to', () => {
   test('records no container instance if the poll read no pods, or for a threshold metric', () => {
     const measured = createMetricState('p99', []);
 
-    expect(recordObservedContainerInstances(NEW, 'canary', null)).toBe(NEW);
+    expect(recordObservedContainerInstances(EMPTY_ERROR_METRIC_STATE, 'canary', null)).toBe(EMPTY_ERROR_METRIC_STATE);
     expect(recordObservedContainerInstances(measured, 'canary', { a: 'uid/0/' })).toBe(measured);
   });
 });
@@ -254,8 +289,8 @@ describe('the container instance that a pod’s counters belong to', () => {
 describe('counting of latency histograms', () => {
   const bounds = [0.1, 0.5];
   const latency = createMetricState('latency', bounds);
-  const buildHistogram = (fast: Points, middle: Points, total: Points) =>
-    buckets([
+  const buildHistogram = (fast: CounterPoints, middle: CounterPoints, total: CounterPoints) =>
+    buildPodBucketSample([
       [0.1, fast],
       [0.5, middle],
       [Number.POSITIVE_INFINITY, total],
@@ -276,9 +311,9 @@ describe('counting of latency histograms', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countAll([[sample, { bounds }]], latency);
+    const [counted] = countSamplesInOrder([[sample, { bounds }]], latency);
 
-    expect(analysed(counted)).toEqual([
+    expect(sumAnalysedReadings(counted)).toEqual([
       { requests: 100, failures: 20 },
       { requests: 100, failures: 1 },
     ]);
@@ -294,15 +329,15 @@ describe('counting of latency histograms', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countAll([[sample, { bounds: [] }]], createMetricState('latency', []));
+    const [counted] = countSamplesInOrder([[sample, { bounds: [] }]], createMetricState('latency', []));
 
-    expect([analysed(counted), counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
+    expect([sumAnalysedReadings(counted), counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
   });
 
   test('stops counting a pod’s whole histogram if one of its buckets decreased', () => {
     const first = buildHistogram([[1_000, 10]], [[1_000, 20]], [[1_000, 20]]);
     const second = buildHistogram([[2_000, 9]], [[2_000, 25]], [[2_000, 30]]);
-    const counted = countAll(
+    const counted = countSamplesInOrder(
       [
         [first, { bounds }],
         [second, { bounds, now: 2_100 }],
@@ -310,7 +345,7 @@ describe('counting of latency histograms', () => {
       latency,
     );
 
-    expect(analysed(counted[1])).toEqual([]);
+    expect(sumAnalysedReadings(counted[1])).toEqual([]);
     expect(counted[1]?.doubts.map(({ pod }) => pod)).toEqual(['p']);
   });
 });

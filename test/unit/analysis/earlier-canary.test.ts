@@ -5,12 +5,12 @@ import type { Sample, Series } from '../../../src/model/sample.ts';
 import type { Signals } from '../../../src/model/signals.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
-import { cases } from '../../many.ts';
-import { baking, inStep, metricOf, START } from '../rollout/folding.ts';
-import { aPlan, ERRORS } from '../rollout/plan.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { buildRolloutAtFirstWeight, getFirstMetricState, ROLLOUT_START, withCurrentStep } from '../rollout/folding.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */
-const PROPERTY_OPTIONS = { seed: 20_261_226, numRuns: cases(200, 2_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_226, numRuns: chooseCaseCount(200, 2_000) };
 const SCRAPE_MS = 15_000;
 const POLL_MS = 5_000;
 const SCRAPE_COUNT = 12;
@@ -61,7 +61,7 @@ const anyRelease: fc.Arbitrary<Release> = fc
       router !== 'reset' || ((ok[0] ?? 0) < earlier.ok && (failed[0] ?? 0) < earlier.failed),
   );
 
-const getScrapeTime = ({ offsetMs }: Release, index: number): number => START + offsetMs + index * SCRAPE_MS;
+const getScrapeTime = ({ offsetMs }: Release, index: number): number => ROLLOUT_START + offsetMs + index * SCRAPE_MS;
 
 const buildCanaryPoints = (release: Release, status: 'ok' | 'failed'): Points => {
   const earlierTotal = release.earlier[status];
@@ -100,11 +100,14 @@ const buildRouterSample = (
 };
 
 const runAllPolls = (release: Release, ...stable: readonly Points[]): Rollout => {
-  const timings = { ...aPlan().timings, counterMs: SCRAPE_MS };
-  let rollout = inStep(baking({ metrics: [{ ...ERRORS, signals: SIGNALS }], timings }), 0);
-  rollout = { ...rollout, traffic: { ...rollout.traffic, firstAt: START } };
+  const timings = { ...buildThreeStepPlan().timings, counterMs: SCRAPE_MS };
+  let rollout = withCurrentStep(
+    buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings }),
+    0,
+  );
+  rollout = { ...rollout, traffic: { ...rollout.traffic, firstAt: ROLLOUT_START } };
   const [ok, failed] = [buildCanaryPoints(release, 'ok'), buildCanaryPoints(release, 'failed')];
-  for (let now = START; now <= START + SCRAPE_COUNT * SCRAPE_MS; now += POLL_MS) {
+  for (let now = ROLLOUT_START; now <= ROLLOUT_START + SCRAPE_COUNT * SCRAPE_MS; now += POLL_MS) {
     const samples = [
       buildRouterSample('canary', [ok], failed, now, release.windowMs),
       buildRouterSample('stable', stable, [], now, release.windowMs),
@@ -123,7 +126,10 @@ describe("a router's series after an earlier release", () => {
         const rollout = runAllPolls(release, buildStablePoints(release));
         const failures = sumCounts(release.failed);
 
-        expect(metricOf(rollout).total.canary).toEqual({ requests: sumCounts(release.ok) + failures, failures });
+        expect(getFirstMetricState(rollout).total.canary).toEqual({
+          requests: sumCounts(release.ok) + failures,
+          failures,
+        });
         expect(rollout.warnings).toEqual([]);
       }),
       PROPERTY_OPTIONS,
@@ -139,11 +145,11 @@ describe("a router's series after an earlier release", () => {
       { ...release, earlier: { ok: 9_000, failed: 0 }, ok: Array(SCRAPE_COUNT).fill(100) },
       'ok',
     );
-    const seriesBeforeCanary = buildStablePoints(release).filter(([at]) => at <= START);
+    const seriesBeforeCanary = buildStablePoints(release).filter(([at]) => at <= ROLLOUT_START);
     const rollout = runAllPolls(release, seriesDuringCanary, seriesBeforeCanary);
 
     // The first point of a stable series only sets the starting value, and is not counted.
-    expect(metricOf(rollout).total.stable.requests).toBe(100 * (SCRAPE_COUNT - 1));
+    expect(getFirstMetricState(rollout).total.stable.requests).toBe(100 * (SCRAPE_COUNT - 1));
     expect(rollout.warnings).toEqual([]);
   });
 });

@@ -15,11 +15,15 @@ import {
 } from '../../../src/analysis/evidence.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
-import { cases } from '../../many.ts';
-import { exactOdds, referenceOdds, referenceSafe } from '../rollout/evidence-reference.ts';
+import { chooseCaseCount } from '../../many.ts';
+import {
+  computeExactScore,
+  computeReferenceScore,
+  computeReferenceUpperBoundEvidence,
+} from '../rollout/evidence-reference.ts';
 
 /** The seed is fixed, so every run is the same. fast-check prints it when a property fails. */
-const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: cases(150, 1_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: chooseCaseCount(150, 1_000) };
 
 const DEFAULT_SETTINGS: EvidenceSettings = { steps: 5, tolerance: 1.1, phi: 1, ceiling: null, floor: null };
 
@@ -88,7 +92,7 @@ describe('properties of the evidence score', () => {
   test('the evidence score matches an independent reference implementation', () => {
     fc.assert(
       fc.property(anyTicks, anySettings, (ticks, settings) => {
-        expectCloseTo(scoreTicks(ticks, settings), referenceOdds(ticks, settings));
+        expectCloseTo(scoreTicks(ticks, settings), computeReferenceScore(ticks, settings));
       }),
       PROPERTY_OPTIONS,
     );
@@ -106,7 +110,7 @@ describe('properties of the evidence score', () => {
       fc.property(anyFewCounts, (countPairs) => {
         const ticks = countPairs.map(({ subject, reference }) => buildTick(subject, reference));
 
-        expectCloseTo(scoreTicks(ticks, { ...DEFAULT_SETTINGS, steps: 1 }), exactOdds(ticks), 1e-12);
+        expectCloseTo(scoreTicks(ticks, { ...DEFAULT_SETTINGS, steps: 1 }), computeExactScore(ticks), 1e-12);
       }),
       PROPERTY_OPTIONS,
     );
@@ -118,7 +122,7 @@ describe('properties of the evidence score', () => {
         const { safe } = accumulateEvidence(ticks, settings);
 
         UPPER_BOUND_MULTIPLES.forEach((multiple, index) => {
-          expectCloseTo(Math.exp(safe[index] ?? 0), referenceSafe(ticks, multiple, settings.phi));
+          expectCloseTo(Math.exp(safe[index] ?? 0), computeReferenceUpperBoundEvidence(ticks, multiple, settings.phi));
         });
       }),
       PROPERTY_OPTIONS,

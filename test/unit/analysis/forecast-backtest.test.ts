@@ -5,16 +5,24 @@ import { calibrateMetric } from '../../../src/analysis/calibration.ts';
 import type { Backtest } from '../../../src/model/forecast.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
-import { aCalibration, aPast, countersOf, ERRORS, JUDGEMENT, NOW, type Traffic } from '../rollout/stable-past.ts';
+import {
+  buildTestCalibration,
+  CALIBRATED_ANALYSIS,
+  COUNTED_ERROR_METRIC,
+  generatePodIntervals,
+  HISTORY_END,
+  intervalsToCounterSample,
+  type StableTrafficOptions,
+} from '../rollout/stable-past.ts';
 
 const BACKTEST_PLAN: BacktestPlan = {
   steps: [60_000, 60_000, 60_000, 60_000, 60_000].map((ms) => ({ ms })),
   sampleMs: 5_000,
-  judgement: JUDGEMENT,
+  judgement: CALIBRATED_ANALYSIS,
 };
 
 const THREE_HOURS_IN_SECONDS = 3 * 3_600;
-const STEADY_TRAFFIC: Traffic = {
+const STEADY_TRAFFIC: StableTrafficOptions = {
   pods: 6,
   requestsPerSecond: 100,
   failureRatio: 0.01,
@@ -23,13 +31,13 @@ const STEADY_TRAFFIC: Traffic = {
 };
 
 const buildMetricHistory = (
-  traffic: Traffic,
+  traffic: StableTrafficOptions,
   calibration: Partial<Calibration> = {},
   spec: Partial<CountedSpec> = {},
 ): MetricHistory => ({
-  spec: { ...ERRORS, ...spec },
-  calibration: aCalibration(calibration),
-  streams: [{ bound: null, ticks: aPast(traffic) }],
+  spec: { ...COUNTED_ERROR_METRIC, ...spec },
+  calibration: buildTestCalibration(calibration),
+  streams: [{ bound: null, ticks: generatePodIntervals(traffic) }],
 });
 
 type ReplayedBacktest = Extract<Backtest, { kind: 'replayed' }>;
@@ -74,10 +82,12 @@ describe('runBacktest', () => {
 
   test('finds few false positives with the phi and tolerance calibrated from the last 15 minutes', () => {
     for (const burstSize of [1, 3, 5]) {
-      const ticks = aPast({ ...STEADY_TRAFFIC, clump: burstSize, seed: 10 + burstSize });
-      const recent = countersOf(ticks.filter(({ from }) => from >= NOW - 15 * 60_000));
-      const calibration = { ...calibrateMetric(ERRORS, recent, 1), part: 1 };
-      const backtest = runBacktestOrThrow([{ spec: ERRORS, calibration, streams: [{ bound: null, ticks }] }]);
+      const ticks = generatePodIntervals({ ...STEADY_TRAFFIC, clump: burstSize, seed: 10 + burstSize });
+      const recent = intervalsToCounterSample(ticks.filter(({ from }) => from >= HISTORY_END - 15 * 60_000));
+      const calibration = { ...calibrateMetric(COUNTED_ERROR_METRIC, recent, 1), part: 1 };
+      const backtest = runBacktestOrThrow([
+        { spec: COUNTED_ERROR_METRIC, calibration, streams: [{ bound: null, ticks }] },
+      ]);
 
       expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
     }
@@ -122,7 +132,7 @@ describe('runBacktest', () => {
   });
 
   test('finds few false positives during an incident that hits all pods equally', () => {
-    const isDuringIncident = (at: number): boolean => at > NOW - 3_600_000 && at < NOW - 3_300_000;
+    const isDuringIncident = (at: number): boolean => at > HISTORY_END - 3_600_000 && at < HISTORY_END - 3_300_000;
     const steadyMetric = buildMetricHistory(STEADY_TRAFFIC);
     const ticks = (steadyMetric.streams[0]?.ticks ?? []).map((tick) =>
       isDuringIncident(tick.to)
@@ -130,7 +140,7 @@ describe('runBacktest', () => {
         : tick,
     );
     const backtest = runBacktestOrThrow([
-      { ...steadyMetric, calibration: aCalibration({ phi: 8 }), streams: [{ bound: null, ticks }] },
+      { ...steadyMetric, calibration: buildTestCalibration({ phi: 8 }), streams: [{ bound: null, ticks }] },
     ]);
 
     expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
@@ -176,7 +186,7 @@ describe('runBacktest', () => {
   test('leaves a pod out of the windows that it does not fully cover', () => {
     const traffic = buildMetricHistory(STEADY_TRAFFIC);
     const ticksWithLatePod = (traffic.streams[0]?.ticks ?? []).filter(
-      ({ pod, from }) => !pod.endsWith('-0') || from > NOW - 1_800_000,
+      ({ pod, from }) => !pod.endsWith('-0') || from > HISTORY_END - 1_800_000,
     );
 
     expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, ticks: ticksWithLatePod }] }]).releases).toBe(

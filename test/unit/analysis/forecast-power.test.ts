@@ -8,19 +8,24 @@ import {
 } from '../../../src/analysis/forecast.ts';
 import { buildEvidenceSettings } from '../../../src/analysis/verdict.ts';
 import type { Detection, RegressionFactor } from '../../../src/model/forecast.ts';
-import { seeded } from '../rollout/random.ts';
-import { aCalibration, ERRORS, JUDGEMENT, poisson } from '../rollout/stable-past.ts';
+import { createMulberry32Random } from '../rollout/random.ts';
+import {
+  buildTestCalibration,
+  CALIBRATED_ANALYSIS,
+  COUNTED_ERROR_METRIC,
+  drawPoissonCount,
+} from '../rollout/stable-past.ts';
 
 const SCHEDULE: ForecastSchedule = {
   steps: [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 })),
-  judgement: JUDGEMENT,
+  judgement: CALIBRATED_ANALYSIS,
   sampleMs: 5_000,
   scrapeMs: 0,
 };
 
 const buildTrafficProfile = (requestsPerSecond: number, failureRatio: number, phi = 1): TrafficProfile => ({
-  spec: ERRORS,
-  calibration: aCalibration({ phi }),
+  spec: COUNTED_ERROR_METRIC,
+  calibration: buildTestCalibration({ phi }),
   requestsPerSecond,
   rates: [{ bound: null, failureRatio }],
 });
@@ -52,11 +57,11 @@ const simulateDetection = (
 ): SimulatedDetection => {
   const [rate] = rates;
   const healthyRatio = rate?.failureRatio ?? 0;
-  const random = seeded(7);
+  const random = createMulberry32Random(7);
   const settings = buildEvidenceSettings(spec, calibration, SCHEDULE.steps.length, rate?.bound ?? null);
   const { phi } = calibration;
   const drawFailures = (requests: number, ratio: number): number =>
-    Math.min(requests, phi * poisson(random, (requests * ratio) / phi));
+    Math.min(requests, phi * drawPoissonCount(random, (requests * ratio) / phi));
   const simulateOneRelease = (): number => {
     let evidence = NO_EVIDENCE;
     let ms = 0;
@@ -64,7 +69,7 @@ const simulateDetection = (
       for (let at = 0; at < length; at += SCHEDULE.sampleMs) {
         const ratio = step < firstBadStep ? healthyRatio : worse === 'all' ? 1 : Math.min(1, healthyRatio * worse);
         const drawCounts = (part: number, failing: number) => {
-          const requests = poisson(random, requestsPerSecond * 5 * part);
+          const requests = drawPoissonCount(random, requestsPerSecond * 5 * part);
           return { requests, failures: failing === 1 ? requests : drawFailures(requests, failing) };
         };
         const tick = {
@@ -173,7 +178,7 @@ describe('estimateDetectionTimes', () => {
 
   test('never estimates a later detection for more traffic, a larger regression or smaller bursts', () => {
     const getDetectionMs = (detection: Detection): number => detection.ms ?? Number.POSITIVE_INFINITY;
-    const random = seeded(11);
+    const random = createMulberry32Random(11);
     for (let turn = 0; turn < 60; turn += 1) {
       const [rate, ratio, phi] = [10 ** (3 * random()), 10 ** (-3 + 2 * random()), 1 + 4 * random()];
       const detections = estimateDetectionTimes(buildTrafficProfile(rate, ratio, phi), SCHEDULE, 0, 4);

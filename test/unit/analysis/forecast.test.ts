@@ -4,25 +4,46 @@ import type { Forecast, MetricPowerAnalysis } from '../../../src/model/forecast.
 import type { Calibration, Plan } from '../../../src/model/plan.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import type { LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
-import { aPlan, LATENCY as MEASURED } from '../rollout/plan.ts';
-import { aCalibration, aPast, bucketsOf, countersOf, ERRORS, JUDGEMENT, type Traffic } from '../rollout/stable-past.ts';
+import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
+import {
+  buildTestCalibration,
+  CALIBRATED_ANALYSIS,
+  COUNTED_ERROR_METRIC,
+  generatePodIntervals,
+  intervalsToCounterSample,
+  intervalsToHistogramSample,
+  type StableTrafficOptions,
+} from '../rollout/stable-past.ts';
 
-const LATENCY_METRIC: LatencySpec = { ...ERRORS, kind: 'latency', name: 'slow', histogram: 'h', bound: 0.5, unit: 's' };
+const LATENCY_METRIC: LatencySpec = {
+  ...COUNTED_ERROR_METRIC,
+  kind: 'latency',
+  name: 'slow',
+  histogram: 'h',
+  bound: 0.5,
+  unit: 's',
+};
 const THREE_HOURS_MS = 3 * 3_600_000;
 
-const STEADY_TRAFFIC: Traffic = { pods: 4, requestsPerSecond: 100, failureRatio: 0.01, seconds: 3_600, seed: 3 };
+const STEADY_TRAFFIC: StableTrafficOptions = {
+  pods: 4,
+  requestsPerSecond: 100,
+  failureRatio: 0.01,
+  seconds: 3_600,
+  seed: 3,
+};
 
 const buildCalibratedPlan = (
   metrics: readonly MetricSpec[],
   changes: Partial<Plan> = {},
   calibration: Partial<Calibration> = {},
 ): Plan =>
-  aPlan({
+  buildThreeStepPlan({
     metrics,
     judgement: {
-      ...JUDGEMENT,
+      ...CALIBRATED_ANALYSIS,
       metrics: Object.fromEntries(
-        metrics.map(({ name }) => [name, aCalibration({ part: 1 / metrics.length, ...calibration })]),
+        metrics.map(({ name }) => [name, buildTestCalibration({ part: 1 / metrics.length, ...calibration })]),
       ),
     },
     ...changes,
@@ -43,8 +64,8 @@ const getPowerAnalysis = ({ metrics }: Forecast, name: string): MetricPowerAnaly
 describe('buildPlanForecast', () => {
   test('reports the history’s request rate and error rate, and the calibrated phi and tolerance', () => {
     const analysis = getPowerAnalysis(
-      buildForecastOrThrow(buildCalibratedPlan([ERRORS], {}, { phi: 1.7, tolerance: 1.25 }), [
-        countersOf(aPast(STEADY_TRAFFIC)),
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], {}, { phi: 1.7, tolerance: 1.25 }), [
+        intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC)),
       ]),
       'errors',
     );
@@ -59,7 +80,9 @@ describe('buildPlanForecast', () => {
 
   test('estimates detection for each step and for the whole plan', () => {
     const analysis = getPowerAnalysis(
-      buildForecastOrThrow(buildCalibratedPlan([ERRORS]), [countersOf(aPast(STEADY_TRAFFIC))]),
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [
+        intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC)),
+      ]),
       'errors',
     );
 
@@ -74,7 +97,7 @@ describe('buildPlanForecast', () => {
 
   test('backtests and forecasts a latency metric by the requests above its bounds', () => {
     const forecast = buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC], {}, { bounds: [0.5] }), [
-      bucketsOf(aPast(STEADY_TRAFFIC)),
+      intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
     ]);
 
     expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', rates: [{ bound: 0.5 }] });
@@ -83,10 +106,15 @@ describe('buildPlanForecast', () => {
   });
 
   test('never estimates an earlier detection when two metrics share the evidence score', () => {
-    const errors = countersOf(aPast(STEADY_TRAFFIC));
-    const alone = getPowerAnalysis(buildForecastOrThrow(buildCalibratedPlan([ERRORS]), [errors]), 'errors');
+    const errors = intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC));
+    const alone = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [errors]),
+      'errors',
+    );
     const shared = getPowerAnalysis(
-      buildForecastOrThrow(buildCalibratedPlan([ERRORS, LATENCY_METRIC], {}, { bounds: [0.5] }), [errors]),
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC, LATENCY_METRIC], {}, { bounds: [0.5] }), [
+        errors,
+      ]),
       'errors',
     );
     const getTimeToDetect3x = (analysis: MetricPowerAnalysis): number =>
@@ -97,7 +125,7 @@ describe('buildPlanForecast', () => {
   });
 
   test('reports why a metric has no usable history', () => {
-    const idle = countersOf(aPast({ ...STEADY_TRAFFIC, requestsPerSecond: 0 }));
+    const idle = intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, requestsPerSecond: 0 }));
     const errorSample: Sample = {
       metric: 'errors',
       arm: 'stable',
@@ -108,33 +136,35 @@ describe('buildPlanForecast', () => {
     };
     const emptySample: Sample = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
     const forecastFirstMetric = (samples: readonly Sample[]) =>
-      buildForecastOrThrow(buildCalibratedPlan([ERRORS]), samples).metrics[0];
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples).metrics[0];
 
     expect(forecastFirstMetric([idle])).toMatchObject({ kind: 'unknown', why: { kind: 'idle' } });
     expect(forecastFirstMetric([emptySample])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
     expect(
-      buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC]), [bucketsOf(aPast(STEADY_TRAFFIC))]).metrics,
+      buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC]), [
+        intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
+      ]).metrics,
     ).toMatchObject([{ why: { kind: 'bounds' } }]);
     expect(forecastFirstMetric([])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
     expect(forecastFirstMetric([errorSample])).toMatchObject({
       kind: 'unknown',
       why: { kind: 'error', message: '503' },
     });
-    expect(buildForecastOrThrow(buildCalibratedPlan([ERRORS]), [emptySample])).toMatchObject({
+    expect(buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [emptySample])).toMatchObject({
       placebo: null,
       advice: [],
     });
   });
 
   test('returns no forecast for a plan with only threshold metrics', () => {
-    expect(buildPlanForecast(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS_MS)).toBeNull();
+    expect(buildPlanForecast(buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }), [], THREE_HOURS_MS)).toBeNull();
   });
 
   test('returns the same forecast for the same history', () => {
-    const samples = [countersOf(aPast(STEADY_TRAFFIC))];
+    const samples = [intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC))];
 
-    expect(buildForecastOrThrow(buildCalibratedPlan([ERRORS]), samples)).toEqual(
-      buildForecastOrThrow(buildCalibratedPlan([ERRORS]), samples),
+    expect(buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples)).toEqual(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples),
     );
   });
 });
@@ -142,9 +172,9 @@ describe('buildPlanForecast', () => {
 describe('advice in the forecast', () => {
   const buildSteps = (weights: readonly number[], intervalMs: number): Plan['steps'] =>
     weights.map((weight) => ({ asked: weight, weight, intervalMs, canaryReplicas: 1, approval: false }));
-  const computeAdvice = (changes: Partial<Plan>, trafficChanges: Partial<Traffic>) =>
-    buildForecastOrThrow(buildCalibratedPlan([ERRORS], changes), [
-      countersOf(aPast({ ...STEADY_TRAFFIC, ...trafficChanges })),
+  const computeAdvice = (changes: Partial<Plan>, trafficChanges: Partial<StableTrafficOptions>) =>
+    buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], changes), [
+      intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, ...trafficChanges })),
     ]).advice;
 
   test('advises a smaller first weight for a busy service', () => {
@@ -160,7 +190,7 @@ describe('advice in the forecast', () => {
   });
 
   test('does not advise a smaller first weight if traffic is split by pods', () => {
-    const { abilities } = aPlan();
+    const { abilities } = buildThreeStepPlan();
     const pods = { ...abilities, unit: 'pods' as const };
     const advice = computeAdvice(
       { steps: buildSteps([2_500, 5_000], 60_000), abilities: pods },
@@ -204,7 +234,7 @@ describe('advice in the forecast', () => {
   });
 
   test('advises direct scraping if a slow scrape interval would cost requests', () => {
-    const { timings } = aPlan();
+    const { timings } = buildThreeStepPlan();
     const slowTimings = { ...timings, sampleMs: 15_000, minWindowMs: 60_000 };
     const advice = computeAdvice(
       { steps: buildSteps([500, 5_000], 120_000), timings: slowTimings },

@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { PodInterval } from '../../../src/analysis/history.ts';
 import { estimateDispersionAndTolerance } from '../../../src/analysis/overdispersion-estimate.ts';
-import { cases } from '../../many.ts';
-import { seeded } from '../rollout/random.ts';
-import { poisson } from '../rollout/stable-past.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { createMulberry32Random } from '../rollout/random.ts';
+import { drawPoissonCount } from '../rollout/stable-past.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */
-const PROPERTY_OPTIONS = { seed: 20_261_228, numRuns: cases(150, 1_500) };
+const PROPERTY_OPTIONS = { seed: 20_261_228, numRuns: chooseCaseCount(150, 1_500) };
 const HISTORY_SECONDS = 900;
 
 interface SimulatedService {
@@ -30,7 +30,7 @@ interface Incident {
 /** Generates 15 minutes of history with an error rate of 0.4%. Each pod is scraped at its own offset. */
 const generateHistory = (service: SimulatedService, incidents: readonly Incident[] = []): readonly PodInterval[] => {
   const { seed, pods, scrapeSeconds, rps, retries = 0, staysOnPod = false } = service;
-  const random = seeded(seed);
+  const random = createMulberry32Random(seed);
   const ticks = new Map<string, { pod: string; from: number; to: number; requests: number; failures: number }>();
   const addCounts = (pod: number, second: number, requests: number, failures: number): void => {
     const offset = Math.floor((pod * scrapeSeconds) / pods);
@@ -42,9 +42,9 @@ const generateHistory = (service: SimulatedService, incidents: readonly Incident
   for (let second = 0; second < HISTORY_SECONDS; second += 1) {
     const errorRate = incidents.find(({ from, seconds }) => second >= from && second < from + seconds)?.errorRate ?? 0;
     for (let pod = 0; pod < pods; pod += 1) {
-      const failures = poisson(random, (rps / pods) * errorRate);
-      addCounts(pod, second, failures + poisson(random, (rps / pods) * (1 - errorRate)), failures);
-      for (let left = poisson(random, (rps / pods) * 0.004); left > 0; left -= 1)
+      const failures = drawPoissonCount(random, (rps / pods) * errorRate);
+      addCounts(pod, second, failures + drawPoissonCount(random, (rps / pods) * (1 - errorRate)), failures);
+      for (let left = drawPoissonCount(random, (rps / pods) * 0.004); left > 0; left -= 1)
         for (let attempt = 0; attempt <= retries; attempt += 1)
           addCounts(attempt === 0 || staysOnPod ? pod : Math.floor(random() * pods), second, 1, 1);
     }

@@ -1,8 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
-import { baking, inStep, metricOf, returning, START } from '../rollout/folding.ts';
-import { LATENCY } from '../rollout/plan.ts';
+import {
+  buildRolloutAtFirstWeight,
+  getFirstMetricState,
+  ROLLOUT_START,
+  withCurrentStep,
+  withTrafficReturningToStable,
+} from '../rollout/folding.ts';
+import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 const RANGE_QUERY_BY_WORKLOAD = 'max_over_time(p99{workload="{{deployment}}"}[5m])';
 const GAUGE_QUERY = 'max(p99{workload="{{deployment}}"})';
@@ -12,11 +18,14 @@ const GAUGE_QUERY = 'max(p99{workload="{{deployment}}"})';
  * canary had 0.1.
  */
 const analyseUpdatedStable = (
-  change: Partial<typeof LATENCY>,
+  change: Partial<typeof P99_THRESHOLD_METRIC>,
   oldStableValues: readonly (number | null)[],
   seconds = 0,
 ) => {
-  const rolloutInLastStep = inStep(baking({ metrics: [{ ...LATENCY, ...change }] }), oldStableValues.length - 1);
+  const rolloutInLastStep = withCurrentStep(
+    buildRolloutAtFirstWeight({ metrics: [{ ...P99_THRESHOLD_METRIC, ...change }] }),
+    oldStableValues.length - 1,
+  );
   const stepMetric = { name: 'p99', verdict: 'pass', canary: 0.1, unit: 's', explanation: '' } as const;
   const rollout: Rollout = {
     ...rolloutInLastStep,
@@ -26,9 +35,16 @@ const analyseUpdatedStable = (
     })),
   };
   const value = (arm: 'stable' | 'canary', value: number) =>
-    ({ metric: 'p99', arm, kind: 'value', value, at: START }) as const;
+    ({ metric: 'p99', arm, kind: 'value', value, at: ROLLOUT_START }) as const;
   const samples = [value('stable', 0.9), value('canary', 0.1)];
-  return metricOf(recordMetricSamples(returning(rollout, 8_000), ['p99'], samples, START + seconds * 1_000));
+  return getFirstMetricState(
+    recordMetricSamples(
+      withTrafficReturningToStable(rollout, 8_000),
+      ['p99'],
+      samples,
+      ROLLOUT_START + seconds * 1_000,
+    ),
+  );
 };
 
 describe('an updated stable that exceeds a threshold', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { applyLoadRound, INITIAL_LOAD_STATE } from '../../../src/analysis/load.ts';
 import { type LoadResult, type LoadState, loadStateSchema, type PlannedRequest } from '../../../src/model/load.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
-import { randomStream } from '../../sandbox/random.ts';
+import { createRandomStream } from '../../sandbox/random.ts';
 
 interface MockResponse {
   readonly status?: number;
@@ -87,7 +87,7 @@ test('does not analyse load rounds in which both versions fail every request', (
 
 test('fails fewer than 1 in 30 A/A runs with errors, a long latency tail and bodies of any size', () => {
   const failed = Array.from({ length: 150 }, (_, seed) => {
-    const random = randomStream(seed + 1);
+    const random = createRandomStream(seed + 1);
     return runLoad(() => ({
       status: random() < 0.05 ? 500 : 200,
       ms: 20 / (1 - random()),

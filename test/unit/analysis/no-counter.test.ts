@@ -2,8 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { isNonCounterSeries } from '../../../src/analysis/no-counter.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
-import { randomStream } from '../../sandbox/random.ts';
-import { baking, counters, metricOf, returning, START } from '../rollout/folding.ts';
+import { createRandomStream } from '../../sandbox/random.ts';
+import {
+  buildErrorCounterSample,
+  buildRolloutAtFirstWeight,
+  getFirstMetricState,
+  ROLLOUT_START,
+  withTrafficReturningToStable,
+} from '../rollout/folding.ts';
 
 const SCRAPE_SECONDS = 15;
 /** The scrape times of 15 minutes, in seconds. */
@@ -19,7 +25,7 @@ const buildSeries = (values: readonly number[]) => ({
  * `restartsAt` is true.
  */
 const simulateCounter = (seed: number, perSecond: number, restartsAt: (second: number) => boolean = () => false) => {
-  const random = randomStream(seed);
+  const random = createRandomStream(seed);
   const counts: number[] = [];
   let count = Math.floor(random() * 5_000);
   for (let second = -120; second < 1_000; second += 1) {
@@ -56,7 +62,7 @@ describe('counters that must not be mistaken for a gauge', () => {
   test.each([2, 3, 4])('accepts a counter if each scrape reaches a random one of %d worker processes', (processes) => {
     const scrapeRandomProcess = (perSecond: number) => (seed: number) => {
       const counts = Array.from({ length: processes }, (_, index) => simulateCounter(seed * 10 + index, perSecond));
-      const random = randomStream(seed);
+      const random = createRandomStream(seed);
       return SCRAPE_TIMES.map((at) => counts[Math.floor(random() * processes)]?.(at) ?? 0);
     };
 
@@ -93,7 +99,7 @@ describe('series that are detected as gauges', () => {
   test('flags the rate of steady traffic as a gauge, for every seed', () => {
     const rates = (seed: number): readonly number[] => {
       const count = simulateCounter(seed, 33.4);
-      const random = randomStream(seed);
+      const random = createRandomStream(seed);
       return SCRAPE_TIMES.map((at) => (count(at) - count(at - 60)) / 60 + random() / 10);
     };
 
@@ -102,7 +108,7 @@ describe('series that are detected as gauges', () => {
 
   test('flags a number of open connections as a gauge', () => {
     const connections = (seed: number): readonly number[] => {
-      const random = randomStream(seed);
+      const random = createRandomStream(seed);
       return SCRAPE_TIMES.map(() => 40 + Math.floor(random() * 20));
     };
 
@@ -112,19 +118,22 @@ describe('series that are detected as gauges', () => {
 
 describe('a rollout whose `requests` selects gauges', () => {
   const recordStableValues = (rollout: Rollout, value: (index: number) => number): Rollout => {
-    const points = SCRAPE_TIMES.slice(0, 20).map((_, index) => [START + index * 1_000, value(index)] as const);
-    const stable = { ...counters('stable', [0, 0], START), requests: [{ id: 'a', pod: 'a', points }] };
+    const points = SCRAPE_TIMES.slice(0, 20).map((_, index) => [ROLLOUT_START + index * 1_000, value(index)] as const);
+    const stable = {
+      ...buildErrorCounterSample('stable', [0, 0], ROLLOUT_START),
+      requests: [{ id: 'a', pod: 'a', points }],
+    };
     return recordMetricSamples(
       rollout,
       ['errors'],
-      [counters('canary', [0, 30], START + 20_000), stable],
-      START + 20_000,
+      [buildErrorCounterSample('canary', [0, 30], ROLLOUT_START + 20_000), stable],
+      ROLLOUT_START + 20_000,
     );
   };
   const rate = (index: number): number => 30 + ((index * 7) % 11);
 
   test('counts nothing and reports no data if `requests` selects gauges', () => {
-    const metric = metricOf(recordStableValues(baking(), rate));
+    const metric = getFirstMetricState(recordStableValues(buildRolloutAtFirstWeight(), rate));
 
     expect(metric.noDataWhy).toBe("`requests` does not select counters. Stable's values keep decreasing");
     expect(metric.total.stable).toEqual({ requests: 0, failures: 0 });
@@ -138,14 +147,17 @@ describe('a rollout whose `requests` selects gauges', () => {
       part: 1,
       history: { ms: 900_000, requestsPerSecond: 9, failureRatio: 0 },
     };
-    const { judgement } = baking().plan;
-    const rollout = baking({ judgement: { ...judgement, metrics: { errors: calibration } } });
+    const { judgement } = buildRolloutAtFirstWeight().plan;
+    const rollout = buildRolloutAtFirstWeight({ judgement: { ...judgement, metrics: { errors: calibration } } });
 
-    expect(metricOf(recordStableValues(rollout, rate)).noDataWhy).toBeNull();
+    expect(getFirstMetricState(recordStableValues(rollout, rate)).noDataWhy).toBeNull();
   });
 
   test('reports no gauge for real counters, or while traffic returns to the updated stable', () => {
-    expect(metricOf(recordStableValues(baking(), (index) => index)).noDataWhy).toBeNull();
-    expect(metricOf(recordStableValues(returning(baking(), 8_000), rate)).noDataWhy).toBeNull();
+    expect(getFirstMetricState(recordStableValues(buildRolloutAtFirstWeight(), (index) => index)).noDataWhy).toBeNull();
+    expect(
+      getFirstMetricState(recordStableValues(withTrafficReturningToStable(buildRolloutAtFirstWeight(), 8_000), rate))
+        .noDataWhy,
+    ).toBeNull();
   });
 });

@@ -2,15 +2,22 @@ import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
-import { baking, counters, evidenceOf, returning, START, type Totals } from '../rollout/folding.ts';
+import {
+  buildErrorCounterSample,
+  buildRolloutAtFirstWeight,
+  type CounterTotals,
+  getFirstMetricEvidence,
+  ROLLOUT_START,
+  withTrafficReturningToStable,
+} from '../rollout/folding.ts';
 
-const toTimestamp = (seconds: number): number => START + seconds * 1_000;
+const toTimestamp = (seconds: number): number => ROLLOUT_START + seconds * 1_000;
 
 /**
  * Records one scrape in which the canary has no failures. Stable's series belongs to `pod`, or to a router if `pod` is
  * null.
  */
-const recordScrape = (rollout: Rollout, seconds: number, totals: Totals, pod: string | null): Rollout => {
+const recordScrape = (rollout: Rollout, seconds: number, totals: CounterTotals, pod: string | null): Rollout => {
   const buildSeries = (value: number) => [
     { id: pod ?? 'router', pod, points: [[toTimestamp(seconds), value] as const] },
   ];
@@ -24,14 +31,14 @@ const recordScrape = (rollout: Rollout, seconds: number, totals: Totals, pod: st
   return recordMetricSamples(
     rollout,
     ['errors'],
-    [counters('canary', [0, seconds * 50], toTimestamp(seconds)), stable],
+    [buildErrorCounterSample('canary', [0, seconds * 50], toTimestamp(seconds)), stable],
     toTimestamp(seconds),
   );
 };
 
 /** Returns the rollout with the point of no return at 16s, and with traffic returning to stable from 25s. */
 const withStableUpdated = (rollout: Rollout): Rollout => {
-  const returningRollout = returning(rollout, 8_000);
+  const returningRollout = withTrafficReturningToStable(rollout, 8_000);
   return {
     ...returningRollout,
     committedAt: toTimestamp(16),
@@ -44,16 +51,27 @@ describe('the scrape interval in which stable was updated', () => {
     ['a router’s series', null],
     ['a pod that was there before', 'old'],
   ])('ignores the scrape that spans stable’s update in %s, and analyses the next one', (_series, pod) => {
-    const before = recordScrape(recordScrape(baking(), 0, [0, 0], pod), 15, [500, 500], pod);
+    const before = recordScrape(recordScrape(buildRolloutAtFirstWeight(), 0, [0, 0], pod), 15, [500, 500], pod);
     const mixed = recordScrape(withStableUpdated(before), 30, [800, 900], pod);
 
-    expect(evidenceOf(mixed).subject).toEqual({ failures: 0, requests: 0 });
-    expect(evidenceOf(recordScrape(mixed, 45, [840, 1_000], pod)).subject).toEqual({ failures: 40, requests: 100 });
+    expect(getFirstMetricEvidence(mixed).subject).toEqual({ failures: 0, requests: 0 });
+    expect(getFirstMetricEvidence(recordScrape(mixed, 45, [840, 1_000], pod)).subject).toEqual({
+      failures: 40,
+      requests: 100,
+    });
   });
 
   test('analyses the scrapes of a new stable pod from the start', () => {
-    const withNewPod = recordScrape(withStableUpdated(recordScrape(baking(), 15, [0, 0], 'old')), 20, [0, 0], 'new');
+    const withNewPod = recordScrape(
+      withStableUpdated(recordScrape(buildRolloutAtFirstWeight(), 15, [0, 0], 'old')),
+      20,
+      [0, 0],
+      'new',
+    );
 
-    expect(evidenceOf(recordScrape(withNewPod, 35, [40, 100], 'new')).subject).toEqual({ failures: 40, requests: 100 });
+    expect(getFirstMetricEvidence(recordScrape(withNewPod, 35, [40, 100], 'new')).subject).toEqual({
+      failures: 40,
+      requests: 100,
+    });
   });
 });

@@ -8,13 +8,18 @@ import {
 } from '../../../src/analysis/overdispersion.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
-import { cellsOf, SHORT } from '../../bench/judgement/cells.ts';
-import { simulate } from '../../bench/judgement/simulate.ts';
-import { SLOW } from '../rollout/bench.ts';
-import { baking, fold, foldSlow, metricOf } from '../rollout/folding.ts';
-import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
+import { listSimulationCells, SHORT_RUNS_PER_CELL } from '../../bench/judgement/cells.ts';
+import { simulateCell } from '../../bench/judgement/simulate.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../rollout/bench.ts';
+import {
+  buildRolloutAtFirstWeight,
+  getFirstMetricState,
+  recordCounterTotals,
+  recordLatencyTotals,
+} from '../rollout/folding.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 
-const NO_HISTORY_CALIBRATION = { ...calibrateMetric(ERRORS, null, 1), part: 1 };
+const NO_HISTORY_CALIBRATION = { ...calibrateMetric(COUNTED_ERROR_METRIC, null, 1), part: 1 };
 
 /** Estimates phi after a burst of five canary failures and two minutes of scrapes of four stable pods. */
 const estimatePhiFromStableFailures = (failures: (block: number, pod: number) => number): number => {
@@ -28,8 +33,14 @@ const estimatePhiFromStableFailures = (failures: (block: number, pod: number) =>
 };
 
 const recordFirstCanaryFailures = (failures: number): Rollout => {
-  const start = baking({ metrics: [ERRORS], judgement: { ...JUDGEMENT, metrics: { errors: NO_HISTORY_CALIBRATION } } });
-  return fold(fold(start, 1, { canary: [0, 0], stable: [0, 0] }), 6, { canary: [failures, 25], stable: [0, 475] });
+  const start = buildRolloutAtFirstWeight({
+    metrics: [COUNTED_ERROR_METRIC],
+    judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
+  });
+  return recordCounterTotals(recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] }), 6, {
+    canary: [failures, 25],
+    stable: [0, 475],
+  });
 };
 
 describe('burst size estimation without history', () => {
@@ -42,23 +53,30 @@ describe('burst size estimation without history', () => {
     expect(estimatePhiFromStableFailures((block) => (block < 12 ? 9 : 0))).toBe(1));
 
   test('passes one small canary burst while stable has no failures, but rolls back a failure of half the requests', () => {
-    expect(metricOf(recordFirstCanaryFailures(5)).verdict.kind).toBe('pass');
-    expect(metricOf(recordFirstCanaryFailures(13)).verdict).toMatchObject({
+    expect(getFirstMetricState(recordFirstCanaryFailures(5)).verdict.kind).toBe('pass');
+    expect(getFirstMetricState(recordFirstCanaryFailures(13)).verdict).toMatchObject({
       kind: 'failed',
       explanation: expect.stringContaining('bursts of 5'),
     });
   });
 
   test('holds the weight after a burst that is a large share of the requests, until more requests decide', () => {
-    const start = baking({
-      metrics: [ERRORS],
-      judgement: { ...JUDGEMENT, metrics: { errors: NO_HISTORY_CALIBRATION } },
+    const start = buildRolloutAtFirstWeight({
+      metrics: [COUNTED_ERROR_METRIC],
+      judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
     });
-    const burst = fold(fold(start, 1, { canary: [0, 0], stable: [0, 0] }), 2, { canary: [12, 31], stable: [0, 31] });
+    const burst = recordCounterTotals(recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] }), 2, {
+      canary: [12, 31],
+      stable: [0, 31],
+    });
     const getNextVerdict = (failures: number, requests: number) =>
-      metricOf(fold(burst, 3, { canary: [failures, requests], stable: [0, requests] })).verdict.kind;
+      getFirstMetricState(recordCounterTotals(burst, 3, { canary: [failures, requests], stable: [0, requests] }))
+        .verdict.kind;
 
-    expect(metricOf(burst).verdict).toMatchObject({ kind: 'held', explanation: expect.stringContaining('bursts') });
+    expect(getFirstMetricState(burst).verdict).toMatchObject({
+      kind: 'held',
+      explanation: expect.stringContaining('bursts'),
+    });
     expect([getNextVerdict(20, 62), getNextVerdict(30, 62), getNextVerdict(12, 200)]).toEqual([
       'held',
       'failed',
@@ -73,26 +91,30 @@ describe('burst size estimation without history', () => {
   ])(
     'holds the weight for %i failures of %i in one scrape, if stable has none of %i',
     (failures, requests, stableRequests) => {
-      const start = baking({
-        metrics: [ERRORS],
-        judgement: { ...JUDGEMENT, metrics: { errors: NO_HISTORY_CALIBRATION } },
+      const start = buildRolloutAtFirstWeight({
+        metrics: [COUNTED_ERROR_METRIC],
+        judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
       });
-      const afterFirstPoll = fold(start, 1, { canary: [0, 0], stable: [0, 0] });
+      const afterFirstPoll = recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] });
 
       expect(
-        metricOf(fold(afterFirstPoll, 2, { canary: [failures, requests], stable: [0, stableRequests] })).verdict.kind,
+        getFirstMetricState(
+          recordCounterTotals(afterFirstPoll, 2, { canary: [failures, requests], stable: [0, stableRequests] }),
+        ).verdict.kind,
       ).toBe('held');
     },
   );
 
   test('rolls back a canary that fails every request while stable fails some', () => {
-    const start = baking({
-      metrics: [ERRORS],
-      judgement: { ...JUDGEMENT, metrics: { errors: NO_HISTORY_CALIBRATION } },
+    const start = buildRolloutAtFirstWeight({
+      metrics: [COUNTED_ERROR_METRIC],
+      judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
     });
-    const afterFirstPoll = fold(start, 1, { canary: [0, 0], stable: [0, 0] });
+    const afterFirstPoll = recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] });
 
-    expect(metricOf(fold(afterFirstPoll, 2, { canary: [31, 31], stable: [6, 31] })).verdict.kind).toBe('failed');
+    expect(
+      getFirstMetricState(recordCounterTotals(afterFirstPoll, 2, { canary: [31, 31], stable: [6, 31] })).verdict.kind,
+    ).toBe('failed');
   });
 
   test.each([
@@ -104,10 +126,15 @@ describe('burst size estimation without history', () => {
   ])(
     'with %i slow requests of 31 on the canary and %i on stable in one scrape, the verdict is %s',
     (canary, stable, kind) => {
-      const latency = { ...calibrateMetric(SLOW, null, 1), bounds: [0.1], part: 1 };
-      const start = baking({ metrics: [SLOW], judgement: { ...JUDGEMENT, metrics: { latency } } });
-      const afterFirstPoll = foldSlow(start, 1, { canary: [0, 0], stable: [0, 0] });
-      const { verdict } = metricOf(foldSlow(afterFirstPoll, 2, { canary: [canary, 31], stable: [stable, 31] }));
+      const latency = { ...calibrateMetric(LATENCY_HISTOGRAM_METRIC, null, 1), bounds: [0.1], part: 1 };
+      const start = buildRolloutAtFirstWeight({
+        metrics: [LATENCY_HISTOGRAM_METRIC],
+        judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { latency } },
+      });
+      const afterFirstPoll = recordLatencyTotals(start, 1, { canary: [0, 0], stable: [0, 0] });
+      const { verdict } = getFirstMetricState(
+        recordLatencyTotals(afterFirstPoll, 2, { canary: [canary, 31], stable: [stable, 31] }),
+      );
 
       expect(verdict).toMatchObject({ kind, explanation: expect.not.stringContaining('failures') });
     },
@@ -129,7 +156,7 @@ describe('burst size estimation without history', () => {
       (rollout, n) =>
         [0, 1].reduce(
           (current, half) =>
-            fold(current, 60 * n + 10 + 5 * half, {
+            recordCounterTotals(current, 60 * n + 10 + 5 * half, {
               canary: [5, 25 + 2 * n + half],
               stable: [n, 475 * (2 * n + half)],
             }),
@@ -138,7 +165,7 @@ describe('burst size estimation without history', () => {
       recordFirstCanaryFailures(5),
     );
 
-    expect(metricOf(later).verdict.kind).toBe('failed');
+    expect(getFirstMetricState(later).verdict.kind).toBe('failed');
   });
 
   test('saves the estimated burst size with the evidence', () => {
@@ -154,8 +181,10 @@ describe('burst size estimation without history', () => {
   });
 
   test('rarely rolls back good releases whose failures come in bursts of five (seed "clumps")', () => {
-    const cells = cellsOf(SHORT).filter(({ noise, fault }) => noise === 'no past, clumps of 5' && fault.times === 1);
-    const rollbackCounts = cells.map((cell) => simulate(cell, 30, 'clumps').ours?.rolledBack ?? 30);
+    const cells = listSimulationCells(SHORT_RUNS_PER_CELL).filter(
+      ({ noise, fault }) => noise === 'no past, clumps of 5' && fault.times === 1,
+    );
+    const rollbackCounts = cells.map((cell) => simulateCell(cell, 30, 'clumps').ours?.rolledBack ?? 30);
 
     expect(rollbackCounts).toHaveLength(6);
     expect(rollbackCounts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(3);

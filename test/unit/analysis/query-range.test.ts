@@ -5,25 +5,30 @@ import type { Sample } from '../../../src/model/sample.ts';
 import type { MeasuredSpec } from '../../../src/model/spec.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
-import { baking, metricOf, returning, START } from '../rollout/folding.ts';
-import { LATENCY } from '../rollout/plan.ts';
+import {
+  buildRolloutAtFirstWeight,
+  getFirstMetricState,
+  ROLLOUT_START,
+  withTrafficReturningToStable,
+} from '../rollout/folding.ts';
+import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 const WORKLOAD_SELECTOR = 'r{workload="{{deployment}}"}';
 const RELATIVE_THRESHOLD = { max: null, maxIncrease: 0.2 };
-const NOW = START + 40_000;
+const NOW = ROLLOUT_START + 40_000;
 
 const shortenRanges = (
   query: string,
   arm: VersionRole = 'canary',
   change: Partial<MeasuredSpec> = {},
-  rollout = baking(),
-) => shortenQueryRanges(rollout, { ...LATENCY, query, ...change }, arm, NOW);
+  rollout = buildRolloutAtFirstWeight(),
+) => shortenQueryRanges(rollout, { ...P99_THRESHOLD_METRIC, query, ...change }, arm, NOW);
 
 describe('shortenQueryRanges', () => {
   test('shortens the canary’s ranges to the rollout’s start, and lists the excluded parts', () => {
     expect(shortenRanges(`sum(rate(${WORKLOAD_SELECTOR}[5m])) + sum(rate(${WORKLOAD_SELECTOR} [ 1m30s ]))`)).toEqual({
       query: `sum(rate(${WORKLOAD_SELECTOR}[40s])) + sum(rate(${WORKLOAD_SELECTOR} [ 40s ]))`,
-      at: START,
+      at: ROLLOUT_START,
       earlier: [`${WORKLOAD_SELECTOR}[260s]`, `${WORKLOAD_SELECTOR}[50s]`],
     });
   });
@@ -52,13 +57,13 @@ describe('shortenQueryRanges', () => {
   ])(
     'shortens stable’s range for `max-increase` only if the value is independent of its length: %s',
     (query, isShortened) => {
-      expect(shortenRanges(query, 'stable', RELATIVE_THRESHOLD)?.at).toBe(isShortened ? START : undefined);
+      expect(shortenRanges(query, 'stable', RELATIVE_THRESHOLD)?.at).toBe(isShortened ? ROLLOUT_START : undefined);
       expect(shortenRanges(query, 'stable')).toBeNull();
     },
   );
 
   test('shortens the updated stable’s rate range to the time since traffic returned', () => {
-    const returningRollout = returning(baking(), 8_000);
+    const returningRollout = withTrafficReturningToStable(buildRolloutAtFirstWeight(), 8_000);
     const rollout = { ...returningRollout, stage: { ...returningRollout.stage, since: NOW - 10_000 } };
 
     expect(shortenRanges(`rate(${WORKLOAD_SELECTOR}[5m])`, 'stable', {}, rollout)?.query).toBe(
@@ -84,7 +89,7 @@ const buildValueSample = (arm: VersionRole, [value, shortenedValue]: RangeValues
 };
 
 const getVerdictKind = (rollout: Rollout, canary: RangeValues, stable: RangeValues): string =>
-  metricOf(
+  getFirstMetricState(
     recordMetricSamples(
       rollout,
       ['p99'],
@@ -94,7 +99,7 @@ const getVerdictKind = (rollout: Rollout, canary: RangeValues, stable: RangeValu
   ).verdict.kind;
 
 describe('analysis of a value from a shortened range', () => {
-  const rolloutWithMax = baking({ metrics: [LATENCY] });
+  const rolloutWithMax = buildRolloutAtFirstWeight({ metrics: [P99_THRESHOLD_METRIC] });
 
   test.each<[string, RangeValues, string]>([
     ['passes a good canary after a bad one', [0.9, 0.1], 'pass'],
@@ -105,9 +110,13 @@ describe('analysis of a value from a shortened range', () => {
   );
 
   test('does not let a past incident on stable excuse the canary', () => {
-    expect(getVerdictKind(baking({ metrics: [{ ...LATENCY, ...RELATIVE_THRESHOLD }] }), [0.3], [0.6, 0.1])).toBe(
-      'failed',
-    );
+    expect(
+      getVerdictKind(
+        buildRolloutAtFirstWeight({ metrics: [{ ...P99_THRESHOLD_METRIC, ...RELATIVE_THRESHOLD }] }),
+        [0.3],
+        [0.6, 0.1],
+      ),
+    ).toBe('failed');
   });
 
   test.each<[string, RangeValues, string]>([
@@ -115,13 +124,16 @@ describe('analysis of a value from a shortened range', () => {
     ['fails an updated stable that is as bad as the old one', [0.9, 0.9], 'failed'],
     ['does not hold the first seconds of the updated stable to a limit for minutes', [0.2, 0.6], 'pass'],
   ])('analysis with a shortened range after stable’s update %s', (_does, stable, verdict) =>
-    expect(getVerdictKind(returning(rolloutWithMax, 8_000), [0.1], stable)).toBe(verdict),
+    expect(getVerdictKind(withTrafficReturningToStable(rolloutWithMax, 8_000), [0.1], stable)).toBe(verdict),
   );
 });
 
 describe('a total of the updated stable that is below `min`', () => {
   const analyseUpdatedStable = (query: string, canaryWeight: number, stable: RangeValues): string => {
-    const returningRollout = returning(baking({ metrics: [{ ...LATENCY, query, max: null, min: 100 }] }), canaryWeight);
+    const returningRollout = withTrafficReturningToStable(
+      buildRolloutAtFirstWeight({ metrics: [{ ...P99_THRESHOLD_METRIC, query, max: null, min: 100 }] }),
+      canaryWeight,
+    );
     return getVerdictKind(
       { ...returningRollout, stage: { ...returningRollout.stage, since: NOW - 60_000 } },
       [500],
@@ -159,8 +171,8 @@ describe('a total of the updated stable that is below `min`', () => {
 
 describe('a canary rate below `min` while the canary is younger than the range', () => {
   const recordCanaryValue = (query: string, value: number): Rollout => {
-    const rollout = baking({ metrics: [{ ...LATENCY, query, max: null, min: 100 }] });
-    const withTraffic = { ...rollout, traffic: { ...rollout.traffic, firstAt: START } };
+    const rollout = buildRolloutAtFirstWeight({ metrics: [{ ...P99_THRESHOLD_METRIC, query, max: null, min: 100 }] });
+    const withTraffic = { ...rollout, traffic: { ...rollout.traffic, firstAt: ROLLOUT_START } };
     return recordMetricSamples(
       withTraffic,
       ['p99'],
@@ -172,7 +184,7 @@ describe('a canary rate below `min` while the canary is younger than the range',
   test('passes with a warning if the rate meets `min` prorated for the canary’s time with traffic', () => {
     const rollout = recordCanaryValue(`sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 14);
 
-    expect(metricOf(rollout).verdict.kind).toBe('pass');
+    expect(getFirstMetricState(rollout).verdict.kind).toBe('pass');
     expect(rollout.warnings).toHaveLength(1);
   });
 
@@ -181,6 +193,6 @@ describe('a canary rate below `min` while the canary is younger than the range',
     ['is over the window', `sum(rate(${WORKLOAD_SELECTOR}[{{window}}]))`, 99],
     ['is a difference of two rates', `sum(rate(${WORKLOAD_SELECTOR}[1m])) - sum(rate(${WORKLOAD_SELECTOR}[30m]))`, 99],
   ])('fails a canary rate below `min` that %s', (_, query, value) =>
-    expect(metricOf(recordCanaryValue(query, value)).verdict.kind).toBe('failed'),
+    expect(getFirstMetricState(recordCanaryValue(query, value)).verdict.kind).toBe('failed'),
   );
 });

@@ -6,13 +6,18 @@ import {
 } from '../../../src/analysis/query-windows.ts';
 import type { Plan } from '../../../src/model/plan.ts';
 import { classifyQueryLookback } from '../../../src/promql/ranges.ts';
-import { aPlan, ERRORS, LATENCY, PODS } from '../rollout/plan.ts';
+import {
+  buildThreeStepPlan,
+  COUNTED_ERROR_METRIC,
+  P99_THRESHOLD_METRIC,
+  POD_SPLIT_CAPABILITIES,
+} from '../rollout/plan.ts';
 
 const WINDOW_QUERY = 'sum(rate(slow_total{pod=~"{{pods}}"}[{{window}}]))';
 const INSTANT_QUERY = 'max(queue_length{pod=~"{{pods}}"})';
 
 const buildPlanWithScrapeInterval = (scrapeSeconds: number, intervalMs: number, change: Partial<Plan> = {}): Plan => {
-  const plan = aPlan(change);
+  const plan = buildThreeStepPlan(change);
   const timings = { ...plan.timings, minWindowMs: 4_000 * scrapeSeconds, counterMs: 1_000 * scrapeSeconds };
   return { ...plan, timings, steps: plan.steps.map((step) => ({ ...step, intervalMs })) };
 };
@@ -49,9 +54,12 @@ describe('the delay before a step’s first query', () => {
   });
 
   test('waits two scrapes in every step if traffic is split by pods', () => {
-    expect(listFirstQueryDelays(buildPlanWithScrapeInterval(15, 10_000, { abilities: PODS }), WINDOW_QUERY)).toEqual([
-      31_000, 31_000, 31_000,
-    ]);
+    expect(
+      listFirstQueryDelays(
+        buildPlanWithScrapeInterval(15, 10_000, { abilities: POD_SPLIT_CAPABILITIES }),
+        WINDOW_QUERY,
+      ),
+    ).toEqual([31_000, 31_000, 31_000]);
   });
 
   test('lets the window fill until the interval ends, for up to four scrapes', () => {
@@ -85,10 +93,20 @@ describe('computeMinStepDuration', () => {
     computeMinStepDuration(buildPlanWithScrapeInterval(15, intervalMs, { metrics }), 0);
 
   test.each([
-    ['for its interval', [ERRORS, { ...LATENCY, query: WINDOW_QUERY }], 60_000, 60_000],
-    ['until a counted metric was scraped', [ERRORS], 10_000, 15_000],
-    ['until a measured one can be asked', [ERRORS, { ...LATENCY, query: WINDOW_QUERY }], 10_000, 31_000],
-    ['no longer for one that never decides', [{ ...LATENCY, query: WINDOW_QUERY, dryRun: true }], 10_000, 10_000],
+    ['for its interval', [COUNTED_ERROR_METRIC, { ...P99_THRESHOLD_METRIC, query: WINDOW_QUERY }], 60_000, 60_000],
+    ['until a counted metric was scraped', [COUNTED_ERROR_METRIC], 10_000, 15_000],
+    [
+      'until a measured one can be asked',
+      [COUNTED_ERROR_METRIC, { ...P99_THRESHOLD_METRIC, query: WINDOW_QUERY }],
+      10_000,
+      31_000,
+    ],
+    [
+      'no longer for one that never decides',
+      [{ ...P99_THRESHOLD_METRIC, query: WINDOW_QUERY, dryRun: true }],
+      10_000,
+      10_000,
+    ],
   ])('holds a weight %s', (_, metrics, intervalMs, expected) => {
     expect(getFirstStepDuration(metrics, intervalMs)).toBe(expected);
   });

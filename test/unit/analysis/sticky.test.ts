@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { calibrateMetric } from '../../../src/analysis/calibration.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
-import { release } from '../../bench/judgement/app/release.ts';
-import { afterIncident, INCIDENTS } from '../../sandbox/app/incidents.ts';
-import { HANGS, type Scenario } from '../../sandbox/app/scenario.ts';
-import { countersOf } from '../rollout/past.ts';
+import { runAnalysedRelease } from '../../bench/judgement/app/release.ts';
+import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';
+import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
+import { generateCounterHistory } from '../rollout/past.ts';
 
 const ERRORS: CountedSpec = {
   ...{ kind: 'counted', name: 'errors', requests: 'a', failures: 'b', onNoData: 'wait', dryRun: false },
@@ -14,7 +14,13 @@ const ERRORS: CountedSpec = {
 
 describe('phi with `sticky`', () => {
   const calibratePhi = (incident: number, isSticky: boolean): number =>
-    calibrateMetric(ERRORS, countersOf({ seed: 1, pods: 10, rate: 100, base: 0.01, incident }), 1, null, isSticky).phi;
+    calibrateMetric(
+      ERRORS,
+      generateCounterHistory({ seed: 1, pods: 10, rate: 100, base: 0.01, incident }),
+      1,
+      null,
+      isSticky,
+    ).phi;
 
   test('with `sticky`, phi includes bursts that hit all pods, because one client may have caused them', () => {
     expect(calibratePhi(8, false)).toBe(1);
@@ -29,7 +35,10 @@ describe('phi with `sticky`', () => {
 describe('a release with sticky clients', { timeout: 60_000 }, () => {
   const sessions = { gapSeconds: 5, seconds: 120 };
   const runRelease = (scenario: Partial<Scenario>, seed: number, sticky: boolean) =>
-    release({ name: '', expect: 'promoted', sessions, ...scenario, inputs: { sticky: String(sticky) } }, seed);
+    runAnalysedRelease(
+      { name: '', expect: 'promoted', sessions, ...scenario, inputs: { sticky: String(sticky) } },
+      seed,
+    );
   const failNewVersionWith =
     (code: number): NonNullable<Scenario['change']> =>
     (_response, { isNew }) =>
@@ -57,14 +66,18 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
   });
 
   test('with `sticky`, rolls back 20% errors even if an earlier incident inflated phi', async () => {
-    const outcome = await runRelease(afterIncident(INCIDENTS['50% for 2m'], 0.2, { exporter: 'traefik' }), 2, true);
+    const outcome = await runRelease(
+      buildAfterIncidentScenario(INCIDENTS['50% for 2m'], 0.2, { exporter: 'traefik' }),
+      2,
+      true,
+    );
 
     expect(outcome.phi).toBeGreaterThan(100);
     expect(outcome.reason).toMatchObject({ code: 'metric-failed' });
   });
 
   test('with `sticky`, holds the first weight while the canary hangs, and rolls back after `no-data-timeout`', async () => {
-    const outcome = await runRelease({ rps: 20, change: failNewVersionWith(HANGS) }, 1, true);
+    const outcome = await runRelease({ rps: 20, change: failNewVersionWith(STATUS_HANGS) }, 1, true);
 
     expect(outcome).toMatchObject({ weight: 5, reason: { code: 'metric-no-data', cause: 'no-users' } });
     expect(outcome.seconds).toBeGreaterThanOrEqual(300);

@@ -4,10 +4,10 @@ import {
   checkValueAgainstThresholds,
   type MeasurementCounts,
 } from '../../../src/analysis/threshold.ts';
-import { LATENCY } from '../rollout/plan.ts';
+import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 describe('a measurement checked against thresholds', () => {
-  const limits = { ...LATENCY, max: null, min: null, maxIncrease: null };
+  const limits = { ...P99_THRESHOLD_METRIC, max: null, min: null, maxIncrease: null };
 
   test.each([
     ['at the maximum is fine', { max: 0.5 }, 0.5, null, 'fine'],
@@ -60,15 +60,15 @@ const buildMeasurementCounts = (change: Partial<MeasurementCounts>): Measurement
 const BREACH_TEXT = '800 ms exceeds the threshold of 500 ms';
 
 describe('the explanation of a threshold verdict', () => {
-  const specWithFailureLimit = { ...LATENCY, failureLimit: 2 };
+  const specWithFailureLimit = { ...P99_THRESHOLD_METRIC, failureLimit: 2 };
 
-  test.each<[string, typeof LATENCY, Partial<MeasurementCounts>, string]>([
-    ['before the first measurement', LATENCY, { measurements: 0 }, 'not measured yet'],
-    ['when all is well', LATENCY, {}, 'within its thresholds'],
-    ['when it failed', LATENCY, { failed: 1, why: BREACH_TEXT }, `canary value ${BREACH_TEXT}`],
+  test.each<[string, typeof P99_THRESHOLD_METRIC, Partial<MeasurementCounts>, string]>([
+    ['before the first measurement', P99_THRESHOLD_METRIC, { measurements: 0 }, 'not measured yet'],
+    ['when all is well', P99_THRESHOLD_METRIC, {}, 'within its thresholds'],
+    ['when it failed', P99_THRESHOLD_METRIC, { failed: 1, why: BREACH_TEXT }, `canary value ${BREACH_TEXT}`],
     [
       'of the updated stable',
-      LATENCY,
+      P99_THRESHOLD_METRIC,
       { failed: 1, why: BREACH_TEXT, subject: 'stable' },
       `stable value ${BREACH_TEXT}`,
     ],
@@ -91,7 +91,7 @@ describe('the explanation of a threshold verdict', () => {
 });
 
 describe('`failed-checks`', () => {
-  const spec = { ...LATENCY, failedChecks: 3 };
+  const spec = { ...P99_THRESHOLD_METRIC, failedChecks: 3 };
 
   test.each<[string, Partial<MeasurementCounts>, string, string]>([
     [

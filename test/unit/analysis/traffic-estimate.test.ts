@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { checkTrafficIsSufficient } from '../../../src/analysis/traffic-estimate.ts';
 import type { Sample } from '../../../src/model/sample.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { naming } from '../providers/findings.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { stringWithFragments } from '../providers/findings.ts';
 
 const MINUTE = 60_000;
 
@@ -21,7 +21,7 @@ const buildHistory = (perMinute: number, minutes = 15): Sample => ({
   failures: [],
 });
 
-const { judgement } = aSpec({});
+const { judgement } = buildTestSpec({});
 const buildStepSettings = (minRequests = 20) => ({
   steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
   judgement: { ...judgement, minRequests, isPerStep: true as const },
@@ -50,14 +50,14 @@ describe('traffic that is too low for `min-requests`', () => {
     const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(12), buildStepSettings());
 
     expect(finding).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
-    expect(finding?.message).toEqual(naming('12', '5%', '3', '20'));
-    expect(finding?.advice).toEqual(naming('28', '34m', '`min-requests: 3`'));
+    expect(finding?.message).toEqual(stringWithFragments('12', '5%', '3', '20'));
+    expect(finding?.advice).toEqual(stringWithFragments('28', '34m', '`min-requests: 3`'));
   });
 
   test('suggests `on-no-data: ignore` if there is no traffic at all', () => {
     const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(0), buildStepSettings());
 
-    expect(finding?.message).toEqual(naming('5%', ' 0 ', '20'));
+    expect(finding?.message).toEqual(stringWithFragments('5%', ' 0 ', '20'));
     expect(finding?.advice).toContain('`on-no-data: ignore`');
   });
 

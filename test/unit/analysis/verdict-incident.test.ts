@@ -3,16 +3,16 @@ import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/evidence.ts';
 import { analyseMetrics, buildEvidenceSettings } from '../../../src/analysis/verdict.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
-import { BENCH } from '../rollout/bench.ts';
-import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
-import { seeded } from '../rollout/random.ts';
+import { DEFAULT_ANALYSIS_CONTEXT } from '../rollout/bench.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
+import { createMulberry32Random } from '../rollout/random.ts';
 
 const WEIGHTS = [0.05, 0.1, 0.2, 0.5, 0.8];
 const POLLS_PER_STEP = 12;
 const POLL_SECONDS = 5;
 const INCIDENT_SECONDS = 60;
 
-const METRIC_WITH_CEILING = { ...ERRORS, ceiling: 0.02 };
+const METRIC_WITH_CEILING = { ...COUNTED_ERROR_METRIC, ceiling: 0.02 };
 const CALIBRATION = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 const SETTINGS = buildEvidenceSettings(METRIC_WITH_CEILING, CALIBRATION, WEIGHTS.length, null);
 const NO_REQUESTS: RequestCounts = { requests: 0, failures: 0 };
@@ -42,15 +42,18 @@ const isVerdictFailed = (evidence: Evidence, step: number): boolean => {
     evidence,
   };
   const state = { streams: [stream], step: { stable: ENOUGH_REQUESTS, canary: ENOUGH_REQUESTS }, failuresByPod: {} };
-  const judgement = { ...JUDGEMENT, metrics: { errors: CALIBRATION } };
-  return analyseMetrics([{ spec: METRIC_WITH_CEILING, state }], { ...BENCH, judgement, step })[0]?.kind === 'failed';
+  const judgement = { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: CALIBRATION } };
+  return (
+    analyseMetrics([{ spec: METRIC_WITH_CEILING, state }], { ...DEFAULT_ANALYSIS_CONTEXT, judgement, step })[0]
+      ?.kind === 'failed'
+  );
 };
 
 const isReleaseRolledBack = (
   seed: number,
   { requestsPerSecond, failing, incident, canary }: IncidentScenario,
 ): boolean => {
-  const random = seeded(seed);
+  const random = createMulberry32Random(seed);
   const incidentStart = random() * WEIGHTS.length * POLLS_PER_STEP * POLL_SECONDS;
   let evidence = NO_EVIDENCE;
   for (let tick = 0; tick < WEIGHTS.length * POLLS_PER_STEP; tick += 1) {

@@ -3,31 +3,43 @@ import { describe, expect, test } from 'vitest';
 import type { AnalysisContext } from '../../../src/analysis/verdict.ts';
 import { formatEvidenceScore, getMetricCalibration } from '../../../src/analysis/verdict.ts';
 import type { MetricVerdict } from '../../../src/model/rollout.ts';
-import { type Counts, SLOW, type Told, verdictsOn } from '../rollout/bench.ts';
-import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
+import {
+  computeVerdictsFromCounts,
+  LATENCY_HISTOGRAM_METRIC,
+  type MetricUnderAnalysis,
+  type PollFailureCounts,
+} from '../rollout/bench.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 
-type VerdictCase = readonly [title: string, told: Told | readonly Told[], change?: Partial<AnalysisContext>];
+type VerdictCase = readonly [
+  title: string,
+  told: MetricUnderAnalysis | readonly MetricUnderAnalysis[],
+  change?: Partial<AnalysisContext>,
+];
 
 const buildPollCounts = (
   [k, n]: readonly [number, number],
   [m, total]: readonly [number, number],
-  change: Partial<Counts> = {},
-): Counts => ({ subject: [k, n], reference: [m, total], ...change });
+  change: Partial<PollFailureCounts> = {},
+): PollFailureCounts => ({ subject: [k, n], reference: [m, total], ...change });
 const buildSinglePollMetric = (
   canary: readonly [number, number],
   stable: readonly [number, number],
-  change: Partial<Told> = {},
-): Told => ({
+  change: Partial<MetricUnderAnalysis> = {},
+): MetricUnderAnalysis => ({
   ticks: [buildPollCounts(canary, stable)],
   ...change,
 });
 
-const METRIC_WITH_CEILING = { ...ERRORS, ceiling: 0.02 };
-const METRIC_WITH_SLO = { ...ERRORS, ceiling: 0.0144, slo: { objective: 0.999, burnRate: 14.4 } };
-const METRIC_WITH_FLOOR = { ...ERRORS, floor: 0.005 };
-const DRY_RUN_METRIC = { ...ERRORS, dryRun: true };
-const TWO_METRICS = { errors: { ...ERRORS }, slow: { ...SLOW } };
-const REQUIRES_EVIDENCE: Partial<AnalysisContext> = { judgement: { ...JUDGEMENT, requireEvidence: 3 }, isLast: true };
+const METRIC_WITH_CEILING = { ...COUNTED_ERROR_METRIC, ceiling: 0.02 };
+const METRIC_WITH_SLO = { ...COUNTED_ERROR_METRIC, ceiling: 0.0144, slo: { objective: 0.999, burnRate: 14.4 } };
+const METRIC_WITH_FLOOR = { ...COUNTED_ERROR_METRIC, floor: 0.005 };
+const DRY_RUN_METRIC = { ...COUNTED_ERROR_METRIC, dryRun: true };
+const TWO_METRICS = { errors: { ...COUNTED_ERROR_METRIC }, slow: { ...LATENCY_HISTOGRAM_METRIC } };
+const REQUIRES_EVIDENCE: Partial<AnalysisContext> = {
+  judgement: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence: 3 },
+  isLast: true,
+};
 const HELD_LONG_ENOUGH: Partial<AnalysisContext> = { isHeldLongEnough: true };
 const UPDATED_STABLE: Partial<AnalysisContext> = { subject: 'stable', steps: 2 };
 const INCIDENT_POLL = buildPollCounts([8, 100], [152, 1_900]);
@@ -153,11 +165,14 @@ const VERDICT_CASES: readonly VerdictCase[] = [
     { ticks: [buildPollCounts([0, 20], [1, 80]), buildPollCounts([9, 100], [0, 0], { step: 1, frozen: 0.02 })] },
     UPDATED_STABLE,
   ],
-  ['slower', { spec: SLOW, streams: [{ bound: 0.25, ticks: [buildPollCounts([10, 250], [42, 4_750])] }] }],
+  [
+    'slower',
+    { spec: LATENCY_HISTOGRAM_METRIC, streams: [{ bound: 0.25, ticks: [buildPollCounts([10, 250], [42, 4_750])] }] },
+  ],
   [
     'slower at one bound of two',
     {
-      spec: SLOW,
+      spec: LATENCY_HISTOGRAM_METRIC,
       streams: [
         { bound: 0.1, ticks: [buildPollCounts([80, 250], [1_300, 4_750])] },
         { bound: 1, ticks: [buildPollCounts([8, 250], [3, 4_750])] },
@@ -167,7 +182,7 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   [
     'slower at the bound that was named',
     {
-      spec: { ...SLOW, bound: 0.5 },
+      spec: { ...LATENCY_HISTOGRAM_METRIC, bound: 0.5 },
       streams: [
         { bound: 0.1, ticks: [buildPollCounts([60, 250], [1_300, 4_750])] },
         { bound: 0.5, ticks: [buildPollCounts([7, 250], [21, 4_750])] },
@@ -177,7 +192,7 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   [
     'as fast',
     {
-      spec: SLOW,
+      spec: LATENCY_HISTOGRAM_METRIC,
       streams: [
         { bound: 0.1, ticks: [buildPollCounts([130, 2_500], [2_500, 47_500])] },
         { bound: 1, ticks: [buildPollCounts([0, 2_500], [6, 47_500])] },
@@ -186,9 +201,12 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   ],
   [
     'none slow',
-    { spec: { ...SLOW, unit: null }, streams: [{ bound: 250, ticks: [buildPollCounts([0, 2_500], [0, 47_500])] }] },
+    {
+      spec: { ...LATENCY_HISTOGRAM_METRIC, unit: null },
+      streams: [{ bound: 250, ticks: [buildPollCounts([0, 2_500], [0, 47_500])] }],
+    },
   ],
-  ['no bound tells anything', { spec: SLOW, streams: [] }],
+  ['no bound tells anything', { spec: LATENCY_HISTOGRAM_METRIC, streams: [] }],
   [
     'two metrics, one failed',
     [
@@ -214,14 +232,14 @@ const VERDICT_CASES: readonly VerdictCase[] = [
 ];
 
 function buildIgnoreFirstContext(ignoreFirstMs: number): Partial<AnalysisContext> {
-  return { judgement: { ...JUDGEMENT, ignoreFirstMs } };
+  return { judgement: { ...DEFAULT_PLANNED_ANALYSIS, ignoreFirstMs } };
 }
 
 const formatVerdictLine = ({ kind, odds, explanation }: MetricVerdict): string =>
   `  ${kind.padEnd(8)} ${odds === null ? '' : `${formatEvidenceScore(odds)}: `}${explanation}`;
 
 const analyseCase = ([, metric, change]: VerdictCase): readonly MetricVerdict[] =>
-  verdictsOn('length' in metric ? metric : [metric], change);
+  computeVerdictsFromCounts('length' in metric ? metric : [metric], change);
 
 test('the explanation of every verdict matches the snapshot', async () => {
   const text = VERDICT_CASES.map((row) => [row[0], ...analyseCase(row).map(formatVerdictLine)].join('\n')).join('\n\n');
@@ -229,14 +247,14 @@ test('the explanation of every verdict matches the snapshot', async () => {
   await expect(`${text}\n`).toMatchFileSnapshot('verdicts.txt');
 });
 
-const analyseSingleMetric = (metric: Told, change?: Partial<AnalysisContext>): MetricVerdict => {
-  const [verdict] = verdictsOn([metric], change);
+const analyseSingleMetric = (metric: MetricUnderAnalysis, change?: Partial<AnalysisContext>): MetricVerdict => {
+  const [verdict] = computeVerdictsFromCounts([metric], change);
   if (verdict === undefined) throw new Error('one metric has one verdict');
   return verdict;
 };
 
 test('rolls back a canary that fails everything after the hold, even if stable fails everything too', () => {
-  const buildBothFailing = (failures: number): Told =>
+  const buildBothFailing = (failures: number): MetricUnderAnalysis =>
     buildSinglePollMetric([failures, 200], [3_800, 3_800], { spec: METRIC_WITH_CEILING });
 
   expect([
@@ -249,40 +267,50 @@ test('rolls back a canary that fails everything after the hold, even if stable f
   expect(analyseSingleMetric(buildBothFailing(20), HELD_LONG_ENOUGH).kind).toBe('pass');
 });
 
-const listVerdictKinds = (metrics: readonly Told[], change?: Partial<AnalysisContext>): readonly string[] =>
-  verdictsOn(metrics, change).map(({ kind }) => kind);
+const listVerdictKinds = (
+  metrics: readonly MetricUnderAnalysis[],
+  change?: Partial<AnalysisContext>,
+): readonly string[] => computeVerdictsFromCounts(metrics, change).map(({ kind }) => kind);
 
-const FAILING_METRIC: Told = buildSinglePollMetric([50, 100], [0, 1_900]);
-const HEALTHY_LATENCY: Told = {
-  spec: SLOW,
+const FAILING_METRIC: MetricUnderAnalysis = buildSinglePollMetric([50, 100], [0, 1_900]);
+const HEALTHY_LATENCY: MetricUnderAnalysis = {
+  spec: LATENCY_HISTOGRAM_METRIC,
   streams: [{ bound: 0.25, ticks: [buildPollCounts([1, 100], [20, 1_900])] }],
 };
 
 describe('analysis of several metrics', () => {
   test('analyses a dry-run metric alone, without affecting the other metrics', () => {
-    const dry = { ...FAILING_METRIC, spec: { ...ERRORS, name: 'dry', dryRun: true } };
+    const dry = { ...FAILING_METRIC, spec: { ...COUNTED_ERROR_METRIC, name: 'dry', dryRun: true } };
 
     expect(listVerdictKinds([dry, HEALTHY_LATENCY])).toEqual(['failed', 'pass']);
-    expect(analyseSingleMetric(HEALTHY_LATENCY)).toEqual(verdictsOn([dry, HEALTHY_LATENCY])[1]);
-    expect(analyseSingleMetric({ ...dry, spec: DRY_RUN_METRIC })).toEqual(verdictsOn([dry, HEALTHY_LATENCY])[0]);
+    expect(analyseSingleMetric(HEALTHY_LATENCY)).toEqual(computeVerdictsFromCounts([dry, HEALTHY_LATENCY])[1]);
+    expect(analyseSingleMetric({ ...dry, spec: DRY_RUN_METRIC })).toEqual(
+      computeVerdictsFromCounts([dry, HEALTHY_LATENCY])[0],
+    );
   });
 
   test('fails a bad metric even if a dry-run metric is worse', () => {
-    const dry = { ...buildSinglePollMetric([90, 100], [0, 1_900]), spec: { ...ERRORS, name: 'dry', dryRun: true } };
+    const dry = {
+      ...buildSinglePollMetric([90, 100], [0, 1_900]),
+      spec: { ...COUNTED_ERROR_METRIC, name: 'dry', dryRun: true },
+    };
 
     expect(listVerdictKinds([dry, FAILING_METRIC])).toEqual(['failed', 'failed']);
   });
 
   test('fails several dry-run metrics at once', () => {
-    const dry = ['a', 'b'].map((name) => ({ ...FAILING_METRIC, spec: { ...ERRORS, name, dryRun: true } }));
+    const dry = ['a', 'b'].map((name) => ({
+      ...FAILING_METRIC,
+      spec: { ...COUNTED_ERROR_METRIC, name, dryRun: true },
+    }));
 
     expect(listVerdictKinds(dry)).toEqual(['failed', 'failed']);
   });
 
   test('averages the metrics’ evidence scores by their weights', () => {
     const half = { calibration: { part: 0.5 } };
-    const [alone] = verdictsOn([buildSinglePollMetric([3, 125], [2, 2_375])]);
-    const [merged, other] = verdictsOn([
+    const [alone] = computeVerdictsFromCounts([buildSinglePollMetric([3, 125], [2, 2_375])]);
+    const [merged, other] = computeVerdictsFromCounts([
       { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
       { ...HEALTHY_LATENCY, ...half },
     ]);
@@ -293,7 +321,11 @@ describe('analysis of several metrics', () => {
 
   test('fails only the metric with the strongest evidence, even if another is bad too', () => {
     const half = { calibration: { part: 0.5 } };
-    const worse = { ...buildSinglePollMetric([90, 100], [0, 1_900]), spec: { ...ERRORS, name: 'worse' }, ...half };
+    const worse = {
+      ...buildSinglePollMetric([90, 100], [0, 1_900]),
+      spec: { ...COUNTED_ERROR_METRIC, name: 'worse' },
+      ...half,
+    };
 
     expect(listVerdictKinds([{ ...buildSinglePollMetric([9, 100], [3, 1_900]), ...half }, worse])).toEqual([
       'pass',
@@ -302,59 +334,62 @@ describe('analysis of several metrics', () => {
   });
 
   test('returns no verdicts without metrics', () => {
-    expect(verdictsOn([])).toEqual([]);
+    expect(computeVerdictsFromCounts([])).toEqual([]);
   });
 });
 
 describe('analysis of a latency metric', () => {
   test("applies the ceiling only to the user's `bound`, not to the automatic bounds", () => {
-    const spec = { ...SLOW, bound: 1, ceiling: 0.144, slo: { objective: 0.99, burnRate: 14.4 } };
+    const spec = { ...LATENCY_HISTOGRAM_METRIC, bound: 1, ceiling: 0.144, slo: { objective: 0.99, burnRate: 14.4 } };
     const streams = [
       { bound: 1, ticks: [buildPollCounts([1, 1_000], [19, 19_000])] },
       { bound: 0.1, ticks: [buildPollCounts([200, 1_000], [3_800, 19_000])] },
     ];
 
-    expect(verdictsOn([{ spec, streams }])[0]?.kind).toBe('pass');
+    expect(computeVerdictsFromCounts([{ spec, streams }])[0]?.kind).toBe('pass');
   });
 
-  const buildStreams = (fast: number, slow: number): Told['streams'] => [
+  const buildStreams = (fast: number, slow: number): MetricUnderAnalysis['streams'] => [
     { bound: 0.1, ticks: [buildPollCounts([fast, 250], [1_300, 4_750])] },
     { bound: 0.5, ticks: [buildPollCounts([slow, 250], [21, 4_750])] },
     { bound: 2, ticks: [buildPollCounts([0, 250], [2, 4_750])] },
   ];
   const getScoreOfBound = (index: number): number => {
     const stream = buildStreams(60, 5)?.[index];
-    return analyseSingleMetric({ spec: SLOW, streams: stream === undefined ? [] : [stream] }).odds ?? 0;
+    return (
+      analyseSingleMetric({ spec: LATENCY_HISTOGRAM_METRIC, streams: stream === undefined ? [] : [stream] }).odds ?? 0
+    );
   };
 
   test('scores a latency metric as the mean over its bounds', () => {
     const mean = (getScoreOfBound(0) + getScoreOfBound(1) + getScoreOfBound(2)) / 3;
 
-    expect(analyseSingleMetric({ spec: SLOW, streams: buildStreams(60, 5) ?? [] }).odds).toBeCloseTo(mean, 10);
+    expect(
+      analyseSingleMetric({ spec: LATENCY_HISTOGRAM_METRIC, streams: buildStreams(60, 5) ?? [] }).odds,
+    ).toBeCloseTo(mean, 10);
   });
 
   test('gives the user’s `bound` half of the weight in the latency score', () => {
     const mean = getScoreOfBound(1) / 2 + (getScoreOfBound(0) + getScoreOfBound(2)) / 4;
 
-    expect(analyseSingleMetric({ spec: { ...SLOW, bound: 0.5 }, streams: buildStreams(60, 5) ?? [] }).odds).toBeCloseTo(
-      mean,
-      10,
-    );
+    expect(
+      analyseSingleMetric({ spec: { ...LATENCY_HISTOGRAM_METRIC, bound: 0.5 }, streams: buildStreams(60, 5) ?? [] })
+        .odds,
+    ).toBeCloseTo(mean, 10);
   });
 
   test('ignores a latency metric without bounds, and passes the other metric', () => {
-    expect(listVerdictKinds([buildSinglePollMetric([0, 500], [0, 9_500]), { spec: SLOW, streams: [] }])).toEqual([
-      'pass',
-      'ignored',
-    ]);
+    expect(
+      listVerdictKinds([buildSinglePollMetric([0, 500], [0, 9_500]), { spec: LATENCY_HISTOGRAM_METRIC, streams: [] }]),
+    ).toEqual(['pass', 'ignored']);
   });
 
   test('counts a latency metric without bounds as a score of 1', () => {
     const half = { calibration: { part: 0.5 } };
     const alone = analyseSingleMetric(buildSinglePollMetric([3, 125], [2, 2_375])).odds ?? 0;
-    const [merged] = verdictsOn([
+    const [merged] = computeVerdictsFromCounts([
       { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
-      { spec: SLOW, streams: [], ...half },
+      { spec: LATENCY_HISTOGRAM_METRIC, streams: [], ...half },
     ]);
 
     expect(merged?.odds).toBeCloseTo((alone + 1) / 2, 10);
@@ -374,7 +409,7 @@ describe('robustness of verdicts', () => {
       fc.property(ticks, limits, fc.boolean(), (polls, limit, isHeldLongEnough) => {
         const sortedPolls = polls.toSorted((a, b) => a.step - b.step);
         const verdict = analyseSingleMetric(
-          { spec: { ...ERRORS, ...limit }, ticks: sortedPolls },
+          { spec: { ...COUNTED_ERROR_METRIC, ...limit }, ticks: sortedPolls },
           { isHeldLongEnough },
         );
         const failures = sortedPolls.reduce((sum, { subject }) => sum + subject[0], 0);
@@ -400,11 +435,15 @@ describe('robustness of verdicts', () => {
   });
 
   test('uses the default calibration for a metric that has none, even one named `constructor`', () => {
-    expect(getMetricCalibration(JUDGEMENT, 'constructor')).toMatchObject({ phi: 1, tolerance: 1.1, part: 1 });
+    expect(getMetricCalibration(DEFAULT_PLANNED_ANALYSIS, 'constructor')).toMatchObject({
+      phi: 1,
+      tolerance: 1.1,
+      part: 1,
+    });
   });
 
   test.each(['constructor', '__proto__', 'toString'])('analyses a metric named %s like any other', (name) => {
-    const named = { spec: { ...ERRORS, name }, ticks: FAILING_METRIC.ticks ?? [] };
+    const named = { spec: { ...COUNTED_ERROR_METRIC, name }, ticks: FAILING_METRIC.ticks ?? [] };
 
     expect(analyseSingleMetric(named)).toEqual(analyseSingleMetric(FAILING_METRIC));
     expect(analyseCase(['', named]).map(({ odds }) => Number.isFinite(odds))).toEqual([true]);

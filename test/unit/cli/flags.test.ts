@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { librariesOf } from '../../../scripts/licences.ts';
+import { listImportedLibraries } from '../../../scripts/licences.ts';
 import { type FlagInputs, type ParsedOptions, readInputsFromFlags } from '../../../src/cli/flags.ts';
 import { createCliInvocation } from '../../../src/cli/invocation.ts';
 import { buildCommandLineParser } from '../../../src/cli/program.ts';
@@ -153,9 +153,9 @@ test('reports all unreadable files, empty files and conflicting flags, without t
 });
 
 test("the action's bundle has none of the CLI's libraries", () => {
-  const actionLibraries = librariesOf('src/main.ts');
+  const actionLibraries = listImportedLibraries('src/main.ts');
 
-  expect(librariesOf('src/cli/main.ts').filter((name) => !actionLibraries.includes(name))).toEqual([
+  expect(listImportedLibraries('src/cli/main.ts').filter((name) => !actionLibraries.includes(name))).toEqual([
     '@clack/prompts',
     'commander',
     'log-update',

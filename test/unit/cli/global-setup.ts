@@ -2,8 +2,8 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
-import { buildWithCli } from '../../../scripts/build.ts';
-import { root } from '../../../scripts/sources.ts';
+import { buildActionAndCliBundles } from '../../../scripts/build.ts';
+import { REPOSITORY_ROOT } from '../../../scripts/sources.ts';
 
 /**
  * Builds a temporary checkout, laid out like a published release, for the CLI tests. With `CLI_CHECKOUT=.` they run
@@ -13,9 +13,9 @@ export const setup = (project: TestProject): (() => void) => {
   const folder = mkdtempSync(join(tmpdir(), 'canary-cli-'));
   const existingCheckout = process.env['CLI_CHECKOUT'];
   if (existingCheckout === undefined) {
-    cpSync(buildWithCli(), join(folder, 'dist'), { recursive: true });
+    cpSync(buildActionAndCliBundles(), join(folder, 'dist'), { recursive: true });
     for (const name of ['package.json', 'package-lock.json', 'bin', 'LICENSE', 'README.md'])
-      cpSync(join(root, name), join(folder, name), { recursive: true });
+      cpSync(join(REPOSITORY_ROOT, name), join(folder, name), { recursive: true });
   }
   project.config.env = { ...project.config.env, CLI_CHECKOUT: existingCheckout ?? folder };
   return () => rmSync(folder, { recursive: true, force: true });

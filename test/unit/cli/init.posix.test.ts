@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import type { Shop } from '../../acceptance/shop.ts';
-import { isAllowed } from '../../sandbox/cluster/access.ts';
-import { grantedRules, objectsIn } from '../../sandbox/examples/folder.ts';
+import { isAllowedByRbac } from '../../sandbox/cluster/access.ts';
+import { listGrantedRules, readYamlObjects } from '../../sandbox/examples/folder.ts';
 import { runWorkflow } from '../../sandbox/examples/jobs.ts';
-import { serveApp } from '../../sandbox/pod-app.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
-import { CHECKOUT, type Finished, type Laptop, onLaptop, withCluster } from './laptop.ts';
+import { servePodApp } from '../../sandbox/pod-app.ts';
+import { buildShopObjects } from '../../sandbox/shop.ts';
+import { CLI_CHECKOUT_PATH, type FinishedProcess, type Laptop, runOnLaptop, withLaptopAndCluster } from './laptop.ts';
 import { CTRL_C } from './pty.ts';
 
-const CLI_PATH = join(CHECKOUT, 'bin/canary-rollout.cjs');
+const CLI_PATH = join(CLI_CHECKOUT_PATH, 'bin/canary-rollout.cjs');
 const [WORKFLOW_PATH, CONFIG_PATH, RBAC_PATH] = [
   '.github/workflows/release-checkout.yml',
   '.github/canary.yml',
@@ -30,7 +30,7 @@ const buildService = (namespace: string, name: string): object => ({
 /** Returns helpers that run the CLI and read files in the simulated user's repository. */
 const openRepository = (laptop: Laptop) => {
   const cwd = laptop.folder;
-  const cli = (args: string, stdin = ''): Promise<Finished> =>
+  const cli = (args: string, stdin = ''): Promise<FinishedProcess> =>
     laptop.exec(['sh', '-c', 'printf %s "$STDIN" | "$@"', 'sh', process.execPath, CLI_PATH, ...args.split(' ')], {
       STDIN: stdin,
     }).done;
@@ -45,7 +45,7 @@ const runGeneratedWorkflow = async (
   shop: Shop,
   { cwd, cli, read }: Repository,
 ): Promise<readonly (string | undefined)[]> => {
-  const token = shop.cluster.token('canary-rollout', grantedRules(objectsIn(join(cwd, RBAC_PATH))));
+  const token = shop.cluster.token('canary-rollout', listGrantedRules(readYamlObjects(join(cwd, RBAC_PATH))));
   const secrets = { KUBECONFIG: (await cli('kubeconfig -n shop', token)).stdout };
   const runs = await runWorkflow(
     parse(read(WORKFLOW_PATH)),
@@ -56,7 +56,7 @@ const runGeneratedWorkflow = async (
       action: (inputs, isCheckedOut) =>
         shop.run({
           ...{
-            bundle: join(CHECKOUT, 'dist/index.js'),
+            bundle: join(CLI_CHECKOUT_PATH, 'dist/index.js'),
             actionFile: join(import.meta.dirname, '../../../action.yml'),
             inputs,
             env: { KUBECONFIG: '' },
@@ -73,7 +73,7 @@ const runGeneratedWorkflow = async (
 describe('init', () => {
   test(
     'init detects Gateway API, Prometheus and the preset read-only, and its workflow promotes',
-    withCluster({ rps: 100 }, async (laptop, shop) => {
+    withLaptopAndCluster({ rps: 100 }, async (laptop, shop) => {
       shop.cluster.apply([buildService('monitoring', 'prometheus-node-exporter'), buildService('shop', 'prometheus')]);
       const repository = openRepository(laptop);
 
@@ -92,7 +92,7 @@ describe('init', () => {
 
   test(
     'init warns without request metrics, falls back to `route: replicas`, and its workflow promotes',
-    withCluster({ objects: shopObjects({ route: null }), namespace: 'default' }, async (laptop, shop) => {
+    withLaptopAndCluster({ objects: buildShopObjects({ route: null }), namespace: 'default' }, async (laptop, shop) => {
       await shop.ready('shop', 'checkout');
       const repository = openRepository(laptop);
 
@@ -109,8 +109,8 @@ describe('init', () => {
 
   test(
     'init replaces credentials with secret references, and the `plan` command that it prints works',
-    withCluster({ rps: 100 }, async (laptop, shop) => {
-      const requests = serveApp(shop);
+    withLaptopAndCluster({ rps: 100 }, async (laptop, shop) => {
+      const requests = servePodApp(shop);
       const { cli, read } = openRepository(laptop);
       const secrets = { PROMETHEUS_CREDENTIALS: 'reader:Zq7password', LOAD_API_KEY: 'Zq7key' };
       const prometheus = shop.prometheus.url.replace('//', `//${secrets.PROMETHEUS_CREDENTIALS}@`);
@@ -128,14 +128,14 @@ describe('init', () => {
   );
 
   const SEVERAL_DEPLOYMENTS_AND_ROUTES = [
-    ...shopObjects(),
-    ...shopObjects({ name: 'cart' }),
-    ...shopObjects({ route: 'internal' }).slice(2),
+    ...buildShopObjects(),
+    ...buildShopObjects({ name: 'cart' }),
+    ...buildShopObjects({ route: 'internal' }).slice(2),
   ];
 
   test(
     'init without a terminal lists the flags for an ambiguous choice, and writes nothing',
-    withCluster({ objects: SEVERAL_DEPLOYMENTS_AND_ROUTES }, async (laptop) => {
+    withLaptopAndCluster({ objects: SEVERAL_DEPLOYMENTS_AND_ROUTES }, async (laptop) => {
       const { cli, isEmpty, read } = openRepository(laptop);
 
       expect(await cli('init')).toMatchObject({ code: 2, stderr: expect.stringContaining('--deployment cart') });
@@ -156,7 +156,7 @@ describe('init', () => {
 
   test(
     'init in a terminal prompts for the Deployment and route, and writes nothing on Ctrl-C',
-    withCluster({ objects: SEVERAL_DEPLOYMENTS_AND_ROUTES }, async (laptop) => {
+    withLaptopAndCluster({ objects: SEVERAL_DEPLOYMENTS_AND_ROUTES }, async (laptop) => {
       const repository = openRepository(laptop);
       const ARROW_DOWN = '\x1b[B';
       const cancelledPty = laptop.terminal(['init']);
@@ -180,7 +180,7 @@ describe('init', () => {
 
   test(
     'init overwrites files only with --force, and keeps secrets out of them',
-    withCluster({}, async (laptop) => {
+    withLaptopAndCluster({}, async (laptop) => {
       const { cli, cwd, read } = openRepository(laptop);
       mkdirSync(join(cwd, '.github/workflows'), { recursive: true });
       writeFileSync(join(cwd, WORKFLOW_PATH), 'mine');
@@ -205,14 +205,14 @@ describe('init', () => {
 });
 
 const isGrantedByRbacYaml = (yaml: string, verb: string, group: string, resource: string): boolean => {
-  const rules = grantedRules(parseAllDocuments(yaml).map((document) => document.toJS()));
-  return isAllowed({ user: '', rules }, { verb, group, resource, name: '', namespace: 'shop' });
+  const rules = listGrantedRules(parseAllDocuments(yaml).map((document) => document.toJS()));
+  return isAllowedByRbac({ user: '', rules }, { verb, group, resource, name: '', namespace: 'shop' });
 };
 
 describe('rbac', () => {
   test(
     'rbac reads the config file, and grants write access only to the kinds that the release uses',
-    withCluster({}, async (laptop, shop) => {
+    withLaptopAndCluster({}, async (laptop, shop) => {
       const { cli, cwd } = openRepository(laptop);
       mkdirSync(join(cwd, '.github'));
       writeFileSync(join(cwd, CONFIG_PATH), 'deployment: checkout\nchecks: [/healthz]\n');
@@ -248,7 +248,7 @@ describe('rbac', () => {
   );
 
   test("rbac --offline needs no cluster, and covers Istio's policies for an Istio route", () =>
-    onLaptop({}, async (laptop) => {
+    runOnLaptop({}, async (laptop) => {
       const { cli } = openRepository(laptop);
 
       const { code, stdout, stderr } = await cli('rbac checkout -n shop --route virtualservice/checkout --offline');
@@ -263,7 +263,7 @@ describe('rbac', () => {
 
 test(
   "kubeconfig uses the piped token instead of the user's own, and fails without one",
-  withCluster({}, async (laptop) => {
+  withLaptopAndCluster({}, async (laptop) => {
     const { cli } = openRepository(laptop);
 
     expect(parse((await cli('kubeconfig', 'a.b.c\n')).stdout).users).toEqual([

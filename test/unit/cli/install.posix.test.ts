@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { CHECKOUT, type Laptop, onLaptop } from './laptop.ts';
+import { CLI_CHECKOUT_PATH, type Laptop, runOnLaptop } from './laptop.ts';
 
 const runExpectingSuccess = async (laptop: Laptop, command: readonly string[], cwd?: string): Promise<string> => {
   const { code, stdout, stderr } = await laptop.exec(command, { npm_config_update_notifier: 'false' }, cwd).done;
@@ -32,16 +32,16 @@ const expectPackageInstalls = async (laptop: Laptop, source: string): Promise<vo
 
 describe.concurrent('the npm package', () => {
   test('the CLI installs from an `npm pack` tarball', () =>
-    onLaptop({}, async (laptop) => {
-      const file = await runExpectingSuccess(laptop, ['npm', 'pack', '--silent', CHECKOUT]);
+    runOnLaptop({}, async (laptop) => {
+      const file = await runExpectingSuccess(laptop, ['npm', 'pack', '--silent', CLI_CHECKOUT_PATH]);
       await expectPackageInstalls(laptop, `./${file.trim()}`);
     }));
 
   test('the CLI installs from a git URL', () =>
-    onLaptop({}, async (laptop) => {
+    runOnLaptop({}, async (laptop) => {
       const origin = join(laptop.folder, '../origin');
       for (const name of ['package.json', 'package-lock.json', 'bin', 'dist'])
-        cpSync(join(CHECKOUT, name), join(origin, name), { recursive: true });
+        cpSync(join(CLI_CHECKOUT_PATH, name), join(origin, name), { recursive: true });
       const git = ['git', '-c', 'user.name=test', '-c', 'user.email=test@example.invalid'];
       for (const args of ['init', 'add .', 'commit -m release', 'tag v1'])
         await runExpectingSuccess(laptop, [...git, ...args.split(' ')], origin);
@@ -49,7 +49,7 @@ describe.concurrent('the npm package', () => {
     }));
 
   test('the CLI exits with 2 and a one-line message if Node.js is too old', () =>
-    onLaptop({}, async (laptop) => {
+    runOnLaptop({}, async (laptop) => {
       const oldNodeShim = laptop.write(
         'old.cjs',
         "Object.defineProperty(process.versions, 'node', { value: '18.20.0' });",

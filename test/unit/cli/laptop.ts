@@ -5,25 +5,25 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { GOOD, inShop, type Shop, type ShopOptions } from '../../acceptance/shop.ts';
+import { GOOD_IMAGE, inShop, type Shop, type ShopOptions } from '../../acceptance/shop.ts';
 import { type Pty, startInPty } from './pty.ts';
 
-export const CHECKOUT = resolve(process.env['CLI_CHECKOUT'] ?? '.');
-const CLI_COMMAND = [process.execPath, join(CHECKOUT, 'bin/canary-rollout.cjs')];
+export const CLI_CHECKOUT_PATH = resolve(process.env['CLI_CHECKOUT'] ?? '.');
+const CLI_COMMAND = [process.execPath, join(CLI_CHECKOUT_PATH, 'bin/canary-rollout.cjs')];
 
-export const RELEASE = ['checkout', '--image', GOOD, '--weights', '50', '--drain', '1s'] as const;
+export const GOOD_RELEASE_ARGS = ['checkout', '--image', GOOD_IMAGE, '--weights', '50', '--drain', '1s'] as const;
 
 type EnvironmentVariables = Readonly<Record<string, string>>;
 
-export interface Finished {
+export interface FinishedProcess {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-export interface Piped {
+export interface PipedProcess {
   readonly child: ChildProcess;
-  readonly done: Promise<Finished>;
+  readonly done: Promise<FinishedProcess>;
   /** Resolves when stdout or stderr matches the pattern, or when the process ends. */
   prints(pattern: RegExp): Promise<unknown>;
 }
@@ -33,13 +33,17 @@ export interface Laptop {
   /** Writes a file relative to the repository, and returns its absolute path. */
   write(path: string, text: string): string;
   /** Starts any program, with pipes instead of a terminal. */
-  exec(command: readonly string[], env?: EnvironmentVariables, cwd?: string): Piped;
-  start(args: readonly string[], env?: EnvironmentVariables, cwd?: string): Piped;
-  run(args: readonly string[], env?: EnvironmentVariables, cwd?: string): Promise<Finished>;
+  exec(command: readonly string[], env?: EnvironmentVariables, cwd?: string): PipedProcess;
+  start(args: readonly string[], env?: EnvironmentVariables, cwd?: string): PipedProcess;
+  run(args: readonly string[], env?: EnvironmentVariables, cwd?: string): Promise<FinishedProcess>;
   terminal(args: readonly string[], env?: EnvironmentVariables): Pty;
 }
 
-const spawnWithPipes = ([program = '', ...args]: readonly string[], env: EnvironmentVariables, cwd: string): Piped => {
+const spawnWithPipes = (
+  [program = '', ...args]: readonly string[],
+  env: EnvironmentVariables,
+  cwd: string,
+): PipedProcess => {
   const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const)
@@ -54,7 +58,7 @@ const spawnWithPipes = ([program = '', ...args]: readonly string[], env: Environ
   return { child, done, prints: (pattern) => Promise.race([waitForOutput(pattern), done]) };
 };
 
-export const onLaptop = async (
+export const runOnLaptop = async (
   baseEnv: EnvironmentVariables,
   body: (laptop: Laptop) => Promise<void>,
 ): Promise<void> => {
@@ -89,8 +93,8 @@ export const onLaptop = async (
   }
 };
 
-export const withCluster = (options: ShopOptions, body: (laptop: Laptop, shop: Shop) => Promise<void>) =>
-  inShop(options, (shop) => onLaptop({ KUBECONFIG: shop.kubeconfigPath }, (laptop) => body(laptop, shop)));
+export const withLaptopAndCluster = (options: ShopOptions, body: (laptop: Laptop, shop: Shop) => Promise<void>) =>
+  inShop(options, (shop) => runOnLaptop({ KUBECONFIG: shop.kubeconfigPath }, (laptop) => body(laptop, shop)));
 
-export const stableImage = (shop: Shop): string | undefined =>
+export const readStableImage = (shop: Shop): string | undefined =>
   /"image":"([^"]+)"/.exec(JSON.stringify(shop.object('Deployment', 'checkout').spec))?.[1];

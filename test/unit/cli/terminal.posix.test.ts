@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { expectClean, GOOD, type Shop, STABLE, specOf } from '../../acceptance/shop.ts';
-import { RELEASE, stableImage, withCluster } from './laptop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, type Shop, STABLE_IMAGE } from '../../acceptance/shop.ts';
+import { GOOD_RELEASE_ARGS, readStableImage, withLaptopAndCluster } from './laptop.ts';
 import { CTRL_C } from './pty.ts';
 
 const CONFIRMATION_PROMPT = /Start the rollout\?/;
@@ -17,19 +17,19 @@ const buildMetricsFlags = (shop: Shop): readonly string[] => [
 describe.concurrent('the CLI in a pseudo-terminal', () => {
   test(
     'run prints the plan, writes nothing before the confirmation, and promotes after a yes',
-    withCluster({}, async (laptop, shop) => {
-      const pty = laptop.terminal(['run', ...RELEASE, '--interval', '1s']);
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, '--interval', '1s']);
 
       expect(await pty.shows(CONFIRMATION_PROMPT)).toMatch(/1\.4\.1 → 1\.4\.2[\s\S]*50%[\s\S]*Start/);
       expect(shop.cluster.writes()).toEqual([]);
       pty.type('y');
 
       expect(await pty.exited, pty.text()).toBe(0);
-      expect(stableImage(shop)).toBe(GOOD);
+      expect(readStableImage(shop)).toBe(GOOD_IMAGE);
       expect(pty.raw()).toMatch(ANSI_COLOUR_CODE);
       expect(pty.raw()).toContain('CANARY');
       expect(pty.text(), 'no frame is left behind').not.toContain('CANARY');
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
@@ -37,8 +37,8 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
     ['Enter', '\r', 2],
     ['Ctrl-C', CTRL_C, 130],
   ])('%s at the confirmation prompt changes nothing, and NO_COLOR turns colour off', (_, key, code) =>
-    withCluster({}, async (laptop, shop) => {
-      const pty = laptop.terminal(['run', ...RELEASE], { NO_COLOR: '1' });
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS], { NO_COLOR: '1' });
       await pty.shows(CONFIRMATION_PROMPT);
       pty.type(key);
 
@@ -50,9 +50,9 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
 
   test(
     'run and status --watch show live metrics of both versions, and Ctrl-C aborts the rollout',
-    withCluster({ rps: 50 }, async (laptop, shop) => {
-      const routeSpecBefore = specOf(shop.object('HTTPRoute', 'checkout'));
-      const pty = laptop.terminal(['run', ...RELEASE, ...buildMetricsFlags(shop), '--yes']);
+    withLaptopAndCluster({ rps: 50 }, async (laptop, shop) => {
+      const routeSpecBefore = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, ...buildMetricsFlags(shop), '--yes']);
       const watcher = laptop.terminal(['status', '--watch']);
       const metricsTable = /failures +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*latency p99 +\S.* ms +\S.* ms/;
 
@@ -66,32 +66,35 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
       expect(await pty.exited, pty.text()).toBe(130);
       expect(pty.text()).toContain('aborted at 50%');
       expect(pty.text()).not.toMatch(/workflow/);
-      expect([specOf(shop.object('HTTPRoute', 'checkout')), stableImage(shop)]).toEqual([routeSpecBefore, STABLE]);
+      expect([cloneSpec(shop.object('HTTPRoute', 'checkout')), readStableImage(shop)]).toEqual([
+        routeSpecBefore,
+        STABLE_IMAGE,
+      ]);
       await watcher.shows(/shop\/checkout has ended/);
       watcher.type(CTRL_C);
       expect(await watcher.exited).toBe(0);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'closing the terminal returns all traffic to stable',
-    withCluster({}, async (laptop, shop) => {
-      const routeSpecBefore = specOf(shop.object('HTTPRoute', 'checkout'));
-      const pty = laptop.terminal(['run', ...RELEASE, '--yes']);
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const routeSpecBefore = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, '--yes']);
       await pty.shows(HOLDING_AT_50_PERCENT);
       pty.hangUp();
 
       expect(await pty.exited).toBe(130);
-      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(routeSpecBefore);
-      await expectClean(shop);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(routeSpecBefore);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'a second Ctrl-C exits at once, and sweep cleans up',
-    withCluster({}, async (laptop, shop) => {
-      const pty = laptop.terminal(['run', ...RELEASE, '--drain', '12s', '--yes']);
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, '--drain', '12s', '--yes']);
       await pty.shows(HOLDING_AT_50_PERCENT);
       pty.type(CTRL_C);
       await pty.shows(/Draining the canary/);
@@ -102,20 +105,20 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
       expect(shop.remains()).not.toEqual([]);
       const sweepRun = await laptop.run(['sweep', 'checkout']);
       expect(sweepRun.code, sweepRun.stderr).toBe(0);
-      await expectClean(shop);
+      await expectCleanedUp(shop);
     }),
   );
 
   test(
     'a credential plugin can prompt in the terminal, and prompts once for both plan and release',
-    withCluster({}, async (laptop, shop) => {
+    withLaptopAndCluster({}, async (laptop, shop) => {
       const config = JSON.parse(shop.cluster.kubeconfig());
       const credential = JSON.stringify({ status: { token: config.users[0].user.token } });
       const script = `case "$KUBERNETES_EXEC_INFO" in *'"interactive":true'*) ;; *) exit 1 ;; esac
         printf 'MFA code: ' >&2; read code; [ "$code" = 123456 ] && echo '${credential}'`;
       config.users[0].user = { exec: { command: 'sh', args: ['-c', script], interactiveMode: 'Always' } };
       const kubeconfig = laptop.write('kubeconfig', JSON.stringify(config));
-      const pty = laptop.terminal(['run', ...RELEASE, '--interval', '1s', '--kubeconfig', kubeconfig]);
+      const pty = laptop.terminal(['run', ...GOOD_RELEASE_ARGS, '--interval', '1s', '--kubeconfig', kubeconfig]);
       await pty.shows(/MFA code:/);
       pty.type('123456\r');
       await pty.shows(CONFIRMATION_PROMPT);

@@ -4,15 +4,15 @@ import type { Colorize } from '../../../src/cli/terminal.ts';
 import { renderRolloutView, renderStatusEntry } from '../../../src/cli/view.ts';
 import { getOutcomeStatus } from '../../../src/report/result.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
-import { at } from '../../fakes/rollout.ts';
-import { hostileStory, STORIES, type Story } from '../../fakes/stories.ts';
-import { everyEntry } from '../report/open-rollouts.ts';
-import { OPEN_STORIES } from '../report/stories.ts';
+import { toEpochMs } from '../../fakes/rollout.ts';
+import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/stories.ts';
+import { entriesInEveryState } from '../report/open-rollouts.ts';
+import { OPEN_ROLLOUT_FIXTURES } from '../report/stories.ts';
 
-const ALL_FIXTURES = { ...STORIES, ...OPEN_STORIES };
+const ALL_FIXTURES = { ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES };
 const withoutColour: Colorize = (_, text) => text;
 
-const renderFixtureView = (fixture: Story | undefined): string => {
+const renderFixtureView = (fixture: ReportFixture | undefined): string => {
   const rollout = fixture === undefined ? null : findReportedRollout(fixture.situation);
   if (fixture === undefined || rollout === null) throw new Error('The story has no rollout');
   return renderRolloutView(rollout, fixture.now, withoutColour);
@@ -22,13 +22,15 @@ test('the live view of each phase and of saved rollouts matches its golden file'
   const phases = ['preparing', 'running', 'held-no-data', 'approval', 'rolling-back'].map((name) =>
     renderFixtureView(ALL_FIXTURES[name]),
   );
-  const statusEntries = everyEntry.map((entry) => renderStatusEntry(entry, at('10:10:00'), withoutColour));
+  const statusEntries = entriesInEveryState.map((entry) =>
+    renderStatusEntry(entry, toEpochMs('10:10:00'), withoutColour),
+  );
 
   await expect(`${[...phases, ...statusEntries].join('\n\n----\n\n')}\n`).toMatchFileSnapshot('view.golden.txt');
 });
 
 test('names from the cluster cannot send escape sequences to the terminal', () => {
-  const view = renderFixtureView(hostileStory('\x1b[2J\x1b]0;title\x07\r\x9b1m'));
+  const view = renderFixtureView(buildHostileTextFixture('\x1b[2J\x1b]0;title\x07\r\x9b1m'));
 
   expect(view.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
 });

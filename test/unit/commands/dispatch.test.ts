@@ -7,26 +7,32 @@ import type { RunAttempt } from '../../../src/model/run-order.ts';
 import type { Spec } from '../../../src/model/spec.ts';
 import type { Host, SavedRun } from '../../../src/ports/host.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
-import { noApplication } from '../../fakes/application.ts';
-import { fakeClock } from '../../fakes/clock.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { anObservation } from '../../fakes/rollout.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { anInput, healthy } from '../preflight/input.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { aRoute, aService, aStore } from '../rollout/reconciler/adapters.ts';
+import { createEmptyApplication } from '../../fakes/application.ts';
+import { createFakeClock } from '../../fakes/clock.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { buildTestObservation } from '../../fakes/rollout.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildPreflightInput, healthyWorkload } from '../preflight/input.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import { buildServiceSelectingApp, buildSplitRoute, createMockStateStore } from '../rollout/reconciler/adapters.ts';
 
 /** Runs a release on a host that keeps everything in memory and does not use GitHub. */
-const runReleaseInMemory = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt: RunAttempt = {}) => {
+const runReleaseInMemory = async (
+  objects: readonly KubeObject[],
+  spec: Spec = buildTestSpec(),
+  attempt: RunAttempt = {},
+) => {
   const [saved, phases, lines]: [SavedRun[], string[], string[]] = [[], [], []];
-  const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...objects] });
+  const cluster = createFakeCluster({
+    objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout'), ...objects],
+  });
   let resolveCalls = 0;
-  const { stable } = anObservation();
+  const { stable } = buildTestObservation();
   const workload: Workload = {
-    ...healthy,
+    ...healthyWorkload,
     resolve: (...args) => {
       resolveCalls += 1;
-      return healthy.resolve(...args);
+      return healthyWorkload.resolve(...args);
     },
     observe: () => ({ stable, canary: stable && { ...stable, template: 'template-2' } }),
   };
@@ -35,20 +41,20 @@ const runReleaseInMemory = async (objects: readonly KubeObject[], spec: Spec = a
     cancelled: new AbortController().signal,
     files: { readForController: () => spec, saveRun: (savedRun) => saved.push(savedRun) },
     identity: {
-      run: { ...aPlan().run, ...attempt, url: null, repository: null, pullRequest: null },
+      run: { ...buildThreeStepPlan().run, ...attempt, url: null, repository: null, pullRequest: null },
       holder: { id: 'laptop', runUrl: null },
       rolloutId: 'r1',
     },
     reporters: { progress: ({ phase }) => phases.push(phase), reportOther: async () => true, notifier: null },
   };
-  const { routers, refused, checks, watchdog, source, presets } = anInput(cluster);
+  const { routers, refused, checks, watchdog, source, presets } = buildPreflightInput(cluster);
   const adapters: Adapters = {
     ...{ cluster, routers, refused, checks, watchdog, source, presets, workload },
     workloads: [workload],
     controllers: EXTERNAL_CONTROLLERS,
-    clock: fakeClock(),
-    files: noApplication(cluster, fakeClock()),
-    storeOf: () => aStore(),
+    clock: createFakeClock(),
+    files: createEmptyApplication(cluster, createFakeClock()),
+    storeOf: () => createMockStateStore(),
     listOpen: async () => ({ kind: 'ok', value: [] }),
   };
   const { outcome } = await runReleaseCommand(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });
@@ -89,7 +95,7 @@ test('saves the `run-order` warning when an older run is re-run, unless `allow` 
     { ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE_ANNOTATION]: lastRelease } } },
   ];
   const listSavedRules = async (allow: readonly string[]) => {
-    const spec = aSpec({ surroundings: { ...aSpec().surroundings, allow } });
+    const spec = buildTestSpec({ surroundings: { ...buildTestSpec().surroundings, allow } });
     const { outcome } = await runReleaseInMemory(objects, spec, { order, attempt: 2 });
     return outcome.kind === 'finished' ? outcome.rollout.findings?.map(({ rule }) => rule) : null;
   };
@@ -123,7 +129,7 @@ describe('native pre-flight checks for a Deployment that a Flagger Canary target
       true,
     ],
   ])('the native pre-flight check %s', async (_, objects, isNative) => {
-    const { resolved } = await runReleaseInMemory(objects, aSpec({ command: 'plan' }));
+    const { resolved } = await runReleaseInMemory(objects, buildTestSpec({ command: 'plan' }));
 
     expect(resolved > 0).toBe(isNative);
   });

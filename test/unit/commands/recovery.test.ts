@@ -1,29 +1,31 @@
 import { describe, expect, test } from 'vitest';
 import { isRolloutOfSameRelease } from '../../../src/commands/recovery.ts';
 import { hashManifestTemplate } from '../../../src/kube/objects/manifest.ts';
-import { aManifest, POD_TEMPLATE } from '../../fakes/manifest.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aPlan as corePlan } from '../rollout/plan.ts';
+import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../fakes/manifest.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
 
-const { manifest: _manifest, ...target } = corePlan().target;
-const IMAGE_ROLLOUT = { plan: { ...corePlan(), target } };
-const TEMPLATE_ROLLOUT = { plan: { ...corePlan(), target: { ...target, template: POD_TEMPLATE } } };
+const { manifest: _manifest, ...target } = buildThreeStepPlan().target;
+const IMAGE_ROLLOUT = { plan: { ...buildThreeStepPlan(), target } };
+const TEMPLATE_ROLLOUT = { plan: { ...buildThreeStepPlan(), target: { ...target, template: MANIFEST_POD_TEMPLATE } } };
 const MANIFEST_ROLLOUT = {
   plan: {
     ...TEMPLATE_ROLLOUT.plan,
-    target: { ...TEMPLATE_ROLLOUT.plan.target, manifest: hashManifestTemplate(aManifest()) },
+    target: { ...TEMPLATE_ROLLOUT.plan.target, manifest: hashManifestTemplate(buildTestManifest()) },
   },
 };
 
 describe('isRolloutOfSameRelease', () => {
   test("matches an open rollout by the manifest's pod template, and ignores the rest of the file", () => {
-    const sameTemplateSpec = aSpec({ images: [], manifest: aManifest({ replicas: 9 }) });
-    const otherManifest = aManifest({
-      template: { ...POD_TEMPLATE, metadata: { labels: { app: 'checkout', v: '3' } } },
+    const sameTemplateSpec = buildTestSpec({ images: [], manifest: buildTestManifest({ replicas: 9 }) });
+    const otherManifest = buildTestManifest({
+      template: { ...MANIFEST_POD_TEMPLATE, metadata: { labels: { app: 'checkout', v: '3' } } },
     });
 
     expect(isRolloutOfSameRelease(sameTemplateSpec, MANIFEST_ROLLOUT)).toBe(true);
-    expect(isRolloutOfSameRelease(aSpec({ images: [], manifest: otherManifest }), MANIFEST_ROLLOUT)).toBe(false);
+    expect(isRolloutOfSameRelease(buildTestSpec({ images: [], manifest: otherManifest }), MANIFEST_ROLLOUT)).toBe(
+      false,
+    );
   });
 
   test('matches an open rollout of the same image, with or without `docker.io/`', () => {
@@ -32,8 +34,8 @@ describe('isRolloutOfSameRelease', () => {
       plan: { ...IMAGE_ROLLOUT.plan, target: { ...IMAGE_ROLLOUT.plan.target, images: [{ container: 'app', image }] } },
     });
 
-    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:2'))).toBe(true);
-    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
+    expect(isRolloutOfSameRelease(buildTestSpec({ images }), buildOpenRollout('acme/checkout:2'))).toBe(true);
+    expect(isRolloutOfSameRelease(buildTestSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
   });
 
   test('matches an open rollout of one of several registry copies of the image', () => {
@@ -42,14 +44,14 @@ describe('isRolloutOfSameRelease', () => {
       plan: { ...IMAGE_ROLLOUT.plan, target: { ...IMAGE_ROLLOUT.plan.target, images: [{ container: 'app', image }] } },
     });
 
-    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:2'))).toBe(true);
-    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
+    expect(isRolloutOfSameRelease(buildTestSpec({ images }), buildOpenRollout('acme/checkout:2'))).toBe(true);
+    expect(isRolloutOfSameRelease(buildTestSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
   });
 
   test('does not match an open rollout of another kind of release (image, manifest or rollback)', () => {
-    const images = aSpec({ images: target.images });
-    const manifest = aSpec({ images: [], manifest: aManifest() });
-    const rollback = aSpec({ command: 'rollback', images: [] });
+    const images = buildTestSpec({ images: target.images });
+    const manifest = buildTestSpec({ images: [], manifest: buildTestManifest() });
+    const rollback = buildTestSpec({ command: 'rollback', images: [] });
 
     expect(
       [IMAGE_ROLLOUT, TEMPLATE_ROLLOUT, MANIFEST_ROLLOUT].map((rollout) => isRolloutOfSameRelease(images, rollout)),

@@ -6,16 +6,23 @@ import type { AcquireLockResult, SavedRollout, StateStore } from '../../../src/p
 import type { Workload } from '../../../src/ports/workload.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import { runRolloutToEnd } from '../../../src/rollout/reconciler/run-to-end.ts';
-import { noApplication } from '../../fakes/application.ts';
-import { fakeClock } from '../../fakes/clock.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { anObservation } from '../../fakes/rollout.ts';
-import { anInput, healthy } from '../preflight/input.ts';
-import { LATENCY } from '../rollout/plan.ts';
-import { aContext, aPlan, aRoute, aService, aStore, workload } from '../rollout/reconciler/adapters.ts';
+import { createEmptyApplication } from '../../fakes/application.ts';
+import { createFakeClock } from '../../fakes/clock.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { buildTestObservation } from '../../fakes/rollout.ts';
+import { buildPreflightInput, healthyWorkload } from '../preflight/input.ts';
+import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
+import {
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  createMockReconcileContext,
+  createMockStateStore,
+  mockWorkload,
+} from '../rollout/reconciler/adapters.ts';
 
 const workloadWithSamplePod: Workload = {
-  ...healthy,
+  ...healthyWorkload,
   samplePod: () => ({
     verb: 'create',
     ref: createObjectRef(POD, 'shop', 'sample'),
@@ -25,15 +32,18 @@ const workloadWithSamplePod: Workload = {
 };
 
 const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
-  ...anInput(fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] }), {
-    workload: workloadWithSamplePod,
-  }),
+  ...buildPreflightInput(
+    createFakeCluster({ objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')] }),
+    {
+      workload: workloadWithSamplePod,
+    },
+  ),
   holder: { id: 'me', runUrl: null },
   workloads: [workloadWithSamplePod],
-  store: aStore(store),
-  storeOf: () => aStore({}),
-  clock: fakeClock(),
-  files: noApplication(fakeCluster({ objects: [] }), fakeClock()),
+  store: createMockStateStore(store),
+  storeOf: () => createMockStateStore({}),
+  clock: createFakeClock(),
+  files: createEmptyApplication(createFakeCluster({ objects: [] }), createFakeClock()),
   cancelled: new AbortController().signal,
   log: () => undefined,
   locked: () => undefined,
@@ -42,7 +52,7 @@ const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
 
 const haltedRollout: SavedRollout = {
   kind: 'rollout',
-  rollout: { ...createInitialRollout(aPlan(), 0), phase: 'halted', reopensAs: 'rolling-back' },
+  rollout: { ...createInitialRollout(buildSplitRoutePlan(), 0), phase: 'halted', reopensAs: 'rolling-back' },
 };
 
 describe('runCanaryRelease', () => {
@@ -101,13 +111,15 @@ describe('finishRolloutInPostStep', () => {
 
 describe('progress reports', () => {
   test('does not report progress each time that metrics data appears or disappears', async () => {
-    const clock = fakeClock();
+    const clock = createFakeClock();
     let reportCount = 0;
     const progress = (): void => {
       reportCount += 1;
     };
     let sampleCount = 0;
-    const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
+    const cluster = createFakeCluster({
+      objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')],
+    });
     const flappingProvider: MetricsProvider = {
       check: async () => ({ findings: [], scrapeIntervalMs: 1_000, paceMs: 5_000 }),
       history: async () => [],
@@ -119,18 +131,22 @@ describe('progress reports', () => {
             : { metric, arm: version, kind: 'value', value: 0.1, at: clock.now() };
         }),
     };
-    const plan = aPlan({ metrics: [{ ...LATENCY, everyMs: 5_000 }] });
+    const plan = buildSplitRoutePlan({ metrics: [{ ...P99_THRESHOLD_METRIC, everyMs: 5_000 }] });
     const steps = plan.steps.slice(0, 1).map((step) => ({ ...step, intervalMs: 600_000 }));
-    const { stable } = anObservation();
+    const { stable } = buildTestObservation();
     const buildVersionState = (template: string) => (stable === null ? null : { ...stable, template });
     const workloadWithCanary: Workload = {
-      ...workload,
+      ...mockWorkload,
       observe: () => ({ stable: buildVersionState('template-1'), canary: buildVersionState('template-2') }),
     };
-    const context = aContext(cluster, { clock, source: flappingProvider, workload: workloadWithCanary });
+    const context = createMockReconcileContext(cluster, {
+      clock,
+      source: flappingProvider,
+      workload: workloadWithCanary,
+    });
 
     const { outcome } = await runRolloutToEnd(
-      { progress, store: aStore() },
+      { progress, store: createMockStateStore() },
       context,
       createInitialRollout({ ...plan, steps }, clock.now()),
     );
@@ -142,10 +158,10 @@ describe('progress reports', () => {
 });
 
 describe('releasing the lock after a rollout', () => {
-  const ended = { ...createInitialRollout(aPlan(), 0), phase: 'promoted' } as const;
+  const ended = { ...createInitialRollout(buildSplitRoutePlan(), 0), phase: 'promoted' } as const;
   const finishAndGetWarnings = async (failures: number) => {
     let attempts = 0;
-    const store = aStore({
+    const store = createMockStateStore({
       release: async () => {
         attempts += 1;
         return attempts > failures
@@ -153,7 +169,11 @@ describe('releasing the lock after a rollout', () => {
           : { kind: 'failed', problem: { kind: 'unreachable', message: 'connection refused' } };
       },
     });
-    const { outcome } = await runRolloutToEnd({ progress: () => undefined, store }, aContext(fakeCluster()), ended);
+    const { outcome } = await runRolloutToEnd(
+      { progress: () => undefined, store },
+      createMockReconcileContext(createFakeCluster()),
+      ended,
+    );
     return outcome.kind === 'finished' ? outcome.rollout.warnings : null;
   };
 

@@ -6,7 +6,7 @@ import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.t
 import type { Finding } from '../../../src/findings/finding.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import type { Spec } from '../../../src/model/spec.ts';
-import { CATALOGUE } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
@@ -17,7 +17,7 @@ const buildFileWithProduction = (production: string, topLevelKeys = TOP_LEVEL_KE
 const parseConfigFile = (text: string, inputs: Inputs): ConfigResult =>
   parseConfigToSpec(
     { inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
-    CATALOGUE,
+    TEST_ADAPTER_CATALOG,
   );
 
 const listConfigErrors = (text: string, inputs: Inputs): readonly Finding[] => {

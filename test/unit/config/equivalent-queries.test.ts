@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkValueAgainstThresholds } from '../../../src/analysis/threshold.ts';
 import type { BoundQuery } from '../../../src/model/sample.ts';
-import { cases } from '../../many.ts';
-import { measured, NOW, signal } from '../providers/pods.ts';
-import { samplesOf, storeWith } from '../providers/stores.ts';
-import { readGate } from './gate.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../providers/pods.ts';
+import { buildSamplesFromExposition, createInMemoryPrometheus } from '../providers/stores.ts';
+import { parseQueryMetric } from './gate.ts';
 
-const PROPERTY_OPTIONS = { seed: 20_261_226, numRuns: cases(200, 2_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_226, numRuns: chooseCaseCount(200, 2_000) };
 
 const anyOf = fc.constantFrom;
 
@@ -98,17 +98,14 @@ describe('equivalent queries', () => {
       anyOf(0, 3, 20, 500),
       async (buildQuery, tolerated, failed) => {
         const { query, limits } = buildQuery(tolerated);
-        const { metric, errors, warnings } = readGate(query, limits);
+        const { metric, errors, warnings } = parseQueryMetric(query, limits);
         expect({ query, errors, warnings }).toEqual({ query: metric?.query, errors: [], warnings: [] });
         if (metric === null) return;
 
-        const boundQuery = { ...measured, query: metric.query.replaceAll('{{pods}}', 'c-.*') } as BoundQuery;
-        const [sample] = await storeWith(samplesOf(buildMetricsText(failed))).source.sample(
-          [boundQuery],
-          0,
-          NOW,
-          signal,
-        );
+        const boundQuery = { ...POD_MEASURED_QUERY, query: metric.query.replaceAll('{{pods}}', 'c-.*') } as BoundQuery;
+        const [sample] = await createInMemoryPrometheus(
+          buildSamplesFromExposition(buildMetricsText(failed)),
+        ).source.sample([boundQuery], 0, SCRAPE_START_TIME, scrapeSignal);
 
         const outcome =
           sample?.kind === 'value' ? checkValueAgainstThresholds(metric, sample.value, null).kind : sample;
@@ -138,8 +135,8 @@ describe('equivalent queries', () => {
       anySpellingOf1000,
       anyOf('250ms', '0.25s'),
       (query, convert, factor, max) => {
-        expect(readGate(query, { max }).metric?.max).toBe(0.25);
-        expect(readGate(convert(query, factor), { max }).metric?.max).toBe(250);
+        expect(parseQueryMetric(query, { max }).metric?.max).toBe(0.25);
+        expect(parseQueryMetric(convert(query, factor), { max }).metric?.max).toBe(250);
       },
     );
 

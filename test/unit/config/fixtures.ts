@@ -2,7 +2,7 @@ import type { AdapterCatalog } from '../../../src/config/release/routes.ts';
 
 const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
-export const CATALOGUE: AdapterCatalog = {
+export const TEST_ADAPTER_CATALOG: AdapterCatalog = {
   routeKinds: [
     {
       kind: 'HTTPRoute',
@@ -43,13 +43,13 @@ export const CATALOGUE: AdapterCatalog = {
   presets: ['traefik', 'istio', 'linkerd', 'nginx', 'envoy-gateway', 'contour', 'consul', 'http', 'otel'],
 };
 
-export const GOOD_INPUTS = {
+export const VALID_INPUTS = {
   image: 'ghcr.io/acme/checkout:1.4.2',
   deployment: 'checkout',
   prometheus: 'service://monitoring/prometheus:9090',
 };
 
-export const GOOD_FILE = `# how checkout is released
+export const VALID_CONFIG_FILE = `# how checkout is released
 deployment: checkout
 service: checkout
 route: |

@@ -1,9 +1,9 @@
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import type { Finding } from '../../../src/findings/finding.ts';
 import type { MeasuredSpec } from '../../../src/model/spec.ts';
-import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from './fixtures.ts';
 
-export interface Gate {
+export interface ParsedQueryMetric {
   /** The parsed metric, or null if the config was rejected. */
   readonly metric: MeasuredSpec | null;
   /** The config path of each error. */
@@ -12,9 +12,15 @@ export interface Gate {
 }
 
 /** Parses a `metrics` input that has a single `query` with these threshold keys. */
-export const readGate = (query: string, keys: Readonly<Record<string, string | number | boolean>>): Gate => {
+export const parseQueryMetric = (
+  query: string,
+  keys: Readonly<Record<string, string | number | boolean>>,
+): ParsedQueryMetric => {
   const metrics = JSON.stringify([{ name: 'gate', query, ...keys }]);
-  const result = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  const result = parseConfigToSpec(
+    { inputs: { ...VALID_INPUTS, metrics }, unknownInputs: [], file: null },
+    TEST_ADAPTER_CATALOG,
+  );
   const metric = 'spec' in result ? result.spec.metrics[0] : undefined;
   return {
     metric: metric?.kind === 'measured' ? metric : null,

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.ts';
 import { createConfigFinding, formatFindingWithPosition, getInputPosition } from '../../../src/findings/position.ts';
-import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from './fixtures.ts';
 
 // A case's `inputs` are added to a valid image, Deployment and Prometheus address, unless the case is `bare`.
 const CASE_SCHEMA = z.strictObject({
@@ -42,7 +42,7 @@ describe('golden configurations', () => {
 
     const result = parseConfigToSpec(
       {
-        inputs: bare ? inputs : { ...GOOD_INPUTS, ...inputs },
+        inputs: bare ? inputs : { ...VALID_INPUTS, ...inputs },
         unknownInputs: unknown,
         file: file === null ? null : { path: '.github/canary.yml', text: file },
         fileIssue:
@@ -52,7 +52,7 @@ describe('golden configurations', () => {
           return text === undefined ? { kind: 'missing' } : { kind: 'read', text };
         },
       },
-      CATALOGUE,
+      TEST_ADAPTER_CATALOG,
     );
 
     await expect(formatGoldenOutput(result)).toMatchFileSnapshot(join(CASES_FOLDER, `${basename(name, '.yml')}.out`));

@@ -2,7 +2,7 @@
 // silently or rejects valid input.
 import { describe, expect, test } from 'vitest';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
-import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from './fixtures.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 
@@ -19,7 +19,7 @@ spec:
 const parseInputs = (inputs: StringMap, files: StringMap = {}) =>
   parseConfigToSpec(
     {
-      inputs: { ...GOOD_INPUTS, metrics: '- preset: auto', ...inputs },
+      inputs: { ...VALID_INPUTS, metrics: '- preset: auto', ...inputs },
       unknownInputs: [],
       file: null,
       readWorkspaceFile: (path) => {
@@ -27,7 +27,7 @@ const parseInputs = (inputs: StringMap, files: StringMap = {}) =>
         return text === undefined ? { kind: 'missing' } : { kind: 'read', text };
       },
     },
-    CATALOGUE,
+    TEST_ADAPTER_CATALOG,
   );
 
 const parseManifestInput = (text: string, path = 'web.yaml') =>

@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
 import { type ConfigResult, parseConfigToSpec, type RawConfigText } from '../../../src/config/read.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
-import { cases } from '../../many.ts';
-import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
-import { anyCredential, anyMangle, leakFinder, mangled } from './leaks.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
+import { anyCredential, anyMangling, applyMangling, createLeakFinder } from './leaks.ts';
 
-const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: cases(400, 4_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: chooseCaseCount(400, 4_000) };
 
 /** Realistic input values that embed a credential, keyed by the input that they are meant for. */
 const CREDENTIAL_TEMPLATES: Readonly<Record<string, readonly ((secret: string) => string)[]>> = {
@@ -54,8 +54,8 @@ const listFindingTexts = (result: ConfigResult): readonly string[] =>
   ]);
 
 const expectNoLeak = (text: RawConfigText, secret: string): void => {
-  const findLeak = leakFinder([secret]);
-  for (const findingText of listFindingTexts(parseConfigToSpec(text, CATALOGUE)))
+  const findLeak = createLeakFinder([secret]);
+  for (const findingText of listFindingTexts(parseConfigToSpec(text, TEST_ADAPTER_CATALOG)))
     expect(findLeak(findingText)).toBeNull();
 };
 
@@ -65,11 +65,11 @@ describe('credentials in config errors', () => {
       fc.property(
         anyCredentialTemplate,
         anyCredential,
-        anyMangle,
+        anyMangling,
         fc.boolean(),
         ({ name, form }, secret, mangling, isCommand) => {
-          const value = mangled(mangling, form(secret), name);
-          const inputs = { ...GOOD_INPUTS, ...(isCommand ? { command: 'abort' } : {}), [name]: value };
+          const value = applyMangling(mangling, form(secret), name);
+          const inputs = { ...VALID_INPUTS, ...(isCommand ? { command: 'abort' } : {}), [name]: value };
 
           expectNoLeak({ inputs, unknownInputs: [], file: null }, secret);
         },
@@ -85,10 +85,10 @@ describe('credentials in config errors', () => {
       fc.property(
         anyCredentialTemplate,
         anyCredential,
-        anyMangle,
+        anyMangling,
         anyInput,
         ({ name, form }, secret, mangling, wrongInput) => {
-          const inputs = { ...GOOD_INPUTS, [wrongInput]: mangled(mangling, form(secret), name) };
+          const inputs = { ...VALID_INPUTS, [wrongInput]: applyMangling(mangling, form(secret), name) };
 
           expectNoLeak({ inputs, unknownInputs: [], file: null }, secret);
         },
@@ -98,20 +98,20 @@ describe('credentials in config errors', () => {
   });
 
   test('no config message leaks a credential from any line of the config file', () => {
-    const anyLineIndex = fc.constantFrom(...GOOD_FILE.split('\n').keys());
+    const anyLineIndex = fc.constantFrom(...VALID_CONFIG_FILE.split('\n').keys());
 
     fc.assert(
       fc.property(
         anyCredentialTemplate,
         anyCredential,
-        anyMangle,
+        anyMangling,
         anyLineIndex,
         ({ name, form }, secret, mangling, line) => {
-          const lines = GOOD_FILE.split('\n');
+          const lines = VALID_CONFIG_FILE.split('\n');
           const key = /^[\s-]*[\w-]+: /.exec(lines[line] ?? '')?.[0] ?? `${name}: `;
-          const text = lines.with(line, `${key}${mangled(mangling, form(secret), name)}`).join('\n');
+          const text = lines.with(line, `${key}${applyMangling(mangling, form(secret), name)}`).join('\n');
 
-          expectNoLeak({ inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, secret);
+          expectNoLeak({ inputs: VALID_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, secret);
         },
       ),
       PROPERTY_OPTIONS,

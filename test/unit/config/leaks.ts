@@ -46,8 +46,8 @@ const MANGLINGS: Readonly<Record<string, (text: string, name: string) => string>
   'with a space behind each comma': (text) => text.replaceAll(',', ', '),
 };
 
-export const anyMangle = fc.constantFrom(...Object.keys(MANGLINGS));
-export const mangled = (mangling: string, text: string, name: string): string =>
+export const anyMangling = fc.constantFrom(...Object.keys(MANGLINGS));
+export const applyMangling = (mangling: string, text: string, name: string): string =>
   MANGLINGS[mangling]?.(text, name) ?? text;
 
 const listLeakSubstrings = (text: string): readonly string[] =>
@@ -66,7 +66,7 @@ const listBase64Encodings = (text: string): readonly string[] =>
  * Creates a function that finds the first fragment of a credential in a text, whether plain, percent-encoded or in
  * base64.
  */
-export const leakFinder = (credentials: readonly string[]): ((text: string) => string | null) => {
+export const createLeakFinder = (credentials: readonly string[]): ((text: string) => string | null) => {
   const forms = credentials.flatMap((text) => [text, encodeURIComponent(text), ...listBase64Encodings(text)]);
   const substrings = new Set(forms.flatMap(listLeakSubstrings));
   return (text) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
-import { CATALOGUE } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
@@ -9,7 +9,7 @@ const BASE_INPUTS = { image: 'ghcr.io/acme/checkout:1.4.2', deployment: 'checkou
 const LOAD_URL_INPUTS = { load: '/', 'load-url': 'https://shop.example/', preview: 'header x-canary=always' };
 
 const parseInputs = (inputs: Inputs) =>
-  parseConfigToSpec({ inputs: { ...BASE_INPUTS, ...inputs }, unknownInputs: [], file: null }, CATALOGUE);
+  parseConfigToSpec({ inputs: { ...BASE_INPUTS, ...inputs }, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
 const parseLoadSpec = (inputs: Inputs) => {
   const result = parseInputs(inputs);

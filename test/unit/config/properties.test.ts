@@ -7,16 +7,16 @@ import { formatWeightInput } from '../../../src/config/release/steps.ts';
 import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 import { formatDurationInput, parseDuration } from '../../../src/config/text/durations.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
-import { anyCharacters } from '../../any-characters.ts';
-import { cases } from '../../many.ts';
-import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
+import { anyUnicodeString } from '../../any-characters.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
 
-const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: cases(200, 1_500) };
+const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: chooseCaseCount(200, 1_500) };
 /** Fewer runs, for properties that parse a whole config several times. */
-const SLOW_PROPERTY_OPTIONS = { ...PROPERTY_OPTIONS, numRuns: cases(100, 500) };
+const SLOW_PROPERTY_OPTIONS = { ...PROPERTY_OPTIONS, numRuns: chooseCaseCount(100, 500) };
 
 const anyNoise = fc.oneof(
-  anyCharacters(60),
+  anyUnicodeString(60),
   fc.string({ unit: fc.constantFrom(...'{}[]():"\'`|>&*!%#-,=~@/\\ \n\tabm059.'.split('')), maxLength: 80 }),
 );
 
@@ -25,8 +25,11 @@ const anyNoise = fc.oneof(
  * noise does.
  */
 const anyDamagedFile = fc
-  .tuple(fc.nat(GOOD_FILE.length), fc.nat(12), anyNoise)
-  .map(([start, length, replacement]) => GOOD_FILE.slice(0, start) + replacement + GOOD_FILE.slice(start + length));
+  .tuple(fc.nat(VALID_CONFIG_FILE.length), fc.nat(12), anyNoise)
+  .map(
+    ([start, length, replacement]) =>
+      VALID_CONFIG_FILE.slice(0, start) + replacement + VALID_CONFIG_FILE.slice(start + length),
+  );
 
 const anyInputs = fc.dictionary(fc.constantFrom(...INPUTS.map((input) => input.name), 'x'), anyNoise, { maxKeys: 6 });
 
@@ -35,8 +38,8 @@ const anyCommand = fc.constantFrom(...COMMANDS);
 const anyRawConfig: fc.Arbitrary<RawConfigText> = fc.record({
   inputs: fc.oneof(
     anyInputs,
-    anyInputs.map((inputs) => ({ ...GOOD_INPUTS, ...inputs })),
-    fc.tuple(anyInputs, anyCommand).map(([inputs, command]) => ({ ...GOOD_INPUTS, ...inputs, command })),
+    anyInputs.map((inputs) => ({ ...VALID_INPUTS, ...inputs })),
+    fc.tuple(anyInputs, anyCommand).map(([inputs, command]) => ({ ...VALID_INPUTS, ...inputs, command })),
   ),
   unknownInputs: fc.array(anyNoise, { maxLength: 2 }),
   file: fc.option(fc.record({ path: fc.constant('canary.yml'), text: fc.oneof(anyNoise, anyDamagedFile) })),
@@ -46,7 +49,7 @@ describe('arbitrary config text', () => {
   test('any config either parses, or gives one-line errors whose positions are inside the file', () => {
     fc.assert(
       fc.property(anyRawConfig, (text) => {
-        const result = parseConfigToSpec(text, CATALOGUE);
+        const result = parseConfigToSpec(text, TEST_ADAPTER_CATALOG);
 
         if (!('issues' in result)) return;
         expect(result.issues.length).toBeGreaterThan(0);
@@ -78,8 +81,8 @@ describe('arbitrary config text', () => {
       const text = opening.repeat(100_000);
 
       const result = parseConfigToSpec(
-        { inputs: { ...GOOD_INPUTS, metrics: text }, unknownInputs: [], file: null },
-        CATALOGUE,
+        { inputs: { ...VALID_INPUTS, metrics: text }, unknownInputs: [], file: null },
+        TEST_ADAPTER_CATALOG,
       );
 
       expect('issues' in result).toBe(true);
@@ -91,8 +94,8 @@ describe('arbitrary config text', () => {
     const text = ['a0: &a0 [x]', ...rows].join('\n');
 
     const result = parseConfigToSpec(
-      { inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
-      CATALOGUE,
+      { inputs: VALID_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
+      TEST_ADAPTER_CATALOG,
     );
 
     expect('issues' in result && result.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
@@ -107,7 +110,10 @@ describe('arbitrary config text with a valid target in the inputs', () => {
   test('config errors never block status, pause, abort or sweep if inputs name the target', () => {
     fc.assert(
       fc.property(anyConfigWithUrgentCommand, ([text, command]) => {
-        const result = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
+        const result = parseConfigToSpec(
+          { ...text, inputs: { ...text.inputs, ...target, command } },
+          TEST_ADAPTER_CATALOG,
+        );
 
         expect('control' in result && result.control).toMatchObject({
           command,
@@ -122,10 +128,13 @@ describe('arbitrary config text with a valid target in the inputs', () => {
   test('each config error that rejects `promote` becomes a warning for an urgent command', () => {
     fc.assert(
       fc.property(anyConfigWithUrgentCommand, ([text, command]) => {
-        const urgentResult = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
+        const urgentResult = parseConfigToSpec(
+          { ...text, inputs: { ...text.inputs, ...target, command } },
+          TEST_ADAPTER_CATALOG,
+        );
         const strictResult = parseConfigToSpec(
           { ...text, inputs: { ...text.inputs, ...target, command: 'promote' } },
-          CATALOGUE,
+          TEST_ADAPTER_CATALOG,
         );
 
         const downgradedErrors = urgentResult.warnings.filter(({ at }) => at !== undefined);
@@ -138,12 +147,12 @@ describe('arbitrary config text with a valid target in the inputs', () => {
   test('returns a Spec for a release command, and a control request for a control command', () => {
     fc.assert(
       fc.property(anyCommand, fc.option(anyDamagedFile), (command, file) => {
-        const { image, ...others } = { ...GOOD_INPUTS, ...target };
+        const { image, ...others } = { ...VALID_INPUTS, ...target };
         const inputs = { ...others, ...(command === 'rollback' ? {} : { image }), command };
 
         const result = parseConfigToSpec(
           { inputs, unknownInputs: [], file: file === null ? null : { path: 'canary.yml', text: file } },
-          CATALOGUE,
+          TEST_ADAPTER_CATALOG,
         );
 
         if ('issues' in result) expect(file).not.toBeNull();
@@ -163,9 +172,9 @@ describe('valid inputs', () => {
   test('weights survive formatting and parsing, with any separator', () => {
     fc.assert(
       fc.property(weights, separator, (points, delimiter) => {
-        const inputs = { ...GOOD_INPUTS, weights: points.map(formatWeightInput).join(delimiter) };
+        const inputs = { ...VALID_INPUTS, weights: points.map(formatWeightInput).join(delimiter) };
 
-        const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
+        const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
         expect('spec' in result ? result.spec.steps.map((step) => step.weight) : result).toEqual(points);
       }),
@@ -178,19 +187,20 @@ describe('valid inputs', () => {
       fc.property(weights, fc.integer({ min: 1, max: 1_000 }), (points, tenth) => {
         const untilWeight = tenth * 10;
         const inputs = {
-          ...GOOD_INPUTS,
+          ...VALID_INPUTS,
           weights: points.map(formatWeightInput).join(),
           until: formatWeightInput(untilWeight),
         };
 
-        const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
+        const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
         const [first] = points;
         const until = 'spec' in result ? result.spec.conduct.until : null;
         expect(until).toEqual(points.includes(untilWeight) ? { kind: 'weight', weight: untilWeight } : null);
         const inputsUntilFirstWeight = { ...inputs, until: formatWeightInput(first ?? 0) };
         expect(
-          'spec' in parseConfigToSpec({ inputs: inputsUntilFirstWeight, unknownInputs: [], file: null }, CATALOGUE),
+          'spec' in
+            parseConfigToSpec({ inputs: inputsUntilFirstWeight, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG),
         ).toBe(true);
       }),
       PROPERTY_OPTIONS,
@@ -206,8 +216,8 @@ describe('valid inputs', () => {
         const approvers = [...logins, ...logins].map((name) => sign + name).join(delimiter);
 
         const result = parseConfigToSpec(
-          { inputs: { ...GOOD_INPUTS, approvers }, unknownInputs: [], file: null },
-          CATALOGUE,
+          { inputs: { ...VALID_INPUTS, approvers }, unknownInputs: [], file: null },
+          TEST_ADAPTER_CATALOG,
         );
 
         const approval = 'spec' in result ? result.spec.conduct.approval.approvers : result;

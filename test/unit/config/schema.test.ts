@@ -4,15 +4,15 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { buildConfigJsonSchema, FILE_KEY_NAMES } from '../../../src/config/inputs/config-file-shape.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
-import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
 
 const schema = buildConfigJsonSchema();
 const validateAgainstSchema = new Ajv({ allErrors: true, allowUnionTypes: true }).compile(schema);
 
 const checkWithSchemaAndParser = (text: string): readonly [bySchema: boolean, byReading: boolean] => {
   const result = parseConfigToSpec(
-    { inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
-    CATALOGUE,
+    { inputs: VALID_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
+    TEST_ADAPTER_CATALOG,
   );
   return [validateAgainstSchema(parse(text)), 'spec' in result];
 };
@@ -35,7 +35,7 @@ describe('the JSON Schema of the config file', () => {
 
   test('the JSON Schema and the parser both accept valid config files', () => {
     const files = [
-      GOOD_FILE,
+      VALID_CONFIG_FILE,
       'weights: 5, 10\ninterval: 1h30m\n',
       'weights: [5, 10.5]\nimage: [app=a:1]\nfail-on-rollback: false\ncomment: true\n',
       'until: 20\nhold: 24h\nlock-wait: 0s\non-cancel: keep\non-expired: rollback\n',

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { buildConfigJsonSchema } from '../../../src/config/inputs/config-file-shape.ts';
 import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
-import { CATALOGUE } from './fixtures.ts';
+import { TEST_ADAPTER_CATALOG } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
@@ -28,7 +28,7 @@ const CHECKOUT_IN_STAGING = { deployment: 'checkout', environment: 'staging' };
 const parseConfigFile = (text: string, inputs: Inputs): ConfigResult =>
   parseConfigToSpec(
     { inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
-    CATALOGUE,
+    TEST_ADAPTER_CATALOG,
   );
 
 const getConfigErrors = (result: ConfigResult) => ('issues' in result ? result.issues : []);

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { readGate } from './gate.ts';
-import { VALID_QUERIES, VALID_SINCE_3 } from './valid-queries.ts';
+import { parseQueryMetric } from './gate.ts';
+import { VALID_PROMETHEUS_3_QUERIES, VALID_QUERIES } from './valid-queries.ts';
 
 describe('a valid query', () => {
-  test.each([...VALID_QUERIES, ...VALID_SINCE_3])(
+  test.each([...VALID_QUERIES, ...VALID_PROMETHEUS_3_QUERIES])(
     'accepts a valid query unchanged and without a warning: %s',
     (query, thresholds) => {
-      const { metric, errors, warnings } = readGate(query, thresholds);
+      const { metric, errors, warnings } = parseQueryMetric(query, thresholds);
 
       expect({ errors, warnings }).toEqual({ errors: [], warnings: [] });
       expect(metric).toMatchObject({ query, min: null, max: null, ...thresholds });
@@ -22,7 +22,7 @@ describe('a valid query', () => {
     ['threshold-unreachable', 'max(wait_seconds{pod=~"{{pods}}"})', { max: 250, unit: 'ms' }],
     ['threshold-unreachable', 'sum(r{pod=~"{{pods}}", code="200"}) / sum(r{pod=~"{{pods}}"})', { max: 0.1 }],
   ])('accepts a suspicious query with the warning %s: %s', (rule, query, thresholds) => {
-    const { metric, warnings } = readGate(query, thresholds);
+    const { metric, warnings } = parseQueryMetric(query, thresholds);
 
     expect(metric).toMatchObject({ query, ...thresholds });
     expect(warnings).toMatchObject([{ rule, severity: 'warning' }]);
@@ -31,7 +31,7 @@ describe('a valid query', () => {
 
 describe('an invalid query that can be corrected', () => {
   test("replaces Grafana's `$__range` with a warning, and leaves valid label values unchanged", () => {
-    const { metric, warnings } = readGate('sum(rate(r{pod=~"{{pods}}", title="it’s"}[$__range]))', { max: 1 });
+    const { metric, warnings } = parseQueryMetric('sum(rate(r{pod=~"{{pods}}", title="it’s"}[$__range]))', { max: 1 });
 
     expect(metric?.query).toBe('sum(rate(r{pod=~"{{pods}}", title="it’s"}[{{window}}]))');
     expect(warnings).toMatchObject([
@@ -62,7 +62,7 @@ describe('a threshold with a unit', () => {
     ['max(wait_seconds{pod=~"{{pods}}", queue="retry_ms", port="1000"})', '500ms', 0.5],
     [`${maxQuery('wait_milliseconds_sum')} / ${maxQuery('wait_milliseconds_count')}`, '2s', 2000],
   ])('converts a threshold to the unit of the query %s', (query, min, expectedThreshold) => {
-    expect(readGate(query, { min }).metric?.min).toBe(expectedThreshold);
+    expect(parseQueryMetric(query, { min }).metric?.min).toBe(expectedThreshold);
   });
 
   test.each([
@@ -72,8 +72,8 @@ describe('a threshold with a unit', () => {
     [`${maxQuery('wait_seconds')} / 60`, '30s', 'seconds', 30],
     [`${SUCCESS_RATE} / ${TOTAL_RATE} * 1000`, '5%', 'percent', 5],
   ])('requires `unit` to convert a threshold for the query %s', (query, max, unit, expectedThreshold) => {
-    expect(readGate(query, { max }).errors).toContain('metrics[0].unit');
-    expect(readGate(query, { max, unit }).metric?.max).toBe(expectedThreshold);
+    expect(parseQueryMetric(query, { max }).errors).toContain('metrics[0].unit');
+    expect(parseQueryMetric(query, { max, unit }).metric?.max).toBe(expectedThreshold);
   });
 
   test.each([
@@ -83,14 +83,14 @@ describe('a threshold with a unit', () => {
     [`${SUCCESS_RATE} / ${TOTAL_RATE}`, { unit: '%' }, 1],
     [`${SUCCESS_RATE} / ${TOTAL_RATE}`, {}, 0],
   ])("warns only if a threshold's conversion is a guess or contradicts `unit`: %s %j", (query, keys, count) => {
-    expect(readGate(query, { min: '80%', ...keys }).warnings).toHaveLength(count);
+    expect(parseQueryMetric(query, { min: '80%', ...keys }).warnings).toHaveLength(count);
   });
 
   test('`unit: percent` overrides an inferred ratio but not a proven one, and `unit: %` does not', () => {
     const inferredRatio = `${maxQuery('good')} / ${maxQuery('all')}`;
 
-    expect(readGate(inferredRatio, { min: '99%', unit: 'percent' }).metric?.min).toBe(99);
-    expect(readGate(inferredRatio, { min: '99%', unit: '%' }).metric?.min).toBe(0.99);
-    expect(readGate(`${SUCCESS_RATE} / ${TOTAL_RATE}`, { min: '99%', unit: 'percent' }).metric?.min).toBe(0.99);
+    expect(parseQueryMetric(inferredRatio, { min: '99%', unit: 'percent' }).metric?.min).toBe(99);
+    expect(parseQueryMetric(inferredRatio, { min: '99%', unit: '%' }).metric?.min).toBe(0.99);
+    expect(parseQueryMetric(`${SUCCESS_RATE} / ${TOTAL_RATE}`, { min: '99%', unit: 'percent' }).metric?.min).toBe(0.99);
   });
 });

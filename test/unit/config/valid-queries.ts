@@ -78,7 +78,7 @@ export const VALID_QUERIES: readonly (readonly [query: string, limits: Threshold
 ];
 
 /** Queries whose syntax needs Prometheus 3: https://prometheus.io/docs/guides/utf8/#querying */
-export const VALID_SINCE_3: readonly (readonly [query: string, limits: Thresholds])[] = [
+export const VALID_PROMETHEUS_3_QUERIES: readonly (readonly [query: string, limits: Thresholds])[] = [
   [`max({"queue.length", ${POD_MATCHER}, "k8s.namespace.name"="{{namespace}}"})`, { max: 10 }],
   [`histogram_quantile(0.9, sum by ("le") (rate(d_seconds_bucket{${POD_MATCHER}}[300])))`, { max: 0.5 }],
 ];

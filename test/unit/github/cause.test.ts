@@ -2,37 +2,41 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { authorizeCommandActor, findReleaseDenialReason } from '../../../src/github/actor.ts';
 import type { RunContext } from '../../../src/github/context.ts';
 import { classifyEventSender } from '../../../src/github/event-trust.ts';
-import { workflowRunEvent } from '../../sandbox/github/events.ts';
-import type { GitHub } from '../../sandbox/github/index.ts';
-import { userOf } from '../../sandbox/github/people.ts';
-import { clientOf, empty, openGitHub } from './commented.ts';
-import { aContext } from './server.ts';
+import { buildWorkflowRunEvent } from '../../sandbox/github/events.ts';
+import type { MockGitHub } from '../../sandbox/github/index.ts';
+import { buildGitHubUser } from '../../sandbox/github/people.ts';
+import { createSandboxGitHubClient, resetSandboxGitHub, startWarmedUpGitHub } from './commented.ts';
+import { buildTestRunContext } from './server.ts';
 
-const sandbox = {} as { github: GitHub };
+const sandbox = {} as { github: MockGitHub };
 beforeAll(async () => {
-  sandbox.github = await openGitHub();
+  sandbox.github = await startWarmedUpGitHub();
 });
 beforeEach(() => {
-  empty(sandbox.github);
+  resetSandboxGitHub(sandbox.github);
   sandbox.github.roles['tessa'] = 'triage';
 });
 afterEach(() => expect(sandbox.github.violations).toEqual([]));
 afterAll(() => sandbox.github.stop());
 
 const buildEventContext = (event: string, payload: unknown): RunContext =>
-  aContext({ event, repository: { owner: 'acme', name: 'checkout' }, cause: classifyEventSender(event, payload) });
+  buildTestRunContext({
+    event,
+    repository: { owner: 'acme', name: 'checkout' },
+    cause: classifyEventSender(event, payload),
+  });
 
 const buildWorkflowRunContext = (event: string, actor: string): RunContext =>
-  buildEventContext('workflow_run', workflowRunEvent({ event, actor }).payload);
+  buildEventContext('workflow_run', buildWorkflowRunEvent({ event, actor }).payload);
 
 const buildPullRequestContext = (action: string, sender: string, merged = false): RunContext =>
-  buildEventContext('pull_request', { action, pull_request: { number: 7, merged }, sender: userOf(sender) });
+  buildEventContext('pull_request', { action, pull_request: { number: 7, merged }, sender: buildGitHubUser(sender) });
 
 /** Returns `ok` if the command is authorised, and otherwise the reason for the refusal. */
 const authorizeCommand = async (
   context: RunContext,
   command = 'promote',
-  client = clientOf(sandbox.github),
+  client = createSandboxGitHubClient(sandbox.github),
 ): Promise<string> => {
   const result = await authorizeCommandActor(context, client, command);
   if ('ok' in result) return 'ok';
@@ -41,7 +45,7 @@ const authorizeCommand = async (
 };
 
 const authorizeRelease = async (context: RunContext): Promise<string> =>
-  (await findReleaseDenialReason(context, clientOf(sandbox.github)))?.text ?? 'ok';
+  (await findReleaseDenialReason(context, createSandboxGitHubClient(sandbox.github)))?.text ?? 'ok';
 
 describe('a command from a `workflow_run` event', () => {
   test.each(['push', 'workflow_dispatch', 'schedule', 'release', 'merge_group', 'repository_dispatch'])(
@@ -148,7 +152,7 @@ describe('a command from a `deployment_status` event', () => {
     buildEventContext('deployment_status', {
       deployment: { production_environment: production, sha: 'c0ffee' },
       deployment_status: { state: 'success' },
-      sender: userOf(sender),
+      sender: buildGitHubUser(sender),
     });
 
   test('allows a command on a deployment by a user with write access, or on a production deployment', async () => {
@@ -165,7 +169,7 @@ describe('a command from a `deployment_status` event', () => {
 
 test('allows a command on a `registry_package` event only if the publisher has write access', async () => {
   const buildPackageContext = (sender: string): RunContext =>
-    buildEventContext('registry_package', { action: 'published', sender: userOf(sender) });
+    buildEventContext('registry_package', { action: 'published', sender: buildGitHubUser(sender) });
 
   expect(await authorizeCommand(buildPackageContext('mona'))).toBe('ok');
   expect(await authorizeCommand(buildPackageContext('mallory'))).toMatch(/mallory.*`read`/);
@@ -207,7 +211,7 @@ describe('a release from a `workflow_run` event', () => {
 
 describe('a release triggered by a comment, review or issue', () => {
   const buildUserTextContext = (event: string, sender: string, isPrivate: boolean | null = false): RunContext => ({
-    ...buildEventContext(event, { action: 'created', sender: userOf(sender) }),
+    ...buildEventContext(event, { action: 'created', sender: buildGitHubUser(sender) }),
     isPrivate,
   });
 

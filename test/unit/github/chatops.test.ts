@@ -7,21 +7,28 @@ import {
 } from '../../../src/github/chatops.ts';
 import type { RunContext } from '../../../src/github/context.ts';
 import type { RecordedCommand } from '../../../src/model/command.ts';
-import { aPlan, aRollout } from '../../fakes/rollout.ts';
-import type { GitHub } from '../../sandbox/github/index.ts';
-import { clientOf, contextOf, empty, openGitHub, saying, WRITTEN_AT } from './commented.ts';
-import { aContext } from './server.ts';
+import { buildTestPlan, buildTestRollout } from '../../fakes/rollout.ts';
+import type { MockGitHub } from '../../sandbox/github/index.ts';
+import {
+  buildCommentRunContext,
+  COMMENT_CREATED_AT,
+  createSandboxGitHubClient,
+  postUserComment,
+  resetSandboxGitHub,
+  startWarmedUpGitHub,
+} from './commented.ts';
+import { buildTestRunContext } from './server.ts';
 
-const sandbox = {} as { github: GitHub };
+const sandbox = {} as { github: MockGitHub };
 beforeAll(async () => {
-  sandbox.github = await openGitHub();
+  sandbox.github = await startWarmedUpGitHub();
 });
-beforeEach(() => empty(sandbox.github));
+beforeEach(() => resetSandboxGitHub(sandbox.github));
 afterEach(() => expect(sandbox.github.violations).toEqual([]));
 afterAll(() => sandbox.github.stop());
 
 const verifyComment = (context: RunContext, command = 'abort') =>
-  verifyCommentCommand(context, clientOf(sandbox.github), command);
+  verifyCommentCommand(context, createSandboxGitHubClient(sandbox.github), command);
 const buildRefusalMatcher = (code: string, pattern: RegExp) => ({
   refused: { code, text: expect.stringMatching(pattern), metric: null },
 });
@@ -62,14 +69,14 @@ describe('parseCommentCommand', () => {
 
 describe('verifyCommentCommand', () => {
   test('verifies a comment by a user with write access, and returns its id, time and pull request', async () => {
-    const comment = saying(sandbox.github, '/canary abort 5f3a9c\nit is on fire');
+    const comment = postUserComment(sandbox.github, '/canary abort 5f3a9c\nit is on fire');
 
-    expect(await verifyComment(contextOf(comment))).toEqual({
+    expect(await verifyComment(buildCommentRunContext(comment))).toEqual({
       ok: {
         by: 'mona',
         id: `comment-${comment.id}`,
         commentId: comment.id,
-        createdAt: WRITTEN_AT,
+        createdAt: COMMENT_CREATED_AT,
         repository: 'acme/checkout',
         pullRequest: 7,
         rolloutId: '5f3a9c',
@@ -84,14 +91,16 @@ describe('verifyCommentCommand', () => {
   test.each(['admin', 'maintain', 'write'])('accepts a comment command from a user with the role %s', async (role) => {
     sandbox.github.roles['mona'] = role;
 
-    expect(await verifyComment(contextOf(saying(sandbox.github, '/canary abort')))).toHaveProperty('ok');
+    expect(
+      await verifyComment(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'))),
+    ).toHaveProperty('ok');
   });
 
   test.each(['triage', 'read', 'none'])(
     'refuses a comment command from a user with the role %s, whatever the event claims',
     async (role) => {
       sandbox.github.roles['mona'] = role;
-      const context = contextOf(saying(sandbox.github, '/canary abort'));
+      const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
 
       expect(await verifyComment(context)).toEqual(
         buildRefusalMatcher('command-refused', new RegExp(`role \`${role}\``)),
@@ -100,7 +109,7 @@ describe('verifyCommentCommand', () => {
   );
 
   test("refuses a comment whose command differs from the workflow's `command` input", async () => {
-    const context = contextOf(saying(sandbox.github, '/canary pause'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary pause'));
 
     expect(await verifyComment(context, 'promote')).toEqual(
       buildRefusalMatcher('command-refused', /asks for `pause`.*command: promote/),
@@ -111,7 +120,7 @@ describe('verifyCommentCommand', () => {
   test.each(['/canary abrot', '/canary sweep', '/canary run', '/canary plan'])(
     'refuses the comment %j, and lists the available commands',
     async (body) => {
-      const context = contextOf(saying(sandbox.github, body));
+      const context = buildCommentRunContext(postUserComment(sandbox.github, body));
 
       expect(await verifyComment(context, 'sweep')).toEqual(
         buildRefusalMatcher('command-refused', /unknown command .* status, pause, resume, promote, abort, rollback/),
@@ -120,7 +129,7 @@ describe('verifyCommentCommand', () => {
   );
 
   test('refuses a comment whose first line has more than the command', async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort & rm -rf /'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort & rm -rf /'));
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /first line/));
   });
@@ -129,27 +138,27 @@ describe('verifyCommentCommand', () => {
     ['edited', /only new comments/],
     ['deleted', /only new comments/],
   ] as const)('refuses a comment event whose action is `%s`', async (action, pattern) => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'), { action });
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'), { action });
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('untrusted-event', pattern));
   });
 
   test('refuses a comment command on an issue', async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'), { isIssue: true });
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'), { isIssue: true });
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('untrusted-event', /pull request/));
   });
 
   test("refuses a bot's comment command, even if the bot is an admin", async () => {
     sandbox.github.roles['helper[bot]'] = 'admin';
-    const context = contextOf(saying(sandbox.github, '/canary abort', 'helper[bot]'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort', 'helper[bot]'));
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('untrusted-event', /bots/));
     expect(sandbox.github.requests).toEqual([]);
   });
 
   test('refuses a comment that an app wrote on behalf of a user', async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
     const event = context.comment;
     const appEvent = event === null ? null : { ...event, comment: { ...event.comment, isByApp: true } };
 
@@ -159,7 +168,7 @@ describe('verifyCommentCommand', () => {
   });
 
   test("refuses a comment event whose sender is not the comment's author", async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
     const event = context.comment;
     const sender = { login: 'eve', id: 2, type: 'User' };
 
@@ -169,8 +178,8 @@ describe('verifyCommentCommand', () => {
   });
 
   test('refuses a comment that was edited after the event', async () => {
-    const comment = saying(sandbox.github, '/canary abort');
-    const context = contextOf(comment);
+    const comment = postUserComment(sandbox.github, '/canary abort');
+    const context = buildCommentRunContext(comment);
     comment.body = '/canary promote';
     comment.updatedAt = '2026-03-01T10:30:09Z';
 
@@ -178,31 +187,33 @@ describe('verifyCommentCommand', () => {
   });
 
   test('refuses a comment that was edited within the second in which it was created', async () => {
-    const comment = saying(sandbox.github, 'hello');
+    const comment = postUserComment(sandbox.github, 'hello');
     comment.body = '/canary abort';
-    const context = contextOf(comment);
+    const context = buildCommentRunContext(comment);
     comment.body = 'hello';
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was changed/));
   });
 
   test('refuses a comment that was edited before the event was created', async () => {
-    const comment = saying(sandbox.github, '/canary abort');
+    const comment = postUserComment(sandbox.github, '/canary abort');
     comment.updatedAt = '2026-03-01T10:30:01Z';
 
-    expect(await verifyComment(contextOf(comment))).toEqual(buildRefusalMatcher('command-refused', /was edited/));
+    expect(await verifyComment(buildCommentRunContext(comment))).toEqual(
+      buildRefusalMatcher('command-refused', /was edited/),
+    );
   });
 
   test('refuses a comment that was deleted after the event', async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
     sandbox.github.comments.length = 0;
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was deleted/));
   });
 
   test('refuses a comment that is on a different pull request than the event claims', async () => {
-    const comment = saying(sandbox.github, '/canary abort');
-    const context = contextOf({ ...comment, issue: 8 });
+    const comment = postUserComment(sandbox.github, '/canary abort');
+    const context = buildCommentRunContext({ ...comment, issue: 8 });
 
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was changed/));
   });
@@ -210,7 +221,7 @@ describe('verifyCommentCommand', () => {
   test.each(['/permission', '/comments/'])(
     'refuses a comment command if GitHub returns 502 for %s',
     async (pathPart) => {
-      const context = contextOf(saying(sandbox.github, '/canary abort'));
+      const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
       sandbox.github.faults.push({
         matches: ({ path }) => path.includes(pathPart),
         answer: { kind: 'status', code: 502 },
@@ -221,8 +232,8 @@ describe('verifyCommentCommand', () => {
   );
 
   test("refuses a comment whose author's login has passed to a different user", async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'));
-    const client = clientOf(sandbox.github);
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
+    const client = createSandboxGitHubClient(sandbox.github);
     const clientWithReassignedLogin = {
       isLow: () => false,
       call: async (...[route, parameters]: Parameters<typeof client.call>) =>
@@ -236,7 +247,7 @@ describe('verifyCommentCommand', () => {
   });
 
   test('refuses a comment command without a token, or if the event has no comment', async () => {
-    const context = contextOf(saying(sandbox.github, '/canary abort'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'));
 
     expect(await verifyCommentCommand(context, null, 'abort')).toEqual(
       buildRefusalMatcher('command-refused', /github-token/),
@@ -244,7 +255,7 @@ describe('verifyCommentCommand', () => {
     expect(await verifyComment({ ...context, comment: null })).toEqual(
       buildRefusalMatcher('untrusted-event', /not a comment/),
     );
-    expect(await verifyComment(aContext())).toEqual(buildRefusalMatcher('untrusted-event', /not a comment/));
+    expect(await verifyComment(buildTestRunContext())).toEqual(buildRefusalMatcher('untrusted-event', /not a comment/));
   });
 });
 
@@ -253,12 +264,12 @@ describe('findCommentRolloutMismatch', () => {
     by: 'mona',
     id: 'comment-1001',
     commentId: 1001,
-    createdAt: WRITTEN_AT,
+    createdAt: COMMENT_CREATED_AT,
     repository: 'Acme/shop',
     pullRequest: 7,
     rolloutId: null,
   };
-  const rollout = aRollout({ startedAt: WRITTEN_AT - 1 });
+  const rollout = buildTestRollout({ startedAt: COMMENT_CREATED_AT - 1 });
   const run = rollout.plan.run;
   const recordedCommand: RecordedCommand = {
     name: 'pause',
@@ -266,7 +277,7 @@ describe('findCommentRolloutMismatch', () => {
     by: 'mona',
     id: 'comment-1001',
     raw: 'pause',
-    at: WRITTEN_AT,
+    at: COMMENT_CREATED_AT,
     refused: null,
     acknowledged: true,
   };
@@ -288,12 +299,16 @@ describe('findCommentRolloutMismatch', () => {
   });
 
   test.each([
-    ['of another pull request', { plan: aPlan({ run: { ...run, pullRequest: 8 } }) }, /pull request acme\/shop#8/],
-    ['of another repository', { plan: aPlan({ run: { ...run, repository: 'acme/cart' } }) }, /acme\/cart#7/],
-    ['of no repository', { plan: aPlan({ run: { ...run, repository: null } }) }, /only comments there/],
-    ['of no pull request', { plan: aPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
-    ['that began later', { startedAt: WRITTEN_AT + 1 }, /older than the rollout/],
-    ['that began in the same second', { startedAt: WRITTEN_AT }, /older than the rollout/],
+    [
+      'of another pull request',
+      { plan: buildTestPlan({ run: { ...run, pullRequest: 8 } }) },
+      /pull request acme\/shop#8/,
+    ],
+    ['of another repository', { plan: buildTestPlan({ run: { ...run, repository: 'acme/cart' } }) }, /acme\/cart#7/],
+    ['of no repository', { plan: buildTestPlan({ run: { ...run, repository: null } }) }, /only comments there/],
+    ['of no pull request', { plan: buildTestPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
+    ['that began later', { startedAt: COMMENT_CREATED_AT + 1 }, /older than the rollout/],
+    ['that began in the same second', { startedAt: COMMENT_CREATED_AT }, /older than the rollout/],
     ['that has acted on it', { asked: [recordedCommand] }, /already processed/],
     ['that has refused it', { asked: [{ ...recordedCommand, refused: 'no' }] }, /already processed/],
   ])('does not match a verified comment to a rollout %s', (_, changes, pattern) => {

@@ -6,21 +6,21 @@ import { buildRejection } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { renderClustersComment } from '../../../src/report/clusters.ts';
 import { ok, problem } from '../../../src/util/units.ts';
-import { aRollout, at } from '../../fakes/rollout.ts';
-import { promoted, rolledBack } from '../../fakes/stories.ts';
-import { cases } from '../../many.ts';
-import { loadContract } from '../../sandbox/github/contract.ts';
-import { type GitHub, startGitHub } from '../../sandbox/github/index.ts';
-import { findRoute } from '../../sandbox/github/routes.ts';
-import { aContext } from './server.ts';
+import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout, rolledBackRollout } from '../../fakes/stories.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { loadGitHubApiContract } from '../../sandbox/github/contract.ts';
+import { type MockGitHub, startMockGitHub } from '../../sandbox/github/index.ts';
+import { findGitHubApiRoute } from '../../sandbox/github/routes.ts';
+import { buildTestRunContext } from './server.ts';
 
-const contract = loadContract();
+const contract = loadGitHubApiContract();
 const WAVES = [['eu'], ['us', 'ap']];
 const ALL_CLUSTERS_STATUS = 'canary-rollout/shop/checkout (all clusters)';
 
 /** Creates the sandbox's mock GitHub with its server stopped, so that tests call its route handlers directly. */
-const createOfflineGitHub = async (): Promise<GitHub> => {
-  const github = await startGitHub({ pulls: [{ number: 7, headSha: 'c0ffee' }] });
+const createOfflineGitHub = async (): Promise<MockGitHub> => {
+  const github = await startMockGitHub({ pulls: [{ number: 7, headSha: 'c0ffee' }] });
   await github.stop();
   return github;
 };
@@ -30,14 +30,14 @@ const createOfflineGitHub = async (): Promise<GitHub> => {
  * control their order.
  */
 const createInProcessClient = (
-  state: GitHub,
+  state: MockGitHub,
   beforeRequest: (route: string) => unknown = () => null,
 ): GitHubClient => ({
   isLow: () => false,
   call: async (route, body) => {
     await beforeRequest(route);
     const [method = '', path = ''] = route.replace(/\{(\w+)\}/g, (_, name: string) => String(body[name])).split(' ');
-    const matchedRoute = findRoute(method, path);
+    const matchedRoute = findGitHubApiRoute(method, path);
     if (matchedRoute === null) throw new Error(`${route} is not played`);
     const url = new URL(`http://github.example/?per_page=${body['per_page']}&page=${body['page']}`);
     const response = matchedRoute.handle({ state, contract, url, parameters: matchedRoute.parameters, body });
@@ -52,9 +52,9 @@ interface ClusterJob {
 }
 
 const createClusterJob = (client: GitHubClient, cluster: string, clusters = WAVES): ClusterJob => {
-  const context = aContext();
+  const context = buildTestRunContext();
   const target = { namespace: 'shop', deployment: 'checkout', cluster };
-  const commonOptions = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
+  const commonOptions = { comment: 'auto', own: null, now: () => toEpochMs('10:10:00'), isNews: () => true } as const;
   const reporter = createCombinedReporter({ ...commonOptions, client, context, target, clusters, warn: expect.fail });
   const withJobIdentity = (rollout: Rollout): Rollout => ({
     ...rollout,
@@ -75,8 +75,8 @@ const runServiceJob = async (
   [last, ...progress]: readonly [Rollout, ...Rollout[]],
   cluster = 'eu',
 ): Promise<void> => {
-  const [context, [namespace = '', deployment = '']] = [aContext(), name.split('/')];
-  const commonOptions = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
+  const [context, [namespace = '', deployment = '']] = [buildTestRunContext(), name.split('/')];
+  const commonOptions = { comment: 'auto', own: null, now: () => toEpochMs('10:10:00'), isNews: () => true } as const;
   const target = { namespace, deployment, cluster };
   const reporter = createCombinedReporter({ ...commonOptions, client, context, target, warn: expect.fail });
   const withJobIdentity = ({ plan, ...rollout }: Rollout): Rollout => ({
@@ -91,11 +91,11 @@ const runServiceJob = async (
   await reporter.conclude({ kind: 'finished', rollout: withJobIdentity(last) }, [], []);
 };
 
-const listCommentRows = ({ comments }: GitHub): readonly string[] =>
+const listCommentRows = ({ comments }: MockGitHub): readonly string[] =>
   comments.map(({ body }) =>
     [...body.matchAll(/^\| (\S+) \|[^`\n]*`([\w/]+)`/gm)].map(([, icon, name]) => `${name} ${icon}`).join(', '),
   );
-const listStatusStates = ({ statuses }: GitHub, name = ALL_CLUSTERS_STATUS): readonly string[] =>
+const listStatusStates = ({ statuses }: MockGitHub, name = ALL_CLUSTERS_STATUS): readonly string[] =>
   statuses.filter(({ context }) => context === name).map(({ state }) => state);
 
 afterEach(() => void vi.useRealTimers());
@@ -107,8 +107,8 @@ describe('the combined report for all clusters', () => {
       const client = createInProcessClient(github, (route) => scheduler.schedule(Promise.resolve(), route));
       const jobs = WAVES.flat().map(async (name) => {
         const job = createClusterJob(client, name);
-        if (hasProgress) await job.tell(aRollout());
-        await job.end(name === 'us' ? rolledBack : promoted);
+        if (hasProgress) await job.tell(buildTestRollout());
+        await job.end(name === 'us' ? rolledBackRollout : promotedRollout);
       });
       await scheduler.waitFor(Promise.all(jobs));
 
@@ -117,16 +117,16 @@ describe('the combined report for all clusters', () => {
       expect(listStatusStates(github)).not.toContain('success');
     });
 
-    await fc.assert(inAnyOrder, { numRuns: cases(60, 3000) });
+    await fc.assert(inAnyOrder, { numRuns: chooseCaseCount(60, 3000) });
   });
 
   test('sets the combined status to success only once all clusters are promoted, counting re-runs', async () => {
     const github = await createOfflineGitHub();
     for (const [name, finalRollout] of [
-      ['eu', promoted],
-      ['us', rolledBack],
-      ['ap', promoted],
-      ['us', promoted],
+      ['eu', promotedRollout],
+      ['us', rolledBackRollout],
+      ['ap', promotedRollout],
+      ['us', promotedRollout],
     ] as const)
       await createClusterJob(createInProcessClient(github), name).end(finalRollout);
 
@@ -142,15 +142,15 @@ describe('the combined report for all clusters', () => {
         state: 'success',
         context: `canary-rollout/shop/app${index} (sa)`,
       });
-    await createClusterJob(client, 'us', [['us']]).end(rolledBack);
-    await createClusterJob(client, 'eu', [['eu']]).end(promoted);
+    await createClusterJob(client, 'us', [['us']]).end(rolledBackRollout);
+    await createClusterJob(client, 'eu', [['eu']]).end(promotedRollout);
 
     expect([listCommentRows(github), listStatusStates(github).at(-1)]).toEqual([['eu 🟢, us 🔴'], 'failure']);
   });
 
   test("shows a `lock-held` rejection in a cluster's row only if that row has no result yet", async () => {
     const github = await createOfflineGitHub();
-    await createClusterJob(createInProcessClient(github), 'eu').end(promoted);
+    await createClusterJob(createInProcessClient(github), 'eu').end(promotedRollout);
     for (const name of ['eu', 'us'])
       await createClusterJob(createInProcessClient(github), name).reporter.conclude(
         buildRejection('lock-held', 'held'),
@@ -163,9 +163,9 @@ describe('the combined report for all clusters', () => {
 
   test('recreates a deleted combined comment with all its rows', async () => {
     const github = await createOfflineGitHub();
-    await createClusterJob(createInProcessClient(github), 'eu').end(promoted);
+    await createClusterJob(createInProcessClient(github), 'eu').end(promotedRollout);
     github.deleted.push(...github.comments.splice(0));
-    await createClusterJob(createInProcessClient(github), 'us').end(promoted);
+    await createClusterJob(createInProcessClient(github), 'us').end(promotedRollout);
 
     expect(listCommentRows(github)).toEqual(['eu 🟢, us 🟢, ap ⚪']);
   });
@@ -178,7 +178,7 @@ describe('the combined report for all clusters', () => {
       'us',
     );
     vi.useFakeTimers();
-    for (const step of [0, 1, 2, 3]) await job.tell(aRollout({ step }));
+    for (const step of [0, 1, 2, 3]) await job.tell(buildTestRollout({ step }));
     await vi.advanceTimersByTimeAsync(59_000);
     expect(github.comments[0]?.body).toContain('step 1 of');
     requestedRoutes.length = 0;
@@ -186,7 +186,7 @@ describe('the combined report for all clusters', () => {
     await vi.advanceTimersByTimeAsync(1_000);
     expect([requestedRoutes.length, github.comments[0]?.body]).toEqual([4, expect.stringContaining('step 4 of')]);
 
-    await job.tell(aRollout({ phase: 'rolling-back' }));
+    await job.tell(buildTestRollout({ phase: 'rolling-back' }));
     await vi.advanceTimersByTimeAsync(0);
     expect(listStatusStates(github)).toEqual(['pending', 'failure']);
   });
@@ -218,8 +218,8 @@ describe('the combined report for all services', () => {
       const client = createInProcessClient(github, (route) => scheduler.schedule(Promise.resolve(), route));
       const jobs = SERVICES.map((name) =>
         runServiceJob(client, name, SERVICES, [
-          name === 'shop/cart' ? rolledBack : promoted,
-          ...(hasProgress ? [aRollout()] : []),
+          name === 'shop/cart' ? rolledBackRollout : promotedRollout,
+          ...(hasProgress ? [buildTestRollout()] : []),
         ]),
       );
       await scheduler.waitFor(Promise.all(jobs));
@@ -229,17 +229,17 @@ describe('the combined report for all services', () => {
       expect(listStatusStates(github, ALL_SERVICES_STATUS)).not.toContain('success');
     });
 
-    await fc.assert(inAnyOrder, { numRuns: cases(60, 3000) });
+    await fc.assert(inAnyOrder, { numRuns: chooseCaseCount(60, 3000) });
   });
 
   test('keeps the combined status pending until all services report, and keeps rows across a re-run', async () => {
     const github = await createOfflineGitHub();
-    await runServiceJob(createInProcessClient(github), 'shop/search', SERVICES, [promoted]);
+    await runServiceJob(createInProcessClient(github), 'shop/search', SERVICES, [promotedRollout]);
     expect(listCommentRows(github)).toEqual(['cart ⚪, checkout ⚪, search 🟢']);
 
-    await runServiceJob(createInProcessClient(github), 'shop/cart', SERVICES, [rolledBack]);
-    await runServiceJob(createInProcessClient(github), 'shop/checkout', SERVICES, [promoted]);
-    await runServiceJob(createInProcessClient(github), 'shop/cart', ['shop/cart'], [promoted]);
+    await runServiceJob(createInProcessClient(github), 'shop/cart', SERVICES, [rolledBackRollout]);
+    await runServiceJob(createInProcessClient(github), 'shop/checkout', SERVICES, [promotedRollout]);
+    await runServiceJob(createInProcessClient(github), 'shop/cart', ['shop/cart'], [promotedRollout]);
 
     expect(listCommentRows(github)).toEqual(['cart 🟢, checkout 🟢, search 🟢']);
     expect(listStatusStates(github, ALL_SERVICES_STATUS)).toEqual(['pending', 'failure', 'failure', 'success']);
@@ -248,9 +248,10 @@ describe('the combined report for all services', () => {
   test('combines the listed namespaces in one comment, separate from other namespaces and clusters', async () => {
     const github = await createOfflineGitHub();
     const bothServices = ['shop/cart', 'billing/cart'];
-    await runServiceJob(createInProcessClient(github), 'staging/cart', ['staging/cart'], [rolledBack]);
-    await runServiceJob(createInProcessClient(github), 'shop/cart', bothServices, [rolledBack], 'us');
-    for (const name of bothServices) await runServiceJob(createInProcessClient(github), name, bothServices, [promoted]);
+    await runServiceJob(createInProcessClient(github), 'staging/cart', ['staging/cart'], [rolledBackRollout]);
+    await runServiceJob(createInProcessClient(github), 'shop/cart', bothServices, [rolledBackRollout], 'us');
+    for (const name of bothServices)
+      await runServiceJob(createInProcessClient(github), name, bothServices, [promotedRollout]);
 
     expect(listCommentRows(github)).toEqual([
       'cart 🔴',

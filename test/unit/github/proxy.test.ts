@@ -4,9 +4,9 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type FakeGitHub, playGitHub } from './server.ts';
+import { type ScriptedGitHub, startScriptedGitHub } from './server.ts';
 
-const servers: FakeGitHub[] = [];
+const servers: ScriptedGitHub[] = [];
 
 afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
@@ -52,7 +52,7 @@ describe('GitHub behind a proxy', () => {
   });
 
   test('bypasses the proxy for a host in NO_PROXY, and keeps the base path of GITHUB_API_URL', async () => {
-    const server = await playGitHub(() => ({ status: 200, body: { login: 'me' } }));
+    const server = await startScriptedGitHub(() => ({ status: 200, body: { login: 'me' } }));
     servers.push(server);
 
     const output = await callGitHubInChildProcess(`${server.url}/api/v3`, {

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { createActionLog } from '../../../src/action/runner/log.ts';
 import { createGitHubClient } from '../../../src/github/client.ts';
 import { createSecretFragmentRedactor } from '../../../src/util/redact.ts';
-import { startServer } from '../system/http/server.ts';
+import { startTestHttpServer } from '../system/http/server.ts';
 
 const TOKEN = 'ghs_Xk29fLq7Zw01mNb4RtYu';
 
@@ -12,7 +12,7 @@ afterEach(async () => {
 });
 
 const getErrorMessageForToken = async (token: string): Promise<string> => {
-  const server = await startServer((request, response) => {
+  const server = await startTestHttpServer((request, response) => {
     const message = `Bad credentials: ${request.headers.authorization}`;
     response.writeHead(401, { 'content-type': 'application/json' }).end(JSON.stringify({ message }));
   });

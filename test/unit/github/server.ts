@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import type { RunContext } from '../../../src/github/context.ts';
 import { createGitHubTimeouts, GITHUB_TIME_LIMITS, type GitHubTimeouts } from '../../../src/github/time-budget.ts';
 
-export interface Call {
+export interface RecordedGitHubCall {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -11,7 +11,7 @@ export interface Call {
   readonly headers: IncomingMessage['headers'];
 }
 
-export interface Answer {
+export interface ScriptedGitHubResponse {
   readonly status: number;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
@@ -19,13 +19,13 @@ export interface Answer {
   readonly hang?: boolean;
 }
 
-export interface FakeGitHub {
+export interface ScriptedGitHub {
   readonly url: string;
-  readonly calls: Call[];
+  readonly calls: RecordedGitHubCall[];
   readonly close: () => Promise<void>;
 }
 
-const readJsonBody = async (request: IncomingMessage): Promise<Call['body']> => {
+const readJsonBody = async (request: IncomingMessage): Promise<RecordedGitHubCall['body']> => {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(Buffer.from(chunk));
   const text = Buffer.concat(chunks).toString('utf8');
@@ -33,12 +33,14 @@ const readJsonBody = async (request: IncomingMessage): Promise<Call['body']> => 
 };
 
 /** Creates the default GitHub timeouts, with this timeout for background requests, which do not block the job. */
-export const within = (unawaitedMs: number): GitHubTimeouts =>
+export const createBackgroundTimeouts = (unawaitedMs: number): GitHubTimeouts =>
   createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, unawaitedMs });
 
 /** Starts a mock GitHub API server that records each call, and responds with the result of `respond`. */
-export const playGitHub = async (respond: (call: Call) => Answer): Promise<FakeGitHub> => {
-  const calls: Call[] = [];
+export const startScriptedGitHub = async (
+  respond: (call: RecordedGitHubCall) => ScriptedGitHubResponse,
+): Promise<ScriptedGitHub> => {
+  const calls: RecordedGitHubCall[] = [];
   const server = createServer(async (request, response) => {
     const url = new URL(request.url ?? '/', 'http://127.0.0.1');
     const call = {
@@ -65,7 +67,7 @@ export const playGitHub = async (respond: (call: Call) => Answer): Promise<FakeG
   };
 };
 
-export const aContext = (changes: Partial<RunContext> = {}): RunContext => ({
+export const buildTestRunContext = (changes: Partial<RunContext> = {}): RunContext => ({
   repository: { owner: 'acme', name: 'shop' },
   event: 'push',
   sha: 'c0ffee',
@@ -88,10 +90,10 @@ export const aContext = (changes: Partial<RunContext> = {}): RunContext => ({
 });
 
 /** Creates an in-memory mock of GitHub's comment API, with pagination. */
-export const commentStore = (initialComments: readonly Readonly<Record<string, unknown>>[] = []) => {
+export const createMockCommentStore = (initialComments: readonly Readonly<Record<string, unknown>>[] = []) => {
   const comments = [...initialComments];
   const buildCommentUrl = (id: number): string => `https://example.invalid/c/${id}`;
-  const answer = ({ method, path, query, body }: Call): Answer => {
+  const answer = ({ method, path, query, body }: RecordedGitHubCall): ScriptedGitHubResponse => {
     if (method === 'GET' && path.endsWith('/comments')) {
       const [page, size] = [Number(query.get('page') ?? 1), Number(query.get('per_page') ?? 30)];
       return { status: 200, body: comments.slice((page - 1) * size, page * size) };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isInterimStatusText, parseFailureOutcome, withoutDeploymentPrefix } from '../../../src/github/status-text.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
-import { ALL_STORIES } from '../notifiers/world.ts';
+import { ALL_NOTIFICATION_FIXTURES } from '../notifiers/world.ts';
 
 const classifyStatusDescription = (description: string): string => {
   const text = withoutDeploymentPrefix(description);
@@ -29,7 +29,7 @@ describe('parsing of commit status descriptions', () => {
     ['undoing-at-deploy', 'interim'],
     ['unchanged', 'interim'],
   ])('recognises a commit status in the current wording: %s', (name, expected) => {
-    const fixture = ALL_STORIES[name];
+    const fixture = ALL_NOTIFICATION_FIXTURES[name];
 
     expect(fixture && classifyStatusDescription(formatCommitStatusDescription(fixture.situation, fixture.now))).toBe(
       expected,

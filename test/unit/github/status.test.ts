@@ -3,23 +3,23 @@ import { createGitHubClient } from '../../../src/github/client.ts';
 import { resolvePullRequestHead } from '../../../src/github/context.ts';
 import { createCommitStatusReporter } from '../../../src/github/status.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
-import { aRollout, at } from '../../fakes/rollout.ts';
-import { promoted, rolledBack, STORIES } from '../../fakes/stories.ts';
-import { aContext, type FakeGitHub, playGitHub } from './server.ts';
+import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout, REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
+import { buildTestRunContext, type ScriptedGitHub, startScriptedGitHub } from './server.ts';
 
-let server: FakeGitHub;
+let server: ScriptedGitHub;
 
 beforeEach(async () => {
-  server = await playGitHub(() => ({ status: 201 }));
+  server = await startScriptedGitHub(() => ({ status: 201 }));
 });
 afterEach(() => server.close());
 
 const createTestStatusReporter = () =>
   createCommitStatusReporter({
     client: createGitHubClient({ token: 't', apiUrl: server.url }),
-    context: aContext(),
+    context: buildTestRunContext(),
     target: { namespace: 'shop', deployment: 'checkout' },
-    now: () => at('10:04:39'),
+    now: () => toEpochMs('10:04:39'),
     warn: () => {},
     clusterMark: async () => null,
     met: async () => {},
@@ -32,7 +32,7 @@ const concludeAndGetState = async (outcome: RunOutcome): Promise<unknown> => {
 
 describe('the commit status', () => {
   test('sets a pending commit status with the headline while the rollout runs', async () => {
-    await createTestStatusReporter().report(aRollout(), []);
+    await createTestStatusReporter().report(buildTestRollout(), []);
 
     expect(server.calls[0]?.path).toBe('/repos/acme/shop/statuses/c0ffee');
     expect(server.calls[0]?.body).toEqual({
@@ -44,14 +44,14 @@ describe('the commit status', () => {
   });
 
   test("sets the commit status of a comment event on the pull request's head, not the default branch", async () => {
-    const github = await playGitHub(({ method }) =>
+    const github = await startScriptedGitHub(({ method }) =>
       method === 'GET'
         ? { status: 200, body: { head: { sha: 'head', repo: { full_name: 'acme/shop' } } } }
         : { status: 201 },
     );
     const commentReporter = createCommitStatusReporter({
       client: createGitHubClient({ token: 't', apiUrl: github.url }),
-      context: aContext({ origin: 'unknown', sha: 'tip of main' }),
+      context: buildTestRunContext({ origin: 'unknown', sha: 'tip of main' }),
       target: { namespace: 'shop', deployment: 'checkout' },
       now: () => 0,
       warn: () => {},
@@ -59,22 +59,22 @@ describe('the commit status', () => {
       met: async () => {},
     });
 
-    await commentReporter.report(aRollout(), []);
+    await commentReporter.report(buildTestRollout(), []);
     await github.close();
 
     expect(github.calls.at(-1)?.path).toBe('/repos/acme/shop/statuses/head');
   });
 
   test('sets the commit status to success, failure or error according to the outcome', async () => {
-    expect(await concludeAndGetState({ kind: 'finished', rollout: promoted })).toBe('success');
-    expect(await concludeAndGetState({ kind: 'finished', rollout: rolledBack })).toBe('failure');
-    expect(await concludeAndGetState(STORIES['halted-promoting']?.situation as RunOutcome)).toBe('error');
-    expect(await concludeAndGetState(STORIES['rejected-by-config']?.situation as RunOutcome)).toBe('failure');
+    expect(await concludeAndGetState({ kind: 'finished', rollout: promotedRollout })).toBe('success');
+    expect(await concludeAndGetState({ kind: 'finished', rollout: rolledBackRollout })).toBe('failure');
+    expect(await concludeAndGetState(REPORT_FIXTURES['halted-promoting']?.situation as RunOutcome)).toBe('error');
+    expect(await concludeAndGetState(REPORT_FIXTURES['rejected-by-config']?.situation as RunOutcome)).toBe('failure');
   });
 
   test.each([
-    ['promoted', promoted, 'success'],
-    ['rolled back', rolledBack, 'failure'],
+    ['promoted', promotedRollout, 'success'],
+    ['rolled back', rolledBackRollout, 'failure'],
   ])(
     'sets the final commit status for a rollout ended by a sweep or a newer release: %s',
     async (_, rollout, state) => {
@@ -85,25 +85,25 @@ describe('the commit status', () => {
   );
 
   test('sets no commit status for a plan or a `lock-held` rejection', async () => {
-    await createTestStatusReporter().conclude(STORIES['planned']?.situation as RunOutcome, [], []);
-    await createTestStatusReporter().conclude(STORIES['lock-held']?.situation as RunOutcome, [], []);
+    await createTestStatusReporter().conclude(REPORT_FIXTURES['planned']?.situation as RunOutcome, [], []);
+    await createTestStatusReporter().conclude(REPORT_FIXTURES['lock-held']?.situation as RunOutcome, [], []);
 
     expect(server.calls).toEqual([]);
   });
 
   test('does not resend an unchanged commit status', async () => {
     const statusReporter = createTestStatusReporter();
-    await statusReporter.report(aRollout(), []);
-    await statusReporter.report(aRollout(), []);
+    await statusReporter.report(buildTestRollout(), []);
+    await statusReporter.report(buildTestRollout(), []);
 
     expect(server.calls).toHaveLength(1);
   });
 });
 
 describe('resolvePullRequestHead', () => {
-  const commentContext = aContext({ origin: 'unknown', sha: 'tip of main' });
+  const commentContext = buildTestRunContext({ origin: 'unknown', sha: 'tip of main' });
   const resolveWithPullResponse = async (pull: unknown) => {
-    const github = await playGitHub(() => ({ status: 200, body: pull }));
+    const github = await startScriptedGitHub(() => ({ status: 200, body: pull }));
     const context = await resolvePullRequestHead(
       createGitHubClient({ token: 't', apiUrl: github.url }),
       commentContext,

@@ -7,19 +7,29 @@ import { buildGitHubReporters } from '../../../src/github/reporters.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
 import { buildRejection } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { aPlan, at } from '../../fakes/rollout.ts';
-import { promoted } from '../../fakes/stories.ts';
-import { aContext, type Call, commentStore, type FakeGitHub, playGitHub, within } from './server.ts';
+import { buildTestPlan, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout } from '../../fakes/stories.ts';
+import {
+  buildTestRunContext,
+  createBackgroundTimeouts,
+  createMockCommentStore,
+  type RecordedGitHubCall,
+  type ScriptedGitHub,
+  startScriptedGitHub,
+} from './server.ts';
 
-let store: ReturnType<typeof commentStore>;
-let server: FakeGitHub;
+let store: ReturnType<typeof createMockCommentStore>;
+let server: ScriptedGitHub;
 beforeEach(async () => {
-  store = commentStore();
-  server = await playGitHub((call) => (call.path.includes('/statuses/') ? { status: 201 } : store.answer(call)));
+  store = createMockCommentStore();
+  server = await startScriptedGitHub((call) =>
+    call.path.includes('/statuses/') ? { status: 201 } : store.answer(call),
+  );
 });
 afterEach(() => server.close());
 
-const createTestClient = () => createGitHubClient({ token: 't', apiUrl: server.url, waits: within(2_000), retryMs: 1 });
+const createTestClient = () =>
+  createGitHubClient({ token: 't', apiUrl: server.url, waits: createBackgroundTimeouts(2_000), retryMs: 1 });
 const buildTestReporters = (context: RunContext, isControlCommand: boolean) =>
   buildGitHubReporters({
     client: createTestClient(),
@@ -31,25 +41,27 @@ const buildTestReporters = (context: RunContext, isControlCommand: boolean) =>
       podLogs: 'off',
       steers: isControlCommand,
     },
-    now: () => at('10:04:39'),
+    now: () => toEpochMs('10:04:39'),
     warn: () => {},
   });
 const reportOutcome = async (context: RunContext, outcome: RunOutcome, isControlCommand = true): Promise<void> => {
   for (const reporter of buildTestReporters(context, isControlCommand).all) await reporter.conclude(outcome, [], []);
 };
 const listWriteRequests = () =>
-  server.calls.filter(({ method }) => method !== 'GET').map(({ method, path }: Call) => `${method} ${path}`);
+  server.calls
+    .filter(({ method }) => method !== 'GET')
+    .map(({ method, path }: RecordedGitHubCall) => `${method} ${path}`);
 
-const commentEventContext = aContext({
+const commentEventContext = buildTestRunContext({
   event: 'issue_comment',
   comment: parseCommentEvent({ action: 'created', issue: { number: 7, pull_request: {} }, comment: { id: 1 } }),
 });
 
 /** The context of a scheduled sweep, which runs on the tip of the default branch. */
-const sweepContext = aContext({ event: 'schedule', runId: '999', sha: 'tip', pullRequest: null });
+const sweepContext = buildTestRunContext({ event: 'schedule', runId: '999', sha: 'tip', pullRequest: null });
 const buildRolloutStartedBy = (run: Partial<Rollout['plan']['run']>): Rollout => {
-  const plan = aPlan();
-  return { ...promoted, plan: { ...plan, run: { ...plan.run, ...run } } };
+  const plan = buildTestPlan();
+  return { ...promotedRollout, plan: { ...plan, run: { ...plan.run, ...run } } };
 };
 
 describe('GitHub reports of a control command', () => {
@@ -60,13 +72,13 @@ describe('GitHub reports of a control command', () => {
       { kind: 'accepted', reason: { code: 'handed-over', text: 'x', metric: null }, rollouts: [], failed: false },
     ],
   ] as const)('a control command writes no comment or commit status for %s', async (_, outcome) => {
-    await reportOutcome(aContext(), outcome);
+    await reportOutcome(buildTestRunContext(), outcome);
 
     expect(server.calls).toEqual([]);
   });
 
   test('a control command reports a rollout that it had to finish itself', async () => {
-    await reportOutcome(aContext(), { kind: 'finished', rollout: promoted });
+    await reportOutcome(buildTestRunContext(), { kind: 'finished', rollout: promotedRollout });
 
     expect(listWriteRequests()).toEqual([
       'POST /repos/acme/shop/issues/7/comments',
@@ -87,7 +99,7 @@ describe('GitHub reports of a control command', () => {
   );
 
   test('a rejected release writes both the comment and the commit status', async () => {
-    await reportOutcome(aContext(), buildRejection('invalid-config', 'no'), false);
+    await reportOutcome(buildTestRunContext(), buildRejection('invalid-config', 'no'), false);
 
     expect(listWriteRequests()).toHaveLength(2);
   });
@@ -116,7 +128,7 @@ describe('a rollout that another run started', () => {
   });
 
   test('reports a replaced rollout and its replacement, each on its own pull request and commit', async () => {
-    const { all } = buildTestReporters(aContext({ runId: '999', sha: 'beef', pullRequest: 12 }), false);
+    const { all } = buildTestReporters(buildTestRunContext({ runId: '999', sha: 'beef', pullRequest: 12 }), false);
     const replacedRollout = buildRolloutStartedBy({ pullRequest: 7, commit: 'c0ffee' });
     const newRollout = buildRolloutStartedBy({ id: '999', pullRequest: 12, commit: 'beef' });
     await Promise.all(
@@ -134,8 +146,8 @@ describe('a rollout that another run started', () => {
 
 describe('withPullRequest', () => {
   const lookUpPullRequest = async (status: number, body: unknown) => {
-    const github = await playGitHub(() => ({ status, body }));
-    const context = aContext({ pullRequest: null });
+    const github = await startScriptedGitHub(() => ({ status, body }));
+    const context = buildTestRunContext({ pullRequest: null });
     const resolvedContext = await withPullRequest(
       createGitHubClient({ token: 't', apiUrl: github.url, retryMs: 1 }),
       context,
@@ -156,20 +168,27 @@ describe('withPullRequest', () => {
   });
 
   test('finds no pull request if the lookup times out', async () => {
-    const github = await playGitHub(() => ({ status: 200, hang: true }));
-    const context = aContext({ pullRequest: null });
+    const github = await startScriptedGitHub(() => ({ status: 200, hang: true }));
+    const context = buildTestRunContext({ pullRequest: null });
 
-    const shortTimeoutClient = createGitHubClient({ token: 't', apiUrl: github.url, waits: within(50), retryMs: 1 });
+    const shortTimeoutClient = createGitHubClient({
+      token: 't',
+      apiUrl: github.url,
+      waits: createBackgroundTimeouts(50),
+      retryMs: 1,
+    });
 
     expect(await withPullRequest(shortTimeoutClient, context)).toEqual(context);
     await github.close();
   });
 
   test('skips the pull request lookup if the event names one, or if there is no token', async () => {
-    const context = aContext({ pullRequest: 7 });
+    const context = buildTestRunContext({ pullRequest: 7 });
 
     expect(await withPullRequest(createTestClient(), context)).toBe(context);
-    expect(await withPullRequest(null, aContext({ pullRequest: null }))).toMatchObject({ pullRequest: null });
+    expect(await withPullRequest(null, buildTestRunContext({ pullRequest: null }))).toMatchObject({
+      pullRequest: null,
+    });
     expect(server.calls).toEqual([]);
   });
 });

@@ -6,30 +6,36 @@ import type { RunContext } from '../../../src/github/context.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
 import { buildRejection } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { aRollout, at } from '../../fakes/rollout.ts';
-import type { GitHub } from '../../sandbox/github/index.ts';
-import { clientOf, contextOf, empty, openGitHub, saying } from './commented.ts';
-import { aContext } from './server.ts';
+import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import type { MockGitHub } from '../../sandbox/github/index.ts';
+import {
+  buildCommentRunContext,
+  createSandboxGitHubClient,
+  postUserComment,
+  resetSandboxGitHub,
+  startWarmedUpGitHub,
+} from './commented.ts';
+import { buildTestRunContext } from './server.ts';
 
-const sandbox = {} as { github: GitHub };
+const sandbox = {} as { github: MockGitHub };
 beforeAll(async () => {
-  sandbox.github = await openGitHub();
+  sandbox.github = await startWarmedUpGitHub();
 });
-beforeEach(() => empty(sandbox.github));
+beforeEach(() => resetSandboxGitHub(sandbox.github));
 afterEach(() => expect(sandbox.github.violations).toEqual([]));
 afterAll(() => sandbox.github.stop());
 
 const openTestThread = (
   context: RunContext,
   command = 'abort',
-  client: GitHubClient | null = clientOf(sandbox.github),
+  client: GitHubClient | null = createSandboxGitHubClient(sandbox.github),
 ) => {
   const warnings: string[] = [];
   const thread = openCommandThread({
     client,
     context,
     command,
-    now: () => at('10:31:00'),
+    now: () => toEpochMs('10:31:00'),
     warn: (text) => warnings.push(text),
   });
   return { thread, warnings };
@@ -39,7 +45,7 @@ const listBotReplies = () =>
   sandbox.github.comments.filter(({ author }) => author.endsWith('[bot]')).map(({ body }) => body);
 const buildFinishedOutcome = (phase: Rollout['phase']): RunOutcome => ({
   kind: 'finished',
-  rollout: aRollout({ phase }),
+  rollout: buildTestRollout({ phase }),
 });
 const handedOverOutcome: RunOutcome = {
   kind: 'accepted',
@@ -50,15 +56,15 @@ const handedOverOutcome: RunOutcome = {
 
 describe('the actor of a command', () => {
   test('takes the actor of the current run attempt, not of the first attempt', () => {
-    expect(getTriggeringActor(aContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
-    expect(getTriggeringActor(aContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
-    expect(getTriggeringActor(aContext({ actor: null, triggeringActor: null }))).toBeNull();
+    expect(getTriggeringActor(buildTestRunContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
+    expect(getTriggeringActor(buildTestRunContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
+    expect(getTriggeringActor(buildTestRunContext({ actor: null, triggeringActor: null }))).toBeNull();
   });
 
   test.each(['workflow_dispatch', 'schedule', 'push', 'workflow_run', ''])(
     'trusts the actor of a %j event without a permission check',
     async (event) => {
-      expect(await authorizeCommandActor(aContext({ event }), null, 'abort')).toEqual({
+      expect(await authorizeCommandActor(buildTestRunContext({ event }), null, 'abort')).toEqual({
         ok: { by: 'mona', comment: null },
       });
     },
@@ -73,7 +79,9 @@ describe('the actor of a command', () => {
     'gollum',
     'new_event',
   ])('refuses a command on the event %s, which anyone can trigger', async (event) => {
-    expect(await authorizeCommandActor(aContext({ event }), clientOf(sandbox.github), 'status')).toEqual({
+    expect(
+      await authorizeCommandActor(buildTestRunContext({ event }), createSandboxGitHubClient(sandbox.github), 'status'),
+    ).toEqual({
       refused: { code: 'untrusted-event', text: expect.stringContaining(`\`${event}\``), metric: null },
     });
   });
@@ -81,25 +89,27 @@ describe('the actor of a command', () => {
   test.each(['fork', 'unknown'] as const)(
     'refuses a command from a pull request whose origin is %s',
     async (origin) => {
-      const context = aContext({ event: 'pull_request_target', origin });
+      const context = buildTestRunContext({ event: 'pull_request_target', origin });
 
-      expect(await authorizeCommandActor(context, clientOf(sandbox.github), 'abort')).toMatchObject({
+      expect(await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'abort')).toMatchObject({
         refused: { code: 'untrusted-event' },
       });
     },
   );
 
   test('verifies the author of a comment command, even if the pull request may be from a fork', async () => {
-    const comment = saying(sandbox.github, '/canary abort');
+    const comment = postUserComment(sandbox.github, '/canary abort');
 
-    expect(await authorizeCommandActor(contextOf(comment), clientOf(sandbox.github), 'abort')).toMatchObject({
+    expect(
+      await authorizeCommandActor(buildCommentRunContext(comment), createSandboxGitHubClient(sandbox.github), 'abort'),
+    ).toMatchObject({
       ok: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 
   test('refuses `/canary rollback` in a comment, and replies with a link to the workflow', async () => {
-    const context = contextOf(saying(sandbox.github, '/canary rollback'));
-    const authorization = await authorizeCommandActor(context, clientOf(sandbox.github), 'rollback');
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary rollback'));
+    const authorization = await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'rollback');
 
     expect(authorization).toEqual({
       refused: { code: 'command-refused', text: expect.stringContaining(context.workflowUrl ?? '-'), metric: null },
@@ -117,9 +127,9 @@ describe('the actor of a command', () => {
 
   test('refuses `/canary rollback` from a user without write access, and names the role', async () => {
     sandbox.github.roles['mona'] = 'read';
-    const context = contextOf(saying(sandbox.github, '/canary rollback'));
+    const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary rollback'));
 
-    expect(await authorizeCommandActor(context, clientOf(sandbox.github), 'rollback')).toMatchObject({
+    expect(await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'rollback')).toMatchObject({
       refused: { text: expect.stringContaining('role `read`') },
     });
   });
@@ -127,7 +137,9 @@ describe('the actor of a command', () => {
 
 describe('the reply to a comment command', () => {
   test('reacts with `eyes` at once, and with `+1` when the command is handed over', async () => {
-    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
+    const { thread, warnings } = openTestThread(
+      buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
+    );
     thread.seen();
     await thread.conclude(handedOverOutcome);
 
@@ -146,7 +158,10 @@ describe('the reply to a comment command', () => {
     ['pause', 'left', 'rocket'],
     ['pause', 'rolled-back', 'confused'],
   ] as const)('reacts to `/canary %s` that ends in phase %s with `%s`', async (command, phase, reaction) => {
-    const { thread } = openTestThread(contextOf(saying(sandbox.github, `/canary ${command}`)), command);
+    const { thread } = openTestThread(
+      buildCommentRunContext(postUserComment(sandbox.github, `/canary ${command}`)),
+      command,
+    );
     await thread.conclude(buildFinishedOutcome(phase));
 
     expect(listReactions()).toEqual([reaction]);
@@ -154,7 +169,10 @@ describe('the reply to a comment command', () => {
   });
 
   test('replies to `/canary status` with a comment, even if no rollout is open', async () => {
-    const { thread } = openTestThread(contextOf(saying(sandbox.github, '/canary status')), 'status');
+    const { thread } = openTestThread(
+      buildCommentRunContext(postUserComment(sandbox.github, '/canary status')),
+      'status',
+    );
     const reason = { code: 'no-rollout', text: 'No rollout is open.', metric: null } as const;
     await thread.conclude({ kind: 'accepted', reason, rollouts: [], failed: false });
 
@@ -163,7 +181,7 @@ describe('the reply to a comment command', () => {
   });
 
   test('replies to a refused command with `-1` and one short comment that gives the reason', async () => {
-    const { thread } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
+    const { thread } = openTestThread(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')));
     await thread.conclude(buildRejection('command-refused', 'mona has the role `read`; it takes `write` or more.'));
 
     expect(listReactions()).toEqual(['-1']);
@@ -173,7 +191,7 @@ describe('the reply to a comment command', () => {
   });
 
   test('escapes HTML, mentions, links and commands in a reply', async () => {
-    const { thread } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
+    const { thread } = openTestThread(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')));
     await thread.conclude(
       buildRejection('command-refused', '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort'),
     );
@@ -187,7 +205,9 @@ describe('the reply to a comment command', () => {
     sandbox.github.faults.push({
       answer: { kind: 'status', code: 403, message: 'Resource not accessible by integration' },
     });
-    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
+    const { thread, warnings } = openTestThread(
+      buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
+    );
     thread.seen();
     await thread.conclude(buildRejection('command-refused', 'no'));
 
@@ -196,7 +216,9 @@ describe('the reply to a comment command', () => {
   });
 
   test("still replies on the pull request if the command's comment was deleted", async () => {
-    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')));
+    const { thread, warnings } = openTestThread(
+      buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
+    );
     sandbox.github.comments.length = 0;
     await thread.conclude(buildRejection('command-refused', 'the comment is not there any more'));
 
@@ -205,9 +227,12 @@ describe('the reply to a comment command', () => {
   });
 
   test.each([
-    ['a bot', (github: GitHub) => contextOf(saying(github, '/canary abort', 'helper[bot]'))],
-    ['a deletion', (github: GitHub) => contextOf(saying(github, '/canary abort'), { action: 'deleted' })],
-    ['a job', () => aContext({ event: 'workflow_dispatch' })],
+    ['a bot', (github: MockGitHub) => buildCommentRunContext(postUserComment(github, '/canary abort', 'helper[bot]'))],
+    [
+      'a deletion',
+      (github: MockGitHub) => buildCommentRunContext(postUserComment(github, '/canary abort'), { action: 'deleted' }),
+    ],
+    ['a job', () => buildTestRunContext({ event: 'workflow_dispatch' })],
   ] as const)('sends no reaction or reply to %s', async (_, buildContext) => {
     const { thread } = openTestThread(buildContext(sandbox.github));
     thread.seen();
@@ -217,7 +242,11 @@ describe('the reply to a comment command', () => {
   });
 
   test('sends no reaction or reply without a token, and does not warn', async () => {
-    const { thread, warnings } = openTestThread(contextOf(saying(sandbox.github, '/canary abort')), 'abort', null);
+    const { thread, warnings } = openTestThread(
+      buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
+      'abort',
+      null,
+    );
     thread.seen();
     await thread.conclude(handedOverOutcome);
 

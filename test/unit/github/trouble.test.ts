@@ -1,11 +1,17 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { createGitHubClient } from '../../../src/github/client.ts';
 import { buildGitHubReporters } from '../../../src/github/reporters.ts';
-import { aRollout, at } from '../../fakes/rollout.ts';
-import { promoted } from '../../fakes/stories.ts';
-import { type Answer, aContext, type FakeGitHub, playGitHub, within } from './server.ts';
+import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout } from '../../fakes/stories.ts';
+import {
+  buildTestRunContext,
+  createBackgroundTimeouts,
+  type ScriptedGitHub,
+  type ScriptedGitHubResponse,
+  startScriptedGitHub,
+} from './server.ts';
 
-const servers: FakeGitHub[] = [];
+const servers: ScriptedGitHub[] = [];
 
 afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
@@ -18,31 +24,31 @@ const reportWholeRollout = async (apiUrl: string, timeoutMs = 10_000) => {
     client: createGitHubClient({
       token: 'secret-token',
       apiUrl,
-      waits: within(timeoutMs),
+      waits: createBackgroundTimeouts(timeoutMs),
       patienceMs: 1_000,
       retryMs: 5,
     }),
-    context: aContext(),
+    context: buildTestRunContext(),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout' },
       comment: 'auto',
       commitStatus: 'auto',
       podLogs: 'auto',
     },
-    now: () => at('10:04:39'),
+    now: () => toEpochMs('10:04:39'),
     warn: (text) => warnings.push(text),
   });
   const apiReporters = all.filter(({ name }) => name !== 'summary');
   for (const step of [1, 2, 3]) {
-    const steps = aRollout().steps.slice(0, step);
-    for (const reporter of apiReporters) await reporter.report(aRollout({ steps }), []);
+    const steps = buildTestRollout().steps.slice(0, step);
+    for (const reporter of apiReporters) await reporter.report(buildTestRollout({ steps }), []);
   }
-  for (const reporter of apiReporters) await reporter.conclude({ kind: 'finished', rollout: promoted }, [], []);
+  for (const reporter of apiReporters) await reporter.conclude({ kind: 'finished', rollout: promotedRollout }, [], []);
   return { warnings, commentUrl: commentUrl() };
 };
 
-const reportToScriptedGitHub = async (respond: () => Answer, timeoutMs?: number) => {
-  const server = await playGitHub(respond);
+const reportToScriptedGitHub = async (respond: () => ScriptedGitHubResponse, timeoutMs?: number) => {
+  const server = await startScriptedGitHub(respond);
   servers.push(server);
   return { ...(await reportWholeRollout(server.url, timeoutMs)), server };
 };
@@ -102,7 +108,7 @@ describe('GitHub API errors', () => {
   );
 
   test('each reporter warns once, without the token, if GitHub refuses the connection', async () => {
-    const server = await playGitHub(() => ({ status: 200 }));
+    const server = await startScriptedGitHub(() => ({ status: 200 }));
     await server.close();
 
     const { warnings } = await reportWholeRollout(server.url);
@@ -123,7 +129,7 @@ describe('GitHub API errors', () => {
 
   test('retries a GitHub request after a 429 with a short `retry-after`', async () => {
     let calls = 0;
-    const server = await playGitHub(() => {
+    const server = await startScriptedGitHub(() => {
       calls += 1;
       return calls === 1 ? { status: 429, headers: { 'retry-after': '0' } } : { status: 200, body: [] };
     });
@@ -139,7 +145,7 @@ describe('GitHub API errors', () => {
     ['a comment that met a server error is not sent again, since it may stand there', 'issues/{sha}/comments', 1],
     ['a status that met a server error is sent again, since only the last one counts', 'statuses/{sha}', 2],
   ])('retry after a GitHub 500: %s', async (_, route, calls) => {
-    const server = await playGitHub(() => ({ status: 500 }));
+    const server = await startScriptedGitHub(() => ({ status: 500 }));
     servers.push(server);
 
     await createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }).call(
@@ -159,7 +165,7 @@ describe('GitHub API errors', () => {
 
     const { all } = buildGitHubReporters({
       client: null,
-      context: aContext(),
+      context: buildTestRunContext(),
       settings: {
         target: { namespace: null, deployment: 'd' },
         comment: 'auto',

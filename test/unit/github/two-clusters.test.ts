@@ -11,35 +11,42 @@ import { buildGitHubReporters } from '../../../src/github/reporters.ts';
 import { buildCommitStatusName } from '../../../src/github/status.ts';
 import { buildRejection } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { aPlan, aRollout, at } from '../../fakes/rollout.ts';
-import { promoted, rolledBack } from '../../fakes/stories.ts';
-import { type Answer, aContext, type Call, commentStore, type FakeGitHub, playGitHub } from './server.ts';
+import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout, rolledBackRollout } from '../../fakes/stories.ts';
+import {
+  buildTestRunContext,
+  createMockCommentStore,
+  type RecordedGitHubCall,
+  type ScriptedGitHub,
+  type ScriptedGitHubResponse,
+  startScriptedGitHub,
+} from './server.ts';
 
 const [EU_FINGERPRINT, US_FINGERPRINT] = ['aaaaaaaaaa', 'bbbbbbbbbb'];
 const MARKER = '<!-- canary-rollout:shop/checkout -->';
 const BOT = { type: 'Bot', login: 'github-actions[bot]' };
 
-let store: ReturnType<typeof commentStore>;
-let statuses: Call['body'][];
-let server: FakeGitHub;
+let store: ReturnType<typeof createMockCommentStore>;
+let statuses: RecordedGitHubCall['body'][];
+let server: ScriptedGitHub;
 let folder: string;
 let canListStatuses: boolean;
 let canListComments: boolean;
 
 /** Builds GitHub's combined status of a commit, which has the newest status of each name. */
-const buildCombinedStatusResponse = (sha: string): Answer => {
+const buildCombinedStatusResponse = (sha: string): ScriptedGitHubResponse => {
   const commitStatuses = statuses.filter((status) => status['sha'] === sha);
   const latest = new Map(commitStatuses.map((status) => [status['context'], status]));
   return { status: 200, body: { statuses: [...latest.values()] } };
 };
 
 beforeEach(async () => {
-  store = commentStore();
+  store = createMockCommentStore();
   statuses = [];
   canListStatuses = true;
   canListComments = true;
   folder = mkdtempSync(join(tmpdir(), 'two-clusters-'));
-  server = await playGitHub((call) => {
+  server = await startScriptedGitHub((call) => {
     const sha = call.path.split('/').at(-2) ?? '';
     if (call.path.endsWith('/status')) return canListStatuses ? buildCombinedStatusResponse(sha) : { status: 403 };
     if (call.method === 'GET' && !canListComments) return { status: 502 };
@@ -68,14 +75,14 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
   const marks = Array.isArray(mark) ? [...mark] : [mark];
   const { all, reportPath } = buildGitHubReporters({
     client: createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
-    context: aContext({ temporary: folder, ...context }),
+    context: buildTestRunContext({ temporary: folder, ...context }),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout', ...(cluster === undefined ? {} : { cluster }) },
       comment: 'auto',
       commitStatus: 'auto',
       podLogs: 'off',
     },
-    now: () => at('10:04:39'),
+    now: () => toEpochMs('10:04:39'),
     warn: (text) => warnings.push(text),
     clusterMark: async () => (marks.length > 1 ? marks.shift() : marks[0]),
   });
@@ -88,7 +95,8 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
   return {
     warnings,
     summary: () => readFileSync(reportPath() ?? '', 'utf8'),
-    report: (step = 2) => Promise.all(all.map((reporter) => reporter.report(withRunIdentity(aRollout({ step })), []))),
+    report: (step = 2) =>
+      Promise.all(all.map((reporter) => reporter.report(withRunIdentity(buildTestRollout({ step })), []))),
     end: (rollout: Rollout) => endAsSaved(withRunIdentity(rollout)),
     endAsSaved,
     reject: () =>
@@ -109,8 +117,8 @@ describe('the same Deployment in two unnamed clusters', () => {
   test('keeps a comment and a status for each of two unnamed clusters whose runs start together', async () => {
     const [eu, us] = [createReportingRun({ mark: EU_FINGERPRINT }), createReportingRun({ mark: US_FINGERPRINT })];
     await Promise.all([eu.report(), us.report()]);
-    await eu.end(rolledBack);
-    await us.end(promoted);
+    await eu.end(rolledBackRollout);
+    await us.end(promotedRollout);
 
     expect([...listCommentHeadlines()].sort()).toEqual([PROMOTED_HEADLINE, ROLLED_BACK_HEADLINE].sort());
     expect(
@@ -124,16 +132,16 @@ describe('the same Deployment in two unnamed clusters', () => {
     store.comments.push({ id: 1, body: `${MARKER}\nold`, user: BOT });
     const [eu, us] = [createReportingRun({ mark: EU_FINGERPRINT }), createReportingRun({ mark: US_FINGERPRINT })];
     await Promise.all([eu.report(), us.report()]);
-    await eu.end(rolledBack);
-    await us.end(promoted);
+    await eu.end(rolledBackRollout);
+    await us.end(promotedRollout);
 
     expect([...listCommentHeadlines()].sort()).toEqual([PROMOTED_HEADLINE, ROLLED_BACK_HEADLINE].sort());
   });
 
   test('suggests `cluster-name` in the log, summary and comment if a second unnamed cluster reports', async () => {
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBackRollout);
     const us = createReportingRun({ mark: US_FINGERPRINT });
-    await us.end(promoted);
+    await us.end(promotedRollout);
 
     expect(us.warnings).toHaveLength(2);
     expect(us.warnings.join('\n')).toContain('https://example.invalid/c/1000');
@@ -142,8 +150,8 @@ describe('the same Deployment in two unnamed clusters', () => {
   });
 
   test("reuses each unnamed cluster's comment and commit status in later runs", async () => {
-    for (const finalRollout of [rolledBack, promoted]) {
-      await createReportingRun({ mark: EU_FINGERPRINT }).end(promoted);
+    for (const finalRollout of [rolledBackRollout, promotedRollout]) {
+      await createReportingRun({ mark: EU_FINGERPRINT }).end(promotedRollout);
       await createReportingRun({ mark: US_FINGERPRINT }).end(finalRollout);
     }
 
@@ -161,18 +169,18 @@ describe('the same Deployment in two unnamed clusters', () => {
     ];
     await eu.report();
     await us.report();
-    await us.end(rolledBack);
-    await eu.end(promoted);
+    await us.end(rolledBackRollout);
+    await eu.end(promotedRollout);
 
     expect([...listCommentHeadlines()].sort()).toEqual([PROMOTED_HEADLINE, ROLLED_BACK_HEADLINE].sort());
   });
 
   test("keeps both clusters' commit statuses if listing statuses starts to fail", async () => {
     const [eu, us] = [createReportingRun({ mark: EU_FINGERPRINT }), createReportingRun({ mark: US_FINGERPRINT })];
-    await eu.end(rolledBack);
+    await eu.end(rolledBackRollout);
     await us.report();
     canListStatuses = false;
-    await us.end(promoted);
+    await us.end(promotedRollout);
 
     expect(listLatestStatuses()).toEqual([
       ['canary-rollout/shop/checkout', 'failure'],
@@ -181,7 +189,7 @@ describe('the same Deployment in two unnamed clusters', () => {
   });
 
   test("a run that cannot reach its cluster does not overwrite a cluster's comment", async () => {
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBackRollout);
     await createReportingRun({ mark: null }).reject();
 
     expect(listCommentHeadlines()).toEqual([ROLLED_BACK_HEADLINE]);
@@ -190,19 +198,19 @@ describe('the same Deployment in two unnamed clusters', () => {
 
 describe('a cluster that gets a name', () => {
   test('a newly named cluster reuses its unnamed comment, or the comment of an older version', async () => {
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
-    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promoted);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBackRollout);
+    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promotedRollout);
     expect(store.comments).toHaveLength(1);
     expect(store.comments[0]?.['body']).toContain('checkout@eu');
 
     store.comments.splice(0, 1, { id: 1, body: `${MARKER}\nold`, user: BOT });
-    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promoted);
+    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promotedRollout);
     expect(store.comments).toHaveLength(1);
   });
 
   test("a newly named cluster leaves another cluster's comment unchanged", async () => {
-    await createReportingRun({ mark: US_FINGERPRINT }).end(rolledBack);
-    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promoted);
+    await createReportingRun({ mark: US_FINGERPRINT }).end(rolledBackRollout);
+    await createReportingRun({ mark: EU_FINGERPRINT, cluster: 'eu' }).end(promotedRollout);
 
     expect(store.comments).toHaveLength(2);
     expect(store.comments[0]?.['body']).not.toContain('@eu');
@@ -211,20 +219,20 @@ describe('a cluster that gets a name', () => {
 
 describe('a single unnamed cluster', () => {
   test('keeps one comment, without a warning, if the cluster is recreated for each commit', async () => {
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBackRollout);
     const nextRun = createReportingRun({ mark: US_FINGERPRINT, context: { sha: 'beef' } });
-    await nextRun.end(promoted);
+    await nextRun.end(promotedRollout);
 
     expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
     expect(nextRun.warnings).toEqual([]);
   });
 
   test('finishes the comment that a run started before it could identify its cluster', async () => {
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBackRollout);
     // The comment reporter and the status reporter each look up the fingerprint once.
     const secondRun = createReportingRun({ mark: [null, null, EU_FINGERPRINT] });
     await secondRun.report();
-    await secondRun.end(promoted);
+    await secondRun.end(promotedRollout);
 
     expect(listCommentHeadlines()).toEqual([ROLLED_BACK_HEADLINE, PROMOTED_HEADLINE]);
   });
@@ -233,7 +241,7 @@ describe('a single unnamed cluster', () => {
     const eu = createReportingRun({ mark: EU_FINGERPRINT });
     await eu.report();
     canListComments = false;
-    await eu.end(promoted);
+    await eu.end(promotedRollout);
 
     expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
   });
@@ -241,7 +249,7 @@ describe('a single unnamed cluster', () => {
   test('makes at most six GET requests to GitHub, however often a long release reports', async () => {
     const eu = createReportingRun({ mark: EU_FINGERPRINT });
     for (let step = 0; step < 30; step += 1) await eu.report(step);
-    await eu.end(promoted);
+    await eu.end(promotedRollout);
 
     expect(statuses.length).toBeGreaterThan(5);
     expect(server.calls.filter(({ method }) => method === 'GET').length).toBeLessThanOrEqual(6);
@@ -249,8 +257,8 @@ describe('a single unnamed cluster', () => {
   });
 
   test('uses the plain marker and status name if the cluster cannot be identified', async () => {
-    await createReportingRun({ mark: null }).end(rolledBack);
-    await createReportingRun({ mark: null }).end(promoted);
+    await createReportingRun({ mark: null }).end(rolledBackRollout);
+    await createReportingRun({ mark: null }).end(promotedRollout);
 
     expect(listCommentHeadlines()).toEqual([PROMOTED_HEADLINE]);
     expect(store.comments[0]?.['body']).toMatch(/^<!-- canary-rollout:shop\/checkout -->\n### /);
@@ -259,7 +267,7 @@ describe('a single unnamed cluster', () => {
 
   test('sets the commit status even if listing statuses fails', async () => {
     canListStatuses = false;
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(promoted);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(promotedRollout);
 
     expect(listLatestStatuses()).toEqual([['canary-rollout/shop/checkout', 'success']]);
   });
@@ -267,9 +275,9 @@ describe('a single unnamed cluster', () => {
 
 describe('a named cluster', () => {
   test('a named cluster gets its own comment and commit status, which show its name', async () => {
-    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBack);
+    await createReportingRun({ mark: EU_FINGERPRINT }).end(rolledBackRollout);
     const us = createReportingRun({ mark: US_FINGERPRINT, cluster: 'us-east' });
-    await us.end(promoted);
+    await us.end(promotedRollout);
 
     expect(listCommentHeadlines()).toEqual([
       ROLLED_BACK_HEADLINE,
@@ -285,8 +293,8 @@ describe('a named cluster', () => {
 
   test("a sweep without `cluster-name` updates the named cluster's comment and commit status", async () => {
     await createReportingRun({ cluster: 'us-east' }).report();
-    const plan = aPlan();
-    const rollout = { ...promoted, plan: { ...plan, run: { ...plan.run, cluster: 'us-east' } } };
+    const plan = buildTestPlan();
+    const rollout = { ...promotedRollout, plan: { ...plan, run: { ...plan.run, cluster: 'us-east' } } };
     const sweep = createReportingRun({
       mark: US_FINGERPRINT,
       context: { event: 'schedule', runId: '999', sha: 'tip', pullRequest: null },
@@ -310,10 +318,10 @@ describe('a named cluster', () => {
     };
     const thread = openCommandThread({
       client: createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
-      context: aContext({ event: 'issue_comment', comment: parseCommentEvent(payload) }),
+      context: buildTestRunContext({ event: 'issue_comment', comment: parseCommentEvent(payload) }),
       command: 'abort',
       cluster: 'us-east',
-      now: () => at('10:04:39'),
+      now: () => toEpochMs('10:04:39'),
       warn: () => {},
     });
     await thread.conclude(buildRejection('no-rollout', 'no rollout of shop/checkout is open'));

@@ -3,9 +3,9 @@ import { parseWorkflowFile } from '../../../src/config/release/workflow-file.ts'
 import { createGitHubClient } from '../../../src/github/client.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../../../src/github/workflows.ts';
 import type { WorkflowRunRequest, Workflows } from '../../../src/ports/workflows.ts';
-import { type GitHub, type GitHubOptions, startGitHub } from '../../sandbox/github/index.ts';
+import { type GitHubOptions, type MockGitHub, startMockGitHub } from '../../sandbox/github/index.ts';
 
-const servers: GitHub[] = [];
+const servers: MockGitHub[] = [];
 afterEach(async () => {
   for (const github of servers.splice(0)) {
     expect(github.violations).toEqual([]);
@@ -19,8 +19,8 @@ const WORKFLOW_WITH_RUN_NAME = `run-name: smoke test \${{ inputs.check-id }}\n${
 const startWorkflowsClient = async (
   options: GitHubOptions,
   ref: string | null = 'main',
-): Promise<{ readonly github: GitHub; readonly workflows: Workflows }> => {
-  const github = await startGitHub(options);
+): Promise<{ readonly github: MockGitHub; readonly workflows: Workflows }> => {
+  const github = await startMockGitHub(options);
   servers.push(github);
   const { url: apiUrl, serverUrl, token } = github;
   const client = createGitHubClient({ token, apiUrl, retryMs: 1 });

@@ -5,7 +5,17 @@ import { parse } from 'yaml';
 import { ADAPTER_CATALOG } from '../../../src/bootstrap/configure.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
-import { canary, configOf, fromObjects, inputsOf, ofArgo, ofFlagger, ROUTED, rollout, rowsOf } from './translated.ts';
+import {
+  ARGO_ISTIO_ROUTING,
+  buildArgoObject,
+  buildArgoRolloutFixture,
+  buildFlaggerCanaryFixture,
+  buildFlaggerObject,
+  formatMigrationRows,
+  getMigratedConfig,
+  getMigratedInputs,
+  migrateFromObjects,
+} from './translated.ts';
 
 const PAUSE_STEP = { pause: { duration: '2m' } };
 const WEIGHT_AND_PAUSE_STEPS = [{ setWeight: 20 }, PAUSE_STEP];
@@ -14,8 +24,8 @@ const address = 'http://p.monitoring:9090';
 describe("Flagger's load tester", () => {
   const CANARY_URL = 'http://web-canary.shop:8080';
   const migrateWithLoadTests = (commands: readonly string[], spec: object = {}) =>
-    fromObjects(
-      canary(
+    migrateFromObjects(
+      buildFlaggerCanaryFixture(
         { stepWeight: 50, webhooks: commands.map((cmd) => ({ url: 'http://tester/', metadata: { cmd } })) },
         { service: { port: 8080 }, ...spec },
       ),
@@ -32,16 +42,16 @@ describe("Flagger's load tester", () => {
   ])('converts the load test %j to `load`', (command, request) => {
     const result = migrateWithLoadTests([command]);
 
-    expect(configOf(result).load).toEqual([request]);
-    expect(rowsOf(result, 'changed')).toContain('webhooks[0]: ');
-    expect(rowsOf(result, 'by-hand')).not.toContain('webhooks');
+    expect(getMigratedConfig(result).load).toEqual([request]);
+    expect(formatMigrationRows(result, 'changed')).toContain('webhooks[0]: ');
+    expect(formatMigrationRows(result, 'by-hand')).not.toContain('webhooks');
   });
 
   test('shares the rate limit between load tests, and reports the rate that it lowered', () => {
     const result = migrateWithLoadTests([`hey -q 100 -c 2 ${CANARY_URL}/a`, `hey -q 2 -c 2 ${CANARY_URL}/b`]);
 
-    expect(configOf(result).load).toMatchObject([{ rate: 12 }, { rate: 4 }]);
-    expect(rowsOf(result, 'changed')).toMatch(/webhooks\[0\]: .*\b12\b.*\b200\b/);
+    expect(getMigratedConfig(result).load).toMatchObject([{ rate: 12 }, { rate: 4 }]);
+    expect(formatMigrationRows(result, 'changed')).toMatch(/webhooks\[0\]: .*\b12\b.*\b200\b/);
   });
 
   test.each([
@@ -50,8 +60,11 @@ describe("Flagger's load tester", () => {
   ])('converts the load test %j to `load`, and adds a manual step', (command, headers) => {
     const result = migrateWithLoadTests([command]);
 
-    expect([configOf(result).load[0].path, inputsOf(result)['load-headers']]).toEqual(['/a', headers]);
-    expect(rowsOf(result, 'by-hand')).toContain('webhooks[0]: ');
+    expect([getMigratedConfig(result).load[0].path, getMigratedInputs(result)['load-headers']]).toEqual([
+      '/a',
+      headers,
+    ]);
+    expect(formatMigrationRows(result, 'by-hand')).toContain('webhooks[0]: ');
     expect(renderMigrationSummary(result)).not.toContain('hunter2');
   });
 
@@ -70,8 +83,8 @@ describe("Flagger's load tester", () => {
   ])('leaves the load test %j as a manual step, without printing its secrets', (command) => {
     const result = migrateWithLoadTests([command]);
 
-    expect(configOf(result)).not.toHaveProperty('load');
-    expect(rowsOf(result, 'by-hand')).toContain('webhooks[0]: ');
+    expect(getMigratedConfig(result)).not.toHaveProperty('load');
+    expect(formatMigrationRows(result, 'by-hand')).toContain('webhooks[0]: ');
     expect(renderMigrationSummary(result)).not.toContain('hunter2');
   });
 
@@ -79,15 +92,19 @@ describe("Flagger's load tester", () => {
     const targetRef = { apiVersion: 'serving.knative.dev/v1', kind: 'Service', name: 'web' };
     const result = migrateWithLoadTests([`hey ${CANARY_URL}/`], { targetRef });
 
-    expect(configOf(result)).not.toHaveProperty('load');
-    expect(rowsOf(result, 'by-hand')).toContain('webhooks[0]: ');
+    expect(getMigratedConfig(result)).not.toHaveProperty('load');
+    expect(formatMigrationRows(result, 'by-hand')).toContain('webhooks[0]: ');
   });
 });
 
 describe('blue-green without a router', () => {
   const migrateArgoBlueGreen = (blueGreenFields: object, ...others: readonly object[]) =>
-    fromObjects(rollout({}, { strategy: { blueGreen: { activeService: 'front', ...blueGreenFields } } }), ...others);
-  const migrateFlaggerBlueGreen = (analysis: object) => fromObjects(canary(analysis, { provider: 'kubernetes' }));
+    migrateFromObjects(
+      buildArgoRolloutFixture({}, { strategy: { blueGreen: { activeService: 'front', ...blueGreenFields } } }),
+      ...others,
+    );
+  const migrateFlaggerBlueGreen = (analysis: object) =>
+    migrateFromObjects(buildFlaggerCanaryFixture(analysis, { provider: 'kubernetes' }));
   const buildApprovalSteps = (before: string, after: string) => ({
     steps: [
       { weight: 0, interval: before, approval: true },
@@ -108,20 +125,20 @@ describe('blue-green without a router', () => {
       buildApprovalSteps('10m', '10m'),
     ],
   ])('converts blue-green without a router to `route: selector`, without weights (%#)', (result, config) => {
-    expect(configOf(result)).toMatchObject({ route: 'selector', ...config });
-    expect(configOf(result)).not.toHaveProperty('weights');
-    expect(rowsOf(result, 'changed')).toContain('`route: selector`');
+    expect(getMigratedConfig(result)).toMatchObject({ route: 'selector', ...config });
+    expect(getMigratedConfig(result)).not.toHaveProperty('weights');
+    expect(formatMigrationRows(result, 'changed')).toContain('`route: selector`');
   });
 
   test('scopes a pre-promotion query to the Deployment, and lists that analysis as a manual step', () => {
     const provider = { prometheus: { address, query: 'max(istio_requests_total{destination_service_name="next"})' } };
     const result = migrateArgoBlueGreen(
       { previewService: 'next', prePromotionAnalysis: { templates: [{ templateName: 'web' }] } },
-      ofArgo('AnalysisTemplate', { metrics: [{ name: 'm', successCondition: 'result[0] <= 9', provider }] }),
+      buildArgoObject('AnalysisTemplate', { metrics: [{ name: 'm', successCondition: 'result[0] <= 9', provider }] }),
     );
 
-    expect(configOf(result).metrics[0].query).toContain('{{deployment}}');
-    expect(rowsOf(result, 'by-hand')).toContain('prePromotionAnalysis: ');
+    expect(getMigratedConfig(result).metrics[0].query).toContain('{{deployment}}');
+    expect(formatMigrationRows(result, 'by-hand')).toContain('prePromotionAnalysis: ');
   });
 });
 
@@ -130,12 +147,12 @@ test.each([
   ['gatewayapi:v1', true],
   ['contour', undefined],
 ])("Flagger's session affinity with %s gives `sticky: %s`", (provider, sticky) => {
-  const result = fromObjects(
-    canary({ stepWeight: 50, sessionAffinity: { cookieName: 'a', maxAge: 60 } }, { provider }),
+  const result = migrateFromObjects(
+    buildFlaggerCanaryFixture({ stepWeight: 50, sessionAffinity: { cookieName: 'a', maxAge: 60 } }, { provider }),
   );
 
-  expect(configOf(result).sticky).toBe(sticky);
-  expect(rowsOf(result, sticky ? 'changed' : 'carried')).toContain('sessionAffinity: ');
+  expect(getMigratedConfig(result).sticky).toBe(sticky);
+  expect(formatMigrationRows(result, sticky ? 'changed' : 'carried')).toContain('sessionAffinity: ');
 });
 
 describe('skipping the analysis', () => {
@@ -143,12 +160,19 @@ describe('skipping the analysis', () => {
     [true, 'true'],
     [false, undefined],
   ])('converts `skipAnalysis: %s` to `skip-analysis: %s`', (skipAnalysis, input) => {
-    expect(inputsOf(fromObjects(canary({ stepWeight: 50 }, { skipAnalysis })))['skip-analysis']).toBe(input);
+    expect(
+      getMigratedInputs(migrateFromObjects(buildFlaggerCanaryFixture({ stepWeight: 50 }, { skipAnalysis })))[
+        'skip-analysis'
+      ],
+    ).toBe(input);
   });
 
   test('converts `rollbackWindow` to a fast rollback workflow, and keeps the steps for releases', () => {
-    const result = fromObjects(
-      rollout({ ...ROUTED, steps: WEIGHT_AND_PAUSE_STEPS }, { rollbackWindow: { revisions: 3 } }),
+    const result = migrateFromObjects(
+      buildArgoRolloutFixture(
+        { ...ARGO_ISTIO_ROUTING, steps: WEIGHT_AND_PAUSE_STEPS },
+        { rollbackWindow: { revisions: 3 } },
+      ),
     );
     const [file = null, , workflow] = result.migrations[0]?.files ?? [];
     const { kubeconfig: _, ...inputs } = parse(workflow?.text ?? '').jobs.rollback.steps[1].with;
@@ -156,22 +180,24 @@ describe('skipping the analysis', () => {
     expect(parseConfigToSpec({ inputs, unknownInputs: [], file }, ADAPTER_CATALOG)).toMatchObject({
       spec: { command: 'rollback', deployment: 'web', namespace: 'shop', steps: [{ weight: 10_000 }] },
     });
-    expect(inputsOf(result)).not.toHaveProperty('skip-analysis');
-    expect(rowsOf(result, 'changed')).toContain('rollbackWindow: ');
+    expect(getMigratedInputs(result)).not.toHaveProperty('skip-analysis');
+    expect(formatMigrationRows(result, 'changed')).toContain('rollbackWindow: ');
   });
 });
 
 test.each([
-  [ROUTED, 3600, '1h'],
-  [ROUTED, 0, '24h'],
-  [ROUTED, 200_000, '24h'],
-  [ROUTED, 30, undefined],
+  [ARGO_ISTIO_ROUTING, 3600, '1h'],
+  [ARGO_ISTIO_ROUTING, 0, '24h'],
+  [ARGO_ISTIO_ROUTING, 200_000, '24h'],
+  [ARGO_ISTIO_ROUTING, 30, undefined],
   [{}, 3600, undefined],
 ])(
   "converts Argo's abortScaleDownDelaySeconds to `on-failure: hold` where it applies (%#)",
   (routing, abortScaleDownDelaySeconds, hold) => {
-    const config = configOf(
-      fromObjects(rollout({ ...routing, steps: WEIGHT_AND_PAUSE_STEPS, abortScaleDownDelaySeconds })),
+    const config = getMigratedConfig(
+      migrateFromObjects(
+        buildArgoRolloutFixture({ ...routing, steps: WEIGHT_AND_PAUSE_STEPS, abortScaleDownDelaySeconds }),
+      ),
     );
 
     expect([config['on-failure'], config.hold]).toEqual([hold && 'hold', hold]);
@@ -222,18 +248,24 @@ describe("the size of Argo's canary", () => {
       true,
     ],
   ])("converts Argo's canary size given as %s", (_, strategy, sizes, isChanged) => {
-    const result = fromObjects(rollout({ ...ROUTED, ...strategy }, { replicas: 10 }));
+    const result = migrateFromObjects(
+      buildArgoRolloutFixture({ ...ARGO_ISTIO_ROUTING, ...strategy }, { replicas: 10 }),
+    );
 
-    expect([configOf(result)['canary-replicas'], configOf(result)['min-canary-replicas']]).toEqual(sizes);
-    expect(rowsOf(result, 'changed').includes('setCanaryScale')).toBe(isChanged);
-    expect(`${rowsOf(result, 'by-hand')}${rowsOf(result, 'lost')}`).not.toMatch(/setCanaryScale|minPods/);
+    expect([getMigratedConfig(result)['canary-replicas'], getMigratedConfig(result)['min-canary-replicas']]).toEqual(
+      sizes,
+    );
+    expect(formatMigrationRows(result, 'changed').includes('setCanaryScale')).toBe(isChanged);
+    expect(`${formatMigrationRows(result, 'by-hand')}${formatMigrationRows(result, 'lost')}`).not.toMatch(
+      /setCanaryScale|minPods/,
+    );
   });
 
   test('reports `setCanaryScale` as lost if the Rollout has no router', () => {
-    const result = fromObjects(rollout({ steps: [twoReplicasStep, ...WEIGHT_AND_PAUSE_STEPS] }));
+    const result = migrateFromObjects(buildArgoRolloutFixture({ steps: [twoReplicasStep, ...WEIGHT_AND_PAUSE_STEPS] }));
 
-    expect(configOf(result)).not.toHaveProperty('canary-replicas');
-    expect(rowsOf(result, 'lost')).toContain('setCanaryScale');
+    expect(getMigratedConfig(result)).not.toHaveProperty('canary-replicas');
+    expect(formatMigrationRows(result, 'lost')).toContain('setCanaryScale');
   });
 });
 
@@ -241,16 +273,23 @@ describe('a threshold on the ratio of canary to stable', () => {
   const buildBasketQuery = (selector: string): string => `avg(basket_value{${selector}})`;
   const RATIO = `${buildBasketQuery('app="{{ target }}"')} / ${buildBasketQuery('app="{{ target }}-primary"')}`;
   const migrateFlaggerRatio = (query: string, thresholdRange: object, spec: object = {}) =>
-    fromObjects(
-      canary({ stepWeight: 25, metrics: [{ name: 'm', templateRef: { name: 'web' }, thresholdRange }] }, spec),
-      ofFlagger('MetricTemplate', { provider: { type: 'prometheus', address }, query }),
+    migrateFromObjects(
+      buildFlaggerCanaryFixture(
+        { stepWeight: 25, metrics: [{ name: 'm', templateRef: { name: 'web' }, thresholdRange }] },
+        spec,
+      ),
+      buildFlaggerObject('MetricTemplate', { provider: { type: 'prometheus', address }, query }),
     );
   const migrateArgoRatio = (query: string) => {
     const args = ['Latest', 'Stable'].map((name) => ({ name, valueFrom: { podTemplateHashValue: name } }));
     const metrics = [{ name: 'm', successCondition: 'result[0] > 0.9', provider: { prometheus: { address, query } } }];
-    return fromObjects(
-      rollout({ ...ROUTED, steps: WEIGHT_AND_PAUSE_STEPS, analysis: { templates: [{ templateName: 'web' }], args } }),
-      ofArgo('AnalysisTemplate', { args: args.map(({ name }) => ({ name })), metrics }),
+    return migrateFromObjects(
+      buildArgoRolloutFixture({
+        ...ARGO_ISTIO_ROUTING,
+        steps: WEIGHT_AND_PAUSE_STEPS,
+        analysis: { templates: [{ templateName: 'web' }], args },
+      }),
+      buildArgoObject('AnalysisTemplate', { args: args.map(({ name }) => ({ name })), metrics }),
     );
   };
 
@@ -268,7 +307,7 @@ describe('a threshold on the ratio of canary to stable', () => {
       { 'max-decrease': '10%' },
     ],
   ])('converts a canary-to-stable ratio to one query with a relative threshold (%#)', (result, keys) => {
-    const [metric] = configOf(result).metrics;
+    const [metric] = getMigratedConfig(result).metrics;
 
     expect(metric).toMatchObject({ query: buildBasketQuery('pod=~"{{pods}}"'), ...keys });
     expect(Object.keys(metric)).not.toContain('min');
@@ -283,7 +322,7 @@ describe('a threshold on the ratio of canary to stable', () => {
   ])('leaves a ratio query as a manual step in the case of %s', (_, query, range, spec) => {
     const result = migrateFlaggerRatio(query, range, spec);
 
-    expect(configOf(result).metrics).toEqual([{ preset: 'auto' }]);
-    expect(rowsOf(result, 'by-hand')).toContain('`m`');
+    expect(getMigratedConfig(result).metrics).toEqual([{ preset: 'auto' }]);
+    expect(formatMigrationRows(result, 'by-hand')).toContain('`m`');
   });
 });

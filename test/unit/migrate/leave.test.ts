@@ -2,7 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { quoteForPosixShell, renderCutoverScript } from '../../../src/migrate/leave/cutover-script.ts';
 import { createSourceObject } from '../../../src/migrate/read/sources.ts';
 import { convertAllReleases } from '../../../src/migrate/translate.ts';
-import { canary, objectOf, podsOf, REQUEST, ROUTED, rollout } from './translated.ts';
+import {
+  ARGO_ISTIO_ROUTING,
+  buildArgoRolloutFixture,
+  buildFlaggerCanaryFixture,
+  buildMigrationObject,
+  buildSelectorAndTemplate,
+  TEST_MIGRATION_REQUEST,
+} from './translated.ts';
 
 /**
  * Renders the cutover script with its notes. The suites in test/e2e/suites/migrate/ run these scripts against the real
@@ -11,7 +18,7 @@ import { canary, objectOf, podsOf, REQUEST, ROUTED, rollout } from './translated
 const renderCutoverInstructions = (objects: Readonly<Record<string, object>>): string => {
   const cutover = convertAllReleases(
     { sources: Object.values(objects).map((object) => createSourceObject(object)), skipped: [] },
-    REQUEST,
+    TEST_MIGRATION_REQUEST,
   ).migrations[0]?.leaving;
   if (!cutover?.ok) return `no order: ${cutover?.problem}`;
   return `${[...cutover.value.before, renderCutoverScript(cutover.value), ...cutover.value.after].join('\n\n')}\n`;
@@ -19,9 +26,9 @@ const renderCutoverInstructions = (objects: Readonly<Record<string, object>>): s
 
 const SECRET_ENV = { env: [{ name: 'KEY', value: 'opensesame' }] };
 const buildService = (name: string, selector: object, metadata: object = {}) =>
-  objectOf('v1', 'Service', { selector }, name, metadata);
+  buildMigrationObject('v1', 'Service', { selector }, name, metadata);
 const buildVirtualService = (hosts: readonly string[], name = 'web') =>
-  objectOf(
+  buildMigrationObject(
     'networking.istio.io/v1',
     'VirtualService',
     {
@@ -43,15 +50,33 @@ describe('the cutover from Flagger', () => {
   const ownedByCanary = { ownerReferences: [{ uid: 'Canary-web' }] };
   const idleStatus = { phase: 'Succeeded', trackedConfigs: { 'secret/keys': '1' } };
   const buildScaledObject = (name: string, minReplicaCount: number, metadata = {}) =>
-    objectOf('keda.sh/v1alpha1', 'ScaledObject', { scaleTargetRef: { name }, minReplicaCount }, name, metadata);
+    buildMigrationObject(
+      'keda.sh/v1alpha1',
+      'ScaledObject',
+      { scaleTargetRef: { name }, minReplicaCount },
+      name,
+      metadata,
+    );
   const fluxMetadata = {
     generation: 7,
     labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps', 'kustomize.toolkit.fluxcd.io/namespace': 'flux-system' },
   };
   const baseObjects = {
-    canary: { ...canary({}), status: idleStatus },
-    target: objectOf('apps/v1', 'Deployment', podsOf('web', SECRET_ENV), 'web', fluxMetadata),
-    primary: objectOf('apps/v1', 'Deployment', podsOf('web-primary', SECRET_ENV), 'web-primary', ownedByCanary),
+    canary: { ...buildFlaggerCanaryFixture({}), status: idleStatus },
+    target: buildMigrationObject(
+      'apps/v1',
+      'Deployment',
+      buildSelectorAndTemplate('web', SECRET_ENV),
+      'web',
+      fluxMetadata,
+    ),
+    primary: buildMigrationObject(
+      'apps/v1',
+      'Deployment',
+      buildSelectorAndTemplate('web-primary', SECRET_ENV),
+      'web-primary',
+      ownedByCanary,
+    ),
     apex: buildService('web', { app: 'web-primary' }, ownedByCanary),
     ofPrimary: buildService('web-primary', { app: 'web-primary' }, ownedByCanary),
     ofCanary: buildService('web-canary', { app: 'web' }, ownedByCanary),
@@ -66,18 +91,21 @@ describe('the cutover from Flagger', () => {
   });
 
   test.each([
-    ['in progress', { canary: { ...canary({}), status: { phase: 'Progressing' } } }],
-    ['in progress', { canary: { ...canary({}), status: { phase: 'Failed', canaryWeight: 100 } } }],
-    ['differs from the serving pods', { target: objectOf('apps/v1', 'Deployment', podsOf('web', { image: 'bad' })) }],
+    ['in progress', { canary: { ...buildFlaggerCanaryFixture({}), status: { phase: 'Progressing' } } }],
+    ['in progress', { canary: { ...buildFlaggerCanaryFixture({}), status: { phase: 'Failed', canaryWeight: 100 } } }],
+    [
+      'differs from the serving pods',
+      { target: buildMigrationObject('apps/v1', 'Deployment', buildSelectorAndTemplate('web', { image: 'bad' })) },
+    ],
     ['No route managed by Flagger', { route: {} }],
     ['has not initialised', { primary: {} }],
-    ['`gloo`', { canary: { ...canary({}, { provider: 'gloo' }), status: idleStatus } }],
+    ['`gloo`', { canary: { ...buildFlaggerCanaryFixture({}, { provider: 'gloo' }), status: idleStatus } }],
   ])('prints no Flagger cutover script, and gives the reason "%s"', (reason, changes) =>
     expect(renderCutoverInstructions({ ...baseObjects, ...changes })).toMatch(new RegExp(`^no order: .*${reason}`)),
   );
 
   test("the cutover keeps a Service that a user's route needs, and a Secret that another primary uses", () => {
-    const other = { ...canary({}, { targetRef: { name: 'api' } }), status: idleStatus };
+    const other = { ...buildFlaggerCanaryFixture({}, { targetRef: { name: 'api' } }), status: idleStatus };
     const text = renderCutoverInstructions({
       ...baseObjects,
       other,
@@ -93,11 +121,11 @@ describe('the cutover from Argo Rollouts', () => {
   const hashSelector = { app: 'web', 'rollouts-pod-template-hash': 'abc' };
   const status = { phase: 'Healthy', stableRS: 'abc', currentPodHash: 'abc' };
   const baseObjects = {
-    rollout: { ...rollout(ROUTED, podsOf('web', SECRET_ENV)), status },
+    rollout: { ...buildArgoRolloutFixture(ARGO_ISTIO_ROUTING, buildSelectorAndTemplate('web', SECRET_ENV)), status },
     stable: buildService('web', hashSelector),
     canary: buildService('web-next', hashSelector),
     route: buildVirtualService(['web', 'web-next']),
-    pod: objectOf('v1', 'Pod', {}, 'web-abc-1', {
+    pod: buildMigrationObject('v1', 'Pod', {}, 'web-abc-1', {
       labels: { ...hashSelector, team: 'a' },
       ownerReferences: [{ name: 'web-abc' }],
     }),
@@ -111,9 +139,9 @@ describe('the cutover from Argo Rollouts', () => {
   test.each([
     ['Degraded', { rollout: { ...baseObjects.rollout, status: { ...status, phase: 'Degraded' } } }],
     ['too old', { rollout: { ...baseObjects.rollout, status: {} } }],
-    ['pingPong', { rollout: { ...rollout({ ...ROUTED, pingPong: {} }), status } }],
-    ['already exists', { deployment: objectOf('apps/v1', 'Deployment', podsOf()) }],
-    ["Only Argo's hash", { worker: objectOf('v1', 'Pod', {}, 'worker', { labels: { app: 'web' } }) }],
+    ['pingPong', { rollout: { ...buildArgoRolloutFixture({ ...ARGO_ISTIO_ROUTING, pingPong: {} }), status } }],
+    ['already exists', { deployment: buildMigrationObject('apps/v1', 'Deployment', buildSelectorAndTemplate()) }],
+    ["Only Argo's hash", { worker: buildMigrationObject('v1', 'Pod', {}, 'worker', { labels: { app: 'web' } }) }],
   ])('prints no Argo cutover script, and gives the reason "%s"', (reason, changes) =>
     expect(renderCutoverInstructions({ ...baseObjects, ...changes })).toMatch(new RegExp(`^no order: .*${reason}`)),
   );
@@ -122,7 +150,7 @@ describe('the cutover from Argo Rollouts', () => {
     const text = renderCutoverInstructions({
       ...baseObjects,
       shared: buildService('team', { team: 'a' }),
-      other: objectOf('v1', 'Pod', {}, 'api', { labels: { team: 'a' } }),
+      other: buildMigrationObject('v1', 'Pod', {}, 'api', { labels: { team: 'a' } }),
     });
 
     expect(text).not.toContain('service/team');

@@ -7,13 +7,22 @@ import {
   isTrafficDependentTotal,
   NARROWED_TO_CANARY_NOTE,
 } from '../../../src/migrate/metrics/prometheus.ts';
-import { canary, configOf, fromObjects, ofArgo, ofFlagger, ROUTED, rollout, rowsOf } from './translated.ts';
+import {
+  ARGO_ISTIO_ROUTING,
+  buildArgoObject,
+  buildArgoRolloutFixture,
+  buildFlaggerCanaryFixture,
+  buildFlaggerObject,
+  formatMigrationRows,
+  getMigratedConfig,
+  migrateFromObjects,
+} from './translated.ts';
 
 const address = 'http://p.monitoring:9090';
 const analysis = { templates: [{ templateName: 'web' }] };
 const WEIGHT_AND_PAUSE_STEPS = [{ setWeight: 5 }, { pause: { duration: '2m' } }];
-const BACKGROUND_ANALYSIS = { canary: { ...ROUTED, analysis, steps: WEIGHT_AND_PAUSE_STEPS } };
-const STEP_ANALYSIS = { canary: { ...ROUTED, steps: [{ setWeight: 5 }, { analysis }] } };
+const BACKGROUND_ANALYSIS = { canary: { ...ARGO_ISTIO_ROUTING, analysis, steps: WEIGHT_AND_PAUSE_STEPS } };
+const STEP_ANALYSIS = { canary: { ...ARGO_ISTIO_ROUTING, steps: [{ setWeight: 5 }, { analysis }] } };
 
 const buildArgoMetric = (query: string, overrides: object = {}) => ({
   ...{ name: 'm', interval: '1m', successCondition: 'result[0] <= 10' },
@@ -21,11 +30,17 @@ const buildArgoMetric = (query: string, overrides: object = {}) => ({
   ...overrides,
 });
 const migrateArgoRollout = (strategy: object, metrics: readonly object[], template: object = {}) =>
-  fromObjects(rollout({}, { strategy }), ofArgo('AnalysisTemplate', { metrics, ...template }));
+  migrateFromObjects(
+    buildArgoRolloutFixture({}, { strategy }),
+    buildArgoObject('AnalysisTemplate', { metrics, ...template }),
+  );
 const migrateFlaggerCanary = (query: string, overrides: object = {}) =>
-  fromObjects(
-    canary({ stepWeight: 25, metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5, ...overrides }] }),
-    ofFlagger('MetricTemplate', { provider: { type: 'prometheus', address }, query }),
+  migrateFromObjects(
+    buildFlaggerCanaryFixture({
+      stepWeight: 25,
+      metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5, ...overrides }],
+    }),
+    buildFlaggerObject('MetricTemplate', { provider: { type: 'prometheus', address }, query }),
   );
 
 const CANARY_GAUGE_QUERY = 'max(queue{service="web-next"})';
@@ -44,9 +59,11 @@ describe("Argo's failureLimit", () => {
   ])("converts Argo's `failureLimit`: %s", (_, strategy, overrides, keys) => {
     const result = migrateArgoRollout(strategy, [buildArgoMetric(CANARY_GAUGE_QUERY, overrides)]);
 
-    expect(configOf(result).metrics).toEqual([{ name: 'm', query: expect.any(String), max: 10, every: '1m', ...keys }]);
+    expect(getMigratedConfig(result).metrics).toEqual([
+      { name: 'm', query: expect.any(String), max: 10, every: '1m', ...keys },
+    ]);
     expect(result.migrations[0]?.warnings).toEqual([]);
-    expect(rowsOf(result, 'changed')).toContain('failureLimit');
+    expect(formatMigrationRows(result, 'changed')).toContain('failureLimit');
   });
 });
 
@@ -66,7 +83,7 @@ describe('a query that does not select only the canary', () => {
   const buildRequestRateQuery = (service: string) =>
     `sum(rate(istio_requests_total{destination_service_name="${service}"}[1m]))`;
   const lateStepAnalysis = {
-    canary: { ...ROUTED, steps: [...WEIGHT_AND_PAUSE_STEPS, { setWeight: 50 }, { analysis }] },
+    canary: { ...ARGO_ISTIO_ROUTING, steps: [...WEIGHT_AND_PAUSE_STEPS, { setWeight: 50 }, { analysis }] },
   };
   const postPromotionStrategy = {
     blueGreen: { activeService: 'web', previewService: 'web-next', postPromotionAnalysis: analysis },
@@ -79,13 +96,13 @@ describe('a query that does not select only the canary', () => {
   ])('leaves a minimum on the traffic %s as a manual step', (_, strategy, query) => {
     const result = migrateArgoRollout(strategy, [buildArgoMetric(query, minimumCondition)]);
 
-    expect(configOf(result).metrics).toEqual([{ preset: 'auto' }]);
-    expect(rowsOf(result, 'by-hand')).toMatch(/spec.metrics\[0\]\S*: .*`m`/);
+    expect(getMigratedConfig(result).metrics).toEqual([{ preset: 'auto' }]);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/spec.metrics\[0\]\S*: .*`m`/);
   });
 
   test('converts a traffic minimum after a blue-green switch, where it applies at full traffic', () => {
     expect(
-      configOf(
+      getMigratedConfig(
         migrateArgoRollout(postPromotionStrategy, [
           buildArgoMetric(buildRequestRateQuery('web-next'), minimumCondition),
         ]),
@@ -99,7 +116,7 @@ describe('a query that does not select only the canary', () => {
       buildArgoMetric(buildRequestRateQuery('web'), { successCondition: 'result > 0' }),
     ];
 
-    expect(configOf(migrateArgoRollout(BACKGROUND_ANALYSIS, metrics)).metrics).toMatchObject([
+    expect(getMigratedConfig(migrateArgoRollout(BACKGROUND_ANALYSIS, metrics)).metrics).toMatchObject([
       { min: 100 },
       { min: 1e-9 },
     ]);
@@ -120,7 +137,7 @@ describe('a query that does not select only the canary', () => {
       true,
     ],
   ])('notes when a converted query is narrowed to the canary (%#)', (result, hasNote) =>
-    expect(rowsOf(result, 'changed').includes(NARROWED_TO_CANARY_NOTE)).toBe(hasNote),
+    expect(formatMigrationRows(result, 'changed').includes(NARROWED_TO_CANARY_NOTE)).toBe(hasNote),
   );
 
   test.each([
@@ -136,10 +153,16 @@ describe('a query that does not select only the canary', () => {
       },
       'canary.analysis',
     ],
-    [{ canary: { ...ROUTED, steps: [{ setWeight: 5 }, { analysis }, { setWeight: 50 }, { analysis }] } }, null],
+    [
+      { canary: { ...ARGO_ISTIO_ROUTING, steps: [{ setWeight: 5 }, { analysis }, { setWeight: 50 }, { analysis }] } },
+      null,
+    ],
     [BACKGROUND_ANALYSIS, null],
   ])('adds a manual step for thresholds that applied only from a later step (%#)', (strategy, path) => {
-    const rows = rowsOf(migrateArgoRollout(strategy, [buildArgoMetric(CANARY_GAUGE_QUERY)]), 'by-hand').split('\n');
+    const rows = formatMigrationRows(
+      migrateArgoRollout(strategy, [buildArgoMetric(CANARY_GAUGE_QUERY)]),
+      'by-hand',
+    ).split('\n');
 
     expect(rows.filter((row) => row.includes('apply from the first weight'))).toEqual(
       path === null ? [] : [expect.stringContaining(`${path}:`)],
@@ -177,16 +200,17 @@ describe('a query with several series', () => {
     [{ successCondition: 'any(result, # == 1)' }, [{ preset: 'auto' }]],
   ])('converts the multi-series condition %j to the metrics %j', (condition, metrics) =>
     expect(
-      configOf(migrateArgoRollout(BACKGROUND_ANALYSIS, [buildArgoMetric('queue{service="web-next"}', condition)]))
-        .metrics,
+      getMigratedConfig(
+        migrateArgoRollout(BACKGROUND_ANALYSIS, [buildArgoMetric('queue{service="web-next"}', condition)]),
+      ).metrics,
     ).toMatchObject(metrics),
   );
 
   test('checks the worst series where Flagger read the last one, and reports the change', () => {
     const result = migrateFlaggerCanary('queue{app="{{ target }}"}');
 
-    expect(configOf(result).metrics).toMatchObject([{ query: max, max: 5 }]);
-    expect(rowsOf(result, 'changed')).toContain('several series');
+    expect(getMigratedConfig(result).metrics).toMatchObject([{ query: max, max: 5 }]);
+    expect(formatMigrationRows(result, 'changed')).toContain('several series');
   });
 
   test.each([
@@ -212,7 +236,8 @@ describe('a Flagger query', () => {
     ['sum(rate', {}, '[{{window}}]'],
   ])('gives the Flagger query starting with %s, with settings %j, the range %s', (start, overrides, range) =>
     expect(
-      configOf(migrateFlaggerCanary(`${start}(errors{app="web"}[{{ interval }}]))`, overrides)).metrics[0].query,
+      getMigratedConfig(migrateFlaggerCanary(`${start}(errors{app="web"}[{{ interval }}]))`, overrides)).metrics[0]
+        .query,
     ).toContain(range),
   );
 
@@ -225,7 +250,7 @@ describe('a Flagger query', () => {
   ])('converts a Flagger error ratio of %s%s to a `%s` metric', (name, extraMatcher, key) => {
     const [bad, total] = [',code=~"5.."', ''].map((code) => `sum(rate(${name}{app="web"${extraMatcher}${code}}[1m]))`);
 
-    expect(configOf(migrateFlaggerCanary(`100 * ${bad} / ${total}`)).metrics[0]).toHaveProperty(key);
+    expect(getMigratedConfig(migrateFlaggerCanary(`100 * ${bad} / ${total}`)).metrics[0]).toHaveProperty(key);
   });
 });
 
@@ -238,10 +263,10 @@ test.each([
 ])("Argo's `dryRun` pattern %s marks the metrics %j as `dry-run`", (metricName, names) => {
   const metrics = ['m', 'm-two', 'summary'].map((name) => buildArgoMetric(CANARY_GAUGE_QUERY, { name }));
   const result = migrateArgoRollout(BACKGROUND_ANALYSIS, metrics, { dryRun: [{ metricName }] });
-  const convertedMetrics: readonly { name: string; 'dry-run'?: true }[] = configOf(result).metrics;
+  const convertedMetrics: readonly { name: string; 'dry-run'?: true }[] = getMigratedConfig(result).metrics;
 
   expect(convertedMetrics.filter((metric) => metric['dry-run']).map(({ name }) => name)).toEqual(names);
-  expect(rowsOf(result, 'by-hand').includes('dryRun[0]')).toBe(names.length === 0);
+  expect(formatMigrationRows(result, 'by-hand').includes('dryRun[0]')).toBe(names.length === 0);
 });
 
 test.each([
@@ -249,18 +274,20 @@ test.each([
   ['web.shop.svc.cluster.local', 'web', false],
   ['web.other', 'web', true],
 ])('converts the VirtualService reference %s to the route %s (other namespace: %s)', (name, route, isElsewhere) => {
-  const result = fromObjects(rollout({ ...ROUTED, trafficRouting: { istio: { virtualService: { name } } } }));
+  const result = migrateFromObjects(
+    buildArgoRolloutFixture({ ...ARGO_ISTIO_ROUTING, trafficRouting: { istio: { virtualService: { name } } } }),
+  );
 
-  expect(configOf(result).route).toBe(`virtualservice/${route}`);
-  expect(rowsOf(result, 'by-hand').includes('virtualService.name')).toBe(isElsewhere);
+  expect(getMigratedConfig(result).route).toBe(`virtualservice/${route}`);
+  expect(formatMigrationRows(result, 'by-hand').includes('virtualService.name')).toBe(isElsewhere);
 });
 
 test('keeps blue-green with a 24h scale-down delay, and extends `timeout` to fit', () => {
   const blueGreen = { activeService: 'web', scaleDownDelaySeconds: 86_400 };
-  const result = fromObjects(rollout({}, { strategy: { blueGreen } }));
+  const result = migrateFromObjects(buildArgoRolloutFixture({}, { strategy: { blueGreen } }));
 
-  expect(configOf(result)).toMatchObject({ strategy: 'blue-green', 'keep-stable': '24h', timeout: '25h1m' });
-  expect(rowsOf(result, 'by-hand')).toContain('spec.strategy.blueGreen:');
+  expect(getMigratedConfig(result)).toMatchObject({ strategy: 'blue-green', 'keep-stable': '24h', timeout: '25h1m' });
+  expect(formatMigrationRows(result, 'by-hand')).toContain('spec.strategy.blueGreen:');
 });
 
 describe("Flagger's A/B test", () => {
@@ -270,17 +297,19 @@ describe("Flagger's A/B test", () => {
     ['istio', 'beta=yes', 'cookie beta=yes'],
   ])("converts Flagger's A/B test on %s with the cookie header %s to `match: %s`", (provider, exact, match) => {
     const abTest = { iterations: 5, match: [{ headers: { cookie: { exact } } }] };
-    const result = fromObjects(canary(abTest, { provider, ingressRef: { name: 'web' } }));
+    const result = migrateFromObjects(buildFlaggerCanaryFixture(abTest, { provider, ingressRef: { name: 'web' } }));
 
-    expect(configOf(result).match).toBe(match);
-    expect(rowsOf(result, 'by-hand').includes('match[0]')).toBe(match === undefined);
+    expect(getMigratedConfig(result).match).toBe(match);
+    expect(formatMigrationRows(result, 'by-hand').includes('match[0]')).toBe(match === undefined);
   });
 
   test("converts Flagger's `mirror` for blue-green, but not for an A/B test", () => {
     const mirrored = { iterations: 5, mirror: true };
     const match = [{ headers: { 'x-beta': { exact: 'yes' } } }];
 
-    expect(configOf(fromObjects(canary(mirrored))).mirror).toBe('100%');
-    expect(Object.keys(configOf(fromObjects(canary({ ...mirrored, match }))))).not.toContain('mirror');
+    expect(getMigratedConfig(migrateFromObjects(buildFlaggerCanaryFixture(mirrored))).mirror).toBe('100%');
+    expect(
+      Object.keys(getMigratedConfig(migrateFromObjects(buildFlaggerCanaryFixture({ ...mirrored, match })))),
+    ).not.toContain('mirror');
   });
 });

@@ -9,16 +9,16 @@ import {
 } from '../../../src/migrate/metrics/version-selectors.ts';
 import { renderMigrationLog, renderMigrationSummary } from '../../../src/migrate/print/report.ts';
 import {
-  canary,
-  configOf,
-  fromObjects,
-  inputsOf,
-  ofArgo,
-  ofFlagger,
-  podsOf,
-  ROUTED,
-  rollout,
-  rowsOf,
+  ARGO_ISTIO_ROUTING,
+  buildArgoObject,
+  buildArgoRolloutFixture,
+  buildFlaggerCanaryFixture,
+  buildFlaggerObject,
+  buildSelectorAndTemplate,
+  formatMigrationRows,
+  getMigratedConfig,
+  getMigratedInputs,
+  migrateFromObjects,
 } from './translated.ts';
 
 describe('parseArgoCondition', () => {
@@ -146,14 +146,17 @@ const HASH_ARGS = [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' }
 const PROMETHEUS_PROVIDER = { address: 'http://p.monitoring:9090', query: 'max(x{hash="{{args.hash}}"})' };
 const buildArgoMetric = (provider: object, name = 'm') => ({ name, successCondition: 'result <= 5', provider });
 const migrateArgoMetrics = (...metrics: readonly object[]) =>
-  fromObjects(
-    rollout({ ...ROUTED, analysis: { templates: [{ templateName: 'web' }], args: HASH_ARGS } }),
-    ofArgo('AnalysisTemplate', { metrics }),
+  migrateFromObjects(
+    buildArgoRolloutFixture({
+      ...ARGO_ISTIO_ROUTING,
+      analysis: { templates: [{ templateName: 'web' }], args: HASH_ARGS },
+    }),
+    buildArgoObject('AnalysisTemplate', { metrics }),
   );
 const migrateFlaggerMetric = (provider: object, query: string) =>
-  fromObjects(
-    canary({ metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5 }] }),
-    ofFlagger('MetricTemplate', { provider, query }),
+  migrateFromObjects(
+    buildFlaggerCanaryFixture({ metrics: [{ name: 'm', templateRef: { name: 'web' }, threshold: 5 }] }),
+    buildFlaggerObject('MetricTemplate', { provider, query }),
   );
 
 test('resolves nested and circular AnalysisTemplates once, with their args and `dryRun`', () => {
@@ -162,10 +165,12 @@ test('resolves nested and circular AnalysisTemplates once, with their args and `
     args: [...HASH_ARGS, { name: 'most', value: '7' }],
     dryRun: [{ metricName: '.*' }],
   };
-  const result = fromObjects(
-    rollout({ steps: [{ setWeight: 10 }, { analysis }, { setWeight: 50 }, { analysis }] }),
-    ofArgo('AnalysisTemplate', { templates: [{ templateName: 'all', clusterScope: true }, { templateName: 'web' }] }),
-    ofArgo(
+  const result = migrateFromObjects(
+    buildArgoRolloutFixture({ steps: [{ setWeight: 10 }, { analysis }, { setWeight: 50 }, { analysis }] }),
+    buildArgoObject('AnalysisTemplate', {
+      templates: [{ templateName: 'all', clusterScope: true }, { templateName: 'web' }],
+    }),
+    buildArgoObject(
       'ClusterAnalysisTemplate',
       {
         args: [{ name: 'most', value: '1' }],
@@ -183,7 +188,7 @@ test('resolves nested and circular AnalysisTemplates once, with their args and `
     ),
   );
 
-  expect(configOf(result)).toMatchObject({
+  expect(getMigratedConfig(result)).toMatchObject({
     interval: '2m',
     metrics: [{ max: 7, every: '30s', 'failure-limit': 2, 'dry-run': true }],
   });
@@ -195,8 +200,8 @@ test('leaves an invalid metric as a manual step, and still converts the others',
     buildArgoMetric({ prometheus: PROMETHEUS_PROVIDER }),
   );
 
-  expect(configOf(result).metrics).toEqual([{ name: 'm', query: 'max(x{pod=~"{{pods}}"})', max: 5 }]);
-  expect(rowsOf(result, 'by-hand')).toMatch(/`range`.*`rate\(…\)`/);
+  expect(getMigratedConfig(result).metrics).toEqual([{ name: 'm', query: 'max(x{pod=~"{{pods}}"})', max: 5 }]);
+  expect(formatMigrationRows(result, 'by-hand')).toMatch(/`range`.*`rate\(…\)`/);
 });
 
 describe('metrics providers other than Prometheus', () => {
@@ -220,15 +225,15 @@ describe('metrics providers other than Prometheus', () => {
   ])('converts a Flagger query for the metrics provider %s', (type, original, query) => {
     const result = migrateFlaggerMetric({ type, address: 'https://store.example.com' }, original);
 
-    expect(configOf(result).metrics).toEqual([{ name: 'm', query, max: 5, 'failed-checks': 1 }]);
-    expect(inputsOf(result).store).toBe(type);
+    expect(getMigratedConfig(result).metrics).toEqual([{ name: 'm', query, max: 5, 'failed-checks': 1 }]);
+    expect(getMigratedInputs(result).store).toBe(type);
   });
 
   test('inlines a Datadog formula into one query, and marks a second metric as `language: promql`', () => {
     const queries = { a: 'sum:errors{hash:{{args.hash}}}', b: 'sum:hits{hash:{{args.hash}}}' };
 
     expect(
-      configOf(
+      getMigratedConfig(
         migrateArgoMetrics(
           buildArgoMetric({ datadog: { queries, formula: 'a / b' } }),
           buildArgoMetric({ prometheus: PROMETHEUS_PROVIDER }),
@@ -246,9 +251,9 @@ describe('metrics providers other than Prometheus', () => {
     ['web', '`checks`'],
     ['wavefront', 'Keep the controller'],
   ])("leaves Argo's %s provider as a manual step, with advice", (type, advice) => {
-    expect(rowsOf(migrateArgoMetrics({ name: 'm', provider: { [type]: { query: 'q' } } }), 'by-hand')).toContain(
-      advice,
-    );
+    expect(
+      formatMigrationRows(migrateArgoMetrics({ name: 'm', provider: { [type]: { query: 'q' } } }), 'by-hand'),
+    ).toContain(advice);
   });
 });
 
@@ -272,11 +277,11 @@ describe('web and external metrics', () => {
   ])('converts an Argo web metric with the condition %s and the URL %s', (successCondition, url, keys) => {
     const result = migrateArgoMetrics({ ...buildArgoMetric({ web: { url, jsonPath: '{$.data}' } }), successCondition });
 
-    expect(configOf(result).metrics, rowsOf(result, 'by-hand')).toEqual([{ name: 'm', ...keys }]);
+    expect(getMigratedConfig(result).metrics, formatMigrationRows(result, 'by-hand')).toEqual([{ name: 'm', ...keys }]);
   });
 
   test('converts a web metric without a condition to a check, which needs no Prometheus', () => {
-    const { checks, metrics } = configOf(
+    const { checks, metrics } = getMigratedConfig(
       migrateArgoMetrics({ name: 'm', provider: { web: { url: 'http://web-next/health' } } }),
     );
 
@@ -289,7 +294,7 @@ describe('web and external metrics', () => {
       '{{ namespace }}/lag?labelSelector=of%3D{{ target }}',
     );
 
-    expect(configOf(result).metrics).toMatchObject([{ external: 'lag', labels: 'of={{deployment}}', max: 5 }]);
+    expect(getMigratedConfig(result).metrics).toMatchObject([{ external: 'lag', labels: 'of={{deployment}}', max: 5 }]);
   });
 });
 
@@ -299,7 +304,10 @@ test('puts a Prometheus address that needs credentials in the workflow, not in t
     'max(x{app="web"})',
   );
 
-  expect([configOf(result).prometheus, inputsOf(result).prometheus]).toEqual([undefined, 'https://p.example.com']);
+  expect([getMigratedConfig(result).prometheus, getMigratedInputs(result).prometheus]).toEqual([
+    undefined,
+    'https://p.example.com',
+  ]);
 });
 
 test('the migration report omits URL credentials, headers and other fields that can hold a secret', () => {
@@ -318,16 +326,16 @@ test('the migration report omits URL credentials, headers and other fields that 
           authentication: { oauth2: { clientSecret: secret } },
         },
       }),
-      buildArgoMetric({ job: { spec: podsOf('test', { args: [secret] }) } }),
+      buildArgoMetric({ job: { spec: buildSelectorAndTemplate('test', { args: [secret] }) } }),
       buildArgoMetric({ web: { url: `https://x.example.com/?code=${secret}`, jsonPath: '{$.a}' } }),
     ),
-    fromObjects(
-      canary({
+    migrateFromObjects(
+      buildFlaggerCanaryFixture({
         alerts: [{ providerRef: { name: 'web' } }],
         webhooks: [{ url: `https://h.example/${secret}`, metadata: { cmd: `curl http://web-canary/?k=${secret}` } }],
         other: secret,
       }),
-      ofFlagger('AlertProvider', { type: 'slack', address: `https://hooks.example/${secret}` }),
+      buildFlaggerObject('AlertProvider', { type: 'slack', address: `https://hooks.example/${secret}` }),
     ),
   ];
 

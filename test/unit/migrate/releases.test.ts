@@ -5,19 +5,19 @@ import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
 import { mergeSourceReadResults, readSourcesFromFile } from '../../../src/migrate/read/sources.ts';
 import { convertAllReleases } from '../../../src/migrate/translate.ts';
 import {
-  canary,
-  configOf,
-  fromObjects,
-  fromText,
-  inputsOf,
-  objectOf,
-  ofArgo,
-  ofFlagger,
-  podsOf,
-  REQUEST,
-  ROUTED,
-  rollout,
-  rowsOf,
+  ARGO_ISTIO_ROUTING,
+  buildArgoObject,
+  buildArgoRolloutFixture,
+  buildFlaggerCanaryFixture,
+  buildFlaggerObject,
+  buildMigrationObject,
+  buildSelectorAndTemplate,
+  formatMigrationRows,
+  getMigratedConfig,
+  getMigratedInputs,
+  migrateFromObjects,
+  migrateFromYaml,
+  TEST_MIGRATION_REQUEST,
 } from './translated.ts';
 
 describe('migrating a Flagger Canary', () => {
@@ -41,7 +41,7 @@ describe('migrating a Flagger Canary', () => {
       { metrics: [{ preset: 'istio' }, { max: 500, unit: 'ms' }] },
     ],
   ])('converts the Canary analysis %j to the config %j', (analysis, config) =>
-    expect(configOf(fromObjects(canary(analysis)))).toMatchObject(config),
+    expect(getMigratedConfig(migrateFromObjects(buildFlaggerCanaryFixture(analysis)))).toMatchObject(config),
   );
 
   test.each([
@@ -53,42 +53,47 @@ describe('migrating a Flagger Canary', () => {
     [{ provider: 'smi:v1alpha3:osm' }, { route: 'trafficsplit/web', service: 'web-primary' }],
     [{ targetRef: { apiVersion: 'serving.knative.dev/v1', kind: 'Service', name: 'web' } }, { deployment: 'ksvc/web' }],
   ])('converts the Canary spec %j to the routing config %j', (spec, config) =>
-    expect(configOf(fromObjects(canary({}, spec)))).toMatchObject(config),
+    expect(getMigratedConfig(migrateFromObjects(buildFlaggerCanaryFixture({}, spec)))).toMatchObject(config),
   );
 
   test("takes defaults from the flags of the Flagger controller's Deployment", () => {
-    const pods = podsOf('flagger', {
+    const pods = buildSelectorAndTemplate('flagger', {
       name: 'flagger',
       args: ['-mesh-provider=contour', '-metrics-server=http://metrics:9090'],
     });
-    const result = fromObjects(
-      canary({ metrics: [{ name: 'request-success-rate' }] }, { provider: '' }),
-      objectOf('apps/v1', 'Deployment', pods, 'flagger'),
+    const result = migrateFromObjects(
+      buildFlaggerCanaryFixture({ metrics: [{ name: 'request-success-rate' }] }, { provider: '' }),
+      buildMigrationObject('apps/v1', 'Deployment', pods, 'flagger'),
     );
 
-    expect(configOf(result)).toMatchObject({ route: 'httpproxy/web', prometheus: 'service://shop/metrics:9090' });
+    expect(getMigratedConfig(result)).toMatchObject({
+      route: 'httpproxy/web',
+      prometheus: 'service://shop/metrics:9090',
+    });
   });
 
   test('does not convert a Canary that targets a DaemonSet, and explains why', () => {
-    const result = fromObjects(canary({}, { targetRef: { kind: 'DaemonSet', name: 'web' } }));
+    const result = migrateFromObjects(buildFlaggerCanaryFixture({}, { targetRef: { kind: 'DaemonSet', name: 'web' } }));
 
     expect(renderMigrationSummary(result)).toMatch(/0 of 1 release.*cannot be converted.*DaemonSet/s);
   });
 
   test('adds a manual step for a field that holds an unexpanded variable', () => {
-    expect(rowsOf(fromObjects(canary({ stepWeight: '$STEP' })), 'by-hand')).toContain('spec.analysis.stepWeight: ');
+    expect(
+      formatMigrationRows(migrateFromObjects(buildFlaggerCanaryFixture({ stepWeight: '$STEP' })), 'by-hand'),
+    ).toContain('spec.analysis.stepWeight: ');
   });
 
   test.each([
     ['slack', 'slack-webhook'],
     ['msteams', 'teams-webhook'],
   ])('converts a %s AlertProvider to the input %s, read from a secret', (type, input) => {
-    const result = fromObjects(
-      canary({ alerts: [{ providerRef: { name: 'web' } }] }),
-      ofFlagger('AlertProvider', { type }),
+    const result = migrateFromObjects(
+      buildFlaggerCanaryFixture({ alerts: [{ providerRef: { name: 'web' } }] }),
+      buildFlaggerObject('AlertProvider', { type }),
     );
 
-    expect(inputsOf(result)[input]).toMatch(/secrets\.\w+_WEBHOOK/);
+    expect(getMigratedInputs(result)[input]).toMatch(/secrets\.\w+_WEBHOOK/);
   });
 });
 
@@ -121,13 +126,19 @@ describe('migrating an Argo Rollout', () => {
       { steps: [{ weight: 0, approval: true }, { weight: 10 }] },
     ],
   ])("converting a Rollout's steps %s", (_, steps, config) =>
-    expect(configOf(fromObjects(rollout({ ...ROUTED, steps })))).toMatchObject(config),
+    expect(
+      getMigratedConfig(migrateFromObjects(buildArgoRolloutFixture({ ...ARGO_ISTIO_ROUTING, steps }))),
+    ).toMatchObject(config),
   );
 
   test("converts a Rollout's weights to percentages of `maxTrafficWeight`", () => {
     const trafficRouting = { maxTrafficWeight: 1000, nginx: { stableIngresses: ['a', 'b'] } };
 
-    expect(configOf(fromObjects(rollout({ trafficRouting, steps: [buildWeightStep(25), timedPause] })))).toMatchObject({
+    expect(
+      getMigratedConfig(
+        migrateFromObjects(buildArgoRolloutFixture({ trafficRouting, steps: [buildWeightStep(25), timedPause] })),
+      ),
+    ).toMatchObject({
       weights: '2.5',
       route: ['nginx/a', 'nginx/b'],
     });
@@ -138,7 +149,11 @@ describe('migrating an Argo Rollout', () => {
     [{ autoPromotionEnabled: false }, { steps: [{ weight: 0, approval: true }, { weight: 100 }] }],
   ])('converts the blue-green settings %j to the config %j', (blueGreenFields, config) => {
     expect(
-      configOf(fromObjects(rollout({}, { strategy: { blueGreen: { activeService: 'web', ...blueGreenFields } } }))),
+      getMigratedConfig(
+        migrateFromObjects(
+          buildArgoRolloutFixture({}, { strategy: { blueGreen: { activeService: 'web', ...blueGreenFields } } }),
+        ),
+      ),
     ).toMatchObject(config);
   });
 
@@ -148,18 +163,21 @@ describe('migrating an Argo Rollout', () => {
       fc.constantFrom<object>(timedPause, manualPause, headerRouteStep),
     );
     const expectApprovalKept = (steps: readonly object[], isRouted: boolean): void => {
-      const result = fromObjects(rollout({ ...(isRouted ? ROUTED : {}), steps }));
+      const result = migrateFromObjects(buildArgoRolloutFixture({ ...(isRouted ? ARGO_ISTIO_ROUTING : {}), steps }));
 
       expect(result.migrations[0]?.files).toHaveLength(2);
       expect(
-        JSON.stringify(configOf(result)).includes('approval') || rowsOf(result, 'by-hand').includes('reviewers'),
+        JSON.stringify(getMigratedConfig(result)).includes('approval') ||
+          formatMigrationRows(result, 'by-hand').includes('reviewers'),
       ).toBe(steps.includes(manualPause));
     };
     fc.assert(fc.property(fc.array(anyStep, { maxLength: 6 }), fc.boolean(), expectApprovalKept), { numRuns: 150 });
   });
 
   test('asks for the output of `kustomize build` if a Rollout is only a patch', () => {
-    expect(rowsOf(fromObjects(ofArgo('Rollout', { replicas: 2 })), 'by-hand')).toContain('kustomize build');
+    expect(formatMigrationRows(migrateFromObjects(buildArgoObject('Rollout', { replicas: 2 })), 'by-hand')).toContain(
+      'kustomize build',
+    );
   });
 });
 
@@ -167,12 +185,12 @@ describe('migration source files', () => {
   test("resolves each environment's MetricTemplate from its own folder, and writes separate configs", () => {
     const readEnvironmentFiles = (folder: string) =>
       [
-        canary({ metrics: [{ name: 'm', templateRef: { name: 'web' } }] }),
-        ofFlagger('MetricTemplate', { query: `max(${folder}{app="web"})` }),
+        buildFlaggerCanaryFixture({ metrics: [{ name: 'm', templateRef: { name: 'web' } }] }),
+        buildFlaggerObject('MetricTemplate', { query: `max(${folder}{app="web"})` }),
       ].map((object) => readSourcesFromFile({ path: `${folder}/${object.kind}.yaml`, text: stringify(object) }));
     const { migrations } = convertAllReleases(
       mergeSourceReadResults(['staging', 'production'].flatMap(readEnvironmentFiles)),
-      REQUEST,
+      TEST_MIGRATION_REQUEST,
     );
 
     expect(migrations.map(({ files }) => files[0])).toEqual([
@@ -182,28 +200,35 @@ describe('migration source files', () => {
   });
 
   test.each([
-    ['a List in JSON', JSON.stringify({ kind: 'List', items: [canary({})] })],
-    ['lines of Windows', `---\n${stringify(canary({}))}---\n`.replaceAll('\n', '\r\n')],
-    ['a broken document beside it', `a: [\n--- # next\n${stringify(canary({}))}`],
-  ])('reads a Canary from a file with %s', (_, text) => expect(configOf(fromText(text)).deployment).toBe('web'));
+    ['a List in JSON', JSON.stringify({ kind: 'List', items: [buildFlaggerCanaryFixture({})] })],
+    ['lines of Windows', `---\n${stringify(buildFlaggerCanaryFixture({}))}---\n`.replaceAll('\n', '\r\n')],
+    ['a broken document beside it', `a: [\n--- # next\n${stringify(buildFlaggerCanaryFixture({}))}`],
+  ])('reads a Canary from a file with %s', (_, text) =>
+    expect(getMigratedConfig(migrateFromYaml(text)).deployment).toBe('web'),
+  );
 
   test('reports the file and line of invalid YAML', () => {
-    expect(fromText('a: 1\n---\nkind: Rollout\nspec:\n\tx: 1\n').skipped).toEqual([
+    expect(migrateFromYaml('a: 1\n---\nkind: Rollout\nspec:\n\tx: 1\n').skipped).toEqual([
       { place: 'k8s/app.yaml:5', why: expect.stringContaining('tabs') },
     ]);
   });
 
   test("keeps a manifest's expressions out of the workflow, and its markup out of the report", () => {
     const hostile = `\${{ secrets.ALL }}`;
-    const object = rollout({}, { ...podsOf('web', { image: hostile }), '`|<img src=x>': 1 });
-    const summary = renderMigrationSummary(fromObjects({ ...object, metadata: { name: 'web', namespace: hostile } }));
+    const object = buildArgoRolloutFixture(
+      {},
+      { ...buildSelectorAndTemplate('web', { image: hostile }), '`|<img src=x>': 1 },
+    );
+    const summary = renderMigrationSummary(
+      migrateFromObjects({ ...object, metadata: { name: 'web', namespace: hostile } }),
+    );
 
     expect(summary).toContain('deployment: web');
     expect(summary).not.toMatch(/secrets\.ALL|<img/);
   });
 
   test('truncates the migration summary below 1 MiB, after a complete release', () => {
-    const [migration] = fromObjects(canary({})).migrations;
+    const [migration] = migrateFromObjects(buildFlaggerCanaryFixture({})).migrations;
     const summary = renderMigrationSummary({
       migrations: Array(20).fill({ ...migration, files: [{ path: 'a', text: 'a: b\n'.repeat(12_000) }] }),
       skipped: [],

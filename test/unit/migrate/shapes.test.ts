@@ -4,17 +4,17 @@ import { isMap, parseAllDocuments, visit } from 'yaml';
 import { ADAPTER_CATALOG } from '../../../src/bootstrap/configure.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
-import { configOf, fromText, inputsOf, rowsOf } from './translated.ts';
+import { formatMigrationRows, getMigratedConfig, getMigratedInputs, migrateFromYaml } from './translated.ts';
 
 const SHAPES_FOLDER = `${import.meta.dirname}/shapes`;
 const readShapeFile = (name: string): string => readFileSync(`${SHAPES_FOLDER}/${name}.yaml`, 'utf8');
-const migrateShape = (name: string) => fromText(readShapeFile(name));
+const migrateShape = (name: string) => migrateFromYaml(readShapeFile(name));
 
 describe('migrating manifests modelled on public ones', () => {
   test('converts an older Canary that uses `threshold`, overshoots `maxWeight` and names no router', () => {
     const result = migrateShape('older-flagger');
 
-    expect(configOf(result)).toEqual({
+    expect(getMigratedConfig(result)).toEqual({
       deployment: 'prices',
       service: 'prices',
       weights: '20, 40, 60',
@@ -22,14 +22,14 @@ describe('migrating manifests modelled on public ones', () => {
       metrics: [{ preset: 'auto', ceiling: '0.5%' }],
       'ready-timeout': '1m30s',
     });
-    expect(rowsOf(result, 'by-hand')).toMatch(/spec.provider: .*-mesh-provider/);
-    expect(rowsOf(result, 'lost')).toMatch(/^k8s\/app.yaml:20 spec.canaryAnalysis.metrics\[1\].threshold/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/spec.provider: .*-mesh-provider/);
+    expect(formatMigrationRows(result, 'lost')).toMatch(/^k8s\/app.yaml:20 spec.canaryAnalysis.metrics\[1\].threshold/);
   });
 
   test('converts an A/B test with its cookie and a MetricTemplate from another namespace', async () => {
     const result = migrateShape('chosen-users');
 
-    expect(configOf(result)).toMatchObject({
+    expect(getMigratedConfig(result)).toMatchObject({
       route: 'virtualservice/basket',
       match: 'cookie plan=beta',
       weights: '0, 10',
@@ -48,7 +48,7 @@ describe('migrating manifests modelled on public ones', () => {
   test('converts iterations without a router to a selector switch, and a plain curl to a check', () => {
     const result = migrateShape('without-a-router');
 
-    expect(configOf(result)).toMatchObject({
+    expect(getMigratedConfig(result)).toMatchObject({
       route: 'selector',
       interval: '6m',
       'keep-stable': '6m',
@@ -58,7 +58,7 @@ describe('migrating manifests modelled on public ones', () => {
         { query: 'max(memory_mib{id=~"/{{namespace}}/({{pods}})/app"})', max: 512, every: '2m', 'failed-checks': 2 },
       ],
     });
-    expect(rowsOf(result, 'by-hand')).toContain(':13 spec.autoscalerRef.primaryScalerReplicas');
+    expect(formatMigrationRows(result, 'by-hand')).toContain(':13 spec.autoscalerRef.primaryScalerReplicas');
   });
 
   test('skips an unrendered Helm template, and suggests `helm template`', () => {
@@ -71,53 +71,53 @@ describe('migrating manifests modelled on public ones', () => {
   test('reports a step that wrong indentation left empty, and converts no metrics from it', () => {
     const result = migrateShape('empty-step');
 
-    expect(configOf(result)).toMatchObject({
+    expect(getMigratedConfig(result)).toMatchObject({
       route: 'openshiftroute/search',
       steps: [
         { weight: 15, interval: '1m30s' },
         { weight: 60, approval: true },
       ],
     });
-    expect(configOf(result).metrics).toBeUndefined();
-    expect(rowsOf(result, 'by-hand')).toMatch(/:19 \S+analysis: This step is empty/);
-    expect(rowsOf(result, 'by-hand')).toMatch(/:20 \S+templates: /);
+    expect(getMigratedConfig(result).metrics).toBeUndefined();
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:19 \S+analysis: This step is empty/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:20 \S+templates: /);
   });
 
   test('converts an experiment to a step of the same duration, analysed with `preset: auto`', () => {
     const result = migrateShape('experiment');
 
-    expect(configOf(result)).toMatchObject({
+    expect(getMigratedConfig(result)).toMatchObject({
       route: 'replicas',
       weights: '25',
       interval: '5m',
       metrics: [{ preset: 'auto' }],
     });
-    expect(rowsOf(result, 'lost')).toMatch(/:13 \S+experiment/);
+    expect(formatMigrationRows(result, 'lost')).toMatch(/:13 \S+experiment/);
     expect(result.skipped.map(({ place }) => place)).toEqual(['k8s/app.yaml:23']);
   });
 
   test('follows `workloadRef` to the Deployment in another document, and uses its image', () => {
     const result = migrateShape('workload-ref');
 
-    expect(configOf(result)).toMatchObject({ deployment: 'stock', weights: '25', interval: '2m' });
-    expect(inputsOf(result).image).toMatch(/^registry.example\/stock:\$/);
-    expect(rowsOf(result, 'by-hand')).toContain(':14 spec.replicas');
+    expect(getMigratedConfig(result)).toMatchObject({ deployment: 'stock', weights: '25', interval: '2m' });
+    expect(getMigratedInputs(result).image).toMatch(/^registry.example\/stock:\$/);
+    expect(formatMigrationRows(result, 'by-hand')).toContain(':14 spec.replicas');
   });
 
   test('replaces a query that cannot distinguish the versions with `preset: auto`', () => {
     const result = migrateShape('blind-query');
 
-    expect(configOf(result)).toMatchObject({
+    expect(getMigratedConfig(result)).toMatchObject({
       metrics: [{ preset: 'auto' }],
       prometheus: 'service://monitoring/metrics:80',
     });
-    expect(rowsOf(result, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*measure both together/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:19 spec.metrics\[0\]: .*measure both together/);
   });
 
   test("converts an OpenKruise Rollout, not mistaking it for Argo's, with one header and one router", () => {
     const result = migrateShape('kruise');
 
-    expect(configOf(result)).toMatchObject({
+    expect(getMigratedConfig(result)).toMatchObject({
       route: 'nginx/media',
       match: 'header x-staff=yes',
       steps: [
@@ -125,22 +125,22 @@ describe('migrating manifests modelled on public ones', () => {
         { weight: 30, interval: '2m' },
       ],
     });
-    expect(rowsOf(result, 'by-hand')).toMatch(/:12 \S+matches\[1\]/);
-    expect(rowsOf(result, 'by-hand')).toMatch(/:19 .*`nginx`/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:12 \S+matches\[1\]/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:19 .*`nginx`/);
   });
 
   test('converts three k8s-deploy jobs to one release with an approval', () => {
     const result = migrateShape('three-jobs');
 
     expect(result.migrations).toHaveLength(1);
-    expect(configOf(result)).toEqual({
+    expect(getMigratedConfig(result)).toEqual({
       deployment: 'till',
       allow: 'rounding',
       route: 'replicas',
       steps: [{ weight: 25, interval: '1m', approval: true }],
       'ready-timeout': '3m',
     });
-    expect(inputsOf(result)).toMatchObject({
+    expect(getMigratedInputs(result)).toMatchObject({
       image: `registry.example/till:\${{ github.sha }}`,
       manifest: 'k8s/app.yaml',
       namespace: 'shop',
@@ -151,7 +151,7 @@ describe('migrating manifests modelled on public ones', () => {
     const result = migrateShape('look-alikes');
 
     expect(result.skipped).toEqual([{ place: 'k8s/app.yaml:12', why: expect.stringContaining('flanksource') }]);
-    expect(rowsOf(result, 'by-hand')).toMatch(/:10 spec.strategy.type: .*Deployment/);
+    expect(formatMigrationRows(result, 'by-hand')).toMatch(/:10 spec.strategy.type: .*Deployment/);
   });
 });
 
@@ -167,7 +167,7 @@ describe.each(
         expression.includes('URL') ? 'https://metrics.example' : 'abc',
       );
     const inputs = Object.fromEntries(
-      Object.entries(inputsOf(result)).map(([key, text]) => [key, evaluateExpressions(text)]),
+      Object.entries(getMigratedInputs(result)).map(([key, text]) => [key, evaluateExpressions(text)]),
     );
     const readManifestFile = () => ({ kind: 'read', text: readShapeFile(name).split('---').at(-1) ?? '' }) as const;
 
@@ -187,7 +187,7 @@ describe.each(
   test('reports an unknown field at any depth of the source manifest', () => {
     const documents = parseAllDocuments(readShapeFile(name));
     for (const document of documents) visit(document, (_, node) => void (isMap(node) && node.set('novelty', 'x')));
-    const rows = fromText(documents.map(String).join('')).migrations.flatMap((migration) => migration.rows);
+    const rows = migrateFromYaml(documents.map(String).join('')).migrations.flatMap((migration) => migration.rows);
     const reportedFields = rows
       .filter(({ fate, isRemark }) => fate !== 'carried' && !isRemark)
       .map(({ field }) => field);

@@ -5,38 +5,44 @@ import { readSourcesFromFile } from '../../../src/migrate/read/sources.ts';
 import type { ConversionStatus } from '../../../src/migrate/row.ts';
 import { convertAllReleases, type MigrationRequest, type MigrationResult } from '../../../src/migrate/translate.ts';
 
-export const REQUEST: MigrationRequest = {
+export const TEST_MIGRATION_REQUEST: MigrationRequest = {
   deployment: null,
   namespace: null,
   action: 'OWNER/canary-rollout@v1',
   catalogue: ADAPTER_CATALOG,
 };
 
-export const fromText = (text: string): MigrationResult =>
-  convertAllReleases(readSourcesFromFile({ path: 'k8s/app.yaml', text }), REQUEST);
-export const fromObjects = (...objects: readonly object[]): MigrationResult =>
-  fromText(objects.map((object) => stringify(object, { compat: 'yaml-1.1' })).join('---\n'));
+export const migrateFromYaml = (text: string): MigrationResult =>
+  convertAllReleases(readSourcesFromFile({ path: 'k8s/app.yaml', text }), TEST_MIGRATION_REQUEST);
+export const migrateFromObjects = (...objects: readonly object[]): MigrationResult =>
+  migrateFromYaml(objects.map((object) => stringify(object, { compat: 'yaml-1.1' })).join('---\n'));
 
-export const configOf = ({ migrations }: MigrationResult) => parse(migrations[0]?.files[0]?.text ?? '');
-export const inputsOf = ({ migrations }: MigrationResult) =>
+export const getMigratedConfig = ({ migrations }: MigrationResult) => parse(migrations[0]?.files[0]?.text ?? '');
+export const getMigratedInputs = ({ migrations }: MigrationResult) =>
   parse(migrations[0]?.files[1]?.text ?? '').jobs.release.steps[1].with;
 
 /** Formats the migration's rows with this status, one per line, as in `k8s/app.yaml:14 spec.provider: text`. */
-export const rowsOf = ({ migrations }: MigrationResult, status: ConversionStatus): string =>
+export const formatMigrationRows = ({ migrations }: MigrationResult, status: ConversionStatus): string =>
   migrations
     .flatMap(({ rows }) => rows)
     .filter((row) => row.fate === status)
     .map(({ field, text }) => `${formatFieldLocation(field)} ${formatSourceFieldPath(field)}: ${text}`)
     .join('\n');
 
-export const objectOf = (apiVersion: string, kind: string, spec: object, name = 'web', metadata: object = {}) => ({
+export const buildMigrationObject = (
+  apiVersion: string,
+  kind: string,
+  spec: object,
+  name = 'web',
+  metadata: object = {},
+) => ({
   apiVersion,
   kind,
   metadata: { name, namespace: 'shop', uid: `${kind}-${name}`, ...metadata },
   spec,
 });
 
-export const podsOf = (app = 'web', container: object = {}) => ({
+export const buildSelectorAndTemplate = (app = 'web', container: object = {}) => ({
   selector: { matchLabels: { app } },
   template: {
     metadata: { labels: { app } },
@@ -44,18 +50,24 @@ export const podsOf = (app = 'web', container: object = {}) => ({
   },
 });
 
-export const ofFlagger = (kind: string, spec: object, name = 'web') =>
-  objectOf('flagger.app/v1beta1', kind, spec, name);
-export const ofArgo = (kind: string, spec: object, name = 'web') => objectOf('argoproj.io/v1alpha1', kind, spec, name);
+export const buildFlaggerObject = (kind: string, spec: object, name = 'web') =>
+  buildMigrationObject('flagger.app/v1beta1', kind, spec, name);
+export const buildArgoObject = (kind: string, spec: object, name = 'web') =>
+  buildMigrationObject('argoproj.io/v1alpha1', kind, spec, name);
 
-export const canary = (analysis: object, spec: object = {}) =>
-  ofFlagger('Canary', { provider: 'istio', targetRef: { kind: 'Deployment', name: 'web' }, analysis, ...spec });
+export const buildFlaggerCanaryFixture = (analysis: object, spec: object = {}) =>
+  buildFlaggerObject('Canary', {
+    provider: 'istio',
+    targetRef: { kind: 'Deployment', name: 'web' },
+    analysis,
+    ...spec,
+  });
 
-export const ROUTED = {
+export const ARGO_ISTIO_ROUTING = {
   stableService: 'web',
   canaryService: 'web-next',
   trafficRouting: { istio: { virtualService: { name: 'web' } } },
 };
 
-export const rollout = (strategy: object, spec: object = {}) =>
-  ofArgo('Rollout', { ...podsOf(), strategy: { canary: strategy }, ...spec });
+export const buildArgoRolloutFixture = (strategy: object, spec: object = {}) =>
+  buildArgoObject('Rollout', { ...buildSelectorAndTemplate(), strategy: { canary: strategy }, ...spec });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { type NotificationLine, toPlainTextLine } from '../../../src/model/notification.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
-import { ALL_STORIES, RUN } from './world.ts';
+import { ALL_NOTIFICATION_FIXTURES, NOTIFYING_RUN } from './world.ts';
 
-const run = { ...RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
+const run = { ...NOTIFYING_RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
 
-const MESSAGES = Object.entries(ALL_STORIES).flatMap(([name, { situation, now }]) => {
+const MESSAGES = Object.entries(ALL_NOTIFICATION_FIXTURES).flatMap(([name, { situation, now }]) => {
   const notification = buildReleaseNotification(situation, run, now);
   const bodyLines =
     notification?.blocks.flatMap((block): readonly NotificationLine[] => (block.kind === 'lines' ? block.lines : [])) ??

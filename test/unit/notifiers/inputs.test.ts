@@ -3,13 +3,13 @@ import { NOTIFIER_INPUTS } from '../../../src/config/inputs/notifier-inputs.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../../../src/config/secrets/secrets.ts';
 import { createSecretFragmentRedactor } from '../../../src/util/redact.ts';
-import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
-import { VALUES } from './world.ts';
+import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from '../config/fixtures.ts';
+import { NOTIFIER_INPUT_VALUES } from './world.ts';
 
 const parseNotifierInputs = (inputs: Readonly<Record<string, string>>, text = '') => {
   const result = parseConfigToSpec(
-    { inputs: { ...GOOD_INPUTS, ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
-    CATALOGUE,
+    { inputs: { ...VALID_INPUTS, ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
+    TEST_ADAPTER_CATALOG,
   );
   return { ...result, messages: 'issues' in result ? result.issues.map(({ message }) => message) : [] };
 };
@@ -20,7 +20,7 @@ test.each([
   ['slack-channel', '#déploiements', '#déploiements'],
   ['slack-mention', '@here, <@U01234567>\n<!subteam^S01234567>', 'here U01234567 S01234567'],
 ])('normalises the notification input `%s` given as %j', (name, text, expected) => {
-  expect(parseNotifierInputs({ ...VALUES, [name]: text })).toMatchObject({
+  expect(parseNotifierInputs({ ...NOTIFIER_INPUT_VALUES, [name]: text })).toMatchObject({
     messages: [],
     settings: { receivers: { values: { [name]: expected } } },
   });

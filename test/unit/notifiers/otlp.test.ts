@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { otlpMetricsTarget } from '../../../src/notifiers/otlp/metrics.ts';
 import { toProtobuf } from '../../../src/notifiers/otlp/protobuf.ts';
 import { otlpTracesTarget } from '../../../src/notifiers/otlp/traces.ts';
-import { OTLP, opened } from './world.ts';
+import { OTLP_ENVIRONMENT, openTestNotifier } from './world.ts';
 
 const exportTrace = async (environment: Readonly<Record<string, string>>) => {
-  const notifier = opened(otlpTracesTarget, { environment: { ...OTLP, ...environment } });
+  const notifier = openTestNotifier(otlpTracesTarget, { environment: { ...OTLP_ENVIRONMENT, ...environment } });
   await notifier.notify('promoted');
   return notifier;
 };
@@ -57,7 +57,7 @@ test.each([
 test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u0001'])(
   "does not resend spans after the collector's response %j",
   async (response) => {
-    const { notify, sent, answers } = opened(otlpTracesTarget);
+    const { notify, sent, answers } = openTestNotifier(otlpTracesTarget);
     answers.push(response);
     await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'refused' });
     await notify('promoted');
@@ -67,7 +67,7 @@ test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u000
 );
 
 test('omits an OTLP metric that was not measured, instead of sending 0', async () => {
-  const { notify, sent } = opened(otlpMetricsTarget);
+  const { notify, sent } = openTestNotifier(otlpMetricsTarget);
   await notify('preparing');
   await notify('rolled-back-counted');
 

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { DASHBOARDS } from '../../../scripts/dashboards.ts';
+import { GENERATED_DASHBOARDS } from '../../../scripts/dashboards.ts';
 import { toPlainTextLine } from '../../../src/model/notification.ts';
 import { cloudEventsTarget } from '../../../src/notifiers/events.ts';
 import { grafanaTarget } from '../../../src/notifiers/grafana.ts';
@@ -12,17 +12,23 @@ import { buildReportHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { createTextSpan } from '../../../src/report/notification/blocks.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
-import { hostileStory } from '../../fakes/stories.ts';
-import { ALL_STORIES, notification, opened, RUN, VALUES } from './world.ts';
+import { buildHostileTextFixture } from '../../fakes/stories.ts';
+import {
+  ALL_NOTIFICATION_FIXTURES,
+  buildFixtureNotification,
+  NOTIFIER_INPUT_VALUES,
+  NOTIFYING_RUN,
+  openTestNotifier,
+} from './world.ts';
 
-const NOTIFIED_FIXTURES = Object.values(ALL_STORIES).filter(
-  ({ situation, now }) => buildReleaseNotification(situation, RUN, now) !== null,
+const NOTIFIED_FIXTURES = Object.values(ALL_NOTIFICATION_FIXTURES).filter(
+  ({ situation, now }) => buildReleaseNotification(situation, NOTIFYING_RUN, now) !== null,
 );
 
 describe('a notification', () => {
   test("a notification has the report's headline, and no markup or pod logs", () => {
     for (const fixture of NOTIFIED_FIXTURES) {
-      const message = notification(fixture);
+      const message = buildFixtureNotification(fixture);
 
       expect(toPlainTextLine(message.headline)).toBe(
         inlineTextToPlain(buildReportHeadline(fixture.situation, fixture.now)),
@@ -49,7 +55,7 @@ describe('a notification', () => {
     ['halted-promoting', true],
     ['first-release-not-ready', true],
   ])('decides whether the notification for "%s" needs attention: %s', (name, needsAttention) => {
-    expect(notification(name).moments.some((event) => event.calls)).toBe(needsAttention);
+    expect(buildFixtureNotification(name).moments.some((event) => event.calls)).toBe(needsAttention);
   });
 });
 
@@ -60,18 +66,18 @@ describe.each(NOTIFICATION_TARGETS)('the notification target $name', (target) =>
 
   test('sends a notification for every final status, and keeps secrets out of its saved memos', async () => {
     for (const fixture of NOTIFIED_FIXTURES.filter(
-      (candidate) => !['running', 'paused'].includes(notification(candidate).facts.status),
+      (candidate) => !['running', 'paused'].includes(buildFixtureNotification(candidate).facts.status),
     )) {
-      const { notify, sent, memos, warnings } = opened(target);
-      await notify(notification(fixture));
+      const { notify, sent, memos, warnings } = openTestNotifier(target);
+      await notify(buildFixtureNotification(fixture));
 
       expect([sent.length > 0, warnings]).toEqual([true, []]);
-      for (const value of Object.values(VALUES)) expect(JSON.stringify([...memos])).not.toContain(value);
+      for (const value of Object.values(NOTIFIER_INPUT_VALUES)) expect(JSON.stringify([...memos])).not.toContain(value);
     }
   });
 
   test('resends the same notification after a temporary 503', async () => {
-    const { notify, sent, answers } = opened(target);
+    const { notify, sent, answers } = openTestNotifier(target);
     answers.push(503);
     await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'passing' });
     await notify('promoted');
@@ -85,7 +91,7 @@ const listSlackMethods = (sent: readonly { url: string }[]): string =>
 
 describe('a chat message', () => {
   test('reposts a deleted Slack message for the final result, but not for a step', async () => {
-    const { notify, sent, answers } = opened(slackBotTarget);
+    const { notify, sent, answers } = openTestNotifier(slackBotTarget);
     await notify('preparing');
     answers.push('{"ok":false,"error":"message_not_found"}');
     for (const fixture of ['first-numbers', 'running', 'promoted']) await notify(fixture);
@@ -94,17 +100,17 @@ describe('a chat message', () => {
   });
 
   test('does not edit the Slack message that a tampered state points to', async () => {
-    const first = opened(slackBotTarget);
+    const first = openTestNotifier(slackBotTarget);
     await first.notify('preparing');
     first.memos.set('message', first.memos.get('message')?.replace('C1', 'C2') ?? '');
-    const { notify, sent } = opened(slackBotTarget, {}, first.memos);
+    const { notify, sent } = openTestNotifier(slackBotTarget, {}, first.memos);
     await notify('rolled-back-counted');
 
     expect(sent.map(({ body }) => JSON.parse(body).channel)).toEqual(['releases']);
   });
 
   test('posts the Slack thread reply even if editing the message fails', async () => {
-    const { notify, sent, answers } = opened(slackBotTarget);
+    const { notify, sent, answers } = openTestNotifier(slackBotTarget);
     await notify('preparing');
     answers.push(500);
     await expect(notify('halted-promoting')).rejects.toThrow('500');
@@ -114,7 +120,7 @@ describe('a chat message', () => {
   });
 
   test('posts a Slack message at most twice if Slack never responds', async () => {
-    const { notify, sent, answers, warnings } = opened(slackBotTarget);
+    const { notify, sent, answers, warnings } = openTestNotifier(slackBotTarget);
     answers.push(null, null, null);
     for (let attempt = 0; attempt < 4; attempt += 1) await notify('running').catch(() => undefined);
 
@@ -127,7 +133,7 @@ describe('a chat message', () => {
     ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the response is not from the Slack API/],
     [302, /Redirects are not followed/],
   ])('warns with advice if Slack responds with %s', async (response, advice) => {
-    const { notify, answers, warnings } = opened(slackBotTarget);
+    const { notify, answers, warnings } = openTestNotifier(slackBotTarget);
     answers.push(response);
     await notify('running');
 
@@ -137,9 +143,9 @@ describe('a chat message', () => {
   test.each([slackBotTarget, teamsTarget])(
     'truncates a 1,000-line message to fit $title, and refers to the job summary',
     async (chat) => {
-      const { notify, sent } = opened(chat);
+      const { notify, sent } = openTestNotifier(chat);
       await notify({
-        ...notification('running'),
+        ...buildFixtureNotification('running'),
         blocks: [{ kind: 'lines', lines: Array(1000).fill([createTextSpan('✅'.repeat(40))]) }],
       });
 
@@ -150,10 +156,16 @@ describe('a chat message', () => {
 });
 
 test('escapes mentions, links and HTML in Slack, Teams and Grafana notifications', async () => {
-  const hostileNotification = notification(
-    hostileStory('<!channel> <at>x</at> [l](https://evil.invalid) `**` {{DATE(1)}} <img src=x>\n\n</details>'),
+  const hostileNotification = buildFixtureNotification(
+    buildHostileTextFixture(
+      '<!channel> <at>x</at> [l](https://evil.invalid) `**` {{DATE(1)}} <img src=x>\n\n</details>',
+    ),
   );
-  const [inSlack, inTeams, inGrafana] = [opened(slackBotTarget), opened(teamsTarget), opened(grafanaTarget)];
+  const [inSlack, inTeams, inGrafana] = [
+    openTestNotifier(slackBotTarget),
+    openTestNotifier(teamsTarget),
+    openTestNotifier(grafanaTarget),
+  ];
   for (const { notify } of [inSlack, inTeams, inGrafana]) await notify(hostileNotification);
 
   expect(JSON.parse(inSlack.sent[0]?.body ?? '').text).toMatch(/^[^<]*&lt;!channel[^<]*$/);
@@ -163,7 +175,7 @@ test('escapes mentions, links and HTML in Slack, Teams and Grafana notifications
 });
 
 test('still sends later CloudEvents after one is rejected', async () => {
-  const { notify, sent, answers } = opened(cloudEventsTarget);
+  const { notify, sent, answers } = openTestNotifier(cloudEventsTarget);
   answers.push(422);
   await notify('rolled-back-counted');
 
@@ -182,7 +194,9 @@ test.each([
   ['http://dashboards', grafanaTarget, 'http://dashboards/api/annotations'],
   ['https://p.invalid/v2/enqueue', pagerDutyTarget, 'https://p.invalid/v2/change/enqueue'],
 ])('builds the API endpoint from the notification URL %s', async (url, target, expectedUrl) => {
-  const { notify, sent } = opened(target, { values: { ...VALUES, [`${target.name}-url`]: url } });
+  const { notify, sent } = openTestNotifier(target, {
+    values: { ...NOTIFIER_INPUT_VALUES, [`${target.name}-url`]: url },
+  });
   await notify('preparing');
 
   expect(sent[0]?.url).toBe(expectedUrl);
@@ -191,5 +205,5 @@ test.each([
 test('examples/dashboards matches what `npm run docs` generates from the presets', () => {
   const files = readdirSync('examples/dashboards').map((name) => `examples/dashboards/${name}`);
 
-  expect(new Map(files.map((path) => [path, readFileSync(path, 'utf8')]))).toEqual(new Map(DASHBOARDS));
+  expect(new Map(files.map((path) => [path, readFileSync(path, 'utf8')]))).toEqual(new Map(GENERATED_DASHBOARDS));
 });

@@ -3,20 +3,24 @@ import { createNotificationOutbox } from '../../../src/notifiers/shared/outbox.t
 import type { Http, HttpOptions } from '../../../src/ports/http.ts';
 import type { NotificationTarget, NotificationTargetContext } from '../../../src/ports/notification-target.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
-import { STORIES, type Story } from '../../fakes/stories.ts';
-import { OPEN_STORIES } from '../report/stories.ts';
+import { REPORT_FIXTURES, type ReportFixture } from '../../fakes/stories.ts';
+import { OPEN_ROLLOUT_FIXTURES } from '../report/stories.ts';
 
-export const ALL_STORIES: Readonly<Record<string, Story>> = { ...STORIES, ...OPEN_STORIES };
-export const RUN = { id: '812', url: null, commit: null, repository: null, actor: null, pullRequest: null };
+export const ALL_NOTIFICATION_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  ...REPORT_FIXTURES,
+  ...OPEN_ROLLOUT_FIXTURES,
+};
+export const NOTIFYING_RUN = { id: '812', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-export const notification = (fixtureOrName: string | Story): Notification => {
-  const fixture = typeof fixtureOrName === 'string' ? ALL_STORIES[fixtureOrName] : fixtureOrName;
-  const message = fixture === undefined ? null : buildReleaseNotification(fixture.situation, RUN, fixture.now);
+export const buildFixtureNotification = (fixtureOrName: string | ReportFixture): Notification => {
+  const fixture = typeof fixtureOrName === 'string' ? ALL_NOTIFICATION_FIXTURES[fixtureOrName] : fixtureOrName;
+  const message =
+    fixture === undefined ? null : buildReleaseNotification(fixture.situation, NOTIFYING_RUN, fixture.now);
   if (message === null) throw new Error(`no bulletin is made of ${fixtureOrName}`);
   return message;
 };
 
-export const VALUES = {
+export const NOTIFIER_INPUT_VALUES = {
   'slack-url': 'https://slack.invalid/api',
   'slack-token': 'xoxb-1',
   'slack-channel': 'releases',
@@ -28,14 +32,17 @@ export const VALUES = {
   'grafana-url': 'https://grafana.invalid',
   'grafana-token': 'glsa_1',
 };
-export const OTLP = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://otlp.invalid', OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
-export const FINE = JSON.stringify({ ok: true, channel: 'C1', ts: '1.2', messageId: '7', id: 1 });
+export const OTLP_ENVIRONMENT = {
+  OTEL_EXPORTER_OTLP_ENDPOINT: 'https://otlp.invalid',
+  OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+};
+export const NOTIFIER_SUCCESS_BODY = JSON.stringify({ ok: true, channel: 'C1', ts: '1.2', messageId: '7', id: 1 });
 
 /**
  * Opens a notification target with a mock HTTP client. Push the next responses to `answers`: a body, a status code, or
  * null for a timeout.
  */
-export const opened = (
+export const openTestNotifier = (
   target: NotificationTarget,
   overrides: Partial<NotificationTargetContext> = {},
   memos = new Map<string, string>(),
@@ -48,7 +55,7 @@ export const opened = (
     get: () => Promise.reject(new Error('receivers only send')),
     send: async (_, url, body, options) => {
       sent.push({ url, body: String(body), options });
-      const [response = FINE] = answers.splice(0, 1);
+      const [response = NOTIFIER_SUCCESS_BODY] = answers.splice(0, 1);
       if (response === null) return { kind: 'unreachable', message: `${url}: no answer within 15s`, cause: 'timeout' };
       return {
         kind: 'answer',
@@ -63,8 +70,14 @@ export const opened = (
     signal: new AbortController().signal,
     complain: warn,
   });
-  const notifier = target.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...overrides });
+  const notifier = target.open({
+    values: NOTIFIER_INPUT_VALUES,
+    headers: {},
+    environment: OTLP_ENVIRONMENT,
+    warn,
+    ...overrides,
+  });
   const notify = async (message: string | Notification, timeline: readonly TimelineSpan[] = []) =>
-    notifier?.(typeof message === 'string' ? notification(message) : message, outbox, timeline);
+    notifier?.(typeof message === 'string' ? buildFixtureNotification(message) : message, outbox, timeline);
   return { sent, warnings, answers, memos, notify };
 };

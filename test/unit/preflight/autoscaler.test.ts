@@ -10,24 +10,40 @@ import { buildPlannedWrites, dryRunPlannedWrites } from '../../../src/preflight/
 import { checkAutoscalerRbac } from '../../../src/preflight/rbac.ts';
 import { readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
-import { deployment, object, service, targetIn } from '../workloads/deployment/world.ts';
-import { naming } from './input.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  createUnabortedSignal,
+  mockSplitRouter,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from '../rollout/reconciler/adapters.ts';
+import {
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildShopObject,
+  resolveTargetOrThrow,
+} from '../workloads/deployment/world.ts';
+import { stringContainingInOrder } from './input.ts';
 
-const OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
-const HPA = object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+const OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', { app: 'checkout' })];
+const HPA = buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
   spec: {
     scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
     minReplicas: 2,
     maxReplicas: 10,
   },
 });
-const KEDA_SCALED_OBJECT = object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } });
+const KEDA_SCALED_OBJECT = buildShopObject(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } });
 
 describe('checkAutoscalerRbac', () => {
   const runRbacCheck = (others: readonly KubeObject[], allowed: (review: AccessReviewRequest) => boolean) =>
-    checkAutoscalerRbac(fakeCluster({ objects: [], allowed }), targetIn([...OBJECTS, ...others]), signal());
+    checkAutoscalerRbac(
+      createFakeCluster({ objects: [], allowed }),
+      resolveTargetOrThrow([...OBJECTS, ...others]),
+      createUnabortedSignal(),
+    );
 
   test('needs no autoscaler permissions if nothing scales stable', async () => {
     expect(await runRbacCheck([], () => false)).toEqual([]);
@@ -45,7 +61,7 @@ describe('checkAutoscalerRbac', () => {
       rule: 'rbac-autoscaler',
       severity: 'error',
       code: 'autoscaler',
-      message: naming('shop', 'horizontalpodautoscalers: patch, delete'),
+      message: stringContainingInOrder('shop', 'horizontalpodautoscalers: patch, delete'),
     });
     expect(finding?.advice).toContain('resources: ["horizontalpodautoscalers"], verbs: [patch, delete] }');
     expect(finding?.advice).toContain('kind: RoleBinding');
@@ -69,12 +85,24 @@ describe('checkAutoscalerRbac', () => {
 describe('dry run with an autoscaler', () => {
   const planWrites = async (scaler: KubeObject) => {
     const objects = [...OBJECTS, scaler];
-    const target = { ...targetIn(objects), routes: [ROUTE] };
-    const cluster = fakeCluster({ objects: [...objects, aRoute(0, {})] });
-    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
+    const target = { ...resolveTargetOrThrow(objects), routes: [SPLIT_ROUTE_REF] };
+    const cluster = createFakeCluster({ objects: [...objects, buildSplitRoute(0, {})] });
+    const read = await readObjectsIntoCache(
+      cluster,
+      [...deploymentWorkload.reads(target, true), SPLIT_ROUTE_REF],
+      createUnabortedSignal(),
+    );
     if (read.kind === 'failed') throw new Error(read.what);
-    const plan = aPlan({ target });
-    const input = { cluster, router, workload: deploymentWorkload, watchdog: null, guard, seen: read.cache, plan };
+    const plan = buildSplitRoutePlan({ target });
+    const input = {
+      cluster,
+      router: mockSplitRouter,
+      workload: deploymentWorkload,
+      watchdog: null,
+      guard: reconcilerFencingGuard,
+      seen: read.cache,
+      plan,
+    };
     return {
       input,
       writes: buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${formatObjectRef(ref)}`),
@@ -95,7 +123,7 @@ describe('dry run with an autoscaler', () => {
 
       expect(writes).toEqual(expect.arrayContaining(expected));
       expect(writes.filter((write) => write === expected[0])).toHaveLength(2);
-      expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
+      expect(await dryRunPlannedWrites(input, createUnabortedSignal())).toEqual([]);
     },
   );
 });

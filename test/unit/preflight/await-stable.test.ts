@@ -2,11 +2,15 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { readNamespaceWhenSettled } from '../../../src/preflight/preflight.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
-import { signal } from '../rollout/reconciler/adapters.ts';
-import { deployment, request, service } from '../workloads/deployment/world.ts';
+import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
+import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import {
+  buildCheckoutWorkloadRequest,
+  buildClusterIpService,
+  buildHealthyDeployment,
+} from '../workloads/deployment/world.ts';
 
-const STABLE_SERVICE = service('checkout', { app: 'checkout' });
+const STABLE_SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const withDeletionTimestamp = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
@@ -16,7 +20,9 @@ const withDeletionTimestamp = (object: KubeObject): KubeObject => ({
 const measureWait = async (objects: readonly KubeObject[], laterObjects: readonly KubeObject[]) => {
   let now = 0;
   const logLines: string[] = [];
-  const [before, after] = [objects, laterObjects].map((clusterObjects) => fakeCluster({ objects: clusterObjects }));
+  const [before, after] = [objects, laterObjects].map((clusterObjects) =>
+    createFakeCluster({ objects: clusterObjects }),
+  );
   const getCurrentCluster = () => (now < 12_000 ? before : after) as FakeCluster;
   const cluster: FakeCluster = {
     ...getCurrentCluster(),
@@ -31,21 +37,21 @@ const measureWait = async (objects: readonly KubeObject[], laterObjects: readonl
   };
   const log = ({ text }: { readonly text: string }) => logLines.push(text);
   const discovered = await readNamespaceWhenSettled(
-    { cluster, workload: deploymentWorkload, signal: signal(), clock, log },
-    request(),
+    { cluster, workload: deploymentWorkload, signal: createUnabortedSignal(), clock, log },
+    buildCheckoutWorkloadRequest(),
   );
   expect(discovered.kind).toBe('read');
   return { ms: now, said: logLines };
 };
 
-const startingDeployment = deployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
-const readyObjects = [deployment(), STABLE_SERVICE];
+const startingDeployment = buildHealthyDeployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
+const readyObjects = [buildHealthyDeployment(), STABLE_SERVICE];
 
 test.each<[string, readonly KubeObject[]]>([
   ['pods of stable that are starting', [startingDeployment, STABLE_SERVICE]],
   [
     'a canary Service that is being deleted',
-    [...readyObjects, withDeletionTimestamp(service('checkout-canary', { app: 'x' }))],
+    [...readyObjects, withDeletionTimestamp(buildClusterIpService('checkout-canary', { app: 'x' }))],
   ],
 ])('waits for %s, and logs that once', async (_, objects) => {
   expect(await measureWait(objects, readyObjects)).toEqual({ ms: 15_000, said: [expect.stringContaining('120s')] });
@@ -54,7 +60,10 @@ test.each<[string, readonly KubeObject[]]>([
 test('does not wait if stable is ready, or if there is a problem that waiting cannot fix', async () => {
   expect(await measureWait(readyObjects, readyObjects)).toEqual({ ms: 0, said: [] });
   expect(
-    await measureWait([startingDeployment, STABLE_SERVICE, service('checkout-canary', { app: 'x' })], readyObjects),
+    await measureWait(
+      [startingDeployment, STABLE_SERVICE, buildClusterIpService('checkout-canary', { app: 'x' })],
+      readyObjects,
+    ),
   ).toEqual({ ms: 0, said: [] });
 });
 

@@ -9,14 +9,16 @@ import {
 import { checkFirstRelease } from '../../../src/preflight/first-release.ts';
 import { completeManifestByDryRun } from '../../../src/preflight/workload-request.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { aManifest, POD_TEMPLATE } from '../../fakes/manifest.ts';
-import { signal } from '../rollout/reconciler/adapters.ts';
-import { deployment, request } from '../workloads/deployment/world.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../fakes/manifest.ts';
+import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { buildCheckoutWorkloadRequest, buildHealthyDeployment } from '../workloads/deployment/world.ts';
 
 const STABLE_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
-const MANIFEST = aManifest();
-const MANIFEST_REQUEST = request({ version: { kind: 'manifest', manifest: MANIFEST, template: null } });
+const MANIFEST = buildTestManifest();
+const MANIFEST_REQUEST = buildCheckoutWorkloadRequest({
+  version: { kind: 'manifest', manifest: MANIFEST, template: null },
+});
 
 const buildCacheWithStable = (stable: KubeObject | null): ObjectCache => ({
   objects: new Map([[toCacheKey(STABLE_REF), stable]]),
@@ -25,8 +27,11 @@ const buildCacheWithStable = (stable: KubeObject | null): ObjectCache => ({
 
 /** Creates a fake API server that fills in a default that the pod template omits. */
 const createDefaultingCluster = (stable: KubeObject | null) => {
-  const cluster = fakeCluster(stable === null ? {} : { objects: [stable] });
-  const filled = { ...POD_TEMPLATE, spec: { ...(POD_TEMPLATE['spec'] as object), restartPolicy: 'Always' } };
+  const cluster = createFakeCluster(stable === null ? {} : { objects: [stable] });
+  const filled = {
+    ...MANIFEST_POD_TEMPLATE,
+    spec: { ...(MANIFEST_POD_TEMPLATE['spec'] as object), restartPolicy: 'Always' },
+  };
   return {
     filled,
     cluster: {
@@ -46,9 +51,9 @@ const createDefaultingCluster = (stable: KubeObject | null) => {
 
 describe('completeManifestByDryRun', () => {
   test("takes the manifest's pod template, with its defaults, from a dry-run patch", async () => {
-    const stable = deployment();
+    const stable = buildHealthyDeployment();
     const { cluster, filled, writes } = createDefaultingCluster(stable);
-    const input = { cluster, workload: deploymentWorkload, signal: signal() };
+    const input = { cluster, workload: deploymentWorkload, signal: createUnabortedSignal() };
 
     const completed = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
@@ -58,11 +63,11 @@ describe('completeManifestByDryRun', () => {
   });
 
   test('reports a rejected manifest with its file, line and causes', async () => {
-    const stable = deployment();
-    const cluster = fakeCluster({ objects: [stable] });
+    const stable = buildHealthyDeployment();
+    const cluster = createFakeCluster({ objects: [stable] });
     const causes = [{ field: 'spec.template.spec.containers[0].ports[0].containerPort', message: 'Required value' }];
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'invalid', message: 'it is invalid', causes } : undefined));
-    const input = { cluster, workload: deploymentWorkload, signal: signal() };
+    const input = { cluster, workload: deploymentWorkload, signal: createUnabortedSignal() };
 
     const { findings } = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
@@ -80,10 +85,16 @@ describe('completeManifestByDryRun', () => {
   });
 
   test('sends no dry run for a release without a manifest', async () => {
-    const input = { cluster: fakeCluster(), workload: deploymentWorkload, signal: signal() };
+    const input = { cluster: createFakeCluster(), workload: deploymentWorkload, signal: createUnabortedSignal() };
 
-    expect(await completeManifestByDryRun(input, request(), buildCacheWithStable(deployment()))).toEqual({
-      request: request(),
+    expect(
+      await completeManifestByDryRun(
+        input,
+        buildCheckoutWorkloadRequest(),
+        buildCacheWithStable(buildHealthyDeployment()),
+      ),
+    ).toEqual({
+      request: buildCheckoutWorkloadRequest(),
       creation: null,
       findings: [],
     });
@@ -93,15 +104,20 @@ describe('completeManifestByDryRun', () => {
 
 describe('first release of a Deployment that does not exist', () => {
   const runFirstReleaseCheck = async (refusePods: boolean) => {
-    const fake = fakeCluster();
+    const fake = createFakeCluster();
     fake.interfere((verb, { kind }) =>
       refusePods && verb === 'create' && kind === 'Pod' ? { kind: 'forbidden', message: 'exceeded quota' } : undefined,
     );
-    const input = { cluster: fake, workload: deploymentWorkload, signal: signal() };
+    const input = { cluster: fake, workload: deploymentWorkload, signal: createUnabortedSignal() };
     const completed = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(null));
     const { creation } = completed;
     if (creation === null) throw new Error('expected a creation');
-    const checkInput = { cluster: fake, spec: { manifest: MANIFEST }, namespace: 'shop', signal: signal() };
+    const checkInput = {
+      cluster: fake,
+      spec: { manifest: MANIFEST },
+      namespace: 'shop',
+      signal: createUnabortedSignal(),
+    };
     return { found: await checkFirstRelease(checkInput, { ...completed, creation, permissions: [] }), fake };
   };
 

@@ -13,23 +13,32 @@ import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import { EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
 import { executeWriteIntent } from '../../../src/rollout/reconciler/write.ts';
 import { ok } from '../../../src/util/units.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aContext, aPlan, aRoute, guard, ROUTE, router, signal, workload } from '../rollout/reconciler/adapters.ts';
-import { anInput } from './input.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  createMockReconcileContext,
+  createUnabortedSignal,
+  mockSplitRouter,
+  mockWorkload,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from '../rollout/reconciler/adapters.ts';
+import { buildPreflightInput } from './input.ts';
 
 const COPY_REF = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');
 const TAKEOVER_GUARD = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
 const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
-  const plan = aPlan();
+  const plan = buildSplitRoutePlan();
   const companions = [{ ref: { ...COPY_REF, plural }, body: { spec: {} } }];
   return { ...plan, target: { ...plan.target, companions } };
 };
 
 /** A workload that creates the target's copied resources unchanged. */
 const copyingWorkload: Workload = {
-  ...workload,
+  ...mockWorkload,
   plan: (_cache, { companions }, { kind }) =>
     ok(
       kind === 'companions'
@@ -43,11 +52,11 @@ const copyingWorkload: Workload = {
 describe('resources copied for the canary', () => {
   test('includes copied resources in the planned dry-run writes', () => {
     const { requests } = buildPlannedWrites({
-      cluster: fakeCluster(),
-      router,
+      cluster: createFakeCluster(),
+      router: mockSplitRouter,
       workload: copyingWorkload,
       watchdog: null,
-      guard,
+      guard: reconcilerFencingGuard,
       seen: EMPTY_CACHE,
       plan: buildPlanWithCopy(),
     });
@@ -58,19 +67,22 @@ describe('resources copied for the canary', () => {
   });
 
   test("updates a copied resource's fencing tokens when another run takes over", async () => {
-    const fencingTokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+    const fencingTokens = {
+      [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
+      [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value,
+    };
     const existingCopy: KubeObject = {
       ...COPY_REF,
       metadata: { name: COPY_REF.name, namespace: 'shop', annotations: fencingTokens },
     };
-    const cluster = fakeCluster({ objects: [existingCopy, aRoute(0)] });
+    const cluster = createFakeCluster({ objects: [existingCopy, buildSplitRoute(0)] });
 
     await executeWriteIntent(
-      aContext(cluster, { workload: copyingWorkload, guard: TAKEOVER_GUARD }),
+      createMockReconcileContext(cluster, { workload: copyingWorkload, guard: TAKEOVER_GUARD }),
       createInitialRollout(buildPlanWithCopy(), 0),
       { kind: 'hold' },
       EMPTY_CACHE,
-      { signal: signal(), remember: () => undefined },
+      { signal: createUnabortedSignal(), remember: () => undefined },
     );
 
     const after = cluster.get(COPY_REF);
@@ -82,16 +94,16 @@ describe('resources copied for the canary', () => {
   });
 
   test('still shifts and rolls back traffic if a copied resource cannot be read', async () => {
-    const cluster = fakeCluster({ objects: [aRoute(500)] });
+    const cluster = createFakeCluster({ objects: [buildSplitRoute(500)] });
     cluster.interfere((_verb, ref) => (ref.kind === COPY_REF.kind ? { kind: 'forbidden', message: 'no' } : undefined));
-    const context = aContext(cluster, { workload: copyingWorkload });
-    const options = { signal: signal(), remember: () => undefined };
+    const context = createMockReconcileContext(cluster, { workload: copyingWorkload });
+    const options = { signal: createUnabortedSignal(), remember: () => undefined };
     const runIntent = (intent: WriteIntent) =>
       executeWriteIntent(context, createInitialRollout(buildPlanWithCopy(), 0), intent, EMPTY_CACHE, options);
 
     expect(await runIntent({ kind: 'traffic', want: toWeightOnlyTraffic(700) })).toMatchObject({ kind: 'done' });
     expect(await runIntent({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
-    expect(cluster.get(ROUTE)?.['spec']).toEqual({ weight: 0 });
+    expect(cluster.get(SPLIT_ROUTE_REF)?.['spec']).toEqual({ weight: 0 });
     expect(await runIntent({ kind: 'workload', stage: { kind: 'remove-companions' } })).toMatchObject({
       kind: 'refused',
     });
@@ -104,15 +116,15 @@ describe('resources copied for the canary', () => {
 
   test('requires RBAC permissions to create and delete only the kinds listed in `copy`', async () => {
     const reviewedPermissions: string[] = [];
-    const cluster = fakeCluster({
+    const cluster = createFakeCluster({
       allowed: ({ resource, verb }) => {
         reviewedPermissions.push(`${verb} ${resource}`);
         return resource !== 'networkpolicies' || verb !== 'create';
       },
     });
-    const spec = aSpec();
+    const spec = buildTestSpec();
     const result = await runPreflight(
-      anInput(cluster, {
+      buildPreflightInput(cluster, {
         spec: { ...spec, surroundings: { ...spec.surroundings, copy: ['NetworkPolicy'] } },
         run: buildPlanWithCopy().run,
         workload: copyingWorkload,

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
 import { withDefaultPolicyCopies } from '../../../src/preflight/scraped-copies.ts';
 import type { FakeClusterOptions } from '../../fakes/cluster.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { signal } from '../rollout/reconciler/adapters.ts';
-import { request as aRequest } from '../workloads/deployment/world.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { buildCheckoutWorkloadRequest } from '../workloads/deployment/world.ts';
 
-const REQUEST = aRequest();
+const REQUEST = buildCheckoutWorkloadRequest();
 
 const buildPolicyObject = (kind: keyof typeof COPIED_RESOURCE_KINDS) => ({
   apiVersion: COPIED_RESOURCE_KINDS[kind].apiVersion,
@@ -20,7 +20,12 @@ const resolveDefaultCopies = async (
   options: FakeClusterOptions,
   { copy = REQUEST.copy, allow = [] as readonly string[] } = {},
 ): Promise<object> => {
-  const request = await withDefaultPolicyCopies(fakeCluster(options), { ...REQUEST, copy }, allow, signal());
+  const request = await withDefaultPolicyCopies(
+    createFakeCluster(options),
+    { ...REQUEST, copy },
+    allow,
+    createUnabortedSignal(),
+  );
   return { copy: request.copy, left: request.left };
 };
 

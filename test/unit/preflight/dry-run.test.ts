@@ -5,13 +5,30 @@ import { buildPlannedWrites, dryRunPlannedWrites, listWrittenFields } from '../.
 import { readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
-import { deployment, request, service, targetIn } from '../workloads/deployment/world.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  createUnabortedSignal,
+  mockSplitRouter,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from '../rollout/reconciler/adapters.ts';
+import {
+  buildCheckoutWorkloadRequest,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+} from '../workloads/deployment/world.ts';
 
-const STABLE = deployment();
-const OBJECTS = [STABLE, service('checkout', { app: 'checkout' })];
-const ADAPTERS = { router, workload: deploymentWorkload, watchdog: null, guard };
+const STABLE = buildHealthyDeployment();
+const OBJECTS = [STABLE, buildClusterIpService('checkout', { app: 'checkout' })];
+const ADAPTERS = {
+  router: mockSplitRouter,
+  workload: deploymentWorkload,
+  watchdog: null,
+  guard: reconcilerFencingGuard,
+};
 const LABELS = { app: 'checkout' };
 
 const withImage = (object: KubeObject, image: string, template: Record<string, unknown> = {}): KubeObject => {
@@ -25,7 +42,7 @@ const withImage = (object: KubeObject, image: string, template: Record<string, u
 
 /** Creates a cluster whose admission webhook mutates every patched Deployment. */
 const createMutatingCluster = (mutate: (object: KubeObject) => KubeObject): Cluster => {
-  const cluster = fakeCluster({ objects: [...OBJECTS, aRoute(0, {})] });
+  const cluster = createFakeCluster({ objects: [...OBJECTS, buildSplitRoute(0, {})] });
   const send: Cluster['send'] = async (write, options) => {
     const answer = await cluster.send(write, options);
     return answer.kind === 'ok' && write.ref.kind === 'Deployment' && write.verb === 'patch'
@@ -36,13 +53,16 @@ const createMutatingCluster = (mutate: (object: KubeObject) => KubeObject): Clus
 };
 
 const runDryRun = async (cluster: Cluster, template: KubeObject | null = null) => {
-  const target = { ...targetIn(OBJECTS), routes: [ROUTE] };
+  const target = { ...resolveTargetOrThrow(OBJECTS), routes: [SPLIT_ROUTE_REF] };
   const spec = template === null ? null : (template['spec'] as { template: never }).template;
-  const plan = aPlan({ target: { ...target, template: spec } });
-  const refs = [...deploymentWorkload.reads(plan.target, true), ...deploymentWorkload.discoveryReads(request())];
-  const read = await readObjectsIntoCache(cluster, [...refs, ROUTE], signal());
+  const plan = buildSplitRoutePlan({ target: { ...target, template: spec } });
+  const refs = [
+    ...deploymentWorkload.reads(plan.target, true),
+    ...deploymentWorkload.discoveryReads(buildCheckoutWorkloadRequest()),
+  ];
+  const read = await readObjectsIntoCache(cluster, [...refs, SPLIT_ROUTE_REF], createUnabortedSignal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan }, signal());
+  return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan }, createUnabortedSignal());
 };
 
 describe('dry run with a mutating admission webhook', () => {
@@ -93,14 +113,21 @@ describe('a route that keeps its weights in an annotation', () => {
       namespace: 'shop',
       name: 'checkout',
     };
-    const cluster = fakeCluster({ objects: [...OBJECTS, ingress] });
-    const target = { ...targetIn(OBJECTS), routes: [ref] };
-    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ref], signal());
+    const cluster = createFakeCluster({ objects: [...OBJECTS, ingress] });
+    const target = { ...resolveTargetOrThrow(OBJECTS), routes: [ref] };
+    const read = await readObjectsIntoCache(
+      cluster,
+      [...deploymentWorkload.reads(target, true), ref],
+      createUnabortedSignal(),
+    );
     if (read.kind === 'failed') throw new Error(read.what);
-    const plan = { ...aPlan(), target, original: skipperRouter.original(read.cache, target) };
+    const plan = { ...buildSplitRoutePlan(), target, original: skipperRouter.original(read.cache, target) };
 
     expect(
-      await dryRunPlannedWrites({ ...ADAPTERS, cluster, router: skipperRouter, seen: read.cache, plan }, signal()),
+      await dryRunPlannedWrites(
+        { ...ADAPTERS, cluster, router: skipperRouter, seen: read.cache, plan },
+        createUnabortedSignal(),
+      ),
     ).toEqual([]);
   });
 });
@@ -108,7 +135,7 @@ describe('a route that keeps its weights in an annotation', () => {
 describe('listWrittenFields', () => {
   const buildPatch = (...body: readonly object[]): WriteRequest => ({
     verb: 'patch',
-    ref: ROUTE,
+    ref: SPLIT_ROUTE_REF,
     contentType: 'application/json-patch+json',
     body: body as never,
   });
@@ -139,12 +166,21 @@ describe('listWrittenFields', () => {
   });
 
   test("includes stable's image update in the planned writes", async () => {
-    const cluster = fakeCluster({ objects: [...OBJECTS, aRoute(0, {})] });
-    const target = { ...targetIn(OBJECTS), routes: [ROUTE] };
-    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
+    const cluster = createFakeCluster({ objects: [...OBJECTS, buildSplitRoute(0, {})] });
+    const target = { ...resolveTargetOrThrow(OBJECTS), routes: [SPLIT_ROUTE_REF] };
+    const read = await readObjectsIntoCache(
+      cluster,
+      [...deploymentWorkload.reads(target, true), SPLIT_ROUTE_REF],
+      createUnabortedSignal(),
+    );
     if (read.kind === 'failed') throw new Error(read.what);
 
-    const { requests } = buildPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan: aPlan({ target }) });
+    const { requests } = buildPlannedWrites({
+      ...ADAPTERS,
+      cluster,
+      seen: read.cache,
+      plan: buildSplitRoutePlan({ target }),
+    });
 
     expect(requests.flatMap(listWrittenFields)).toContain('spec.template.spec.containers[0].image');
   });

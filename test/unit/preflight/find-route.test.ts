@@ -7,9 +7,9 @@ import { chooseRoute } from '../../../src/preflight/choose-route.ts';
 import { listRoutePermissions } from '../../../src/preflight/rbac.ts';
 import { splitAdvice } from '../../../src/util/advice.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { type FakeCluster, type FakeClusterOptions, fakeCluster } from '../../fakes/cluster.ts';
-import { router, signal } from '../rollout/reconciler/adapters.ts';
-import { naming } from './input.ts';
+import { createFakeCluster, type FakeCluster, type FakeClusterOptions } from '../../fakes/cluster.ts';
+import { createUnabortedSignal, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
+import { stringContainingInOrder } from './input.ts';
 
 const buildRouteKind = (apiVersion: string, name: string, aliases: readonly string[]): SupportedRouteKind => ({
   apiVersion,
@@ -33,7 +33,7 @@ const createFakeRouter = (
   kinds: readonly SupportedRouteKind[],
   requiredAnnotation?: string,
 ): TrafficRouter => ({
-  ...router,
+  ...mockSplitRouter,
   name,
   kinds,
   permissions: kinds.flatMap(buildRoutePermissions),
@@ -101,7 +101,7 @@ interface ClusterSetup extends FakeClusterOptions {
 }
 
 const createRecordingCluster = ({ unlisted = [], broken = [], ...options }: ClusterSetup) => {
-  const cluster = fakeCluster({ absent: UNSUPPORTED_KINDS, ...options });
+  const cluster = createFakeCluster({ absent: UNSUPPORTED_KINDS, ...options });
   const calls: string[] = [];
   cluster.interfere((verb, ref) => {
     calls.push(`${verb} ${ref.plural}`);
@@ -123,12 +123,24 @@ const runChooseRoute = async (
 ) => {
   const { cluster, calls } = createRecordingCluster(setup);
   const routing = { routers, refused: [refused] };
-  const chosen = await chooseRoute(cluster, routing, choice, { namespace: 'shop', name: 'checkout' }, signal());
+  const chosen = await chooseRoute(
+    cluster,
+    routing,
+    choice,
+    { namespace: 'shop', name: 'checkout' },
+    createUnabortedSignal(),
+  );
   return { chosen, calls, problem: chosen.ok ? null : chosen.problem };
 };
 
 const chooseRouteInCluster = (cluster: FakeCluster) =>
-  chooseRoute(cluster, { routers: ROUTERS, refused: [] }, null, { namespace: 'shop', name: 'checkout' }, signal());
+  chooseRoute(
+    cluster,
+    { routers: ROUTERS, refused: [] },
+    null,
+    { namespace: 'shop', name: 'checkout' },
+    createUnabortedSignal(),
+  );
 
 const getAdviceSnippet = (finding: Finding | null): string => splitAdvice(finding?.advice ?? '').toPaste;
 
@@ -155,7 +167,11 @@ describe('route auto-detection', () => {
 
     expect(chosen).toMatchObject({ ok: true, value: { routes: [{ name: 'checkout' }] } });
     expect(chosen.ok ? chosen.value.findings : []).toMatchObject([
-      { rule: 'route-kinds-unlisted', severity: 'warning', message: naming('ingresses.networking.k8s.io', 'shop') },
+      {
+        rule: 'route-kinds-unlisted',
+        severity: 'warning',
+        message: stringContainingInOrder('ingresses.networking.k8s.io', 'shop'),
+      },
     ]);
   });
 
@@ -183,7 +199,7 @@ describe('route auto-detection', () => {
       ok: false,
       problem: {
         code: 'route-not-found',
-        message: naming('checkout', 'httproutes.gw.example', 'v1beta1', ' v1.'),
+        message: stringContainingInOrder('checkout', 'httproutes.gw.example', 'v1beta1', ' v1.'),
       },
     });
   });
@@ -200,7 +216,14 @@ describe('route auto-detection', () => {
     const { problem } = await runChooseRoute({ objects: [buildIngress('public'), buildIngress('admin')] });
 
     expect(problem?.message).toEqual(
-      naming('Ingress public', '`alb/public`', '`nginx/public`', 'Ingress admin', '`alb/admin`', '`nginx/admin`'),
+      stringContainingInOrder(
+        'Ingress public',
+        '`alb/public`',
+        '`nginx/public`',
+        'Ingress admin',
+        '`alb/admin`',
+        '`nginx/admin`',
+      ),
     );
   });
 
@@ -219,7 +242,7 @@ describe('route auto-detection', () => {
     const { problem } = await runChooseRoute({ objects: [buildHttpRoute('checkout'), buildHttpRoute('internal')] });
 
     expect(problem).toMatchObject({ rule: 'route-ambiguous', code: 'ambiguous-route' });
-    expect(problem?.message).toEqual(naming('httproute/checkout, httproute/internal'));
+    expect(problem?.message).toEqual(stringContainingInOrder('httproute/checkout, httproute/internal'));
     expect(getAdviceSnippet(problem)).toBe('route: |\n  httproute/checkout\n  httproute/internal');
   });
 
@@ -261,7 +284,10 @@ describe('route auto-detection', () => {
         objects: [buildYieldingRoute('checkout'), buildYieldingRoute('admin')],
       });
 
-      expect(problem).toMatchObject({ rule: 'route-ambiguous', message: naming('later/checkout, later/admin') });
+      expect(problem).toMatchObject({
+        rule: 'route-ambiguous',
+        message: stringContainingInOrder('later/checkout, later/admin'),
+      });
     });
   });
 
@@ -275,7 +301,7 @@ describe('route auto-detection', () => {
     const { problem } = await runChooseRoute({ objects: [buildIngress('checkout', 'alb', 'nginx')] });
 
     expect(problem?.message).toEqual(
-      naming('alb/checkout, nginx/checkout', 'alb/checkout', 'nginx/checkout', 'Ingress'),
+      stringContainingInOrder('alb/checkout, nginx/checkout', 'alb/checkout', 'nginx/checkout', 'Ingress'),
     );
   });
 });
@@ -288,14 +314,14 @@ describe('unsupported routers', () => {
   test('reports an unsupported route that targets the Service, and suggests an alternative', async () => {
     const { problem } = await runChooseRoute({ objects: [buildUnsupportedRoute('checkout.shop.svc')], absent: [] });
 
-    expect(problem?.message).toEqual(naming('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
+    expect(problem?.message).toEqual(stringContainingInOrder('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
     expect(problem?.advice).toContain('The old splitter: write an HTTPRoute');
   });
 
   test('mentions an installed unsupported router even if none of its routes targets the Service', async () => {
     const { problem } = await runChooseRoute({ objects: [buildUnsupportedRoute('basket')], absent: [] });
 
-    expect(problem?.message).toEqual(naming('oldsplits.old.example', UNSUPPORTED_ROUTER.why));
+    expect(problem?.message).toEqual(stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.why));
   });
 
   test('mentions a commonly installed unsupported router only if its route targets the Service', async () => {
@@ -307,7 +333,7 @@ describe('unsupported routers', () => {
       rule: 'route-none-found',
       message: expect.not.stringContaining(UNSUPPORTED_ROUTER.why),
     });
-    expect(named.problem?.message).toEqual(naming('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
+    expect(named.problem?.message).toEqual(stringContainingInOrder('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
   });
 
   test('uses a supported route even if an unsupported one also targets the Service', async () => {
@@ -327,8 +353,8 @@ describe('unsupported routers', () => {
     expect((await runChooseRoute({ ...split, absent: [] }, named)).problem).toMatchObject({
       code: 'route-unsupported',
       where: 'TrafficSplit shop/checkout',
-      message: naming('oldsplits.old.example', UNSUPPORTED_ROUTER.why),
-      advice: naming('Write an HTTPRoute', 'kubectl get crd'),
+      message: stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.why),
+      advice: stringContainingInOrder('Write an HTTPRoute', 'kubectl get crd'),
     });
     expect((await runChooseRoute({ ...split, absent: [] })).problem).toMatchObject({ code: 'route-unsupported' });
   });

@@ -4,18 +4,26 @@ import type { StepSpec } from '../../../src/model/spec.ts';
 import { resolveWeightGranularity } from '../../../src/preflight/preflight.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { openshiftRouter } from '../../../src/routers/openshift.ts';
-import { seenOf } from '../../conformance/world.ts';
-import { type FakeClusterOptions, fakeCluster } from '../../fakes/cluster.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { signal } from '../rollout/reconciler/adapters.ts';
-import { ingress, ingressOf, ingressWorld, path, rule } from '../routers/nginx-ingresses.ts';
-import { targetOf } from '../routers/routes.ts';
-import { naming } from './input.ts';
+import { readSnapshotIntoCache } from '../../conformance/world.ts';
+import { createFakeCluster, type FakeClusterOptions } from '../../fakes/cluster.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import {
+  buildNginxIngress,
+  buildNginxIngressRef,
+  buildNginxPath,
+  buildNginxRule,
+  buildNginxSnapshot,
+} from '../routers/nginx-ingresses.ts';
+import { buildRouterTarget } from '../routers/routes.ts';
+import { stringContainingInOrder } from './input.ts';
 
 const ALLOW_VALUE = 'canary-weight-total';
-const target = targetOf([ingress()], { router: 'nginx' });
-const cache = seenOf(
-  ingressWorld(ingressOf(ingress(), [rule('shop.example', path('checkout'))])),
+const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
+const cache = readSnapshotIntoCache(
+  buildNginxSnapshot(
+    buildNginxIngress(buildNginxIngressRef(), [buildNginxRule('shop.example', buildNginxPath('checkout'))]),
+  ),
   nginxRouter.reads(target),
 );
 const buildIngressClass = (version: string): KubeObject => ({
@@ -35,15 +43,18 @@ const resolveNginxGranularity = async (
     ...options
   }: FakeClusterOptions & { allow?: readonly string[]; forbidden?: boolean } = {},
 ) => {
-  const cluster = fakeCluster(options);
+  const cluster = createFakeCluster(options);
   const requestedResources: string[] = [];
   cluster.interfere((_verb, ref) => {
     requestedResources.push(ref.plural);
     return forbidden ? { kind: 'forbidden', message: 'no' } : undefined;
   });
-  const spec = aSpec({ steps: weights.map(buildStep), surroundings: { allow, copy: [], promoteAt: 'all-traffic' } });
+  const spec = buildTestSpec({
+    steps: weights.map(buildStep),
+    surroundings: { allow, copy: [], promoteAt: 'all-traffic' },
+  });
   const { abilities, findings } = await resolveWeightGranularity(
-    { cluster, spec, signal: signal() },
+    { cluster, spec, signal: createUnabortedSignal() },
     nginxRouter,
     target,
     cache,
@@ -71,7 +82,7 @@ describe('weights in tenths of a percent on an NGINX Ingress', () => {
     expect(findings).toMatchObject([
       { rule: 'weight-granularity', severity: 'warning', where: 'weights', allow: ALLOW_VALUE },
     ]);
-    expect(findings[0]?.message).toEqual(naming('0.5%', '1%', '12.5%', '13%', '1.7.0'));
+    expect(findings[0]?.message).toEqual(stringContainingInOrder('0.5%', '1%', '12.5%', '13%', '1.7.0'));
     expect(findings[0]?.message).toMatch(reason);
     expect(findings[0]?.advice).toContain(`\`allow: ${ALLOW_VALUE}\``);
   });
@@ -80,7 +91,9 @@ describe('weights in tenths of a percent on an NGINX Ingress', () => {
     const { granularity, findings } = await resolveNginxGranularity([50], { allow: ['Canary-Weight-Total'] });
 
     expect(granularity).toBe(10);
-    expect(findings).toMatchObject([{ severity: 'error', allow: ALLOW_VALUE, message: naming('0.5%') }]);
+    expect(findings).toMatchObject([
+      { severity: 'error', allow: ALLOW_VALUE, message: stringContainingInOrder('0.5%') },
+    ]);
   });
 });
 
@@ -89,10 +102,15 @@ test('reads no IngressClass and reports nothing for whole-percent weights', asyn
 });
 
 test('keeps the declared granularity of a router without a controller-specific limit', async () => {
-  const spec = aSpec({ steps: [buildStep(50)] });
+  const spec = buildTestSpec({ steps: [buildStep(50)] });
 
   expect(
-    await resolveWeightGranularity({ cluster: fakeCluster(), spec, signal: signal() }, openshiftRouter, target, cache),
+    await resolveWeightGranularity(
+      { cluster: createFakeCluster(), spec, signal: createUnabortedSignal() },
+      openshiftRouter,
+      target,
+      cache,
+    ),
   ).toEqual({
     abilities: openshiftRouter.abilities,
     findings: [],

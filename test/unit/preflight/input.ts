@@ -2,41 +2,41 @@ import { expect } from 'vitest';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import type { PreflightInput } from '../../../src/preflight/preflight.ts';
-import { fakeClock } from '../../fakes/clock.ts';
-import { anObservation } from '../../fakes/rollout.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { router, signal, workload } from '../rollout/reconciler/adapters.ts';
+import { createFakeClock } from '../../fakes/clock.ts';
+import { buildTestObservation } from '../../fakes/rollout.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import { createUnabortedSignal, mockSplitRouter, mockWorkload } from '../rollout/reconciler/adapters.ts';
 
 /** A workload that finds the Deployment, with all its pods ready. */
-export const healthy: Workload = {
-  ...workload,
-  resolve: () => ({ target: aPlan().target, findings: [] }),
-  observe: () => ({ stable: anObservation().stable, canary: null }),
+export const healthyWorkload: Workload = {
+  ...mockWorkload,
+  resolve: () => ({ target: buildThreeStepPlan().target, findings: [] }),
+  observe: () => ({ stable: buildTestObservation().stable, canary: null }),
 };
 
 /** Builds an input that passes the pre-flight checks, unless `changes` introduces a problem. */
-export const anInput = (cluster: Cluster, changes: Partial<PreflightInput> = {}): PreflightInput => ({
-  spec: aSpec(),
+export const buildPreflightInput = (cluster: Cluster, changes: Partial<PreflightInput> = {}): PreflightInput => ({
+  spec: buildTestSpec(),
   namespace: 'shop',
   rolloutId: 'r1',
-  run: aPlan().run,
+  run: buildThreeStepPlan().run,
   cluster,
-  routers: [router],
+  routers: [mockSplitRouter],
   refused: [],
-  workload: healthy,
+  workload: healthyWorkload,
   checks: [],
   watchdog: null,
   source: null,
   presets: [],
   sourcePermissions: [],
   sourceNotices: [],
-  clock: fakeClock(),
+  clock: createFakeClock(),
   now: 0,
-  signal: signal(),
+  signal: createUnabortedSignal(),
   ...changes,
 });
 
 /** Matches a string that contains these fragments in this order, with any text between them. */
-export const naming = (...fragments: readonly string[]): unknown =>
+export const stringContainingInOrder = (...fragments: readonly string[]): unknown =>
   expect.stringMatching(new RegExp(fragments.map((fragment) => fragment.replace(/\W/g, '\\$&')).join('.*'), 's'));

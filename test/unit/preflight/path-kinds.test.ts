@@ -6,11 +6,11 @@ import {
   listBypassCheckPermissions,
   withDiscoveryCache,
 } from '../../../src/preflight/path-kinds.ts';
-import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
-import { ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
+import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
+import { createUnabortedSignal, mockSplitRouter, SPLIT_ROUTE_REF } from '../rollout/reconciler/adapters.ts';
 
 const UNSPLITTABLE_KIND = { apiVersion: 'example.com/v1', kind: 'Plain', plural: 'plains', versions: ['v2', 'v1'] };
-const routerWithUnsplittableKind: TrafficRouter = { ...router, unsplit: [UNSPLITTABLE_KIND] };
+const routerWithUnsplittableKind: TrafficRouter = { ...mockSplitRouter, unsplit: [UNSPLITTABLE_KIND] };
 
 /** Creates a cluster that serves these API versions, keyed by plural, and records its discovery calls. */
 const createDiscoveryCluster = (versions: Readonly<Record<string, readonly string[]>>) => {
@@ -19,7 +19,7 @@ const createDiscoveryCluster = (versions: Readonly<Record<string, readonly strin
     discoveryCalls.push(types.map(({ plural }) => plural));
     return { kind: 'ok', value: types.map(({ plural }) => versions[plural] ?? []) };
   };
-  return { cluster: { ...fakeCluster(), discover }, asked: discoveryCalls };
+  return { cluster: { ...createFakeCluster(), discover }, asked: discoveryCalls };
 };
 
 const listDiscoveredKinds = async (
@@ -28,7 +28,7 @@ const listDiscoveredKinds = async (
   const paths = await discoverPathKinds(
     createDiscoveryCluster(versions).cluster,
     [routerWithUnsplittableKind],
-    signal(),
+    createUnabortedSignal(),
   );
   return paths.map(({ type, word }) => `${type.apiVersion} ${type.kind} ${word}`);
 };
@@ -49,9 +49,9 @@ describe('discoverPathKinds', () => {
   test('returns all route kinds if discovery is forbidden', async () => {
     const forbidden: CallResult<never> = { kind: 'forbidden', message: 'no' };
     const paths = await discoverPathKinds(
-      { ...fakeCluster(), discover: async () => forbidden },
+      { ...createFakeCluster(), discover: async () => forbidden },
       [routerWithUnsplittableKind],
-      signal(),
+      createUnabortedSignal(),
     );
 
     expect(paths.map(({ type }) => type.kind)).toEqual(['Split', 'Plain']);
@@ -66,9 +66,9 @@ describe('discoverPathKinds', () => {
     const [path] = await discoverPathKinds(
       createDiscoveryCluster({ splits: ['example.com/v1'] }).cluster,
       [customRouter],
-      signal(),
+      createUnabortedSignal(),
     );
-    const object = { ...ROUTE, metadata: { name: 'admin' } };
+    const object = { ...SPLIT_ROUTE_REF, metadata: { name: 'admin' } };
 
     expect(path?.routesToService(object, { namespace: 'shop', name: 'checkout' })).toBe(true);
     expect(path?.routesToService(object, { namespace: 'shop', name: 'catalog' })).toBe(false);
@@ -79,7 +79,7 @@ describe('discoverPathKinds', () => {
     const paths = await discoverPathKinds(
       createDiscoveryCluster({ plains: ['example.com/v1'] }).cluster,
       [routerWithUnsplittableKind],
-      signal(),
+      createUnabortedSignal(),
     );
 
     expect(listBypassCheckPermissions(paths)).toMatchObject([
@@ -93,8 +93,8 @@ describe('withDiscoveryCache', () => {
     const { cluster, asked } = createDiscoveryCluster({ splits: ['example.com/v1'] });
     const cached = withDiscoveryCache(cluster);
 
-    const first = await cached.discover([ROUTE], signal());
-    const second = await cached.discover([UNSPLITTABLE_KIND, ROUTE], signal());
+    const first = await cached.discover([SPLIT_ROUTE_REF], createUnabortedSignal());
+    const second = await cached.discover([UNSPLITTABLE_KIND, SPLIT_ROUTE_REF], createUnabortedSignal());
 
     expect(first).toEqual({ kind: 'ok', value: [['example.com/v1']] });
     expect(second).toEqual({ kind: 'ok', value: [[], ['example.com/v1']] });
@@ -110,8 +110,8 @@ describe('withDiscoveryCache', () => {
         isRefused ? { kind: 'forbidden', message: 'no' } : cluster.discover(types, until),
     });
 
-    expect(await cached.discover([ROUTE], signal())).toMatchObject({ kind: 'forbidden' });
+    expect(await cached.discover([SPLIT_ROUTE_REF], createUnabortedSignal())).toMatchObject({ kind: 'forbidden' });
     isRefused = false;
-    expect(await cached.discover([ROUTE], signal())).toMatchObject({ kind: 'ok' });
+    expect(await cached.discover([SPLIT_ROUTE_REF], createUnabortedSignal())).toMatchObject({ kind: 'ok' });
   });
 });

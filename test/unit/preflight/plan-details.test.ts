@@ -4,10 +4,10 @@ import type { MetricSpec } from '../../../src/model/spec.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { buildPlanDetails, type PlanDetailsInput } from '../../../src/preflight/plan-details.ts';
 import type { PreflightResult } from '../../../src/preflight/preflight.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { ERRORS, LATENCY } from '../rollout/plan.ts';
-import { aPlan, router, workload } from '../rollout/reconciler/adapters.ts';
-import { aPast, countersOf } from '../rollout/stable-past.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
+import { buildSplitRoutePlan, mockSplitRouter, mockWorkload } from '../rollout/reconciler/adapters.ts';
+import { generatePodIntervals, intervalsToCounterSample } from '../rollout/stable-past.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const HOUR = 3_600_000;
@@ -31,8 +31,8 @@ const createOneChunkProvider = (
 };
 
 const buildPlanDetailsInput = (changes: Partial<PlanDetailsInput> = {}): PlanDetailsInput => ({
-  cluster: fakeCluster(),
-  workload,
+  cluster: createFakeCluster(),
+  workload: mockWorkload,
   watchdog: null,
   source: null,
   now: NOW,
@@ -41,20 +41,26 @@ const buildPlanDetailsInput = (changes: Partial<PlanDetailsInput> = {}): PlanDet
 });
 
 const buildReadyResult = (
-  metrics: readonly MetricSpec[] = [ERRORS, LATENCY],
+  metrics: readonly MetricSpec[] = [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC],
 ): Extract<PreflightResult, { kind: 'ready' }> => ({
   kind: 'ready',
-  plan: aPlan({ metrics }),
+  plan: buildSplitRoutePlan({ metrics }),
   findings: [],
-  router,
+  router: mockSplitRouter,
   seen: { objects: new Map(), lists: new Map() },
   permissions: [],
 });
 
 describe('buildPlanDetails', () => {
   test("builds the forecast and backtest from up to 3 hours of stable's counter history", async () => {
-    const history = aPast({ pods: 3, requestsPerSecond: 50, failureRatio: 0.01, seconds: 1_200, seed: 4 });
-    const { asked, source } = createOneChunkProvider([countersOf(history)]);
+    const history = generatePodIntervals({
+      pods: 3,
+      requestsPerSecond: 50,
+      failureRatio: 0.01,
+      seconds: 1_200,
+      seed: 4,
+    });
+    const { asked, source } = createOneChunkProvider([intervalsToCounterSample(history)]);
     const { foresight } = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput({ source }));
 
     expect(foresight).toMatchObject({ askedMs: 3 * HOUR, metrics: [{ name: 'errors', kind: 'known' }] });
@@ -81,6 +87,8 @@ describe('buildPlanDetails', () => {
   });
 
   test('has no forecast if all metrics are threshold queries', async () => {
-    expect((await buildPlanDetails(buildReadyResult([LATENCY]), buildPlanDetailsInput())).foresight).toBeNull();
+    expect(
+      (await buildPlanDetails(buildReadyResult([P99_THRESHOLD_METRIC]), buildPlanDetailsInput())).foresight,
+    ).toBeNull();
   });
 });

@@ -11,9 +11,9 @@ import {
 import type { ClusterCheck } from '../../../src/ports/rule.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
-import { type FakeCluster, fakeCluster, type Interference } from '../../fakes/cluster.ts';
-import { aRoute, aService } from '../rollout/reconciler/adapters.ts';
-import { anInput, healthy } from './input.ts';
+import { type ClusterFaultInjector, createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
+import { buildServiceSelectingApp, buildSplitRoute } from '../rollout/reconciler/adapters.ts';
+import { buildPreflightInput, healthyWorkload } from './input.ts';
 
 const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet', plural: 'statefulsets' };
 const NODE_LIST_REF = createListRef({ apiVersion: 'v1', kind: 'Node', plural: 'nodes' }, '');
@@ -34,9 +34,9 @@ const runPreflightWithChecks = (
   checks: readonly ClusterCheck[] = [],
 ) =>
   runPreflight(
-    anInput(cluster, {
+    buildPreflightInput(cluster, {
       workload: {
-        ...healthy,
+        ...healthyWorkload,
         samplePod: () => ({
           verb: 'create',
           ref: SAMPLE_POD_REF,
@@ -54,9 +54,11 @@ const listFindingMessages = (result: Awaited<ReturnType<typeof runPreflight>>): 
 
 const createShopCluster = (
   objects: readonly KubeObject[] = [],
-  interference: Interference | null = null,
+  interference: ClusterFaultInjector | null = null,
 ): FakeCluster => {
-  const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...objects] });
+  const cluster = createFakeCluster({
+    objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout'), ...objects],
+  });
   cluster.interfere(interference);
   return cluster;
 };
@@ -87,7 +89,7 @@ describe('a Deployment that does not exist', () => {
   });
 
   test('reports the Deployment as missing if reading other kinds is forbidden', async () => {
-    const forbidden: Interference = (verb, ref) =>
+    const forbidden: ClusterFaultInjector = (verb, ref) =>
       verb === 'read' && ref.kind === 'StatefulSet' ? { kind: 'forbidden', message: 'no' } : undefined;
 
     expect(
@@ -109,7 +111,7 @@ describe('the cache that cluster checks receive', () => {
   };
 
   test('gives cluster checks the pod that a dry run admitted', async () => {
-    const refusing: Interference = (verb, ref) =>
+    const refusing: ClusterFaultInjector = (verb, ref) =>
       verb === 'create' && ref.kind === 'Pod' ? { kind: 'forbidden', message: 'no' } : undefined;
 
     expect(listFindingMessages(await runPreflightWithChecks(createShopCluster(), {}, [cacheProbe]))).toContain(
@@ -121,7 +123,8 @@ describe('the cache that cluster checks receive', () => {
   });
 
   test('omits a forbidden optional list from the cache, and reports no `rbac-unreadable`', async () => {
-    const forbidden: Interference = (verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined);
+    const forbidden: ClusterFaultInjector = (verb) =>
+      verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined;
     const withoutListPermission = await runPreflightWithChecks(createShopCluster([], forbidden), {}, [cacheProbe]);
 
     expect(listFindingMessages(await runPreflightWithChecks(createShopCluster(), {}, [cacheProbe]))).toContain('nodes');

@@ -3,11 +3,11 @@ import type { RouteChoice } from '../../../src/model/spec.ts';
 import type { AccessReviewRequest } from '../../../src/ports/cluster.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aRoute, aService, router } from '../rollout/reconciler/adapters.ts';
-import { aMade, making } from '../rollout/reconciler/making.ts';
-import { anInput } from './input.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
+import { buildSiblingSplitRoute, mockSiblingRouter } from '../rollout/reconciler/making.ts';
+import { buildPreflightInput } from './input.ts';
 
 const buildPermission = (group: string, resource: string, verbs: readonly string[]) => ({
   group,
@@ -17,14 +17,14 @@ const buildPermission = (group: string, resource: string, verbs: readonly string
 });
 
 const splitRouter: TrafficRouter = {
-  ...making,
+  ...mockSiblingRouter,
   permissions: [
     buildPermission('example.com', 'splits', ['get', 'patch', 'create', 'delete']),
     buildPermission('example.com', 'splits', ['list']),
   ],
 };
 const otherRouter: TrafficRouter = {
-  ...router,
+  ...mockSplitRouter,
   name: 'other',
   kinds: [{ apiVersion: 'other.example/v1', kind: 'Other', plural: 'others', aliases: ['other'], versions: ['v1'] }],
   permissions: [buildPermission('other.example', 'others', ['get', 'list', 'patch'])],
@@ -38,16 +38,24 @@ const runPreflightWithRbac = async (
   hasExistingCopy = false,
 ) => {
   const reviews: AccessReviewRequest[] = [];
-  const cluster = fakeCluster({
-    objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...(hasExistingCopy ? [aMade(0, {})] : [])],
+  const cluster = createFakeCluster({
+    objects: [
+      buildSplitRoute(0, {}),
+      buildServiceSelectingApp('checkout', 'checkout'),
+      ...(hasExistingCopy ? [buildSiblingSplitRoute(0, {})] : []),
+    ],
     allowed: (review) => {
       reviews.push(review);
       return `${review.resource} ${review.verb}` !== deniedPermission;
     },
   });
-  const spec = aSpec({ route, steps: [{ weight: 500, intervalMs: 60_000, approval: false }], timeoutMs: 3_600_000 });
+  const spec = buildTestSpec({
+    route,
+    steps: [{ weight: 500, intervalMs: 60_000, approval: false }],
+    timeoutMs: 3_600_000,
+  });
   const routers = [{ ...splitRouter, candidates: () => [{ ...SPLIT_REF }] }, otherRouter];
-  const result = await runPreflight(anInput(cluster, { spec, routers }));
+  const result = await runPreflight(buildPreflightInput(cluster, { spec, routers }));
   return { result, asked: reviews.map(({ resource, verb }) => `${resource} ${verb}`), cluster };
 };
 

@@ -3,14 +3,14 @@ import type { Spec } from '../../../src/model/spec.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { RequestedVersion } from '../../../src/ports/workload.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aRoute, aService, router } from '../rollout/reconciler/adapters.ts';
-import { anInput, healthy, naming } from './input.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
+import { buildPreflightInput, healthyWorkload, stringContainingInOrder } from './input.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 
-const SPEC = aSpec({
+const SPEC = buildTestSpec({
   steps: [{ weight: 500, intervalMs: 60_000, approval: false }],
   timeoutMs: 3_600_000,
 });
@@ -20,20 +20,22 @@ const runPreflightWithSpec = (
   spec: Partial<Spec>,
   credentialsExpireAt: number | null,
   requestedVersions: RequestedVersion[] = [],
-  trafficRouter: TrafficRouter = router,
+  trafficRouter: TrafficRouter = mockSplitRouter,
 ) => {
-  const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
+  const cluster = createFakeCluster({
+    objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')],
+  });
   return runPreflight(
-    anInput(
+    buildPreflightInput(
       { ...cluster, credentialsExpireAt: () => credentialsExpireAt },
       {
         spec: { ...SPEC, ...spec },
         routers: [trafficRouter],
         workload: {
-          ...healthy,
+          ...healthyWorkload,
           resolve: (cache, request) => {
             requestedVersions.push(request.version);
-            return healthy.resolve(cache, request);
+            return healthyWorkload.resolve(cache, request);
           },
         },
         now: NOW,
@@ -93,11 +95,11 @@ describe('runPreflight', () => {
       result.kind === 'ready' ? result.plan.steps.map(({ asked, weight }) => [asked, weight]) : result.kind;
 
     const rounded = await runPreflightWithSpec({ steps }, null, [], {
-      ...router,
+      ...mockSplitRouter,
       findGranularityLimit: findWholePercentLimit,
     });
     const allowed = await runPreflightWithSpec({ steps, surroundings }, null, [], {
-      ...router,
+      ...mockSplitRouter,
       findGranularityLimit: findWholePercentLimit,
     });
 
@@ -109,7 +111,9 @@ describe('runPreflight', () => {
       [50, 50],
       [500, 500],
     ]);
-    expect(listFindingMessages(rounded)).toContainEqual(naming('0.5%', '1%', 'old ones read 50%'));
-    expect(listFindingMessages(allowed)).toContainEqual(naming('0.5%', 'old ones read 50%', '`allow: tenths`'));
+    expect(listFindingMessages(rounded)).toContainEqual(stringContainingInOrder('0.5%', '1%', 'old ones read 50%'));
+    expect(listFindingMessages(allowed)).toContainEqual(
+      stringContainingInOrder('0.5%', 'old ones read 50%', '`allow: tenths`'),
+    );
   });
 });

@@ -6,15 +6,15 @@ import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/model/spe
 import type { Preset } from '../../../src/ports/preset.ts';
 import { explainInseparablePreset, type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';
-import { naming } from '../providers/findings.ts';
-import { aPlan, ERRORS } from '../rollout/plan.ts';
+import { stringWithFragments } from '../providers/findings.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
 const buildRouteRef = (kind: string, name: string) =>
   createObjectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);
 
 const buildRoutedTarget = (change: Partial<Target> = {}): Target =>
   ({
-    ...aPlan().target,
+    ...buildThreeStepPlan().target,
     routes: [buildRouteRef('HTTPRoute', 'checkout')],
     ...change,
   }) as Target;
@@ -120,7 +120,7 @@ describe('resolving a preset', () => {
 
     expect(resolved.metrics.map(({ name }) => name)).toEqual(['users']);
     expect(formatFindings(resolved)).toEqual(
-      naming('warning preset-no-latency', '`traefik_service_request_duration_seconds_bucket`'),
+      stringWithFragments('warning preset-no-latency', '`traefik_service_request_duration_seconds_bucket`'),
     );
   });
 
@@ -131,7 +131,7 @@ describe('resolving a preset', () => {
       /^traefik_service_requests_total/,
     );
 
-    expect(formatFindings(resolved)).toEqual(naming('error preset-no-latency', '`bound`'));
+    expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-no-latency', '`bound`'));
   });
 
   test("tries a preset's label variants in order, and uses the first that has data", async () => {
@@ -157,7 +157,12 @@ describe('resolving a preset', () => {
 
     expect(resolved.metrics).toEqual([]);
     expect(formatFindings(resolved)).toEqual(
-      naming('error preset-no-data', '`traefik_service_requests_total`', 'addServicesLabels', '`preset: auto`'),
+      stringWithFragments(
+        'error preset-no-data',
+        '`traefik_service_requests_total`',
+        'addServicesLabels',
+        '`preset: auto`',
+      ),
     );
   });
 
@@ -189,7 +194,7 @@ describe('resolving a preset', () => {
 
   test('rejects an unknown preset, and lists the known ones', async () => {
     expect(formatFindings(await resolveOnePreset(buildPresetSpec({ preset: 'trafik' }), buildRoutedTarget()))).toEqual(
-      naming('error preset-unknown', '`trafik`', '`auto` `traefik` `istio`'),
+      stringWithFragments('error preset-unknown', '`trafik`', '`auto` `traefik` `istio`'),
     );
   });
 });
@@ -203,14 +208,14 @@ describe('a preset that cannot separate stable from the canary', () => {
 
       expect(provider.questions).toEqual([]);
       expect(resolved.metrics).toEqual([]);
-      expect(formatFindings(resolved)).toEqual(naming('error preset-cannot-separate', 'Service checkout'));
+      expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-cannot-separate', 'Service checkout'));
     },
   );
 
   test('rejects a preset that counts by Service for a workload without a Service', async () => {
     const worker = buildRoutedTarget({ router: 'replicas', routes: [], service: null, canaryService: null });
     expect(formatFindings(await resolveOnePreset(buildPresetSpec(), worker))).toEqual(
-      naming('error preset-cannot-separate', 'Service'),
+      stringWithFragments('error preset-cannot-separate', 'Service'),
     );
   });
 
@@ -235,7 +240,7 @@ describe('a preset that cannot separate stable from the canary', () => {
     'rejects the %s preset for a GRPCRoute, because it cannot see failed gRPC calls',
     async (preset) => {
       const resolved = await resolveOnePreset(buildPresetSpec({ preset }), GRPC_TARGET, /./);
-      expect(formatFindings(resolved)).toEqual(naming('error preset-cannot-separate', 'gRPC'));
+      expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-cannot-separate', 'gRPC'));
     },
   );
 
@@ -250,7 +255,7 @@ describe('a preset that cannot separate stable from the canary', () => {
     });
 
     expect(formatFindings(await resolveOnePreset(buildPresetSpec({ preset: 'contour' }), target, /./))).toEqual(
-      naming('warning preset-one-protocol', '`contour`', 'HTTP', '→', 'gRPC'),
+      stringWithFragments('warning preset-one-protocol', '`contour`', 'HTTP', '→', 'gRPC'),
     );
     expect(formatFindings(await resolveOnePreset(buildPresetSpec({ preset: 'linkerd' }), target, /^response_/))).toBe(
       '',
@@ -261,7 +266,7 @@ describe('a preset that cannot separate stable from the canary', () => {
     const resolved = await resolveOnePreset(buildPresetSpec({ preset: 'nginx' }), buildRoutedTarget(), /method=""/);
 
     expect(resolved.findings[0]?.code).toBe('invalid-config');
-    expect(formatFindings(resolved)).toEqual(naming('preset-cannot-separate', '1.1.2'));
+    expect(formatFindings(resolved)).toEqual(stringWithFragments('preset-cannot-separate', '1.1.2'));
   });
 
   test('rejects Envoy Gateway if `mergeBackends` puts both versions in one Envoy cluster', async () => {
@@ -272,7 +277,7 @@ describe('a preset that cannot separate stable from the canary', () => {
     );
 
     expect(resolved.findings[0]?.code).toBe('invalid-config');
-    expect(formatFindings(resolved)).toEqual(naming('preset-cannot-separate', 'mergeBackends'));
+    expect(formatFindings(resolved)).toEqual(stringWithFragments('preset-cannot-separate', 'mergeBackends'));
   });
 });
 
@@ -284,7 +289,7 @@ describe('`preset: auto`', () => {
 
     expect(resolved.metrics.map(getMetricSelector)[0]).toMatch(TRAEFIK_SELECTOR);
     expect(formatFindings(resolved)).toEqual(
-      naming('note preset-auto-selected', '`traefik_service_requests_total`', '`traefik`'),
+      stringWithFragments('note preset-auto-selected', '`traefik_service_requests_total`', '`traefik`'),
     );
   });
 
@@ -313,7 +318,7 @@ describe('`preset: auto`', () => {
     expect(resolved.findings).toHaveLength(1);
     expect(formatFindings(resolved)).toContain('`istio_requests_total`, `response_total`, `http_server_');
     expect(formatFindings(resolved)).toEqual(
-      naming('preset-no-data', '`traefik`, `envoy-gateway`, `contour`, `nginx`, `consul`'),
+      stringWithFragments('preset-no-data', '`traefik`, `envoy-gateway`, `contour`, `nginx`, `consul`'),
     );
   });
 
@@ -325,18 +330,18 @@ describe('`preset: auto`', () => {
 describe('resolving a list of metrics', () => {
   test('keeps the order of metrics, and leaves those that are not presets unchanged', async () => {
     const { metrics } = await resolvePresets(
-      [ERRORS, buildPresetSpec()],
+      [COUNTED_ERROR_METRIC, buildPresetSpec()],
       PRESETS,
       buildRoutedTarget(),
       createMetricProbe(TRAEFIK_SELECTOR).probe,
     );
 
-    expect(metrics[0]).toBe(ERRORS);
+    expect(metrics[0]).toBe(COUNTED_ERROR_METRIC);
     expect(metrics.map(({ name }) => name)).toEqual(['errors', 'users: failures', 'users: latency']);
   });
 
   test('rejects two metrics that end up with the same name', async () => {
-    const clash = { ...ERRORS, name: 'users: failures' };
+    const clash = { ...COUNTED_ERROR_METRIC, name: 'users: failures' };
     const resolved = await resolvePresets(
       [clash, buildPresetSpec()],
       PRESETS,
@@ -351,8 +356,8 @@ describe('resolving a list of metrics', () => {
 
   test('sends no probe if no metric is a preset', async () => {
     const provider = createMetricProbe();
-    expect(await resolvePresets([ERRORS], PRESETS, buildRoutedTarget(), provider.probe)).toEqual({
-      metrics: [ERRORS],
+    expect(await resolvePresets([COUNTED_ERROR_METRIC], PRESETS, buildRoutedTarget(), provider.probe)).toEqual({
+      metrics: [COUNTED_ERROR_METRIC],
       findings: [],
     });
     expect(provider.questions).toEqual([]);
@@ -425,7 +430,9 @@ describe('resolving a list of metrics', () => {
       );
 
       expect(resolved.metrics).toEqual([]);
-      expect(formatFindings(resolved)).toEqual(naming('error preset-no-status', 'no series has the label'));
+      expect(formatFindings(resolved)).toEqual(
+        stringWithFragments('error preset-no-status', 'no series has the label'),
+      );
     },
   );
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { withPreviewAndMirror } from '../../../src/preflight/preview.ts';
 import { routers } from '../../../src/routers/index.ts';
-import { targetOf } from '../routers/routes.ts';
-import { naming } from './input.ts';
+import { buildRouterTarget } from '../routers/routes.ts';
+import { stringContainingInOrder } from './input.ts';
 
 const preview = { kind: 'header', name: 'x-canary', value: 'always' } as const;
 const previewPod = {
@@ -11,12 +11,12 @@ const previewPod = {
   relabel: { app: 'preview-checkout' },
 };
 
-const checkPreviewOrMirror = (name: string, target: Parameters<typeof targetOf>[1], mirror?: number) => {
+const checkPreviewOrMirror = (name: string, target: Parameters<typeof buildRouterTarget>[1], mirror?: number) => {
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const spec = mirror === undefined ? { preview } : { mirror };
   return withPreviewAndMirror(
-    targetOf([], target),
+    buildRouterTarget([], target),
     {
       ...spec,
       timeoutMs: 60_000,
@@ -39,7 +39,10 @@ describe('pre-flight checks for `preview`', () => {
   test.each(['openshift', 'replicas'])('rejects a preview with %s, and lists the routers that support it', (name) => {
     const [finding] = checkPreviewOrMirror(name, { preview: { cohort: preview, own: previewPod } }).findings;
 
-    expect(finding).toMatchObject({ rule: 'preview-unsupported', message: naming(name, 'x-canary: always') });
+    expect(finding).toMatchObject({
+      rule: 'preview-unsupported',
+      message: stringContainingInOrder(name, 'x-canary: always'),
+    });
     expect(finding?.advice).toMatch(/: `gateway-api`, `istio`/);
   });
 

@@ -4,8 +4,8 @@ import type { Finding } from '../../../src/findings/finding.ts';
 import { NAMESPACE, type Permission } from '../../../src/kube/objects/objects.ts';
 import type { AccessReviewRequest, Cluster } from '../../../src/ports/cluster.ts';
 import { checkRbacPermissions } from '../../../src/preflight/rbac.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
-import { naming } from './input.ts';
+import { createFakeCluster } from '../../fakes/cluster.ts';
+import { stringContainingInOrder } from './input.ts';
 
 const PERMISSIONS: readonly Permission[] = [
   { group: 'example.com', resource: 'splits', verbs: ['get', 'patch'], why: 'write the weights' },
@@ -28,7 +28,7 @@ const runRbacCheck = async ({
   user,
   mayRead = true,
 }: RbacSetup): Promise<readonly Finding[]> => {
-  const cluster: Cluster = { ...fakeCluster({ objects: [SHOP_NAMESPACE], allowed }), defaultNamespace: 'shop' };
+  const cluster: Cluster = { ...createFakeCluster({ objects: [SHOP_NAMESPACE], allowed }), defaultNamespace: 'shop' };
   const refused = { kind: 'forbidden', message: 'no' } as const;
   const reviewingCluster: Cluster = {
     ...cluster,
@@ -61,7 +61,9 @@ describe('checkRbacPermissions', () => {
       user: 'system:serviceaccount:ci:runner',
     });
 
-    expect(findings).toMatchObject([{ rule: 'rbac-missing', message: naming('shop', 'splits: patch') }]);
+    expect(findings).toMatchObject([
+      { rule: 'rbac-missing', message: stringContainingInOrder('shop', 'splits: patch') },
+    ]);
     const [role, binding] = parseAdviceYaml(findings[0]);
     expect(role).toMatchObject({ kind: 'Role', rules: [{ resources: ['splits'], verbs: ['patch'] }] });
     expect(role?.['rules']).toHaveLength(1);
@@ -96,7 +98,7 @@ describe('checkRbacPermissions', () => {
 
   test('reports a missing namespace, and suggests a similar name', async () => {
     expect(await runRbacCheck({ allowed: () => false, namespace: 'shpo' })).toMatchObject([
-      { rule: 'namespace-missing', where: 'Namespace shpo', advice: naming('"shop"') },
+      { rule: 'namespace-missing', where: 'Namespace shpo', advice: stringContainingInOrder('"shop"') },
     ]);
   });
 
@@ -104,7 +106,7 @@ describe('checkRbacPermissions', () => {
     const allowed = ({ namespace }: AccessReviewRequest): boolean => namespace === 'shop';
 
     expect(await runRbacCheck({ allowed, namespace: 'shpo', mayRead: false })).toMatchObject([
-      { rule: 'rbac-wrong-namespace', where: 'Namespace shpo', advice: naming('"shop"') },
+      { rule: 'rbac-wrong-namespace', where: 'Namespace shpo', advice: stringContainingInOrder('"shop"') },
     ]);
   });
 });

@@ -3,11 +3,11 @@ import { createFinding } from '../../../src/findings/finding.ts';
 import { createListRef, getCachedList, type KubeObject, type ObjectCache } from '../../../src/kube/objects/objects.ts';
 import type { ClusterCheck, RuleContext } from '../../../src/ports/rule.ts';
 import { runClusterChecks } from '../../../src/preflight/run-rules.ts';
-import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { signal } from '../rollout/reconciler/adapters.ts';
-import { naming } from './input.ts';
+import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { stringContainingInOrder } from './input.ts';
 
 const GROUP = 'example.com';
 const buildGuardKind = (version: string) => ({ apiVersion: `${GROUP}/${version}`, kind: 'Guard', plural: 'guards' });
@@ -17,8 +17,8 @@ const buildGuardObject = (version: string): KubeObject => ({
   metadata: { name: 'one', namespace: 'shop' },
 });
 const FORBIDDEN = { kind: 'forbidden', message: 'no' } as const;
-const PLAN = aPlan();
-const RULE_CONTEXT: RuleContext = { spec: aSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
+const PLAN = buildThreeStepPlan();
+const RULE_CONTEXT: RuleContext = { spec: buildTestSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
 
 /** Reports one finding for each cached Guard, with its API version as the message. */
 const guardCheck: ClusterCheck = {
@@ -35,27 +35,33 @@ const emptyCache: ObjectCache = { objects: new Map(), lists: new Map() };
 const runGuardCheck = async (cluster: FakeCluster, discovered: readonly string[] | 'forbidden', cache = emptyCache) => {
   const discover: FakeCluster['discover'] = async () =>
     discovered === 'forbidden' ? FORBIDDEN : { kind: 'ok', value: [discovered] };
-  const findings = await runClusterChecks({ ...cluster, discover }, [guardCheck], RULE_CONTEXT, cache, signal());
+  const findings = await runClusterChecks(
+    { ...cluster, discover },
+    [guardCheck],
+    RULE_CONTEXT,
+    cache,
+    createUnabortedSignal(),
+  );
   return findings.map(
     ({ rule, severity, message }) => `${severity} ${rule === 'rbac-unreadable' ? rule : 'found'} ${message}`,
   );
 };
 const createListForbiddingCluster = (): FakeCluster => {
-  const cluster = fakeCluster({ objects: [buildGuardObject('v2')] });
+  const cluster = createFakeCluster({ objects: [buildGuardObject('v2')] });
   cluster.interfere((verb) => (verb === 'list' ? FORBIDDEN : undefined));
   return cluster;
 };
-const NOT_CHECKED = naming('note rbac-unreadable', 'forbidden', 'Guard');
+const NOT_CHECKED = stringContainingInOrder('note rbac-unreadable', 'forbidden', 'Guard');
 
 describe('kinds that cluster checks read', () => {
   test("lists a cluster check's kind if the cluster serves it", async () => {
-    expect(await runGuardCheck(fakeCluster({ objects: [buildGuardObject('v2')] }), [])).toEqual([
+    expect(await runGuardCheck(createFakeCluster({ objects: [buildGuardObject('v2')] }), [])).toEqual([
       'error found example.com/v2',
     ]);
   });
 
   test("lists a cluster check's kind in another API version if only that one is served", async () => {
-    const cluster = fakeCluster({ objects: [buildGuardObject('v1')], absent: [GUARD_KIND] });
+    const cluster = createFakeCluster({ objects: [buildGuardObject('v1')], absent: [GUARD_KIND] });
 
     expect(await runGuardCheck(cluster, [`${GROUP}/v1`])).toEqual(['error found example.com/v1']);
   });
@@ -66,7 +72,7 @@ describe('kinds that cluster checks read', () => {
 
   test('reports nothing for a kind that is not served, even if listing it is forbidden', async () => {
     expect(await runGuardCheck(createListForbiddingCluster(), [])).toEqual([]);
-    expect(await runGuardCheck(fakeCluster({ absent: [GUARD_KIND] }), [])).toEqual([]);
+    expect(await runGuardCheck(createFakeCluster({ absent: [GUARD_KIND] }), [])).toEqual([]);
   });
 
   test('reports `rbac-unreadable` if both listing and discovery are forbidden', async () => {

@@ -6,14 +6,14 @@ import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { CALIBRATION_HISTORY_MS } from '../../../src/preflight/history.ts';
 import { validateMetrics } from '../../../src/preflight/validate-metrics.ts';
 import { formatCount } from '../../../src/util/format.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { naming } from '../providers/findings.ts';
-import { SLOW as LATENCY } from '../rollout/bench.ts';
-import { aPlan, ERRORS } from '../rollout/plan.ts';
-import { signal, workload } from '../rollout/reconciler/adapters.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { stringWithFragments } from '../providers/findings.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../rollout/bench.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
+import { createUnabortedSignal, mockWorkload } from '../rollout/reconciler/adapters.ts';
 
 const NOW = 10_000_000;
-const LATENCY_METRIC = { ...LATENCY, name: 'slow' };
+const LATENCY_METRIC = { ...LATENCY_HISTOGRAM_METRIC, name: 'slow' };
 
 /** Builds one pod's cumulative histogram from the request count at each bound. */
 const buildBucketSample = (countsByBound: Readonly<Record<string, number>>): Sample => ({
@@ -70,14 +70,14 @@ const createFakeProvider = ({
 const runValidateMetrics = (metrics: readonly MetricSpec[], setup: ProviderSetup, change: Partial<Spec> = {}) =>
   validateMetrics(
     {
-      spec: aSpec({ metrics, ...change }),
+      spec: buildTestSpec({ metrics, ...change }),
       source: createFakeProvider(setup),
       presets: [],
-      workload,
+      workload: mockWorkload,
       now: NOW,
-      signal: signal(),
+      signal: createUnabortedSignal(),
     },
-    aPlan().target,
+    buildThreeStepPlan().target,
     { objects: new Map(), lists: new Map() },
   );
 
@@ -88,13 +88,13 @@ describe('validateMetrics', () => {
   test("reads only stable's history for a counter metric", async () => {
     const historyQueries: BoundQuery[][] = [];
 
-    await runValidateMetrics([ERRORS], { asked: historyQueries });
+    await runValidateMetrics([COUNTED_ERROR_METRIC], { asked: historyQueries });
 
     expect(historyQueries.flat().map(({ metric, arm }) => `${metric} ${arm}`)).toEqual(['errors stable']);
   });
 
   test('warns and uses the default calibration if a counter has no history', async () => {
-    const { findings, calibrations } = await runValidateMetrics([ERRORS], {});
+    const { findings, calibrations } = await runValidateMetrics([COUNTED_ERROR_METRIC], {});
 
     expect(findings.map(({ severity, where }) => `${severity} ${where}`)).toEqual(['warning metric "errors"']);
     expect(calibrations['errors']).toMatchObject({ phi: 1, tolerance: 1.1, history: null });
@@ -117,28 +117,30 @@ describe('validateMetrics', () => {
     ]);
   });
 
-  const withAllow = (...allow: string[]): Partial<Spec> => ({ surroundings: { ...aSpec().surroundings, allow } });
+  const withAllow = (...allow: string[]): Partial<Spec> => ({
+    surroundings: { ...buildTestSpec().surroundings, allow },
+  });
   const listFindingLines = async (setup: ProviderSetup, change: Partial<Spec> = {}) =>
-    (await runValidateMetrics([ERRORS], setup, change)).findings.map(
+    (await runValidateMetrics([COUNTED_ERROR_METRIC], setup, change)).findings.map(
       ({ severity, rule, message }) => `${severity} ${rule}: ${message}`,
     );
   const MOSTLY_FAILING_HISTORY = buildCounterHistory([1_000, 1_500, 2_000], [900, 1_395, 1_890]);
 
   test("rejects selectors that count nearly all of stable's requests as failures, and gives the numbers", async () => {
     expect(await listFindingLines({ history: [MOSTLY_FAILING_HISTORY] })).toEqual([
-      naming('error counter-all-failures', '99%', '990', formatCount(1_000)),
+      stringWithFragments('error counter-all-failures', '99%', '990', formatCount(1_000)),
     ]);
   });
 
   test('rejects counters with more failures than requests', async () => {
     expect(await listFindingLines({ history: [buildCounterHistory([10, 12, 15], [1_000, 1_500, 2_000])] })).toEqual([
-      naming('error counter-all-failures', formatCount(1_000), '(5)'),
+      stringWithFragments('error counter-all-failures', formatCount(1_000), '(5)'),
     ]);
   });
 
   test('rejects mostly failing counters by their current totals if there is no history', async () => {
     expect(await listFindingLines({ now: buildCounterHistory([5_000], [4_990]) })).toContainEqual(
-      naming('error counter-all-failures', formatCount(4_990), formatCount(5_000)),
+      stringWithFragments('error counter-all-failures', formatCount(4_990), formatCount(5_000)),
     );
   });
 
@@ -152,10 +154,10 @@ describe('validateMetrics', () => {
 
   test('only warns about a failing stable with `allow: failing-stable` or `command: rollback`', async () => {
     expect(await listFindingLines({ history: [MOSTLY_FAILING_HISTORY] }, withAllow('failing-stable'))).toEqual([
-      naming('warning counter-all-failures', '`allow: failing-stable`'),
+      stringWithFragments('warning counter-all-failures', '`allow: failing-stable`'),
     ]);
     expect(await listFindingLines({ history: [MOSTLY_FAILING_HISTORY] }, { command: 'rollback' })).toEqual([
-      naming('warning counter-all-failures'),
+      stringWithFragments('warning counter-all-failures'),
     ]);
   });
 
@@ -168,11 +170,14 @@ describe('validateMetrics', () => {
       Array.from({ length: 40 }, (_, index) => 30 + ((index * 7) % 11)),
       [],
     );
-    const globalDryRun = { judgement: { ...aSpec().judgement, mode: 'dry-run' } } as const;
+    const globalDryRun = { judgement: { ...buildTestSpec().judgement, mode: 'dry-run' } } as const;
     const listSeverities = async (setup: ProviderSetup, metric: MetricSpec, change: Partial<Spec> = {}) =>
       (await runValidateMetrics([metric], setup, change)).findings.map(({ severity }) => severity);
 
-    for (const [metric, change] of [[{ ...ERRORS, dryRun: true }, {}] as const, [ERRORS, globalDryRun] as const]) {
+    for (const [metric, change] of [
+      [{ ...COUNTED_ERROR_METRIC, dryRun: true }, {}] as const,
+      [COUNTED_ERROR_METRIC, globalDryRun] as const,
+    ]) {
       expect(await listSeverities({ found: providerFindings }, metric, change)).toEqual(['warning', 'error']);
       expect(await listSeverities({ history: [MOSTLY_FAILING_HISTORY] }, metric, change)).toEqual(['warning']);
       expect(await listSeverities({ history: [rates] }, metric, change)).toEqual(['warning']);
@@ -183,16 +188,16 @@ describe('validateMetrics', () => {
     const rates = Array.from({ length: 40 }, (_, index) => 30 + ((index * 7) % 11));
     const history = [buildCounterHistory(rates, [])];
 
-    expect((await runValidateMetrics([ERRORS], { history })).findings).toMatchObject([
+    expect((await runValidateMetrics([COUNTED_ERROR_METRIC], { history })).findings).toMatchObject([
       {
         rule: 'counter-is-gauge',
         severity: 'error',
-        message: naming('`requests`'),
-        advice: naming('`allow: not-a-counter`'),
+        message: stringWithFragments('`requests`'),
+        advice: stringWithFragments('`allow: not-a-counter`'),
       },
     ]);
     expect(await listFindingLines({ history }, withAllow('not-a-counter'))).toEqual([
-      naming('warning counter-is-gauge', '`requests`', 'allow: not-a-counter'),
+      stringWithFragments('warning counter-is-gauge', '`requests`', 'allow: not-a-counter'),
     ]);
   });
 
@@ -212,7 +217,7 @@ describe('validateMetrics', () => {
         { found: providerFindings, history: [buildCounterHistory([1, 2, 3], [])] },
         withAllow('unseen-series'),
       ),
-    ).toEqual([naming('warning selector-unknown-label: Nothing has the label', '`allow: unseen-series`')]);
+    ).toEqual([stringWithFragments('warning selector-unknown-label: Nothing has the label', '`allow: unseen-series`')]);
   });
 
   test("shows the provider's notices only in `plan`, and only for the user's own metrics", async () => {

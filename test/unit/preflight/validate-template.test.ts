@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../../src/kube/objects/objects.ts';
 import type { ManifestObject } from '../../../src/model/spec.ts';
 import { checkPodTemplate } from '../../../src/preflight/validate-references.ts';
-import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
-import { aManifest } from '../../fakes/manifest.ts';
-import { signal } from '../rollout/reconciler/adapters.ts';
-import { naming } from './input.ts';
+import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
+import { buildTestManifest } from '../../fakes/manifest.ts';
+import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { stringContainingInOrder } from './input.ts';
 
 const buildConfigMap = (name: string, data: Readonly<Record<string, string>> = {}): KubeObject => ({
   ...CONFIG_MAP,
@@ -35,8 +35,8 @@ const runTemplateCheck = async (
   others: readonly ManifestObject[] | null = [],
   template: object = TEMPLATE,
 ) => {
-  const manifest = others === null ? null : aManifest({}, { others });
-  const input = { cluster, spec: { manifest }, namespace: 'shop', signal: signal() };
+  const manifest = others === null ? null : buildTestManifest({}, { others });
+  const input = { cluster, spec: { manifest }, namespace: 'shop', signal: createUnabortedSignal() };
   const findings = await checkPodTemplate(input, template as never);
   return findings.map(
     ({ rule, severity, code, message, advice }) => `${severity} ${code}: ${rule} ${message} (${advice})`,
@@ -58,55 +58,57 @@ const buildManifestObject = (
 
 describe('ConfigMaps and Secrets that a pod template references', () => {
   test('reports nothing if every referenced ConfigMap, key and Secret exists', async () => {
-    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' }), buildSecret('keys')] });
+    const cluster = createFakeCluster({
+      objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' }), buildSecret('keys')],
+    });
 
     expect(await runTemplateCheck(cluster)).toEqual([]);
   });
 
   test('rejects a missing ConfigMap, Secret or key, and suggests a similar name', async () => {
-    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2m'), buildSecret('key')] });
-    const withoutKey = fakeCluster({
+    const cluster = createFakeCluster({ objects: [buildConfigMap('config-7g2m'), buildSecret('key')] });
+    const withoutKey = createFakeCluster({
       objects: [buildConfigMap('config-7g2k', { LEVELS: 'info' }), buildSecret('keys')],
     });
 
     expect(await runTemplateCheck(cluster)).toEqual([
-      naming('error invalid-config: reference-missing', 'ConfigMap shop/config-7g2k', 'config-7g2m'),
-      naming('error invalid-config: reference-missing', 'Secret shop/keys', ' key?'),
+      stringContainingInOrder('error invalid-config: reference-missing', 'ConfigMap shop/config-7g2k', 'config-7g2m'),
+      stringContainingInOrder('error invalid-config: reference-missing', 'Secret shop/keys', ' key?'),
     ]);
     expect(await runTemplateCheck(withoutKey)).toEqual([
-      naming('error invalid-config: reference-key-missing', 'shop/config-7g2k', 'LEVEL', 'LEVELS'),
+      stringContainingInOrder('error invalid-config: reference-key-missing', 'shop/config-7g2k', 'LEVEL', 'LEVELS'),
     ]);
   });
 
   test('only warns about a missing Secret that the Secrets Store CSI driver may create', async () => {
     const volumes = [{ name: 'vault', csi: { driver: 'secrets-store.csi.k8s.io' } }];
-    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
+    const cluster = createFakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
 
     expect(await runTemplateCheck(cluster, [], { spec: { ...TEMPLATE.spec, volumes } })).toEqual([
-      naming('warning invalid-config: reference-csi-secret', 'Secret shop/keys'),
+      stringContainingInOrder('warning invalid-config: reference-csi-secret', 'Secret shop/keys'),
     ]);
   });
 
   test('points to the manifest line of a referenced ConfigMap that was not applied', async () => {
-    const findings = await runTemplateCheck(fakeCluster({ objects: [buildSecret('keys')] }), [
+    const findings = await runTemplateCheck(createFakeCluster({ objects: [buildSecret('keys')] }), [
       buildManifestObject('ConfigMap', 'config-7g2k', { data: {} }),
     ]);
 
-    expect(findings[0]).toEqual(naming('reference-missing', 'k8s/checkout.yaml', '12'));
+    expect(findings[0]).toEqual(stringContainingInOrder('reference-missing', 'k8s/checkout.yaml', '12'));
   });
 
   test('warns that a Secret reference is unchecked if Secrets may not be read', async () => {
-    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
+    const cluster = createFakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
     cluster.interfere((_verb, { kind }) => (kind === 'Secret' ? { kind: 'forbidden', message: 'no' } : undefined));
 
     expect(await runTemplateCheck(cluster)).toEqual([
-      naming('warning invalid-config: reference-unchecked', 'Secret keys'),
+      stringContainingInOrder('warning invalid-config: reference-unchecked', 'Secret keys'),
     ]);
   });
 
   test('reads only the names of Secrets, never their data', async () => {
     const requests: string[] = [];
-    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
+    const cluster = createFakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
     cluster.interfere((_verb, ref) => {
       requests.push(`${ref.kind} ${ref.nameOnly === true}`);
       return undefined;
@@ -117,7 +119,7 @@ describe('ConfigMaps and Secrets that a pod template references', () => {
   });
 
   test('without a manifest, reports a missing ConfigMap as `refused-by-cluster`, and no unchecked Secret', async () => {
-    const cluster = fakeCluster({});
+    const cluster = createFakeCluster({});
     cluster.interfere((_verb, { kind }) => (kind === 'Secret' ? { kind: 'forbidden', message: 'no' } : undefined));
     const findings = await runTemplateCheck(cluster, null);
 
@@ -141,7 +143,7 @@ describe('other objects in a manifest file', () => {
       buildManifestObject('ConfigMap', 'config', { data: { LEVEL: 'info', MODE: 'a' } }),
     ];
 
-    expect(await runTemplateCheck(fakeCluster({ objects }), others, emptyTemplate)).toEqual([]);
+    expect(await runTemplateCheck(createFakeCluster({ objects }), others, emptyTemplate)).toEqual([]);
   });
 
   test('warns about unreleased manifest objects, with those that differ before those not compared', async () => {
@@ -151,11 +153,11 @@ describe('other objects in a manifest file', () => {
       buildManifestObject('ConfigMap', 'config', { data: { LEVEL: 'info' } }),
       buildManifestObject('ConfigMap', 'new', { data: {} }),
     ];
-    const [warning, ...more] = await runTemplateCheck(fakeCluster({ objects }), others, emptyTemplate);
+    const [warning, ...more] = await runTemplateCheck(createFakeCluster({ objects }), others, emptyTemplate);
 
     expect(more).toEqual([]);
     expect(warning).toEqual(
-      naming(
+      stringContainingInOrder(
         'manifest-unreleased-objects',
         'k8s/checkout.yaml',
         'Service checkout (line 12), ConfigMap config (line 12), ConfigMap new (line 12, ',

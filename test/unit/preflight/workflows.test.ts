@@ -6,7 +6,7 @@ import type { Spec } from '../../../src/model/spec.ts';
 import type { WorkflowLookupResult, Workflows } from '../../../src/ports/workflows.ts';
 import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { validateCheckWorkflows, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
-import { aSpec } from '../../fakes/spec.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
 
 const SMOKE_WORKFLOW = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
 
@@ -31,7 +31,8 @@ const createFakeWorkflows = (lookupResult: WorkflowLookupResult, changes: Partia
   ...changes,
 });
 
-const buildSmokeTestSpec = (command: Spec['command'] = 'run'): Spec => aSpec({ command, workflows: [SMOKE_WORKFLOW] });
+const buildSmokeTestSpec = (command: Spec['command'] = 'run'): Spec =>
+  buildTestSpec({ command, workflows: [SMOKE_WORKFLOW] });
 
 describe('planning a check workflow', () => {
   test('plans a check workflow with the branch that it runs on', async () => {

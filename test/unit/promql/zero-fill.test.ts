@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../../src/model/sample.ts';
 import { zeroFillErrorSeries } from '../../../src/promql/zero-fill.ts';
-import { append } from '../../sandbox/prometheus/samples.ts';
-import { measured, NOW, signal } from '../providers/pods.ts';
-import { samplesOf, storeWith } from '../providers/stores.ts';
+import { appendSample } from '../../sandbox/prometheus/samples.ts';
+import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../providers/pods.ts';
+import { buildSamplesFromExposition, createInMemoryPrometheus } from '../providers/stores.ts';
 
 const formatSeries = (labels: string, value = 100): string => `r{pod="c-1",${labels}} ${value}\n`;
 const ERROR_RATE_QUERY = 'sum(r{pod=~"c-.*", code=~"5.."}) / sum(r{pod=~"c-.*"})';
 
 const sampleQuery = async (metricsText: string, query = ERROR_RATE_QUERY) => {
-  const { source } = storeWith(samplesOf(metricsText));
-  const [sample] = await source.sample([{ ...measured, query } as BoundQuery], 0, Date.now(), signal);
+  const { source } = createInMemoryPrometheus(buildSamplesFromExposition(metricsText));
+  const [sample] = await source.sample([{ ...POD_MEASURED_QUERY, query } as BoundQuery], 0, Date.now(), scrapeSignal);
   return sample;
 };
 
@@ -39,11 +39,16 @@ describe('the error rate of a version without failures', () => {
   });
 
   test('reports no data if the first failure was just scraped and has no rate yet', async () => {
-    const samples = samplesOf(formatSeries('code="200"'));
-    append(samples, { __name__: 'r', pod: 'c-1', code: '500' }, NOW - 1_000, 7);
+    const samples = buildSamplesFromExposition(formatSeries('code="200"'));
+    appendSample(samples, { __name__: 'r', pod: 'c-1', code: '500' }, SCRAPE_START_TIME - 1_000, 7);
     const query = 'sum(rate(r{code=~"5.."}[5m])) / sum(rate(r[5m]))';
-    const { source } = storeWith(samples);
-    const [sample] = await source.sample([{ ...measured, query } as BoundQuery], 0, NOW, signal);
+    const { source } = createInMemoryPrometheus(samples);
+    const [sample] = await source.sample(
+      [{ ...POD_MEASURED_QUERY, query } as BoundQuery],
+      0,
+      SCRAPE_START_TIME,
+      scrapeSignal,
+    );
 
     expect(sample).toMatchObject({ kind: 'no-data', why: 'empty' });
   });
@@ -59,9 +64,9 @@ describe('the error rate of a version without failures', () => {
 describe('the success rate of a version without successes', () => {
   const SUCCESS_RATE_QUERY = 'sum(r{pod=~"c-.*", code=~"2.."}) / sum(r{pod=~"c-.*"})';
   const sampleQueryFailingAtZero = async (metricsText: string, query: string) => {
-    const { source } = storeWith(samplesOf(metricsText));
-    const boundQuery = { ...measured, query, failsAtZero: true } as BoundQuery;
-    return (await source.sample([boundQuery], 0, Date.now(), signal))[0];
+    const { source } = createInMemoryPrometheus(buildSamplesFromExposition(metricsText));
+    const boundQuery = { ...POD_MEASURED_QUERY, query, failsAtZero: true } as BoundQuery;
+    return (await source.sample([boundQuery], 0, Date.now(), scrapeSignal))[0];
   };
 
   test.each([SUCCESS_RATE_QUERY, '100 * sum(r{code!~"5.."}) / sum(r)'])(
@@ -88,8 +93,11 @@ describe('the success rate of a version without successes', () => {
     ['for good where 0 could pass', SUCCESS_RATE_QUERY, null, undefined],
     ['for good where the query is no share', 'sum(r{code="200"}) + sum(r)', 0.99, undefined],
   ])('rejects the release if stable has no success series: %s', async (_, query, min, allow) => {
-    const { source } = storeWith(samplesOf(formatSeries('code="500"')));
-    const { findings } = await source.check([{ ...measured, query, limits: { min, max: null } } as BoundQuery], signal);
+    const { source } = createInMemoryPrometheus(buildSamplesFromExposition(formatSeries('code="500"')));
+    const { findings } = await source.check(
+      [{ ...POD_MEASURED_QUERY, query, limits: { min, max: null } } as BoundQuery],
+      scrapeSignal,
+    );
 
     expect(findings.map((finding) => [finding.severity, finding.code, finding.allow])).toEqual([
       ['error', 'metric-not-found', allow],

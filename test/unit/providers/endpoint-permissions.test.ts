@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { listEndpointMetricPermissions } from '../../../src/providers/web/index.ts';
-import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
+import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from '../config/fixtures.ts';
 
 test.each([
   ['service://shop/dispatcher:8080/stats', 'dispatcher:8080'],
@@ -9,7 +9,10 @@ test.each([
   ['service://shop/{{service}}:8080/stats', undefined],
 ])('the services/proxy permission for %s has the resource name %s', (url, name) => {
   const metrics = JSON.stringify([{ name: 'queue', url, query: '$.length', max: 5 }]);
-  const result = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  const result = parseConfigToSpec(
+    { inputs: { ...VALID_INPUTS, metrics }, unknownInputs: [], file: null },
+    TEST_ADAPTER_CATALOG,
+  );
   if (!('spec' in result)) throw new Error(JSON.stringify(result));
 
   expect(

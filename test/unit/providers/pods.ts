@@ -3,9 +3,9 @@ import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
 import type { BoundQuery } from '../../../src/model/sample.ts';
 import type { CallProblem } from '../../../src/ports/cluster.ts';
 import type { Http, HttpResult } from '../../../src/ports/http.ts';
-import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
+import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
 
-export interface PodOptions {
+export interface ScrapedPodOptions {
   readonly app?: string;
   readonly namespace?: string;
   readonly ip?: string;
@@ -20,7 +20,7 @@ const CONTAINERS = [
   { name: 'app', ports: [{ name: 'metrics', containerPort: 9102 }] },
 ];
 
-export const podNamed = (name: string, options: PodOptions = {}): KubeObject => ({
+export const buildScrapedPod = (name: string, options: ScrapedPodOptions = {}): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {
@@ -35,14 +35,14 @@ export const podNamed = (name: string, options: PodOptions = {}): KubeObject => 
 });
 
 /** The response of a pod's metrics endpoint: its text, an HTTP status with a body, or a failed call. */
-export type Page = string | { readonly status: number; readonly body: string } | CallProblem;
+export type MetricsEndpointResponse = string | { readonly status: number; readonly body: string } | CallProblem;
 
-export interface PodWorld {
+export interface PodScrapeFixture {
   readonly cluster: FakeCluster;
   readonly http: Http;
   readonly clock: { now: () => number };
   /** The responses through the API server's pod proxy, keyed by pod name. */
-  readonly pages: Map<string, Page>;
+  readonly pages: Map<string, MetricsEndpointResponse>;
   /**
    * The responses to direct requests, keyed by address, such as `10.1.2.3:9102`. Any other address refuses the
    * connection.
@@ -54,14 +54,14 @@ export interface PodWorld {
   at(ms: number): void;
 }
 
-export const NOW = Date.parse('2026-03-01T10:00:00Z');
+export const SCRAPE_START_TIME = Date.parse('2026-03-01T10:00:00Z');
 
-export const podWorld = (objects: readonly KubeObject[]): PodWorld => {
-  const proxyResponses = new Map<string, Page>();
+export const createPodScrapeFixture = (objects: readonly KubeObject[]): PodScrapeFixture => {
+  const proxyResponses = new Map<string, MetricsEndpointResponse>();
   const directResponses = new Map<string, HttpResult>();
   const requestLog: string[] = [];
-  let now = NOW;
-  const cluster = fakeCluster({
+  let now = SCRAPE_START_TIME;
+  const cluster = createFakeCluster({
     objects,
     podProxy: ({ name, port, scheme }, path) => {
       requestLog.push(`proxy ${scheme}:${name}:${port}${path}`);
@@ -92,43 +92,47 @@ export const podWorld = (objects: readonly KubeObject[]): PodWorld => {
   };
 };
 
-export const podsOf = (app: string): ListRef => createListRef(POD, 'shop', `app=${app}`);
+export const buildAppPodListRef = (app: string): ListRef => createListRef(POD, 'shop', `app=${app}`);
 
-export const counted = (overrides: Partial<BoundQuery> = {}): BoundQuery & { readonly kind: 'counted' } => ({
+export const buildPodCounterQuery = (
+  overrides: Partial<BoundQuery> = {},
+): BoundQuery & { readonly kind: 'counted' } => ({
   metric: 'errors',
   arm: 'stable',
   replicaLabels: ['replica'],
-  pods: podsOf('stable'),
+  pods: buildAppPodListRef('stable'),
   requests: 'http_requests_total{pod=~"s-.*"}',
   failures: 'http_requests_total{pod=~"s-.*", code=~"5.."}',
   ...overrides,
   kind: 'counted',
 });
 
-export const latency = (overrides: Partial<BoundQuery> = {}): BoundQuery & { readonly kind: 'latency' } => ({
+export const buildPodLatencyQuery = (
+  overrides: Partial<BoundQuery> = {},
+): BoundQuery & { readonly kind: 'latency' } => ({
   metric: 'slow',
   arm: 'stable',
   replicaLabels: [],
-  pods: podsOf('stable'),
+  pods: buildAppPodListRef('stable'),
   histogram: 'http_request_duration_seconds_bucket',
   ...overrides,
   kind: 'latency',
 });
 
-export const measured: BoundQuery = {
+export const POD_MEASURED_QUERY: BoundQuery = {
   metric: 'p99',
   arm: 'stable',
   kind: 'measured',
   query: 'sum(x)',
   replicaLabels: [],
-  pods: podsOf('stable'),
+  pods: buildAppPodListRef('stable'),
 };
 
-export const requestsTotal = (ok: number, failed?: number): string =>
+export const formatRequestsTotal = (ok: number, failed?: number): string =>
   [
     `http_requests_total{code="200"} ${ok}`,
     ...(failed === undefined ? [] : [`http_requests_total{code="500"} ${failed}`]),
     '',
   ].join('\n');
 
-export const { signal } = new AbortController();
+export const { signal: scrapeSignal } = new AbortController();

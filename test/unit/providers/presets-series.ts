@@ -9,10 +9,10 @@ const PLACEHOLDER_VALUES = {
   canary: { deployment: 'checkout-canary', service: 'checkout-canary', pods: 'checkout-canary-7f6d5c4b8-[a-z0-9]{5}' },
 } as const;
 
-export const bound = (selector: string, version: VersionRole, route = 'checkout'): string =>
+export const bindPresetSelector = (selector: string, version: VersionRole, route = 'checkout'): string =>
   bindPlaceholders(selector, { namespace: 'shop', route, arm: version, window: '60s', ...PLACEHOLDER_VALUES[version] });
 
-export const consulTo = (service: string, namespace = 'default'): Labels => ({
+export const buildConsulLabels = (service: string, namespace = 'default'): Labels => ({
   consul_destination_service: service,
   consul_destination_namespace: namespace,
   consul_destination_datacenter: 'dc1',
@@ -22,7 +22,7 @@ export const consulTo = (service: string, namespace = 'default'): Labels => ({
  * Builds the labels that ingress-nginx puts on its request metrics (internal/ingress/metric/collectors/socket.go,
  * v1.15.1).
  */
-export const nginxTo = (service: string, canary = '', changes: Labels = {}): Labels => ({
+export const buildNginxLabels = (service: string, canary = '', changes: Labels = {}): Labels => ({
   namespace: 'shop',
   ingress: 'checkout',
   service,
@@ -32,14 +32,20 @@ export const nginxTo = (service: string, canary = '', changes: Labels = {}): Lab
   ...changes,
 });
 /** Adds the scrape target's labels. As in Prometheus, the metric's conflicting labels get the prefix `exported_`. */
-export const aside = ({ namespace = '', service = '', ...labels }: Labels, targetLabels: Labels): Labels => ({
+export const withScrapeTargetLabels = (
+  { namespace = '', service = '', ...labels }: Labels,
+  targetLabels: Labels,
+): Labels => ({
   ...labels,
   exported_namespace: namespace,
   ...(targetLabels['service'] === undefined ? { service } : { exported_service: service }),
   ...targetLabels,
 });
-export const ITS_POD = { namespace: 'ingress-nginx', pod: 'ingress-nginx-controller-7d5c9' };
-export const ITS_SERVICE = { ...ITS_POD, service: 'ingress-nginx-controller-metrics' };
+export const NGINX_CONTROLLER_POD_LABELS = { namespace: 'ingress-nginx', pod: 'ingress-nginx-controller-7d5c9' };
+export const NGINX_CONTROLLER_SERVICE_LABELS = {
+  ...NGINX_CONTROLLER_POD_LABELS,
+  service: 'ingress-nginx-controller-metrics',
+};
 
 interface Matcher {
   readonly label: string;
@@ -62,18 +68,18 @@ const matchesLabels = ({ label, operator, value }: Matcher, labels: Labels): boo
 };
 
 /** Returns true if Prometheus would return this series for a selector whose placeholders are filled in. */
-export const selects = (selector: string, metric: string, labels: Labels): boolean =>
+export const selectorMatchesSeries = (selector: string, metric: string, labels: Labels): boolean =>
   selector.slice(0, selector.indexOf('{')) === metric &&
   parseLabelMatchers(selector).every((matcher) => matchesLabels(matcher, labels));
 
 const STABLE_POD = 'checkout-5d9c7b6f4-x7k2p';
-export const CANARY_POD = 'checkout-canary-7f6d5c4b8-q9w8e';
+export const PRESET_CANARY_POD = 'checkout-canary-7f6d5c4b8-q9w8e';
 
-export type Row = readonly [metric: string, labels: Labels, arms: readonly string[]];
+export type PresetSeriesCase = readonly [metric: string, labels: Labels, arms: readonly string[]];
 
 const PODS: readonly (readonly [pod: string, namespace: string, arms: readonly string[]])[] = [
   [STABLE_POD, 'shop', ['stable']],
-  [CANARY_POD, 'shop', ['canary']],
+  [PRESET_CANARY_POD, 'shop', ['canary']],
   [STABLE_POD, 'shop2', []],
   ['checkout2-5d9c7b6f4-x7k2p', 'shop', []],
   ['checkout-canary2-7f6d5c4b8-q9w8e', 'shop', []],
@@ -84,7 +90,7 @@ const buildPodSeriesCases = (
   labels: Labels = {},
   namespaceLabel = 'namespace',
   podLabel = 'pod',
-): readonly Row[] =>
+): readonly PresetSeriesCase[] =>
   PODS.map(([name, namespace, versions]) => [
     metric,
     { ...labels, [namespaceLabel]: namespace, [podLabel]: name },
@@ -92,7 +98,7 @@ const buildPodSeriesCases = (
   ]);
 
 /** The series that application pods expose, by preset, each with the versions whose selectors must match it. */
-export const SERIES_OF_PODS: Readonly<Record<string, readonly Row[]>> = {
+export const POD_SERIES_BY_PRESET: Readonly<Record<string, readonly PresetSeriesCase[]>> = {
   http: [
     ...['code', 'status', 'status_code', 'statusCode'].flatMap((label) => [
       ...buildPodSeriesCases('http_requests_total', { [label]: '200' }),

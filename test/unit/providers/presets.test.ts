@@ -7,16 +7,16 @@ import { predictFutureMatch } from '../../../src/promql/statuses.ts';
 import { PRESET_NAMES, PRESETS } from '../../../src/providers/presets/index.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
 import {
-  aside,
-  bound,
-  CANARY_POD,
-  consulTo,
-  ITS_POD,
-  ITS_SERVICE,
-  nginxTo,
-  type Row,
-  SERIES_OF_PODS,
-  selects,
+  bindPresetSelector,
+  buildConsulLabels,
+  buildNginxLabels,
+  NGINX_CONTROLLER_POD_LABELS,
+  NGINX_CONTROLLER_SERVICE_LABELS,
+  POD_SERIES_BY_PRESET,
+  PRESET_CANARY_POD,
+  type PresetSeriesCase,
+  selectorMatchesSeries,
+  withScrapeTargetLabels,
 } from './presets-series.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -31,12 +31,16 @@ const listPresetSelectors = (name: string, arm: VersionRole): readonly PresetSel
 const listMatchingVersions = (name: string, metric: string, labels: Labels, route?: string): readonly VersionRole[] =>
   (['stable', 'canary'] as const).filter((arm) =>
     listPresetSelectors(name, arm).some(({ requests, histogram }) =>
-      [requests, histogram ?? ''].some((selector) => selects(bound(selector, arm, route), metric, labels)),
+      [requests, histogram ?? ''].some((selector) =>
+        selectorMatchesSeries(bindPresetSelector(selector, arm, route), metric, labels),
+      ),
     ),
   );
 
 const isCountedAsFailure = (name: string, metric: string, labels: Labels): boolean =>
-  listPresetSelectors(name, 'canary').some(({ failures }) => selects(bound(failures, 'canary'), metric, labels));
+  listPresetSelectors(name, 'canary').some(({ failures }) =>
+    selectorMatchesSeries(bindPresetSelector(failures, 'canary'), metric, labels),
+  );
 
 describe('built-in presets', () => {
   test('offers exactly the ten documented presets', () => {
@@ -160,7 +164,7 @@ const buildLinkerdLabels = (backend: string, changes: Labels = {}): Labels => ({
 });
 const buildEnvoyClusterLabels = (name: string): Labels => ({ envoy_cluster_name: name });
 
-const SERIES_BY_PRESET: Readonly<Record<string, readonly Row[]>> = {
+const SERIES_BY_PRESET: Readonly<Record<string, readonly PresetSeriesCase[]>> = {
   traefik: [
     [TRAEFIK_COUNTER, { service: formatTraefikBackendName('shop-checkout', 0) }, ['stable']],
     [TRAEFIK_COUNTER, { service: formatTraefikBackendName('shop-checkout-canary', 1) }, ['canary']],
@@ -239,42 +243,52 @@ const SERIES_BY_PRESET: Readonly<Record<string, readonly Row[]>> = {
     [ENVOY_COUNTER, buildEnvoyClusterLabels('my-shop_checkout_80'), []],
   ],
   nginx: [
-    [NGINX_COUNTER, nginxTo('checkout'), ['stable']],
-    [NGINX_COUNTER, nginxTo('checkout', 'shop-checkout-canary-80'), ['canary']],
-    [NGINX_COUNTER, nginxTo('checkout', 'shop-checkout-canary-http-web'), ['canary']],
-    ['nginx_ingress_controller_request_duration_seconds_bucket', nginxTo('checkout'), ['stable']],
+    [NGINX_COUNTER, buildNginxLabels('checkout'), ['stable']],
+    [NGINX_COUNTER, buildNginxLabels('checkout', 'shop-checkout-canary-80'), ['canary']],
+    [NGINX_COUNTER, buildNginxLabels('checkout', 'shop-checkout-canary-http-web'), ['canary']],
+    ['nginx_ingress_controller_request_duration_seconds_bucket', buildNginxLabels('checkout'), ['stable']],
     [
       'nginx_ingress_controller_request_duration_seconds_bucket',
-      nginxTo('checkout', 'shop-checkout-canary-80'),
+      buildNginxLabels('checkout', 'shop-checkout-canary-80'),
       ['canary'],
     ],
-    ...[ITS_POD, ITS_SERVICE].flatMap((targetLabels): readonly Row[] => [
-      [NGINX_COUNTER, aside(nginxTo('checkout'), targetLabels), ['stable']],
-      [NGINX_COUNTER, aside(nginxTo('checkout', 'shop-checkout-canary-80'), targetLabels), ['canary']],
-      [NGINX_COUNTER, aside(nginxTo('checkout', '', { namespace: 'shop2' }), targetLabels), []],
-    ]),
-    [NGINX_COUNTER, nginxTo('checkout2'), []],
-    [NGINX_COUNTER, nginxTo('checkout', '', { namespace: 'shop2' }), []],
+    ...[NGINX_CONTROLLER_POD_LABELS, NGINX_CONTROLLER_SERVICE_LABELS].flatMap(
+      (targetLabels): readonly PresetSeriesCase[] => [
+        [NGINX_COUNTER, withScrapeTargetLabels(buildNginxLabels('checkout'), targetLabels), ['stable']],
+        [
+          NGINX_COUNTER,
+          withScrapeTargetLabels(buildNginxLabels('checkout', 'shop-checkout-canary-80'), targetLabels),
+          ['canary'],
+        ],
+        [
+          NGINX_COUNTER,
+          withScrapeTargetLabels(buildNginxLabels('checkout', '', { namespace: 'shop2' }), targetLabels),
+          [],
+        ],
+      ],
+    ),
+    [NGINX_COUNTER, buildNginxLabels('checkout2'), []],
+    [NGINX_COUNTER, buildNginxLabels('checkout', '', { namespace: 'shop2' }), []],
     // These series belong to canary Ingresses that other people created.
-    [NGINX_COUNTER, nginxTo('checkout', 'shop-beta-80'), []],
-    [NGINX_COUNTER, nginxTo('checkout', 'shop-checkout-canary-2-80'), []],
+    [NGINX_COUNTER, buildNginxLabels('checkout', 'shop-beta-80'), []],
+    [NGINX_COUNTER, buildNginxLabels('checkout', 'shop-checkout-canary-2-80'), []],
     // NGINX answers these requests before it chooses a version.
-    [NGINX_COUNTER, nginxTo('checkout', '', { status: '308' }), []],
-    [NGINX_COUNTER, nginxTo('checkout', '', { status: '204', method: 'OPTIONS' }), []],
+    [NGINX_COUNTER, buildNginxLabels('checkout', '', { status: '308' }), []],
+    [NGINX_COUNTER, buildNginxLabels('checkout', '', { status: '204', method: 'OPTIONS' }), []],
     // Before 1.1.2, ingress-nginx has no label that shows whether the canary's requests are included.
     [NGINX_COUNTER, { namespace: 'shop', ingress: 'checkout', service: 'checkout', status: '200' }, []],
   ],
   consul: [
-    [ENVOY_COUNTER, consulTo('checkout'), ['stable']],
-    [ENVOY_COUNTER, consulTo('checkout-canary'), ['canary']],
-    [ENVOY_COUNTER, consulTo('checkout-canary', 'shop'), ['canary']],
-    ['envoy_cluster_upstream_rq_time_bucket', consulTo('checkout'), ['stable']],
-    [ENVOY_COUNTER, consulTo('checkout2'), []],
-    [ENVOY_COUNTER, consulTo('checkout', 'shop2'), []],
+    [ENVOY_COUNTER, buildConsulLabels('checkout'), ['stable']],
+    [ENVOY_COUNTER, buildConsulLabels('checkout-canary'), ['canary']],
+    [ENVOY_COUNTER, buildConsulLabels('checkout-canary', 'shop'), ['canary']],
+    ['envoy_cluster_upstream_rq_time_bucket', buildConsulLabels('checkout'), ['stable']],
+    [ENVOY_COUNTER, buildConsulLabels('checkout2'), []],
+    [ENVOY_COUNTER, buildConsulLabels('checkout', 'shop2'), []],
     // These are the requests that a pod's own proxy forwards to it.
     [ENVOY_COUNTER, { ...buildEnvoyClusterLabels('local_app'), local_cluster: 'checkout' }, []],
   ],
-  ...SERIES_OF_PODS,
+  ...POD_SERIES_BY_PRESET,
 };
 
 describe.each(Object.entries(SERIES_BY_PRESET))('series that the %s preset selects', (name, series) => {
@@ -371,16 +385,16 @@ describe('statuses that presets count as failures', () => {
       'nginx',
       NGINX_COUNTER,
       'status',
-      nginxTo('checkout', 'shop-checkout-canary-80'),
+      buildNginxLabels('checkout', 'shop-checkout-canary-80'),
       ['502', '5xx'],
       ['200', '404', '2xx'],
     ],
-    ['consul', ENVOY_COUNTER, 'envoy_response_code', consulTo('checkout-canary'), ['503'], ['200', '404']],
+    ['consul', ENVOY_COUNTER, 'envoy_response_code', buildConsulLabels('checkout-canary'), ['503'], ['200', '404']],
     [
       'http',
       'http_requests_total',
       'code',
-      { namespace: 'shop', pod: CANARY_POD },
+      { namespace: 'shop', pod: PRESET_CANARY_POD },
       ['500', '5xx'],
       ['200', '404', '2xx', ''],
     ],
@@ -388,7 +402,7 @@ describe('statuses that presets count as failures', () => {
       'http',
       'http_request_duration_seconds_count',
       'status_code',
-      { namespace: 'shop', pod: CANARY_POD },
+      { namespace: 'shop', pod: PRESET_CANARY_POD },
       ['502'],
       ['200'],
     ],
@@ -396,7 +410,7 @@ describe('statuses that presets count as failures', () => {
       'http',
       'grpc_server_handled_total',
       'grpc_code',
-      { namespace: 'shop', pod: CANARY_POD },
+      { namespace: 'shop', pod: PRESET_CANARY_POD },
       ['Internal', 'Unavailable', 'INTERNAL', 'DATA_LOSS'],
       ['OK', 'NotFound', 'NOT_FOUND'],
     ],
@@ -404,7 +418,7 @@ describe('statuses that presets count as failures', () => {
       'otel',
       'http_server_request_duration_seconds_count',
       'http_response_status_code',
-      { namespace: 'shop', pod: CANARY_POD },
+      { namespace: 'shop', pod: PRESET_CANARY_POD },
       ['500'],
       ['200', '404'],
     ],
@@ -412,7 +426,7 @@ describe('statuses that presets count as failures', () => {
       'otel',
       'rpc_server_duration_milliseconds_count',
       'rpc_grpc_status_code',
-      { namespace: 'shop', pod: CANARY_POD },
+      { namespace: 'shop', pod: PRESET_CANARY_POD },
       ['13'],
       ['0', '3'],
     ],
@@ -437,7 +451,7 @@ test('the istio preset does not also count gRPC calls by their HTTP status', () 
     response_code: '200',
   };
   const matchingVariants = listPresetSelectors('istio', 'stable').filter(({ requests }) =>
-    selects(bound(requests, 'stable'), ISTIO_COUNTER, labels),
+    selectorMatchesSeries(bindPresetSelector(requests, 'stable'), ISTIO_COUNTER, labels),
   );
   expect(matchingVariants).toHaveLength(1);
 });

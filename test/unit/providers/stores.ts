@@ -1,10 +1,10 @@
 import type { Http } from '../../../src/ports/http.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
-import { evaluate } from '../../sandbox/prometheus/promql.ts';
-import { append, type Samples } from '../../sandbox/prometheus/samples.ts';
-import type { Value } from '../../sandbox/prometheus/values.ts';
-import { NOW } from './pods.ts';
+import { evaluatePromql } from '../../sandbox/prometheus/promql.ts';
+import { appendSample, type SeriesStore } from '../../sandbox/prometheus/samples.ts';
+import type { PromqlValue } from '../../sandbox/prometheus/values.ts';
+import { SCRAPE_START_TIME } from './pods.ts';
 
 /** Matches a line of the Prometheus text format, such as `http_requests_total{code="200"} 12`. */
 const SAMPLE_LINE_PATTERN = /^(\w[\w:]*)(?:\{(.*)\})? (\S+)$/;
@@ -13,8 +13,8 @@ const LABEL_PATTERN = /(\w+)="([^"]*)"/g;
 const MINUTE = 60_000;
 
 /** Builds two recent points for each series in `exposition`. The series in `endedExposition` ended five hours ago. */
-export const samplesOf = (exposition: string, endedExposition = ''): Samples => {
-  const samples: Samples = new Map();
+export const buildSamplesFromExposition = (exposition: string, endedExposition = ''): SeriesStore => {
+  const samples: SeriesStore = new Map();
   const add = (text: string, at: number): void => {
     for (const line of text.split('\n')) {
       const [, name = '', labels = '', value = ''] = SAMPLE_LINE_PATTERN.exec(line.trim()) ?? [];
@@ -23,16 +23,16 @@ export const samplesOf = (exposition: string, endedExposition = ''): Samples => 
         [...labels.matchAll(LABEL_PATTERN)].map(([, label = '', labelValue = '']) => [label, labelValue]),
       );
       for (const before of [MINUTE, 0])
-        append(samples, { __name__: name, ...parsedLabels }, at - before, Number(value));
+        appendSample(samples, { __name__: name, ...parsedLabels }, at - before, Number(value));
     }
   };
-  add(endedExposition, NOW - 5 * 60 * MINUTE);
-  add(exposition, NOW - MINUTE);
+  add(endedExposition, SCRAPE_START_TIME - 5 * 60 * MINUTE);
+  add(exposition, SCRAPE_START_TIME - MINUTE);
   return samples;
 };
 
-const formatQueryResponse = (value: Value): string => {
-  const at = NOW / 1000;
+const formatQueryResponse = (value: PromqlValue): string => {
+  const at = SCRAPE_START_TIME / 1000;
   const result =
     value.kind === 'matrix'
       ? value.series.map(({ labels, points }) => ({
@@ -45,7 +45,7 @@ const formatQueryResponse = (value: Value): string => {
   return JSON.stringify({ status: 'success', data: { resultType: value.kind, result } });
 };
 
-export interface StateStore {
+export interface InMemoryPrometheus {
   readonly source: MetricsProvider;
   readonly asked: string[];
 }
@@ -54,10 +54,10 @@ export interface StateStore {
  * Creates a Prometheus provider that evaluates queries against these samples. `intercept` can override a query's
  * response.
  */
-export const storeWith = (
-  samples: Samples,
+export const createInMemoryPrometheus = (
+  samples: SeriesStore,
   intercept?: (query: string) => ReturnType<Http['get']> | null,
-): StateStore => {
+): InMemoryPrometheus => {
   const queries: string[] = [];
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
@@ -70,7 +70,7 @@ export const storeWith = (
         return {
           kind: 'answer',
           status: 200,
-          body: formatQueryResponse(evaluate(query, samples, NOW)),
+          body: formatQueryResponse(evaluatePromql(query, samples, SCRAPE_START_TIME)),
           retryAfterMs: null,
         };
       },

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { bindPlaceholders } from '../../../src/model/placeholders.ts';
 import { traefikPreset } from '../../../src/providers/presets/traefik.ts';
-import { targetOf } from '../routers/routes.ts';
+import { buildRouterTarget } from '../routers/routes.ts';
 
-const target = targetOf([], { router: 'traefik' });
+const target = buildRouterTarget([], { router: 'traefik' });
 const buildIngressRoute = (...routes: readonly object[]): KubeObject => ({
   apiVersion: 'traefik.io/v1alpha1',
   kind: 'IngressRoute',

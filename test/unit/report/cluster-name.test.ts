@@ -6,12 +6,12 @@ import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../../../src/report/other-cluster.ts';
 import { buildActionOutputs } from '../../../src/report/result.ts';
 import type { ReportSubject } from '../../../src/report/subject.ts';
-import { at } from '../../fakes/rollout.ts';
-import { rolledBack, STORIES } from '../../fakes/stories.ts';
-import { inCluster } from './cluster-stories.ts';
-import { OPEN_STORIES } from './stories.ts';
+import { toEpochMs } from '../../fakes/rollout.ts';
+import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
+import { withClusterName } from './cluster-stories.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
-const NOW = at('10:20:00');
+const NOW = toEpochMs('10:20:00');
 const formatStatusInCluster = (reportSubject: ReportSubject | undefined): string =>
   reportSubject === undefined ? '' : formatCommitStatusDescription(reportSubject, NOW, 'eu-west');
 
@@ -30,11 +30,11 @@ describe('the cluster name in reports', () => {
           subject,
           findings: [],
         }),
-        formatStatusInCluster(STORIES['first-release']?.situation),
-        formatStatusInCluster(OPEN_STORIES['status']?.situation),
-        formatStatusInCluster(OPEN_STORIES['status-of-none']?.situation),
-        formatStatusInCluster(OPEN_STORIES['sweep']?.situation),
-        formatStatusInCluster(OPEN_STORIES['sweep-failed']?.situation),
+        formatStatusInCluster(REPORT_FIXTURES['first-release']?.situation),
+        formatStatusInCluster(OPEN_ROLLOUT_FIXTURES['status']?.situation),
+        formatStatusInCluster(OPEN_ROLLOUT_FIXTURES['status-of-none']?.situation),
+        formatStatusInCluster(OPEN_ROLLOUT_FIXTURES['sweep']?.situation),
+        formatStatusInCluster(OPEN_ROLLOUT_FIXTURES['sweep-failed']?.situation),
       ].join('\n'),
     ).toMatchInlineSnapshot(`
       "⚪ canary-rollout in eu-west: nothing was touched: 1 error in the configuration
@@ -49,10 +49,10 @@ describe('the cluster name in reports', () => {
   });
 
   test('uses the cluster name that the rollout started with, not the current run’s', () => {
-    expect(formatStatusInCluster({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toMatch(
+    expect(formatStatusInCluster({ kind: 'finished', rollout: withClusterName(rolledBackRollout, 'us-east') })).toMatch(
       /^🔴 checkout in us-east: /,
     );
-    expect(formatStatusInCluster({ kind: 'finished', rollout: rolledBack })).toMatch(/^🔴 checkout: /);
+    expect(formatStatusInCluster({ kind: 'finished', rollout: rolledBackRollout })).toMatch(/^🔴 checkout: /);
   });
 
   test('includes the cluster name in `result`', () => {
@@ -60,11 +60,13 @@ describe('the cluster name in reports', () => {
     const getResultCluster = (reportSubject: Parameters<typeof buildActionOutputs>[0]): unknown =>
       JSON.parse(buildActionOutputs(reportSubject, { ...noLinks, cluster: 'eu-west' }).result).rollout.cluster;
 
-    expect(getResultCluster({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toBe('us-east');
-    expect(getResultCluster({ kind: 'finished', rollout: rolledBack })).toBeUndefined();
-    expect(getResultCluster(STORIES['first-release']?.situation as Parameters<typeof buildActionOutputs>[0])).toBe(
-      'eu-west',
+    expect(getResultCluster({ kind: 'finished', rollout: withClusterName(rolledBackRollout, 'us-east') })).toBe(
+      'us-east',
     );
+    expect(getResultCluster({ kind: 'finished', rollout: rolledBackRollout })).toBeUndefined();
+    expect(
+      getResultCluster(REPORT_FIXTURES['first-release']?.situation as Parameters<typeof buildActionOutputs>[0]),
+    ).toBe('eu-west');
   });
 });
 
@@ -85,21 +87,21 @@ describe('a report for a Deployment that is also released in another cluster', (
   const extras = { now: NOW, journal: [], pods: [], podLines: false };
 
   test('points to the other cluster’s report, and explains how to tell the two apart', async () => {
-    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
+    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, others });
 
     await expect(summary).toMatchFileSnapshot('golden/cluster-without-name.golden.md');
   });
 
   test('mentions a recreated namespace as an alternative to another cluster', () => {
-    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
+    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, others });
 
     for (const text of [summary, ...others.map(formatOtherClusterWarning)])
       expect(text).toMatch(/also released in another cluster, or its namespace was recreated/);
   });
 
   test('does not mention another cluster if there is none', () => {
-    expect(renderPullRequestComment({ kind: 'finished', rollout: rolledBack }, { ...extras, others: [] })).toBe(
-      renderPullRequestComment({ kind: 'finished', rollout: rolledBack }, extras),
+    expect(renderPullRequestComment({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, others: [] })).toBe(
+      renderPullRequestComment({ kind: 'finished', rollout: rolledBackRollout }, extras),
     );
   });
 });

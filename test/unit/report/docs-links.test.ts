@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { getActionSourceUrl, withDocsLinks } from '../../../src/report/docs-links.ts';
-import { STORIES } from '../../fakes/stories.ts';
+import { REPORT_FIXTURES } from '../../fakes/stories.ts';
 
 const RUNNER_ENV = {
   GITHUB_SERVER_URL: 'https://git.example',
@@ -46,7 +46,7 @@ describe('docs pages named in reports', () => {
   });
 
   test('links the docs in a rollback report only if the action’s repository is known', () => {
-    const fixture = STORIES['rolled-back-counted'];
+    const fixture = REPORT_FIXTURES['rolled-back-counted'];
     if (fixture === undefined) throw new Error('the story is missing');
     const extras = { now: fixture.now, journal: [], pods: [], podLines: false };
 

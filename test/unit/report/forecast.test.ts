@@ -10,7 +10,7 @@ import type {
 } from '../../../src/model/forecast.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildResultOutput } from '../../../src/report/result.ts';
-import { aPlan, at } from '../../fakes/rollout.ts';
+import { buildTestPlan, toEpochMs } from '../../fakes/rollout.ts';
 
 const buildDetections = (
   ...rows: readonly (readonly [RegressionFactor, number | null, boolean])[]
@@ -106,7 +106,7 @@ const buildForecast = (changes: Partial<Forecast> = {}): Forecast => ({
   ...changes,
 });
 
-const buildPlannedOutcome = (forecast: Forecast | null, plan = aPlan()) =>
+const buildPlannedOutcome = (forecast: Forecast | null, plan = buildTestPlan()) =>
   ({
     kind: 'planned',
     reason: { code: 'planned', text: 'The plan was made and nothing was written.', metric: null },
@@ -122,7 +122,7 @@ const buildPlannedOutcome = (forecast: Forecast | null, plan = aPlan()) =>
     },
   }) as const;
 
-const RENDER_OPTIONS = { now: at('10:02:00'), journal: [], pods: [], podLines: false };
+const RENDER_OPTIONS = { now: toEpochMs('10:02:00'), journal: [], pods: [], podLines: false };
 
 const buildUnknownForecast = (why: Extract<MetricForecast, { kind: 'unknown' }>['why']): MetricForecast => ({
   name: 'errors',
@@ -195,8 +195,8 @@ describe('the forecast in a plan report', () => {
   });
 
   test('advises a factor for uneven intervals, and an `interval` value for equal ones', () => {
-    const [first, ...rest] = aPlan().steps;
-    const uneven = aPlan({ steps: [{ ...first, intervalMs: 30_000 } as never, ...rest] });
+    const [first, ...rest] = buildTestPlan().steps;
+    const uneven = buildTestPlan({ steps: [{ ...first, intervalMs: 30_000 } as never, ...rest] });
 
     expect(renderPullRequestComment(buildPlannedOutcome(buildForecast({ advice }), uneven), RENDER_OPTIONS)).toContain(
       'Intervals 3 times as long',

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline, formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
-import { hostileStory, STORIES, type Story } from '../../fakes/stories.ts';
-import { hostileOpen, OPEN_STORIES } from './stories.ts';
-import { hostileWorkflows } from './workflow-stories.ts';
+import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/stories.ts';
+import { buildHostileOpenFixtures, OPEN_ROLLOUT_FIXTURES } from './stories.ts';
+import { buildHostileWorkflowFixture } from './workflow-stories.ts';
 
 const HOSTILE_TEXT =
   'a|b `c` ```d <img src=x onerror=alert(1)> ::error::x ##[error]y\n# @mona #12 GH-3 https://evil.invalid/o/r/issues/1 [l](https://evil.invalid) **b** "];\u202egpj.exe\u200b -->';
 
-const buildRenderOptions = (fixture: Story) => ({
+const buildRenderOptions = (fixture: ReportFixture) => ({
   now: fixture.now,
   journal: fixture.journal ?? [],
   pods: fixture.pods ?? [],
@@ -17,7 +17,7 @@ const buildRenderOptions = (fixture: Story) => ({
 });
 
 describe('golden files of reports', () => {
-  for (const [name, fixture] of Object.entries({ ...STORIES, ...OPEN_STORIES })) {
+  for (const [name, fixture] of Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES })) {
     test(`the pull request comment for "${name}" matches its golden file`, async () => {
       await expect(renderPullRequestComment(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
         `golden/${name}.golden.md`,
@@ -26,7 +26,7 @@ describe('golden files of reports', () => {
   }
 
   test('the job summary of a rollback shows the details expanded', async () => {
-    const fixture = STORIES['rolled-back-counted'] as Story;
+    const fixture = REPORT_FIXTURES['rolled-back-counted'] as ReportFixture;
 
     await expect(renderJobSummary(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
       'golden/summary-rolled-back.golden.md',
@@ -34,7 +34,7 @@ describe('golden files of reports', () => {
   });
 
   test('escapes hostile names everywhere in the comment', async () => {
-    const fixture = hostileStory(HOSTILE_TEXT);
+    const fixture = buildHostileTextFixture(HOSTILE_TEXT);
 
     await expect(renderPullRequestComment(fixture.situation, buildRenderOptions(fixture))).toMatchFileSnapshot(
       'golden/hostile.golden.md',
@@ -42,15 +42,15 @@ describe('golden files of reports', () => {
   });
 
   test('escapes hostile senders, approvers, notes and URLs', async () => {
-    const comments = [...hostileOpen(HOSTILE_TEXT), hostileWorkflows(HOSTILE_TEXT)].map((fixture) =>
-      renderPullRequestComment(fixture.situation, buildRenderOptions(fixture)),
+    const comments = [...buildHostileOpenFixtures(HOSTILE_TEXT), buildHostileWorkflowFixture(HOSTILE_TEXT)].map(
+      (fixture) => renderPullRequestComment(fixture.situation, buildRenderOptions(fixture)),
     );
 
     await expect(comments.join('\n')).toMatchFileSnapshot('golden/hostile-open.golden.md');
   });
 
   test('headlines and commit status descriptions match their golden file', async () => {
-    const lines = Object.entries({ ...STORIES, ...OPEN_STORIES }).map(
+    const lines = Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES }).map(
       ([name, { situation, now }]) =>
         `${name}\n  ${inlineTextToPlain(buildReportHeadline(situation, now))}\n  ${formatCommitStatusDescription(situation, now)}\n`,
     );

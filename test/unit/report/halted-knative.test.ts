@@ -2,11 +2,15 @@ import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { renderHaltedRolloutAdvice } from '../../../src/report/halted.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { target } from '../routers/ksvc.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import { knativeTarget } from '../routers/ksvc.ts';
 
 const renderHaltedAdvice = (changes: Partial<Rollout>): string =>
-  renderHaltedRolloutAdvice({ ...createInitialRollout(aPlan({ target }), 0), phase: 'halted', ...changes }).join('\n');
+  renderHaltedRolloutAdvice({
+    ...createInitialRollout(buildThreeStepPlan({ target: knativeTarget }), 0),
+    phase: 'halted',
+    ...changes,
+  }).join('\n');
 
 describe('the report of a halted Knative rollout', () => {
   test('after a halted rollback, names the safe revision and warns against routing to the latest one', () => {

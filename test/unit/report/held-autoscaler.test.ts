@@ -2,8 +2,14 @@ import { expect, test } from 'vitest';
 import { createObjectRef, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
-import { anObservation, aPlan } from '../../fakes/rollout.ts';
-import { arm, canary, finished, halted, left } from './open-rollouts.ts';
+import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
+import {
+  buildHaltedRollout,
+  readyCanaryStatus,
+  rolloutPausedAtWeight,
+  toFinishedReportFixture,
+  updatedStableStatus,
+} from './open-rollouts.ts';
 
 const HPA_REF = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
 const SCALED_OBJECT_REF = createObjectRef(SCALED_OBJECT, 'shop', 'checkout');
@@ -14,13 +20,15 @@ const PAUSED_ANNOTATION_PATH = '/metadata/annotations/autoscaling.keda.sh~1pause
  * rejected.
  */
 const renderHaltedComment = (changes: Partial<Target>): string => {
-  const plan = aPlan({ target: { ...aPlan().target, ...changes } as Target });
-  const observation = anObservation({
+  const plan = buildTestPlan({ target: { ...buildTestPlan().target, ...changes } as Target });
+  const observation = buildTestObservation({
     restored: false,
-    stable: { ...arm, template: 'new', rolledOut: false },
-    canary,
+    stable: { ...updatedStableStatus, template: 'new', rolledOut: false },
+    canary: readyCanaryStatus,
   });
-  const { situation, now } = finished(halted('promote-failed', 'waited 5m for stable', { plan, observation }));
+  const { situation, now } = toFinishedReportFixture(
+    buildHaltedRollout('promote-failed', 'waited 5m for stable', { plan, observation }),
+  );
   return renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 };
 
@@ -85,12 +93,14 @@ test('manual cleanup commands never contain a value that a shell would expand', 
 
 test('a rollout paused by `until` also reports that the autoscaler stays pinned', () => {
   const autoscaler = { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] };
-  const plan = { ...left.plan, target: { ...left.plan.target, autoscaler } };
-  const renderComment = ({ situation, now }: ReturnType<typeof finished>): string =>
+  const plan = { ...rolloutPausedAtWeight.plan, target: { ...rolloutPausedAtWeight.plan.target, autoscaler } };
+  const renderComment = ({ situation, now }: ReturnType<typeof toFinishedReportFixture>): string =>
     renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 
-  expect(renderComment(finished({ ...left, plan }))).toContain('`checkout` stays pinned until the rollout ends');
-  expect(renderComment(finished(left))).not.toContain('stays held');
+  expect(renderComment(toFinishedReportFixture({ ...rolloutPausedAtWeight, plan }))).toContain(
+    '`checkout` stays pinned until the rollout ends',
+  );
+  expect(renderComment(toFinishedReportFixture(rolloutPausedAtWeight))).not.toContain('stays held');
 });
 
 test('manual cleanup deletes the router’s canary Ingress before the canary Deployment', () => {

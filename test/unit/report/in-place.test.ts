@@ -5,29 +5,39 @@ import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeBypassTraffic } from '../../../src/rollout/machine/bypass-traffic.ts';
-import { anObservation, aPlan } from '../../fakes/rollout.ts';
-import { promoted, type Story } from '../../fakes/stories.ts';
-import { arm, canary, finished, halted, planWith } from './open-rollouts.ts';
-import { planned } from './stories.ts';
+import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
+import { promotedRollout, type ReportFixture } from '../../fakes/stories.ts';
+import {
+  buildHaltedRollout,
+  buildPlanWithPolicy,
+  readyCanaryStatus,
+  toFinishedReportFixture,
+  updatedStableStatus,
+} from './open-rollouts.ts';
+import { buildPlannedFixture } from './stories.ts';
 
-const plan = aPlan({ promoteAt: 'last-step' });
-const halfTraffic = { ...promoted.traffic, wanted: toWeightOnlyTraffic(5_000), verified: toWeightOnlyTraffic(5_000) };
+const plan = buildTestPlan({ promoteAt: 'last-step' });
+const halfTraffic = {
+  ...promotedRollout.traffic,
+  wanted: toWeightOnlyTraffic(5_000),
+  verified: toWeightOnlyTraffic(5_000),
+};
 
 /** A rollout that halted because stable could not be updated. Stable's old pods and the canary both serve traffic. */
-const haltedInPlace = halted('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
+const haltedInPlace = buildHaltedRollout('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
   plan,
   traffic: halfTraffic,
-  observation: anObservation({
+  observation: buildTestObservation({
     traffic: toWeightOnlyTraffic(5_000),
     restored: false,
-    stable: { ...arm, template: 'new', rolledOut: false, ready: 9 },
-    canary,
+    stable: { ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 },
+    canary: readyCanaryStatus,
   }),
 });
 
 const rolloutWithBypassTraffic: Rollout = {
-  ...promoted,
-  plan: { ...promoted.plan, beside: ['HTTPRoute shop/admin'] },
+  ...promotedRollout,
+  plan: { ...promotedRollout.plan, beside: ['HTTPRoute shop/admin'] },
   outside: { requests: 120, ms: 30_000 },
 };
 const promotedWithBypassWarning: Rollout = {
@@ -35,9 +45,9 @@ const promotedWithBypassWarning: Rollout = {
   warnings: [describeBypassTraffic(rolloutWithBypassTraffic) ?? ''],
 };
 
-const FIXTURES: Readonly<Record<string, Story>> = {
-  'halted-in-place': finished(haltedInPlace),
-  'halted-in-place-image-moved': finished({
+const FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  'halted-in-place': toFinishedReportFixture(haltedInPlace),
+  'halted-in-place-image-moved': toFinishedReportFixture({
     ...haltedInPlace,
     reason: {
       code: 'image-moved',
@@ -45,8 +55,8 @@ const FIXTURES: Readonly<Record<string, Story>> = {
       metric: null,
     },
   }),
-  'promoted-with-others-past-the-route': finished(promotedWithBypassWarning),
-  'planned-in-place': planned(planWith({}, { promoteAt: 'last-step' })),
+  'promoted-with-others-past-the-route': toFinishedReportFixture(promotedWithBypassWarning),
+  'planned-in-place': buildPlannedFixture(buildPlanWithPolicy({}, { promoteAt: 'last-step' })),
 };
 
 describe('reports of `promote-at: last-step`, and of traffic that bypasses the route', () => {
@@ -63,9 +73,9 @@ describe('reports of `promote-at: last-step`, and of traffic that bypasses the r
     inlineTextToPlain(buildReportHeadline({ kind: 'finished', rollout, reason: rollout.reason } as never, 0));
 
   test('says "all traffic on the route" instead of "all traffic" if requests bypass the route', () => {
-    expect(formatHeadline(promoted)).toContain('serves all traffic ·');
+    expect(formatHeadline(promotedRollout)).toContain('serves all traffic ·');
     expect(formatHeadline(promotedWithBypassWarning)).toContain('serves all traffic on the route ·');
-    expect(formatHeadline({ ...promoted, outside: { requests: 120, ms: 30_000 } })).toContain(
+    expect(formatHeadline({ ...promotedRollout, outside: { requests: 120, ms: 30_000 } })).toContain(
       'serves all traffic on the route ·',
     );
   });

@@ -3,21 +3,21 @@ import { createConfigFinding, getInputPosition } from '../../../src/findings/pos
 import type { JournalEntry } from '../../../src/model/journal.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
-import { aPlan, aRollout, aStep, at } from '../../fakes/rollout.ts';
-import { rolledBack, STORIES } from '../../fakes/stories.ts';
-import { asked, everyEntry } from './open-rollouts.ts';
-import { OPEN_STORIES } from './stories.ts';
+import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
+import { buildRecordedCommand, entriesInEveryState } from './open-rollouts.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
 const buildJournal = (lines: number, length: number): readonly JournalEntry[] =>
   Array.from({ length: lines }, (_, index) => ({
-    at: at('10:02:00') + index,
+    at: toEpochMs('10:02:00') + index,
     group: 'g',
     level: 'info',
     text: '😀'.repeat(length),
   }));
 
-const ROLLED_BACK_OUTCOME = { kind: 'finished', rollout: rolledBack } as const;
-const RENDER_OPTIONS = { now: at('10:10:00'), journal: buildJournal(3000, 900), pods: [], podLines: true };
+const ROLLED_BACK_OUTCOME = { kind: 'finished', rollout: rolledBackRollout } as const;
+const RENDER_OPTIONS = { now: toEpochMs('10:10:00'), journal: buildJournal(3000, 900), pods: [], podLines: true };
 
 const areCodeFencesClosed = (markdown: string): boolean => (markdown.match(/^`{3,}/gm) ?? []).length % 2 === 0;
 const areDetailsTagsClosed = (markdown: string): boolean =>
@@ -44,8 +44,8 @@ describe('size limits of reports', () => {
   });
 
   test('keeps the headline even if the step table is too long for a comment', () => {
-    const steps = Array.from({ length: 900 }, (_, index) => aStep(index + 1, '10:02:10'));
-    const rollout = aRollout({ steps, plan: aPlan({ steps: [] }) });
+    const steps = Array.from({ length: 900 }, (_, index) => buildStepRecord(index + 1, '10:02:10'));
+    const rollout = buildTestRollout({ steps, plan: buildTestPlan({ steps: [] }) });
 
     const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
 
@@ -80,9 +80,9 @@ describe('size limits of reports', () => {
 
   test('truncates a thousand commands, and keeps the step table', () => {
     const commands = Array.from({ length: 1000 }, (_, index) =>
-      asked('10:04:38', { by: `@${'m'.repeat(300)}${index}`, refused: '`x` '.repeat(500) }),
+      buildRecordedCommand('10:04:38', { by: `@${'m'.repeat(300)}${index}`, refused: '`x` '.repeat(500) }),
     );
-    const rollout = aRollout({ asked: commands });
+    const rollout = buildTestRollout({ asked: commands });
 
     const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
 
@@ -94,18 +94,18 @@ describe('size limits of reports', () => {
   });
 
   test('truncates hundreds of open rollouts and of unmonitored periods', () => {
-    const [first] = everyEntry;
-    const rollouts = Array.from({ length: 500 }, () => first ?? everyEntry).flat();
+    const [first] = entriesInEveryState;
+    const rollouts = Array.from({ length: 500 }, () => first ?? entriesInEveryState).flat();
     const reason = { code: 'listed', text: 'many', metric: null } as const;
-    const unwatched = Array.from({ length: 500 }, () => ({ from: at('10:00:00'), to: at('10:20:00') }));
+    const unwatched = Array.from({ length: 500 }, () => ({ from: toEpochMs('10:00:00'), to: toEpochMs('10:20:00') }));
 
     const list = renderPullRequestComment(
       { kind: 'accepted', reason, rollouts, failed: false },
       { ...RENDER_OPTIONS, journal: [] },
     );
     const spans = renderPullRequestComment(
-      { kind: 'running', rollout: aRollout({ unwatched }) },
-      { ...RENDER_OPTIONS, journal: [], now: at('10:30:00') },
+      { kind: 'running', rollout: buildTestRollout({ unwatched }) },
+      { ...RENDER_OPTIONS, journal: [], now: toEpochMs('10:30:00') },
     );
 
     expect(list.length).toBeLessThanOrEqual(64_000);
@@ -115,16 +115,20 @@ describe('size limits of reports', () => {
 
   test('keeps every commit status description within GitHub’s 140 characters', () => {
     const longName = 'd'.repeat(250);
-    const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, deployment: longName } }) });
+    const rollout = buildTestRollout({
+      plan: buildTestPlan({ target: { ...buildTestPlan().target, deployment: longName } }),
+    });
 
     expect(formatCommitStatusDescription({ kind: 'running', rollout }, 0)).toHaveLength(140);
-    for (const { situation: reportSubject, now } of Object.values({ ...STORIES, ...OPEN_STORIES })) {
+    for (const { situation: reportSubject, now } of Object.values({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES })) {
       expect(formatCommitStatusDescription(reportSubject, now).length).toBeLessThanOrEqual(140);
     }
   });
 
   test('shows pod log lines only if `pod-logs` allows it', () => {
-    const { situation: failedOutcome, pods = [] } = STORIES['canary-never-ready'] ?? { situation: ROLLED_BACK_OUTCOME };
+    const { situation: failedOutcome, pods = [] } = REPORT_FIXTURES['canary-never-ready'] ?? {
+      situation: ROLLED_BACK_OUTCOME,
+    };
 
     expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: false })).not.toContain(
       'no such table',

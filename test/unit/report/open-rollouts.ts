@@ -5,84 +5,105 @@ import type { ReasonCode } from '../../../src/model/reason.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { RolloutPolicy } from '../../../src/model/spec.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
-import { CONDUCT } from '../../fakes/conduct.ts';
-import { anObservation, aPlan, aRollout, aStep, at } from '../../fakes/rollout.ts';
-import { promoted, type Story } from '../../fakes/stories.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
+import {
+  buildStepRecord,
+  buildTestObservation,
+  buildTestPlan,
+  buildTestRollout,
+  toEpochMs,
+} from '../../fakes/rollout.ts';
+import { promotedRollout, type ReportFixture } from '../../fakes/stories.ts';
 
 /** Fixtures of open rollouts: paused, awaiting approval, orphaned or halted. */
 
-export const planWith = (policy: Partial<RolloutPolicy>, changes: Partial<Plan> = {}): Plan =>
-  aPlan({ conduct: { ...CONDUCT, ...policy }, ...changes });
+export const buildPlanWithPolicy = (policy: Partial<RolloutPolicy>, changes: Partial<Plan> = {}): Plan =>
+  buildTestPlan({ conduct: { ...UNGATED_ROLLOUT_POLICY, ...policy }, ...changes });
 
-export const withApproval = (index: number): readonly PlannedStep[] =>
-  aPlan().steps.map((step, stepIndex) => ({ ...step, approval: stepIndex === index }));
+export const buildStepsWithApproval = (index: number): readonly PlannedStep[] =>
+  buildTestPlan().steps.map((step, stepIndex) => ({ ...step, approval: stepIndex === index }));
 
-export const asked = (time: string, changes: Partial<RecordedCommand> = {}): RecordedCommand => ({
+export const buildRecordedCommand = (time: string, changes: Partial<RecordedCommand> = {}): RecordedCommand => ({
   name: 'pause',
   rolloutId: 'r-812-1',
   by: 'octocat',
   id: time,
   raw: '{}',
-  at: at(time),
+  at: toEpochMs(time),
   refused: null,
   acknowledged: true,
   ...changes,
 });
 
-export const finished = (rollout: Rollout, now = rollout.finishedAt ?? 0): Story => ({
+export const toFinishedReportFixture = (rollout: Rollout, now = rollout.finishedAt ?? 0): ReportFixture => ({
   situation: { kind: 'finished', rollout },
   now,
 });
-export const running = (rollout: Rollout, now: string): Story => ({
+export const toRunningReportFixture = (rollout: Rollout, now: string): ReportFixture => ({
   situation: { kind: 'running', rollout },
-  now: at(now),
+  now: toEpochMs(now),
 });
 
-export const arm = { ...anObservation().stable } as NonNullable<Rollout['observation']>['stable'] & object;
-export const old = { ...arm, images: [{ container: 'checkout', image: 'ghcr.io/acme/checkout:1.4.1' }] };
-export const canary = { ...arm, uid: 'u2', template: 'canary' };
+export const updatedStableStatus = { ...buildTestObservation().stable } as NonNullable<
+  Rollout['observation']
+>['stable'] &
+  object;
+export const oldStableStatus = {
+  ...updatedStableStatus,
+  images: [{ container: 'checkout', image: 'ghcr.io/acme/checkout:1.4.1' }],
+};
+export const readyCanaryStatus = { ...updatedStableStatus, uid: 'u2', template: 'canary' };
 
-export const left = aRollout({
-  plan: planWith({ until: { kind: 'weight', weight: 2000 } }),
+export const rolloutPausedAtWeight = buildTestRollout({
+  plan: buildPlanWithPolicy({ until: { kind: 'weight', weight: 2000 } }),
   phase: 'left',
   reopensAs: 'progressing',
   untilReached: true,
-  paused: { by: 'until: 20%', since: at('10:05:15') },
+  paused: { by: 'until: 20%', since: toEpochMs('10:05:15') },
   reason: { code: 'paused', text: 'the job ends here on purpose (`until: 20%`)', metric: null },
-  steps: [aStep(500, '10:02:10'), aStep(1000, '10:03:12'), aStep(2000, '10:04:14', { verdict: 'running' })],
-  finishedAt: at('10:05:15'),
+  steps: [
+    buildStepRecord(500, '10:02:10'),
+    buildStepRecord(1000, '10:03:12'),
+    buildStepRecord(2000, '10:04:14', { verdict: 'running' }),
+  ],
+  finishedAt: toEpochMs('10:05:15'),
 });
 
-export const atDeploy = aRollout({
-  ...promoted,
-  plan: planWith({ until: { kind: 'promotion' }, holdMs: 24 * 3_600_000 }),
+export const rolloutPausedAtPromotion = buildTestRollout({
+  ...promotedRollout,
+  plan: buildPlanWithPolicy({ until: { kind: 'promotion' }, holdMs: 24 * 3_600_000 }),
   phase: 'left',
   reopensAs: 'promoting',
   untilReached: true,
-  stage: { ...promoted.stage, name: 'commit' },
-  paused: { by: 'until: promotion', since: at('10:07:31') },
+  stage: { ...promotedRollout.stage, name: 'commit' },
+  paused: { by: 'until: promotion', since: toEpochMs('10:07:31') },
   reason: { code: 'paused', text: 'stable is to be updated by the deploy step that follows', metric: null },
-  traffic: { ...promoted.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
-  observation: anObservation({ traffic: toWeightOnlyTraffic(10_000), restored: false, stable: old, canary }),
-  finishedAt: at('10:07:31'),
+  traffic: { ...promotedRollout.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
+  observation: buildTestObservation({
+    traffic: toWeightOnlyTraffic(10_000),
+    restored: false,
+    stable: oldStableStatus,
+    canary: readyCanaryStatus,
+  }),
+  finishedAt: toEpochMs('10:07:31'),
 });
 
-export const halted = (code: ReasonCode, text: string, changes: Partial<Rollout> = {}): Rollout => ({
-  ...atDeploy,
-  plan: aPlan(),
+export const buildHaltedRollout = (code: ReasonCode, text: string, changes: Partial<Rollout> = {}): Rollout => ({
+  ...rolloutPausedAtPromotion,
+  plan: buildTestPlan(),
   phase: 'halted',
   untilReached: false,
   paused: null,
-  stage: { ...promoted.stage, name: 'stable-ready' },
+  stage: { ...promotedRollout.stage, name: 'stable-ready' },
   reason: { code, text, metric: null },
-  finishedAt: at('10:12:31'),
+  finishedAt: toEpochMs('10:12:31'),
   ...changes,
 });
 
-export const look = (stable: typeof arm): Rollout['observation'] =>
-  anObservation({ traffic: toWeightOnlyTraffic(10_000), restored: false, stable, canary });
+export const buildAllOnCanaryObservation = (stable: typeof updatedStableStatus): Rollout['observation'] =>
+  buildTestObservation({ traffic: toWeightOnlyTraffic(10_000), restored: false, stable, canary: readyCanaryStatus });
 
-export const entry = (
+export const buildOpenRolloutEntry = (
   deployment: string,
   rollout: Rollout | null,
   changes: Partial<RolloutEntry> = {},
@@ -97,7 +118,7 @@ export const entry = (
   ...changes,
 });
 
-export const accepted = (
+export const buildAcceptedCommandOutcome = (
   code: ReasonCode,
   text: string,
   rollouts: readonly RolloutEntry[],
@@ -109,35 +130,41 @@ export const accepted = (
   failed,
 });
 
-export const approval: Rollout = aRollout({
-  plan: planWith(
+export const rolloutAwaitingApproval: Rollout = buildTestRollout({
+  plan: buildPlanWithPolicy(
     { approval: { approvers: ['octocat', 'hubot'], selfApproval: false, timeoutMs: 3_600_000 } },
-    { steps: withApproval(2) },
+    { steps: buildStepsWithApproval(2) },
   ),
-  approval: { step: 2, since: at('10:05:15'), by: null },
-  waits: [{ kind: 'approval', since: at('10:05:15') }],
+  approval: { step: 2, since: toEpochMs('10:05:15'), by: null },
+  waits: [{ kind: 'approval', since: toEpochMs('10:05:15') }],
   steps: [
-    aStep(500, '10:02:10'),
-    aStep(1000, '10:03:12'),
-    aStep(2000, '10:04:14', { endedAt: null, verdict: 'running' }),
+    buildStepRecord(500, '10:02:10'),
+    buildStepRecord(1000, '10:03:12'),
+    buildStepRecord(2000, '10:04:14', { endedAt: null, verdict: 'running' }),
   ],
 });
 
-export const paused: Rollout = aRollout({
-  paused: { by: 'octocat', since: at('10:04:38') },
+export const rolloutPausedByUser: Rollout = buildTestRollout({
+  paused: { by: 'octocat', since: toEpochMs('10:04:38') },
   waits: [
-    { kind: 'paused', by: 'octocat', since: at('10:04:38') },
-    { kind: 'no-data', metric: 'p99', since: at('10:05:00'), why: 'no data from the canary' },
+    { kind: 'paused', by: 'octocat', since: toEpochMs('10:04:38') },
+    { kind: 'no-data', metric: 'p99', since: toEpochMs('10:05:00'), why: 'no data from the canary' },
   ],
-  asked: [asked('10:04:38')],
+  asked: [buildRecordedCommand('10:04:38')],
 });
 
-export const everyEntry: readonly RolloutEntry[] = [
-  entry('checkout', aRollout(), { lock: 'held' }),
-  entry('cart', approval, { lock: 'held' }),
-  entry('catalogue', left),
-  entry('search', atDeploy),
-  entry('payment', aRollout()),
-  entry('mail', halted('promote-failed', 'stable did not become ready: `ImagePullBackOff` on 1 of 3 pods')),
-  entry('login', null, { runUrl: null, note: 'its state has version 2, which this version does not know' }),
+export const entriesInEveryState: readonly RolloutEntry[] = [
+  buildOpenRolloutEntry('checkout', buildTestRollout(), { lock: 'held' }),
+  buildOpenRolloutEntry('cart', rolloutAwaitingApproval, { lock: 'held' }),
+  buildOpenRolloutEntry('catalogue', rolloutPausedAtWeight),
+  buildOpenRolloutEntry('search', rolloutPausedAtPromotion),
+  buildOpenRolloutEntry('payment', buildTestRollout()),
+  buildOpenRolloutEntry(
+    'mail',
+    buildHaltedRollout('promote-failed', 'stable did not become ready: `ImagePullBackOff` on 1 of 3 pods'),
+  ),
+  buildOpenRolloutEntry('login', null, {
+    runUrl: null,
+    note: 'its state has version 2, which this version does not know',
+  }),
 ];

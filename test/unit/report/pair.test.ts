@@ -1,32 +1,37 @@
 import { describe, expect, test } from 'vitest';
 import type { Target } from '../../../src/model/plan.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
-import { anObservation, aPlan } from '../../fakes/rollout.ts';
-import { promoted, type Story } from '../../fakes/stories.ts';
-import { arm, canary, finished, halted } from './open-rollouts.ts';
+import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
+import { promotedRollout, type ReportFixture } from '../../fakes/stories.ts';
+import {
+  buildHaltedRollout,
+  readyCanaryStatus,
+  toFinishedReportFixture,
+  updatedStableStatus,
+} from './open-rollouts.ts';
 
-const { target } = aPlan();
+const { target } = buildTestPlan();
 const [image] = target.images;
 const container = image?.container ?? '';
-const plan = aPlan({
+const plan = buildTestPlan({
   target: {
     ...target,
     pair: { replicas: 2, images: [{ container, image: 'registry.example/old:1' }], arms: 'app=shop' },
   } as Target,
 });
 
-const renderComment = ({ situation, now }: Story): string =>
+const renderComment = ({ situation, now }: ReportFixture): string =>
   renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 
 const renderPromotedComment = (images: typeof target.images, rolledOut = true): string =>
   renderComment(
-    finished({
-      ...promoted,
-      plan: { ...promoted.plan, target: plan.target },
-      observation: anObservation({
+    toFinishedReportFixture({
+      ...promotedRollout,
+      plan: { ...promotedRollout.plan, target: plan.target },
+      observation: buildTestObservation({
         restored: true,
-        stable: arm,
-        canary: { ...canary, replicas: 2, rolledOut, images },
+        stable: updatedStableStatus,
+        canary: { ...readyCanaryStatus, replicas: 2, rolledOut, images },
       }),
     }),
   );
@@ -41,13 +46,13 @@ describe('reports for an existing canary Deployment', () => {
 
   test('manual cleanup restores an existing canary Deployment’s image and replicas, and never deletes it', () => {
     const comment = renderComment(
-      finished(
-        halted('promote-failed', 'waited 5m for stable', {
+      toFinishedReportFixture(
+        buildHaltedRollout('promote-failed', 'waited 5m for stable', {
           plan,
-          observation: anObservation({
+          observation: buildTestObservation({
             restored: false,
-            stable: { ...arm, template: 'new', rolledOut: false },
-            canary,
+            stable: { ...updatedStableStatus, template: 'new', rolledOut: false },
+            canary: readyCanaryStatus,
           }),
         }),
       ),

@@ -4,11 +4,11 @@ import { withRollbackRisk } from '../../../src/findings/rollback-risk.ts';
 import type { Plan } from '../../../src/model/plan.ts';
 import { buildPlanHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
-import { aPlan, ERRORS } from '../rollout/plan.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
 const buildWarning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
 const HARMLESS_WARNINGS = Array.from({ length: 4 }, () => buildWarning('policy-mismatch'));
-const PLAN = aPlan({ metrics: [ERRORS] });
+const PLAN = buildThreeStepPlan({ metrics: [COUNTED_ERROR_METRIC] });
 
 const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
   inlineTextToMarkdown(
@@ -48,7 +48,7 @@ test('the plan headline reports a certain rollback in preference to a possible o
 });
 
 test('the plan headline predicts no rollback for a dry-run metric', () => {
-  const plan = aPlan({ metrics: [{ ...ERRORS, dryRun: true }] });
+  const plan = buildThreeStepPlan({ metrics: [{ ...COUNTED_ERROR_METRIC, dryRun: true }] });
 
   expect(renderPlanHeadline([buildWarning('metric-failed')], plan)).toContain('can be released');
 });

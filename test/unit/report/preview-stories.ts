@@ -1,7 +1,7 @@
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
-import { aPlan, aRollout, aStep, at } from '../../fakes/rollout.ts';
-import type { Story } from '../../fakes/stories.ts';
-import { planWith, running } from './open-rollouts.ts';
+import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import type { ReportFixture } from '../../fakes/stories.ts';
+import { buildPlanWithPolicy, toRunningReportFixture } from './open-rollouts.ts';
 
 const cohort = { kind: 'header', name: 'x-canary', value: 'always' } as const;
 const previewWorkload = {
@@ -13,26 +13,26 @@ const previewStep = { asked: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1
 const previewTraffic = { ...toWeightOnlyTraffic(0), cohort };
 
 /** A rollout that waits at weight 0, so that testers can try the preview before any user gets the new version. */
-const rolloutAwaitingPreviewApproval = aRollout({
-  plan: planWith(
+const rolloutAwaitingPreviewApproval = buildTestRollout({
+  plan: buildPlanWithPolicy(
     {},
     {
-      target: { ...aPlan().target, preview: { cohort, own: previewWorkload, address: 'shop.example/pay' } },
-      steps: [previewStep, ...aPlan().steps],
+      target: { ...buildTestPlan().target, preview: { cohort, own: previewWorkload, address: 'shop.example/pay' } },
+      steps: [previewStep, ...buildTestPlan().steps],
     },
   ),
   step: 0,
-  steps: [aStep(0, '10:02:10', { endedAt: null, verdict: 'running', metrics: [], observedShare: null })],
-  traffic: { ...aRollout().traffic, wanted: previewTraffic, verified: previewTraffic, firstAt: null },
-  approval: { step: 0, since: at('10:03:10'), by: null },
-  waits: [{ kind: 'approval', since: at('10:03:10') }],
+  steps: [buildStepRecord(0, '10:02:10', { endedAt: null, verdict: 'running', metrics: [], observedShare: null })],
+  traffic: { ...buildTestRollout().traffic, wanted: previewTraffic, verified: previewTraffic, firstAt: null },
+  approval: { step: 0, since: toEpochMs('10:03:10'), by: null },
+  waits: [{ kind: 'approval', since: toEpochMs('10:03:10') }],
 });
 
 export const previewPlan = rolloutAwaitingPreviewApproval.plan;
 
-export const PREVIEW_STORIES: Readonly<Record<string, Story>> = {
-  'preview-open': running(rolloutAwaitingPreviewApproval, '10:04:39'),
-  'preview-by-cookie': running(
+export const PREVIEW_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  'preview-open': toRunningReportFixture(rolloutAwaitingPreviewApproval, '10:04:39'),
+  'preview-by-cookie': toRunningReportFixture(
     {
       ...rolloutAwaitingPreviewApproval,
       plan: {

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { Target } from '../../../src/model/plan.ts';
 import { hasSyntaxError, parseSyntaxTree } from '../../../src/promql/tree.ts';
 import { buildPastableQueries } from '../../../src/report/queries.ts';
-import { aPlan } from '../../fakes/rollout.ts';
+import { buildTestPlan } from '../../fakes/rollout.ts';
 
-const { target, metrics } = aPlan();
+const { target, metrics } = buildTestPlan();
 
 const extractPodPatterns = (deployment: string): readonly RegExp[] => {
   const renamed: Target = { ...target, deployment, canaryDeployment: `${deployment}-canary` };

@@ -10,27 +10,28 @@ import {
   getOutcomeExitCode,
   getOutcomeStatus,
 } from '../../../src/report/result.ts';
-import { aPlan, aRollout, at } from '../../fakes/rollout.ts';
-import { promoted, rolledBack, STORIES } from '../../fakes/stories.ts';
-import { atDeploy, left } from './open-rollouts.ts';
-import { OPEN_STORIES } from './stories.ts';
+import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { promotedRollout, REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
+import { rolloutPausedAtPromotion, rolloutPausedAtWeight } from './open-rollouts.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
 const toFinishedOutcome = (rollout: Rollout): RunOutcome => ({ kind: 'finished', rollout });
 const buildRollbackOutcome = (code: 'cancelled' | 'aborted-by-user' | 'hold-expired'): RunOutcome =>
-  toFinishedOutcome({ ...rolledBack, reason: { code, text: 'why', metric: null } });
-const getFixtureOutcome = (name: string): RunOutcome => (OPEN_STORIES[name] ?? STORIES[name])?.situation as RunOutcome;
+  toFinishedOutcome({ ...rolledBackRollout, reason: { code, text: 'why', metric: null } });
+const getFixtureOutcome = (name: string): RunOutcome =>
+  (OPEN_ROLLOUT_FIXTURES[name] ?? REPORT_FIXTURES[name])?.situation as RunOutcome;
 const NO_REPORT_LINKS = { commentUrl: null, reportPath: null };
 
 describe('status and exit code', () => {
   test.each([
-    ['promoted', toFinishedOutcome(promoted), 0, 0],
-    ['rolled-back', toFinishedOutcome(rolledBack), 1, 0],
+    ['promoted', toFinishedOutcome(promotedRollout), 0, 0],
+    ['rolled-back', toFinishedOutcome(rolledBackRollout), 1, 0],
     ['aborted', buildRollbackOutcome('cancelled'), 1, 0],
     ['aborted', buildRollbackOutcome('aborted-by-user'), 1, 0],
     ['rolled-back', buildRollbackOutcome('hold-expired'), 1, 0],
     ['halted', getFixtureOutcome('halted-promoting'), 1, 1],
-    ['paused', toFinishedOutcome(left), 0, 0],
-    ['paused', toFinishedOutcome(atDeploy), 0, 0],
+    ['paused', toFinishedOutcome(rolloutPausedAtWeight), 0, 0],
+    ['paused', toFinishedOutcome(rolloutPausedAtPromotion), 0, 0],
     ['accepted', getFixtureOutcome('status'), 0, 0],
     ['accepted', getFixtureOutcome('handed-over'), 0, 0],
     ['accepted', getFixtureOutcome('sweep'), 0, 0],
@@ -53,8 +54,8 @@ describe('status and exit code', () => {
 
 describe('getFinalWeightPercent', () => {
   test('returns the new version’s final share of traffic, or null if no release ran', () => {
-    expect(getFinalWeightPercent(toFinishedOutcome(promoted))).toBe(100);
-    expect(getFinalWeightPercent(toFinishedOutcome(rolledBack))).toBe(0);
+    expect(getFinalWeightPercent(toFinishedOutcome(promotedRollout))).toBe(100);
+    expect(getFinalWeightPercent(toFinishedOutcome(rolledBackRollout))).toBe(0);
     expect(getFinalWeightPercent(getFixtureOutcome('unchanged'))).toBe(100);
     expect(getFinalWeightPercent(getFixtureOutcome('first-release'))).toBe(100);
     expect(getFinalWeightPercent(getFixtureOutcome('first-release-not-ready'))).toBe(0);
@@ -65,32 +66,40 @@ describe('getFinalWeightPercent', () => {
   });
 
   test('returns the last confirmed weight for a rollout that halted before stable changed', () => {
-    const traffic = { ...aRollout().traffic, wanted: toWeightOnlyTraffic(1250), verified: toWeightOnlyTraffic(1250) };
+    const traffic = {
+      ...buildTestRollout().traffic,
+      wanted: toWeightOnlyTraffic(1250),
+      verified: toWeightOnlyTraffic(1250),
+    };
 
-    expect(getFinalWeightPercent(toFinishedOutcome(aRollout({ phase: 'halted', traffic })))).toBe(12.5);
+    expect(getFinalWeightPercent(toFinishedOutcome(buildTestRollout({ phase: 'halted', traffic })))).toBe(12.5);
     expect(
-      getFinalWeightPercent(toFinishedOutcome(aRollout({ phase: 'halted', traffic: { ...traffic, verified: null } }))),
+      getFinalWeightPercent(
+        toFinishedOutcome(buildTestRollout({ phase: 'halted', traffic: { ...traffic, verified: null } })),
+      ),
     ).toBeNull();
   });
 });
 
 describe('outputs for open rollouts', () => {
   test('outputs the weight and the reason of a paused rollout', () => {
-    expect(getFinalWeightPercent(toFinishedOutcome(left))).toBe(20);
-    expect(getFinalWeightPercent(toFinishedOutcome(atDeploy))).toBe(100);
-    expect(buildActionOutputs(toFinishedOutcome(left), NO_REPORT_LINKS)).toMatchObject({
+    expect(getFinalWeightPercent(toFinishedOutcome(rolloutPausedAtWeight))).toBe(20);
+    expect(getFinalWeightPercent(toFinishedOutcome(rolloutPausedAtPromotion))).toBe(100);
+    expect(buildActionOutputs(toFinishedOutcome(rolloutPausedAtWeight), NO_REPORT_LINKS)).toMatchObject({
       status: 'paused',
       'reason-code': 'paused',
       'final-weight': '20',
       'steps-completed': '3',
     });
-    const incompleteSteps = left.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
+    const incompleteSteps = rolloutPausedAtWeight.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
     expect(
-      buildActionOutputs(toFinishedOutcome({ ...left, steps: incompleteSteps }), NO_REPORT_LINKS)['steps-completed'],
+      buildActionOutputs(toFinishedOutcome({ ...rolloutPausedAtWeight, steps: incompleteSteps }), NO_REPORT_LINKS)[
+        'steps-completed'
+      ],
     ).toBe('2');
-    expect(buildActionOutputs(toFinishedOutcome({ ...left, reason: null }), NO_REPORT_LINKS)['reason-code']).toBe(
-      'paused',
-    );
+    expect(
+      buildActionOutputs(toFinishedOutcome({ ...rolloutPausedAtWeight, reason: null }), NO_REPORT_LINKS)['reason-code'],
+    ).toBe('paused');
   });
 
   test('lists open rollouts in the `result` of `status`', async () => {
@@ -110,7 +119,7 @@ describe('outputs for open rollouts', () => {
       ],
     );
     expect(buildResultOutput(getFixtureOutcome('handed-over'))).not.toHaveProperty('rollouts');
-    expect(buildResultOutput(toFinishedOutcome(promoted))).not.toHaveProperty('rollouts');
+    expect(buildResultOutput(toFinishedOutcome(promotedRollout))).not.toHaveProperty('rollouts');
   });
 });
 
@@ -130,7 +139,7 @@ describe('action outputs', () => {
   });
 
   test('outputs the failed metric, the completed steps and the report’s locations after a rollback', () => {
-    const outputs = buildActionOutputs(toFinishedOutcome(rolledBack), {
+    const outputs = buildActionOutputs(toFinishedOutcome(rolledBackRollout), {
       commentUrl: 'https://a.invalid/1',
       reportPath: '/tmp/report.md',
     });
@@ -147,15 +156,15 @@ describe('action outputs', () => {
   });
 
   test('the `result` JSON of a rollback matches its golden file', async () => {
-    const result = JSON.parse(buildActionOutputs(toFinishedOutcome(rolledBack), NO_REPORT_LINKS).result);
+    const result = JSON.parse(buildActionOutputs(toFinishedOutcome(rolledBackRollout), NO_REPORT_LINKS).result);
 
     await expect(`${JSON.stringify(result, null, 2)}\n`).toMatchFileSnapshot('golden/result-rolled-back.golden.json');
   });
 
   test('reports harm as unknown, not zero, if the canary had traffic but no metric counts requests', () => {
-    const plan = aPlan({ metrics: aPlan().metrics.slice(1) });
+    const plan = buildTestPlan({ metrics: buildTestPlan().metrics.slice(1) });
 
-    expect(buildResultOutput(toFinishedOutcome(aRollout({ ...rolledBack, plan }))).harm).toEqual({
+    expect(buildResultOutput(toFinishedOutcome(buildTestRollout({ ...rolledBackRollout, plan }))).harm).toEqual({
       canaryRequests: null,
       canaryFailures: null,
     });
@@ -171,17 +180,17 @@ describe('action outputs', () => {
 
 describe('formatJournalEntryLines', () => {
   test('prints a log entry as one line with its time, and spells out a warning’s level', () => {
-    expect(formatJournalEntryLines({ at: at('10:02:05'), group: 'g', level: 'info', text: 'weight 5%' })).toEqual([
-      '10:02:05  weight 5%',
-    ]);
-    expect(formatJournalEntryLines({ at: at('10:02:05'), group: 'g', level: 'warning', text: 'slow' })).toEqual([
+    expect(
+      formatJournalEntryLines({ at: toEpochMs('10:02:05'), group: 'g', level: 'info', text: 'weight 5%' }),
+    ).toEqual(['10:02:05  weight 5%']);
+    expect(formatJournalEntryLines({ at: toEpochMs('10:02:05'), group: 'g', level: 'warning', text: 'slow' })).toEqual([
       '10:02:05  Warning: slow',
     ]);
   });
 
   test('indents continuation lines, so that no line can start with a workflow command', () => {
     const lines = formatJournalEntryLines({
-      at: at('10:02:05'),
+      at: toEpochMs('10:02:05'),
       group: 'g',
       level: 'error',
       text: 'a\n::error::x\r\n##[error]y\u001b[2J',

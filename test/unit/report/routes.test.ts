@@ -10,7 +10,7 @@ import type { MetricSpec } from '../../../src/model/spec.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
-import { STORIES } from '../../fakes/stories.ts';
+import { REPORT_FIXTURES } from '../../fakes/stories.ts';
 
 type CountsByPath = Readonly<Record<string, readonly [requests: number, amount: number]>>;
 
@@ -28,7 +28,7 @@ const describeRoutes = (
   stable: CountsByPath,
   changes: object = {},
 ): string | null => {
-  const fixture = STORIES['rolled-back-counted'];
+  const fixture = REPORT_FIXTURES['rolled-back-counted'];
   const rollout = fixture && findReportedRollout(fixture.situation);
   if (rollout == null) throw new Error('the story is missing');
   const counts = { canary: buildRouteCounts(countKey, canary), stable: buildRouteCounts(countKey, stable) };

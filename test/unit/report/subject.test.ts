@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { createObjectRef } from '../../../src/kube/objects/objects.ts';
 import { isStableOnNewVersion, listRouteDisplayNames } from '../../../src/report/subject.ts';
 import { routeKinds } from '../../../src/routers/index.ts';
-import { anObservation, aPlan, aRollout } from '../../fakes/rollout.ts';
+import { buildTestObservation, buildTestPlan, buildTestRollout } from '../../fakes/rollout.ts';
 
-const { target } = aPlan();
+const { target } = buildTestPlan();
 const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses', namespace: 'shop' };
 
 describe('route names in a report', () => {
@@ -27,13 +27,16 @@ describe('route names in a report', () => {
 
 describe('isStableOnNewVersion', () => {
   const isStableUpdatedWithImage = (image: string): boolean => {
-    const plan = aPlan();
-    const observation = anObservation();
+    const plan = buildTestPlan();
+    const observation = buildTestObservation();
     if (observation.stable === null) throw new Error('the fake has no stable');
     const stable = { ...observation.stable, rolledOut: true, images: [{ container: 'app', image }] };
     const images = [{ container: 'app', image: 'acme/checkout:2' }];
     return isStableOnNewVersion(
-      aRollout({ plan: { ...plan, target: { ...plan.target, images } }, observation: { ...observation, stable } }),
+      buildTestRollout({
+        plan: { ...plan, target: { ...plan.target, images } },
+        observation: { ...observation, stable },
+      }),
     );
   };
 

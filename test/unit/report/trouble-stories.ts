@@ -1,8 +1,15 @@
-import { anObservation, aPlan, aRollout, aStep, at, counted } from '../../fakes/rollout.ts';
-import { rolledBack, type Story } from '../../fakes/stories.ts';
-import { CLUSTER_STORIES } from './cluster-stories.ts';
-import { arm, finished, running } from './open-rollouts.ts';
-import { WORKFLOW_STORIES } from './workflow-stories.ts';
+import {
+  buildErrorStepMetric,
+  buildStepRecord,
+  buildTestObservation,
+  buildTestPlan,
+  buildTestRollout,
+  toEpochMs,
+} from '../../fakes/rollout.ts';
+import { type ReportFixture, rolledBackRollout } from '../../fakes/stories.ts';
+import { NAMED_CLUSTER_FIXTURES } from './cluster-stories.ts';
+import { toFinishedReportFixture, toRunningReportFixture, updatedStableStatus } from './open-rollouts.ts';
+import { WORKFLOW_CHECK_FIXTURES } from './workflow-stories.ts';
 
 const TOO_FEW_REQUESTS_TEXT = 'the canary had 7 of the 20 requests that a step needs';
 
@@ -10,16 +17,16 @@ const TOO_FEW_REQUESTS_TEXT = 'the canary had 7 of the 20 requests that a step n
  * Report fixtures for rollouts that end or wait without a metric verdict against the new version. They also include the
  * cluster and workflow fixtures.
  */
-export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
-  ...CLUSTER_STORIES,
-  ...WORKFLOW_STORIES,
-  'not-judged': finished({
-    ...rolledBack,
+export const INCONCLUSIVE_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  ...NAMED_CLUSTER_FIXTURES,
+  ...WORKFLOW_CHECK_FIXTURES,
+  'not-judged': toFinishedReportFixture({
+    ...rolledBackRollout,
     steps: [
-      aStep(500, '10:02:10', {
-        endedAt: at('10:04:24'),
+      buildStepRecord(500, '10:02:10', {
+        endedAt: toEpochMs('10:04:24'),
         verdict: 'failed',
-        metrics: [counted([0, 7], [0, 150], { verdict: 'pending', explanation: TOO_FEW_REQUESTS_TEXT })],
+        metrics: [buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending', explanation: TOO_FEW_REQUESTS_TEXT })],
       }),
     ],
     reason: {
@@ -28,16 +35,16 @@ export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
       metric: 'errors',
     },
   }),
-  'does-not-start': running(
-    aRollout({
+  'does-not-start': toRunningReportFixture(
+    buildTestRollout({
       phase: 'preparing',
       steps: [],
       step: -1,
-      stage: { ...aRollout().stage, name: 'canary' },
-      traffic: { ...aRollout().traffic, verified: null, firstAt: null },
-      observation: anObservation({
+      stage: { ...buildTestRollout().stage, name: 'canary' },
+      traffic: { ...buildTestRollout().traffic, verified: null, firstAt: null },
+      observation: buildTestObservation({
         canary: {
-          ...arm,
+          ...updatedStableStatus,
           ready: 0,
           problem: 'pod checkout-canary-1: container app: CrashLoopBackOff; last exit code 1, 1 restart',
           failure: 'CrashLoopBackOff',
@@ -46,15 +53,15 @@ export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
     }),
     '10:02:15',
   ),
-  'first-numbers': running(
-    aRollout({
-      plan: aPlan(),
+  'first-numbers': toRunningReportFixture(
+    buildTestRollout({
+      plan: buildTestPlan(),
       steps: [
-        aStep(500, '10:02:10', {
+        buildStepRecord(500, '10:02:10', {
           endedAt: null,
           heldMs: 2_000,
           verdict: 'running',
-          metrics: [counted([0, 0], [0, 0], { verdict: 'pending' })],
+          metrics: [buildErrorStepMetric([0, 0], [0, 0], { verdict: 'pending' })],
         }),
       ],
       step: 0,

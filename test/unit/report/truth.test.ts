@@ -3,23 +3,23 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
-import { anObservation, aRollout, at } from '../../fakes/rollout.ts';
-import { rolledBack } from '../../fakes/stories.ts';
-import { left } from './open-rollouts.ts';
-import { OPEN_STORIES } from './stories.ts';
+import { buildTestObservation, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { rolledBackRollout } from '../../fakes/stories.ts';
+import { rolloutPausedAtWeight } from './open-rollouts.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
 const renderRunningComment = (rollout: Rollout): string =>
   renderPullRequestComment(
     { kind: 'running', rollout },
-    { now: at('10:04:40'), journal: [], pods: [], podLines: false },
+    { now: toEpochMs('10:04:40'), journal: [], pods: [], podLines: false },
   );
 
 describe('the accuracy of reports', () => {
   const rollingBack: Rollout = {
-    ...rolledBack,
+    ...rolledBackRollout,
     phase: 'rolling-back',
     finishedAt: null,
-    stage: { ...rolledBack.stage, name: 'way-back', verifiedAt: null },
+    stage: { ...rolledBackRollout.stage, name: 'way-back', verifiedAt: null },
   };
 
   test('does not report an accepted rollback patch as confirmed', () => {
@@ -33,7 +33,7 @@ describe('the accuracy of reports', () => {
   });
 
   test('reports how a rollback was confirmed', () => {
-    const confirmed = { ...rollingBack, stage: { ...rollingBack.stage, verifiedAt: at('10:04:27') } };
+    const confirmed = { ...rollingBack, stage: { ...rollingBack.stage, verifiedAt: toEpochMs('10:04:27') } };
 
     expect(renderRunningComment(confirmed)).toContain(
       'All traffic is on `1.4.1` again, returned at 10:04:25 UTC (0.6s after the verdict), accepted by the router.',
@@ -41,66 +41,75 @@ describe('the accuracy of reports', () => {
   });
 
   test('reports the last observed weight if a rollout halts with its weight unconfirmed', () => {
-    const traffic = { ...aRollout().traffic, wanted: toWeightOnlyTraffic(0), verified: toWeightOnlyTraffic(2000) };
+    const traffic = {
+      ...buildTestRollout().traffic,
+      wanted: toWeightOnlyTraffic(0),
+      verified: toWeightOnlyTraffic(2000),
+    };
     const reason = { code: 'weight-not-confirmed', text: 'no answer', metric: null } as const;
     const describeHalted = (observation: Rollout['observation']): string =>
       formatCommitStatusDescription(
-        { kind: 'finished', rollout: aRollout({ phase: 'halted', traffic, reason, observation }) },
+        { kind: 'finished', rollout: buildTestRollout({ phase: 'halted', traffic, reason, observation }) },
         0,
       );
 
-    expect(describeHalted(anObservation({ traffic: toWeightOnlyTraffic(1000) }))).toContain(
+    expect(describeHalted(buildTestObservation({ traffic: toWeightOnlyTraffic(1000) }))).toContain(
       '10% of traffic on 1.4.2, the rest on 1.4.1',
     );
     expect(describeHalted(null)).toContain('the traffic split could not be confirmed');
   });
 
   test('reports "rolled back at 100%" for a rollback after the point of no return', () => {
-    const undone = { ...rolledBack, committedAt: at('10:04:00'), undoes: true };
+    const undone = { ...rolledBackRollout, committedAt: toEpochMs('10:04:00'), undoes: true };
 
     expect(formatCommitStatusDescription({ kind: 'finished', rollout: undone }, 0)).toContain('rolled back at 100%');
   });
 
   test('does not call a canary healthy while a metric has no data', () => {
     const held: Rollout = {
-      ...aRollout(),
+      ...buildTestRollout(),
       waits: [
-        { kind: 'approval', since: at('10:04:00') },
-        { kind: 'no-data', metric: 'errors', since: at('10:04:10'), why: 'no data' },
+        { kind: 'approval', since: toEpochMs('10:04:00') },
+        { kind: 'no-data', metric: 'errors', since: toEpochMs('10:04:10'), why: 'no data' },
       ],
     };
 
-    expect(formatCommitStatusDescription({ kind: 'running', rollout: held }, at('10:05:00'))).not.toContain('healthy');
+    expect(formatCommitStatusDescription({ kind: 'running', rollout: held }, toEpochMs('10:05:00'))).not.toContain(
+      'healthy',
+    );
     expect(renderRunningComment(held)).toContain('No data for `errors` since 10:04:10 UTC');
   });
 
   test('reports a paused rollout as healthy only until its job ended', () => {
-    expect(formatCommitStatusDescription({ kind: 'finished', rollout: left }, at('10:30:00'))).toContain(
-      'healthy until 10:05 UTC',
-    );
-    expect(renderRunningComment(left)).not.toContain('healthy so far');
+    expect(
+      formatCommitStatusDescription({ kind: 'finished', rollout: rolloutPausedAtWeight }, toEpochMs('10:30:00')),
+    ).toContain('healthy until 10:05 UTC');
+    expect(renderRunningComment(rolloutPausedAtWeight)).not.toContain('healthy so far');
   });
 
   test('offers a command only if it would be accepted', () => {
     const approvers = { approvers: ['octocat'], selfApproval: true, timeoutMs: 1 };
-    const plan = { ...left.plan, conduct: { ...left.plan.conduct, approval: approvers } };
+    const plan = {
+      ...rolloutPausedAtWeight.plan,
+      conduct: { ...rolloutPausedAtWeight.plan.conduct, approval: approvers },
+    };
 
-    expect(renderRunningComment(left)).toContain('command=promote@r-812-1');
-    expect(renderRunningComment({ ...left, plan })).not.toContain('command=promote@r-812-1');
-    expect(renderRunningComment({ ...left, plan })).toContain('command=abort@r-812-1');
+    expect(renderRunningComment(rolloutPausedAtWeight)).toContain('command=promote@r-812-1');
+    expect(renderRunningComment({ ...rolloutPausedAtWeight, plan })).not.toContain('command=promote@r-812-1');
+    expect(renderRunningComment({ ...rolloutPausedAtWeight, plan })).toContain('command=abort@r-812-1');
   });
 
   test('offers no kubectl command if a name is unsafe in a shell', () => {
-    const target = { ...left.plan.target, namespace: 'shop; rm -rf x' };
-    const comment = renderRunningComment({ ...left, plan: { ...left.plan, target } });
+    const target = { ...rolloutPausedAtWeight.plan.target, namespace: 'shop; rm -rf x' };
+    const comment = renderRunningComment({ ...rolloutPausedAtWeight, plan: { ...rolloutPausedAtWeight.plan, target } });
 
     expect(comment).not.toContain('kubectl');
     expect(comment).toContain('command: resume');
   });
 
   test('omits all manual cleanup commands if the first one is unsafe to paste', () => {
-    const haltedOutcome = OPEN_STORIES['halted-promote-failed']?.situation;
-    const rollout = haltedOutcome?.kind === 'finished' ? haltedOutcome.rollout : left;
+    const haltedOutcome = OPEN_ROLLOUT_FIXTURES['halted-promote-failed']?.situation;
+    const rollout = haltedOutcome?.kind === 'finished' ? haltedOutcome.rollout : rolloutPausedAtWeight;
     const fromImages = [{ container: 'checkout', image: 'a/b:1$(x)' }];
     const comment = renderRunningComment({ ...rollout, plan: { ...rollout.plan, fromImages } });
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { StepMetric } from '../../../src/model/rollout.ts';
 import { buildResultOutput } from '../../../src/report/result.ts';
 import { renderStepTable } from '../../../src/report/table.ts';
-import { aRollout, aStep, counted } from '../../fakes/rollout.ts';
+import { buildErrorStepMetric, buildStepRecord, buildTestRollout } from '../../fakes/rollout.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */
 const PROPERTY_OPTIONS = { seed: 20_261_229, numRuns: 200 };
@@ -11,8 +11,8 @@ const PROPERTY_OPTIONS = { seed: 20_261_229, numRuns: 200 };
 const anyMetricWithoutData: fc.Arbitrary<StepMetric> = fc.oneof(
   fc
     .tuple(fc.nat(19), fc.constantFrom('pending', 'ignored'))
-    .map(([requests, verdict]) => counted([0, requests], [0, 500], { verdict })),
-  fc.constant(counted([0, 0], [0, 500], { verdict: 'pass' })),
+    .map(([requests, verdict]) => buildErrorStepMetric([0, requests], [0, 500], { verdict })),
+  fc.constant(buildErrorStepMetric([0, 0], [0, 500], { verdict: 'pass' })),
 );
 
 test('shows a finished step as passed only if one of its metrics had data', () => {
@@ -22,9 +22,9 @@ test('shows a finished step as passed only if one of its metrics had data', () =
       fc.boolean(),
       (metricsWithoutData, hasData) => {
         const metrics = hasData
-          ? [...metricsWithoutData, counted([0, 40], [0, 500], { verdict: 'pass' })]
+          ? [...metricsWithoutData, buildErrorStepMetric([0, 40], [0, 500], { verdict: 'pass' })]
           : metricsWithoutData;
-        const rollout = aRollout({ steps: [aStep(500, '10:02:10', { verdict: 'passed', metrics })] });
+        const rollout = buildTestRollout({ steps: [buildStepRecord(500, '10:02:10', { verdict: 'passed', metrics })] });
         const row = renderStepTable(rollout).split('\n')[2] ?? '';
         const [step] = buildResultOutput({ kind: 'finished', rollout }).steps;
 

@@ -1,29 +1,29 @@
 import type { RequestedCheck } from '../../../src/model/checks.ts';
-import { aPlan, aRollout, at } from '../../fakes/rollout.ts';
-import { rolledBack, type Story } from '../../fakes/stories.ts';
-import { finished, running } from './open-rollouts.ts';
+import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { type ReportFixture, rolledBackRollout } from '../../fakes/stories.ts';
+import { toFinishedReportFixture, toRunningReportFixture } from './open-rollouts.ts';
 
 const RUNS_URL = 'https://github.example/acme/shop/actions/runs';
 
 const buildRequestedCheck = (step: number, changes: Partial<RequestedCheck> = {}): RequestedCheck => ({
   file: 'smoke-test.yml',
   step,
-  askedAt: at('10:02:10'),
-  endedAt: at('10:03:15'),
+  askedAt: toEpochMs('10:02:10'),
+  endedAt: toEpochMs('10:03:15'),
   state: 'passed',
   run: { id: 900 + step, url: `${RUNS_URL}/${900 + step}` },
   why: null,
-  nextAt: at('10:03:15'),
+  nextAt: toEpochMs('10:03:15'),
   ...changes,
 });
 
-const plan = aPlan({ workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights', ref: 'main' }] });
+const plan = buildTestPlan({ workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights', ref: 'main' }] });
 const WAITING_REASON = 'it is waiting for an approval or another protection rule of its environment';
 
 /** Report fixtures for rollouts that run one of the user's workflows as a check. */
-export const WORKFLOW_STORIES: Readonly<Record<string, Story>> = {
-  'workflow-waits': running(
-    aRollout({
+export const WORKFLOW_CHECK_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  'workflow-waits': toRunningReportFixture(
+    buildTestRollout({
       plan,
       workflows: [
         buildRequestedCheck(-1),
@@ -32,8 +32,8 @@ export const WORKFLOW_STORIES: Readonly<Record<string, Story>> = {
     }),
     '10:04:00',
   ),
-  'workflow-failed': finished({
-    ...rolledBack,
+  'workflow-failed': toFinishedReportFixture({
+    ...rolledBackRollout,
     plan,
     reason: {
       code: 'check-failed',
@@ -45,9 +45,9 @@ export const WORKFLOW_STORIES: Readonly<Record<string, Story>> = {
 };
 
 /** Builds a report fixture whose saved workflow checks have hostile file names, reasons and URLs. */
-export const hostileWorkflows = (hostileText: string): Story =>
-  running(
-    aRollout({
+export const buildHostileWorkflowFixture = (hostileText: string): ReportFixture =>
+  toRunningReportFixture(
+    buildTestRollout({
       plan,
       workflows: [
         buildRequestedCheck(-1, {

@@ -10,10 +10,10 @@ import {
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/model/rollout.ts';
 import type { LatencySpec } from '../../../src/model/spec.ts';
-import { ERRORS, JUDGEMENT } from './plan.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
 
 /** The failures and requests of both versions in one poll. */
-export interface Counts {
+export interface PollFailureCounts {
   readonly subject: readonly [failures: number, requests: number];
   readonly reference: readonly [failures: number, requests: number];
   readonly step?: number;
@@ -21,17 +21,17 @@ export interface Counts {
 }
 
 /** A metric and its polls. A latency metric uses `streams`, with one entry for each bound, instead of `ticks`. */
-export interface Told {
+export interface MetricUnderAnalysis {
   readonly spec?: EvidenceSpec;
-  readonly ticks?: readonly Counts[];
-  readonly streams?: readonly { readonly bound: number; readonly ticks: readonly Counts[] }[];
+  readonly ticks?: readonly PollFailureCounts[];
+  readonly streams?: readonly { readonly bound: number; readonly ticks: readonly PollFailureCounts[] }[];
   readonly calibration?: Partial<Calibration>;
   readonly failuresByPod?: Readonly<Record<string, number>>;
   /** The subject's requests in the current step. Defaults to the requests that were analysed in that step. */
   readonly had?: number;
 }
 
-export const SLOW: LatencySpec = {
+export const LATENCY_HISTOGRAM_METRIC: LatencySpec = {
   kind: 'latency',
   name: 'latency',
   histogram: 'latency_bucket',
@@ -45,8 +45,8 @@ export const SLOW: LatencySpec = {
   slo: null,
 };
 
-export const BENCH: AnalysisContext = {
-  judgement: JUDGEMENT,
+export const DEFAULT_ANALYSIS_CONTEXT: AnalysisContext = {
+  judgement: DEFAULT_PLANNED_ANALYSIS,
   subject: 'canary',
   steps: 5,
   isHeldLongEnough: false,
@@ -58,16 +58,19 @@ const toRequestCounts = ([failures, requests]: readonly [number, number]): Reque
 
 const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
-const withMetricCalibrations = (metrics: readonly Told[], judgement: PlannedAnalysis): PlannedAnalysis => ({
+const withMetricCalibrations = (
+  metrics: readonly MetricUnderAnalysis[],
+  judgement: PlannedAnalysis,
+): PlannedAnalysis => ({
   ...judgement,
   metrics: Object.fromEntries(
-    metrics.map(({ spec = ERRORS, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
+    metrics.map(({ spec = COUNTED_ERROR_METRIC, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
   ),
 });
 
-const buildMetricInput = (metric: Told, { judgement, steps, subject }: AnalysisContext): MetricInput => {
-  const { spec = ERRORS, ticks, streams, failuresByPod = {} } = metric;
-  const buildStream = (bound: number | null, counts: readonly Counts[]): EvidenceStream => ({
+const buildMetricInput = (metric: MetricUnderAnalysis, { judgement, steps, subject }: AnalysisContext): MetricInput => {
+  const { spec = COUNTED_ERROR_METRIC, ticks, streams, failuresByPod = {} } = metric;
+  const buildStream = (bound: number | null, counts: readonly PollFailureCounts[]): EvidenceStream => ({
     bound,
     pending: { stable: null, canary: null },
     total: { stable: toRequestCounts([0, 0]), canary: toRequestCounts([0, 0]) },
@@ -97,11 +100,11 @@ const buildMetricInput = (metric: Told, { judgement, steps, subject }: AnalysisC
 };
 
 /** Returns the verdicts that the canary analysis gives for metrics with these counts. */
-export const verdictsOn = (
-  metrics: readonly Told[],
+export const computeVerdictsFromCounts = (
+  metrics: readonly MetricUnderAnalysis[],
   change: Partial<AnalysisContext> = {},
 ): readonly MetricVerdict[] => {
-  const context = { ...BENCH, ...change };
+  const context = { ...DEFAULT_ANALYSIS_CONTEXT, ...change };
   const calibratedContext = { ...context, judgement: withMetricCalibrations(metrics, context.judgement) };
   return analyseMetrics(
     metrics.map((metric) => buildMetricInput(metric, calibratedContext)),

@@ -10,11 +10,11 @@ import type { MetricState, VersionStatus } from '../../../src/model/rollout.ts';
 import type { BucketSeries, Sample, Series } from '../../../src/model/sample.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
 
-export type Points = Series['points'];
+export type CounterPoints = Series['points'];
 
-export const NEW = createMetricState('errors', [null]);
+export const EMPTY_ERROR_METRIC_STATE = createMetricState('errors', [null]);
 
-export const SCOPE: CountingOptions = {
+export const DEFAULT_COUNTING_OPTIONS: CountingOptions = {
   arm: 'canary',
   bounds: [null],
   since: 0,
@@ -25,7 +25,7 @@ export const SCOPE: CountingOptions = {
   now: 0,
 };
 
-export const seen = (containerInstances: VersionStatus['lives']): VersionStatus => ({
+export const buildStatusWithInstances = (containerInstances: VersionStatus['lives']): VersionStatus => ({
   uid: 'u',
   replicas: 1,
   ready: 1,
@@ -40,11 +40,11 @@ export const seen = (containerInstances: VersionStatus['lives']): VersionStatus 
 
 type CounterOrBucketSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
-const buildPodSeries = (pod: string | null, points: Points): Series => ({ id: pod ?? '', pod, points });
+const buildPodSeries = (pod: string | null, points: CounterPoints): Series => ({ id: pod ?? '', pod, points });
 
 /** Builds a counter sample from each pod's request points and optional failure points. */
-export const counters = (
-  pods: Readonly<Record<string, readonly [requests: Points, failures?: Points]>>,
+export const buildPodCounterSample = (
+  pods: Readonly<Record<string, readonly [requests: CounterPoints, failures?: CounterPoints]>>,
   version: VersionRole = 'canary',
 ): CounterOrBucketSample => ({
   metric: 'errors',
@@ -57,7 +57,9 @@ export const counters = (
 });
 
 /** Builds a histogram sample of a single pod. */
-export const buckets = (bounds: readonly (readonly [bound: number, points: Points])[]): CounterOrBucketSample => ({
+export const buildPodBucketSample = (
+  bounds: readonly (readonly [bound: number, points: CounterPoints])[],
+): CounterOrBucketSample => ({
   metric: 'latency',
   arm: 'canary',
   kind: 'buckets',
@@ -65,24 +67,24 @@ export const buckets = (bounds: readonly (readonly [bound: number, points: Point
 });
 
 /** Counts the samples one after another, each with its own overrides of the counting options. */
-export const countAll = (
+export const countSamplesInOrder = (
   samples: readonly (readonly [answer: CounterOrBucketSample, change?: Partial<CountingOptions>])[],
-  initialState: MetricState = NEW,
+  initialState: MetricState = EMPTY_ERROR_METRIC_STATE,
 ): readonly PollCounts[] => {
   let metric = initialState;
   return samples.map(([sample, change]) => {
-    const counted = countVersionRequests(metric, sample, { ...SCOPE, ...change });
+    const counted = countVersionRequests(metric, sample, { ...DEFAULT_COUNTING_OPTIONS, ...change });
     metric = { ...metric, cursors: counted.cursors, doubts: counted.doubts, lives: counted.lives };
     return counted;
   });
 };
 
 /** Builds a metric state that has recorded the container instance of each pod. */
-export const living = (
+export const buildStateWithInstances = (
   containerInstances: Readonly<Record<string, string>>,
   version: VersionRole = 'canary',
-): MetricState => recordObservedContainerInstances(NEW, version, containerInstances);
+): MetricState => recordObservedContainerInstances(EMPTY_ERROR_METRIC_STATE, version, containerInstances);
 
 /** Sums the analysed readings of a poll for each stream. Returns [] if the poll had no new scrape. */
-export const analysed = (counted: PollCounts | undefined) =>
+export const sumAnalysedReadings = (counted: PollCounts | undefined) =>
   (counted?.readings[0]?.failures ?? []).map((_, stream) => sumReadings(counted?.analysed ?? [], stream));

@@ -81,7 +81,7 @@ const computeMixtureLikelihoodRatio = (
     0,
   );
 
-export const referenceOdds = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): number => {
+export const computeReferenceScore = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): number => {
   const { steps, tolerance, phi, ceiling, floor } = settings;
   const scoreAgainstLimit = (limit: number): number =>
     averageOverStepStarts(ticks, steps, (startTicks) =>
@@ -103,7 +103,11 @@ export const referenceOdds = (ticks: readonly EvidenceObservation[], settings: E
  * Returns the evidence against "at least `multiple` times worse", which is the likelihood of equal error rates divided
  * by that of `multiple`.
  */
-export const referenceSafe = (ticks: readonly EvidenceObservation[], multiple: number, phi: number): number => {
+export const computeReferenceUpperBoundEvidence = (
+  ticks: readonly EvidenceObservation[],
+  multiple: number,
+  phi: number,
+): number => {
   const logRatio = ticks
     .filter(({ frozen, subject, reference }) => frozen === null && subject.requests > 0 && reference.requests > 0)
     .reduce(
@@ -136,7 +140,7 @@ const PRECISION = 10n ** 20n;
 const fractionToNumber = ({ over, under }: Fraction): number => Number((over * PRECISION) / under) / Number(PRECISION);
 
 /** Computes the evidence score with exact fractions, for one step, a tolerance of 1.1 and a phi of 1. */
-export const exactOdds = (ticks: readonly EvidenceObservation[]): number => {
+export const computeExactScore = (ticks: readonly EvidenceObservation[]): number => {
   const products = ALTERNATIVES.map(({ ratio, hundredths }) => {
     const [rate, allowed] = [createFraction(BigInt(ratio * 10) * 11n, 100n), createFraction(11n, 10n)];
     return ticks.reduce(

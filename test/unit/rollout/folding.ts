@@ -5,13 +5,13 @@ import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Ms, VersionRole } from '../../../src/util/units.ts';
-import { aPlan } from './plan.ts';
+import { buildThreeStepPlan } from './plan.ts';
 
-export const START: Ms = 1_000_000;
+export const ROLLOUT_START: Ms = 1_000_000;
 
 /** An observation without route or pod data. Tests add the fields that they need. */
-export const LOOK: NonNullable<Rollout['observation']> = {
-  at: START,
+export const EMPTY_OBSERVATION: NonNullable<Rollout['observation']> = {
+  at: ROLLOUT_START,
   asked: toWeightOnlyTraffic(500),
   traffic: null,
   trafficProblem: null,
@@ -25,29 +25,29 @@ export const LOOK: NonNullable<Rollout['observation']> = {
 };
 
 /** The cumulative counters of one version, as a single pod exposes them. */
-export type Totals = readonly [failures: number, requests: number];
+export type CounterTotals = readonly [failures: number, requests: number];
 
 /** Builds a rollout that has held a weight of 5% since `ROLLOUT_START`. */
-export const baking = (change: Partial<Plan> = {}): Rollout => {
-  const rollout = createInitialRollout(aPlan(change), START);
+export const buildRolloutAtFirstWeight = (change: Partial<Plan> = {}): Rollout => {
+  const rollout = createInitialRollout(buildThreeStepPlan(change), ROLLOUT_START);
   return {
     ...rollout,
     phase: 'progressing',
     step: 0,
-    stage: { ...rollout.stage, name: 'bake', verifiedAt: START },
+    stage: { ...rollout.stage, name: 'bake', verifiedAt: ROLLOUT_START },
     traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(500) },
   };
 };
 
 /** Returns the rollout in the given step, with a running record for each step up to it. */
-export const inStep = (rollout: Rollout, step: number): Rollout => ({
+export const withCurrentStep = (rollout: Rollout, step: number): Rollout => ({
   ...rollout,
   step,
   steps: Array.from({ length: step + 1 }, () => ({
     weight: 500,
     intervalMs: 30_000,
-    startedAt: START,
-    verifiedAt: START,
+    startedAt: ROLLOUT_START,
+    verifiedAt: ROLLOUT_START,
     endedAt: null,
     heldMs: 0,
     verification: null,
@@ -63,7 +63,12 @@ const buildSinglePointSeries = (pod: string, at: Ms, value: number): Series => (
   points: [[at, value]],
 });
 
-export const counters = (version: VersionRole, [failures, requests]: Totals, at: Ms, pod = `${version}-1`): Sample => ({
+export const buildErrorCounterSample = (
+  version: VersionRole,
+  [failures, requests]: CounterTotals,
+  at: Ms,
+  pod = `${version}-1`,
+): Sample => ({
   metric: 'errors',
   arm: version,
   kind: 'counters',
@@ -75,18 +80,18 @@ export const counters = (version: VersionRole, [failures, requests]: Totals, at:
  * Records one metrics poll, `seconds` after the start, with each version's counter totals. An omitted version has no
  * data.
  */
-export const fold = (
+export const recordCounterTotals = (
   rollout: Rollout,
   seconds: number,
-  totals: Partial<Readonly<Record<VersionRole, Totals>>>,
+  totals: Partial<Readonly<Record<VersionRole, CounterTotals>>>,
   metric = 'errors',
 ): Rollout => {
-  const now = START + seconds * 1_000;
+  const now = ROLLOUT_START + seconds * 1_000;
   const samples = (['canary', 'stable'] as const).map((version): Sample => {
     const versionTotals = totals[version];
     return versionTotals === undefined
       ? { metric, arm: version, kind: 'no-data', why: 'empty' }
-      : { ...counters(version, versionTotals, now), metric };
+      : { ...buildErrorCounterSample(version, versionTotals, now), metric };
   });
   return recordMetricSamples(rollout, [metric], samples, now);
 };
@@ -94,8 +99,12 @@ export const fold = (
 /**
  * Records one poll of the `latency` metric. The failures in the totals are the requests that took longer than 100 ms.
  */
-export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Record<VersionRole, Totals>>): Rollout => {
-  const now = START + seconds * 1_000;
+export const recordLatencyTotals = (
+  rollout: Rollout,
+  seconds: number,
+  totals: Readonly<Record<VersionRole, CounterTotals>>,
+): Rollout => {
+  const now = ROLLOUT_START + seconds * 1_000;
   const samples = (['canary', 'stable'] as const).map((version): Sample => {
     const [slow, requests] = totals[version];
     const buildBucket = (bound: number, value: number) => ({
@@ -108,22 +117,22 @@ export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Rec
   return recordMetricSamples(rollout, ['latency'], samples, now);
 };
 
-export const metricOf = ({ metrics: [metric] }: Rollout): MetricState => {
+export const getFirstMetricState = ({ metrics: [metric] }: Rollout): MetricState => {
   if (metric === undefined) throw new Error('the plan has no metric');
   return metric;
 };
 
-export const evidenceOf = (rollout: Rollout): MetricState['streams'][number]['evidence'] => {
-  const [stream] = metricOf(rollout).streams;
+export const getFirstMetricEvidence = (rollout: Rollout): MetricState['streams'][number]['evidence'] => {
+  const [stream] = getFirstMetricState(rollout).streams;
   if (stream === undefined) throw new Error('the metric has no stream');
   return stream.evidence;
 };
 
 /** Returns the rollout after stable's update, past the point of no return, with `canaryWeight` still on the canary. */
-export const returning = (rollout: Rollout, canaryWeight: number): Rollout => ({
+export const withTrafficReturningToStable = (rollout: Rollout, canaryWeight: number): Rollout => ({
   ...rollout,
   phase: 'promoting',
-  committedAt: START,
+  committedAt: ROLLOUT_START,
   stage: { ...rollout.stage, name: canaryWeight === 0 ? 'return-all' : 'return-some' },
   traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(canaryWeight) },
 });

@@ -4,8 +4,8 @@ import { getCurrentPlannedStep } from '../../../src/rollout/machine/phases/progr
 import { recordRolloutEvent } from '../../../src/rollout/machine/record.ts';
 import { isTerminalPhase } from '../../../src/rollout/machine/stage.ts';
 import { hasSuspectMetric } from '../../../src/rollout/machine/step-gate.ts';
-import type { Trace, Walked } from './walk.ts';
-import type { Trouble } from './world.ts';
+import type { WalkResult, WalkTraceEntry } from './walk.ts';
+import type { SimulatedFaults } from './world.ts';
 
 const UNKNOWN_EFFECT_ID = 999_999_999;
 
@@ -21,7 +21,7 @@ const countOpenEffects = (rollout: Rollout, matches: (effect: Effect) => boolean
   rollout.open.filter(matches).length;
 
 /** Checks the invariants that must hold after every event, and returns a description of each one that is broken. */
-export const brokenBy = ({ event, before, after, world, saved }: Trace): readonly string[] => {
+export const listBrokenInvariants = ({ event, before, after, world, saved }: WalkTraceEntry): readonly string[] => {
   const violations: string[] = [];
   const expect = (holds: boolean, invariant: string): void => {
     if (!holds) violations.push(`${invariant} (${event.kind} in ${before.phase}/${before.stage.name})`);
@@ -78,7 +78,7 @@ export const brokenBy = ({ event, before, after, world, saved }: Trace): readonl
 
 /** Checks that a failed verdict has enough failures, and that no weight rises while a metric holds it. */
 const expectVerdictInvariants = (
-  { event, before, after }: Pick<Trace, 'event' | 'before' | 'after'>,
+  { event, before, after }: Pick<WalkTraceEntry, 'event' | 'before' | 'after'>,
   expect: (holds: boolean, invariant: string) => void,
 ): void => {
   const analysedMetrics = event.kind === 'sampled' ? recordRolloutEvent(before, event).metrics : [];
@@ -101,9 +101,9 @@ const getStateBeforeWeightChange = (before: Rollout, event: RolloutEvent): Rollo
   event.kind === 'sampled' ? recordRolloutEvent(before, event) : before;
 
 /** Checks the invariants that must hold when a simulated rollout ends, and returns the broken ones. */
-export const brokenAtEnd = (
-  { rollout, world, cancelledInTime, crashed }: Walked,
-  faults: Trouble,
+export const listBrokenFinalInvariants = (
+  { rollout, world, cancelledInTime, crashed }: WalkResult,
+  faults: SimulatedFaults,
 ): readonly string[] => {
   const violations: string[] = [];
   const expect = (holds: boolean, invariant: string): void => {

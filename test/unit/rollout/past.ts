@@ -1,8 +1,8 @@
 import type { BucketSeries, Sample, Series } from '../../../src/model/sample.ts';
-import { seeded } from './random.ts';
+import { createMulberry32Random } from './random.ts';
 
 /** The options for generating 15 minutes of stable's history, with each pod's counters at every scrape. */
-export interface Past {
+export interface GeneratedHistoryOptions {
   readonly seed: number;
   readonly pods: number;
   /** Requests per second of all pods together. */
@@ -25,10 +25,10 @@ type Points = readonly (readonly [number, number])[];
 
 /** Generates each pod's counter values at every scrape. Each pod is scraped at its own offset. */
 const generatePodCounters = (
-  options: Past,
+  options: GeneratedHistoryOptions,
 ): readonly { readonly pod: string; readonly requests: Points; readonly failures: Points }[] => {
   const { pods, rate, base, clump = 1, incident = 1, factors = [], scrapeMs = 5_000 } = options;
-  const poisson = createPoissonSampler(seeded(options.seed));
+  const poisson = createPoissonSampler(createMulberry32Random(options.seed));
   return Array.from({ length: pods }, (_, pod) => {
     let [requests, failures] = [1_000, 10];
     const points: { requests: [number, number][]; failures: [number, number][] } = { requests: [], failures: [] };
@@ -58,7 +58,7 @@ const createPoissonSampler =
     return count;
   };
 
-export const countersOf = (options: Past): Sample => {
+export const generateCounterHistory = (options: GeneratedHistoryOptions): Sample => {
   const pods = generatePodCounters(options);
   const buildSeries = (counter: 'requests' | 'failures'): readonly Series[] =>
     pods.map((podCounters) => ({ id: `pod=${podCounters.pod}`, pod: podCounters.pod, points: podCounters[counter] }));
@@ -75,7 +75,10 @@ export const countersOf = (options: Past): Sample => {
  * Generates a latency histogram in which the share `shareAboveBound[bound]` of every pod's requests is slower than
  * `bound`.
  */
-export const bucketsOf = (options: Past, shareAboveBound: Readonly<Record<number, number>>): Sample => {
+export const generateHistogramHistory = (
+  options: GeneratedHistoryOptions,
+  shareAboveBound: Readonly<Record<number, number>>,
+): Sample => {
   const buckets: readonly BucketSeries[] = generatePodCounters({ ...options, base: 0 }).flatMap(({ pod, requests }) => [
     { id: pod, pod, bound: Number.POSITIVE_INFINITY, points: requests },
     ...Object.entries(shareAboveBound).map(([bound, share]) => ({

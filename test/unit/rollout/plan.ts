@@ -2,7 +2,7 @@ import { HORIZONTAL_POD_AUTOSCALER } from '../../../src/kube/objects/objects.ts'
 import type { Plan, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { CountedSpec, MeasuredSpec } from '../../../src/model/spec.ts';
 import type { RouterCapabilities } from '../../../src/model/traffic.ts';
-import { CONDUCT } from '../../fakes/conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
 
 const REQUEST_SPLIT_CAPABILITIES: RouterCapabilities = {
   unit: 'requests',
@@ -16,7 +16,7 @@ const REQUEST_SPLIT_CAPABILITIES: RouterCapabilities = {
   mirror: false,
 };
 
-export const PODS: RouterCapabilities = {
+export const POD_SPLIT_CAPABILITIES: RouterCapabilities = {
   ...REQUEST_SPLIT_CAPABILITIES,
   unit: 'pods',
   rung: 'V2',
@@ -24,7 +24,7 @@ export const PODS: RouterCapabilities = {
   allTraffic: false,
 };
 
-export const ERRORS: CountedSpec = {
+export const COUNTED_ERROR_METRIC: CountedSpec = {
   kind: 'counted',
   name: 'errors',
   requests: 'requests',
@@ -37,7 +37,7 @@ export const ERRORS: CountedSpec = {
   slo: null,
 };
 
-export const LATENCY: MeasuredSpec = {
+export const P99_THRESHOLD_METRIC: MeasuredSpec = {
   kind: 'measured',
   name: 'p99',
   query: 'p99',
@@ -53,7 +53,7 @@ export const LATENCY: MeasuredSpec = {
   replicaLabels: [],
 };
 
-export const JUDGEMENT: PlannedAnalysis = {
+export const DEFAULT_PLANNED_ANALYSIS: PlannedAnalysis = {
   rollbackOdds: 30,
   holdOdds: 5,
   minFailures: 3,
@@ -65,7 +65,7 @@ export const JUDGEMENT: PlannedAnalysis = {
 };
 
 /** Target fields for a stable with a HorizontalPodAutoscaler, which is copied for the canary. */
-export const AUTOSCALED: Pick<Plan['target'], 'autoscaler' | 'companions'> = {
+export const AUTOSCALED_TARGET: Pick<Plan['target'], 'autoscaler' | 'companions'> = {
   autoscaler: {
     ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout' },
     fields: [{ path: '/spec/minReplicas', was: 1, held: 3 }],
@@ -74,14 +74,14 @@ export const AUTOSCALED: Pick<Plan['target'], 'autoscaler' | 'companions'> = {
 };
 
 /** The original state of a canary Deployment that the user already has. */
-export const PAIR: NonNullable<Plan['target']['pair']> = {
+export const EXISTING_CANARY_PAIR: NonNullable<Plan['target']['pair']> = {
   replicas: 1,
   images: [{ container: 'checkout', image: 'checkout:1' }],
   arms: 'app=checkout',
 };
 
 /** Target settings for a workload whose canary becomes the next stable, as in Knative. */
-export const SUCCESSION: NonNullable<Plan['target']['succeeds']> = {
+export const CANARY_AS_NEXT_STABLE: NonNullable<Plan['target']['succeeds']> = {
   workload: 'versions',
   title: 'Service',
   stable: 'checkout-1',
@@ -90,7 +90,7 @@ export const SUCCESSION: NonNullable<Plan['target']['succeeds']> = {
 };
 
 /** Builds a plan with three steps of 30s for three stable pods. */
-export const aPlan = (change: Partial<Plan> = {}): Plan => {
+export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
   const capabilities = change.abilities ?? REQUEST_SPLIT_CAPABILITIES;
   return {
     target: {
@@ -119,14 +119,14 @@ export const aPlan = (change: Partial<Plan> = {}): Plan => {
       canaryReplicas: Math.max(1, Math.ceil((weight / 10_000) * 3)),
       approval: false,
     })),
-    metrics: [ERRORS],
+    metrics: [COUNTED_ERROR_METRIC],
     fromImages: [{ container: 'checkout', image: 'checkout:1' }],
     stableReplicas: 3,
     stableTemplate: 'template-1',
     uids: {},
     original: null,
-    judgement: JUDGEMENT,
-    conduct: CONDUCT,
+    judgement: DEFAULT_PLANNED_ANALYSIS,
+    conduct: UNGATED_ROLLOUT_POLICY,
     watchdog: null,
     promoteAt: 'all-traffic',
     beside: [],

@@ -1,5 +1,5 @@
 /** Creates a seeded mulberry32 generator, which is small and good enough for choosing test cases. */
-export const seeded = (seed: number): (() => number) => {
+export const createMulberry32Random = (seed: number): (() => number) => {
   let state = seed >>> 0;
   return () => {
     state = (state + 0x6d2b79f5) >>> 0;

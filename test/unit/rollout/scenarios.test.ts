@@ -1,16 +1,25 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan, Target } from '../../../src/model/plan.ts';
-import { CONDUCT } from '../../fakes/conduct.ts';
-import { SLOW } from './bench.ts';
-import { AUTOSCALED, aPlan, ERRORS, JUDGEMENT, LATENCY, PAIR, PODS, SUCCESSION } from './plan.ts';
-import { script } from './script.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
+import { LATENCY_HISTOGRAM_METRIC } from './bench.ts';
+import {
+  AUTOSCALED_TARGET,
+  buildThreeStepPlan,
+  CANARY_AS_NEXT_STABLE,
+  COUNTED_ERROR_METRIC,
+  DEFAULT_PLANNED_ANALYSIS,
+  EXISTING_CANARY_PAIR,
+  P99_THRESHOLD_METRIC,
+  POD_SPLIT_CAPABILITIES,
+} from './plan.ts';
+import { renderRolloutTranscript } from './script.ts';
 import type { WalkOptions } from './walk.ts';
-import { CALM, type Trouble } from './world.ts';
+import { NO_SIMULATED_FAULTS, type SimulatedFaults } from './world.ts';
 
 interface Scenario {
   readonly file: string;
   readonly plan?: Partial<Plan>;
-  readonly trouble?: Partial<Trouble>;
+  readonly trouble?: Partial<SimulatedFaults>;
   /** The commands, crashes and takeovers to simulate. */
   readonly walk?: WalkOptions;
 }
@@ -20,27 +29,38 @@ const podSteps: Plan['steps'] = [
   { asked: 5_000, weight: 5_000, intervalMs: 30_000, canaryReplicas: 3, approval: false },
 ];
 
-const approvedSteps: Plan['steps'] = aPlan().steps.map((step, index) => ({ ...step, approval: index === 0 }));
-const untilPromotionPlan: Partial<Plan> = { conduct: { ...CONDUCT, until: { kind: 'promotion' } } };
+const approvedSteps: Plan['steps'] = buildThreeStepPlan().steps.map((step, index) => ({
+  ...step,
+  approval: index === 0,
+}));
+const untilPromotionPlan: Partial<Plan> = { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } };
 const lastStepPlan: Partial<Plan> = { promoteAt: 'last-step' };
-const autoscaledPlan: Partial<Plan> = { target: { ...aPlan().target, ...AUTOSCALED } };
-const existingCanaryPlan: Partial<Plan> = { target: { ...aPlan().target, pair: PAIR } as Target };
+const autoscaledPlan: Partial<Plan> = { target: { ...buildThreeStepPlan().target, ...AUTOSCALED_TARGET } };
+const existingCanaryPlan: Partial<Plan> = {
+  target: { ...buildThreeStepPlan().target, pair: EXISTING_CANARY_PAIR } as Target,
+};
 const canaryAsNextStablePlan: Partial<Plan> = {
-  target: { ...aPlan().target, canaryDeployment: 'checkout-2', canaryService: null, pair: null, succeeds: SUCCESSION },
-  abilities: { ...aPlan().abilities, zeroWeightEntry: false },
+  target: {
+    ...buildThreeStepPlan().target,
+    canaryDeployment: 'checkout-2',
+    canaryService: null,
+    pair: null,
+    succeeds: CANARY_AS_NEXT_STABLE,
+  },
+  abilities: { ...buildThreeStepPlan().abilities, zeroWeightEntry: false },
 };
 const buildPauseCommand = (at: number) => ({ at, name: 'pause' }) as const;
 const resumeAfterMinute: WalkOptions = { opened: { after: 60_000, command: 'resume' } };
 
 const latencyPlan: Partial<Plan> = {
-  metrics: [SLOW],
+  metrics: [LATENCY_HISTOGRAM_METRIC],
   judgement: {
-    ...JUDGEMENT,
+    ...DEFAULT_PLANNED_ANALYSIS,
     metrics: { latency: { phi: 1, tolerance: 1.1, bounds: [0.25], part: 1, history: null } },
   },
 };
 const buildRequireEvidencePlan = (requireEvidence: number): Partial<Plan> => ({
-  judgement: { ...JUDGEMENT, requireEvidence },
+  judgement: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence },
 });
 
 const smokeTest = { file: 'smoke-test.yml', withinMs: 60_000, at: 'weights', ref: 'main' } as const;
@@ -59,11 +79,14 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'workflow-fails', plan: workflowCheckPlan, trouble: { runs: { takesMs: 12_000, ends: 'failure' } } },
   { file: 'workflow-hangs', plan: workflowCheckPlan, trouble: { runs: { takesMs: 3_600_000, ends: 'success' } } },
   { file: 'workflow-at-the-start-only', plan: { ...workflowCheckPlan, workflows: [{ ...smokeTest, at: 'start' }] } },
-  { file: 'workflow-where-pods-are-the-weight', plan: { ...workflowCheckPlan, abilities: PODS, steps: podSteps } },
+  {
+    file: 'workflow-where-pods-are-the-weight',
+    plan: { ...workflowCheckPlan, abilities: POD_SPLIT_CAPABILITIES, steps: podSteps },
+  },
   { file: 'workflow-cancelled', plan: workflowCheckPlan, trouble: { cancelAt: 25_000 } },
   {
     file: 'workflow-while-it-is-bad',
-    plan: { ...workflowCheckPlan, metrics: [ERRORS] },
+    plan: { ...workflowCheckPlan, metrics: [COUNTED_ERROR_METRIC] },
     trouble: { canaryErrors: 0.5 },
   },
   {
@@ -92,15 +115,23 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'bad-only-at-50', trouble: { canaryErrors: 0.3, errorsFrom: 5_000 } },
   { file: 'no-data-then-data', trouble: { dataFrom: 40_000 } },
   { file: 'no-data-for-too-long', trouble: { dataFrom: 3_600_000 } },
-  { file: 'no-data-ignored', plan: { metrics: [{ ...ERRORS, onNoData: 'ignore' }] }, trouble: { dataFrom: 3_600_000 } },
-  { file: 'no-data-fails', plan: { metrics: [{ ...ERRORS, onNoData: 'fail' }] }, trouble: { dataFrom: 3_600_000 } },
+  {
+    file: 'no-data-ignored',
+    plan: { metrics: [{ ...COUNTED_ERROR_METRIC, onNoData: 'ignore' }] },
+    trouble: { dataFrom: 3_600_000 },
+  },
+  {
+    file: 'no-data-fails',
+    plan: { metrics: [{ ...COUNTED_ERROR_METRIC, onNoData: 'fail' }] },
+    trouble: { dataFrom: 3_600_000 },
+  },
   { file: 'too-few-requests', trouble: { traffic: 2 } },
   {
     file: 'metric-fails-within-its-limit',
-    plan: { metrics: [{ ...LATENCY, failureLimit: 9 }] },
+    plan: { metrics: [{ ...P99_THRESHOLD_METRIC, failureLimit: 9 }] },
     trouble: { latency: 0.8 },
   },
-  { file: 'metric-fails', plan: { metrics: [LATENCY] }, trouble: { latency: 0.8 } },
+  { file: 'metric-fails', plan: { metrics: [P99_THRESHOLD_METRIC] }, trouble: { latency: 0.8 } },
   { file: 'canary-never-ready', trouble: { canaryStarts: false } },
   { file: 'canary-dies', trouble: { canaryDiesAt: 20_000 } },
   { file: 'weight-never-confirmed', trouble: { confirms: false } },
@@ -114,7 +145,7 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'updated-stable-is-worse', trouble: { stableErrors: 0.4 } },
   { file: 'way-back-refused-three-times', trouble: { canaryErrors: 0.3, wayBackRefusals: 3 } },
   { file: 'saves-fail', trouble: { saves: 'fail' } },
-  { file: 'timeout', plan: { timings: { ...aPlan().timings, timeoutMs: 45_000 } } },
+  { file: 'timeout', plan: { timings: { ...buildThreeStepPlan().timings, timeoutMs: 45_000 } } },
   {
     file: 'paused-and-resumed',
     walk: {
@@ -126,7 +157,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     file: 'paused-for-too-long',
-    plan: { conduct: { ...CONDUCT, holdMs: 30_000 } },
+    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, holdMs: 30_000 } },
     walk: { commands: [buildPauseCommand(20_000)] },
   },
   {
@@ -143,13 +174,16 @@ const SCENARIOS: readonly Scenario[] = [
     file: 'approval-by-somebody-else',
     plan: {
       steps: approvedSteps,
-      conduct: { ...CONDUCT, approval: { approvers: ['hubot'], selfApproval: false, timeoutMs: 60_000 } },
+      conduct: {
+        ...UNGATED_ROLLOUT_POLICY,
+        approval: { approvers: ['hubot'], selfApproval: false, timeoutMs: 60_000 },
+      },
     },
     walk: { commands: [{ at: 60_000, name: 'resume' }] },
   },
   {
     file: 'until-a-weight',
-    plan: { conduct: { ...CONDUCT, until: { kind: 'weight', weight: 2_000 } } },
+    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
     walk: resumeAfterMinute,
   },
   { file: 'until-promotion', plan: untilPromotionPlan, trouble: { deploys: 'stable' }, walk: resumeAfterMinute },
@@ -172,19 +206,19 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     file: 'until-promotion-for-too-long',
-    plan: { conduct: { ...CONDUCT, until: { kind: 'promotion' }, holdMs: 30_000 } },
+    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' }, holdMs: 30_000 } },
     walk: { opened: { after: 60_000, command: null } },
   },
   {
     file: 'cancel-keeps',
-    plan: { conduct: { ...CONDUCT, onCancel: 'keep' } },
+    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, onCancel: 'keep' } },
     trouble: { cancelAt: 20_000 },
     walk: resumeAfterMinute,
   },
   { file: 'others-reach-stable', trouble: { outside: 4, updateMs: 45_000 } },
   { file: 'others-reach-stable-at-the-last-step', plan: lastStepPlan, trouble: { outside: 20 } },
   { file: 'last-step', plan: lastStepPlan },
-  { file: 'last-step-of-5', plan: { ...lastStepPlan, steps: aPlan().steps.slice(0, 1) } },
+  { file: 'last-step-of-5', plan: { ...lastStepPlan, steps: buildThreeStepPlan().steps.slice(0, 1) } },
   { file: 'last-step-stable-never-ready', plan: lastStepPlan, trouble: { stableStarts: false } },
   { file: 'last-step-stable-dies', plan: lastStepPlan, trouble: { stableDies: true } },
   { file: 'last-step-updated-stable-is-worse', plan: lastStepPlan, trouble: { stableErrors: 0.4 } },
@@ -201,7 +235,7 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'held-long-enough', trouble: { canaryErrors: 0.05, errorsUntil: 11_000 } },
   {
     file: 'held-although-missing-data-is-ignored',
-    plan: { metrics: [{ ...ERRORS, onNoData: 'ignore' }] },
+    plan: { metrics: [{ ...COUNTED_ERROR_METRIC, onNoData: 'ignore' }] },
     trouble: { canaryErrors: 0.05, errorsUntil: 11_000 },
   },
   { file: 'held-then-rolled-back', trouble: { errors: 0.01, canaryErrors: 0.04 } },
@@ -209,23 +243,23 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'fast-enough', plan: latencyPlan, trouble: { slowRequests: 0.01 } },
   {
     file: 'incident-hits-both',
-    plan: { metrics: [{ ...ERRORS, ceiling: 0.02 }] },
+    plan: { metrics: [{ ...COUNTED_ERROR_METRIC, ceiling: 0.02 }] },
     trouble: { errors: 0.005, incident: { from: 20_000, to: 50_000, errors: 0.08 } },
   },
   { file: 'stable-is-worse', trouble: { errors: 0.05, canaryErrors: -0.045, stableErrors: -0.045 } },
   {
     file: 'dry-run',
-    plan: { judgement: { ...JUDGEMENT, mode: 'dry-run' } },
+    plan: { judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } },
     trouble: { canaryErrors: 0.3 },
   },
   {
     file: 'dry-run-without-data',
-    plan: { judgement: { ...JUDGEMENT, mode: 'dry-run' } },
+    plan: { judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } },
     trouble: { dataFrom: 3_600_000 },
   },
   {
     file: 'dry-run-of-one-metric',
-    plan: { metrics: [{ ...ERRORS, dryRun: true }, LATENCY] },
+    plan: { metrics: [{ ...COUNTED_ERROR_METRIC, dryRun: true }, P99_THRESHOLD_METRIC] },
     trouble: { canaryErrors: 0.3 },
   },
   { file: 'require-evidence', plan: buildRequireEvidencePlan(5), trouble: { errors: 0.01 } },
@@ -235,22 +269,26 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'only-late-fault', trouble: { errors: 0.01, canaryErrors: 0.2, errorsFrom: 5_000 } },
   {
     file: 'failed-checks',
-    plan: { metrics: [{ ...LATENCY, failedChecks: 3 }] },
+    plan: { metrics: [{ ...P99_THRESHOLD_METRIC, failedChecks: 3 }] },
     trouble: { latency: 0.8 },
   },
   {
     file: 'held-while-scaling',
     trouble: { canaryErrors: 0.14, errorsSince: 107_500, errorsUntil: 108_500, startMs: 42_000 },
   },
-  { file: 'replicas-good', plan: { abilities: PODS, steps: podSteps } },
-  { file: 'replicas-bad', plan: { abilities: PODS, steps: podSteps }, trouble: { canaryErrors: 0.3 } },
+  { file: 'replicas-good', plan: { abilities: POD_SPLIT_CAPABILITIES, steps: podSteps } },
+  {
+    file: 'replicas-bad',
+    plan: { abilities: POD_SPLIT_CAPABILITIES, steps: podSteps },
+    trouble: { canaryErrors: 0.3 },
+  },
 ];
 
 describe('transcripts of simulated rollouts', () => {
   test.each(SCENARIOS)(
     'the simulated rollout $file matches its golden transcript',
     async ({ file, plan, trouble, walk }) => {
-      const text = script(aPlan(plan), { ...CALM, ...trouble }, walk);
+      const text = renderRolloutTranscript(buildThreeStepPlan(plan), { ...NO_SIMULATED_FAULTS, ...trouble }, walk);
 
       await expect(text).toMatchFileSnapshot(`scenarios/${file}.txt`);
     },

@@ -2,8 +2,8 @@ import type { Plan } from '../../../src/model/plan.ts';
 import type { Effect, Rollout, RolloutEvent, WriteIntent } from '../../../src/model/rollout.ts';
 import { buildEventLogEntries } from '../../../src/rollout/machine/describe.ts';
 import { formatDuration, formatWeight } from '../../../src/util/format.ts';
-import { type Trace, type WalkOptions, walk } from './walk.ts';
-import { START, type Trouble, type World } from './world.ts';
+import { runSimulatedRollout, type WalkOptions, type WalkTraceEntry } from './walk.ts';
+import { SIMULATION_START, type SimulatedFaults, type SimulatedWorld } from './world.ts';
 
 const formatWriteIntent = (intent: WriteIntent): string => {
   if (intent.kind === 'traffic') return `write weight ${formatWeight(intent.want.canary)}`;
@@ -27,7 +27,7 @@ const formatEvent = (event: RolloutEvent, before: Rollout): string => {
   return event.outcome.kind === 'done' ? `written ${writeText}` : `${event.outcome.kind} ${writeText}`;
 };
 
-const listOpenedEffects = ({ before, after }: Trace): readonly string[] => {
+const listOpenedEffects = ({ before, after }: WalkTraceEntry): readonly string[] => {
   const fresh = after.open.filter(({ id, kind }) => id >= before.nextEffect && kind !== 'wake').map(formatEffect);
   const superseded = after.open.filter(
     (effect) =>
@@ -42,9 +42,9 @@ const listOpenedEffects = ({ before, after }: Trace): readonly string[] => {
  * Formats one turn as a line with the time, event, new stage, desired weight and opened effects. The turn's log entries
  * follow below it.
  */
-export const turnText = (trace: Trace): string => {
+export const formatTranscriptTurn = (trace: WalkTraceEntry): string => {
   const { event, before, after } = trace;
-  const time = `${((event.now - START) / 1000).toFixed(1)} s`.padStart(8);
+  const time = `${((event.now - SIMULATION_START) / 1000).toFixed(1)} s`.padStart(8);
   const position = `${after.phase}/${after.stage.name}`;
   const waits = after.waits.map(({ kind }) => ` waiting: ${kind}`).join('');
   const line = [
@@ -65,7 +65,7 @@ export const turnText = (trace: Trace): string => {
 /**
  * False for polls, queries and timers that change nothing visible, because they repeat for as long as a weight is held.
  */
-const isNotableTurn = (trace: Trace): boolean => {
+const isNotableTurn = (trace: WalkTraceEntry): boolean => {
   const { before, after, event } = trace;
   if (before === after) return false;
   const isMove = before.stage.name !== after.stage.name || before.phase !== after.phase;
@@ -75,7 +75,7 @@ const isNotableTurn = (trace: Trace): boolean => {
   return isMove || isWait || isWrite || isLogged || event.kind === 'cancel-requested';
 };
 
-const formatFinalState = (rollout: Rollout, world: World): string =>
+const formatFinalState = (rollout: Rollout, world: SimulatedWorld): string =>
   [
     `end: ${rollout.phase}, ${rollout.reason?.code ?? 'no reason'}: ${rollout.reason?.text ?? ''}`,
     `cluster: weight ${formatWeight(world.weight)}, entry ${world.hasEntry ? 'left' : 'gone'}, canary ${world.canary !== null ? world.canary.replicas : rollout.plan.target.pair === null ? 'gone' : `${world.pair} again`}, Service ${world.hasService ? 'left' : 'gone'}, marks ${world.holder === null ? 'gone' : 'left'}, stable ${world.stableImage}`,
@@ -86,18 +86,20 @@ const formatFinalState = (rollout: Rollout, world: World): string =>
     ...rollout.metrics.flatMap(({ name, wouldHave }) =>
       wouldHave === null
         ? []
-        : [`would have rolled back at ${formatDuration(wouldHave.at - START)}: ${name}: ${wouldHave.explanation}`],
+        : [
+            `would have rolled back at ${formatDuration(wouldHave.at - SIMULATION_START)}: ${name}: ${wouldHave.explanation}`,
+          ],
     ),
     ...rollout.warnings.map((text) => `warning: ${text}`),
   ].join('\n');
 
 /** Simulates a rollout and renders it as a transcript, which can be read as the state machine's specification. */
-export const script = (plan: Plan, faults: Trouble, options: WalkOptions = {}): string => {
+export const renderRolloutTranscript = (plan: Plan, faults: SimulatedFaults, options: WalkOptions = {}): string => {
   const lines: string[] = [];
-  const { rollout, world } = walk(plan, faults, {
+  const { rollout, world } = runSimulatedRollout(plan, faults, {
     ...options,
     each: (trace) => {
-      if (isNotableTurn(trace)) lines.push(turnText(trace));
+      if (isNotableTurn(trace)) lines.push(formatTranscriptTurn(trace));
     },
   });
   return `${[...lines, '', formatFinalState(rollout, world)].join('\n')}\n`;

@@ -1,12 +1,12 @@
 import type { PodInterval } from '../../../src/analysis/history.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { Sample } from '../../../src/model/sample.ts';
-import { ERRORS, JUDGEMENT as PLANNED } from './plan.ts';
-import { seeded } from './random.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
+import { createMulberry32Random } from './random.ts';
 
-export { ERRORS };
+export { COUNTED_ERROR_METRIC };
 
-export const aCalibration = (changes: Partial<Calibration> = {}): Calibration => ({
+export const buildTestCalibration = (changes: Partial<Calibration> = {}): Calibration => ({
   phi: 1,
   tolerance: 1.1,
   bounds: [],
@@ -15,12 +15,15 @@ export const aCalibration = (changes: Partial<Calibration> = {}): Calibration =>
   ...changes,
 });
 
-export const JUDGEMENT: PlannedAnalysis = { ...PLANNED, metrics: { errors: aCalibration() } };
+export const CALIBRATED_ANALYSIS: PlannedAnalysis = {
+  ...DEFAULT_PLANNED_ANALYSIS,
+  metrics: { errors: buildTestCalibration() },
+};
 
 /**
  * Draws from a Poisson distribution with Knuth's algorithm, or from a rounded normal distribution for a mean above 60.
  */
-export const poisson = (random: () => number, mean: number): number => {
+export const drawPoissonCount = (random: () => number, mean: number): number => {
   if (mean > 60) {
     const normal = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
     return Math.max(0, Math.round(mean + Math.sqrt(mean) * normal));
@@ -34,7 +37,7 @@ export const poisson = (random: () => number, mean: number): number => {
   return count;
 };
 
-export interface Traffic {
+export interface StableTrafficOptions {
   readonly pods: number;
   readonly requestsPerSecond: number;
   readonly failureRatio: number;
@@ -45,26 +48,26 @@ export interface Traffic {
   readonly seed: number;
 }
 
-export const NOW = Date.parse('2026-03-01T10:00:00Z');
+export const HISTORY_END = Date.parse('2026-03-01T10:00:00Z');
 
 /**
  * Generates stable's history as Poisson traffic, split evenly between pods that are each scraped at their own offset.
  */
-export const aPast = (traffic: Traffic): readonly PodInterval[] => {
+export const generatePodIntervals = (traffic: StableTrafficOptions): readonly PodInterval[] => {
   const { pods, requestsPerSecond, failureRatio, seconds, clump = 1, scrapeMs = 5_000, seed } = traffic;
-  const random = seeded(seed);
-  const start = NOW - seconds * 1000;
+  const random = createMulberry32Random(seed);
+  const start = HISTORY_END - seconds * 1000;
   const requests = (requestsPerSecond * scrapeMs) / 1000 / pods;
   return Array.from({ length: pods }, (_, pod) => {
     const phase = Math.floor(random() * scrapeMs);
     return Array.from({ length: Math.floor((seconds * 1000) / scrapeMs) - 1 }, (_each, index): PodInterval => {
       const from = start + phase + index * scrapeMs;
-      const failures = clump * poisson(random, (requests * failureRatio) / clump);
+      const failures = clump * drawPoissonCount(random, (requests * failureRatio) / clump);
       return {
         pod: `checkout-7d9f-${pod}`,
         from,
         to: from + scrapeMs,
-        requests: Math.max(failures, poisson(random, requests)),
+        requests: Math.max(failures, drawPoissonCount(random, requests)),
         failures,
       };
     });
@@ -86,7 +89,7 @@ const toCumulativeSeries = (intervals: readonly PodInterval[], getIncrease: (int
   });
 };
 
-export const countersOf = (intervals: readonly PodInterval[], metric = 'errors'): Sample => ({
+export const intervalsToCounterSample = (intervals: readonly PodInterval[], metric = 'errors'): Sample => ({
   metric,
   arm: 'stable',
   kind: 'counters',
@@ -94,7 +97,7 @@ export const countersOf = (intervals: readonly PodInterval[], metric = 'errors')
   failures: toCumulativeSeries(intervals, ({ failures }) => failures),
 });
 
-export const bucketsOf = (intervals: readonly PodInterval[]): Sample => ({
+export const intervalsToHistogramSample = (intervals: readonly PodInterval[]): Sample => ({
   metric: 'slow',
   arm: 'stable',
   kind: 'buckets',

@@ -1,6 +1,6 @@
 import type { Plan } from '../../../src/model/plan.ts';
 import type { BasisPoints } from '../../../src/util/units.ts';
-import type { World } from './world.ts';
+import type { SimulatedWorld } from './world.ts';
 
 // These helpers extend the simulated cluster for workloads whose canary becomes the next stable.
 
@@ -8,7 +8,7 @@ import type { World } from './world.ts';
  * Points the route at the latest revision again. After the point of no return that is the canary, which then has all
  * traffic.
  */
-export const succeed = (world: World): void => {
+export const routeToLatestRevision = (world: SimulatedWorld): void => {
   if (!world.wayBackMark && world.canary !== null) world.stableImage = 'new';
   else if (world.canary !== null) world.harm.push('the route leads to the refused version');
   world.canary = null;
@@ -19,5 +19,8 @@ export const succeed = (world: World): void => {
 };
 
 /** True if the canary has become stable, so that the restored route already sends it all traffic. */
-export const hasSucceeded = ({ stableImage }: World, { target }: Plan, desiredWeight: BasisPoints): boolean =>
-  target.succeeds !== undefined && stableImage === 'new' && desiredWeight === 10_000;
+export const hasCanaryBecomeStable = (
+  { stableImage }: SimulatedWorld,
+  { target }: Plan,
+  desiredWeight: BasisPoints,
+): boolean => target.succeeds !== undefined && stableImage === 'new' && desiredWeight === 10_000;

@@ -6,22 +6,31 @@ import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
 import { isTerminalPhase } from '../../../src/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Ms } from '../../../src/util/units.ts';
-import { deploy, land, look, newWorld, passTime, START, type Trouble, type World } from './world.ts';
-import { sampleOf } from './world-samples.ts';
-import { workflowOf } from './world-workflows.ts';
+import {
+  advanceSimulatedTime,
+  applySimulatedWrite,
+  createSimulatedWorld,
+  observeSimulatedWorld,
+  runUserDeployStep,
+  SIMULATION_START,
+  type SimulatedFaults,
+  type SimulatedWorld,
+} from './world.ts';
+import { querySimulatedMetric } from './world-samples.ts';
+import { pollSimulatedWorkflow } from './world-workflows.ts';
 
-export interface Trace {
+export interface WalkTraceEntry {
   readonly event: RolloutEvent;
   readonly before: Rollout;
   readonly after: Rollout;
-  readonly world: Readonly<World>;
+  readonly world: Readonly<SimulatedWorld>;
   /** The rollout as of the last successful save. */
   readonly saved: Rollout | null;
 }
 
 export interface WalkOptions {
   readonly random?: () => number;
-  readonly each?: (trace: Trace) => void;
+  readonly each?: (trace: WalkTraceEntry) => void;
   /** The number of events after which the run dies, and another run takes over from the saved state. */
   readonly crashAfter?: number | null;
   /** True if the run that takes over continues the rollout instead of rolling it back. */
@@ -37,9 +46,9 @@ export interface WalkOptions {
   readonly jitterMs?: Ms;
 }
 
-export interface Walked {
+export interface WalkResult {
   readonly rollout: Rollout;
-  readonly world: World;
+  readonly world: SimulatedWorld;
   readonly events: number;
   /** True if a cancel arrived before the point of no return. */
   readonly cancelledInTime: boolean;
@@ -78,12 +87,12 @@ interface ScheduledAction {
 }
 
 /** Runs a rollout to its end against the simulated cluster. The same random numbers give the same run. */
-export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Walked => {
+export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options: WalkOptions = {}): WalkResult => {
   const { random = () => 0.5, each = () => {}, crashAfter = null, jitterMs = 0, commands = [] } = options;
-  const world = newWorld(faults);
+  const world = createSimulatedWorld(faults);
   let scheduled: ScheduledAction[] = [];
   let startedEffectIds = new Set<number>();
-  let rollout = createInitialRollout(plan, START);
+  let rollout = createInitialRollout(plan, SIMULATION_START);
   let saved: Rollout | null = null;
   let token = 1;
   let cancelledInTime = false;
@@ -107,7 +116,7 @@ export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Wa
     };
     if (!isLost) {
       schedule(at, () => {
-        const outcome = isRefused ? rejection : land(world, effect.intent, plan, holder);
+        const outcome = isRefused ? rejection : applySimulatedWrite(world, effect.intent, plan, holder);
         return { kind: 'written', now: readJitteredClock(), effect: effect.id, outcome };
       });
       return;
@@ -119,7 +128,7 @@ export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Wa
       const appliedAt = at + (random() - (effect.intent.kind === 'claim' ? 1 : 0.5)) * 3_000;
       schedule(Math.max(world.now, appliedAt), () => {
         if (effect.intent.kind === 'traffic' && world.generation !== generation) return null;
-        land(world, effect.intent, plan, holder);
+        applySimulatedWrite(world, effect.intent, plan, holder);
         return null;
       });
     }
@@ -147,14 +156,20 @@ export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Wa
         return { ...id, kind: 'saved', revision: effect.revision };
       }
       if (effect.kind === 'observe')
-        return { ...id, kind: 'observed', observation: { ...look(world, effect, faults, plan), at: sentAt } };
+        return {
+          ...id,
+          kind: 'observed',
+          observation: { ...observeSimulatedWorld(world, effect, faults, plan), at: sentAt },
+        };
       if (effect.kind === 'resize') return { ...id, kind: 'written', outcome: { kind: 'done', notes: [] } };
       if (effect.kind === 'smoke') return { ...id, kind: 'smoked', outcome: { kind: 'passed' } };
       if (effect.kind === 'load') throw new Error('these plans have no `load`');
       if (effect.kind === 'workflow')
-        return { ...id, kind: 'workflow-seen', outcome: workflowOf(snapshot, effect, faults, sentAt) };
+        return { ...id, kind: 'workflow-seen', outcome: pollSimulatedWorkflow(snapshot, effect, faults, sentAt) };
       const samples = effect.metrics.flatMap((metric) =>
-        (['stable', 'canary'] as const).map((version) => sampleOf(world, plan, metric, version, effect.from, faults)),
+        (['stable', 'canary'] as const).map((version) =>
+          querySimulatedMetric(world, plan, metric, version, effect.from, faults),
+        ),
       );
       return { ...id, kind: 'sampled', samples };
     });
@@ -180,16 +195,16 @@ export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Wa
     const until = world.now + 15_000;
     for (const action of scheduled.sort((a, b) => a.at - b.at)) {
       if (action.at > until) continue;
-      passTime(world, Math.max(world.now, action.at), faults);
+      advanceSimulatedTime(world, Math.max(world.now, action.at), faults);
       action.run();
     }
     scheduled = [];
     const cancelReason = { code: 'cancelled', text: 'the run that began this rollout ended', metric: null } as const;
-    passTime(world, until, faults);
+    advanceSimulatedTime(world, until, faults);
     token += 1;
     rollout = reopenSavedRollout(savedRollout, options.resumes === true ? null : cancelReason, world.now);
     startedEffectIds = new Set();
-    land(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
+    applySimulatedWrite(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
     dispatchEvent({ kind: 'started', now: world.now });
   };
 
@@ -198,17 +213,17 @@ export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Wa
     const savedRollout: Rollout = JSON.parse(JSON.stringify(rollout));
     for (const action of scheduled.sort((a, b) => a.at - b.at)) {
       if (action.at > world.now + 15_000) continue;
-      passTime(world, Math.max(world.now, action.at), faults);
+      advanceSimulatedTime(world, Math.max(world.now, action.at), faults);
       action.run();
     }
     scheduled = [];
-    if (rollout.committedAt !== null) deploy(world, faults);
-    passTime(world, world.now + 15_000 + after, faults);
+    if (rollout.committedAt !== null) runUserDeployStep(world, faults);
+    advanceSimulatedTime(world, world.now + 15_000 + after, faults);
     token += 1;
     const reopened = reopenSavedRollout(savedRollout, null, world.now);
     rollout = name === null ? { ...reopened, checks: true } : reopened;
     startedEffectIds = new Set();
-    land(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
+    applySimulatedWrite(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
     if (name !== null) dispatchEvent({ kind: 'commanded', now: world.now, command: buildCommand(name) });
     dispatchEvent({ kind: 'started', now: world.now });
   };
@@ -222,15 +237,15 @@ export const walk = (plan: Plan, faults: Trouble, options: WalkOptions = {}): Wa
   const getPhase = (): Phase => rollout.phase;
   for (; count < MAX_EVENTS && !isTerminalPhase(rollout.phase); count += 1) {
     const command = commands[sentCommands];
-    if (command !== undefined && world.now - START >= command.at) {
+    if (command !== undefined && world.now - SIMULATION_START >= command.at) {
       sentCommands += 1;
       dispatchEvent({ kind: 'commanded', now: readJitteredClock(), command: buildCommand(command.name) });
     }
     scheduled.sort((a, b) => a.at - b.at);
     const next = scheduled.shift();
     if (next === undefined) throw new Error(`deadlock in ${rollout.phase}/${rollout.stage.name}`);
-    passTime(world, Math.max(world.now, next.at), faults);
-    if (faults.cancelAt !== null && !isCancelled && world.now - START >= faults.cancelAt) {
+    advanceSimulatedTime(world, Math.max(world.now, next.at), faults);
+    if (faults.cancelAt !== null && !isCancelled && world.now - SIMULATION_START >= faults.cancelAt) {
       isCancelled = true;
       cancelledInTime = rollout.committedAt === null;
       dispatchEvent({ kind: 'cancel-requested', now: readJitteredClock(), wayBackSent: false });

@@ -1,7 +1,7 @@
 import type { RequestedCheck, WorkflowOutcome } from '../../../src/model/checks.ts';
 import type { Effect, Rollout } from '../../../src/model/rollout.ts';
 import type { Ms } from '../../../src/util/units.ts';
-import type { Trouble } from './world.ts';
+import type { SimulatedFaults } from './world.ts';
 
 const DEFAULT_WORKFLOW_RUN = { takesMs: 12_000, ends: 'success' };
 const QUEUED_MS: Ms = 3_000;
@@ -9,10 +9,10 @@ const QUEUED_MS: Ms = 3_000;
 /**
  * Returns the state of a workflow run on the simulated GitHub. Each run spends its first three seconds in the queue.
  */
-export const workflowOf = (
+export const pollSimulatedWorkflow = (
   { workflows = [] }: Rollout,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
-  { runs = DEFAULT_WORKFLOW_RUN }: Trouble,
+  { runs = DEFAULT_WORKFLOW_RUN }: SimulatedFaults,
   now: Ms,
 ): WorkflowOutcome => {
   const requestedCheck: RequestedCheck | undefined = workflows.find(

@@ -2,13 +2,13 @@ import type { Plan } from '../../../src/model/plan.ts';
 import type { Effect, Observation, VersionStatus, WriteIntent, WriteOutcome } from '../../../src/model/rollout.ts';
 import { isStableUpdatedInPlace } from '../../../src/rollout/machine/phases/in-place.ts';
 import type { BasisPoints, Ms, VersionRole } from '../../../src/util/units.ts';
-import { hasSucceeded, succeed } from './succession.ts';
+import { hasCanaryBecomeStable, routeToLatestRevision } from './succession.ts';
 
 /**
  * The faults to inject into a simulated rollout. Probabilities range from 0 to 1, and times are offsets from the
  * rollout's start.
  */
-export interface Trouble {
+export interface SimulatedFaults {
   /**
    * The probability that a write, poll, save or query fails. A failed write may still be applied, before or after the
    * error.
@@ -69,7 +69,7 @@ export interface Trouble {
   readonly runs?: { readonly takesMs: Ms; readonly ends: string };
 }
 
-export const CALM: Trouble = {
+export const NO_SIMULATED_FAULTS: SimulatedFaults = {
   fails: 0,
   slow: 0,
   refuses: 0,
@@ -103,20 +103,20 @@ export const CALM: Trouble = {
   lagsAt: null,
 };
 
-export const START: Ms = 1_000_000;
+export const SIMULATION_START: Ms = 1_000_000;
 
 /** The current counters of one version, and the points that were scraped from them. */
-export interface Counters {
+export interface SimulatedCounters {
   requests: number;
   failures: number;
   slow: number;
   points: { at: Ms; requests: number; failures: number; slow: number }[];
 }
 
-const createEmptyCounters = (): Counters => ({ requests: 0, failures: 0, slow: 0, points: [] });
+const createEmptyCounters = (): SimulatedCounters => ({ requests: 0, failures: 0, slow: 0, points: [] });
 
 /** The state of a small simulated cluster. */
-export interface World {
+export interface SimulatedWorld {
   now: Ms;
   weight: BasisPoints;
   hasEntry: boolean;
@@ -150,14 +150,14 @@ export interface World {
    * the next stable.
    */
   isPinned: boolean;
-  counters: Record<VersionRole, Counters>;
+  counters: Record<VersionRole, SimulatedCounters>;
   restarts: number;
   /** Descriptions of unsafe states that could have caused an outage. */
   harm: string[];
 }
 
-export const newWorld = (faults: Trouble): World => ({
-  now: START,
+export const createSimulatedWorld = (faults: SimulatedFaults): SimulatedWorld => ({
+  now: SIMULATION_START,
   weight: 0,
   hasEntry: false,
   canary: null,
@@ -173,7 +173,7 @@ export const newWorld = (faults: Trouble): World => ({
   refusals: faults.wayBackRefusals,
   generation: 1,
   stableImage: 'old',
-  stableReadyAt: START,
+  stableReadyAt: SIMULATION_START,
   isStableAlive: true,
   isPinned: false,
   counters: { stable: createEmptyCounters(), canary: createEmptyCounters() },
@@ -181,7 +181,8 @@ export const newWorld = (faults: Trouble): World => ({
   harm: [],
 });
 
-export const since = (offsetMs: Ms | null, world: World): boolean => offsetMs !== null && world.now - START >= offsetMs;
+export const hasReachedOffset = (offsetMs: Ms | null, world: SimulatedWorld): boolean =>
+  offsetMs !== null && world.now - SIMULATION_START >= offsetMs;
 const DONE: WriteOutcome = { kind: 'done', notes: [] };
 const CONFLICT: WriteOutcome = {
   kind: 'refused',
@@ -200,7 +201,12 @@ const ROLLBACK_TOKEN_GONE: WriteOutcome = {
  * Applies a write to the simulated cluster. Forward writes need the holder's fencing token, and rollback patches need
  * the rollback token.
  */
-export const land = (world: World, intent: WriteIntent, plan: Plan, token: number): WriteOutcome => {
+export const applySimulatedWrite = (
+  world: SimulatedWorld,
+  intent: WriteIntent,
+  plan: Plan,
+  token: number,
+): WriteOutcome => {
   if (intent.kind === 'claim' || intent.kind === 'hold') {
     world.holder = token;
     world.wayBackMark ||= intent.kind === 'claim';
@@ -212,7 +218,7 @@ export const land = (world: World, intent: WriteIntent, plan: Plan, token: numbe
   if (intent.kind === 'commit') world.wayBackMark = false;
   if (intent.kind === 'traffic') setWeight(world, plan, intent.want.canary);
   if (intent.kind === 'restore-route' && plan.target.succeeds !== undefined) {
-    succeed(world);
+    routeToLatestRevision(world);
     return DONE;
   }
   if (intent.kind === 'restore-route') {
@@ -229,7 +235,7 @@ export const land = (world: World, intent: WriteIntent, plan: Plan, token: numbe
 };
 
 /** True if the write would change nothing. Such a write sends no request, and needs no fencing token. */
-const isWriteAlreadyApplied = (world: World, intent: WriteIntent): boolean => {
+const isWriteAlreadyApplied = (world: SimulatedWorld, intent: WriteIntent): boolean => {
   if (intent.kind === 'restore-route') return !world.hasEntry && !world.isPinned;
   if (intent.kind !== 'workload') return false;
   if (intent.stage.kind === 'remove-canary' || intent.stage.kind === 'withdraw') return world.canary === null;
@@ -240,7 +246,7 @@ const isWriteAlreadyApplied = (world: World, intent: WriteIntent): boolean => {
   return intent.stage.kind === 'remove-service' && !world.hasService;
 };
 
-const applyRollbackWrite = (world: World, intent: WriteIntent, plan: Plan): WriteOutcome => {
+const applyRollbackWrite = (world: SimulatedWorld, intent: WriteIntent, plan: Plan): WriteOutcome => {
   if (intent.kind === 'last-resort') {
     world.lastResort = true;
     return DONE;
@@ -252,7 +258,7 @@ const applyRollbackWrite = (world: World, intent: WriteIntent, plan: Plan): Writ
 };
 
 /** Simulates the user's own deploy step, such as `helm upgrade`, after all traffic has moved to the canary. */
-export const deploy = (world: World, { deploys }: Trouble): void => {
+export const runUserDeployStep = (world: SimulatedWorld, { deploys }: SimulatedFaults): void => {
   if (deploys === 'nothing') return;
   world.stableImage = 'new';
   world.stableReadyAt = world.now + 2_000;
@@ -261,7 +267,7 @@ export const deploy = (world: World, { deploys }: Trouble): void => {
   world.hasEntry = false;
 };
 
-const setWeight = (world: World, plan: Plan, weight: BasisPoints): void => {
+const setWeight = (world: SimulatedWorld, plan: Plan, weight: BasisPoints): void => {
   const isSplitByPods = plan.abilities.unit === 'pods';
   if (isSplitByPods && world.canary === null) return;
   if (!isSplitByPods && weight > world.weight && hasTooFewCanaryPods(world, weight))
@@ -273,18 +279,18 @@ const setWeight = (world: World, plan: Plan, weight: BasisPoints): void => {
 };
 
 /** True if the canary has too few replicas for this weight while stable, with its three pods, is still alive. */
-const hasTooFewCanaryPods = (world: World, weight: BasisPoints): boolean =>
+const hasTooFewCanaryPods = (world: SimulatedWorld, weight: BasisPoints): boolean =>
   world.isStableAlive && Math.ceil((weight / 10_000) * STABLE_PODS) > (world.canary?.replicas ?? 0);
 
 const STABLE_PODS = 3;
 
-const scaleCanary = (world: World, replicas: number): void => {
+const scaleCanary = (world: SimulatedWorld, replicas: number): void => {
   const ready = Math.min(world.canary?.ready ?? 0, replicas);
   if (world.canary?.replicas !== replicas) world.canary = { replicas, ready, readyAt: world.now + world.startMs };
 };
 
 const applyWorkloadWrite = (
-  world: World,
+  world: SimulatedWorld,
   plan: Plan,
   stage: Extract<WriteIntent, { kind: 'workload' }>['stage'],
 ): void => {
@@ -327,7 +333,7 @@ const applyWorkloadWrite = (
   }
 };
 
-export const isStableUp = (world: World, faults: Trouble): boolean =>
+export const isSimulatedStableReady = (world: SimulatedWorld, faults: SimulatedFaults): boolean =>
   world.stableImage === 'old' || (faults.stableStarts && !faults.stableDies && world.now >= world.stableReadyAt);
 
 const buildVersionStatus = (
@@ -348,14 +354,14 @@ const buildVersionStatus = (
   lives,
 });
 
-export const look = (
-  world: World,
+export const observeSimulatedWorld = (
+  world: SimulatedWorld,
   effect: Extract<Effect, { kind: 'observe' }>,
-  faults: Trouble,
+  faults: SimulatedFaults,
   plan: Plan,
 ): Observation => {
   const desiredWeight = effect.want.canary;
-  const isStableReady = isStableUp(world, faults);
+  const isStableReady = isSimulatedStableReady(world, faults);
   // A rolling update keeps the old pods until the new ones are up.
   const hasPods = isStableReady || (isStableUpdatedInPlace(plan) && !faults.stableDies);
   const canary = world.canary ?? (plan.target.pair === null ? null : { replicas: 1, ready: 0 });
@@ -363,13 +369,13 @@ export const look = (
   const stableReplicas = plan.target.autoscaler === null || world.isHeld ? STABLE_PODS : 1;
   const isWritten =
     world.weight === desiredWeight && (world.hasEntry || desiredWeight === 0 || plan.abilities.unit === 'pods');
-  const isWeightInEffect = isWritten || hasSucceeded(world, plan, desiredWeight);
+  const isWeightInEffect = isWritten || hasCanaryBecomeStable(world, plan, desiredWeight);
   const arePodsUp = plan.abilities.unit === 'requests' || canary === null || canary.ready === canary.replicas;
   const isConfirmed = isWeightInEffect && arePodsUp && (faults.confirms || desiredWeight === 0);
-  const isChangedByOthers = since(faults.foreignAt, world) && desiredWeight > 0;
+  const isChangedByOthers = hasReachedOffset(faults.foreignAt, world) && desiredWeight > 0;
   const getContainerInstances = (pod: VersionRole, restarts: number) =>
     effect.depth === 'pods' ? { [pod]: `uid/${restarts}/` } : null;
-  const template = since(faults.stableChangedAt, world) ? 'template-9' : 'template-1';
+  const template = hasReachedOffset(faults.stableChangedAt, world) ? 'template-9' : 'template-1';
   return {
     at: world.now,
     asked: effect.want,
@@ -407,7 +413,7 @@ export const look = (
 };
 
 /** Advances the simulated time. Requests are served, counters are scraped once a second, and pods start or die. */
-export const passTime = (world: World, until: Ms, faults: Trouble): void => {
+export const advanceSimulatedTime = (world: SimulatedWorld, until: Ms, faults: SimulatedFaults): void => {
   while (world.now < until) {
     const next = Math.min(until, Math.floor(world.now / 1000) * 1000 + 1000);
     serveRequests(world, (next - world.now) / 1000, faults);
@@ -415,9 +421,9 @@ export const passTime = (world: World, until: Ms, faults: Trouble): void => {
     world.isStableAlive = world.stableImage === 'old' || !faults.stableDies;
     if (world.canary !== null) {
       if (faults.canaryStarts && next >= world.canary.readyAt) world.canary.ready = world.canary.replicas;
-      if (since(faults.canaryDiesAt, world)) world.canary.ready = 0;
+      if (hasReachedOffset(faults.canaryDiesAt, world)) world.canary.ready = 0;
     }
-    if (since(faults.restartsAt, world) && world.restarts === 0) {
+    if (hasReachedOffset(faults.restartsAt, world) && world.restarts === 0) {
       world.restarts = 1;
       Object.assign(world.counters.canary, { requests: 0, failures: 0, slow: 0 });
     }
@@ -428,15 +434,18 @@ export const passTime = (world: World, until: Ms, faults: Trouble): void => {
 };
 
 /** Adds the requests, failures and slow requests of this many seconds to both versions' counters. */
-const serveRequests = (world: World, seconds: number, faults: Trouble): void => {
+const serveRequests = (world: SimulatedWorld, seconds: number, faults: SimulatedFaults): void => {
   const requests = seconds * faults.traffic;
   const onCanary = requests * (world.weight / 10_000);
   const { canary, stable } = world.counters;
   const { incident } = faults;
-  const isDuringIncident = incident !== null && since(incident.from, world) && !since(incident.to, world);
+  const isDuringIncident =
+    incident !== null && hasReachedOffset(incident.from, world) && !hasReachedOffset(incident.to, world);
   const sharedErrorRate = isDuringIncident ? incident.errors : faults.errors;
   const isFaulty =
-    world.weight >= faults.errorsFrom && since(faults.errorsSince, world) && !since(faults.errorsUntil, world);
+    world.weight >= faults.errorsFrom &&
+    hasReachedOffset(faults.errorsSince, world) &&
+    !hasReachedOffset(faults.errorsUntil, world);
   const onStable = requests - onCanary + seconds * faults.outside;
   canary.requests += onCanary;
   canary.failures += onCanary * Math.min(1, sharedErrorRate + (isFaulty ? faults.canaryErrors : 0));

@@ -1,20 +1,20 @@
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { annotated, ingressOf, pathTo } from './ingresses.ts';
-import { place } from './lists.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { buildIngressPath, buildIngressWithRules, withIngressAnnotations } from './ingresses.ts';
+import { toSnapshotEntry } from './lists.ts';
 
 // Fixtures for an ALB Ingress whose path uses an action annotation, and for its Service.
 
-export const ACTION = 'alb.ingress.kubernetes.io/actions.checkout';
+export const ALB_ACTION_ANNOTATION = 'alb.ingress.kubernetes.io/actions.checkout';
 
-export const worldWith = (
+export const buildAlbSnapshot = (
   ingress: KubeObject,
   serviceSpec: Readonly<Record<string, unknown>> = {},
   serviceAnnotations = {},
-): World =>
-  worldOf([
-    place(ingress, 'ingresses'),
-    place(
+): ClusterSnapshot =>
+  createClusterSnapshot([
+    toSnapshotEntry(ingress, 'ingresses'),
+    toSnapshotEntry(
       {
         apiVersion: 'v1',
         kind: 'Service',
@@ -24,8 +24,11 @@ export const worldWith = (
       'services',
     ),
   ]);
-export const withAction = (text: string, annotations: Readonly<Record<string, string>> = {}): KubeObject =>
-  annotated(ingressOf([{ paths: [pathTo('checkout', '/', 'use-annotation')] }]), { [ACTION]: text, ...annotations });
-export const forward = (groups: unknown, extraConfig: Readonly<Record<string, unknown>> = {}): string =>
+export const buildIngressWithAction = (text: string, annotations: Readonly<Record<string, string>> = {}): KubeObject =>
+  withIngressAnnotations(buildIngressWithRules([{ paths: [buildIngressPath('checkout', '/', 'use-annotation')] }]), {
+    [ALB_ACTION_ANNOTATION]: text,
+    ...annotations,
+  });
+export const buildForwardActionJson = (groups: unknown, extraConfig: Readonly<Record<string, unknown>> = {}): string =>
   JSON.stringify({ type: 'forward', forwardConfig: { targetGroups: groups, ...extraConfig } });
-export const ALONE = forward([{ serviceName: 'checkout', servicePort: 80 }]);
+export const STABLE_ONLY_ACTION = buildForwardActionJson([{ serviceName: 'checkout', servicePort: 80 }]);

@@ -1,9 +1,15 @@
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import type { OneBackend } from '../../conformance/router-one-backend.ts';
-import { objectAt, type World, worldOf } from '../../conformance/world.ts';
-import { annotated, ingressOf, ingressRef, jsonIn, pathTo } from './ingresses.ts';
-import { objectFor, place, withAnnotations } from './lists.ts';
+import type { SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import {
+  buildIngressPath,
+  buildIngressRef,
+  buildIngressWithRules,
+  readJsonAnnotation,
+  withIngressAnnotations,
+} from './ingresses.ts';
+import { buildObjectForRef, toSnapshotEntry, withAnnotations } from './lists.ts';
 
 // Models how the AWS Load Balancer Controller serves a rule, from its source at 225f445 (3.5) and independently of the
 // adapter.
@@ -11,33 +17,36 @@ import { objectFor, place, withAnnotations } from './lists.ts';
 const SOURCE = 'github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445, pkg/ingress';
 const PREFIX = 'alb.ingress.kubernetes.io/';
 const ACTION = `${PREFIX}actions.checkout`;
-const SERVICE = { ...ingressRef(), apiVersion: 'v1', kind: 'Service', plural: 'services' };
+const SERVICE = { ...buildIngressRef(), apiVersion: 'v1', kind: 'Service', plural: 'services' };
 
 /** Builds an Ingress whose only path forwards to the stable Service alone, and that Service. */
 const buildSingleBackendSnapshot = (
   ingressAnnotations: Readonly<Record<string, string>>,
   serviceAnnotations: Readonly<Record<string, string>> = {},
-): World => {
+): ClusterSnapshot => {
   const action = { type: 'forward', forwardConfig: { targetGroups: [{ serviceName: 'checkout', servicePort: 80 }] } };
-  const ingress = ingressOf([{ paths: [pathTo('checkout', '/', 'use-annotation')] }]);
-  return worldOf([
-    place(annotated(ingress, { [ACTION]: JSON.stringify(action), ...ingressAnnotations }), 'ingresses'),
-    place(withAnnotations(objectFor(SERVICE, {}), serviceAnnotations), 'services'),
+  const ingress = buildIngressWithRules([{ paths: [buildIngressPath('checkout', '/', 'use-annotation')] }]);
+  return createClusterSnapshot([
+    toSnapshotEntry(
+      withIngressAnnotations(ingress, { [ACTION]: JSON.stringify(action), ...ingressAnnotations }),
+      'ingresses',
+    ),
+    toSnapshotEntry(withAnnotations(buildObjectForRef(SERVICE, {}), serviceAnnotations), 'services'),
   ]);
 };
 
 const listTargetGroupServices = (ingress: KubeObject): readonly unknown[] =>
-  asArray(asRecord(jsonIn(ingress, ACTION)['forwardConfig'])['targetGroups']).map(
+  asArray(asRecord(readJsonAnnotation(ingress, ACTION)['forwardConfig'])['targetGroups']).map(
     (group) => asRecord(group)['serviceName'],
   );
 
 /**
  * A Service's annotations apply only if the action has one target group (enhanced_backend_builder.go, buildAuthConfig).
  */
-const readAuthSettings = (snapshot: World, service: string): unknown => {
-  const ingress = objectAt(snapshot, ingressRef());
+const readAuthSettings = (snapshot: ClusterSnapshot, service: string): unknown => {
+  const ingress = getSnapshotObject(snapshot, buildIngressRef());
   const groups = listTargetGroupServices(ingress);
-  const serviceAnnotations = groups.length === 1 ? objectAt(snapshot, SERVICE).metadata.annotations : {};
+  const serviceAnnotations = groups.length === 1 ? getSnapshotObject(snapshot, SERVICE).metadata.annotations : {};
   const annotations = { ...ingress.metadata.annotations, ...serviceAnnotations };
   return groups.includes(service)
     ? ['auth-type', 'auth-idp-oidc'].map((name) => annotations[`${PREFIX}${name}`])
@@ -49,7 +58,7 @@ const perTargetGroupSetting = {
   source: `${SOURCE}/model_build_target_group.go: from annotations of the Ingress and of the group's own Service, and the canary's is a copy of stable's`,
 } as const;
 
-export const albOneBackend: OneBackend = {
+export const albOneBackend: SecondBackendEffects = {
   authentication: {
     how: 'with each backend',
     source: `${SOURCE}/enhanced_backend_builder.go, buildAuthConfig`,
@@ -86,7 +95,9 @@ export const albOneBackend: OneBackend = {
     source: `${SOURCE}/model_build_target_group.go, buildTargetGroupTargetControlPort: the agent that limits requests, by the Service's name`,
     world: buildSingleBackendSnapshot({ [`${PREFIX}target-control-port.checkout.80`]: '3000' }),
     read: (snapshot, service) =>
-      objectAt(snapshot, ingressRef()).metadata.annotations?.[`${PREFIX}target-control-port.${service}.80`],
+      getSnapshotObject(snapshot, buildIngressRef()).metadata.annotations?.[
+        `${PREFIX}target-control-port.${service}.80`
+      ],
   },
   'choice of a pod': perTargetGroupSetting,
 };

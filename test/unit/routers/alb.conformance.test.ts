@@ -2,15 +2,29 @@ import fc from 'fast-check';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import { worldOf } from '../../conformance/world.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import { createClusterSnapshot } from '../../conformance/world.ts';
 import { albOneBackend } from './alb-one-backend.ts';
-import { weightFaults } from './faults.ts';
-import { annotated, ingressOf, ingressRef, jsonIn, parsed, pathTo } from './ingresses.ts';
-import { foreignBy, objectFor, type Reading, splitsBy, without, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  buildIngressPath,
+  buildIngressRef,
+  buildIngressWithRules,
+  parseJsonLeniently,
+  readJsonAnnotation,
+  withIngressAnnotations,
+} from './ingresses.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  createSnapshotBuilder,
+  createSplitReader,
+  createUnownedFieldsReader,
+  omitAnnotationKeys,
+} from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ACTION_PREFIX = 'alb.ingress.kubernetes.io/actions.';
 const listActionKeys = (object: KubeObject): readonly string[] =>
@@ -24,11 +38,11 @@ const getTargetGroups = (action: unknown): readonly unknown[] =>
 const withoutTargetGroups = (action: unknown): unknown =>
   JSON.parse(JSON.stringify(action, (key, value) => (key.toLowerCase() === 'targetgroups' ? null : value)));
 
-const backendReader: Reading = {
+const backendReader: BackendListReader = {
   kind: 'Ingress',
   lists: (object) =>
     listActionKeys(object).map((key) =>
-      getTargetGroups(jsonIn(object, key)).map((group) => {
+      getTargetGroups(readJsonAnnotation(object, key)).map((group) => {
         const rest = Object.fromEntries(
           Object.entries(asRecord(group)).filter(([member]) => member.toLowerCase() !== 'weight'),
         );
@@ -43,8 +57,11 @@ const backendReader: Reading = {
     ),
   blank: (object) => ({
     ...object,
-    metadata: { ...object.metadata, annotations: without(object.metadata.annotations, listActionKeys(object)) },
-    shells: listActionKeys(object).map((key) => withoutTargetGroups(jsonIn(object, key))),
+    metadata: {
+      ...object.metadata,
+      annotations: omitAnnotationKeys(object.metadata.annotations, listActionKeys(object)),
+    },
+    shells: listActionKeys(object).map((key) => withoutTargetGroups(readJsonAnnotation(object, key))),
   }),
 };
 
@@ -65,20 +82,25 @@ const toJson = (action: unknown, indent?: number): string => JSON.stringify(acti
 
 /** Builds an Ingress with one path for each of the given actions. */
 const buildIngressWithActions = (actions: Readonly<Record<string, string>>): KubeObject =>
-  annotated(
-    ingressOf(
-      [{ host: 'shop.example', paths: Object.keys(actions).map((name) => pathTo(name, `/${name}`, 'use-annotation')) }],
+  withIngressAnnotations(
+    buildIngressWithRules(
+      [
+        {
+          host: 'shop.example',
+          paths: Object.keys(actions).map((name) => buildIngressPath(name, `/${name}`, 'use-annotation')),
+        },
+      ],
       { ingressClassName: 'alb' },
     ),
     Object.fromEntries(Object.entries(actions).map(([name, value]) => [`${ACTION_PREFIX}${name}`, value])),
   );
-const buildIngressSnapshot = worldWith('ingresses');
+const buildIngressSnapshot = createSnapshotBuilder('ingresses');
 const buildSnapshotWithService = (object: KubeObject) =>
-  buildIngressSnapshot(object, objectFor({ ...ingressRef(), apiVersion: 'v1', kind: 'Service' }, {}));
+  buildIngressSnapshot(object, buildObjectForRef({ ...buildIngressRef(), apiVersion: 'v1', kind: 'Service' }, {}));
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('an Ingress that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('an Ingress that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'an Ingress that leads elsewhere',
     buildIngressSnapshot(
       buildIngressWithActions({ search: toJson(buildForwardAction([buildServiceGroup('search')])) }),
@@ -86,31 +108,33 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a path without an action',
-    buildIngressSnapshot(ingressOf([{ paths: [pathTo('search', '/s'), pathTo('checkout')] }])),
+    buildIngressSnapshot(
+      buildIngressWithRules([{ paths: [buildIngressPath('search', '/s'), buildIngressPath('checkout')] }]),
+    ),
     'alb-no-action',
     /spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an action beside a path without one',
     buildIngressSnapshot({
       ...buildIngressWithActions({ main: toJson(buildForwardAction([buildServiceGroup('checkout')])) }),
       spec: {
         defaultBackend: { service: { name: 'checkout', port: { name: 'http' } } },
-        rules: [{ http: { paths: [pathTo('main', '/', 'use-annotation')] } }],
+        rules: [{ http: { paths: [buildIngressPath('main', '/', 'use-annotation')] } }],
       },
     }),
     'alb-no-action',
     /spec\.defaultBackend.*Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an annotation that is no JSON',
     buildIngressSnapshot(buildIngressWithActions({ main: '{"type":"forward",' })),
     'route-unreadable',
     /actions\.main.*JSON/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an action whose target groups are no list',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -120,7 +144,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
     /forwardConfig\.targetGroups/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an annotation of a monstrous length',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -130,7 +154,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
     /actions\.main.*10000/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is a text',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -140,7 +164,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
     /weights/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a member in two spellings',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -150,7 +174,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
     /duplicate key/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an action whose stable Service has weight 0',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -160,7 +184,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-already-split',
     /actions\.main.*Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an action that names the canary already',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -170,7 +194,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an action without a place for one more target group',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -185,7 +209,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-too-many-backends',
     /5.*5/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an action whose weights would exceed the limit',
     buildIngressSnapshot(
       buildIngressWithActions({
@@ -233,11 +257,11 @@ const MAX_TARGET_GROUPS = 5;
 
 /** Simulates an external edit that prepends a target group to every action with room for one. */
 const prependTargetGroup = (object: KubeObject): KubeObject =>
-  annotated(
+  withIngressAnnotations(
     object,
     Object.fromEntries(
       listActionKeys(object).map((key) => {
-        const action = jsonIn(object, key);
+        const action = readJsonAnnotation(object, key);
         const edit = (member: string, value: unknown): unknown =>
           member.toLowerCase() === 'targetgroups' && asArray(value).length < MAX_TARGET_GROUPS
             ? [buildServiceGroup('new', 0), ...asArray(value)]
@@ -256,7 +280,7 @@ const prependTargetGroup = (object: KubeObject): KubeObject =>
  */
 const listControllerErrors = (object: KubeObject): readonly string[] =>
   listActionKeys(object).flatMap((key) => {
-    const action = parsed(object.metadata.annotations?.[key] ?? '');
+    const action = parseJsonLeniently(object.metadata.annotations?.[key] ?? '');
     const groups = getTargetGroups(action).map((entry) => ({
       service: getFieldIgnoringCase(entry, 'serviceName'),
       port: getFieldIgnoringCase(entry, 'servicePort'),
@@ -265,7 +289,7 @@ const listControllerErrors = (object: KubeObject): readonly string[] =>
     }));
     return [
       ...(getFieldIgnoringCase(action, 'type') === undefined ? ['an action needs a type'] : []),
-      ...weightFaults(groups, { most: 999, entries: MAX_TARGET_GROUPS, isRequired: true }),
+      ...listWeightViolations(groups, { most: 999, entries: MAX_TARGET_GROUPS, isRequired: true }),
       ...groups
         .filter(({ service, port, arn }) => (service === undefined) === (arn === undefined) || !(arn ?? port))
         .map(() => 'a target group needs a Service with its port, or an ARN'),
@@ -275,23 +299,23 @@ const listControllerErrors = (object: KubeObject): readonly string[] =>
 const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `alb, ${title}`,
   router: albRouter,
-  target: targetOf([ingressRef()], { router: 'alb' }),
-  written: [ingressRef()],
+  target: buildRouterTarget([buildIngressRef()], { router: 'alb' }),
+  written: [buildIngressRef()],
   world: buildSnapshotWithService(object),
   worlds: ingressArbitrary.map(buildSnapshotWithService),
   weights: [100, 500, 2000, 5000, 8000, 9900, 10_000],
   faults: listControllerErrors,
   settle: (snapshot) => snapshot,
   refuse: null,
-  splits: splitsBy([backendReader]),
-  foreign: foreignBy([backendReader]),
+  splits: createSplitReader([backendReader]),
+  foreign: createUnownedFieldsReader([backendReader]),
   inserts: [
     prependTargetGroup,
     (ingress) => ({
       ...ingress,
       spec: {
         ...asRecord(ingress['spec']),
-        rules: [{ http: { paths: [pathTo('search')] } }, ...asArray(asRecord(ingress['spec'])['rules'])],
+        rules: [{ http: { paths: [buildIngressPath('search')] } }, ...asArray(asRecord(ingress['spec'])['rules'])],
       },
     }),
   ],
@@ -302,14 +326,14 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   wholeText: true,
 });
 
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture(
     'one target group without a weight',
     buildIngressWithActions({ checkout: toJson(buildForwardAction([buildServiceGroup('checkout')])) }),
   ),
   oneBackend: albOneBackend,
 });
-routerConformance(
+defineRouterConformanceTests(
   buildFixture(
     'other target groups, written over several lines',
     buildIngressWithActions({
@@ -325,7 +349,7 @@ routerConformance(
     }),
   ),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildFixture(
     'two actions and a redirect, as Argo Rollouts spells them',
     buildIngressWithActions({

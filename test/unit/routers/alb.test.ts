@@ -2,26 +2,44 @@ import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, send, type World, write } from '../../conformance/world.ts';
-import { ACTION, ALONE, forward, withAction, worldWith } from './alb-ingresses.ts';
-import { annotated, backendOf, ingressOf, ingressRef, pathTo } from './ingresses.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  getSnapshotObject,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  ALB_ACTION_ANNOTATION,
+  buildAlbSnapshot,
+  buildForwardActionJson,
+  buildIngressWithAction,
+  STABLE_ONLY_ACTION,
+} from './alb-ingresses.ts';
+import {
+  buildIngressBackend,
+  buildIngressPath,
+  buildIngressRef,
+  buildIngressWithRules,
+  withIngressAnnotations,
+} from './ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const target = targetOf([ingressRef()], { router: 'alb' });
+const target = buildRouterTarget([buildIngressRef()], { router: 'alb' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
+const driver = createRouterDriver({ router: albRouter, target, written: [buildIngressRef()] } as never, guard);
 
-const readActionText = (snapshot: World): string | undefined =>
-  objectAt(snapshot, ingressRef()).metadata.annotations?.[ACTION];
-const runCheck = (snapshot: World, changes = {}) => albRouter.check(driver.read(snapshot), { ...target, ...changes });
+const readActionText = (snapshot: ClusterSnapshot): string | undefined =>
+  getSnapshotObject(snapshot, buildIngressRef()).metadata.annotations?.[ALB_ACTION_ANNOTATION];
+const runCheck = (snapshot: ClusterSnapshot, changes = {}) =>
+  albRouter.check(driver.read(snapshot), { ...target, ...changes });
 
 describe('an ALB Ingress path without an action', () => {
-  const getAdvice = (ingress: KubeObject): string => runCheck(worldWith(ingress))[0]?.advice ?? '';
+  const getAdvice = (ingress: KubeObject): string => runCheck(buildAlbSnapshot(ingress))[0]?.advice ?? '';
 
   test("suggests an action annotation that keeps the path's numeric or named port", () => {
     const getSuggestedAction = (port: number | string): unknown => {
-      const advice = getAdvice(ingressOf([{ paths: [pathTo('checkout', '/', port)] }]));
+      const advice = getAdvice(buildIngressWithRules([{ paths: [buildIngressPath('checkout', '/', port)] }]));
       return JSON.parse(/actions\.checkout: '(.*)'/.exec(advice)?.[1] ?? 'null');
     };
 
@@ -33,25 +51,35 @@ describe('an ALB Ingress path without an action', () => {
   });
 
   test('suggests one action annotation for each Service port', () => {
-    const paths = [pathTo('checkout', '/a', 80), pathTo('checkout', '/b', 80), pathTo('checkout', '/c', 9000)];
-    const [first, second, ...others] = runCheck(worldWith(ingressOf([{ paths }])));
+    const paths = [
+      buildIngressPath('checkout', '/a', 80),
+      buildIngressPath('checkout', '/b', 80),
+      buildIngressPath('checkout', '/c', 9000),
+    ];
+    const [first, second, ...others] = runCheck(buildAlbSnapshot(buildIngressWithRules([{ paths }])));
 
     expect(others).toEqual([]);
-    expect(lineOf(first)).toMatch(/alb-no-action .*paths\[0\].*spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/);
+    expect(formatRouteFindingLine(first)).toMatch(
+      /alb-no-action .*paths\[0\].*spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/,
+    );
     expect(first?.advice).toContain('actions.checkout: ');
     expect(second?.advice).toContain('actions.checkout-9000: ');
   });
 
   test('accepts the Ingress once the suggested action annotation is applied', () => {
-    const advice = getAdvice(ingressOf([{ paths: [pathTo('checkout')] }]));
+    const advice = getAdvice(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }]));
     const suggestedAction = /actions\.checkout: '(.*)'/.exec(advice)?.[1] ?? '';
 
     expect(advice).toContain('backend: { service: { name: checkout, port: { name: use-annotation } } }');
-    expect(runCheck(worldWith(withAction(suggestedAction)))).toEqual([]);
+    expect(runCheck(buildAlbSnapshot(buildIngressWithAction(suggestedAction)))).toEqual([]);
   });
 
   test("suggests another action name if the Service's name is already in use", () => {
-    const advice = getAdvice(annotated(ingressOf([{ paths: [pathTo('checkout')] }]), { [ACTION]: '{}' }));
+    const advice = getAdvice(
+      withIngressAnnotations(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }]), {
+        [ALB_ACTION_ANNOTATION]: '{}',
+      }),
+    );
 
     expect(advice).toContain('alb.ingress.kubernetes.io/actions.checkout-weighted: ');
   });
@@ -60,32 +88,42 @@ describe('an ALB Ingress path without an action', () => {
     const buildAnnotationKey = (type: string, name: string) => `alb.ingress.kubernetes.io/${type}.${name}`;
     const conditions = `[{"field":"http-header","httpHeaderConfig":{"httpHeaderName":"x","values":["it's"]}}]`;
     const existingAnnotations = {
-      [ACTION]: '{}',
+      [ALB_ACTION_ANNOTATION]: '{}',
       [buildAnnotationKey('conditions', 'checkout')]: conditions,
       [buildAnnotationKey('transforms', 'checkout')]: '[]',
     };
 
-    const advice = getAdvice(annotated(ingressOf([{ paths: [pathTo('checkout')] }]), existingAnnotations));
+    const advice = getAdvice(
+      withIngressAnnotations(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }]), existingAnnotations),
+    );
 
     expect(advice).toContain(
       `    ${buildAnnotationKey('conditions', 'checkout-weighted')}: '${conditions.replace("it's", "it''s")}'`,
     );
     expect(advice).toContain(`    ${buildAnnotationKey('transforms', 'checkout-weighted')}: '[]'`);
-    expect(getAdvice(ingressOf([{ paths: [pathTo('checkout')] }]))).not.toContain('conditions');
+    expect(getAdvice(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }]))).not.toContain('conditions');
   });
 
   test('warns about a path without an action that was added during the rollout, and continues', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE)));
+    const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION)));
     const shifted = driver.set(world, 500, original);
-    const added = write(shifted, ingressRef(), {
-      ...objectAt(shifted, ingressRef()),
-      spec: { rules: [{ http: { paths: [pathTo('checkout', '/new'), pathTo('checkout', '/', 'use-annotation')] } }] },
+    const added = withUpdatedObject(shifted, buildIngressRef(), {
+      ...getSnapshotObject(shifted, buildIngressRef()),
+      spec: {
+        rules: [
+          {
+            http: {
+              paths: [buildIngressPath('checkout', '/new'), buildIngressPath('checkout', '/', 'use-annotation')],
+            },
+          },
+        ],
+      },
     });
 
     const findings = albRouter.check(driver.read(added), target, original);
 
     expect(findings.map(({ severity, code }) => [severity, code])).toEqual([['warning', 'route-changed']]);
-    expect(lineOf(findings[0])).toMatch(/route-changed .*paths\[0\]/);
+    expect(formatRouteFindingLine(findings[0])).toMatch(/route-changed .*paths\[0\]/);
     expect(driver.share(driver.set(added, 2000, original), original)).toBe(2000);
   });
 });
@@ -94,7 +132,7 @@ describe('the text of an ALB action annotation', () => {
   const ODDLY_FORMATTED_ACTION = `{ "Type" : "forward",\n\t"ForwardConfig": {"targetGroups":[ {"servicePort":"80","ServiceName":"checkout"} ]}}`;
 
   test('restores an oddly formatted action annotation byte for byte', () => {
-    const { world, original } = driver.start(worldWith(withAction(ODDLY_FORMATTED_ACTION)));
+    const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(ODDLY_FORMATTED_ACTION)));
     const shifted = driver.set(world, 3000, original);
 
     expect(JSON.parse(readActionText(shifted) ?? '')).toEqual({
@@ -110,13 +148,13 @@ describe('the text of an ALB action annotation', () => {
   });
 
   test('keeps external edits to the action annotation when it removes the canary', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE)));
+    const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION)));
     const shifted = driver.set(world, 3000, original);
-    const edited = write(
+    const edited = withUpdatedObject(
       shifted,
-      ingressRef(),
-      annotated(objectAt(shifted, ingressRef()), {
-        [ACTION]: (readActionText(shifted) ?? '').replace(
+      buildIngressRef(),
+      withIngressAnnotations(getSnapshotObject(shifted, buildIngressRef()), {
+        [ALB_ACTION_ANNOTATION]: (readActionText(shifted) ?? '').replace(
           '"forwardConfig":{',
           '"forwardConfig":{"targetGroupStickinessConfig":{"enabled":false},',
         ),
@@ -130,16 +168,22 @@ describe('the text of an ALB action annotation', () => {
   });
 
   test('a weight patch fails if the action annotation changed after it was read', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE)));
+    const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION)));
     const requests = driver.planned(world, 500, original);
-    const edited = write(world, ingressRef(), annotated(objectAt(world, ingressRef()), { [ACTION]: `${ALONE} ` }));
+    const edited = withUpdatedObject(
+      world,
+      buildIngressRef(),
+      withIngressAnnotations(getSnapshotObject(world, buildIngressRef()), {
+        [ALB_ACTION_ANNOTATION]: `${STABLE_ONLY_ACTION} `,
+      }),
+    );
 
     expect(requests).toHaveLength(1);
-    for (const request of requests) expect(send(edited, request)).toBeNull();
+    for (const request of requests) expect(tryApplyRequest(edited, request)).toBeNull();
   });
 
   test('does not restore a different action from a tampered saved state', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE)));
+    const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION)));
     const shifted = driver.set(world, 3000, original);
     const tamperedState = JSON.parse(JSON.stringify(original).replace('forward', 'fixed-response'));
 
@@ -148,18 +192,20 @@ describe('the text of an ALB action annotation', () => {
 });
 
 test("a rollback points the canary's target group at stable if stable was removed from the action", () => {
-  const { world, original } = driver.start(worldWith(withAction(ALONE)));
+  const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION)));
   const shifted = driver.set(world, 3000, original);
-  const lost = write(
+  const lost = withUpdatedObject(
     shifted,
-    ingressRef(),
-    annotated(objectAt(shifted, ingressRef()), {
-      [ACTION]: forward([{ serviceName: 'checkout-canary', servicePort: 80, weight: 30 }]),
+    buildIngressRef(),
+    withIngressAnnotations(getSnapshotObject(shifted, buildIngressRef()), {
+      [ALB_ACTION_ANNOTATION]: buildForwardActionJson([
+        { serviceName: 'checkout-canary', servicePort: 80, weight: 30 },
+      ]),
     }),
   );
 
   expect(readActionText(driver.back(lost, original))).toBe(
-    forward([{ serviceName: 'checkout', servicePort: 80, weight: 30 }]),
+    buildForwardActionJson([{ serviceName: 'checkout', servicePort: 80, weight: 30 }]),
   );
 });
 
@@ -167,8 +213,12 @@ describe('ALB pre-flight findings', () => {
   test('warns about target group stickiness with its duration, only if it is enabled', () => {
     const groups = [{ serviceName: 'checkout', servicePort: 80 }];
     const describeFindings = (stickiness: unknown): string =>
-      runCheck(worldWith(withAction(forward(groups, { targetGroupStickinessConfig: stickiness }))))
-        .map(lineOf)
+      runCheck(
+        buildAlbSnapshot(
+          buildIngressWithAction(buildForwardActionJson(groups, { targetGroupStickinessConfig: stickiness })),
+        ),
+      )
+        .map(formatRouteFindingLine)
         .join('\n');
 
     expect(describeFindings({ enabled: true, durationSeconds: 604_800 })).toMatch(
@@ -178,10 +228,12 @@ describe('ALB pre-flight findings', () => {
   });
 
   test('warns about an Ingress that belongs to an IngressGroup', () => {
-    const findings = runCheck(worldWith(withAction(ALONE, { 'alb.ingress.kubernetes.io/group.name': 'shop' })));
+    const findings = runCheck(
+      buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION, { 'alb.ingress.kubernetes.io/group.name': 'shop' })),
+    );
 
     expect(findings.map(({ severity }) => severity)).toEqual(['warning']);
-    expect(lineOf(findings[0])).toMatch(/alb-ingress-group .*IngressGroup shop/);
+    expect(formatRouteFindingLine(findings[0])).toMatch(/alb-ingress-group .*IngressGroup shop/);
   });
 
   test.each([
@@ -199,7 +251,9 @@ describe('ALB pre-flight findings', () => {
   ])(
     'rejects only Services that the ALB reaches through node ports: %s',
     (_name, spec, ingressAnnotations, serviceAnnotations, errorCount) => {
-      const findings = runCheck(worldWith(withAction(ALONE, ingressAnnotations), spec, serviceAnnotations));
+      const findings = runCheck(
+        buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION, ingressAnnotations), spec, serviceAnnotations),
+      );
 
       expect(findings.filter(({ severity }) => severity === 'error')).toHaveLength(errorCount);
       if (errorCount > 0) expect(findings[0]?.advice).toMatch(/target-type: ip/);
@@ -210,19 +264,25 @@ describe('ALB pre-flight findings', () => {
 test('rejects an action annotation whose JSON is nested too deeply', () => {
   const deep = `{"type":"forward","forwardConfig":{"targetGroups":[]},"a":${'['.repeat(4900)}${']'.repeat(4900)}}`;
 
-  expect(runCheck(worldWith(withAction(deep))).map(({ code }) => code)).toEqual(['route-unsupported']);
+  expect(runCheck(buildAlbSnapshot(buildIngressWithAction(deep))).map(({ code }) => code)).toEqual([
+    'route-unsupported',
+  ]);
 });
 
 describe('an action annotation that becomes invalid JSON during the rollout', () => {
-  const { world, original } = driver.start(worldWith(withAction(ALONE)));
+  const { world, original } = driver.start(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION)));
   const shifted = driver.set(world, 3000, original);
   const listUnreadable = (text: string) => {
-    const broken = write(shifted, ingressRef(), annotated(objectAt(shifted, ingressRef()), { [ACTION]: text }));
+    const broken = withUpdatedObject(
+      shifted,
+      buildIngressRef(),
+      withIngressAnnotations(getSnapshotObject(shifted, buildIngressRef()), { [ALB_ACTION_ANNOTATION]: text }),
+    );
     return albRouter.listUnreadableRoutes?.(driver.read(broken), target);
   };
 
   test('reports an invalid action that names the canary, because the ALB may keep the old weights', () => {
-    expect(listUnreadable(`${readActionText(shifted)},`)).toEqual([ingressRef()]);
+    expect(listUnreadable(`${readActionText(shifted)},`)).toEqual([buildIngressRef()]);
   });
 
   test('does not report an action as unreadable if it is valid or does not name the canary', () => {
@@ -235,22 +295,29 @@ describe('ALB route auto-detection', () => {
   const listCandidateNames = (...objects: readonly KubeObject[]): readonly string[] =>
     albRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
   const buildIngressWithSpec = (spec: Readonly<Record<string, unknown>>): KubeObject =>
-    ingressOf([{ paths: [pathTo('checkout')] }], spec);
+    buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }], spec);
 
   test('detects an Ingress that routes to the Service and has the class alb or an action', () => {
-    expect(listCandidateNames(withAction(ALONE))).toEqual(['checkout']);
+    expect(listCandidateNames(buildIngressWithAction(STABLE_ONLY_ACTION))).toEqual(['checkout']);
     expect(listCandidateNames(buildIngressWithSpec({ ingressClassName: 'alb' }))).toEqual(['checkout']);
-    expect(listCandidateNames(annotated(buildIngressWithSpec({}), { 'kubernetes.io/ingress.class': 'alb' }))).toEqual([
-      'checkout',
-    ]);
+    expect(
+      listCandidateNames(withIngressAnnotations(buildIngressWithSpec({}), { 'kubernetes.io/ingress.class': 'alb' })),
+    ).toEqual(['checkout']);
     expect(listCandidateNames(buildIngressWithSpec({ ingressClassName: 'nginx' }))).toEqual([]);
-    expect(listCandidateNames(withAction(forward([{ serviceName: 'search', servicePort: 80 }])))).toEqual([]);
+    expect(
+      listCandidateNames(buildIngressWithAction(buildForwardActionJson([{ serviceName: 'search', servicePort: 80 }]))),
+    ).toEqual([]);
   });
 
   test('ignores an action that no Ingress path uses', () => {
-    const unused = annotated(ingressOf([{ paths: [pathTo('search')] }], { defaultBackend: backendOf('legacy') }), {
-      [ACTION]: ALONE,
-    });
+    const unused = withIngressAnnotations(
+      buildIngressWithRules([{ paths: [buildIngressPath('search')] }], {
+        defaultBackend: buildIngressBackend('legacy'),
+      }),
+      {
+        [ALB_ACTION_ANNOTATION]: STABLE_ONLY_ACTION,
+      },
+    );
 
     expect(listCandidateNames(unused)).toEqual([]);
   });

@@ -7,15 +7,15 @@ import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import type { Json } from '../../../src/util/units.ts';
-import { seenOf, worldOf } from '../../conformance/world.ts';
-import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
-import { targetOf } from './routes.ts';
+import { createClusterSnapshot, readSnapshotIntoCache } from '../../conformance/world.ts';
+import { buildIngressPath, buildIngressRef, buildIngressWithRules, withIngressAnnotations } from './ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Tests the routers that keep weights in an annotation, whose text the API server does not validate.
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-const target = targetOf([ingressRef()]);
+const target = buildRouterTarget([buildIngressRef()]);
 
 const buildAlbIngress = (text: string): KubeObject => {
   const path = {
@@ -23,23 +23,29 @@ const buildAlbIngress = (text: string): KubeObject => {
     pathType: 'Prefix',
     backend: { service: { name: 'pay', port: { name: 'use-annotation' } } },
   };
-  return annotated(ingressOf([{ paths: [path] }]), {
+  return withIngressAnnotations(buildIngressWithRules([{ paths: [path] }]), {
     ...FENCING_TOKENS,
     'alb.ingress.kubernetes.io/actions.pay': text,
   });
 };
 const buildSkipperIngress = (text: string): KubeObject =>
-  annotated(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout-canary')] }]), {
-    ...FENCING_TOKENS,
-    'zalando.org/backend-weights': text,
-  });
+  withIngressAnnotations(
+    buildIngressWithRules([{ paths: [buildIngressPath('checkout'), buildIngressPath('checkout-canary')] }]),
+    {
+      ...FENCING_TOKENS,
+      'zalando.org/backend-weights': text,
+    },
+  );
 const buildActionJson = (list: string): string => `{"type":"forward","forwardConfig":{"targetGroups":${list}}}`;
 const buildTargetGroupJson = (weight: string, extraFields = ''): string =>
   `{"serviceName":"checkout","servicePort":80,"weight":${weight}${extraFields}}`;
 
 /** Calls the router's methods on the object, and returns all findings and planned writes as JSON. */
 const runRouterMethods = (router: TrafficRouter, object: KubeObject, saved?: Json): string => {
-  const cache = seenOf(worldOf([{ ref: ingressRef(), object }]), router.reads(target));
+  const cache = readSnapshotIntoCache(
+    createClusterSnapshot([{ ref: buildIngressRef(), object }]),
+    router.reads(target),
+  );
   const original = saved ?? router.original(cache, target);
   return JSON.stringify([
     router.check(cache, target),
@@ -64,7 +70,10 @@ describe('malformed weight annotations of ALB and Skipper', () => {
       [albRouter, buildAlbIngress(buildActionJson(`[${buildTargetGroupJson(weight)}]`))],
       [skipperRouter, buildSkipperIngress(`{"checkout":${weight},"checkout-canary":1}`)],
     ] as const) {
-      const cache = seenOf(worldOf([{ ref: ingressRef(), object }]), router.reads(target));
+      const cache = readSnapshotIntoCache(
+        createClusterSnapshot([{ ref: buildIngressRef(), object }]),
+        router.reads(target),
+      );
 
       expect(router.check(cache, target)).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
       expect(router.plan(cache, target, toWeightOnlyTraffic(500), guard, router.original(cache, target)).ok).toBe(
@@ -131,7 +140,7 @@ describe('malformed weight annotations of ALB and Skipper', () => {
   });
 
   test('no router method throws on a random saved state', () => {
-    const key = toCacheKey(ingressRef());
+    const key = toCacheKey(buildIngressRef());
     const member = fc.constantFrom(
       'index',
       'text',

@@ -2,14 +2,23 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { foreignBy, type Item, mapWorld, objectFor, type Reading, splitsBy, withSpec, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  createSnapshotBuilder,
+  createSplitReader,
+  createUnownedFieldsReader,
+  mapSnapshotObjects,
+  type WeightedBackend,
+  withSpecFields,
+} from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ROUTE_REF: ObjectRef = {
   apiVersion: 'apisix.apache.org/v2',
@@ -22,15 +31,15 @@ const ROUTE_REF: ObjectRef = {
 const getHttpRules = (object: KubeObject) => asArray(asRecord(object['spec'])['http']).map(asRecord);
 /** APISIX treats a backend without a weight as weight 100. */
 const getEffectiveWeight = (weight: unknown): number => (typeof weight === 'number' ? weight : 100);
-const readServiceBackend = (entry: unknown): Item => {
+const readServiceBackend = (entry: unknown): WeightedBackend => {
   const { serviceName, weight, ...rest } = asRecord(entry);
   return { name: String(serviceName), weight: getEffectiveWeight(weight), rest, pair: String(rest['servicePort']) };
 };
-const readUpstreamBackend = (entry: unknown): Item => {
+const readUpstreamBackend = (entry: unknown): WeightedBackend => {
   const { name, weight, ...rest } = asRecord(entry);
   return { name: `ApisixUpstream ${name}`, weight: getEffectiveWeight(weight), rest };
 };
-const backendReader: Reading = {
+const backendReader: BackendListReader = {
   kind: 'ApisixRoute',
   lists: (object) =>
     getHttpRules(object).map(({ backends, upstreams }) => [
@@ -38,7 +47,9 @@ const backendReader: Reading = {
       ...asArray(upstreams).map(readUpstreamBackend),
     ]),
   blank: (object) =>
-    withSpec(object, { http: getHttpRules(object).map((rule) => ({ ...rule, backends: null, upstreams: null })) }),
+    withSpecFields(object, {
+      http: getHttpRules(object).map((rule) => ({ ...rule, backends: null, upstreams: null })),
+    }),
 };
 
 const buildHttpRule = (index: number, backends: unknown, changes: object = {}) => ({
@@ -48,15 +59,15 @@ const buildHttpRule = (index: number, backends: unknown, changes: object = {}) =
   ...changes,
 });
 const buildApisixRoute = (http: unknown, changes: object = {}): KubeObject =>
-  objectFor(ROUTE_REF, { http, ...changes });
+  buildObjectForRef(ROUTE_REF, { http, ...changes });
 const withStatusCondition = (object: KubeObject, changes: object = {}, type = 'Accepted'): KubeObject => ({
   ...object,
   status: {
     conditions: [{ type, status: 'True', reason: type, observedGeneration: object.metadata.generation, ...changes }],
   },
 });
-const buildRoutesSnapshot = worldWith('apisixroutes');
-const buildAcceptedSnapshot = (http: unknown, changes: object = {}): World =>
+const buildRoutesSnapshot = createSnapshotBuilder('apisixroutes');
+const buildAcceptedSnapshot = (http: unknown, changes: object = {}): ClusterSnapshot =>
   buildRoutesSnapshot(withStatusCondition(buildApisixRoute(http, changes)));
 const buildBackend = (serviceName: string, weight?: number, servicePort: number | string = 80) => ({
   serviceName,
@@ -97,56 +108,61 @@ const httpArbitrary = fc
   ]);
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a route that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a route that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a route that leads elsewhere',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('search')])]),
     'route-no-stable-backend',
   ),
-  wrong('a route whose rules are no list', buildAcceptedSnapshot('x'), 'route-unreadable', /spec\.http is/),
-  wrong('a rule that is none', buildAcceptedSnapshot([7]), 'route-unreadable', /spec\.http\[0\].*rule/),
-  wrong(
+  buildInvalidRouteCase(
+    'a route whose rules are no list',
+    buildAcceptedSnapshot('x'),
+    'route-unreadable',
+    /spec\.http is/,
+  ),
+  buildInvalidRouteCase('a rule that is none', buildAcceptedSnapshot([7]), 'route-unreadable', /spec\.http\[0\].*rule/),
+  buildInvalidRouteCase(
     'a rule whose backends are no list',
     buildAcceptedSnapshot([buildHttpRule(0, {})]),
     'route-unreadable',
     /spec\.http\[0\]\.backends/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule whose upstreams are no list',
     buildAcceptedSnapshot([buildHttpRule(0, [], { upstreams: [{}] })]),
     'route-unreadable',
     /spec\.http\[0\]\.upstreams/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule with one backend in the old form',
     buildAcceptedSnapshot([{ name: 'a', backend: buildBackend('checkout') }]),
     'route-unreadable',
     /spec\.http\[0\]\.backend .*`backends`/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is no whole number',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout', 0.5)])]),
     'route-unreadable',
     /integer/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a backend with a subset',
     buildAcceptedSnapshot([buildHttpRule(0, [{ ...buildBackend('checkout'), subset: 'v1' }])]),
     'apisix-subset',
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route whose stable Service has weight 0',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout', 0), buildBackend('b')])]),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that names the canary already',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout'), buildBackend('checkout-canary')])]),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that the controller refuses',
     buildRoutesSnapshot(
       withStatusCondition(buildApisixRoute([buildHttpRule(0, [buildBackend('checkout')])]), {
@@ -161,22 +177,28 @@ const invalidRouteCases: RouterFixture['broken'] = [
 ];
 
 const prependBackend = (object: KubeObject): KubeObject =>
-  withSpec(object, {
+  withSpecFields(object, {
     http: getHttpRules(object).map((httpRule) => ({
       ...httpRule,
       backends: [buildBackend('new', 0), ...asArray(httpRule['backends'])],
     })),
   });
 const prependRule = (object: KubeObject): KubeObject =>
-  withSpec(object, { http: [buildHttpRule(7, [buildBackend('search', 2)]), ...getHttpRules(object)] });
+  withSpecFields(object, { http: [buildHttpRule(7, [buildBackend('search', 2)]), ...getHttpRules(object)] });
 
 const CONTROLLER_SOURCE = 'github.com/apache/apisix-ingress-controller at d510f66, internal/adc/translator';
-const buildSnapshotWithUpstreams = (spec: object, ...names: readonly string[]): World => {
+const buildSnapshotWithUpstreams = (spec: object, ...names: readonly string[]): ClusterSnapshot => {
   const type = { ...ROUTE_REF, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
-  const upstreams = names.map((name) => ({ ref: { ...type, name }, object: objectFor({ ...type, name }, spec) }));
-  return new Map([...buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout')])]), ...worldOf(upstreams)]);
+  const upstreams = names.map((name) => ({
+    ref: { ...type, name },
+    object: buildObjectForRef({ ...type, name }, spec),
+  }));
+  return new Map([
+    ...buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout')])]),
+    ...createClusterSnapshot(upstreams),
+  ]);
 };
-const routeLevelSetting: Fares = {
+const routeLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${CONTROLLER_SOURCE}/apisixroute.go (buildRoute): plugins and timeout of the rule, for all of its backends`,
 };
@@ -184,13 +206,13 @@ const routeLevelSetting: Fares = {
  * A setting in stable's ApisixUpstream is rejected unless the canary has an ApisixUpstream too, which `copy` can
  * create.
  */
-const buildUpstreamSetting = (spec: object): Fares => ({
+const buildUpstreamSetting = (spec: object): SecondBackendEffect => ({
   how: 'refused',
   source: `${CONTROLLER_SOURCE}/apisixupstream.go (translateApisixUpstreamConfig): by the name of the Service`,
   world: buildSnapshotWithUpstreams(spec, 'checkout'),
   rule: 'apisix-upstream-mismatch',
 });
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: routeLevelSetting,
   rewrites: routeLevelSetting,
   stickiness: {
@@ -215,23 +237,24 @@ const oneBackend: OneBackend = {
 const buildFixture = (title: string, http: readonly unknown[], condition = 'Accepted'): RouterFixture => ({
   title: `apisix, ${title}`,
   router: apisixRouter,
-  target: targetOf([ROUTE_REF], { router: 'apisix' }),
+  target: buildRouterTarget([ROUTE_REF], { router: 'apisix' }),
   written: [ROUTE_REF],
-  world: mapWorld(buildAcceptedSnapshot(http), (object) => withStatusCondition(object, {}, condition)),
+  world: mapSnapshotObjects(buildAcceptedSnapshot(http), (object) => withStatusCondition(object, {}, condition)),
   worlds: httpArbitrary.map((random) => buildAcceptedSnapshot(random, { ingressClassName: 'apisix' })),
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
   // The CRD requires an integer weight: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/apisix.yaml.
   faults: (object) =>
     getHttpRules(object).flatMap(({ backends, upstreams }) =>
-      [backends, upstreams].flatMap((list) => weightFaults(asArray(list), { most: Number.MAX_SAFE_INTEGER })),
+      [backends, upstreams].flatMap((list) => listWeightViolations(asArray(list), { most: Number.MAX_SAFE_INTEGER })),
     ),
-  settle: (snapshot) => mapWorld(snapshot, (object) => withStatusCondition(object, {}, condition)),
+  settle: (snapshot) => mapSnapshotObjects(snapshot, (object) => withStatusCondition(object, {}, condition)),
   refuse: {
-    world: (snapshot) => mapWorld(snapshot, (object) => withStatusCondition(object, { status: 'False' }, condition)),
+    world: (snapshot) =>
+      mapSnapshotObjects(snapshot, (object) => withStatusCondition(object, { status: 'False' }, condition)),
     code: 'route-not-accepted',
   },
-  splits: splitsBy([backendReader]),
-  foreign: foreignBy([backendReader]),
+  splits: createSplitReader([backendReader]),
+  foreign: createUnownedFieldsReader([backendReader]),
   inserts: [prependBackend, prependRule],
   revert: (_object, start) => start,
   broken: invalidRouteCases,
@@ -239,11 +262,11 @@ const buildFixture = (title: string, http: readonly unknown[], condition = 'Acce
   testsGeneration: true,
 });
 
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture('one rule with one backend', [buildHttpRule(0, [buildBackend('checkout')])]),
   oneBackend,
 });
-routerConformance(
+defineRouterConformanceTests(
   buildFixture(
     'others, ports and an upstream, by the controller before version 2',
     [

@@ -3,10 +3,10 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { mapWorld, objectFor } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { buildObjectForRef, mapSnapshotObjects } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'apisix.apache.org/v2',
@@ -15,9 +15,9 @@ const ref: ObjectRef = {
   namespace: 'shop',
   name: 'checkout',
 };
-const target = targetOf([ref], { router: 'apisix' });
+const target = buildRouterTarget([ref], { router: 'apisix' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: apisixRouter, target, written: [ref] }, guard);
+const driver = createRouterDriver({ router: apisixRouter, target, written: [ref] }, guard);
 const buildUpstreamRef = (name: string): ObjectRef => ({
   ...ref,
   kind: 'ApisixUpstream',
@@ -26,22 +26,22 @@ const buildUpstreamRef = (name: string): ObjectRef => ({
 });
 const buildPlacedUpstream = (name: string, spec: object = { scheme: 'grpc' }) => ({
   ref: buildUpstreamRef(name),
-  object: objectFor(buildUpstreamRef(name), spec),
+  object: buildObjectForRef(buildUpstreamRef(name), spec),
 });
 
 const httpRules = [
   { name: 'main', match: { paths: ['/*'] }, backends: [{ serviceName: 'checkout', servicePort: 80 }] },
 ];
-const buildApisixRoute = (spec: object = {}): KubeObject => objectFor(ref, { http: httpRules, ...spec });
-const buildSnapshot = (object: KubeObject, ...upstreams: readonly string[]): World =>
-  worldOf([{ ref, object }, ...upstreams.map((name) => buildPlacedUpstream(name))]);
+const buildApisixRoute = (spec: object = {}): KubeObject => buildObjectForRef(ref, { http: httpRules, ...spec });
+const buildSnapshot = (object: KubeObject, ...upstreams: readonly string[]): ClusterSnapshot =>
+  createClusterSnapshot([{ ref, object }, ...upstreams.map((name) => buildPlacedUpstream(name))]);
 
 describe("weight verification by the ApisixRoute's status", () => {
   const { world, original } = driver.start(buildSnapshot(buildApisixRoute()));
   const shifted = driver.set(world, 1000, original);
   const verify = (conditions: unknown) =>
     apisixRouter.verify(
-      driver.read(mapWorld(shifted, (object) => ({ ...object, status: { conditions } }))),
+      driver.read(mapSnapshotObjects(shifted, (object) => ({ ...object, status: { conditions } }))),
       target,
       toWeightOnlyTraffic(1000),
       original,
@@ -63,9 +63,9 @@ describe("weight verification by the ApisixRoute's status", () => {
 });
 
 describe('APISIX pre-flight findings', () => {
-  const listAllFindings = (snapshot: World, rolloutTarget = target) =>
+  const listAllFindings = (snapshot: ClusterSnapshot, rolloutTarget = target) =>
     apisixRouter.check(driver.read(snapshot), rolloutTarget);
-  const listFindings = (snapshot: World, rolloutTarget = target) =>
+  const listFindings = (snapshot: ClusterSnapshot, rolloutTarget = target) =>
     listAllFindings(snapshot, rolloutTarget).filter(({ rule }) => rule !== 'apisix-transient-errors');
 
   test('reports that adding the canary can cause transient errors, only before the rollout starts', () => {
@@ -88,7 +88,9 @@ describe('APISIX pre-flight findings', () => {
     const findings = listFindings(buildSnapshot(buildApisixRoute({ http: [{ ...httpRules[0], plugins: [plugin] }] })));
 
     expect(
-      findings.filter((finding) => /apisix-traffic-split-plugin .*spec\.http\[0\]/.test(lineOf(finding))),
+      findings.filter((finding) =>
+        /apisix-traffic-split-plugin .*spec\.http\[0\]/.test(formatRouteFindingLine(finding)),
+      ),
     ).toHaveLength(count);
     expect(findings).toHaveLength(count);
   });
@@ -117,7 +119,7 @@ describe('APISIX pre-flight findings', () => {
   });
 
   test("accepts stable's ApisixUpstream if it is copied for the canary", () => {
-    const rolloutTarget = targetOf([ref], {
+    const rolloutTarget = buildRouterTarget([ref], {
       router: 'apisix',
       companions: [{ ref: buildUpstreamRef('checkout-canary'), body: { spec: { scheme: 'grpc' } } }],
     });
@@ -131,7 +133,7 @@ describe('APISIX pre-flight findings', () => {
       buildPlacedUpstream('checkout-canary', { scheme: 'http', retries: 2 }),
     ];
 
-    expect(listFindings(worldOf([{ ref, object: buildApisixRoute() }, ...upstreams]))).toEqual([
+    expect(listFindings(createClusterSnapshot([{ ref, object: buildApisixRoute() }, ...upstreams]))).toEqual([
       expect.objectContaining({
         severity: 'warning',
         rule: 'apisix-upstream-mismatch',
@@ -148,9 +150,11 @@ describe('APISIX pre-flight findings', () => {
     [{ loadbalancer: { type: 'ewma' } }, 0],
   ])('reports pod affinity only for a chash load balancer: %j', (spec, count) => {
     const upstreams = ['checkout', 'checkout-canary'].map((name) => buildPlacedUpstream(name, spec));
-    const findings = listFindings(worldOf([{ ref, object: buildApisixRoute() }, ...upstreams]));
+    const findings = listFindings(createClusterSnapshot([{ ref, object: buildApisixRoute() }, ...upstreams]));
 
-    expect(findings.filter((finding) => /route-pod-affinity .*chash/.test(lineOf(finding)))).toHaveLength(count);
+    expect(
+      findings.filter((finding) => /route-pod-affinity .*chash/.test(formatRouteFindingLine(finding))),
+    ).toHaveLength(count);
     expect(findings).toHaveLength(count);
   });
 

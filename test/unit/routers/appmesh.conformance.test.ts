@@ -2,14 +2,14 @@ import fc from 'fast-check';
 import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { appMeshRouter } from '../../../src/routers/appmesh.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { virtualRouter } from '../../e2e/schemas/appmesh.ts';
-import { schemaFaults } from './faults.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { appMeshVirtualRouterCrd } from '../../e2e/schemas/appmesh.ts';
+import { createCrdValidator } from './faults.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
 const ref = createObjectRef(
@@ -50,8 +50,8 @@ const withActiveStatus = (object: KubeObject, status = 'True'): KubeObject => ({
     conditions: [{ type: 'VirtualRouterActive', status }],
   },
 });
-const buildSnapshot = (routes: unknown): World =>
-  worldOf([
+const buildSnapshot = (routes: unknown): ClusterSnapshot =>
+  createClusterSnapshot([
     { ref, object: withActiveStatus(buildVirtualRouter(routes)) },
     { ref: canaryNodeRef, object: canaryNode },
   ]);
@@ -128,23 +128,23 @@ const snapshotArbitrary = fc
   );
 
 const CONTROLLER_SOURCE = 'github.com/aws/aws-app-mesh-controller-for-k8s at 7588d12, apis/appmesh/v1beta2';
-const routeLevelSetting: Fares = {
+const routeLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${CONTROLLER_SOURCE}/virtualrouter_types.go (HTTPRoute): the route's`,
 };
-const unsupportedSetting: Fares = {
+const unsupportedSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${CONTROLLER_SOURCE}/virtualnode_types.go (VirtualNodeSpec): there is none`,
 };
 /** The user creates the canary's VirtualNode, so a listener setting that only stable's has causes a warning. */
-const buildNodeSetting = (field: string): Fares => {
+const buildNodeSetting = (field: string): SecondBackendEffect => {
   const listeners = [{ portMapping: { port: 8080, protocol: 'http' }, [field]: {} }];
   return {
     how: 'warned of',
     source: `${CONTROLLER_SOURCE}/virtualnode_types.go (Listener)`,
     world: new Map([
       ...buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('checkout', 1)])]),
-      ...worldOf([
+      ...createClusterSnapshot([
         {
           ref: { ...canaryNodeRef, name: 'checkout' },
           object: { ...canaryNode, metadata: { name: 'checkout', namespace: 'shop' }, spec: { listeners } },
@@ -155,7 +155,7 @@ const buildNodeSetting = (field: string): Fares => {
     data: /VirtualNode shop\/checkout-canary.*VirtualNode checkout.*listeners/,
   };
 };
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: buildNodeSetting('tls'),
   rewrites: routeLevelSetting,
   stickiness: unsupportedSetting,
@@ -170,7 +170,7 @@ const oneBackend: OneBackend = {
 const fixture: RouterFixture = {
   title: 'appmesh, two routes with an idle target',
   router: appMeshRouter,
-  target: targetOf([ref], { router: 'appmesh' }),
+  target: buildRouterTarget([ref], { router: 'appmesh' }),
   written: [ref],
   world: buildSnapshot([
     buildMeshRoute('a', [buildWeightedTarget('old', 0), buildWeightedTarget('checkout', 100)]),
@@ -178,7 +178,7 @@ const fixture: RouterFixture = {
   ]),
   worlds: snapshotArbitrary,
   weights: [100, 500, 2000, 5000, 8000, 10_000],
-  faults: schemaFaults(virtualRouter),
+  faults: createCrdValidator(appMeshVirtualRouterCrd),
   settle: (snapshot) =>
     new Map([...snapshot].map(([key, object]) => [key, object === canaryNode ? object : withActiveStatus(object)])),
   refuse: null,
@@ -204,28 +204,28 @@ const fixture: RouterFixture = {
   ],
   revert: (_object, start) => start,
   broken: [
-    wrong(
+    buildInvalidRouteCase(
       'a router that leads elsewhere',
       buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('search', 1)])]),
       'route-no-stable-backend',
       /Service checkout/,
     ),
-    wrong(
+    buildInvalidRouteCase(
       'targets that are no list',
       buildSnapshot([{ name: 'a', httpRoute: { action: { weightedTargets: {} } } }]),
       'route-unreadable',
       /spec\.routes\[0\]\.httpRoute\.action\.weightedTargets/,
     ),
-    wrong('routes that are no list', buildSnapshot('x'), 'route-unreadable', /spec\.routes is/),
-    wrong(
+    buildInvalidRouteCase('routes that are no list', buildSnapshot('x'), 'route-unreadable', /spec\.routes is/),
+    buildInvalidRouteCase(
       'weights that cannot be multiplied',
       buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('checkout', 50), buildWeightedTarget('search', 51)])]),
       'route-weights-inexact',
       /2.*100/,
     ),
-    wrong(
+    buildInvalidRouteCase(
       'a canary without a node',
-      worldOf([
+      createClusterSnapshot([
         {
           ref,
           object: withActiveStatus(buildVirtualRouter([buildMeshRoute('a', [buildWeightedTarget('checkout', 1)])])),
@@ -240,4 +240,4 @@ const fixture: RouterFixture = {
   oneBackend,
 };
 
-routerConformance(fixture);
+defineRouterConformanceTests(fixture);

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { createObjectRef, type KubeObject } from '../../../src/kube/objects/objects.ts';
 import { appMeshRouter } from '../../../src/routers/appmesh.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { seenOf, worldOf } from '../../conformance/world.ts';
-import { targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { createClusterSnapshot, readSnapshotIntoCache } from '../../conformance/world.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const virtualRouterKind = { apiVersion: 'appmesh.k8s.aws/v1beta2', kind: 'VirtualRouter', plural: 'virtualrouters' };
 const ref = createObjectRef(virtualRouterKind, 'shop', 'checkout');
-const target = targetOf([ref], { router: 'appmesh' });
+const target = buildRouterTarget([ref], { router: 'appmesh' });
 
 const ACTIVE_STATUS = { observedGeneration: 2, conditions: [{ type: 'VirtualRouterActive', status: 'True' }] };
 const buildCache = (weightedTargets: readonly object[], status: object = ACTIVE_STATUS, protocol = 'httpRoute') => {
@@ -18,7 +18,7 @@ const buildCache = (weightedTargets: readonly object[], status: object = ACTIVE_
     spec: { routes: [{ [protocol]: { action: { weightedTargets } } }] },
     status,
   } as KubeObject;
-  return seenOf(worldOf([{ ref, object }]), appMeshRouter.reads(target));
+  return readSnapshotIntoCache(createClusterSnapshot([{ ref, object }]), appMeshRouter.reads(target));
 };
 const runCheck = (weightedTargets: readonly object[], status?: object) =>
   appMeshRouter.check(buildCache(weightedTargets, status), target);
@@ -29,7 +29,7 @@ describe('App Mesh', () => {
       ({ severity }) => severity === 'warning',
     );
 
-    expect(lineOf(warning)).toMatch(/router-end-of-life .*2026-09-30/);
+    expect(formatRouteFindingLine(warning)).toMatch(/router-end-of-life .*2026-09-30/);
     expect(warning?.advice).toMatch(/Gateway API/);
   });
 
@@ -64,13 +64,13 @@ describe('App Mesh', () => {
     };
     const tls = { listeners: [{ tls: { mode: 'STRICT' } }] };
     const listMismatches = (canary: object) => {
-      const nodes = worldOf([
+      const nodes = createClusterSnapshot([
         buildPlacedNode('checkout', { ...tls, podSelector: {} }),
         buildPlacedNode('checkout-canary', canary),
       ]);
       const cache = buildCache([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
       const findings = appMeshRouter.check({ ...cache, objects: new Map([...cache.objects, ...nodes]) }, target);
-      return findings.filter(({ code }) => code === 'policy-mismatch').map(lineOf);
+      return findings.filter(({ code }) => code === 'policy-mismatch').map(formatRouteFindingLine);
     };
 
     expect(listMismatches({ backends: [] })).toEqual([

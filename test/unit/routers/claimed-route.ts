@@ -3,49 +3,73 @@ import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
-import { objectAt, seenOf, sendAll, type World, write } from '../../conformance/world.ts';
-import { backendsOf, httpRoute, mapRoutes, routeOf, routesWorld, rulesOf, targetOf } from './routes.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  readSnapshotIntoCache,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  buildAcceptedRoutesSnapshot,
+  buildGatewayRoute,
+  buildHttpRouteRef,
+  buildRouterTarget,
+  getGatewayRouteRules,
+  getRuleBackendRefs,
+  mapGatewayRoutes,
+} from './routes.ts';
 
 // An HTTPRoute that carries a rollout's fencing tokens, and helpers that run the Gateway API router on it.
 
-export const ref = httpRoute();
-export const target = targetOf([ref]);
-export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-export const claimed = (snapshot: World): World =>
-  mapRoutes(snapshot, (route) => ({
+export const checkoutRouteRef = buildHttpRouteRef();
+export const gatewayTarget = buildRouterTarget([checkoutRouteRef]);
+export const gatewayGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+export const withRouteFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot =>
+  mapGatewayRoutes(snapshot, (route) => ({
     ...route,
-    metadata: { ...route.metadata, annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } },
+    metadata: {
+      ...route.metadata,
+      annotations: { [gatewayGuard.holder.key]: 'token-1', [gatewayGuard.wayBack.key]: 'r-1' },
+    },
   }));
-export const worldOfRules = (rules: readonly unknown[]): World =>
-  claimed(routesWorld({ ref, object: routeOf(ref, rules) }));
-export const read = (snapshot: World, rolloutTarget: Target = target) =>
-  seenOf(snapshot, gatewayApiRouter.reads(rolloutTarget));
-export const planned = (
-  snapshot: World,
+export const buildClaimedRouteSnapshot = (rules: readonly unknown[]): ClusterSnapshot =>
+  withRouteFencingTokens(
+    buildAcceptedRoutesSnapshot({ ref: checkoutRouteRef, object: buildGatewayRoute(checkoutRouteRef, rules) }),
+  );
+export const readGatewayCache = (snapshot: ClusterSnapshot, rolloutTarget: Target = gatewayTarget) =>
+  readSnapshotIntoCache(snapshot, gatewayApiRouter.reads(rolloutTarget));
+export const planGatewayWeight = (
+  snapshot: ClusterSnapshot,
   weight: number,
-  original = gatewayApiRouter.original(read(snapshot), target),
-) => gatewayApiRouter.plan(read(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
-export const requests = (
-  snapshot: World,
+  original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
+) =>
+  gatewayApiRouter.plan(readGatewayCache(snapshot), gatewayTarget, toWeightOnlyTraffic(weight), gatewayGuard, original);
+export const planGatewayRequests = (
+  snapshot: ClusterSnapshot,
   weight: number,
-  original = gatewayApiRouter.original(read(snapshot), target),
+  original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
 ) => {
-  const result = planned(snapshot, weight, original);
+  const result = planGatewayWeight(snapshot, weight, original);
   if (!result.ok) throw new Error(result.problem);
   return result.value;
 };
-export const set = (
-  snapshot: World,
+export const setGatewayWeight = (
+  snapshot: ClusterSnapshot,
   weight: number,
-  original = gatewayApiRouter.original(read(snapshot), target),
-): World => sendAll(snapshot, requests(snapshot, weight, original));
-export const entries = (snapshot: World, ruleIndex = 0) => backendsOf(rulesOf(objectAt(snapshot, ref))[ruleIndex]);
-export const change = (snapshot: World, edit: (rules: unknown[]) => unknown): World => {
-  const route: KubeObject = structuredClone(objectAt(snapshot, ref));
-  const rules = structuredClone(rulesOf(route)) as unknown[];
+  original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
+): ClusterSnapshot => applyRequestsOrThrow(snapshot, planGatewayRequests(snapshot, weight, original));
+export const getClaimedRouteBackends = (snapshot: ClusterSnapshot, ruleIndex = 0) =>
+  getRuleBackendRefs(getGatewayRouteRules(getSnapshotObject(snapshot, checkoutRouteRef))[ruleIndex]);
+export const editClaimedRouteRules = (
+  snapshot: ClusterSnapshot,
+  edit: (rules: unknown[]) => unknown,
+): ClusterSnapshot => {
+  const route: KubeObject = structuredClone(getSnapshotObject(snapshot, checkoutRouteRef));
+  const rules = structuredClone(getGatewayRouteRules(route)) as unknown[];
   edit(rules);
-  return write(snapshot, ref, { ...route, spec: { ...(route['spec'] as object), rules } });
+  return withUpdatedObject(snapshot, checkoutRouteRef, { ...route, spec: { ...(route['spec'] as object), rules } });
 };
-export const simple = [
+export const SINGLE_BACKEND_RULES = [
   { matches: [{ path: { type: 'PathPrefix', value: '/' } }], backendRefs: [{ name: 'checkout', port: 80 }] },
 ];

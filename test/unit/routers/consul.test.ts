@@ -1,29 +1,42 @@
 import { describe, expect, test } from 'vitest';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { consulRouter } from '../../../src/routers/consul.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { seenOf } from '../../conformance/world.ts';
-import { entry, SPLITTER, splitter, synced, worldOfSplitters } from './consul-splitters.ts';
-import { targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { readSnapshotIntoCache } from '../../conformance/world.ts';
+import {
+  buildConsulSplit,
+  buildServiceSplitter,
+  buildSplittersSnapshot,
+  SPLITTER_REF,
+  withSyncedCondition,
+} from './consul-splitters.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const stableOnlySplits = [entry('checkout', 100)];
-const runCheck = (splits: unknown, options: Parameters<typeof splitter>[1] = {}) => {
-  const target = targetOf([{ ...SPLITTER, name: options.name ?? SPLITTER.name }], { router: 'consul' });
+const stableOnlySplits = [buildConsulSplit('checkout', 100)];
+const runCheck = (splits: unknown, options: Parameters<typeof buildServiceSplitter>[1] = {}) => {
+  const target = buildRouterTarget([{ ...SPLITTER_REF, name: options.name ?? SPLITTER_REF.name }], {
+    router: 'consul',
+  });
   return consulRouter
-    .check(seenOf(worldOfSplitters(splitter(splits, options)), consulRouter.reads(target)), target)
-    .map(lineOf);
+    .check(
+      readSnapshotIntoCache(buildSplittersSnapshot(buildServiceSplitter(splits, options)), consulRouter.reads(target)),
+      target,
+    )
+    .map(formatRouteFindingLine);
 };
 
 describe('a split that names a Consul namespace or partition', () => {
   test("treats a split with the ServiceSplitter's own namespace, or an empty scope, as stable", () => {
-    expect(runCheck([entry('checkout', 100, { namespace: 'shop' })])).toEqual([]);
-    expect(runCheck([entry('checkout', 100, { namespace: '', partition: '', serviceSubset: '' })])).toEqual([]);
+    expect(runCheck([buildConsulSplit('checkout', 100, { namespace: 'shop' })])).toEqual([]);
+    expect(runCheck([buildConsulSplit('checkout', 100, { namespace: '', partition: '', serviceSubset: '' })])).toEqual(
+      [],
+    );
   });
 
   test.each([{ namespace: 'k8s-shop' }, { partition: 'default' }])(
     'rejects a split whose scope may refer to another service: %j',
     (scope) => {
-      expect(runCheck([entry('checkout', 100, scope)])).toEqual([
+      expect(runCheck([buildConsulSplit('checkout', 100, scope)])).toEqual([
         expect.stringMatching(
           /error consul-split-scope .*ServiceSplitter shop\/checkout.*spec\.splits\[0\].*checkout.*Service checkout/,
         ),
@@ -43,10 +56,16 @@ test("warns that direct callers of stable are not split if the ServiceSplitter i
 });
 
 describe("weight verification by Consul's Synced condition", () => {
-  const target = targetOf([SPLITTER], { router: 'consul' });
+  const target = buildRouterTarget([SPLITTER_REF], { router: 'consul' });
   const verifyWithStatus = (status: string, reason?: string, message?: string) => {
-    const snapshot = worldOfSplitters(synced(splitter(stableOnlySplits), status, reason, message));
-    return consulRouter.verify(seenOf(snapshot, consulRouter.reads(target)), target, toWeightOnlyTraffic(0));
+    const snapshot = buildSplittersSnapshot(
+      withSyncedCondition(buildServiceSplitter(stableOnlySplits), status, reason, message),
+    );
+    return consulRouter.verify(
+      readSnapshotIntoCache(snapshot, consulRouter.reads(target)),
+      target,
+      toWeightOnlyTraffic(0),
+    );
   };
 
   test('does not take Synced=True as confirmation, because it may refer to the previous weight', () => {
@@ -74,7 +93,7 @@ test('a ServiceRouter bypasses the ServiceSplitter only if it targets a subset o
   const routesToStable = (destination: object, name = 'edge') =>
     consulRouter.routesToService(
       {
-        apiVersion: SPLITTER.apiVersion,
+        apiVersion: SPLITTER_REF.apiVersion,
         kind: 'ServiceRouter',
         metadata: { name, namespace: 'shop' },
         spec: { routes: [{ destination }] },

@@ -2,14 +2,23 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { asArray, asRecord, isRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { foreignBy, type Item, mapWorld, objectFor, type Reading, splitsBy, withSpec, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  createSnapshotBuilder,
+  createSplitReader,
+  createUnownedFieldsReader,
+  mapSnapshotObjects,
+  type WeightedBackend,
+  withSpecFields,
+} from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const PROXY_REF: ObjectRef = {
   apiVersion: 'projectcontour.io/v1',
@@ -29,23 +38,23 @@ const listRoutesAndTcpProxy = (object: KubeObject): readonly unknown[] => {
 };
 
 /** Reads the backends of a route, except mirrors. If none has a weight above 0, Contour splits traffic evenly. */
-const readWeightedBackends = (services: readonly unknown[]): readonly Item[] => {
+const readWeightedBackends = (services: readonly unknown[]): readonly WeightedBackend[] => {
   const items = services
     .filter((entry) => !isMirror(entry))
-    .map((entry): Item => {
+    .map((entry): WeightedBackend => {
       const { name, weight, ...rest } = asRecord(entry);
       return { name: String(name), weight: Number(weight ?? 0), rest, pair: String(rest['port']) };
     });
   return items.every(({ weight }) => weight === 0) ? items.map((item) => ({ ...item, weight: 1 })) : items;
 };
 const withOnlyMirrors = (route: unknown) => ({ ...asRecord(route), services: getServices(route).filter(isMirror) });
-const backendReader: Reading = {
+const backendReader: BackendListReader = {
   kind: 'HTTPProxy',
   lists: (object) => listRoutesAndTcpProxy(object).map((route) => readWeightedBackends(getServices(route))),
   blank: (object) => {
     const { tcpproxy } = getSpec(object);
     const tcp = tcpproxy === undefined ? {} : { tcpproxy: withOnlyMirrors(tcpproxy) };
-    return withSpec(object, { routes: getRoutes(object).map(withOnlyMirrors), ...tcp });
+    return withSpecFields(object, { routes: getRoutes(object).map(withOnlyMirrors), ...tcp });
   },
 };
 
@@ -59,9 +68,9 @@ const withValidStatus = (object: KubeObject, changes: object = {}): KubeObject =
   },
 });
 const buildHttpProxy = (routes: unknown, changes: object = {}): KubeObject =>
-  objectFor(PROXY_REF, { virtualhost: { fqdn: 'shop.example' }, routes, ...changes });
-const buildProxiesSnapshot = worldWith('httpproxies');
-const buildAcceptedSnapshot = (routes: unknown, changes: object = {}): World =>
+  buildObjectForRef(PROXY_REF, { virtualhost: { fqdn: 'shop.example' }, routes, ...changes });
+const buildProxiesSnapshot = createSnapshotBuilder('httpproxies');
+const buildAcceptedSnapshot = (routes: unknown, changes: object = {}): ClusterSnapshot =>
   buildProxiesSnapshot(withValidStatus(buildHttpProxy(routes, changes)));
 const buildServiceEntry = (name: string, weight?: number, port = 80) => ({
   name,
@@ -106,37 +115,42 @@ const routesArbitrary = fc
   .map((lists) => [redirect, ...lists.map((services, index) => ({ conditions: [{ prefix: `/${index}` }], services }))]);
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a proxy that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a proxy that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a proxy that leads elsewhere',
     buildAcceptedSnapshot([{ services: [buildServiceEntry('search')] }]),
     'route-no-stable-backend',
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a proxy that includes the one that leads there',
     buildAcceptedSnapshot([], { includes: [{ name: 'checkout-routes', namespace: 'shop' }] }),
     'route-delegates',
   ),
-  wrong('a proxy whose routes are no list', buildAcceptedSnapshot('x'), 'route-unreadable', /spec\.routes is/),
-  wrong(
+  buildInvalidRouteCase(
+    'a proxy whose routes are no list',
+    buildAcceptedSnapshot('x'),
+    'route-unreadable',
+    /spec\.routes is/,
+  ),
+  buildInvalidRouteCase(
     'a route whose services are no list',
     buildAcceptedSnapshot([{ services: {} }]),
     'route-unreadable',
     /spec\.routes\[0\]\.services/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is no whole number',
     buildAcceptedSnapshot([{ services: [buildServiceEntry('checkout', 0.5)] }]),
     'route-unreadable',
     /integer/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a proxy whose stable Service has no weight beside one that has',
     buildAcceptedSnapshot([{ services: [buildServiceEntry('checkout'), buildServiceEntry('b', 1)] }]),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a proxy that names the canary already',
     buildAcceptedSnapshot([
       { services: [buildServiceEntry('checkout', 90), buildServiceEntry('checkout-canary', 10)] },
@@ -144,7 +158,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a proxy that Contour refuses',
     buildProxiesSnapshot(
       withValidStatus(buildHttpProxy([{ services: [buildServiceEntry('checkout')] }]), {
@@ -156,7 +170,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-not-accepted',
     /something/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a proxy that Contour has not seen',
     buildProxiesSnapshot(buildHttpProxy([{ services: [buildServiceEntry('checkout')] }])),
     'route-not-accepted',
@@ -171,7 +185,7 @@ const prependService = (object: KubeObject): KubeObject => {
     ...asRecord(route),
     services: [addedService, ...getServices(route)],
   });
-  return withSpec(object, {
+  return withSpecFields(object, {
     routes: getRoutes(object).map((route) =>
       isRecord(route) && 'services' in route ? withAddedService(route) : route,
     ),
@@ -179,13 +193,13 @@ const prependService = (object: KubeObject): KubeObject => {
   });
 };
 const prependRoute = (object: KubeObject): KubeObject =>
-  withSpec(object, {
+  withSpecFields(object, {
     routes: [{ conditions: [{ prefix: '/new' }], services: [buildServiceEntry('search', 2)] }, ...getRoutes(object)],
   });
 
 const CONTOUR_SOURCE = 'github.com/projectcontour/contour at v1.33.8';
 /** Describes a setting in a Service's own entry. It is read with %CONTOUR_SERVICE_NAME% expanded, as Contour does. */
-const buildPerServiceSetting = (field: string, entryFields: object): Fares => ({
+const buildPerServiceSetting = (field: string, entryFields: object): SecondBackendEffect => ({
   how: 'with each backend',
   source: `${CONTOUR_SOURCE}, internal/dag/httpproxy_processor.go (computeRoutes)`,
   world: buildAcceptedSnapshot([{ services: [{ ...buildServiceEntry('checkout'), ...entryFields }] }]),
@@ -195,15 +209,15 @@ const buildPerServiceSetting = (field: string, entryFields: object): Fares => ({
     return value && JSON.parse(JSON.stringify(value).replaceAll('%CONTOUR_SERVICE_NAME%', service));
   },
 });
-const routeLevelSetting: Fares = {
+const routeLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${CONTOUR_SOURCE}, internal/envoy/v3/route.go (buildRoute, routeRoute): it is the route's`,
 };
-const clusterSetting: Fares = {
+const clusterSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${CONTOUR_SOURCE}, internal/dag/httpproxy_processor.go (computeRoutes): the route's, for each of its clusters`,
 };
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: routeLevelSetting,
   rewrites: buildPerServiceSetting('requestHeadersPolicy', {
     requestHeadersPolicy: { set: [{ name: 'x-served-by', value: '%CONTOUR_SERVICE_NAME%' }] },
@@ -231,7 +245,7 @@ const oneBackend: OneBackend = {
 const buildFixture = (title: string, routes: readonly unknown[], changes: object = {}): RouterFixture => ({
   title: `contour, ${title}`,
   router: contourRouter,
-  target: targetOf([PROXY_REF], { router: 'contour' }),
+  target: buildRouterTarget([PROXY_REF], { router: 'contour' }),
   written: [PROXY_REF],
   world: buildAcceptedSnapshot(routes, changes),
   worlds: routesArbitrary.map((random) => buildAcceptedSnapshot(random, changes)),
@@ -240,15 +254,16 @@ const buildFixture = (title: string, routes: readonly unknown[], changes: object
   // (Service.Weight).
   faults: (object) =>
     listRoutesAndTcpProxy(object).flatMap((route) =>
-      weightFaults(getServices(route), { most: Number.MAX_SAFE_INTEGER }),
+      listWeightViolations(getServices(route), { most: Number.MAX_SAFE_INTEGER }),
     ),
-  settle: (snapshot) => mapWorld(snapshot, (object) => withValidStatus(object)),
+  settle: (snapshot) => mapSnapshotObjects(snapshot, (object) => withValidStatus(object)),
   refuse: {
-    world: (snapshot) => mapWorld(snapshot, (object) => withValidStatus(object, { status: 'False', message: 'no' })),
+    world: (snapshot) =>
+      mapSnapshotObjects(snapshot, (object) => withValidStatus(object, { status: 'False', message: 'no' })),
     code: 'route-not-accepted',
   },
-  splits: splitsBy([backendReader]),
-  foreign: foreignBy([backendReader]),
+  splits: createSplitReader([backendReader]),
+  foreign: createUnownedFieldsReader([backendReader]),
   inserts: [prependService, prependRoute],
   revert: (_object, start) => start,
   broken: invalidRouteCases,
@@ -256,8 +271,11 @@ const buildFixture = (title: string, routes: readonly unknown[], changes: object
   testsGeneration: true,
 });
 
-routerConformance({ ...buildFixture('one route', [{ services: [buildServiceEntry('checkout')] }]), oneBackend });
-routerConformance(
+defineRouterConformanceTests({
+  ...buildFixture('one route', [{ services: [buildServiceEntry('checkout')] }]),
+  oneBackend,
+});
+defineRouterConformanceTests(
   buildFixture('others, mirrors and routes without a Service', [
     redirect,
     {
@@ -267,12 +285,12 @@ routerConformance(
     { conditions: [{ prefix: '/' }], services: [{ ...buildServiceEntry('checkout', 0), ...headers }, mirror] },
   ]),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildFixture('no weights anywhere', [
     { services: [buildServiceEntry('search'), buildServiceEntry('checkout'), buildServiceEntry('checkout', 0, 8080)] },
   ]),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildFixture('a TCP proxy', [{ services: [buildServiceEntry('search')] }], {
     tcpproxy: { services: [buildServiceEntry('checkout', undefined, 443), buildServiceEntry('legacy', 0, 443)] },
   }),

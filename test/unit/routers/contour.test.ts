@@ -4,10 +4,10 @@ import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { driverOf } from '../../conformance/router-fixture.ts';
-import { objectAt, type World, worldOf } from '../../conformance/world.ts';
-import { mapWorld, objectFor, withSpec } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver } from '../../conformance/router-fixture.ts';
+import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import { buildObjectForRef, mapSnapshotObjects, withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'projectcontour.io/v1',
@@ -16,15 +16,16 @@ const ref: ObjectRef = {
   namespace: 'shop',
   name: 'checkout',
 };
-const target = targetOf([ref], { router: 'contour' });
+const target = buildRouterTarget([ref], { router: 'contour' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: contourRouter, target, written: [ref] }, guard);
+const driver = createRouterDriver({ router: contourRouter, target, written: [ref] }, guard);
 
-const buildSnapshot = (spec: object): World => worldOf([{ ref, object: objectFor(ref, spec) }]);
-const getRouteServices = (snapshot: World, route = 0): readonly unknown[] =>
-  asArray(asRecord(asArray(asRecord(objectAt(snapshot, ref)['spec'])['routes'])[route])['services']);
-const withValidCondition = (snapshot: World, changes: object = {}): World =>
-  mapWorld(snapshot, (object) => ({
+const buildSnapshot = (spec: object): ClusterSnapshot =>
+  createClusterSnapshot([{ ref, object: buildObjectForRef(ref, spec) }]);
+const getRouteServices = (snapshot: ClusterSnapshot, route = 0): readonly unknown[] =>
+  asArray(asRecord(asArray(asRecord(getSnapshotObject(snapshot, ref)['spec'])['routes'])[route])['services']);
+const withValidCondition = (snapshot: ClusterSnapshot, changes: object = {}): ClusterSnapshot =>
+  mapSnapshotObjects(snapshot, (object) => ({
     ...object,
     status: {
       conditions: [{ type: 'Valid', status: 'True', observedGeneration: object.metadata.generation, ...changes }],
@@ -60,8 +61,10 @@ describe('HTTPProxy weights', () => {
       buildSnapshot({ routes: [{ services: [buildServiceEntry('a'), buildServiceEntry('checkout')] }] }),
     );
     const shifted = driver.set(world, 1000, original);
-    const added = mapWorld(shifted, (object) =>
-      withSpec(object, { routes: [{ services: [...getRouteServices(shifted), buildServiceEntry('new', 1000)] }] }),
+    const added = mapSnapshotObjects(shifted, (object) =>
+      withSpecFields(object, {
+        routes: [{ services: [...getRouteServices(shifted), buildServiceEntry('new', 1000)] }],
+      }),
     );
 
     expect(getRouteServices(driver.restore(added, original))).toEqual([
@@ -115,7 +118,7 @@ test("the canary gets stable's request headers, with %CONTOUR_SERVICE_NAME% set 
 describe("weight verification by the HTTPProxy's status", () => {
   const { world, original } = driver.start(buildSnapshot({ routes: [{ services: [buildServiceEntry('checkout')] }] }));
   const shifted = driver.set(world, 1000, original);
-  const verify = (observed: World) =>
+  const verify = (observed: ClusterSnapshot) =>
     contourRouter.verify(driver.read(observed), target, toWeightOnlyTraffic(1000), original);
   const missingServiceCondition = {
     status: 'False',
@@ -174,7 +177,7 @@ describe('Contour pre-flight findings', () => {
   });
 
   test('does not auto-detect an HTTPProxy in another namespace', () => {
-    const other: KubeObject = objectFor(
+    const other: KubeObject = buildObjectForRef(
       { ...ref, namespace: 'edge' },
       { routes: [{ services: [buildServiceEntry('checkout')] }] },
     );

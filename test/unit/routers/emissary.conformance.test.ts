@@ -2,17 +2,24 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { mapping, mappingOf, mappingWorld, splitsOf, untouched } from './mappings.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  buildMapping,
+  buildMappingRef,
+  buildMappingsSnapshot,
+  readMappingSplits,
+  readMappingUserFields,
+} from './mappings.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const weights = [100, 500, 1200, 2000, 5000, 8000, 9900, 10_000];
-const buildSnapshot = (spec: object, metadata: object = {}) => mappingWorld(mappingOf(mapping(), spec, metadata));
+const buildSnapshot = (spec: object, metadata: object = {}) =>
+  buildMappingsSnapshot(buildMapping(buildMappingRef(), spec, metadata));
 
 const specArbitrary = fc.record(
   {
@@ -33,43 +40,63 @@ const specArbitrary = fc.record(
   { requiredKeys: ['service', 'hostname', 'prefix'] },
 );
 const otherMappings = [
-  mappingOf(mapping('search'), { prefix: '/search/', service: 'search' }),
-  mappingOf(mapping('mirror'), { service: 'checkout', shadow: true, prefix: '/mirror/' }),
+  buildMapping(buildMappingRef('search'), { prefix: '/search/', service: 'search' }),
+  buildMapping(buildMappingRef('mirror'), { service: 'checkout', shadow: true, prefix: '/mirror/' }),
 ];
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a Mapping that does not exist', worldOf([]), 'route-missing', /Mapping shop\/checkout/),
-  wrong(
+  buildInvalidRouteCase(
+    'a Mapping that does not exist',
+    createClusterSnapshot([]),
+    'route-missing',
+    /Mapping shop\/checkout/,
+  ),
+  buildInvalidRouteCase(
     'a Mapping that leads elsewhere',
     buildSnapshot({ service: 'search' }),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a Mapping that leads to the Service of another namespace',
     buildSnapshot({ service: 'checkout.other:80' }),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong('a Mapping that only mirrors', buildSnapshot({ shadow: true }), 'route-no-stable-backend', /Service checkout/),
-  wrong('a Mapping whose service is no text', buildSnapshot({ service: { name: 'checkout' } }), 'route-unreadable'),
-  wrong('a Mapping with a weight', buildSnapshot({ weight: 90 }), 'emissary-mapping-group', /weight/),
-  wrong(
+  buildInvalidRouteCase(
+    'a Mapping that only mirrors',
+    buildSnapshot({ shadow: true }),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  buildInvalidRouteCase(
+    'a Mapping whose service is no text',
+    buildSnapshot({ service: { name: 'checkout' } }),
+    'route-unreadable',
+  ),
+  buildInvalidRouteCase('a Mapping with a weight', buildSnapshot({ weight: 90 }), 'emissary-mapping-group', /weight/),
+  buildInvalidRouteCase(
     'a Mapping that shares its prefix',
-    mappingWorld(mappingOf(mapping(), {}), mappingOf(mapping('beta'), { service: 'beta', weight: 10 })),
+    buildMappingsSnapshot(
+      buildMapping(buildMappingRef(), {}),
+      buildMapping(buildMappingRef('beta'), { service: 'beta', weight: 10 }),
+    ),
     'emissary-mapping-group',
     /shop\.example\/.*Mapping beta/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a Mapping that Emissary does not take',
-    mappingWorld({ ...mappingOf(mapping(), {}), status: { state: 'Inactive', reason: 'bad regex' } }),
+    buildMappingsSnapshot({
+      ...buildMapping(buildMappingRef(), {}),
+      status: { state: 'Inactive', reason: 'bad regex' },
+    }),
     'route-not-accepted',
   ),
 ];
 
 const EMISSARY_SOURCE = 'github.com/emissary-ingress/emissary at v4.1.0, python/ambassador/src/ambassador';
 /** Describes a setting that is a field of each Service's own Mapping. */
-const buildMappingSetting = (field: string, value: unknown): Fares => ({
+const buildMappingSetting = (field: string, value: unknown): SecondBackendEffect => ({
   how: 'with each backend',
   source: `${EMISSARY_SOURCE}/ir/irhttpmappinggroup.py (add_mapping, add_cluster_for_mapping), envoy/v3/v3route.py`,
   world: buildSnapshot({ [field]: value }),
@@ -78,7 +105,7 @@ const buildMappingSetting = (field: string, value: unknown): Fares => ({
       .map((object) => asRecord(object['spec']))
       .find((spec) => spec['service'] === `${service}:80`)?.[field],
 });
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: buildMappingSetting('bypass_auth', true),
   rewrites: buildMappingSetting('host_rewrite', 'checkout.example'),
   stickiness: {
@@ -99,19 +126,19 @@ const oneBackend: OneBackend = {
 const buildFixture = (title: string, ref: ObjectRef, snapshot: RouterFixture['world']): RouterFixture => ({
   title,
   router: emissaryRouter,
-  target: targetOf([ref], { router: 'emissary' }),
+  target: buildRouterTarget([ref], { router: 'emissary' }),
   written: [{ ...ref, name: 'checkout-canary' }],
   kept: [ref],
   world: snapshot,
-  worlds: specArbitrary.map((spec) => mappingWorld(mappingOf(ref, spec), ...otherMappings)),
+  worlds: specArbitrary.map((spec) => buildMappingsSnapshot(buildMapping(ref, spec), ...otherMappings)),
   weights,
   // The weight limit is from github.com/emissary-ingress/emissary/v3 3.9.1, python/ambassador/ir/irbasemappinggroup.py
   // (normalize_weights_in_mappings).
-  faults: (object) => weightFaults([object['spec']], { most: 100 }),
+  faults: (object) => listWeightViolations([object['spec']], { most: 100 }),
   settle: (unchanged) => unchanged,
   refuse: null,
-  splits: splitsOf,
-  foreign: untouched,
+  splits: readMappingSplits,
+  foreign: readMappingUserFields,
   inserts: [
     (object: KubeObject): KubeObject => ({
       ...object,
@@ -125,13 +152,16 @@ const buildFixture = (title: string, ref: ObjectRef, snapshot: RouterFixture['wo
   testsGeneration: false,
 });
 
-routerConformance({ ...buildFixture('emissary, one Mapping', mapping(), buildSnapshot({})), oneBackend });
-routerConformance({
+defineRouterConformanceTests({
+  ...buildFixture('emissary, one Mapping', buildMappingRef(), buildSnapshot({})),
+  oneBackend,
+});
+defineRouterConformanceTests({
   ...buildFixture(
     'emissary, a Mapping of v2 among others',
-    mapping('checkout', 'v2'),
-    mappingWorld(
-      mappingOf(mapping('checkout', 'v2'), {
+    buildMappingRef('checkout', 'v2'),
+    buildMappingsSnapshot(
+      buildMapping(buildMappingRef('checkout', 'v2'), {
         hostname: undefined,
         host: 'shop.example',
         service: 'https://checkout.shop',

@@ -3,29 +3,29 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import type { Json } from '../../../src/util/units.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, type World, write } from '../../conformance/world.ts';
-import { mapping, mappingOf, mappingWorld } from './mappings.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { type ClusterSnapshot, getSnapshotObject, withUpdatedObject } from '../../conformance/world.ts';
+import { buildMapping, buildMappingRef, buildMappingsSnapshot } from './mappings.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const target = targetOf([mapping()], { router: 'emissary' });
+const target = buildRouterTarget([buildMappingRef()], { router: 'emissary' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const canaryMappingRef = mapping('checkout-canary');
-const driver = driverOf(
+const canaryMappingRef = buildMappingRef('checkout-canary');
+const driver = createRouterDriver(
   { router: emissaryRouter, target, written: [canaryMappingRef], kept: target.routes } as never,
   guard,
 );
 const createCanaryMapping = (spec: object, metadata: object = {}) => {
-  const { world, original } = driver.start(mappingWorld(mappingOf(mapping(), spec, metadata)));
-  return objectAt(driver.set(world, 0, original), canaryMappingRef);
+  const { world, original } = driver.start(buildMappingsSnapshot(buildMapping(buildMappingRef(), spec, metadata)));
+  return getSnapshotObject(driver.set(world, 0, original), canaryMappingRef);
 };
-const listFindings = (snapshot: World, severity: 'error' | 'warning') =>
+const listFindings = (snapshot: ClusterSnapshot, severity: 'error' | 'warning') =>
   emissaryRouter
     .check(driver.read(snapshot), target)
     .filter((finding) => finding.severity === severity)
-    .map(lineOf);
+    .map(formatRouteFindingLine);
 
-const checkDuringRollout = (snapshot: World, original: Json) =>
+const checkDuringRollout = (snapshot: ClusterSnapshot, original: Json) =>
   emissaryRouter.check(driver.read(snapshot), target, original);
 
 describe("the canary's Mapping", () => {
@@ -71,7 +71,7 @@ describe("the canary's Mapping", () => {
 });
 
 describe('Emissary pre-flight findings', () => {
-  const stableMapping = mappingOf(mapping(), {});
+  const stableMapping = buildMapping(buildMappingRef(), {});
 
   test.each([
     [{ auto_host_rewrite: true }, /emissary-host-rewrite/],
@@ -79,7 +79,7 @@ describe('Emissary pre-flight findings', () => {
     [{ load_balancer: { policy: 'ring_hash', cookie: { name: 'a' } } }, /route-pod-affinity .*load_balancer ring_hash/],
     [{ load_balancer: { policy: 'maglev', header: 'x-user' } }, /route-pod-affinity .*load_balancer maglev/],
   ])('warns about a Mapping setting that behaves differently with a canary: %j', (spec, message) => {
-    const snapshot = mappingWorld(mappingOf(mapping(), spec));
+    const snapshot = buildMappingsSnapshot(buildMapping(buildMappingRef(), spec));
 
     expect(listFindings(snapshot, 'error')).toEqual([]);
     expect(listFindings(snapshot, 'warning')).toEqual([expect.stringMatching(message)]);
@@ -88,7 +88,7 @@ describe('Emissary pre-flight findings', () => {
   test('does not warn about Mapping settings that apply equally to both versions', () => {
     const spec = { host_rewrite: 'a.example', load_balancer: { policy: 'least_request' }, tls: 'pods', grpc: true };
 
-    expect(listFindings(mappingWorld(mappingOf(mapping(), spec)), 'warning')).toEqual([]);
+    expect(listFindings(buildMappingsSnapshot(buildMapping(buildMappingRef(), spec)), 'warning')).toEqual([]);
   });
 
   test.each([
@@ -99,7 +99,7 @@ describe('Emissary pre-flight findings', () => {
     ['a bracketed address', { service: 'http://[::1]:80' }],
     ['a path in the service', { service: 'http://checkout/a' }],
   ])('does not treat a Mapping with %s as a route to the Service', (_name, spec) => {
-    const snapshot = mappingWorld(mappingOf(mapping(), spec));
+    const snapshot = buildMappingsSnapshot(buildMapping(buildMappingRef(), spec));
 
     expect(listFindings(snapshot, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
     expect(emissaryRouter.candidates([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
@@ -111,9 +111,9 @@ describe('Emissary pre-flight findings', () => {
     ['other headers', { headers: { 'x-beta': '1' } }],
     ['a mirror', { shadow: true }],
   ])('accepts a second Mapping that is in another group: %s', (_name, spec) => {
-    const other = mappingOf(mapping('beta'), { service: 'beta', ...spec });
+    const other = buildMapping(buildMappingRef('beta'), { service: 'beta', ...spec });
 
-    expect(listFindings(mappingWorld(stableMapping, other), 'error')).toEqual([]);
+    expect(listFindings(buildMappingsSnapshot(stableMapping, other), 'error')).toEqual([]);
   });
 
   test.each([
@@ -121,32 +121,34 @@ describe('Emissary pre-flight findings', () => {
     ['defaults written out', { precedence: 0, method: 'GET', headers: {}, query_parameters: {}, prefix_exact: false }],
     ['its header as an expression', { headers: undefined, regex_headers: {} }],
   ])('rejects a second Mapping in the same group, with %s', (_name, spec) => {
-    const other = mappingOf(mapping('beta'), { service: 'beta', ...spec });
+    const other = buildMapping(buildMappingRef('beta'), { service: 'beta', ...spec });
 
-    expect(listFindings(mappingWorld(stableMapping, other), 'error')).toEqual([
+    expect(listFindings(buildMappingsSnapshot(stableMapping, other), 'error')).toEqual([
       expect.stringMatching(/emissary-mapping-group .*Mapping beta/),
     ]);
   });
 
   test('puts a Mapping without a hostname in the same group as one with `hostname: *`', () => {
-    const other = mappingOf(mapping('beta'), { service: 'beta', hostname: '*' });
+    const other = buildMapping(buildMappingRef('beta'), { service: 'beta', hostname: '*' });
 
-    expect(listFindings(mappingWorld(mappingOf(mapping(), { hostname: undefined }), other), 'error')).toEqual([
-      expect.stringMatching(/emissary-mapping-group .*Mapping beta/),
-    ]);
+    expect(
+      listFindings(buildMappingsSnapshot(buildMapping(buildMappingRef(), { hostname: undefined }), other), 'error'),
+    ).toEqual([expect.stringMatching(/emissary-mapping-group .*Mapping beta/)]);
   });
 
   test("warns if a competing Mapping or a weight on stable's Mapping appears during the rollout", () => {
-    const { world, original } = driver.start(mappingWorld(stableMapping));
+    const { world, original } = driver.start(buildMappingsSnapshot(stableMapping));
     const shifted = driver.set(world, 500, original);
-    const competingMapping = mappingOf(mapping('beta'), { service: 'beta', weight: 30 });
-    const withStableWeight = write(shifted, mapping(), {
+    const competingMapping = buildMapping(buildMappingRef('beta'), { service: 'beta', weight: 30 });
+    const withStableWeight = withUpdatedObject(shifted, buildMappingRef(), {
       ...stableMapping,
-      metadata: objectAt(shifted, mapping()).metadata,
+      metadata: getSnapshotObject(shifted, buildMappingRef()).metadata,
       spec: { ...asRecord(stableMapping['spec']), weight: 10 },
     });
 
-    expect(checkDuringRollout(new Map([...shifted, ...mappingWorld(competingMapping)]), original)).toMatchObject([
+    expect(
+      checkDuringRollout(new Map([...shifted, ...buildMappingsSnapshot(competingMapping)]), original),
+    ).toMatchObject([
       {
         severity: 'warning',
         code: 'route-changed',
@@ -167,25 +169,25 @@ describe('Emissary pre-flight findings', () => {
 
   test('groups Mappings without a hostname by their labels, which select the Host', () => {
     const buildHostlessMapping = (name: string, host: string, service: string) =>
-      mappingOf(mapping(name), { hostname: undefined, service }, { labels: { host } });
+      buildMapping(buildMappingRef(name), { hostname: undefined, service }, { labels: { host } });
     const stable = buildHostlessMapping('checkout', 'a', 'checkout');
 
-    expect(listFindings(mappingWorld(stable, buildHostlessMapping('beta', 'b', 'beta')), 'error')).toEqual([]);
-    expect(listFindings(mappingWorld(stable, buildHostlessMapping('beta', 'a', 'beta')), 'error')).toEqual([
+    expect(listFindings(buildMappingsSnapshot(stable, buildHostlessMapping('beta', 'b', 'beta')), 'error')).toEqual([]);
+    expect(listFindings(buildMappingsSnapshot(stable, buildHostlessMapping('beta', 'a', 'beta')), 'error')).toEqual([
       expect.stringMatching(/emissary-mapping-group .*\*\/.*Mapping beta/),
     ]);
   });
 
   test('warns about a Mapping with a resolver, which may use Consul', () => {
-    expect(listFindings(mappingWorld(mappingOf(mapping(), { resolver: 'consul-dc1' })), 'warning')).toEqual([
-      expect.stringMatching(/emissary-resolver/),
-    ]);
+    expect(
+      listFindings(buildMappingsSnapshot(buildMapping(buildMappingRef(), { resolver: 'consul-dc1' })), 'warning'),
+    ).toEqual([expect.stringMatching(/emissary-resolver/)]);
   });
 
   test('truncates a long status reason of an inactive Mapping', () => {
     const reason = 'x'.repeat(5000);
     const [message = ''] = listFindings(
-      mappingWorld({ ...stableMapping, status: { state: 'Inactive', reason } }),
+      buildMappingsSnapshot({ ...stableMapping, status: { state: 'Inactive', reason } }),
       'error',
     );
 

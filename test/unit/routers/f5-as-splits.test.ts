@@ -1,21 +1,31 @@
 import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt } from '../../conformance/world.ts';
-import { withSpec } from './lists.ts';
-import { targetOf } from './routes.ts';
-import { edit, pass, routesIn, SERVER, split, upstream, worldWith } from './virtual-servers.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { getSnapshotObject } from '../../conformance/world.ts';
+import { withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
+import {
+  buildF5Split,
+  buildF5Upstream,
+  buildPassAction,
+  buildVirtualServerSnapshot,
+  editVirtualServer,
+  getF5Routes,
+  VIRTUAL_SERVER_REF,
+} from './virtual-servers.ts';
 
-const target = targetOf([SERVER], { router: 'f5' });
+const target = buildRouterTarget([VIRTUAL_SERVER_REF], { router: 'f5' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: f5Router, target, written: [SERVER] }, guard);
-const singleActionRoutes = [{ path: '/', action: pass('main') }];
+const driver = createRouterDriver({ router: f5Router, target, written: [VIRTUAL_SERVER_REF] }, guard);
+const singleActionRoutes = [{ path: '/', action: buildPassAction('main') }];
 
 describe('rewritePath, which F5 NGINX renders differently for splits than for an action', () => {
   const buildRewriteAction = (rewritePath: string) => ({ proxy: { upstream: 'main', rewritePath } });
   const listErrors = (routes: readonly unknown[], original?: Parameters<typeof f5Router.check>[2]) =>
-    f5Router.check(driver.read(worldWith(routes)), target, original).filter(({ severity }) => severity === 'error');
+    f5Router
+      .check(driver.read(buildVirtualServerSnapshot(routes)), target, original)
+      .filter(({ severity }) => severity === 'error');
 
   test.each(['= /pay', '=/pay', '^~ /pay', '^~/pay'])(
     'rejects rewritePath on a path with a modifier, where all requests would fail: %s',
@@ -51,9 +61,9 @@ describe('rewritePath, which F5 NGINX renders differently for splits than for an
   });
 
   test('rejects rewritePath on a gRPC upstream, and suggests removing it', () => {
-    const grpc = [upstream('main', 'checkout', { type: 'grpc' })];
+    const grpc = [buildF5Upstream('main', 'checkout', { type: 'grpc' })];
     const findings = f5Router.check(
-      driver.read(worldWith([{ path: '/pay', action: buildRewriteAction('/v2') }], grpc)),
+      driver.read(buildVirtualServerSnapshot([{ path: '/pay', action: buildRewriteAction('/v2') }], grpc)),
       target,
     );
 
@@ -62,7 +72,7 @@ describe('rewritePath, which F5 NGINX renders differently for splits than for an
 
   test('warns about rewritePath on a case-insensitive regex path', () => {
     const findings = f5Router.check(
-      driver.read(worldWith([{ path: '~* ^/pay$', action: buildRewriteAction('/v2') }])),
+      driver.read(buildVirtualServerSnapshot([{ path: '~* ^/pay$', action: buildRewriteAction('/v2') }])),
       target,
     );
 
@@ -84,7 +94,7 @@ describe('rewritePath, which F5 NGINX renders differently for splits than for an
     ['a regular expression that is replaced by one path', [{ path: '~ ^/pay$', action: buildRewriteAction('/v2') }]],
     [
       'splits that are there already',
-      [{ path: '= /pay', splits: [{ weight: 100, action: buildRewriteAction('/v2') }, split(0, 'search')] }],
+      [{ path: '= /pay', splits: [{ weight: 100, action: buildRewriteAction('/v2') }, buildF5Split(0, 'search')] }],
     ],
     [
       'a route with matches, which is written alike',
@@ -107,12 +117,14 @@ describe('rewritePath, which F5 NGINX renders differently for splits than for an
 
   test('continues and rolls back a started rollout on a route with an unsupported rewritePath', () => {
     const routes = [{ path: '= /pay', action: buildRewriteAction('/v2') }];
-    const { world, original } = driver.start(worldWith(routes));
+    const { world, original } = driver.start(buildVirtualServerSnapshot(routes));
     const shifted = driver.set(world, 1000, original);
 
     expect(f5Router.check(driver.read(shifted), target, original)).toEqual([]);
     expect(driver.share(driver.set(shifted, 2000, original), original)).toBe(2000);
-    expect(routesIn(objectAt(driver.restore(driver.back(shifted, original), original), SERVER))).toEqual(routes);
+    expect(
+      getF5Routes(getSnapshotObject(driver.restore(driver.back(shifted, original), original), VIRTUAL_SERVER_REF)),
+    ).toEqual(routes);
   });
 });
 
@@ -120,13 +132,14 @@ describe('other settings that F5 NGINX treats differently for splits than for an
   const runCheck = (routes: readonly unknown[], changes: object = {}, spec: Readonly<Record<string, unknown>> = {}) =>
     f5Router.check(
       driver.read(
-        edit(worldWith(routes, [upstream('main', 'checkout', changes), upstream('search')]), (server) =>
-          withSpec(server, spec),
+        editVirtualServer(
+          buildVirtualServerSnapshot(routes, [buildF5Upstream('main', 'checkout', changes), buildF5Upstream('search')]),
+          (server) => withSpecFields(server, spec),
         ),
       ),
       target,
     );
-  const alreadySplitRoutes = [{ path: '/', splits: [split(100, 'main'), split(0, 'search')] }];
+  const alreadySplitRoutes = [{ path: '/', splits: [buildF5Split(100, 'main'), buildF5Split(0, 'search')] }];
 
   test.each(['50m', '2G', '1025k', '0'])(
     "rejects client-max-body-size %s, because with splits the server's lower limit applies first",
@@ -167,7 +180,7 @@ describe('other settings that F5 NGINX treats differently for splits than for an
     ['# rewrite nothing', 0],
     ['proxy_set_header X-Location here;', 0],
   ])('rejects only location-snippets that depend on the request path: %s', (text, count) => {
-    const routes = [{ path: '/pay', 'location-snippets': text, action: pass('main') }];
+    const routes = [{ path: '/pay', 'location-snippets': text, action: buildPassAction('main') }];
 
     expect(runCheck(routes).map(({ allow }) => allow)).toEqual(
       Array.from({ length: count }, () => 'location-snippets'),
@@ -176,22 +189,22 @@ describe('other settings that F5 NGINX treats differently for splits than for an
 
   test('warns about a path with a trailing slash unless a route redirects the path without it', () => {
     const redirectRoute = { path: '= /pay', action: { redirect: { url: `\${scheme}://\${host}/pay/`, code: 301 } } };
-    const [warning, ...others] = runCheck([{ path: '/pay/', action: pass('main') }]);
+    const [warning, ...others] = runCheck([{ path: '/pay/', action: buildPassAction('main') }]);
 
     expect(others).toEqual([]);
     expect(warning).toMatchObject({
       severity: 'warning',
       advice: expect.stringContaining(redirectRoute.action.redirect.url),
     });
-    expect(runCheck([redirectRoute, { path: '/pay/', action: pass('main') }])).toEqual([]);
+    expect(runCheck([redirectRoute, { path: '/pay/', action: buildPassAction('main') }])).toEqual([]);
   });
 
   describe('the order of regex routes, where a route with splits moves ahead of earlier ones', () => {
     const checkPathOrder = (first: string, stablePath: string) =>
       runCheck([
-        { path: first, action: pass('search') },
-        { path: stablePath, action: pass('main') },
-      ]).map(lineOf);
+        { path: first, action: buildPassAction('search') },
+        { path: stablePath, action: buildPassAction('main') },
+      ]).map(formatRouteFindingLine);
 
     test('rejects a regex route that would take all requests of an earlier regex route', () => {
       expect(checkPathOrder('~ ^/pay/cards/\\d+$', '~ ^/pay')).toEqual([
@@ -216,9 +229,12 @@ describe('other settings that F5 NGINX treats differently for splits than for an
     });
 
     test('accepts an earlier regex route that already has splits, because it keeps its priority', () => {
-      const first = { path: '~ ^/pay/cards', splits: [split(50, 'search'), { weight: 50, action: { return: {} } }] };
+      const first = {
+        path: '~ ^/pay/cards',
+        splits: [buildF5Split(50, 'search'), { weight: 50, action: { return: {} } }],
+      };
 
-      expect(runCheck([first, { path: '~ ^/pay', action: pass('main') }])).toEqual([]);
+      expect(runCheck([first, { path: '~ ^/pay', action: buildPassAction('main') }])).toEqual([]);
     });
   });
 });
@@ -226,7 +242,7 @@ describe('other settings that F5 NGINX treats differently for splits than for an
 describe('regex paths that F5 NGINX renders without quotes for splits', () => {
   const listErrors = (path: string) =>
     f5Router
-      .check(driver.read(worldWith([{ path, action: pass('main') }])), target)
+      .check(driver.read(buildVirtualServerSnapshot([{ path, action: buildPassAction('main') }])), target)
       .filter(({ severity }) => severity === 'error');
 
   test.each(['~ ^/pay/[0-9]{3}$', '~* ^/a b$', '~ ^/a;b$', "~ ^/a'b$"])(

@@ -2,49 +2,54 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';
 import { asArray } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { objectAt, type World, worldOf } from '../../conformance/world.ts';
-import { foreignBy, mapWorld, splitsBy, withSpec } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import { createSplitReader, createUnownedFieldsReader, mapSnapshotObjects, withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 import {
-  faultsIn,
-  pass,
-  ROUTE,
-  readings,
-  routesIn,
-  SERVER,
-  server,
-  split,
-  UPSTREAMS,
-  upstream,
-  upstreamsIn,
-  withRoutes,
+  buildF5Split,
+  buildF5Upstream,
+  buildPassAction,
+  buildVirtualServer,
+  DEFAULT_F5_UPSTREAMS,
+  f5BackendReaders,
+  getF5Routes,
+  getF5Upstreams,
+  listF5ValidationErrors,
+  VIRTUAL_SERVER_REF,
+  VIRTUAL_SERVER_ROUTE_REF,
+  withF5Routes,
 } from './virtual-servers.ts';
 
 // Models how the F5 NGINX Ingress Controller serves a route, from its source at 0eb3072 (5.5).
 
 const SOURCE = 'github.com/nginx/kubernetes-ingress at 0eb3072, internal/configs/virtualserver.go';
 
-const buildSingleRouteSnapshot = (route: Readonly<Record<string, unknown>>, changes: object = {}): World =>
-  worldOf([{ ref: SERVER, object: server(SERVER, [route], [upstream('main', 'checkout', changes)]) }]);
+const buildSingleRouteSnapshot = (route: Readonly<Record<string, unknown>>, changes: object = {}): ClusterSnapshot =>
+  createClusterSnapshot([
+    {
+      ref: VIRTUAL_SERVER_REF,
+      object: buildVirtualServer(VIRTUAL_SERVER_REF, [route], [buildF5Upstream('main', 'checkout', changes)]),
+    },
+  ]);
 
 /** Describes a setting of stable's upstream, which is copied for the canary. */
-const buildUpstreamSetting = (settings: Readonly<Record<string, unknown>>): Fares => ({
+const buildUpstreamSetting = (settings: Readonly<Record<string, unknown>>): SecondBackendEffect => ({
   how: 'with each backend',
   source: `${SOURCE}, generateUpstream and generateLocationForProxying`,
-  world: buildSingleRouteSnapshot({ path: '/', action: pass('main') }, settings),
+  world: buildSingleRouteSnapshot({ path: '/', action: buildPassAction('main') }, settings),
   read: (snapshot, service) => {
-    const serviceUpstream = upstreamsIn(objectAt(snapshot, SERVER)).find(
+    const serviceUpstream = getF5Upstreams(getSnapshotObject(snapshot, VIRTUAL_SERVER_REF)).find(
       (candidate) => candidate['service'] === service,
     );
     return serviceUpstream === undefined ? null : Object.keys(settings).map((name) => serviceUpstream[name]);
   },
 });
 
-const policySetting: Fares = {
+const policySetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${SOURCE}, addPoliciesCfgToLocations: each split has the policies of its route, with the same zones`,
 };
@@ -53,7 +58,7 @@ const policySetting: Fares = {
  * A route with a single action must be converted to splits, for which the controller generates a different NGINX
  * config.
  */
-const singleActionEffects: OneBackend = {
+const singleActionEffects: SecondBackendEffects = {
   authentication: policySetting,
   rewrites: {
     how: 'refused',
@@ -66,7 +71,7 @@ const singleActionEffects: OneBackend = {
     how: 'warned of',
     source: `${SOURCE}, generateSessionCookie: of each upstream`,
     world: buildSingleRouteSnapshot(
-      { path: '/', action: pass('main') },
+      { path: '/', action: buildPassAction('main') },
       { sessionCookie: { enable: true, name: 'srv' } },
     ),
     rule: 'route-pod-affinity',
@@ -76,7 +81,7 @@ const singleActionEffects: OneBackend = {
   'timeouts and buffers': {
     how: 'refused',
     source: 'https://github.com/nginx/kubernetes-ingress/issues/7937',
-    world: buildSingleRouteSnapshot({ path: '/', action: pass('main') }, { 'client-max-body-size': '50m' }),
+    world: buildSingleRouteSnapshot({ path: '/', action: buildPassAction('main') }, { 'client-max-body-size': '50m' }),
     rule: 'f5-body-size',
     data: /413/,
   },
@@ -85,13 +90,13 @@ const singleActionEffects: OneBackend = {
   'choice of a pod': buildUpstreamSetting({ 'lb-method': 'least_conn', 'max-conns': 32 }),
 };
 
-const alreadySplitSetting: Fares = {
+const alreadySplitSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${SOURCE}, generateSplits: it is written as splits already`,
 };
 
 /** A route that already has splits keeps its form when the canary is added. */
-const splitRouteEffects: OneBackend = {
+const splitRouteEffects: SecondBackendEffects = {
   ...singleActionEffects,
   rewrites: alreadySplitSetting,
   'timeouts and buffers': buildUpstreamSetting({
@@ -105,24 +110,27 @@ const withStatus = (object: KubeObject, state = 'Valid', message = ''): KubeObje
   ...object,
   status: { state, reason: state === 'Valid' ? 'AddedOrUpdated' : 'Rejected', message },
 });
-const buildValidSnapshot = (ref: ObjectRef, routes: unknown, upstreams: unknown = UPSTREAMS): World =>
-  worldOf([{ ref, object: withStatus(server(ref, routes, upstreams)) }]);
+const buildValidSnapshot = (
+  ref: ObjectRef,
+  routes: unknown,
+  upstreams: unknown = DEFAULT_F5_UPSTREAMS,
+): ClusterSnapshot => createClusterSnapshot([{ ref, object: withStatus(buildVirtualServer(ref, routes, upstreams)) }]);
 
 const buildProxyAction = (name: string) => ({
   proxy: { upstream: name, rewritePath: '/v2', requestHeaders: { pass: true } },
 });
 const redirect = { redirect: { url: 'https://new.example', code: 301 } };
 const stableActionArbitrary = fc.constantFrom(
-  { action: pass('main') },
+  { action: buildPassAction('main') },
   { action: buildProxyAction('main') },
-  { action: pass('grpc') },
-  { splits: [split(100, 'main'), split(0, 'search')] },
-  { splits: [{ weight: 0, action: redirect }, split(100, 'grpc')] },
+  { action: buildPassAction('grpc') },
+  { splits: [buildF5Split(100, 'main'), buildF5Split(0, 'search')] },
+  { splits: [{ weight: 0, action: redirect }, buildF5Split(100, 'grpc')] },
 );
 const otherActionArbitrary = fc.constantFrom(
   { action: redirect },
-  { action: pass('search') },
-  { splits: [split(30, 'search'), { weight: 70, action: redirect }] },
+  { action: buildPassAction('search') },
+  { splits: [buildF5Split(30, 'search'), { weight: 70, action: redirect }] },
 );
 const buildHeaderConditions = (value: string) => ({ conditions: [{ header: 'x-team', value }] });
 const routeArbitrary = fc
@@ -139,77 +147,100 @@ const routesArbitrary = fc
     [...otherRoutes, ...stableRoutes].map((route, index) => ({ path: `/${index}`, ...route })),
   );
 
-const singleActionRoutes = [{ path: '/', action: pass('main') }];
+const singleActionRoutes = [{ path: '/', action: buildPassAction('main') }];
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a server that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a server that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a server that leads elsewhere',
-    buildValidSnapshot(SERVER, [{ path: '/', action: pass('search') }]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [{ path: '/', action: buildPassAction('search') }]),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a server whose upstream is of another namespace',
-    buildValidSnapshot(SERVER, singleActionRoutes, [upstream('main', 'other/checkout')]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes, [buildF5Upstream('main', 'other/checkout')]),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong('a server whose routes are no list', buildValidSnapshot(SERVER, {}), 'route-unreadable', /spec\.routes.*list/),
-  wrong('an action that is none', buildValidSnapshot(SERVER, [{ action: 7 }]), 'route-unreadable', /spec\.routes\[0\]/),
-  wrong(
-    'a split without an action',
-    buildValidSnapshot(SERVER, [{ splits: [{ weight: 100 }] }]),
+  buildInvalidRouteCase(
+    'a server whose routes are no list',
+    buildValidSnapshot(VIRTUAL_SERVER_REF, {}),
+    'route-unreadable',
+    /spec\.routes.*list/,
+  ),
+  buildInvalidRouteCase(
+    'an action that is none',
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [{ action: 7 }]),
     'route-unreadable',
     /spec\.routes\[0\]/,
   ),
-  wrong(
+  buildInvalidRouteCase(
+    'a split without an action',
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [{ splits: [{ weight: 100 }] }]),
+    'route-unreadable',
+    /spec\.routes\[0\]/,
+  ),
+  buildInvalidRouteCase(
     'splits with others that get something',
-    buildValidSnapshot(SERVER, [{ path: '/', splits: [split(90, 'main'), split(10, 'search')] }]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [
+      { path: '/', splits: [buildF5Split(90, 'main'), buildF5Split(10, 'search')] },
+    ]),
     'route-weights-inexact',
     /spec\.routes\[0\].*search.*100/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'two splits for the Service',
-    buildValidSnapshot(SERVER, [{ path: '/', splits: [split(50, 'main'), split(50, 'grpc')] }]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [
+      { path: '/', splits: [buildF5Split(50, 'main'), buildF5Split(50, 'grpc')] },
+    ]),
     'f5-duplicate-splits',
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a server whose stable Service has weight 0',
-    buildValidSnapshot(SERVER, [{ path: '/', splits: [split(0, 'main'), split(100, 'search')] }]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [
+      { path: '/', splits: [buildF5Split(0, 'main'), buildF5Split(100, 'search')] },
+    ]),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a server that names the canary already',
     buildValidSnapshot(
-      SERVER,
-      [{ path: '/', splits: [split(90, 'main'), split(10, 'next')] }],
-      [...UPSTREAMS, upstream('next', 'checkout-canary')],
+      VIRTUAL_SERVER_REF,
+      [{ path: '/', splits: [buildF5Split(90, 'main'), buildF5Split(10, 'next')] }],
+      [...DEFAULT_F5_UPSTREAMS, buildF5Upstream('next', 'checkout-canary')],
     ),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a server with an upstream of the name that the canary gets',
-    buildValidSnapshot(SERVER, singleActionRoutes, [...UPSTREAMS, upstream('main-canary', 'search')]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes, [
+      ...DEFAULT_F5_UPSTREAMS,
+      buildF5Upstream('main-canary', 'search'),
+    ]),
     'route-name-conflict',
     /spec\.upstreams.*main-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a server whose upstream takes a part of the pods',
-    buildValidSnapshot(SERVER, singleActionRoutes, [upstream('main', 'checkout', { subselector: { version: 'v1' } })]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes, [
+      buildF5Upstream('main', 'checkout', { subselector: { version: 'v1' } }),
+    ]),
     'f5-subselector',
     /main/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rewritten path that the controller may refuse in splits',
-    buildValidSnapshot(SERVER, [{ path: '/', action: { proxy: { upstream: 'main', rewritePath: '/a"b' } } }]),
+    buildValidSnapshot(VIRTUAL_SERVER_REF, [
+      { path: '/', action: { proxy: { upstream: 'main', rewritePath: '/a"b' } } },
+    ]),
     'f5-rewrite-path',
     /rewritePath.*quote/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a server that the controller refuses',
-    mapWorld(buildValidSnapshot(SERVER, singleActionRoutes), (object) =>
+    mapSnapshotObjects(buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes), (object) =>
       withStatus(object, 'Invalid', 'spec.host: Duplicate'),
     ),
     'route-not-accepted',
@@ -218,14 +249,16 @@ const invalidRouteCases: RouterFixture['broken'] = [
 ];
 
 const prependRoute = (object: KubeObject): KubeObject =>
-  withRoutes(object, [{ path: '/new', action: pass('search') }, ...routesIn(object)]);
+  withF5Routes(object, [{ path: '/new', action: buildPassAction('search') }, ...getF5Routes(object)]);
 const prependUpstream = (object: KubeObject): KubeObject =>
-  withSpec(object, { upstreams: [upstream('new'), ...upstreamsIn(object)] });
+  withSpecFields(object, { upstreams: [buildF5Upstream('new'), ...getF5Upstreams(object)] });
 const prependSplit = (object: KubeObject): KubeObject =>
-  withRoutes(
+  withF5Routes(
     object,
-    routesIn(object).map((route) =>
-      route['splits'] === undefined ? route : { ...route, splits: [split(0, 'search'), ...asArray(route['splits'])] },
+    getF5Routes(object).map((route) =>
+      route['splits'] === undefined
+        ? route
+        : { ...route, splits: [buildF5Split(0, 'search'), ...asArray(route['splits'])] },
     ),
   );
 
@@ -233,65 +266,65 @@ const buildFixture = (
   title: string,
   ref: ObjectRef,
   routes: readonly unknown[],
-  upstreams = UPSTREAMS,
+  upstreams = DEFAULT_F5_UPSTREAMS,
 ): RouterFixture => ({
   title: `f5, ${title}`,
   router: f5Router,
-  target: targetOf([ref], { router: 'f5' }),
+  target: buildRouterTarget([ref], { router: 'f5' }),
   written: [ref],
   world: buildValidSnapshot(ref, routes, upstreams),
   worlds: routesArbitrary.map((random) => buildValidSnapshot(ref, random)),
   weights: [100, 500, 1200, 2000, 5000, 8000, 9900, 10_000],
-  faults: faultsIn,
+  faults: listF5ValidationErrors,
   settle: (snapshot) => snapshot,
   refuse: {
-    world: (snapshot) => mapWorld(snapshot, (object) => withStatus(object, 'Invalid')),
+    world: (snapshot) => mapSnapshotObjects(snapshot, (object) => withStatus(object, 'Invalid')),
     code: 'route-not-accepted',
   },
-  splits: splitsBy(readings),
-  foreign: foreignBy(readings),
+  splits: createSplitReader(f5BackendReaders),
+  foreign: createUnownedFieldsReader(f5BackendReaders),
   inserts: [prependRoute, prependUpstream, prependSplit],
   revert: (_object, start) => start,
-  broken: ref === SERVER ? invalidRouteCases : [],
+  broken: ref === VIRTUAL_SERVER_REF ? invalidRouteCases : [],
   restores: true,
   testsGeneration: true,
 });
 
-routerConformance({
-  ...buildFixture('a VirtualServer with one action', SERVER, singleActionRoutes),
+defineRouterConformanceTests({
+  ...buildFixture('a VirtualServer with one action', VIRTUAL_SERVER_REF, singleActionRoutes),
   oneBackend: singleActionEffects,
 });
-routerConformance({
-  ...buildFixture('a VirtualServer with splits, matches and delegation', SERVER, [
+defineRouterConformanceTests({
+  ...buildFixture('a VirtualServer with splits, matches and delegation', VIRTUAL_SERVER_REF, [
     { path: '/other', route: 'shop/other' },
-    { path: '/search', splits: [split(30, 'search'), { weight: 70, action: redirect }] },
+    { path: '/search', splits: [buildF5Split(30, 'search'), { weight: 70, action: redirect }] },
     {
       path: '/',
       'location-snippets': '# kept',
       matches: [
-        { ...buildHeaderConditions('a'), action: pass('main') },
-        { ...buildHeaderConditions('b'), splits: [{ weight: 0, action: redirect }, split(100, 'grpc')] },
+        { ...buildHeaderConditions('a'), action: buildPassAction('main') },
+        { ...buildHeaderConditions('b'), splits: [{ weight: 0, action: redirect }, buildF5Split(100, 'grpc')] },
       ],
       action: buildProxyAction('main'),
     },
   ]),
   oneBackend: splitRouteEffects,
 });
-routerConformance(
-  buildFixture('a VirtualServerRoute', ROUTE, [
-    { path: '/api/search', action: pass('search') },
-    { path: '/api', splits: [split(100, 'main'), split(0, 'search')] },
+defineRouterConformanceTests(
+  buildFixture('a VirtualServerRoute', VIRTUAL_SERVER_ROUTE_REF, [
+    { path: '/api/search', action: buildPassAction('search') },
+    { path: '/api', splits: [buildF5Split(100, 'main'), buildF5Split(0, 'search')] },
   ]),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildFixture(
     'a Service with its namespace',
-    SERVER,
-    [{ path: '/', action: pass('main') }],
+    VIRTUAL_SERVER_REF,
+    [{ path: '/', action: buildPassAction('main') }],
     [
-      upstream('search', 'shop/search'),
-      upstream('main', 'shop/checkout'),
-      upstream('grpc', 'checkout', { port: 9000 }),
+      buildF5Upstream('search', 'shop/search'),
+      buildF5Upstream('main', 'shop/checkout'),
+      buildF5Upstream('grpc', 'checkout', { port: 9000 }),
     ],
   ),
 );

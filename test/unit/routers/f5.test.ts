@@ -3,46 +3,55 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';
 import { asArray } from '../../../src/util/shape.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, operationsOf, send, sendAll, type World } from '../../conformance/world.ts';
-import { mapWorld, withSpec } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
-  edit,
-  faultsIn,
-  pass,
-  placesIn,
-  routesIn,
-  SERVER,
-  split,
-  UPSTREAMS,
-  upstream,
-  upstreamsIn,
-  withRoutes,
-  worldWith,
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  tryApplyRequest,
+} from '../../conformance/world.ts';
+import { mapSnapshotObjects, withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
+import {
+  buildF5Split,
+  buildF5Upstream,
+  buildPassAction,
+  buildVirtualServerSnapshot,
+  DEFAULT_F5_UPSTREAMS,
+  editVirtualServer,
+  getF5Routes,
+  getF5Upstreams,
+  listF5RoutesAndMatches,
+  listF5ValidationErrors,
+  VIRTUAL_SERVER_REF,
+  withF5Routes,
 } from './virtual-servers.ts';
 
-const target = targetOf([SERVER], { router: 'f5' });
+const target = buildRouterTarget([VIRTUAL_SERVER_REF], { router: 'f5' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: f5Router, target, written: [SERVER] }, guard);
-const singleActionRoutes = [{ path: '/', action: pass('main') }];
-const getRoute = (snapshot: World, index = 0) => routesIn(objectAt(snapshot, SERVER))[index];
-const listControllerErrors = (snapshot: World) => faultsIn(objectAt(snapshot, SERVER));
-const listUpstreamNames = (snapshot: World) => upstreamsIn(objectAt(snapshot, SERVER)).map(({ name }) => name);
+const driver = createRouterDriver({ router: f5Router, target, written: [VIRTUAL_SERVER_REF] }, guard);
+const singleActionRoutes = [{ path: '/', action: buildPassAction('main') }];
+const getRoute = (snapshot: ClusterSnapshot, index = 0) =>
+  getF5Routes(getSnapshotObject(snapshot, VIRTUAL_SERVER_REF))[index];
+const listControllerErrors = (snapshot: ClusterSnapshot) =>
+  listF5ValidationErrors(getSnapshotObject(snapshot, VIRTUAL_SERVER_REF));
+const listUpstreamNames = (snapshot: ClusterSnapshot) =>
+  getF5Upstreams(getSnapshotObject(snapshot, VIRTUAL_SERVER_REF)).map(({ name }) => name);
 
 describe('a weight patch on an F5 VirtualServer', () => {
-  const { world, original } = driver.start(worldWith(singleActionRoutes));
+  const { world, original } = driver.start(buildVirtualServerSnapshot(singleActionRoutes));
 
   test("replaces the route's action with two splits, and adds the canary's upstream", () => {
     const [request] = driver.planned(world, 1000, original);
 
-    expect(operationsOf(request ?? throwMissingRequest()).filter(({ op }) => op !== 'test')).toEqual([
+    expect(listPatchOperations(request ?? throwMissingRequest()).filter(({ op }) => op !== 'test')).toEqual([
       { op: 'remove', path: '/spec/routes/0/action' },
-      { op: 'add', path: '/spec/routes/0/splits', value: [split(90, 'main'), split(10, 'main-canary')] },
+      { op: 'add', path: '/spec/routes/0/splits', value: [buildF5Split(90, 'main'), buildF5Split(10, 'main-canary')] },
       {
         op: 'add',
         path: '/spec/upstreams/-',
-        value: { ...UPSTREAMS[1], name: 'main-canary', service: 'checkout-canary' },
+        value: { ...DEFAULT_F5_UPSTREAMS[1], name: 'main-canary', service: 'checkout-canary' },
       },
     ]);
   });
@@ -50,7 +59,7 @@ describe('a weight patch on an F5 VirtualServer', () => {
   test('changes only the two split weights in a later patch', () => {
     const [request] = driver.planned(driver.set(world, 1000, original), 2000, original);
 
-    expect(operationsOf(request ?? throwMissingRequest()).filter(({ op }) => op !== 'test')).toEqual([
+    expect(listPatchOperations(request ?? throwMissingRequest()).filter(({ op }) => op !== 'test')).toEqual([
       { op: 'add', path: '/spec/routes/0/splits/0/weight', value: 80 },
       { op: 'add', path: '/spec/routes/0/splits/1/weight', value: 20 },
     ]);
@@ -77,10 +86,10 @@ describe('a weight patch on an F5 VirtualServer', () => {
   test("gives the canary's upstream its own session cookie, so that users keep their stable pod", () => {
     const sessionCookie = { enable: true, name: 'srv_id', path: '/pay', expires: '1h' };
     const { world: other, original: first } = driver.start(
-      worldWith(singleActionRoutes, [upstream('main', 'checkout', { sessionCookie })]),
+      buildVirtualServerSnapshot(singleActionRoutes, [buildF5Upstream('main', 'checkout', { sessionCookie })]),
     );
 
-    const cookies = upstreamsIn(objectAt(driver.set(other, 1000, first), SERVER)).map(
+    const cookies = getF5Upstreams(getSnapshotObject(driver.set(other, 1000, first), VIRTUAL_SERVER_REF)).map(
       (entry) => entry['sessionCookie'],
     );
 
@@ -90,7 +99,10 @@ describe('a weight patch on an F5 VirtualServer', () => {
   test("keeps the name of the canary's upstream a valid DNS label of at most 63 characters", () => {
     const longName = 'a'.repeat(63);
     const { world: other, original: first } = driver.start(
-      worldWith([{ path: '/', action: pass(longName) }], [upstream(longName, 'checkout')]),
+      buildVirtualServerSnapshot(
+        [{ path: '/', action: buildPassAction(longName) }],
+        [buildF5Upstream(longName, 'checkout')],
+      ),
     );
 
     const names = listUpstreamNames(driver.set(other, 1000, first)).map(String);
@@ -109,16 +121,18 @@ const throwMissingRequest = (): never => {
  * edit.
  */
 describe('a VirtualServer that is edited during the rollout', () => {
-  const { world, original } = driver.start(worldWith(singleActionRoutes));
+  const { world, original } = driver.start(buildVirtualServerSnapshot(singleActionRoutes));
   const shifted = driver.set(world, 1000, original);
-  const runRollbackAndRestore = (edited: World): readonly World[] => [
+  const runRollbackAndRestore = (edited: ClusterSnapshot): readonly ClusterSnapshot[] => [
     driver.back(edited, original),
     driver.restore(edited, original),
   ];
 
   test('sets no new weight once another backend has traffic, and rolls back with a total of 100', () => {
-    const edited = edit(shifted, (object) =>
-      withRoutes(object, [{ path: '/', splits: [split(60, 'main'), split(10, 'main-canary'), split(30, 'search')] }]),
+    const edited = editVirtualServer(shifted, (object) =>
+      withF5Routes(object, [
+        { path: '/', splits: [buildF5Split(60, 'main'), buildF5Split(10, 'main-canary'), buildF5Split(30, 'search')] },
+      ]),
     );
 
     expect(f5Router.plan(driver.read(edited), target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
@@ -128,14 +142,16 @@ describe('a VirtualServer that is edited during the rollout', () => {
     for (const result of runRollbackAndRestore(edited)) expect(listControllerErrors(result)).toEqual([]);
     expect(getRoute(driver.restore(edited, original))).toEqual({
       path: '/',
-      splits: [split(70, 'main'), split(30, 'search')],
+      splits: [buildF5Split(70, 'main'), buildF5Split(30, 'search')],
     });
   });
 
   test('keeps the VirtualServer valid on rollback if another backend has all the traffic', () => {
-    const { world, original } = driver.start(worldWith(singleActionRoutes));
-    const taken = edit(driver.set(world, 1000, original), (object) =>
-      withRoutes(object, [{ path: '/', splits: [split(0, 'main'), split(0, 'main-canary'), split(100, 'search')] }]),
+    const { world, original } = driver.start(buildVirtualServerSnapshot(singleActionRoutes));
+    const taken = editVirtualServer(driver.set(world, 1000, original), (object) =>
+      withF5Routes(object, [
+        { path: '/', splits: [buildF5Split(0, 'main'), buildF5Split(0, 'main-canary'), buildF5Split(100, 'search')] },
+      ]),
     );
 
     expect(listControllerErrors(driver.back(taken, original))).toEqual([]);
@@ -143,20 +159,22 @@ describe('a VirtualServer that is edited during the rollout', () => {
   });
 
   test('a deferred rollback patch fails if another split was added, because the total would be wrong', () => {
-    const { world, original } = driver.start(worldWith(singleActionRoutes));
+    const { world, original } = driver.start(buildVirtualServerSnapshot(singleActionRoutes));
     const shifted = driver.set(world, 1000, original);
     const deferredRollback = f5Router.planDeferredRollback(driver.read(shifted), target, guard);
-    const shared = edit(shifted, (object) =>
-      withRoutes(object, [{ path: '/', splits: [split(85, 'main'), split(5, 'main-canary'), split(10, 'search')] }]),
+    const shared = editVirtualServer(shifted, (object) =>
+      withF5Routes(object, [
+        { path: '/', splits: [buildF5Split(85, 'main'), buildF5Split(5, 'main-canary'), buildF5Split(10, 'search')] },
+      ]),
     );
 
-    for (const request of deferredRollback) expect(send(shared, request)).toBeNull();
-    expect(driver.share(sendAll(driver.set(shifted, 5000, original), deferredRollback), original)).toBe(0);
+    for (const request of deferredRollback) expect(tryApplyRequest(shared, request)).toBeNull();
+    expect(driver.share(applyRequestsOrThrow(driver.set(shifted, 5000, original), deferredRollback), original)).toBe(0);
   });
 
   test("keeps splits that externally replaced the rollout's, and removes the canary's upstream", () => {
-    const splits = [split(60, 'main'), split(40, 'search')];
-    const edited = edit(shifted, (object) => withRoutes(object, [{ path: '/', splits }]));
+    const splits = [buildF5Split(60, 'main'), buildF5Split(40, 'search')];
+    const edited = editVirtualServer(shifted, (object) => withF5Routes(object, [{ path: '/', splits }]));
 
     for (const result of runRollbackAndRestore(edited)) {
       expect(listControllerErrors(result)).toEqual([]);
@@ -166,17 +184,21 @@ describe('a VirtualServer that is edited during the rollout', () => {
   });
 
   test('also restores a route that was copied from the split route, and stays valid', () => {
-    const edited = edit(shifted, (object) =>
-      withRoutes(object, [...routesIn(object), { ...getRoute(shifted), path: '/copy' }]),
+    const edited = editVirtualServer(shifted, (object) =>
+      withF5Routes(object, [...getF5Routes(object), { ...getRoute(shifted), path: '/copy' }]),
     );
     const restored = driver.restore(edited, original);
 
     for (const result of runRollbackAndRestore(edited)) expect(listControllerErrors(result)).toEqual([]);
-    expect(placesIn(objectAt(restored, SERVER)).map(({ action }) => action)).toEqual([pass('main'), pass('main')]);
+    expect(listF5RoutesAndMatches(getSnapshotObject(restored, VIRTUAL_SERVER_REF)).map(({ action }) => action)).toEqual(
+      [buildPassAction('main'), buildPassAction('main')],
+    );
   });
 
   test('points a route back to stable if it was edited to pass only to the canary', () => {
-    const edited = edit(shifted, (object) => withRoutes(object, [{ path: '/', action: pass('main-canary') }]));
+    const edited = editVirtualServer(shifted, (object) =>
+      withF5Routes(object, [{ path: '/', action: buildPassAction('main-canary') }]),
+    );
 
     for (const result of runRollbackAndRestore(edited)) {
       expect(listControllerErrors(result)).toEqual([]);
@@ -185,16 +207,16 @@ describe('a VirtualServer that is edited during the rollout', () => {
   });
 
   test("re-adds the canary's upstream if it was removed", () => {
-    const edited = edit(shifted, (object) => withSpec(object, { upstreams: UPSTREAMS }));
+    const edited = editVirtualServer(shifted, (object) => withSpecFields(object, { upstreams: DEFAULT_F5_UPSTREAMS }));
 
     expect(listControllerErrors(edited)).toEqual(['main-canary is no upstream']);
     expect(listControllerErrors(driver.set(edited, 1000, original))).toEqual([]);
   });
 
   test("keeps another Service's upstream that has taken the name of the canary's upstream", () => {
-    const edited = edit(shifted, (object) =>
-      withSpec(withRoutes(object, singleActionRoutes), {
-        upstreams: [...UPSTREAMS, upstream('main-canary', 'search')],
+    const edited = editVirtualServer(shifted, (object) =>
+      withSpecFields(withF5Routes(object, singleActionRoutes), {
+        upstreams: [...DEFAULT_F5_UPSTREAMS, buildF5Upstream('main-canary', 'search')],
       }),
     );
 
@@ -203,9 +225,10 @@ describe('a VirtualServer that is edited during the rollout', () => {
 });
 
 describe("weight verification by the VirtualServer's status", () => {
-  const { world, original } = driver.start(worldWith(singleActionRoutes));
+  const { world, original } = driver.start(buildVirtualServerSnapshot(singleActionRoutes));
   const shifted = driver.set(world, 1000, original);
-  const withStatus = (status: unknown): World => mapWorld(shifted, (object) => ({ ...object, status }));
+  const withStatus = (status: unknown): ClusterSnapshot =>
+    mapSnapshotObjects(shifted, (object) => ({ ...object, status }));
   const verify = (status: unknown) =>
     f5Router.verify(driver.read(withStatus(status)), target, toWeightOnlyTraffic(1000), original);
 
@@ -224,7 +247,12 @@ describe("weight verification by the VirtualServer's status", () => {
 
   test('warns about a Warning state, but rejects the reason NoVirtualServerFound', () => {
     const runCheck = (status: unknown) =>
-      f5Router.check(driver.read(mapWorld(worldWith(singleActionRoutes), (object) => ({ ...object, status }))), target);
+      f5Router.check(
+        driver.read(
+          mapSnapshotObjects(buildVirtualServerSnapshot(singleActionRoutes), (object) => ({ ...object, status })),
+        ),
+        target,
+      );
 
     expect(runCheck({ state: 'Warning', reason: 'AddedOrUpdatedWithWarning', message: 'no policy' })).toEqual([
       expect.objectContaining({ severity: 'warning', message: expect.stringContaining('no policy') }),
@@ -236,29 +264,34 @@ describe("weight verification by the VirtualServer's status", () => {
 });
 
 describe('F5 NGINX pre-flight warnings', () => {
-  const listFindings = (routes: unknown, upstreams: unknown = UPSTREAMS) =>
-    f5Router.check(driver.read(worldWith(routes, upstreams)), target).map(lineOf);
+  const listFindings = (routes: unknown, upstreams: unknown = DEFAULT_F5_UPSTREAMS) =>
+    f5Router.check(driver.read(buildVirtualServerSnapshot(routes, upstreams)), target).map(formatRouteFindingLine);
 
   test("warns about an enabled session cookie, only on stable's upstream", () => {
-    const upstreams = [upstream('main', 'checkout', { sessionCookie: { enable: true, name: 'srv' } })];
+    const upstreams = [buildF5Upstream('main', 'checkout', { sessionCookie: { enable: true, name: 'srv' } })];
 
     expect(listFindings(singleActionRoutes, upstreams).join()).toMatch(
       /warning route-pod-affinity .*sessionCookie.*main.*srv_canary/,
     );
     expect(
       listFindings(singleActionRoutes, [
-        upstream('main', 'checkout', { sessionCookie: { enable: false, name: 'srv' } }),
+        buildF5Upstream('main', 'checkout', { sessionCookie: { enable: false, name: 'srv' } }),
       ]),
     ).toEqual([]);
     expect(
-      listFindings(singleActionRoutes, [...UPSTREAMS, upstream('search2', 'search', { sessionCookie: {} })]),
+      listFindings(singleActionRoutes, [
+        ...DEFAULT_F5_UPSTREAMS,
+        buildF5Upstream('search2', 'search', { sessionCookie: {} }),
+      ]),
     ).toEqual([]);
   });
 
   test('warns about several split rules, because NGINX Plus may mix up their weights', () => {
-    const matches = [{ conditions: [{ header: 'x', value: 'y' }], action: pass('main') }];
+    const matches = [{ conditions: [{ header: 'x', value: 'y' }], action: buildPassAction('main') }];
 
-    expect(listFindings([{ path: '/', action: pass('main'), matches }]).join()).toMatch(/f5-dynamic-reload .*2/);
+    expect(listFindings([{ path: '/', action: buildPassAction('main'), matches }]).join()).toMatch(
+      /f5-dynamic-reload .*2/,
+    );
     expect(asArray(listFindings(singleActionRoutes))).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { asArray, asRecord } from '../../../src/util/shape.ts';
 // Validates objects as the real controllers and their CRD schemas do, independently of the adapter that wrote them.
 
 /** A controller's constraints on the weights in one list of backends. */
-export interface Demands {
+export interface WeightConstraints {
   /** The maximum weight. Weights must be non-negative integers. */
   readonly most: number;
   /** The maximum number of backends in one list. Unlimited if unset. */
@@ -20,9 +20,9 @@ const isValidWeight = (weight: unknown, maxWeight: number): boolean =>
   typeof weight === 'number' && Number.isInteger(weight) && weight >= 0 && weight <= maxWeight;
 
 /** Lists the constraints that a list of backends violates. Each backend's weight is read from its `weight` field. */
-export const weightFaults = (
+export const listWeightViolations = (
   backends: readonly unknown[],
-  { most, entries = Number.POSITIVE_INFINITY, isRequired = false, isPositive = false }: Demands,
+  { most, entries = Number.POSITIVE_INFINITY, isRequired = false, isPositive = false }: WeightConstraints,
 ): readonly string[] => {
   const weights = backends.map((entry) => asRecord(entry)['weight']);
   const explicitWeights = weights.filter((weight) => weight !== undefined);
@@ -42,7 +42,7 @@ export const weightFaults = (
  * Creates a function that lists an object's violations of its CRD schema. The CRDs in test/e2e/schemas/ state their own
  * sources.
  */
-export const schemaFaults = (...definitions: readonly object[]): ((object: KubeObject) => readonly string[]) => {
+export const createCrdValidator = (...definitions: readonly object[]): ((object: KubeObject) => readonly string[]) => {
   const ajv = new Ajv({ strict: false, validateFormats: false, allErrors: true });
   const validators = definitions.map((definition) => {
     const { names, versions } = asRecord(asRecord(definition)['spec']);

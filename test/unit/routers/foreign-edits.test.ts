@@ -9,11 +9,17 @@ import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.t
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { driverOf } from '../../conformance/router-fixture.ts';
-import { objectAt, send, type World, worldOf, write } from '../../conformance/world.ts';
-import { cases } from '../../many.ts';
-import { objectFor } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import { chooseCaseCount } from '../../many.ts';
+import { buildObjectForRef } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Applies random external edits to a route's rules and backends during a rollout. Routes are read independently of the
 // adapters.
@@ -137,14 +143,14 @@ type Edit = typeof editsArbitrary extends fc.Arbitrary<(infer One)[]> ? One : ne
 
 describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the rollout', (format) => {
   const { router, ref, rules, entries, match, name, absent } = format;
-  const target = targetOf([ref], { router: router.name });
+  const target = buildRouterTarget([ref], { router: router.name });
   const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-  const driver = driverOf({ router, target, written: [ref] }, guard);
+  const driver = createRouterDriver({ router, target, written: [ref] }, guard);
   const buildSpec = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
     [rules]: lists.map((list, index) => ({ ...match(index), [entries]: list })),
   });
-  const readBackendLists = (snapshot: World): readonly (readonly UnknownRecord[])[] =>
-    asArray(asRecord(objectAt(snapshot, ref)['spec'])[rules]).map((rule) =>
+  const readBackendLists = (snapshot: ClusterSnapshot): readonly (readonly UnknownRecord[])[] =>
+    asArray(asRecord(getSnapshotObject(snapshot, ref)['spec'])[rules]).map((rule) =>
       asArray(asRecord(rule)[entries]).map(asRecord),
     );
   const sumEffectiveWeights = (list: readonly UnknownRecord[]): number => {
@@ -155,13 +161,13 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
     );
     return totalWeight === 0 && format.isEven === true ? 1 : totalWeight;
   };
-  const listOtherBackends = (snapshot: World) =>
+  const listOtherBackends = (snapshot: ClusterSnapshot) =>
     readBackendLists(snapshot).map((list) =>
       list.map(name).filter((backendName) => backendName !== STABLE && backendName !== CANARY),
     );
   const hasCanary = (list: readonly UnknownRecord[]): boolean => list.some((entry) => name(entry) === CANARY);
 
-  const applyEdit = (snapshot: World, { kind, rule, at: position, weight }: Edit): World => {
+  const applyEdit = (snapshot: ClusterSnapshot, { kind, rule, at: position, weight }: Edit): ClusterSnapshot => {
     const lists = readBackendLists(snapshot).map((list) => [...list]);
     const list = lists[rule % lists.length] ?? [];
     const removeBackend = (backendName: string | undefined): void => {
@@ -181,14 +187,14 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
       'copy-rule': () => lists.splice(rule, 0, structuredClone(list)),
     };
     change[kind]();
-    return write(snapshot, ref, { ...objectAt(snapshot, ref), spec: buildSpec(lists) });
+    return withUpdatedObject(snapshot, ref, { ...getSnapshotObject(snapshot, ref), spec: buildSpec(lists) });
   };
 
   test('rollback and restore keep all other backends, and leave no rule with a total weight of 0', () => {
     fc.assert(
       fc.property(rulesArbitrary, fc.constantFrom(100, 5000, 10_000), editsArbitrary, (lists, weight, edits) => {
-        const start = worldOf([
-          { ref, object: objectFor(ref, buildSpec(lists.map((list) => list.map(format.write)))) },
+        const start = createClusterSnapshot([
+          { ref, object: buildObjectForRef(ref, buildSpec(lists.map((list) => list.map(format.write)))) },
         ]);
         const errors = router.check(driver.read(start), target).filter(({ severity }) => severity === 'error');
         fc.pre(errors.every(({ code }) => code === 'route-not-accepted'));
@@ -198,7 +204,7 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
         const wasEmpty = readBackendLists(edited).map((list) => sumEffectiveWeights(list) === 0);
         const [afterDeferredRollback] = router
           .planDeferredRollback(driver.read(shifted), target, guard)
-          .map((request) => send(edited, request));
+          .map((request) => tryApplyRequest(edited, request));
         const rolledBack = driver.back(edited, original);
         const restored = driver.restore(rolledBack, original);
 
@@ -212,7 +218,7 @@ describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the ro
         expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
         expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
       }),
-      { seed: 20_261_122, numRuns: cases(50, 300) },
+      { seed: 20_261_122, numRuns: chooseCaseCount(50, 300) },
     );
   });
 });

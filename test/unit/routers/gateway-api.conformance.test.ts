@@ -3,26 +3,26 @@ import { describe } from 'vitest';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import { mirrorConformance } from '../../conformance/router-mirror.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import { defineRouterMirrorTests } from '../../conformance/router-mirror.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
 import { httpRouteSettings } from './one-backend.ts';
 import {
-  accepted,
-  backendsOf,
-  defaulted,
-  foreignOf,
-  grpcRoute,
-  httpRoute,
-  mapRoutes,
-  routeOf,
-  routesWorld,
-  rulesOf,
-  splitsOf,
-  targetOf,
+  buildAcceptedRoutesSnapshot,
+  buildGatewayRoute,
+  buildGrpcRouteRef,
+  buildHttpRouteRef,
+  buildRouterTarget,
+  getGatewayRouteRules,
+  getRuleBackendRefs,
+  mapGatewayRoutes,
+  readGatewaySplits,
+  readUnownedGatewayFields,
+  withAcceptedParents,
+  withGatewayRouteDefaults,
 } from './routes.ts';
 
 const weights = [10, 50, 100, 500, 1250, 2000, 3330, 5000, 8000, 9990, 10_000];
@@ -85,39 +85,47 @@ const rulesArbitrary = fc
   );
 
 const buildStableOnlyRoute = (ref: ObjectRef): KubeObject =>
-  routeOf(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-const buildSingleRouteSnapshot = (object: KubeObject): World => routesWorld({ ref: httpRoute(), object });
+  buildGatewayRoute(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+const buildSingleRouteSnapshot = (object: KubeObject): ClusterSnapshot =>
+  buildAcceptedRoutesSnapshot({ ref: buildHttpRouteRef(), object });
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a route that does not exist', worldOf([]), 'route-missing', /HTTPRoute shop\/checkout/),
-  wrong(
+  buildInvalidRouteCase(
+    'a route that does not exist',
+    createClusterSnapshot([]),
+    'route-missing',
+    /HTTPRoute shop\/checkout/,
+  ),
+  buildInvalidRouteCase(
     'a route that leads elsewhere',
-    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
+    buildSingleRouteSnapshot(buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route whose rules are no list',
-    buildSingleRouteSnapshot(routeOf(httpRoute(), [], { rules: 'x' })),
+    buildSingleRouteSnapshot(buildGatewayRoute(buildHttpRouteRef(), [], { rules: 'x' })),
     'route-unreadable',
     /spec\.rules is/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule whose backends are no list',
-    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: {} }])),
+    buildSingleRouteSnapshot(buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: {} }])),
     'route-unreadable',
     /spec\.rules\[0\]\.backendRefs/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is no whole number',
-    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }])),
+    buildSingleRouteSnapshot(
+      buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }]),
+    ),
     'route-unreadable',
     /weights/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route whose stable Service has weight 0',
     buildSingleRouteSnapshot(
-      routeOf(httpRoute(), [
+      buildGatewayRoute(buildHttpRouteRef(), [
         {
           backendRefs: [
             { name: 'checkout', weight: 0 },
@@ -129,10 +137,10 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that names the canary already',
     buildSingleRouteSnapshot(
-      routeOf(httpRoute(), [
+      buildGatewayRoute(buildHttpRouteRef(), [
         {
           backendRefs: [
             { name: 'checkout', weight: 90 },
@@ -144,20 +152,20 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule without a place for one more backend',
     buildSingleRouteSnapshot(
-      routeOf(httpRoute(), [
+      buildGatewayRoute(buildHttpRouteRef(), [
         { backendRefs: [{ name: 'checkout' }, ...Array.from({ length: 15 }, (_, i) => ({ name: `b${i}` }))] },
       ]),
     ),
     'route-too-many-backends',
     /16/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule whose weights would exceed the limit',
     buildSingleRouteSnapshot(
-      routeOf(httpRoute(), [
+      buildGatewayRoute(buildHttpRouteRef(), [
         {
           backendRefs: [
             { name: 'checkout', weight: 1001 },
@@ -169,42 +177,54 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-weights-inexact',
     /1000.*1000000/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that no gateway accepts',
-    worldOf([{ ref: httpRoute(), object: accepted(buildStableOnlyRoute(httpRoute()), { Accepted: 'False' }) }]),
+    createClusterSnapshot([
+      {
+        ref: buildHttpRouteRef(),
+        object: withAcceptedParents(buildStableOnlyRoute(buildHttpRouteRef()), { Accepted: 'False' }),
+      },
+    ]),
     'route-not-accepted',
     /Gateway infra\/gateway.*HTTPRoute shop\/checkout.*Accepted/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route with a backend that is missing',
-    worldOf([{ ref: httpRoute(), object: accepted(buildStableOnlyRoute(httpRoute()), { ResolvedRefs: 'False' }) }]),
+    createClusterSnapshot([
+      {
+        ref: buildHttpRouteRef(),
+        object: withAcceptedParents(buildStableOnlyRoute(buildHttpRouteRef()), { ResolvedRefs: 'False' }),
+      },
+    ]),
     'route-not-accepted',
     /backends/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route without a status',
-    worldOf([{ ref: httpRoute(), object: buildStableOnlyRoute(httpRoute()) }]),
+    createClusterSnapshot([{ ref: buildHttpRouteRef(), object: buildStableOnlyRoute(buildHttpRouteRef()) }]),
     'route-not-accepted',
     /not reported a status for HTTPRoute shop\/checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route without parents',
-    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }] }], { parentRefs: [] })),
+    buildSingleRouteSnapshot(
+      buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: [{ name: 'checkout' }] }], { parentRefs: [] }),
+    ),
     'route-not-accepted',
     /parentRefs/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that Argo Rollouts writes',
-    mapRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(httpRoute())), (route) => ({
+    mapGatewayRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(buildHttpRouteRef())), (route) => ({
       ...route,
       metadata: { ...route.metadata, annotations: { 'argo-rollouts.argoproj.io/managed-by-rollouts': 'x' } },
     })),
     'route-owned-by-controller',
     /Argo Rollouts/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that Flagger made',
-    mapRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(httpRoute())), (route) => ({
+    mapGatewayRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(buildHttpRouteRef())), (route) => ({
       ...route,
       metadata: {
         ...route.metadata,
@@ -214,10 +234,12 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-owned-by-controller',
     /Canary checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a shared rule on a route that another rollout writes',
-    mapRoutes(
-      buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }, { name: 'search' }] }])),
+    mapGatewayRoutes(
+      buildSingleRouteSnapshot(
+        buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: [{ name: 'checkout' }, { name: 'search' }] }]),
+      ),
       (route) => ({
         ...route,
         metadata: { ...route.metadata, annotations: { 'canary-rollout.github.io/holder-0000000000': 't' } },
@@ -236,10 +258,10 @@ const ruleToStable = { ...buildPathMatch('/new-too'), backendRefs: [{ name: 'che
 const prependBackends = (route: KubeObject): KubeObject =>
   withRules(
     route,
-    rulesOf(route).map((rule) =>
+    getGatewayRouteRules(route).map((rule) =>
       rule['backendRefs'] === undefined
         ? rule
-        : { ...rule, backendRefs: [{ name: 'new', port: 80, weight: 0 }, ...backendsOf(rule)] },
+        : { ...rule, backendRefs: [{ name: 'new', port: 80, weight: 0 }, ...getRuleBackendRefs(rule)] },
     ),
   );
 
@@ -249,19 +271,26 @@ const commonFixtureFields = {
   // The limits are from sigs.k8s.io/gateway-api 1.5.1, apis/v1/shared_types.go (BackendRef.Weight) and
   // httproute_types.go (backendRefs).
   faults: (route: KubeObject) =>
-    rulesOf(route).flatMap((rule) => weightFaults(backendsOf(rule), { most: 1_000_000, entries: 16 })),
-  settle: (snapshot: World) => mapRoutes(snapshot, (route) => accepted(route)),
+    getGatewayRouteRules(route).flatMap((rule) =>
+      listWeightViolations(getRuleBackendRefs(rule), { most: 1_000_000, entries: 16 }),
+    ),
+  settle: (snapshot: ClusterSnapshot) => mapGatewayRoutes(snapshot, (route) => withAcceptedParents(route)),
   refuse: {
-    world: (snapshot: World) => mapRoutes(snapshot, (route) => accepted(route, { Accepted: 'False' })),
+    world: (snapshot: ClusterSnapshot) =>
+      mapGatewayRoutes(snapshot, (route) => withAcceptedParents(route, { Accepted: 'False' })),
     code: 'route-not-accepted' as const,
   },
-  splits: splitsOf,
-  foreign: foreignOf,
+  splits: readGatewaySplits,
+  foreign: readUnownedGatewayFields,
   inserts: [
     prependBackends,
-    (route: KubeObject) => withRules(route, [ruleToOtherService, ...rulesOf(route)]),
+    (route: KubeObject) => withRules(route, [ruleToOtherService, ...getGatewayRouteRules(route)]),
     (route: KubeObject) =>
-      withRules(prependBackends(route), [ruleToStable, ruleToOtherService, ...rulesOf(prependBackends(route))]),
+      withRules(prependBackends(route), [
+        ruleToStable,
+        ruleToOtherService,
+        ...getGatewayRouteRules(prependBackends(route)),
+      ]),
   ],
   revert: (_route: KubeObject, start: KubeObject): KubeObject => start,
   broken: invalidRouteCases,
@@ -275,20 +304,22 @@ const buildFixture = (
   defaults: boolean,
 ): RouterFixture => {
   const buildPlacedRoute = (ref: ObjectRef, rules: readonly unknown[]) => {
-    const object = routeOf(ref, rules);
-    return { ref, object: defaults ? defaulted(object) : object };
+    const object = buildGatewayRoute(ref, rules);
+    return { ref, object: defaults ? withGatewayRouteDefaults(object) : object };
   };
   const refs = objects.map(({ ref }) => ref);
   return {
     ...commonFixtureFields,
     title: `gateway-api, ${title}${defaults ? ', with the defaults of the CRD' : ''}`,
-    target: targetOf(refs),
+    target: buildRouterTarget(refs),
     written: refs,
-    world: routesWorld(...objects.map(({ ref, rules }) => buildPlacedRoute(ref, rules))),
+    world: buildAcceptedRoutesSnapshot(...objects.map(({ ref, rules }) => buildPlacedRoute(ref, rules))),
     worlds: fc
       .tuple(...refs.map(() => rulesArbitrary))
-      .map((ruleLists) => routesWorld(...refs.map((ref, index) => buildPlacedRoute(ref, ruleLists[index] ?? [])))),
-    ...(defaults ? { onWrite: defaulted } : {}),
+      .map((ruleLists) =>
+        buildAcceptedRoutesSnapshot(...refs.map((ref, index) => buildPlacedRoute(ref, ruleLists[index] ?? []))),
+      ),
+    ...(defaults ? { onWrite: withGatewayRouteDefaults } : {}),
   };
 };
 
@@ -319,29 +350,29 @@ const sharedRules = [
 ];
 
 for (const hasCrdDefaults of [false, true]) {
-  routerConformance({
+  defineRouterConformanceTests({
     ...buildFixture(
       'one HTTPRoute with one backend',
-      [{ ref: httpRoute(), rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] }],
+      [{ ref: buildHttpRouteRef(), rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] }],
       hasCrdDefaults,
     ),
     oneBackend: httpRouteSettings,
   });
-  routerConformance(
+  defineRouterConformanceTests(
     buildFixture(
       'one HTTPRoute with foreign backends, ports and filters',
-      [{ ref: httpRoute(), rules: sharedRules }],
+      [{ ref: buildHttpRouteRef(), rules: sharedRules }],
       hasCrdDefaults,
     ),
   );
 }
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture(
     'an HTTPRoute and a GRPCRoute',
     [
-      { ref: httpRoute(), rules: sharedRules },
+      { ref: buildHttpRouteRef(), rules: sharedRules },
       {
-        ref: grpcRoute('checkout-grpc'),
+        ref: buildGrpcRouteRef('checkout-grpc'),
         rules: [
           { matches: [{ method: { service: 'shop.Checkout' } }], backendRefs: [{ name: 'checkout', port: 9000 }] },
         ],
@@ -350,12 +381,12 @@ routerConformance({
     true,
   ),
 });
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture(
     'a TLSRoute with a foreign backend',
     [
       {
-        ref: { ...httpRoute(), kind: 'TLSRoute', plural: 'tlsroutes' },
+        ref: { ...buildHttpRouteRef(), kind: 'TLSRoute', plural: 'tlsroutes' },
         rules: [
           {
             backendRefs: [
@@ -370,13 +401,13 @@ routerConformance({
   ),
   broken: [],
 });
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture(
     'a TCPRoute of an older version',
     [
       {
         ref: {
-          ...httpRoute(),
+          ...buildHttpRouteRef(),
           apiVersion: 'gateway.networking.k8s.io/v1alpha2',
           kind: 'TCPRoute',
           plural: 'tcproutes',
@@ -388,16 +419,16 @@ routerConformance({
   ),
   broken: [],
 });
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture(
     'an HTTPRoute of the group of Linkerd',
-    [{ ref: { ...httpRoute(), apiVersion: 'policy.linkerd.io/v1beta3' }, rules: sharedRules }],
+    [{ ref: { ...buildHttpRouteRef(), apiVersion: 'policy.linkerd.io/v1beta3' }, rules: sharedRules }],
     false,
   ),
   broken: [],
 });
 
-const traefikFixture = buildFixture('an HTTPRoute', [{ ref: httpRoute(), rules: sharedRules }], true);
+const traefikFixture = buildFixture('an HTTPRoute', [{ ref: buildHttpRouteRef(), rules: sharedRules }], true);
 const istioSnapshotJson = JSON.stringify([...traefikFixture.world]).replaceAll('traefik.io/', 'istio.io/');
 describe('traffic mirroring on an HTTPRoute served by Istio', () =>
-  mirrorConformance({ ...traefikFixture, world: new Map(JSON.parse(istioSnapshotJson)) }));
+  defineRouterMirrorTests({ ...traefikFixture, world: new Map(JSON.parse(istioSnapshotJson)) }));

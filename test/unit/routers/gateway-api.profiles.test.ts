@@ -12,19 +12,32 @@ import {
 } from '../../../src/routers/gateway-api/profiles.ts';
 import { formatDuration } from '../../../src/util/format.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, type World } from '../../conformance/world.ts';
-import { claimed, guard, read, set, simple } from './claimed-route.ts';
-import { accepted, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { type ClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import {
+  gatewayGuard,
+  readGatewayCache,
+  SINGLE_BACKEND_RULES,
+  setGatewayWeight,
+  withRouteFencingTokens,
+} from './claimed-route.ts';
+import {
+  buildAcceptedRoutesSnapshot,
+  buildGatewayRoute,
+  buildHttpRouteRef,
+  buildRouterTarget,
+  mapGatewayRoutes,
+  withAcceptedParents,
+} from './routes.ts';
 
 const ALL_PROFILES = [GENERIC_GATEWAY_PROFILE, ...GATEWAY_PROFILES];
-const ref = httpRoute();
-const target = targetOf([ref]);
+const ref = buildHttpRouteRef();
+const target = buildRouterTarget([ref]);
 
 const acceptByController =
   (controllerName: string, conditions: Readonly<Record<string, string>> = {}) =>
   (route: KubeObject) => {
-    const acceptedRoute = accepted(route, conditions);
+    const acceptedRoute = withAcceptedParents(route, conditions);
     const parents = asArray(asRecord(acceptedRoute['status'])['parents']).map((parent) => ({
       ...asRecord(parent),
       controllerName,
@@ -33,10 +46,18 @@ const acceptByController =
   };
 const getControllerName = ({ controllers: [name = 'unheard.of'] }: GatewayProfile): string =>
   name.includes('/') ? name : `${name}/controller`;
-const buildSnapshot = (name: string, rules: readonly unknown[], routeRef: ObjectRef = ref, spec: object = {}): World =>
-  mapRoutes(routesWorld({ ref: routeRef, object: routeOf(routeRef, rules, { ...spec }) }), acceptByController(name));
-const runCheck = (snapshot: World, routes: readonly ObjectRef[] = [ref]) =>
-  gatewayApiRouter.check(read(snapshot, targetOf(routes)), targetOf(routes));
+const buildSnapshot = (
+  name: string,
+  rules: readonly unknown[],
+  routeRef: ObjectRef = ref,
+  spec: object = {},
+): ClusterSnapshot =>
+  mapGatewayRoutes(
+    buildAcceptedRoutesSnapshot({ ref: routeRef, object: buildGatewayRoute(routeRef, rules, { ...spec }) }),
+    acceptByController(name),
+  );
+const runCheck = (snapshot: ClusterSnapshot, routes: readonly ObjectRef[] = [ref]) =>
+  gatewayApiRouter.check(readGatewayCache(snapshot, buildRouterTarget(routes)), buildRouterTarget(routes));
 
 describe('Gateway API implementation profiles', () => {
   test.each([
@@ -79,11 +100,16 @@ describe('Gateway API implementation profiles', () => {
 
 describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   const name = getControllerName(profile);
-  const start = claimed(buildSnapshot(name, simple));
-  const original = gatewayApiRouter.original(read(start), target);
-  const written = set(start, 500, original);
+  const start = withRouteFencingTokens(buildSnapshot(name, SINGLE_BACKEND_RULES));
+  const original = gatewayApiRouter.original(readGatewayCache(start), target);
+  const written = setGatewayWeight(start, 500, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
-    gatewayApiRouter.verify(read(mapRoutes(written, edit)), target, toWeightOnlyTraffic(500), original);
+    gatewayApiRouter.verify(
+      readGatewayCache(mapGatewayRoutes(written, edit)),
+      target,
+      toWeightOnlyTraffic(500),
+      original,
+    );
   const applied = Object.fromEntries(profile.applied.map((type) => [type, 'True']));
 
   test("an accepted generation reaches the verification level of the gateway's profile", () => {
@@ -110,7 +136,7 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   });
 
   test("uses the settle time of the gateway's profile", () => {
-    expect(gatewayApiRouter.settleMs?.(read(start), target)).toBe(profile.settleMs);
+    expect(gatewayApiRouter.settleMs?.(readGatewayCache(start), target)).toBe(profile.settleMs);
   });
 
   test('the Gateway API page lists the profile with its verification level and settle time', () => {
@@ -130,20 +156,20 @@ describe('limits of individual Gateway API implementations', () => {
       ],
     },
   ];
-  const readWeights = (snapshot: World) =>
-    asArray(asRecord(asArray(asRecord(objectAt(snapshot, ref)['spec'])['rules'])[0])['backendRefs']).map(
+  const readWeights = (snapshot: ClusterSnapshot) =>
+    asArray(asRecord(asArray(asRecord(getSnapshotObject(snapshot, ref)['spec'])['rules'])[0])['backendRefs']).map(
       (backend) => asRecord(backend)['weight'],
     );
 
   test('splits a shared rule in whole percentages on AWS, whose maximum weight is 999, and warns', () => {
-    const snapshot = claimed(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2)));
-    const original = gatewayApiRouter.original(read(snapshot), target);
+    const snapshot = withRouteFencingTokens(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2)));
+    const original = gatewayApiRouter.original(readGatewayCache(snapshot), target);
     const plan = (weight: number) =>
-      gatewayApiRouter.plan(read(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
+      gatewayApiRouter.plan(readGatewayCache(snapshot), target, toWeightOnlyTraffic(weight), gatewayGuard, original);
 
-    expect(readWeights(set(snapshot, 500, original))).toEqual([95, 5, 200]);
+    expect(readWeights(setGatewayWeight(snapshot, 500, original))).toEqual([95, 5, 200]);
     expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('only whole percentages') });
-    expect(runCheck(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2))).map(lineOf)).toEqual([
+    expect(runCheck(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2))).map(formatRouteFindingLine)).toEqual([
       expect.stringMatching(/route-weights-scaled .* 100\b/),
       expect.stringMatching(/route-whole-percents .*999/),
     ]);
@@ -151,9 +177,11 @@ describe('limits of individual Gateway API implementations', () => {
   });
 
   test('splits a stable-only rule in tenths of a percent on AWS', () => {
-    const snapshot = claimed(buildSnapshot('gateway.k8s.aws/alb', simple));
+    const snapshot = withRouteFencingTokens(buildSnapshot('gateway.k8s.aws/alb', SINGLE_BACKEND_RULES));
 
-    expect(readWeights(set(snapshot, 10, gatewayApiRouter.original(read(snapshot), target)))).toEqual([999, 1]);
+    expect(
+      readWeights(setGatewayWeight(snapshot, 10, gatewayApiRouter.original(readGatewayCache(snapshot), target))),
+    ).toEqual([999, 1]);
   });
 
   test('rejects weights that exceed the AWS limit even in whole percentages', () => {
@@ -174,7 +202,7 @@ describe('limits of individual Gateway API implementations', () => {
       { backendRefs: [{ name: 'checkout' }, ...['a', 'b', 'c', 'd'].map((name) => ({ name, weight: 0 }))] },
     ];
 
-    expect(lineOf(runCheck(buildSnapshot('gateway.k8s.aws/alb', fiveBackendRules))[0])).toMatch(
+    expect(formatRouteFindingLine(runCheck(buildSnapshot('gateway.k8s.aws/alb', fiveBackendRules))[0])).toMatch(
       /route-too-many-backends .*5/,
     );
     expect(runCheck(buildSnapshot('traefik.io/x', fiveBackendRules))).toEqual([]);
@@ -182,15 +210,19 @@ describe('limits of individual Gateway API implementations', () => {
 });
 
 test('reports sessionPersistence as pod affinity on HAProxy, and as version affinity on Traefik', () => {
-  const rules = [{ ...simple[0], sessionPersistence: { type: 'Cookie' } }];
+  const rules = [{ ...SINGLE_BACKEND_RULES[0], sessionPersistence: { type: 'Cookie' } }];
 
-  expect(lineOf(runCheck(buildSnapshot('gate.haproxy.org/hug', rules))[0])).toMatch(/route-pod-affinity/);
-  expect(lineOf(runCheck(buildSnapshot('traefik.io/x', rules))[0])).toMatch(/route-version-affinity .*0/);
+  expect(formatRouteFindingLine(runCheck(buildSnapshot('gate.haproxy.org/hug', rules))[0])).toMatch(
+    /route-pod-affinity/,
+  );
+  expect(formatRouteFindingLine(runCheck(buildSnapshot('traefik.io/x', rules))[0])).toMatch(
+    /route-version-affinity .*0/,
+  );
 });
 
 describe('a mesh route whose parent is a Service', () => {
   const parentRefs = [{ group: 'core', kind: 'Service', name: 'checkout', port: 80 }];
-  const checkMeshRoute = (name: string, rules: readonly unknown[] = simple) =>
+  const checkMeshRoute = (name: string, rules: readonly unknown[] = SINGLE_BACKEND_RULES) =>
     runCheck(buildSnapshot(name, rules, ref, { parentRefs }));
 
   test('warns that callers outside the mesh are not split', () => {
@@ -206,15 +238,18 @@ describe('a mesh route whose parent is a Service', () => {
 
   test('warns if Istio reports no waypoint to split traffic from ambient-mode callers', () => {
     const withWaypoint = (message: string) =>
-      mapRoutes(buildSnapshot('istio.io/gateway-controller', simple, ref, { parentRefs }), (route) => {
-        const parents = asArray(asRecord(route['status'])['parents']).map(asRecord);
-        const waypointCondition = { type: 'ResolvedWaypoints', status: 'True', reason: 'ResolvedWaypoints', message };
-        const conditions = parents.map((parent) => ({
-          ...parent,
-          conditions: [...asArray(parent['conditions']), waypointCondition],
-        }));
-        return { ...route, status: { parents: conditions } };
-      });
+      mapGatewayRoutes(
+        buildSnapshot('istio.io/gateway-controller', SINGLE_BACKEND_RULES, ref, { parentRefs }),
+        (route) => {
+          const parents = asArray(asRecord(route['status'])['parents']).map(asRecord);
+          const waypointCondition = { type: 'ResolvedWaypoints', status: 'True', reason: 'ResolvedWaypoints', message };
+          const conditions = parents.map((parent) => ({
+            ...parent,
+            conditions: [...asArray(parent['conditions']), waypointCondition],
+          }));
+          return { ...route, status: { parents: conditions } };
+        },
+      );
 
     expect(runCheck(withWaypoint('All waypoints resolved'))).toHaveLength(1);
     expect(runCheck(withWaypoint('istio.io/use-waypoint label missing from parent and parent namespace'))).toEqual([
@@ -228,8 +263,10 @@ describe('a mesh route whose parent is a Service', () => {
   });
 
   test("matches Linkerd's status parent with the group `core` to a parentRef with an empty group", () => {
-    const snapshot = mapRoutes(
-      buildSnapshot('linkerd.io/policy-controller', simple, ref, { parentRefs: [{ ...parentRefs[0], group: '' }] }),
+    const snapshot = mapGatewayRoutes(
+      buildSnapshot('linkerd.io/policy-controller', SINGLE_BACKEND_RULES, ref, {
+        parentRefs: [{ ...parentRefs[0], group: '' }],
+      }),
       (route) => ({
         ...route,
         status: {
@@ -257,7 +294,7 @@ describe('a mesh route whose parent is a Service', () => {
   test.each(['RequestMirror', 'URLRewrite', 'ExtensionRef', 'CORS', 'ExternalAuth'])(
     'rejects a rule with the filter %s only on Linkerd, and offers `allow`',
     (type) => {
-      const rules = [simple[0], { filters: [{ type }], backendRefs: [{ name: 'search' }] }];
+      const rules = [SINGLE_BACKEND_RULES[0], { filters: [{ type }], backendRefs: [{ name: 'search' }] }];
 
       expect(listLinkerdErrors(rules)).toEqual([
         expect.objectContaining({
@@ -274,7 +311,7 @@ describe('a mesh route whose parent is a Service', () => {
     const filters = [{ type: 'RequestHeaderModifier', requestHeaderModifier: { remove: ['x-none'] } }];
     const backend = (type: string) => [{ backendRefs: [{ name: 'checkout', filters: [{ type }] }] }];
 
-    expect(listLinkerdErrors([{ ...simple[0], name: 'main', filters }])).toEqual([]);
+    expect(listLinkerdErrors([{ ...SINGLE_BACKEND_RULES[0], name: 'main', filters }])).toEqual([]);
     expect(listLinkerdErrors(backend('RequestMirror'))).toEqual([]);
     expect(listLinkerdErrors(backend('CORS'))).toHaveLength(1);
   });
@@ -297,7 +334,7 @@ describe('Gateway API route kinds', () => {
   test("treats Linkerd's HTTPRoute and the Gateway API's HTTPRoute as different kinds", () => {
     const linkerdRef = { ...ref, apiVersion: 'policy.linkerd.io/v1beta3' };
     const service = { namespace: 'shop', name: 'checkout' };
-    const objects = [routeOf(ref, simple), routeOf(linkerdRef, simple)];
+    const objects = [buildGatewayRoute(ref, SINGLE_BACKEND_RULES), buildGatewayRoute(linkerdRef, SINGLE_BACKEND_RULES)];
 
     expect(gatewayApiRouter.candidates(objects, service).map(toCacheKey)).toEqual([
       toCacheKey(ref),

@@ -2,19 +2,39 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { read, ref, set, simple, target, worldOfRules } from './claimed-route.ts';
-import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  buildClaimedRouteSnapshot,
+  checkoutRouteRef,
+  gatewayTarget,
+  readGatewayCache,
+  SINGLE_BACKEND_RULES,
+  setGatewayWeight,
+} from './claimed-route.ts';
+import {
+  buildAcceptedRoutesSnapshot,
+  buildGatewayRoute,
+  buildGrpcRouteRef,
+  buildHttpRouteRef,
+  buildRouterTarget,
+  mapGatewayRoutes,
+  withAcceptedParents,
+} from './routes.ts';
 
 describe("weight verification by an HTTPRoute's parent statuses", () => {
-  const start = worldOfRules(simple);
-  const original = gatewayApiRouter.original(read(start), target);
-  const written = set(start, 1000, original);
+  const start = buildClaimedRouteSnapshot(SINGLE_BACKEND_RULES);
+  const original = gatewayApiRouter.original(readGatewayCache(start), gatewayTarget);
+  const written = setGatewayWeight(start, 1000, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
-    gatewayApiRouter.verify(read(mapRoutes(written, edit)), target, toWeightOnlyTraffic(1000), original);
+    gatewayApiRouter.verify(
+      readGatewayCache(mapGatewayRoutes(written, edit)),
+      gatewayTarget,
+      toWeightOnlyTraffic(1000),
+      original,
+    );
   type Parent = { parentRef: object; controllerName: string; conditions: Record<string, unknown>[] };
   const editParents = (edit: (editParents: Parent[]) => Parent[]) => (route: KubeObject) => {
-    const acceptedRoute = accepted(route);
+    const acceptedRoute = withAcceptedParents(route);
     const { parents: list } = acceptedRoute['status'] as { parents: Parent[] };
     return { ...acceptedRoute, status: { parents: edit(structuredClone(list)) } };
   };
@@ -38,15 +58,19 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
     ],
     [
       'backends that are not resolved',
-      (route: KubeObject) => accepted(route, { ResolvedRefs: 'False' }),
+      (route: KubeObject) => withAcceptedParents(route, { ResolvedRefs: 'False' }),
       /to resolve the backends of .* \(ResolvedRefs: ResolvedRefs is False\)/,
     ],
     [
       'rules that are left out',
-      (route: KubeObject) => accepted(route, { PartiallyInvalid: 'True' }),
+      (route: KubeObject) => withAcceptedParents(route, { PartiallyInvalid: 'True' }),
       /to accept all rules/,
     ],
-    ['a verdict that is not made', (route: KubeObject) => accepted(route, { Accepted: 'Unknown' }), /to accept/],
+    [
+      'a verdict that is not made',
+      (route: KubeObject) => withAcceptedParents(route, { Accepted: 'Unknown' }),
+      /to accept/,
+    ],
     [
       'a status of another parent only',
       editParents((list) => list.map((parent) => ({ ...parent, parentRef: { name: 'other' } }))),
@@ -57,8 +81,8 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
   });
 
   test('reports the weights as taken if the gateway accepted them but cannot resolve a backend', () => {
-    expect(verify((route) => accepted(route, { ResolvedRefs: 'False' }))).toMatchObject({ taken: true });
-    expect(verify((route) => accepted(route, { Accepted: 'Unknown' }))).not.toHaveProperty('taken');
+    expect(verify((route) => withAcceptedParents(route, { ResolvedRefs: 'False' }))).toMatchObject({ taken: true });
+    expect(verify((route) => withAcceptedParents(route, { Accepted: 'Unknown' }))).not.toHaveProperty('taken');
   });
 
   test('keeps waiting for an unresolved backend even if another controller has reached V0', () => {
@@ -101,19 +125,36 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
   test('an unresolved backend rejects a new rollout, but not one that has started', () => {
     const checkUnresolvedRoute = (snapshot: typeof start) =>
       gatewayApiRouter
-        .check(read(mapRoutes(snapshot, (route) => accepted(route, { ResolvedRefs: 'False' }))), target, original)
+        .check(
+          readGatewayCache(
+            mapGatewayRoutes(snapshot, (route) => withAcceptedParents(route, { ResolvedRefs: 'False' })),
+          ),
+          gatewayTarget,
+          original,
+        )
         .map(({ code }) => code);
 
-    expect(checkUnresolvedRoute(routesWorld({ ref, object: routeOf(ref, simple) }))).toEqual(['route-not-accepted']);
+    expect(
+      checkUnresolvedRoute(
+        buildAcceptedRoutesSnapshot({
+          ref: checkoutRouteRef,
+          object: buildGatewayRoute(checkoutRouteRef, SINGLE_BACKEND_RULES),
+        }),
+      ),
+    ).toEqual(['route-not-accepted']);
     expect(checkUnresolvedRoute(written)).toEqual([]);
   });
 
   test('rejects a PartiallyInvalid route before the start, because no weight could be confirmed', () => {
-    const start = mapRoutes(routesWorld({ ref, object: routeOf(ref, simple) }), (route) =>
-      accepted(route, { PartiallyInvalid: 'True' }),
+    const start = mapGatewayRoutes(
+      buildAcceptedRoutesSnapshot({
+        ref: checkoutRouteRef,
+        object: buildGatewayRoute(checkoutRouteRef, SINGLE_BACKEND_RULES),
+      }),
+      (route) => withAcceptedParents(route, { PartiallyInvalid: 'True' }),
     );
 
-    expect(gatewayApiRouter.check(read(start), target)).toMatchObject([
+    expect(gatewayApiRouter.check(readGatewayCache(start), gatewayTarget)).toMatchObject([
       {
         severity: 'error',
         code: 'route-not-accepted',
@@ -139,15 +180,15 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
   test('uses the settle time of the slowest gateway, or 5s if none is known', () => {
     const getSettleMs = (...names: string[]) =>
       gatewayApiRouter.settleMs?.(
-        read(
-          mapRoutes(
+        readGatewayCache(
+          mapGatewayRoutes(
             start,
             editParents((list) =>
               names.flatMap((controllerName) => list.map((parent) => ({ ...parent, controllerName }))),
             ),
           ),
         ),
-        target,
+        gatewayTarget,
       );
 
     expect(getSettleMs('traefik.io/gateway-controller')).toBe(2000);
@@ -165,35 +206,43 @@ describe('Gateway API route detection and findings', () => {
     gatewayApiRouter.candidates(objects, service).map(toCacheKey);
 
   test('detects every route with a rule that routes to the Service', () => {
-    const grpc = grpcRoute('rpc');
+    const grpc = buildGrpcRouteRef('rpc');
 
     expect(
       listCandidateKeys(
-        routeOf(ref, simple),
-        routeOf(grpc, [
+        buildGatewayRoute(checkoutRouteRef, SINGLE_BACKEND_RULES),
+        buildGatewayRoute(grpc, [
           { backendRefs: [{ name: 'other' }] },
           { backendRefs: [{ group: '', kind: 'Service', name: 'checkout', namespace: 'shop' }] },
         ]),
-        routeOf(httpRoute('elsewhere'), [{ backendRefs: [{ name: 'checkout', namespace: 'other' }] }]),
-        routeOf(httpRoute('import'), [
+        buildGatewayRoute(buildHttpRouteRef('elsewhere'), [
+          { backendRefs: [{ name: 'checkout', namespace: 'other' }] },
+        ]),
+        buildGatewayRoute(buildHttpRouteRef('import'), [
           { backendRefs: [{ group: 'multicluster.x-k8s.io', kind: 'ServiceImport', name: 'checkout' }] },
         ]),
-        routeOf(httpRoute('none'), [{}]),
-        { ...routeOf(httpRoute('foreign-group'), simple), apiVersion: 'example.com/v1' },
+        buildGatewayRoute(buildHttpRouteRef('none'), [{}]),
+        {
+          ...buildGatewayRoute(buildHttpRouteRef('foreign-group'), SINGLE_BACKEND_RULES),
+          apiVersion: 'example.com/v1',
+        },
       ),
-    ).toEqual([toCacheKey(ref), toCacheKey(grpc)]);
+    ).toEqual([toCacheKey(checkoutRouteRef), toCacheKey(grpc)]);
   });
 
   test('warns about sessionPersistence and rescaled weights on a route in another namespace', () => {
-    const edgeRef = { ...ref, namespace: 'edge' };
-    const object = routeOf(edgeRef, [
+    const edgeRef = { ...checkoutRouteRef, namespace: 'edge' };
+    const object = buildGatewayRoute(edgeRef, [
       { sessionPersistence: {}, backendRefs: [{ name: 'checkout', namespace: 'shop' }, { name: 'b' }] },
     ]);
-    const edgeTarget = targetOf([edgeRef]);
+    const edgeTarget = buildRouterTarget([edgeRef]);
 
-    const findings = gatewayApiRouter.check(read(routesWorld({ ref: edgeRef, object }), edgeTarget), edgeTarget);
+    const findings = gatewayApiRouter.check(
+      readGatewayCache(buildAcceptedRoutesSnapshot({ ref: edgeRef, object }), edgeTarget),
+      edgeTarget,
+    );
 
-    expect(findings.map(lineOf)).toEqual([
+    expect(findings.map(formatRouteFindingLine)).toEqual([
       expect.stringMatching(
         /warning route-version-affinity .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*sessionPersistence.*0/,
       ),
@@ -202,10 +251,13 @@ describe('Gateway API route detection and findings', () => {
   });
 
   test('lists the backendRefs fields that it will write', () => {
-    const snapshot = worldOfRules([...simple, { backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
+    const snapshot = buildClaimedRouteSnapshot([
+      ...SINGLE_BACKEND_RULES,
+      { backendRefs: [{ name: 'checkout' }, { name: 'b' }] },
+    ]);
 
-    expect(gatewayApiRouter.fields(read(snapshot), target)).toEqual({
-      [toCacheKey(ref)]: [
+    expect(gatewayApiRouter.fields(readGatewayCache(snapshot), gatewayTarget)).toEqual({
+      [toCacheKey(checkoutRouteRef)]: [
         'spec.rules[0].backendRefs[checkout-canary]',
         'spec.rules[0].backendRefs[checkout].weight',
         'spec.rules[1].backendRefs[checkout-canary]',

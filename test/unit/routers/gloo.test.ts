@@ -4,122 +4,148 @@ import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.t
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { glooRouter } from '../../../src/routers/gloo.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, seenOf, sendAll, type World, worldOf, write } from '../../conformance/world.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
-  kube,
-  multi,
-  routeTable as ref,
-  routeOf,
-  routesOf,
-  single,
-  upstream,
-  virtualService,
-  weighted,
-  withRoutes,
-  withStatus,
-  worldWith,
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  readSnapshotIntoCache,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  buildGlooObject,
+  buildGlooSnapshot,
+  buildKubeDestination,
+  buildMultiDestinationRoute,
+  buildSingleDestinationRoute,
+  buildUpstreamDestination,
+  buildWeightedDestination,
+  getGlooRoutes,
+  glooRouteTableRef,
+  glooVirtualServiceRef,
+  withGlooRoutes,
+  withGlooStatus,
 } from './gloo-routes.ts';
-import { targetOf } from './routes.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const target = targetOf([ref], { router: 'gloo' });
+const target = buildRouterTarget([glooRouteTableRef], { router: 'gloo' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const withFencingTokens = (snapshot: World): World => {
-  const object = objectAt(snapshot, ref);
+const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
+  const object = getSnapshotObject(snapshot, glooRouteTableRef);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
-  return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
+  return new Map(snapshot).set(toCacheKey(glooRouteTableRef), {
+    ...object,
+    metadata: { ...object.metadata, annotations },
+  });
 };
-const readCache = (snapshot: World) => seenOf(snapshot, glooRouter.reads(target));
+const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, glooRouter.reads(target));
 const startRollout = (route: unknown) => {
-  const snapshot = withFencingTokens(worldWith([route]));
+  const snapshot = withFencingTokens(buildGlooSnapshot([route]));
   return { world: snapshot, original: glooRouter.original(readCache(snapshot), target) };
 };
 const setWeight = (
-  snapshot: World,
+  snapshot: ClusterSnapshot,
   weight: number,
   original = glooRouter.original(readCache(snapshot), target),
-): World => {
+): ClusterSnapshot => {
   const result = glooRouter.plan(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
   if (!result.ok) throw new Error(result.problem);
-  return sendAll(snapshot, result.value);
+  return applyRequestsOrThrow(snapshot, result.value);
 };
-const getRouteAction = (snapshot: World) => asRecord(routesOf(objectAt(snapshot, ref))[0])['routeAction'];
-const editDestinations = (snapshot: World, change: (destinations: unknown[]) => unknown): World => {
-  const object: KubeObject = structuredClone(objectAt(snapshot, ref));
-  const [route] = routesOf(object) as { routeAction: { multi: { destinations: unknown[] } } }[];
+const getRouteAction = (snapshot: ClusterSnapshot) =>
+  asRecord(getGlooRoutes(getSnapshotObject(snapshot, glooRouteTableRef))[0])['routeAction'];
+const editDestinations = (snapshot: ClusterSnapshot, change: (destinations: unknown[]) => unknown): ClusterSnapshot => {
+  const object: KubeObject = structuredClone(getSnapshotObject(snapshot, glooRouteTableRef));
+  const [route] = getGlooRoutes(object) as { routeAction: { multi: { destinations: unknown[] } } }[];
   change(route?.routeAction.multi.destinations ?? []);
-  return write(snapshot, ref, withRoutes(object, [route]));
+  return withUpdatedObject(snapshot, glooRouteTableRef, withGlooRoutes(object, [route]));
 };
 const runCheck = (object: KubeObject, rolloutTarget = target) =>
   glooRouter.check(
-    seenOf(worldOf([{ ref: rolloutTarget.routes[0] ?? ref, object }]), glooRouter.reads(rolloutTarget)),
+    readSnapshotIntoCache(
+      createClusterSnapshot([{ ref: rolloutTarget.routes[0] ?? glooRouteTableRef, object }]),
+      glooRouter.reads(rolloutTarget),
+    ),
     rolloutTarget,
   );
 
 describe('a Gloo route with a single destination', () => {
   test.each([
-    ['a Service', kube('checkout'), kube('checkout-canary')],
-    ['a discovered Upstream', upstream('checkout'), upstream('checkout-canary')],
+    ['a Service', buildKubeDestination('checkout'), buildKubeDestination('checkout-canary')],
+    ['a discovered Upstream', buildUpstreamDestination('checkout'), buildUpstreamDestination('checkout-canary')],
     [
       'a subset',
-      { ...kube('checkout'), subset: { values: { tier: 'a' } } },
-      { ...kube('checkout-canary'), subset: { values: { tier: 'a' } } },
+      { ...buildKubeDestination('checkout'), subset: { values: { tier: 'a' } } },
+      { ...buildKubeDestination('checkout-canary'), subset: { values: { tier: 'a' } } },
     ],
   ])('converts a single destination to a weighted list, and back at the end: %s', (_name, stable, canary) => {
-    const { world, original } = startRollout(single(stable));
+    const { world, original } = startRollout(buildSingleDestinationRoute(stable));
 
     const shifted = setWeight(world, 1000, original);
-    const restored = sendAll(shifted, glooRouter.restore(readCache(shifted), target, original, guard));
+    const restored = applyRequestsOrThrow(shifted, glooRouter.restore(readCache(shifted), target, original, guard));
 
-    expect(getRouteAction(shifted)).toEqual({ multi: { destinations: [weighted(stable, 90), weighted(canary, 10)] } });
+    expect(getRouteAction(shifted)).toEqual({
+      multi: { destinations: [buildWeightedDestination(stable, 90), buildWeightedDestination(canary, 10)] },
+    });
     expect(getRouteAction(restored)).toEqual({ single: stable });
   });
 
   test('replaces `single` with `multi` in one patch, so the route always has a destination', () => {
-    const { world, original } = startRollout(single(kube('checkout')));
+    const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
 
     const result = glooRouter.plan(readCache(world), target, toWeightOnlyTraffic(0), guard, original);
 
     expect(result.ok && result.value).toHaveLength(1);
     expect(getRouteAction(setWeight(world, 0, original))).toEqual({
-      multi: { destinations: [weighted(kube('checkout'), 100), weighted(kube('checkout-canary'), 0)] },
+      multi: {
+        destinations: [
+          buildWeightedDestination(buildKubeDestination('checkout'), 100),
+          buildWeightedDestination(buildKubeDestination('checkout-canary'), 0),
+        ],
+      },
     });
   });
 
   test("keeps the list at the end if a destination was added, and gives the canary's weight to stable", () => {
-    const { world, original } = startRollout(single(kube('checkout')));
+    const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
     const edited = editDestinations(setWeight(world, 1000, original), (list) =>
-      list.push(weighted(kube('search'), 25)),
+      list.push(buildWeightedDestination(buildKubeDestination('search'), 25)),
     );
 
-    const restored = sendAll(edited, glooRouter.restore(readCache(edited), target, original, guard));
+    const restored = applyRequestsOrThrow(edited, glooRouter.restore(readCache(edited), target, original, guard));
 
     expect(getRouteAction(restored)).toEqual({
-      multi: { destinations: [weighted(kube('checkout'), 100), weighted(kube('search'), 25)] },
+      multi: {
+        destinations: [
+          buildWeightedDestination(buildKubeDestination('checkout'), 100),
+          buildWeightedDestination(buildKubeDestination('search'), 25),
+        ],
+      },
     });
     expect(glooRouter.restore(readCache(restored), target, original, guard)).toEqual([]);
   });
 
   test("restores the single destination if the canary's destination was already removed", () => {
-    const { world, original } = startRollout(single(kube('checkout')));
+    const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
     const edited = editDestinations(setWeight(world, 1000, original), (list) => list.pop());
 
-    const restored = sendAll(edited, glooRouter.restore(readCache(edited), target, original, guard));
+    const restored = applyRequestsOrThrow(edited, glooRouter.restore(readCache(edited), target, original, guard));
 
-    expect(getRouteAction(restored)).toEqual({ single: kube('checkout') });
+    expect(getRouteAction(restored)).toEqual({ single: buildKubeDestination('checkout') });
   });
 
   test("keeps the list at the end if stable's destination was given options", () => {
-    const { world, original } = startRollout(single(kube('checkout')));
+    const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
     const options = { headerManipulation: { requestHeadersToRemove: ['x'] } };
     const edited = editDestinations(setWeight(world, 1000, original), (list) =>
       Object.assign(list[0] as object, { options }),
     );
 
-    const restored = sendAll(edited, glooRouter.restore(readCache(edited), target, original, guard));
+    const restored = applyRequestsOrThrow(edited, glooRouter.restore(readCache(edited), target, original, guard));
 
     expect(getRouteAction(restored)).toEqual({
-      multi: { destinations: [{ ...weighted(kube('checkout'), 100), options }] },
+      multi: { destinations: [{ ...buildWeightedDestination(buildKubeDestination('checkout'), 100), options }] },
     });
   });
 });
@@ -133,18 +159,25 @@ describe('matching Gloo destinations to the stable Service', () => {
     ['an Upstream without a port', { upstream: { name: 'shop-checkout', namespace: 'gloo-system' } }],
     ['a Consul service', { consul: { serviceName: 'checkout' } }],
   ])('does not mistake %s for stable', (_name, destination) => {
-    const messages = runCheck(withStatus(routeOf([single(destination)]), 'Accepted')).map(lineOf);
+    const messages = runCheck(
+      withGlooStatus(buildGlooObject([buildSingleDestinationRoute(destination)]), 'Accepted'),
+    ).map(formatRouteFindingLine);
 
     expect(messages.join('\n')).toMatch(/route-no-stable-backend .*Service checkout/);
   });
 
   test("rejects a discovered Upstream if the name of the canary's Upstream would be truncated", () => {
     const longName = 'c'.repeat(50);
-    const rolloutTarget = targetOf([ref], { router: 'gloo', service: longName, canaryService: `${longName}-canary` });
+    const rolloutTarget = buildRouterTarget([glooRouteTableRef], {
+      router: 'gloo',
+      service: longName,
+      canaryService: `${longName}-canary`,
+    });
 
-    const findings = runCheck(routeOf([single(upstream(longName))]), rolloutTarget).filter(
-      ({ severity }) => severity === 'error',
-    );
+    const findings = runCheck(
+      buildGlooObject([buildSingleDestinationRoute(buildUpstreamDestination(longName))]),
+      rolloutTarget,
+    ).filter(({ severity }) => severity === 'error');
 
     expect(findings.map(({ message, advice }) => `${message} ${advice}`)).toEqual([
       expect.stringMatching(/Service c+-canary .*truncated.*`kube: /),
@@ -153,7 +186,11 @@ describe('matching Gloo destinations to the stable Service', () => {
 });
 
 test('warns about the end of life of open source Gloo in every release', () => {
-  expect(runCheck(withStatus(routeOf([single(kube('checkout'))]), 'Accepted'))).toEqual([
+  expect(
+    runCheck(
+      withGlooStatus(buildGlooObject([buildSingleDestinationRoute(buildKubeDestination('checkout'))]), 'Accepted'),
+    ),
+  ).toEqual([
     expect.objectContaining({
       severity: 'warning',
       rule: 'router-end-of-life',
@@ -165,33 +202,44 @@ test('warns about the end of life of open source Gloo in every release', () => {
 test.each([
   [
     'sessions',
-    { ...single(kube('checkout')), options: { lbHash: { hashPolicies: [] } } },
+    { ...buildSingleDestinationRoute(buildKubeDestination('checkout')), options: { lbHash: { hashPolicies: [] } } },
     /route-pod-affinity .*lbHash/,
   ],
-  ['a subset', single({ ...kube('checkout'), subset: { values: { tier: 'a' } } }), /gloo-subset/],
+  [
+    'a subset',
+    buildSingleDestinationRoute({ ...buildKubeDestination('checkout'), subset: { values: { tier: 'a' } } }),
+    /gloo-subset/,
+  ],
 ])('warns before the rollout about a Gloo route with %s', (_name, route, message) => {
-  const [, ...findings] = runCheck(withStatus(routeOf([route, single(kube('search'), '/search')]), 'Accepted'));
+  const [, ...findings] = runCheck(
+    withGlooStatus(
+      buildGlooObject([route, buildSingleDestinationRoute(buildKubeDestination('search'), '/search')]),
+      'Accepted',
+    ),
+  );
 
   expect(findings).toMatchObject([{ severity: 'warning' }]);
-  expect(lineOf(findings[0])).toMatch(message);
+  expect(formatRouteFindingLine(findings[0])).toMatch(message);
 });
 
 test('suggests the RouteTable as the route if the VirtualService delegates to it', () => {
-  const rolloutTarget = targetOf([virtualService], { router: 'gloo' });
+  const rolloutTarget = buildRouterTarget([glooVirtualServiceRef], { router: 'gloo' });
   const route = { matchers: [{ prefix: '/' }], delegateAction: { ref: { name: 'checkout', namespace: 'shop' } } };
 
-  const advice = runCheck(routeOf([route], virtualService), rolloutTarget).map((finding) => finding.advice);
+  const advice = runCheck(buildGlooObject([route], glooVirtualServiceRef), rolloutTarget).map(
+    (finding) => finding.advice,
+  );
 
   expect(advice.join('\n')).toMatch(/RouteTable.*Service checkout/);
 });
 
 describe("weight verification by Gloo's status", () => {
-  const { world, original } = startRollout(single(kube('checkout')));
+  const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
   const written = setWeight(world, 1000, original);
   const verify = (state: unknown, reason?: string) => {
-    const object = withStatus(objectAt(written, ref), state, reason);
+    const object = withGlooStatus(getSnapshotObject(written, glooRouteTableRef), state, reason);
     return glooRouter.verify(
-      readCache(new Map(written).set(toCacheKey(ref), object)),
+      readCache(new Map(written).set(toCacheKey(glooRouteTableRef), object)),
       target,
       toWeightOnlyTraffic(1000),
       original,
@@ -227,15 +275,18 @@ test.each([
   [{ routeAction: { single: { kube: 7, upstream: [] } } }],
   [{ routeAction: { multi: { destinations: [{ destination: 7, weight: 1 }, {}] } } }],
 ])('does not throw on malformed Gloo routes: %j', (routes) => {
-  expect(() => runCheck(withStatus(routeOf(routes), { a: 1 }))).not.toThrow();
+  expect(() => runCheck(withGlooStatus(buildGlooObject(routes), { a: 1 }))).not.toThrow();
 });
 
 test('rejects rescaled weights whose sum is too large for Envoy', () => {
-  const largeWeightRoute = multi([weighted(kube('checkout'), 3_000_001), weighted(kube('search'), 2_000_001)]);
+  const largeWeightRoute = buildMultiDestinationRoute([
+    buildWeightedDestination(buildKubeDestination('checkout'), 3_000_001),
+    buildWeightedDestination(buildKubeDestination('search'), 2_000_001),
+  ]);
 
   expect(
-    runCheck(withStatus(routeOf([largeWeightRoute]), 'Accepted'))
-      .map(lineOf)
+    runCheck(withGlooStatus(buildGlooObject([largeWeightRoute]), 'Accepted'))
+      .map(formatRouteFindingLine)
       .join('\n'),
   ).toMatch(/error route-weights-inexact .*RouteTable shop\/checkout.*spec\.routes\[0\].*1000.*100000000/);
 });

@@ -4,7 +4,7 @@ import { withAnnotations } from './lists.ts';
 
 // Builders and readers of Ingresses, for the tests of routers that are configured by annotations.
 
-export const ingressRef = (name = 'checkout'): ObjectRef => ({
+export const buildIngressRef = (name = 'checkout'): ObjectRef => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
   plural: 'ingresses',
@@ -12,17 +12,17 @@ export const ingressRef = (name = 'checkout'): ObjectRef => ({
   name,
 });
 
-export const backendOf = (name: string, port: number | string = 80) => ({
+export const buildIngressBackend = (name: string, port: number | string = 80) => ({
   service: { name, port: typeof port === 'number' ? { number: port } : { name: port } },
 });
 
-export const pathTo = (name: string, path = '/', port: number | string = 80) => ({
+export const buildIngressPath = (name: string, path = '/', port: number | string = 80) => ({
   path,
   pathType: 'Prefix',
-  backend: backendOf(name, port),
+  backend: buildIngressBackend(name, port),
 });
 
-export const ingressOf = (
+export const buildIngressWithRules = (
   rules: readonly { readonly host?: string; readonly paths: readonly unknown[] }[],
   spec: Readonly<Record<string, unknown>> = {},
   name = 'checkout',
@@ -36,16 +36,17 @@ export const ingressOf = (
   },
 });
 
-export const annotated = (object: KubeObject, annotations: Readonly<Record<string, string>>): KubeObject =>
+export const withIngressAnnotations = (object: KubeObject, annotations: Readonly<Record<string, string>>): KubeObject =>
   withAnnotations(object, annotations);
 
-export const pathsOf = (rule: unknown): readonly unknown[] => asArray(asRecord(asRecord(rule)['http'])['paths']);
-export const ingressRules = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['rules']);
-export const serviceOf = (path: unknown): string =>
+export const getIngressRulePaths = (rule: unknown): readonly unknown[] =>
+  asArray(asRecord(asRecord(rule)['http'])['paths']);
+export const getIngressRules = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['rules']);
+export const getPathServiceName = (path: unknown): string =>
   String(asRecord(asRecord(asRecord(path)['backend'])['service'])['name']);
 
 /** Parses JSON. Invalid JSON becomes an object with a key that no controller accepts. */
-export const parsed = (text: string): Readonly<Record<string, unknown>> => {
+export const parseJsonLeniently = (text: string): Readonly<Record<string, unknown>> => {
   try {
     return JSON.parse(text);
   } catch {
@@ -54,5 +55,5 @@ export const parsed = (text: string): Readonly<Record<string, unknown>> => {
 };
 
 /** Parses an annotation as JSON. Returns an empty object if the annotation is missing. */
-export const jsonIn = (object: KubeObject, key: string): Readonly<Record<string, unknown>> =>
+export const readJsonAnnotation = (object: KubeObject, key: string): Readonly<Record<string, unknown>> =>
   JSON.parse(object.metadata.annotations?.[key] ?? '{}');

@@ -3,10 +3,15 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, seenOf, type World, worldOf } from '../../conformance/world.ts';
-import { objectFor } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  readSnapshotIntoCache,
+} from '../../conformance/world.ts';
+import { buildObjectForRef } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'traefik.io/v1alpha1',
@@ -15,8 +20,8 @@ const ref: ObjectRef = {
   namespace: 'shop',
   name: 'checkout',
 };
-const target = targetOf([ref], { router: 'traefik' });
-const driver = driverOf(
+const target = buildRouterTarget([ref], { router: 'traefik' });
+const driver = createRouterDriver(
   { router: traefikRouter, target, written: [ref] },
   createFencingGuard('shop', 'checkout', 'token-1', 'r-1'),
 );
@@ -24,10 +29,10 @@ const driver = driverOf(
 const buildSpec = (...lists: readonly (readonly unknown[])[]) => ({
   routes: lists.map((services, index) => ({ kind: 'Rule', match: `PathPrefix(\`/${index}\`)`, services })),
 });
-const buildSnapshot = (...lists: readonly (readonly unknown[])[]): World =>
-  worldOf([{ ref, object: objectFor(ref, buildSpec(...lists)) }]);
-const getRouteServices = (snapshot: World): readonly unknown[] =>
-  asArray(asRecord(objectAt(snapshot, ref)['spec'])['routes']).map((route) => asRecord(route)['services']);
+const buildSnapshot = (...lists: readonly (readonly unknown[])[]): ClusterSnapshot =>
+  createClusterSnapshot([{ ref, object: buildObjectForRef(ref, buildSpec(...lists)) }]);
+const getRouteServices = (snapshot: ClusterSnapshot): readonly unknown[] =>
+  asArray(asRecord(getSnapshotObject(snapshot, ref)['spec'])['routes']).map((route) => asRecord(route)['services']);
 const stableEntry = { name: 'checkout', port: 80 };
 
 test("copies all of stable's IngressRoute settings for the canary, and removes the copy at the end", () => {
@@ -70,15 +75,17 @@ test('splits a route whose only Service has weight 0, and restores that weight',
     ],
   ]);
   expect(getRouteServices(driver.restore(shifted, original))).toEqual([[{ ...stableEntry, weight: 0 }]]);
-  expect(traefikRouter.routesToService(objectAt(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(true);
+  expect(traefikRouter.routesToService(getSnapshotObject(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(
+    true,
+  );
 });
 
 test('does not restore weight 0 next to a newly added Service, which would leave no traffic', () => {
   const { world, original } = driver.start(buildSnapshot([{ ...stableEntry, weight: 0 }]));
-  const shifted = objectAt(driver.set(world, 5000, original), ref);
-  const [services] = getRouteServices(worldOf([{ ref, object: shifted }]));
+  const shifted = getSnapshotObject(driver.set(world, 5000, original), ref);
+  const [services] = getRouteServices(createClusterSnapshot([{ ref, object: shifted }]));
   const added = buildSpec([{ name: 'search', port: 80, weight: 0 }, ...asArray(services)]);
-  const edited = worldOf([{ ref, object: { ...shifted, spec: added } }]);
+  const edited = createClusterSnapshot([{ ref, object: { ...shifted, spec: added } }]);
 
   expect(getRouteServices(driver.restore(edited, original))).toEqual([
     [{ name: 'search', port: 80, weight: 0 }, stableEntry],
@@ -86,8 +93,8 @@ test('does not restore weight 0 next to a newly added Service, which would leave
 });
 
 test('does not auto-detect an IngressRoute that routes to a TraefikService', () => {
-  const viaTraefikService = objectFor(ref, buildSpec([{ name: 'checkout', kind: 'TraefikService' }]));
-  const direct = objectFor({ ...ref, name: 'direct' }, buildSpec([stableEntry]));
+  const viaTraefikService = buildObjectForRef(ref, buildSpec([{ name: 'checkout', kind: 'TraefikService' }]));
+  const direct = buildObjectForRef({ ...ref, name: 'direct' }, buildSpec([stableEntry]));
   const candidates = traefikRouter.candidates([viaTraefikService, direct], { namespace: 'shop', name: 'checkout' });
 
   expect(candidates.map(({ name }) => name)).toEqual(['direct']);
@@ -98,7 +105,7 @@ describe("IngressRoute settings that a second Service would change for stable's 
     traefikRouter
       .check(driver.read(buildSnapshot(...lists)), target)
       .filter(({ severity }) => severity === 'error')
-      .map((finding) => ({ code: finding.code, message: lineOf(finding), allow: finding.allow }));
+      .map((finding) => ({ code: finding.code, message: formatRouteFindingLine(finding), allow: finding.allow }));
   const buildExpectedErrors = (message: RegExp) => [
     { code: 'route-unsupported', message: expect.stringMatching(message), allow: 'IngressRoute/checkout' },
   ];
@@ -141,10 +148,13 @@ describe("IngressRoute settings that a second Service would change for stable's 
     const checkTraefikService = (weighted: object) =>
       traefikRouter
         .check(
-          seenOf(worldOf([{ ref: service, object: objectFor(service, { weighted }) }]), [service]),
-          targetOf([service], { router: 'traefik' }),
+          readSnapshotIntoCache(
+            createClusterSnapshot([{ ref: service, object: buildObjectForRef(service, { weighted }) }]),
+            [service],
+          ),
+          buildRouterTarget([service], { router: 'traefik' }),
         )
-        .map(lineOf);
+        .map(formatRouteFindingLine);
     const services = [{ ...stableEntry, nativeLB: true, strategy: 'hrw' }];
 
     expect(checkTraefikService({ services })).toEqual([expect.stringMatching(/warning traefik-pod-affinity/)]);

@@ -4,45 +4,59 @@ import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { CopiedResource, Target } from '../../../src/model/plan.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, operationsOf, seenOf, sendAll, type World, worldOf, write } from '../../conformance/world.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
-  entriesOf,
-  mapEntries,
-  rulesOf,
-  serviceOf,
-  targetOf,
-  to,
-  virtualService,
-  worldWith,
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  readSnapshotIntoCache,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  buildIstioDestination,
+  buildIstioTarget,
+  buildIstioVirtualService,
+  buildVirtualServiceRef,
+  buildVirtualServiceSnapshot,
+  getIstioDestinations,
+  listIstioRules,
+  mapIstioDestinations,
 } from './virtual-services.ts';
 
-const ref = virtualService();
-const target = targetOf([ref]);
+const ref = buildVirtualServiceRef();
+const target = buildIstioTarget([ref]);
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
-const withFencingTokens = (snapshot: World): World => {
-  const object = objectAt(snapshot, ref);
+const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
+  const object = getSnapshotObject(snapshot, ref);
   const annotations = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-  return write(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
+  return withUpdatedObject(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
-const readCache = (snapshot: World, rolloutTarget: Target = target) =>
-  seenOf(snapshot, istioRouter.reads(rolloutTarget));
-const recordOriginal = (snapshot: World) => istioRouter.original(readCache(snapshot), target);
-const planRequests = (snapshot: World, weight: number, original = recordOriginal(snapshot), rolloutTarget = target) => {
+const readCache = (snapshot: ClusterSnapshot, rolloutTarget: Target = target) =>
+  readSnapshotIntoCache(snapshot, istioRouter.reads(rolloutTarget));
+const recordOriginal = (snapshot: ClusterSnapshot) => istioRouter.original(readCache(snapshot), target);
+const planRequests = (
+  snapshot: ClusterSnapshot,
+  weight: number,
+  original = recordOriginal(snapshot),
+  rolloutTarget = target,
+) => {
   const planned = istioRouter.plan(readCache(snapshot), rolloutTarget, toWeightOnlyTraffic(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
 const setWeight = (
-  snapshot: World,
+  snapshot: ClusterSnapshot,
   weight: number,
   original = recordOriginal(snapshot),
   rolloutTarget = target,
-): World => sendAll(snapshot, planRequests(snapshot, weight, original, rolloutTarget));
-const getDestinations = (snapshot: World) => entriesOf(rulesOf(objectAt(snapshot, ref))[0]);
-const buildClaimedSnapshot = (...route: readonly unknown[]): World =>
-  withFencingTokens(worldWith({ http: [{ route }] }));
+): ClusterSnapshot => applyRequestsOrThrow(snapshot, planRequests(snapshot, weight, original, rolloutTarget));
+const getDestinations = (snapshot: ClusterSnapshot) =>
+  getIstioDestinations(listIstioRules(getSnapshotObject(snapshot, ref))[0]);
+const buildClaimedSnapshot = (...route: readonly unknown[]): ClusterSnapshot =>
+  withFencingTokens(buildVirtualServiceSnapshot({ http: [{ route }] }));
 
 const buildDestinationRuleCopy = (host: string, ...subsets: readonly string[]): CopiedResource => ({
   ref: { ...ref, kind: 'DestinationRule', plural: 'destinationrules', name: 'checkout-canary' },
@@ -57,7 +71,10 @@ describe("the canary's destination in a VirtualService", () => {
     ['checkout.shop.svc.k8s.example', 'checkout-canary.shop.svc.k8s.example'],
   ])("maps the host %s to %s for the canary, and copies stable's port and headers", (host, canary) => {
     const headers = { request: { set: { 'x-arm': 'a' } } };
-    const snapshot = buildClaimedSnapshot({ ...to(host, undefined, { port: { number: 80 } }), headers });
+    const snapshot = buildClaimedSnapshot({
+      ...buildIstioDestination(host, undefined, { port: { number: 80 } }),
+      headers,
+    });
 
     expect(getDestinations(setWeight(snapshot, 500))).toEqual([
       { destination: { host, port: { number: 80 } }, headers, weight: 95 },
@@ -67,16 +84,16 @@ describe("the canary's destination in a VirtualService", () => {
 
   test('does not mistake Services of the same name in another namespace for stable or the canary', () => {
     const snapshot = buildClaimedSnapshot(
-      to('checkout', 50),
-      to('checkout.other', 30),
-      to('checkout-canary.other', 20),
+      buildIstioDestination('checkout', 50),
+      buildIstioDestination('checkout.other', 30),
+      buildIstioDestination('checkout-canary.other', 20),
     );
 
     expect(getDestinations(setWeight(snapshot, 1000))).toEqual([
-      to('checkout', 900),
-      to('checkout-canary', 100),
-      to('checkout.other', 600),
-      to('checkout-canary.other', 400),
+      buildIstioDestination('checkout', 900),
+      buildIstioDestination('checkout-canary', 100),
+      buildIstioDestination('checkout.other', 600),
+      buildIstioDestination('checkout-canary.other', 400),
     ]);
   });
 
@@ -86,37 +103,37 @@ describe("the canary's destination in a VirtualService", () => {
     ['the copy is for another host', [buildDestinationRuleCopy('search', 'v1')], {}],
     ['the copy has it', [buildDestinationRuleCopy('checkout-canary.shop.svc.cluster.local', 'v1')], { subset: 'v1' }],
   ])("gives the canary stable's subset only if its DestinationRule defines it: %s", (_, companions, rest) => {
-    const snapshot = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
+    const snapshot = buildClaimedSnapshot(buildIstioDestination('checkout', 100, { subset: 'v1' }));
     const rolloutTarget = { ...target, companions };
 
     expect(getDestinations(setWeight(snapshot, 1000, recordOriginal(snapshot), rolloutTarget))).toEqual([
-      to('checkout', 90, { subset: 'v1' }),
-      to('checkout-canary', 10, rest),
+      buildIstioDestination('checkout', 90, { subset: 'v1' }),
+      buildIstioDestination('checkout-canary', 10, rest),
     ]);
   });
 
   test("a rollback points the canary's destination at stable's host and subset if stable's was removed", () => {
     const rolloutTarget = { ...target, companions: [buildDestinationRuleCopy('checkout-canary', 'v1')] };
-    const start = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
+    const start = buildClaimedSnapshot(buildIstioDestination('checkout', 100, { subset: 'v1' }));
     const snapshot = setWeight(start, 1000, recordOriginal(start), rolloutTarget);
-    const lost = write(
+    const lost = withUpdatedObject(
       snapshot,
       ref,
-      mapEntries(objectAt(snapshot, ref), (destinations) => destinations.slice(1)),
+      mapIstioDestinations(getSnapshotObject(snapshot, ref), (destinations) => destinations.slice(1)),
     );
 
-    const rolledBack = sendAll(
+    const rolledBack = applyRequestsOrThrow(
       lost,
       istioRouter.planRollback(readCache(lost), rolloutTarget, guard, recordOriginal(start)),
     );
 
-    expect(getDestinations(rolledBack)).toEqual([to('checkout', 10, { subset: 'v1' })]);
+    expect(getDestinations(rolledBack)).toEqual([buildIstioDestination('checkout', 10, { subset: 'v1' })]);
   });
 });
 
 describe('VirtualService weights', () => {
   test('scales weights to 100, or to 1000 for tenths of a percent', () => {
-    const snapshot = buildClaimedSnapshot(to('checkout'));
+    const snapshot = buildClaimedSnapshot(buildIstioDestination('checkout'));
 
     expect(getDestinations(setWeight(snapshot, 2000)).map(({ weight }) => weight)).toEqual([80, 20]);
     expect(getDestinations(setWeight(snapshot, 150)).map(({ weight }) => weight)).toEqual([985, 15]);
@@ -128,9 +145,9 @@ describe('VirtualService weights', () => {
     'always writes an explicit weight for stable when it adds the canary at %i basis points',
     (weight) => {
       for (const start of [
-        buildClaimedSnapshot(to('checkout')),
-        buildClaimedSnapshot(to('checkout', 0)),
-        buildClaimedSnapshot(to('checkout', 1)),
+        buildClaimedSnapshot(buildIstioDestination('checkout')),
+        buildClaimedSnapshot(buildIstioDestination('checkout', 0)),
+        buildClaimedSnapshot(buildIstioDestination('checkout', 1)),
       ]) {
         const destinations = getDestinations(setWeight(start, weight));
 
@@ -143,26 +160,38 @@ describe('VirtualService weights', () => {
   );
 
   test('keeps an explicit weight for stable at the end if another destination was added', () => {
-    for (const start of [buildClaimedSnapshot(to('checkout')), buildClaimedSnapshot(to('checkout', 0))]) {
+    for (const start of [
+      buildClaimedSnapshot(buildIstioDestination('checkout')),
+      buildClaimedSnapshot(buildIstioDestination('checkout', 0)),
+    ]) {
       const original = recordOriginal(start);
       const snapshot = setWeight(start, 2000, original);
-      const edited = write(
+      const edited = withUpdatedObject(
         snapshot,
         ref,
-        mapEntries(objectAt(snapshot, ref), (destinations) => [...destinations, to('search', 0)]),
+        mapIstioDestinations(getSnapshotObject(snapshot, ref), (destinations) => [
+          ...destinations,
+          buildIstioDestination('search', 0),
+        ]),
       );
 
-      const restored = sendAll(edited, istioRouter.restore(readCache(edited), target, original, guard));
+      const restored = applyRequestsOrThrow(edited, istioRouter.restore(readCache(edited), target, original, guard));
 
-      expect(getDestinations(restored)).toEqual([to('checkout', 100), to('search', 0)]);
+      expect(getDestinations(restored)).toEqual([
+        buildIstioDestination('checkout', 100),
+        buildIstioDestination('search', 0),
+      ]);
       expect(istioRouter.restore(readCache(restored), target, original, guard)).toEqual([]);
     }
   });
 
   test("a weight patch tests each destination's host, subset and port", () => {
-    const snapshot = setWeight(buildClaimedSnapshot(to('checkout', 100, { subset: 'v1', port: { number: 80 } })), 500);
+    const snapshot = setWeight(
+      buildClaimedSnapshot(buildIstioDestination('checkout', 100, { subset: 'v1', port: { number: 80 } })),
+      500,
+    );
     const tests = planRequests(snapshot, 1000)
-      .flatMap(operationsOf)
+      .flatMap(listPatchOperations)
       .filter(({ op }) => op === 'test');
 
     expect(tests).toEqual(
@@ -178,8 +207,11 @@ describe('VirtualService weights', () => {
 
 describe('the VirtualService fields that a plan lists', () => {
   test('identifies the written destinations by their hosts, spelled as in the VirtualService', () => {
-    const snapshot = worldWith({
-      http: [{ route: [to('checkout.shop.svc.k8s.example')] }, { route: [to('checkout', 1), to('search', 1)] }],
+    const snapshot = buildVirtualServiceSnapshot({
+      http: [
+        { route: [buildIstioDestination('checkout.shop.svc.k8s.example')] },
+        { route: [buildIstioDestination('checkout', 1), buildIstioDestination('search', 1)] },
+      ],
     });
 
     expect(Object.values(istioRouter.fields(readCache(snapshot), target))).toEqual([
@@ -194,8 +226,8 @@ describe('the VirtualService fields that a plan lists', () => {
 });
 
 describe("subsets of stable's host", () => {
-  const v1 = (weight: number) => to('checkout', weight, { subset: 'v1' });
-  const v2 = (weight: number) => to('checkout', weight, { subset: 'v2' });
+  const v1 = (weight: number) => buildIstioDestination('checkout', weight, { subset: 'v1' });
+  const v2 = (weight: number) => buildIstioDestination('checkout', weight, { subset: 'v2' });
 
   test.each([
     ['first', [v1(100), v2(0)]],
@@ -203,7 +235,7 @@ describe("subsets of stable's host", () => {
   ])('treats the subset that had all traffic as stable throughout the rollout, if listed %s', (_, route) => {
     const start = buildClaimedSnapshot(...route);
     const original = recordOriginal(start);
-    const findV2Destination = (snapshot: World) =>
+    const findV2Destination = (snapshot: ClusterSnapshot) =>
       getDestinations(snapshot).find(({ destination }) => JSON.stringify(destination).includes('v2'));
     let snapshot = start;
     for (const weight of [0, 5000, 10_000]) {
@@ -214,29 +246,31 @@ describe("subsets of stable's host", () => {
       });
       expect(findV2Destination(snapshot)).toEqual(v2(0));
     }
-    snapshot = sendAll(snapshot, istioRouter.planRollback(readCache(snapshot), target, guard, original));
+    snapshot = applyRequestsOrThrow(snapshot, istioRouter.planRollback(readCache(snapshot), target, guard, original));
 
     expect(getDestinations(snapshot).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
     expect(
-      getDestinations(sendAll(snapshot, istioRouter.restore(readCache(snapshot), target, original, guard))),
+      getDestinations(
+        applyRequestsOrThrow(snapshot, istioRouter.restore(readCache(snapshot), target, original, guard)),
+      ),
     ).toEqual(route);
   });
 
   test('a rollback keeps a weight that was given to another subset during the rollout', () => {
     const start = buildClaimedSnapshot(v1(100), v2(0));
     const snapshot = setWeight(start, 5000);
-    const edited = write(
+    const edited = withUpdatedObject(
       snapshot,
       ref,
-      mapEntries(objectAt(snapshot, ref), (destinations) => [...destinations.slice(0, 2), v2(30)]),
+      mapIstioDestinations(getSnapshotObject(snapshot, ref), (destinations) => [...destinations.slice(0, 2), v2(30)]),
     );
 
-    const rolledBack = sendAll(
+    const rolledBack = applyRequestsOrThrow(
       edited,
       istioRouter.planRollback(readCache(edited), target, guard, recordOriginal(start)),
     );
 
-    expect(getDestinations(rolledBack)).toEqual([v1(100), to('checkout-canary', 0), v2(30)]);
+    expect(getDestinations(rolledBack)).toEqual([v1(100), buildIstioDestination('checkout-canary', 0), v2(30)]);
   });
 });
 
@@ -258,8 +292,8 @@ const runCheck = (
 ) => {
   const [deploymentRef] = istioRouter.reads(target).filter(({ kind }) => kind === 'Deployment');
   if (deploymentRef === undefined || !('name' in deploymentRef)) throw new Error('the Deployment is not read');
-  const snapshot = worldOf([
-    { ref, object: serviceOf(ref, spec) },
+  const snapshot = createClusterSnapshot([
+    { ref, object: buildIstioVirtualService(ref, spec) },
     { ref: deploymentRef, object: buildDeployment(labels) },
   ]);
   const cache = { ...readCache(snapshot), lists: new Map([['pods', pods]]) };
@@ -267,7 +301,7 @@ const runCheck = (
 };
 
 describe('Istio pre-flight warnings', () => {
-  const http = [{ route: [to('checkout')] }];
+  const http = [{ route: [buildIstioDestination('checkout')] }];
 
   test('reports no findings for a plain VirtualService', () => {
     expect(runCheck({ http })).toEqual([]);
@@ -279,12 +313,24 @@ describe('Istio pre-flight warnings', () => {
       { http: [{ ...http[0], fault: { abort: { httpStatus: 500 } } }] },
       /istio-fault-injection .*spec\.http\[0\]/,
     ],
-    ['connections', { tcp: [{ route: [to('checkout')] }] }, /route-splits-connections .*spec\.tcp\[0\]/],
-    ['TLS connections', { tls: [{ match: [], route: [to('checkout')] }] }, /route-splits-connections .*spec\.tls\[0\]/],
-    ['a half name', { http: [{ route: [to('checkout.shop')] }] }, /istio-partial-host .*checkout\.shop/],
+    [
+      'connections',
+      { tcp: [{ route: [buildIstioDestination('checkout')] }] },
+      /route-splits-connections .*spec\.tcp\[0\]/,
+    ],
+    [
+      'TLS connections',
+      { tls: [{ match: [], route: [buildIstioDestination('checkout')] }] },
+      /route-splits-connections .*spec\.tls\[0\]/,
+    ],
+    [
+      'a half name',
+      { http: [{ route: [buildIstioDestination('checkout.shop')] }] },
+      /istio-partial-host .*checkout\.shop/,
+    ],
     [
       'mirrors to stable',
-      { http: [...http, { route: [to('a')], mirror: { host: 'checkout' } }] },
+      { http: [...http, { route: [buildIstioDestination('a')], mirror: { host: 'checkout' } }] },
       /istio-existing-mirror .*spec\.http\[1\]/,
     ],
     [
@@ -294,7 +340,7 @@ describe('Istio pre-flight warnings', () => {
     ],
   ])('warns about a VirtualService with %s', (_, spec, message) => {
     expect(runCheck(spec)).toMatchObject([{ severity: 'warning' }]);
-    expect(lineOf(runCheck(spec)[0])).toMatch(message);
+    expect(formatRouteFindingLine(runCheck(spec)[0])).toMatch(message);
   });
 
   test.each([
@@ -308,8 +354,16 @@ describe('Istio pre-flight warnings', () => {
 describe("istiod's validation messages in the VirtualService's status", () => {
   const buildValidationMessage = (code: unknown, level = 'ERROR') => ({ type: { name: 'x', code }, level });
   const checkWithStatus = (status: unknown) => {
-    const snapshot = worldOf([{ ref, object: { ...serviceOf(ref, { http: [{ route: [to('checkout')] }] }), status } }]);
-    return istioRouter.check(readCache(snapshot), target).map(lineOf);
+    const snapshot = createClusterSnapshot([
+      {
+        ref,
+        object: {
+          ...buildIstioVirtualService(ref, { http: [{ route: [buildIstioDestination('checkout')] }] }),
+          status,
+        },
+      },
+    ]);
+    return istioRouter.check(readCache(snapshot), target).map(formatRouteFindingLine);
   };
 
   test("reports istiod's unknown-host message IST0101 as a warning with its code", () => {
@@ -333,7 +387,7 @@ describe("istiod's validation messages in the VirtualService's status", () => {
 });
 
 describe('Istio ambient mode', () => {
-  const http = [{ route: [to('checkout')] }];
+  const http = [{ route: [buildIstioDestination('checkout')] }];
   const buildAmbientPod = (labels: Record<string, string>): KubeObject => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -351,7 +405,7 @@ describe('Istio ambient mode', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', allow: 'ambient' });
-    expect(lineOf(finding)).toMatch(/istio-ambient .*Deployment checkout/);
+    expect(formatRouteFindingLine(finding)).toMatch(/istio-ambient .*Deployment checkout/);
     expect(finding?.advice).toContain('parentRefs: [{group: "", kind: Service, name: checkout}]');
   });
 
@@ -379,18 +433,22 @@ describe('Istio ambient mode', () => {
 describe('VirtualService auto-detection', () => {
   test('detects only Istio VirtualServices that route to the Service, including delegates', () => {
     const objects = [
-      serviceOf(virtualService('a'), { http: [{ route: [to('checkout')] }] }),
+      buildIstioVirtualService(buildVirtualServiceRef('a'), { http: [{ route: [buildIstioDestination('checkout')] }] }),
       {
-        ...serviceOf(virtualService('delegate'), {}),
-        spec: { tcp: [{ route: [to('checkout.shop.svc.k8s.example')] }] },
+        ...buildIstioVirtualService(buildVirtualServiceRef('delegate'), {}),
+        spec: { tcp: [{ route: [buildIstioDestination('checkout.shop.svc.k8s.example')] }] },
       },
-      serviceOf(virtualService('root'), { http: [{ delegate: { name: 'delegate' } }] }),
-      serviceOf(virtualService('other'), { http: [{ route: [to('checkout.other'), to('search', 1)] }] }),
+      buildIstioVirtualService(buildVirtualServiceRef('root'), { http: [{ delegate: { name: 'delegate' } }] }),
+      buildIstioVirtualService(buildVirtualServiceRef('other'), {
+        http: [{ route: [buildIstioDestination('checkout.other'), buildIstioDestination('search', 1)] }],
+      }),
       {
-        ...serviceOf(virtualService('gloo'), { http: [{ route: [to('checkout')] }] }),
+        ...buildIstioVirtualService(buildVirtualServiceRef('gloo'), {
+          http: [{ route: [buildIstioDestination('checkout')] }],
+        }),
         apiVersion: 'gateway.solo.io/v1',
       },
-      serviceOf(virtualService('broken'), { http: 7 }),
+      buildIstioVirtualService(buildVirtualServiceRef('broken'), { http: 7 }),
     ];
 
     const names = istioRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);

@@ -2,21 +2,31 @@ import fc from 'fast-check';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { knativeRouter } from '../../../src/routers/knative.ts';
 import { asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { CANARY, entriesOf, LATEST, pin, ref, STABLE, serviceOf, settled, target } from './ksvc.ts';
-import { mapWorld, withSpec } from './lists.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import {
+  buildKnativeService,
+  buildPinnedTarget,
+  CANARY_REVISION,
+  getKnativeTraffic,
+  knativeServiceRef,
+  knativeTarget,
+  LATEST_REVISION_TARGET,
+  STABLE_REVISION,
+  withReconciledKnativeStatus,
+} from './ksvc.ts';
+import { mapSnapshotObjects, withSpecFields } from './lists.ts';
 
-const buildSnapshot = (traffic: unknown, metadata: object = {}): World =>
-  worldOf([{ ref, object: serviceOf(traffic, { metadata }) }]);
+const buildSnapshot = (traffic: unknown, metadata: object = {}): ClusterSnapshot =>
+  createClusterSnapshot([{ ref: knativeServiceRef, object: buildKnativeService(traffic, { metadata }) }]);
 
 const isStableTarget = (entry: UnknownRecord): boolean =>
-  (entry['revisionName'] === STABLE && entry['tag'] !== 'prev') ||
+  (entry['revisionName'] === STABLE_REVISION && entry['tag'] !== 'prev') ||
   (entry['latestRevision'] === true && entry['percent'] !== 0);
-const isCanaryTarget = ({ revisionName }: UnknownRecord): boolean => revisionName === CANARY;
+const isCanaryTarget = ({ revisionName }: UnknownRecord): boolean => revisionName === CANARY_REVISION;
 const sumPercents = (entries: readonly UnknownRecord[]): number =>
   entries.reduce((total, { percent }) => total + Number(percent), 0);
 
@@ -28,7 +38,7 @@ const isValidPercent = (percent: unknown): boolean =>
  * pkg/apis/serving/v1/route_validation.go).
  */
 const listWebhookErrors = (object: KubeObject): readonly string[] => {
-  const entries = entriesOf(object);
+  const entries = getKnativeTraffic(object);
   const tags = entries.flatMap(({ tag }) => (tag === undefined ? [] : [tag]));
   const totalPercent = entries.reduce((total, { percent }) => total + Number(percent ?? 0), 0);
   return [
@@ -45,13 +55,13 @@ const listWebhookErrors = (object: KubeObject): readonly string[] => {
 
 const readUnownedFields = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
-  const others = entriesOf(object).filter((entry) => !isCanaryTarget(entry));
+  const others = getKnativeTraffic(object).filter((entry) => !isCanaryTarget(entry));
   const traffic = others.map((entry) => (isStableTarget(entry) ? { tag: entry['tag'] } : entry));
   return { metadata, spec: { ...asRecord(object['spec']), traffic } };
 };
 
 const buildIdleTarget = (tag: string, index: number) =>
-  index % 2 === 0 ? { latestRevision: true, percent: 0, tag } : pin('checkout-00003', 0, { tag });
+  index % 2 === 0 ? { latestRevision: true, percent: 0, tag } : buildPinnedTarget('checkout-00003', 0, { tag });
 
 const snapshotArbitrary = fc
   .tuple(fc.uniqueArray(fc.constantFrom('blue', 'next', 'old'), { maxLength: 3 }), fc.nat({ max: 3 }), fc.boolean())
@@ -59,55 +69,62 @@ const snapshotArbitrary = fc
     const others = tags.map(buildIdleTarget);
     return buildSnapshot([
       ...others.slice(0, stableIndex),
-      isPinned ? pin(STABLE, 100) : LATEST,
+      isPinned ? buildPinnedTarget(STABLE_REVISION, 100) : LATEST_REVISION_TARGET,
       ...others.slice(stableIndex),
     ]);
   });
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a Service that does not exist', worldOf([]), 'route-missing'),
-  wrong('traffic that is no list', buildSnapshot('all'), 'route-unreadable', /spec\.traffic/),
-  wrong('a percent that is no whole number', buildSnapshot([pin(STABLE, 99.5)]), 'route-unreadable'),
-  wrong(
+  buildInvalidRouteCase('a Service that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase('traffic that is no list', buildSnapshot('all'), 'route-unreadable', /spec\.traffic/),
+  buildInvalidRouteCase(
+    'a percent that is no whole number',
+    buildSnapshot([buildPinnedTarget(STABLE_REVISION, 99.5)]),
+    'route-unreadable',
+  ),
+  buildInvalidRouteCase(
     'traffic that is split already',
-    buildSnapshot([pin(STABLE, 90), pin('checkout-00006', 10)]),
+    buildSnapshot([buildPinnedTarget(STABLE_REVISION, 90), buildPinnedTarget('checkout-00006', 10)]),
     'route-already-split',
     /checkout-00007.*90%.*checkout-00006.*10%/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'traffic that another revision has',
-    buildSnapshot([pin('checkout-00005', 100)]),
+    buildSnapshot([buildPinnedTarget('checkout-00005', 100)]),
     'knative-traffic-moving',
     /checkout-00005/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'traffic that Knative is still moving',
-    mapWorld(buildSnapshot([LATEST]), (object) => ({
+    mapSnapshotObjects(buildSnapshot([LATEST_REVISION_TARGET]), (object) => ({
       ...object,
-      status: { ...asRecord(object['status']), traffic: [pin('checkout-00006', 70), pin(STABLE, 30)] },
+      status: {
+        ...asRecord(object['status']),
+        traffic: [buildPinnedTarget('checkout-00006', 70), buildPinnedTarget(STABLE_REVISION, 30)],
+      },
     })),
     'knative-traffic-moving',
     /\(checkout-00006 70%.*checkout-00007 30%\)/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'stable named twice without a tag',
-    buildSnapshot([pin(STABLE, 100), pin(STABLE, 0)]),
+    buildSnapshot([buildPinnedTarget(STABLE_REVISION, 100), buildPinnedTarget(STABLE_REVISION, 0)]),
     'knative-duplicate-target',
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a Service that is being deleted',
-    buildSnapshot([LATEST], { deletionTimestamp: '2026-12-22T10:00:00Z' }),
+    buildSnapshot([LATEST_REVISION_TARGET], { deletionTimestamp: '2026-12-22T10:00:00Z' }),
     'route-terminating',
   ),
 ];
 
 /** Each revision has all of its settings in its own template, so a second traffic target does not affect them. */
-const revisionLevelSetting: Fares = {
+const revisionLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source:
     'github.com/knative/serving at 98e5ef9, pkg/apis/serving/v1/route_types.go: an entry has a revision, a percent and a tag alone',
 };
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: revisionLevelSetting,
   rewrites: revisionLevelSetting,
   stickiness: revisionLevelSetting,
@@ -122,33 +139,33 @@ const oneBackend: OneBackend = {
 const buildFixture = (title: string, traffic: readonly object[]): RouterFixture => ({
   title: `knative, ${title}`,
   router: knativeRouter,
-  target,
-  written: [ref],
+  target: knativeTarget,
+  written: [knativeServiceRef],
   world: buildSnapshot(traffic),
   worlds: snapshotArbitrary,
   weights: [100, 500, 1_000, 2_000, 5_000, 9_900, 10_000],
   faults: listWebhookErrors,
-  settle: (snapshot) => mapWorld(snapshot, (object) => settled(object)),
+  settle: (snapshot) => mapSnapshotObjects(snapshot, (object) => withReconciledKnativeStatus(object)),
   // Knative reports that a route is not ready yet, but never that it is rejected.
   refuse: null,
   splits: (snapshot) =>
-    [...snapshot.values()].map(entriesOf).map((entries) => ({
+    [...snapshot.values()].map(getKnativeTraffic).map((entries) => ({
       stable: sumPercents(entries.filter(isStableTarget)),
       canary: sumPercents(entries.filter(isCanaryTarget)),
     })),
   foreign: readUnownedFields,
-  inserts: [(object) => withSpec(object, { traffic: [buildIdleTarget('new', 0), ...entriesOf(object)] })],
+  inserts: [(object) => withSpecFields(object, { traffic: [buildIdleTarget('new', 0), ...getKnativeTraffic(object)] })],
   revert: (_object, start) => start,
   broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
 });
 
-routerConformance({ ...buildFixture('the latest revision', [LATEST]), oneBackend });
-routerConformance(
+defineRouterConformanceTests({ ...buildFixture('the latest revision', [LATEST_REVISION_TARGET]), oneBackend });
+defineRouterConformanceTests(
   buildFixture('a pinned revision among tags', [
     buildIdleTarget('next', 0),
-    pin(STABLE, 100, { tag: 'current' }),
-    pin(STABLE, 0, { tag: 'prev' }),
+    buildPinnedTarget(STABLE_REVISION, 100, { tag: 'current' }),
+    buildPinnedTarget(STABLE_REVISION, 0, { tag: 'prev' }),
   ]),
 );

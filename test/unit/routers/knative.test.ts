@@ -3,20 +3,20 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import { type KubeObject, type ObjectCache, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { knativeRouter } from '../../../src/routers/knative.ts';
-import { objectAt, sendAll, worldOf } from '../../conformance/world.ts';
+import { applyRequestsOrThrow, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
 import {
-  CANARY,
-  condition,
-  entriesOf,
-  LATEST,
-  NEW,
-  OLD,
-  pin,
-  ref,
-  STABLE,
-  serviceOf,
-  settled,
-  target,
+  buildKnativeService,
+  buildKsvcCondition,
+  buildPinnedTarget,
+  CANARY_REVISION,
+  getKnativeTraffic,
+  knativeServiceRef,
+  knativeTarget,
+  LATEST_REVISION_TARGET,
+  NEW_KNATIVE_TEMPLATE,
+  OLD_KNATIVE_TEMPLATE,
+  STABLE_REVISION,
+  withReconciledKnativeStatus,
 } from './ksvc.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
@@ -24,117 +24,167 @@ const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-
 const TOKENS_AFTER_PROMOTION = { [guard.holder.key]: 'token-1' };
 
 const toCache = (object: KubeObject): ObjectCache => ({
-  objects: new Map([[toCacheKey(ref), object]]),
+  objects: new Map([[toCacheKey(knativeServiceRef), object]]),
   lists: new Map(),
 });
-const original = { [toCacheKey(ref)]: [LATEST] };
+const original = { [toCacheKey(knativeServiceRef)]: [LATEST_REVISION_TARGET] };
 
 /** Runs `restore` on a Knative Service with this traffic, and returns the resulting traffic targets. */
 const runRestore = (
   traffic: readonly object[],
   annotations: object,
-  serviceState: Parameters<typeof serviceOf>[1],
+  serviceState: Parameters<typeof buildKnativeService>[1],
   savedTraffic = original,
 ) => {
-  const object = serviceOf(traffic, { ...serviceState, metadata: { annotations } });
-  const snapshot = sendAll(
-    worldOf([{ ref, object }]),
-    knativeRouter.restore(toCache(object), target, savedTraffic, guard),
+  const object = buildKnativeService(traffic, { ...serviceState, metadata: { annotations } });
+  const snapshot = applyRequestsOrThrow(
+    createClusterSnapshot([{ ref: knativeServiceRef, object }]),
+    knativeRouter.restore(toCache(object), knativeTarget, savedTraffic, guard),
   );
-  return entriesOf(objectAt(snapshot, ref));
+  return getKnativeTraffic(getSnapshotObject(snapshot, knativeServiceRef));
 };
 
 describe("restoring a Knative Service's spec.traffic", () => {
-  const ALL_ON_CANARY = [pin(STABLE, 0), pin(CANARY, 100)];
+  const ALL_ON_CANARY = [buildPinnedTarget(STABLE_REVISION, 0), buildPinnedTarget(CANARY_REVISION, 100)];
 
   test('restores `latestRevision: true` after the new revision is promoted', () => {
     expect(
-      runRestore(ALL_ON_CANARY, TOKENS_AFTER_PROMOTION, { template: NEW, created: CANARY, ready: CANARY }),
-    ).toEqual([LATEST]);
+      runRestore(ALL_ON_CANARY, TOKENS_AFTER_PROMOTION, {
+        template: NEW_KNATIVE_TEMPLATE,
+        created: CANARY_REVISION,
+        ready: CANARY_REVISION,
+      }),
+    ).toEqual([LATEST_REVISION_TARGET]);
   });
 
   test('moves a pinned traffic target and its tag to the promoted revision', () => {
-    const savedTraffic = { [toCacheKey(ref)]: [pin(STABLE, 100, { tag: 'current' })] };
-    const traffic = [pin(STABLE, 0, { tag: 'current' }), pin(CANARY, 100)];
+    const savedTraffic = {
+      [toCacheKey(knativeServiceRef)]: [buildPinnedTarget(STABLE_REVISION, 100, { tag: 'current' })],
+    };
+    const traffic = [
+      buildPinnedTarget(STABLE_REVISION, 0, { tag: 'current' }),
+      buildPinnedTarget(CANARY_REVISION, 100),
+    ];
 
     expect(
-      runRestore(traffic, TOKENS_AFTER_PROMOTION, { template: NEW, created: CANARY, ready: CANARY }, savedTraffic),
-    ).toEqual([pin(CANARY, 100, { tag: 'current' })]);
+      runRestore(
+        traffic,
+        TOKENS_AFTER_PROMOTION,
+        { template: NEW_KNATIVE_TEMPLATE, created: CANARY_REVISION, ready: CANARY_REVISION },
+        savedTraffic,
+      ),
+    ).toEqual([buildPinnedTarget(CANARY_REVISION, 100, { tag: 'current' })]);
   });
 
   test.each([
-    ['is deployed still', { template: NEW, created: CANARY, ready: STABLE }],
-    ['is the latest that is ready', { template: OLD, created: 'checkout-00009', ready: CANARY }],
+    ['is deployed still', { template: NEW_KNATIVE_TEMPLATE, created: CANARY_REVISION, ready: STABLE_REVISION }],
+    [
+      'is the latest that is ready',
+      { template: OLD_KNATIVE_TEMPLATE, created: 'checkout-00009', ready: CANARY_REVISION },
+    ],
   ])('keeps traffic pinned to stable while the rolled-back revision %s', (_name, serviceState) => {
-    expect(runRestore([pin(STABLE, 95), pin(CANARY, 5)], FENCING_TOKENS, serviceState)).toEqual([pin(STABLE, 100)]);
+    expect(
+      runRestore(
+        [buildPinnedTarget(STABLE_REVISION, 95), buildPinnedTarget(CANARY_REVISION, 5)],
+        FENCING_TOKENS,
+        serviceState,
+      ),
+    ).toEqual([buildPinnedTarget(STABLE_REVISION, 100)]);
   });
 
   test('restores `latestRevision: true` once a revision other than the canary is the latest', () => {
-    const serviceState = { template: OLD, created: 'checkout-00009', ready: 'checkout-00009' };
+    const serviceState = { template: OLD_KNATIVE_TEMPLATE, created: 'checkout-00009', ready: 'checkout-00009' };
 
-    expect(runRestore([pin(STABLE, 100)], FENCING_TOKENS, serviceState)).toEqual([LATEST]);
+    expect(runRestore([buildPinnedTarget(STABLE_REVISION, 100)], FENCING_TOKENS, serviceState)).toEqual([
+      LATEST_REVISION_TARGET,
+    ]);
   });
 });
 
 describe('traffic of a Knative Service', () => {
   test('reads traffic that was unpinned externally as 100% canary, and rolls it back', () => {
-    const object = serviceOf([LATEST], {
-      template: NEW,
-      created: CANARY,
-      ready: CANARY,
+    const object = buildKnativeService([LATEST_REVISION_TARGET], {
+      template: NEW_KNATIVE_TEMPLATE,
+      created: CANARY_REVISION,
+      ready: CANARY_REVISION,
       metadata: { annotations: FENCING_TOKENS },
     });
 
-    expect(knativeRouter.current(toCache(object), target, original)).toEqual({
+    expect(knativeRouter.current(toCache(object), knativeTarget, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(10_000),
     });
-    const snapshot = sendAll(
-      worldOf([{ ref, object }]),
-      knativeRouter.planRollback(toCache(object), target, guard, original),
+    const snapshot = applyRequestsOrThrow(
+      createClusterSnapshot([{ ref: knativeServiceRef, object }]),
+      knativeRouter.planRollback(toCache(object), knativeTarget, guard, original),
     );
-    expect(entriesOf(objectAt(snapshot, ref))).toEqual([pin(STABLE, 100)]);
-  });
-
-  test("a rollback removes the canary's target, because an unready revision would block the route", () => {
-    const object = serviceOf([pin(STABLE, 95), pin(CANARY, 5)], { metadata: { annotations: FENCING_TOKENS } });
-    const snapshot = sendAll(
-      worldOf([{ ref, object }]),
-      knativeRouter.planRollback(toCache(object), target, guard, original),
-    );
-
-    expect(entriesOf(objectAt(snapshot, ref))).toEqual([pin(STABLE, 100)]);
-  });
-
-  test('keeps a 0% target for stable at 100% canary, so that its revision is not garbage-collected', () => {
-    const object = serviceOf([pin(STABLE, 50), pin(CANARY, 50)], { metadata: { annotations: FENCING_TOKENS } });
-    const planned = knativeRouter.plan(toCache(object), target, toWeightOnlyTraffic(10_000), guard, original);
-    if (!planned.ok) throw new Error(planned.problem);
-
-    expect(entriesOf(objectAt(sendAll(worldOf([{ ref, object }]), planned.value), ref))).toEqual([
-      pin(STABLE, 0),
-      pin(CANARY, 100),
+    expect(getKnativeTraffic(getSnapshotObject(snapshot, knativeServiceRef))).toEqual([
+      buildPinnedTarget(STABLE_REVISION, 100),
     ]);
   });
 
-  test('cannot read or set the weight while a third revision has traffic', () => {
-    const object = serviceOf([pin(STABLE, 80), pin('checkout-00005', 10), pin(CANARY, 10)]);
+  test("a rollback removes the canary's target, because an unready revision would block the route", () => {
+    const object = buildKnativeService(
+      [buildPinnedTarget(STABLE_REVISION, 95), buildPinnedTarget(CANARY_REVISION, 5)],
+      { metadata: { annotations: FENCING_TOKENS } },
+    );
+    const snapshot = applyRequestsOrThrow(
+      createClusterSnapshot([{ ref: knativeServiceRef, object }]),
+      knativeRouter.planRollback(toCache(object), knativeTarget, guard, original),
+    );
 
-    expect(knativeRouter.current(toCache(object), target, original)).toMatchObject({
+    expect(getKnativeTraffic(getSnapshotObject(snapshot, knativeServiceRef))).toEqual([
+      buildPinnedTarget(STABLE_REVISION, 100),
+    ]);
+  });
+
+  test('keeps a 0% target for stable at 100% canary, so that its revision is not garbage-collected', () => {
+    const object = buildKnativeService(
+      [buildPinnedTarget(STABLE_REVISION, 50), buildPinnedTarget(CANARY_REVISION, 50)],
+      { metadata: { annotations: FENCING_TOKENS } },
+    );
+    const planned = knativeRouter.plan(toCache(object), knativeTarget, toWeightOnlyTraffic(10_000), guard, original);
+    if (!planned.ok) throw new Error(planned.problem);
+
+    expect(
+      getKnativeTraffic(
+        getSnapshotObject(
+          applyRequestsOrThrow(createClusterSnapshot([{ ref: knativeServiceRef, object }]), planned.value),
+          knativeServiceRef,
+        ),
+      ),
+    ).toEqual([buildPinnedTarget(STABLE_REVISION, 0), buildPinnedTarget(CANARY_REVISION, 100)]);
+  });
+
+  test('cannot read or set the weight while a third revision has traffic', () => {
+    const object = buildKnativeService([
+      buildPinnedTarget(STABLE_REVISION, 80),
+      buildPinnedTarget('checkout-00005', 10),
+      buildPinnedTarget(CANARY_REVISION, 10),
+    ]);
+
+    expect(knativeRouter.current(toCache(object), knativeTarget, original)).toMatchObject({
       ok: false,
       problem: /another revision has 10%/,
     });
-    expect(knativeRouter.plan(toCache(object), target, toWeightOnlyTraffic(500), guard, original)).toMatchObject({
-      ok: false,
-    });
+    expect(knativeRouter.plan(toCache(object), knativeTarget, toWeightOnlyTraffic(500), guard, original)).toMatchObject(
+      {
+        ok: false,
+      },
+    );
   });
 
   test("quotes Knative's RoutesReady condition while it waits for the weight", () => {
-    const object = settled(serviceOf([pin(STABLE, 95), pin(CANARY, 5)]), {
-      conditions: [condition('RoutesReady', 'Unknown', 'IngressNotConfigured', 'Ingress has not yet been reconciled.')],
-    });
+    const object = withReconciledKnativeStatus(
+      buildKnativeService([buildPinnedTarget(STABLE_REVISION, 95), buildPinnedTarget(CANARY_REVISION, 5)]),
+      {
+        conditions: [
+          buildKsvcCondition('RoutesReady', 'Unknown', 'IngressNotConfigured', 'Ingress has not yet been reconciled.'),
+        ],
+      },
+    );
 
-    expect(knativeRouter.verify(toCache(object), target, toWeightOnlyTraffic(500), original)).toEqual({
+    expect(knativeRouter.verify(toCache(object), knativeTarget, toWeightOnlyTraffic(500), original)).toEqual({
       kind: 'pending',
       waitingFor: 'Knative to apply Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
     });

@@ -2,51 +2,60 @@ import { KNATIVE_REVISION_KIND } from '../../../src/kube/objects/knative.ts';
 import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { targetOf } from './routes.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Builders and readers of Knative Services and Revisions for tests. They are independent of the adapters under test.
 
-export const ref: ObjectRef = {
+export const knativeServiceRef: ObjectRef = {
   apiVersion: 'serving.knative.dev/v1',
   kind: 'Service',
   plural: 'services',
   namespace: 'shop',
   name: 'checkout',
 };
-export const [STABLE, CANARY] = ['checkout-00007', 'checkout-00008'];
-export const revisionRef = (name: string): ObjectRef => createObjectRef(KNATIVE_REVISION_KIND, 'shop', name);
+export const [STABLE_REVISION, CANARY_REVISION] = ['checkout-00007', 'checkout-00008'];
+export const buildRevisionRef = (name: string): ObjectRef => createObjectRef(KNATIVE_REVISION_KIND, 'shop', name);
 
 const buildKnativeTemplate = (image: string) => ({
   metadata: { annotations: { 'autoscaling.knative.dev/max-scale': '10' } },
   spec: { containerConcurrency: 0, containers: [{ name: 'user-container', image, resources: {} }] },
 });
-export const [OLD, NEW] = [buildKnativeTemplate('app:1'), buildKnativeTemplate('app:2')];
+export const [OLD_KNATIVE_TEMPLATE, NEW_KNATIVE_TEMPLATE] = [
+  buildKnativeTemplate('app:1'),
+  buildKnativeTemplate('app:2'),
+];
 
-export const LATEST = { latestRevision: true, percent: 100 };
-export const pin = (revisionName: string, percent: number, rest: object = {}) => ({
+export const LATEST_REVISION_TARGET = { latestRevision: true, percent: 100 };
+export const buildPinnedTarget = (revisionName: string, percent: number, rest: object = {}) => ({
   latestRevision: false,
   percent,
   revisionName,
   ...rest,
 });
 
-export const target: Target = targetOf([ref], {
+export const knativeTarget: Target = buildRouterTarget([knativeServiceRef], {
   router: 'knative',
-  canaryDeployment: CANARY,
+  canaryDeployment: CANARY_REVISION,
   service: null,
   canaryService: null,
   images: [{ container: 'user-container', image: 'app:2' }],
-  succeeds: { workload: 'knative', title: 'Knative Service', stable: STABLE, before: OLD, released: NEW },
+  succeeds: {
+    workload: 'knative',
+    title: 'Knative Service',
+    stable: STABLE_REVISION,
+    before: OLD_KNATIVE_TEMPLATE,
+    released: NEW_KNATIVE_TEMPLATE,
+  },
 });
 
-export const condition = (type: string, status = 'True', reason = '', message = '') => ({
+export const buildKsvcCondition = (type: string, status = 'True', reason = '', message = '') => ({
   type,
   status,
   reason,
   message,
 });
 
-export interface Told {
+export interface KnativeServiceOptions {
   readonly template?: object;
   readonly created?: string;
   readonly ready?: string;
@@ -54,49 +63,50 @@ export interface Told {
   readonly metadata?: object;
 }
 
-export const entriesOf = (object: KubeObject): readonly UnknownRecord[] =>
+export const getKnativeTraffic = (object: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])['traffic']).map(asRecord);
 
 /** Adds the status that Knative's controllers write once they have observed the Service's current generation. */
-export const settled = (object: KubeObject, options: Told = {}): KubeObject => {
+export const withReconciledKnativeStatus = (object: KubeObject, options: KnativeServiceOptions = {}): KubeObject => {
   const previousStatus = asRecord(object['status']);
-  const ready = options.ready ?? previousStatus['latestReadyRevisionName'] ?? STABLE;
+  const ready = options.ready ?? previousStatus['latestReadyRevisionName'] ?? STABLE_REVISION;
   return {
     ...object,
     status: {
       observedGeneration: object.metadata.generation ?? 0,
-      conditions: options.conditions ?? ['ConfigurationsReady', 'Ready', 'RoutesReady'].map((type) => condition(type)),
-      latestCreatedRevisionName: options.created ?? previousStatus['latestCreatedRevisionName'] ?? STABLE,
+      conditions:
+        options.conditions ?? ['ConfigurationsReady', 'Ready', 'RoutesReady'].map((type) => buildKsvcCondition(type)),
+      latestCreatedRevisionName: options.created ?? previousStatus['latestCreatedRevisionName'] ?? STABLE_REVISION,
       latestReadyRevisionName: ready,
-      traffic: entriesOf(object).map((entry) => ({ ...entry, revisionName: entry['revisionName'] ?? ready })),
+      traffic: getKnativeTraffic(object).map((entry) => ({ ...entry, revisionName: entry['revisionName'] ?? ready })),
     },
   };
 };
 
-export const serviceOf = (traffic: unknown, options: Told = {}): KubeObject =>
-  settled(
+export const buildKnativeService = (traffic: unknown, options: KnativeServiceOptions = {}): KubeObject =>
+  withReconciledKnativeStatus(
     {
-      apiVersion: ref.apiVersion,
-      kind: ref.kind,
+      apiVersion: knativeServiceRef.apiVersion,
+      kind: knativeServiceRef.kind,
       metadata: {
-        name: ref.name,
+        name: knativeServiceRef.name,
         namespace: 'shop',
         uid: 'uid-1',
         generation: 3,
         resourceVersion: '10',
         ...options.metadata,
       },
-      spec: { template: options.template ?? OLD, traffic },
+      spec: { template: options.template ?? OLD_KNATIVE_TEMPLATE, traffic },
     },
     options,
   );
 
-export const revisionOf = (
+export const buildKnativeRevision = (
   name: string,
-  conditions: readonly object[] = [condition('Ready')],
+  conditions: readonly object[] = [buildKsvcCondition('Ready')],
   image = 'app:1',
 ): KubeObject => ({
-  apiVersion: ref.apiVersion,
+  apiVersion: knativeServiceRef.apiVersion,
   kind: 'Revision',
   metadata: { name, namespace: 'shop', uid: `uid-${name}`, generation: 1 },
   spec: buildKnativeTemplate(image).spec,

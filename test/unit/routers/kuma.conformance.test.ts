@@ -2,44 +2,44 @@ import fc from 'fast-check';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { kumaRouter } from '../../../src/routers/kuma.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { meshHttpRoute, meshTcpRoute } from '../../e2e/schemas/kuma.ts';
-import { schemaFaults } from './faults.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { kumaMeshHttpRouteCrd, kumaMeshTcpRouteCrd } from '../../e2e/schemas/kuma.ts';
+import { createCrdValidator } from './faults.ts';
 import {
-  allRules,
-  byLabels,
-  byName,
-  byTag,
-  isCanary,
-  isStable,
-  meshRoute,
-  refsOf,
-  routeOf,
-  ruleOf,
-  toOf,
-  total,
-  withRefs,
-  worldWith,
+  buildBackendByLabels,
+  buildBackendByName,
+  buildBackendByTag,
+  buildKumaDestination,
+  buildKumaRoute,
+  buildKumaRouteRef,
+  buildKumaRule,
+  buildKumaSnapshot,
+  getKumaBackendRefs,
+  isKumaCanaryBackend,
+  isKumaStableBackend,
+  listKumaRules,
+  sumKumaWeights,
+  withEditedKumaBackends,
 } from './kuma-routes.ts';
-import { targetOf } from './routes.ts';
+import { buildRouterTarget } from './routes.ts';
 
 /**
  * Returns the route with the canary's backends merged into stable's, and each weight as a share of its rule's total.
  */
 const readUnownedFields = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
-  const normalized = withRefs(object, (refs) =>
+  const normalized = withEditedKumaBackends(object, (refs) =>
     refs
-      .filter((backend) => !isCanary(backend))
+      .filter((backend) => !isKumaCanaryBackend(backend))
       .map((backend) => {
-        const copies = isStable(backend)
-          ? refs.filter((other) => isCanary(other) && haveSamePortAndForm(backend, other))
+        const copies = isKumaStableBackend(backend)
+          ? refs.filter((other) => isKumaCanaryBackend(other) && haveSamePortAndForm(backend, other))
           : [];
-        return { ...asRecord(backend), weight: total([backend, ...copies]) / (total(refs) || 1) };
+        return { ...asRecord(backend), weight: sumKumaWeights([backend, ...copies]) / (sumKumaWeights(refs) || 1) };
       }),
   );
   return { ...normalized, metadata };
@@ -51,59 +51,93 @@ const haveSamePortAndForm = (backend: unknown, other: unknown): boolean =>
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
 const buildWeightField = (weight: number | undefined): UnknownRecord => (weight === undefined ? {} : { weight });
 const otherBackendArbitrary = fc
-  .tuple(fc.constantFrom('search', 'legacy'), fc.constantFrom(byName, byTag, byLabels), weightArbitrary)
+  .tuple(
+    fc.constantFrom('search', 'legacy'),
+    fc.constantFrom(buildBackendByName, buildBackendByTag, buildBackendByLabels),
+    weightArbitrary,
+  )
   .map(([name, buildBackend, weight]) => buildBackend(name, buildWeightField(weight)));
 const stableArbitrary = fc
-  .tuple(fc.constantFrom(byName, byTag, byLabels), fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }))
+  .tuple(
+    fc.constantFrom(buildBackendByName, buildBackendByTag, buildBackendByLabels),
+    fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }),
+  )
   .map(([buildBackend, weight]) => buildBackend('checkout', buildWeightField(weight)));
 const rulesArbitrary = fc.array(
   fc
     .tuple(fc.array(otherBackendArbitrary, { maxLength: 2 }), stableArbitrary, fc.constantFrom('/', '/a', '/b'))
-    .map(([others, stable, prefix]) => ruleOf([...others, stable], prefix)),
+    .map(([others, stable, prefix]) => buildKumaRule([...others, stable], prefix)),
   { minLength: 1, maxLength: 3 },
 );
 
-const searchDestination = toOf([ruleOf([byName('search')])], 'search');
+const searchDestination = buildKumaDestination([buildKumaRule([buildBackendByName('search')])], 'search');
 const prependDestination = (object: KubeObject): KubeObject => {
   const spec = asRecord(object['spec']);
   return { ...object, spec: { ...spec, to: [searchDestination, ...asArray(spec['to'])] } };
 };
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a route that does not exist', worldOf([]), 'route-missing', /MeshHTTPRoute shop\/checkout/),
-  wrong('a route that leads elsewhere', worldWith([searchDestination]), 'route-no-stable-backend', /Service checkout/),
-  wrong('destinations that are no list', worldWith('x'), 'route-unreadable', /spec\.to is/),
-  wrong('rules that are no list', worldWith([{ rules: {} }]), 'route-unreadable', /spec\.to.*destinations/),
-  wrong(
+  buildInvalidRouteCase(
+    'a route that does not exist',
+    createClusterSnapshot([]),
+    'route-missing',
+    /MeshHTTPRoute shop\/checkout/,
+  ),
+  buildInvalidRouteCase(
+    'a route that leads elsewhere',
+    buildKumaSnapshot([searchDestination]),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  buildInvalidRouteCase('destinations that are no list', buildKumaSnapshot('x'), 'route-unreadable', /spec\.to is/),
+  buildInvalidRouteCase(
+    'rules that are no list',
+    buildKumaSnapshot([{ rules: {} }]),
+    'route-unreadable',
+    /spec\.to.*destinations/,
+  ),
+  buildInvalidRouteCase(
     'a weight that is no whole number',
-    worldWith([toOf([ruleOf([byName('checkout', { weight: 0.5 })])])]),
+    buildKumaSnapshot([buildKumaDestination([buildKumaRule([buildBackendByName('checkout', { weight: 0.5 })])])]),
     'route-unreadable',
     /spec\.to\[0\]\.rules\[0\]\.default\.backendRefs/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule without backends, whose destination is the Service',
-    worldWith([
-      toOf([ruleOf([byName('checkout')]), { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} }]),
+    buildKumaSnapshot([
+      buildKumaDestination([
+        buildKumaRule([buildBackendByName('checkout')]),
+        { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} },
+      ]),
     ]),
     'kuma-no-backend-refs',
     /spec\.to\[0\]\.rules\[1\].*backendRefs/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule that splits the Service by tags',
-    worldWith([
-      toOf([ruleOf([byName('checkout'), { kind: 'MeshServiceSubset', name: 'checkout', tags: { version: '1' } }])]),
+    buildKumaSnapshot([
+      buildKumaDestination([
+        buildKumaRule([
+          buildBackendByName('checkout'),
+          { kind: 'MeshServiceSubset', name: 'checkout', tags: { version: '1' } },
+        ]),
+      ]),
     ]),
     'kuma-subset',
     /MeshServiceSubset/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a copy of what the global control plane has',
-    worldOf([
+    createClusterSnapshot([
       {
-        ref: meshRoute(),
-        object: routeOf([toOf([ruleOf([byName('checkout')])])], meshRoute(), {
-          labels: { 'kuma.io/origin': 'global' },
-        }),
+        ref: buildKumaRouteRef(),
+        object: buildKumaRoute(
+          [buildKumaDestination([buildKumaRule([buildBackendByName('checkout')])])],
+          buildKumaRouteRef(),
+          {
+            labels: { 'kuma.io/origin': 'global' },
+          },
+        ),
       },
     ]),
     'route-owned-by-controller',
@@ -112,16 +146,16 @@ const invalidRouteCases: RouterFixture['broken'] = [
 
 const KUMA_SOURCE = 'github.com/kumahq/kuma at 348b652, pkg/plugins/policies';
 /** Describes a policy that applies to the route's destination MeshService, regardless of the backends. */
-const buildRouteLevelSetting = (policy: string): Fares => ({
+const buildRouteLevelSetting = (policy: string): SecondBackendEffect => ({
   how: 'not touched',
   source: `${KUMA_SOURCE}/${policy}/plugin/v1alpha1/plugin.go (applyToRealResource)`,
 });
 /** Describes a policy that selects a backend by its MeshService name or pod labels. No router reads these policies. */
-const buildPerBackendSetting = (policy: string): Fares => ({
+const buildPerBackendSetting = (policy: string): SecondBackendEffect => ({
   how: 'not touched',
   source: `${KUMA_SOURCE}/${policy}/plugin/v1alpha1/plugin.go; one that names stable alone is told by the check mesh-policies`,
 });
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: buildPerBackendSetting('meshtrafficpermission'),
   rewrites: {
     how: 'not touched',
@@ -139,31 +173,40 @@ const oneBackend: OneBackend = {
   'choice of a pod': buildPerBackendSetting('meshloadbalancingstrategy'),
 };
 
-const buildFixture = (title: string, to: readonly unknown[], ref = meshRoute()): RouterFixture => ({
+const buildFixture = (title: string, to: readonly unknown[], ref = buildKumaRouteRef()): RouterFixture => ({
   title: `kuma, ${title}`,
   router: kumaRouter,
-  target: targetOf([ref], { router: 'kuma' }),
+  target: buildRouterTarget([ref], { router: 'kuma' }),
   written: [ref],
-  world: worldWith(to, ref),
+  world: buildKumaSnapshot(to, ref),
   // A MeshTCPRoute allows only one rule per destination.
   worlds: rulesArbitrary.map((rules) =>
-    worldWith([searchDestination, toOf(ref.kind === 'MeshTCPRoute' ? rules.slice(0, 1) : rules)], ref),
+    buildKumaSnapshot(
+      [searchDestination, buildKumaDestination(ref.kind === 'MeshTCPRoute' ? rules.slice(0, 1) : rules)],
+      ref,
+    ),
   ),
   weights: [10, 50, 500, 1250, 5000, 9990, 10_000],
-  faults: schemaFaults(meshHttpRoute, meshTcpRoute),
+  faults: createCrdValidator(kumaMeshHttpRouteCrd, kumaMeshTcpRouteCrd),
   settle: (snapshot) => snapshot,
   refuse: null,
-  splits: (snapshot: World) =>
+  splits: (snapshot: ClusterSnapshot) =>
     [...snapshot.values()]
-      .flatMap(allRules)
-      .map(refsOf)
-      .filter((refs) => refs.some(isStable))
-      .map((refs) => ({ stable: total(refs.filter(isStable)), canary: total(refs.filter(isCanary)) })),
+      .flatMap(listKumaRules)
+      .map(getKumaBackendRefs)
+      .filter((refs) => refs.some(isKumaStableBackend))
+      .map((refs) => ({
+        stable: sumKumaWeights(refs.filter(isKumaStableBackend)),
+        canary: sumKumaWeights(refs.filter(isKumaCanaryBackend)),
+      })),
   foreign: readUnownedFields,
   inserts: [
     prependDestination,
-    (object) => withRefs(object, (refs) => [byName('new', { weight: 0 }), ...refs]),
-    (object) => prependDestination(withRefs(object, (refs) => [byLabels('new', { weight: 0 }), ...refs])),
+    (object) => withEditedKumaBackends(object, (refs) => [buildBackendByName('new', { weight: 0 }), ...refs]),
+    (object) =>
+      prependDestination(
+        withEditedKumaBackends(object, (refs) => [buildBackendByLabels('new', { weight: 0 }), ...refs]),
+      ),
   ],
   revert: (_route, start) => start,
   broken: ref.kind === 'MeshHTTPRoute' ? invalidRouteCases : [],
@@ -171,25 +214,31 @@ const buildFixture = (title: string, to: readonly unknown[], ref = meshRoute()):
   testsGeneration: true,
 });
 
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture('a MeshHTTPRoute with two destinations', [
     searchDestination,
-    toOf([
-      ruleOf([byName('legacy', { weight: 20 }), byName('checkout', { weight: 80 })], '/api'),
-      ruleOf([byName('checkout')]),
+    buildKumaDestination([
+      buildKumaRule(
+        [buildBackendByName('legacy', { weight: 20 }), buildBackendByName('checkout', { weight: 80 })],
+        '/api',
+      ),
+      buildKumaRule([buildBackendByName('checkout')]),
     ]),
   ]),
   oneBackend,
 });
-routerConformance(
+defineRouterConformanceTests(
   buildFixture('backends by tag and by labels', [
-    toOf([ruleOf([byTag('checkout')], '/tag'), ruleOf([byLabels('checkout', { weight: 3 })], '/labels')]),
+    buildKumaDestination([
+      buildKumaRule([buildBackendByTag('checkout')], '/tag'),
+      buildKumaRule([buildBackendByLabels('checkout', { weight: 3 })], '/labels'),
+    ]),
   ]),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildFixture(
     'a MeshTCPRoute',
-    [toOf([{ default: { backendRefs: [byName('checkout', { port: 5432 })] } }])],
-    meshRoute('MeshTCPRoute', 'meshtcproutes'),
+    [buildKumaDestination([{ default: { backendRefs: [buildBackendByName('checkout', { port: 5432 })] } }])],
+    buildKumaRouteRef('MeshTCPRoute', 'meshtcproutes'),
   ),
 );

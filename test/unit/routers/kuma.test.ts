@@ -3,32 +3,38 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { kumaRouter } from '../../../src/routers/kuma.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, seenOf, sendAll, type World, worldOf } from '../../conformance/world.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
-  allRules,
-  byLabels,
-  byName,
-  byTag,
-  meshRoute,
-  refsOf,
-  routeOf,
-  ruleOf,
-  toOf,
-  worldWith,
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  readSnapshotIntoCache,
+} from '../../conformance/world.ts';
+import {
+  buildBackendByLabels,
+  buildBackendByName,
+  buildBackendByTag,
+  buildKumaDestination,
+  buildKumaRoute,
+  buildKumaRouteRef,
+  buildKumaRule,
+  buildKumaSnapshot,
+  getKumaBackendRefs,
+  listKumaRules,
 } from './kuma-routes.ts';
-import { targetOf } from './routes.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const ref = meshRoute();
-const target = targetOf([ref], { router: 'kuma' });
+const ref = buildKumaRouteRef();
+const target = buildRouterTarget([ref], { router: 'kuma' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const withFencingTokens = (snapshot: World): World => {
-  const object = objectAt(snapshot, ref);
+const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
+  const object = getSnapshotObject(snapshot, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
   return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const readCache = (snapshot: World) => seenOf(snapshot, kumaRouter.reads(target));
-const setWeight = (snapshot: World, weight: number): World => {
+const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, kumaRouter.reads(target));
+const setWeight = (snapshot: ClusterSnapshot, weight: number): ClusterSnapshot => {
   const result = kumaRouter.plan(
     readCache(snapshot),
     target,
@@ -37,18 +43,28 @@ const setWeight = (snapshot: World, weight: number): World => {
     kumaRouter.original(readCache(snapshot), target),
   );
   if (!result.ok) throw new Error(result.problem);
-  return sendAll(snapshot, result.value);
+  return applyRequestsOrThrow(snapshot, result.value);
 };
 const getBackendsAfterSplit = (entry: unknown): readonly unknown[] =>
-  allRules(objectAt(setWeight(withFencingTokens(worldWith([toOf([ruleOf([entry])])])), 1000), ref)).flatMap(refsOf);
-const runCheck = (object: KubeObject) => kumaRouter.check(readCache(worldOf([{ ref, object }])), target).map(lineOf);
-const stableOnlyDestinations = [toOf([ruleOf([byName('checkout')])])];
+  listKumaRules(
+    getSnapshotObject(
+      setWeight(withFencingTokens(buildKumaSnapshot([buildKumaDestination([buildKumaRule([entry])])])), 1000),
+      ref,
+    ),
+  ).flatMap(getKumaBackendRefs);
+const runCheck = (object: KubeObject) =>
+  kumaRouter.check(readCache(createClusterSnapshot([{ ref, object }])), target).map(formatRouteFindingLine);
+const stableOnlyDestinations = [buildKumaDestination([buildKumaRule([buildBackendByName('checkout')])])];
 
 describe("the canary's backend in a MeshHTTPRoute", () => {
   test.each([
-    ['name', byName('checkout', { namespace: 'shop' }), byName('checkout-canary', { namespace: 'shop' })],
-    ['tag', byTag('checkout'), byTag('checkout-canary')],
-    ['labels', byLabels('checkout'), byLabels('checkout-canary')],
+    [
+      'name',
+      buildBackendByName('checkout', { namespace: 'shop' }),
+      buildBackendByName('checkout-canary', { namespace: 'shop' }),
+    ],
+    ['tag', buildBackendByTag('checkout'), buildBackendByTag('checkout-canary')],
+    ['labels', buildBackendByLabels('checkout'), buildBackendByLabels('checkout-canary')],
   ])("copies stable's backend for the canary, and identifies its Service by %s too", (_way, stable, canary) => {
     expect(getBackendsAfterSplit(stable)).toEqual([
       { ...stable, weight: 90 },
@@ -57,13 +73,13 @@ describe("the canary's backend in a MeshHTTPRoute", () => {
   });
 
   test.each([
-    ['another namespace', byName('checkout', { namespace: 'edge' })],
+    ['another namespace', buildBackendByName('checkout', { namespace: 'edge' })],
     ['another namespace in the tag', { kind: 'MeshService', name: 'checkout_edge_svc_80' }],
     ['labels without a namespace', { kind: 'MeshService', labels: { 'kuma.io/display-name': 'checkout' } }],
     ['something that is no Service of this zone', { kind: 'MeshMultiZoneService', name: 'checkout' }],
     ['a Service outside the mesh', { kind: 'MeshExternalService', name: 'checkout' }],
   ])('does not treat a Kuma backend with %s as stable', (_name, entry) => {
-    const [first] = runCheck(routeOf([toOf([ruleOf([entry])], 'search')]));
+    const [first] = runCheck(buildKumaRoute([buildKumaDestination([buildKumaRule([entry])], 'search')]));
 
     expect(first).toMatch(/route-no-stable-backend .*Service checkout/);
   });
@@ -71,7 +87,7 @@ describe("the canary's backend in a MeshHTTPRoute", () => {
 
 describe('the scope of a MeshHTTPRoute policy', () => {
   test('warns that a policy for only some proxies leaves the other callers on stable', () => {
-    const object = routeOf(stableOnlyDestinations);
+    const object = buildKumaRoute(stableOnlyDestinations);
 
     expect(runCheck(object)).toEqual([]);
     expect(
@@ -85,13 +101,13 @@ describe('the scope of a MeshHTTPRoute policy', () => {
   });
 
   test('warns that a consumer policy only splits callers in its own namespace', () => {
-    expect(runCheck(routeOf(stableOnlyDestinations, ref, { labels: { 'kuma.io/policy-role': 'consumer' } }))).toEqual([
-      expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*consumer policy/),
-    ]);
+    expect(
+      runCheck(buildKumaRoute(stableOnlyDestinations, ref, { labels: { 'kuma.io/policy-role': 'consumer' } })),
+    ).toEqual([expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*consumer policy/)]);
   });
 
   test('accepts a MeshHTTPRoute that originates in the zone', () => {
-    expect(runCheck(routeOf(stableOnlyDestinations, ref, { labels: { 'kuma.io/origin': 'zone' } }))).toEqual([]);
+    expect(runCheck(buildKumaRoute(stableOnlyDestinations, ref, { labels: { 'kuma.io/origin': 'zone' } }))).toEqual([]);
   });
 });
 
@@ -99,7 +115,14 @@ describe('MeshHTTPRoute rules without backendRefs', () => {
   const ruleWithoutBackends = { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} };
 
   test('suggests the backendRefs to add to a rule for stable that has none', () => {
-    const snapshot = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), ruleWithoutBackends])]) }]);
+    const snapshot = createClusterSnapshot([
+      {
+        ref,
+        object: buildKumaRoute([
+          buildKumaDestination([buildKumaRule([buildBackendByName('checkout')]), ruleWithoutBackends]),
+        ]),
+      },
+    ]);
 
     expect(kumaRouter.check(readCache(snapshot), target).map(({ advice }) => advice)).toEqual([
       'Add `backendRefs: [{ kind: MeshService, name: checkout, namespace: shop, port: PORT }]`.',
@@ -113,23 +136,33 @@ describe('MeshHTTPRoute rules without backendRefs', () => {
     };
 
     expect(
-      runCheck(routeOf([toOf([ruleWithoutBackends], 'search'), toOf([ruleOf([byName('checkout')]), redirect])])),
+      runCheck(
+        buildKumaRoute([
+          buildKumaDestination([ruleWithoutBackends], 'search'),
+          buildKumaDestination([buildKumaRule([buildBackendByName('checkout')]), redirect]),
+        ]),
+      ),
     ).toEqual([]);
   });
 });
 
 test("reports that a MeshTCPRoute's open connections stay on their current version", () => {
-  const tcp = meshRoute('MeshTCPRoute', 'meshtcproutes');
-  const tcpTarget = targetOf([tcp], { router: 'kuma' });
-  const snapshot = worldWith([toOf([{ default: { backendRefs: [byName('checkout')] } }])], tcp);
+  const tcp = buildKumaRouteRef('MeshTCPRoute', 'meshtcproutes');
+  const tcpTarget = buildRouterTarget([tcp], { router: 'kuma' });
+  const snapshot = buildKumaSnapshot(
+    [buildKumaDestination([{ default: { backendRefs: [buildBackendByName('checkout')] } }])],
+    tcp,
+  );
 
-  expect(kumaRouter.check(seenOf(snapshot, kumaRouter.reads(tcpTarget)), tcpTarget).map(lineOf)).toEqual([
-    expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/),
-  ]);
+  expect(
+    kumaRouter
+      .check(readSnapshotIntoCache(snapshot, kumaRouter.reads(tcpTarget)), tcpTarget)
+      .map(formatRouteFindingLine),
+  ).toEqual([expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/)]);
 });
 
 test('waits a settle time of 15s, because Kuma does not confirm that its proxies have a weight', () => {
-  const written = setWeight(withFencingTokens(worldWith(stableOnlyDestinations)), 1000);
+  const written = setWeight(withFencingTokens(buildKumaSnapshot(stableOnlyDestinations)), 1000);
 
   expect(kumaRouter.verify(readCache(written), target, toWeightOnlyTraffic(1000))).toEqual({
     kind: 'reached',
@@ -145,13 +178,16 @@ test.each([
   [{ rules: [null, 7] }],
   [{ targetRef: 7, rules: [{ default: { backendRefs: [{ kind: 'MeshService', labels: 7 }, {}] } }] }],
 ])('does not throw on a malformed `spec.to`: %j', (to) => {
-  expect(() => runCheck(routeOf(to))).not.toThrow();
+  expect(() => runCheck(buildKumaRoute(to))).not.toThrow();
 });
 
 test('rejects rescaled weights whose sum is too large for Envoy', () => {
-  const largeWeightBackends = [byName('checkout', { weight: 3_000_001 }), byName('search', { weight: 2_000_001 })];
+  const largeWeightBackends = [
+    buildBackendByName('checkout', { weight: 3_000_001 }),
+    buildBackendByName('search', { weight: 2_000_001 }),
+  ];
 
-  expect(runCheck(routeOf([toOf([ruleOf(largeWeightBackends)])])).join('\n')).toMatch(
+  expect(runCheck(buildKumaRoute([buildKumaDestination([buildKumaRule(largeWeightBackends)])])).join('\n')).toMatch(
     /error route-weights-inexact .*MeshHTTPRoute shop\/checkout.*spec\.to\[0\]\.rules\[0\].*1000.*100000000/,
   );
 });

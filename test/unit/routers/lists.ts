@@ -1,12 +1,12 @@
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { type Placed, type World, worldOf } from '../../conformance/world.ts';
+import { type ClusterSnapshot, createClusterSnapshot, type SnapshotEntry } from '../../conformance/world.ts';
 
 // Reads the traffic split from a router's objects as lists of weighted Services, independently of the adapter under
 // test.
 
 /** One backend of a traffic split. `rest` holds all fields of its entry except the weight. */
-export interface Item {
+export interface WeightedBackend {
   readonly name: string;
   readonly weight: number;
   readonly rest: unknown;
@@ -15,10 +15,10 @@ export interface Item {
 }
 
 /** Describes how to read the weighted backends from one kind of object. */
-export interface Reading {
+export interface BackendListReader {
   readonly kind: string;
   /** Returns one list of backends for each place in the object that splits traffic. */
-  readonly lists: (object: KubeObject) => readonly (readonly Item[])[];
+  readonly lists: (object: KubeObject) => readonly (readonly WeightedBackend[])[];
   /** Returns the object without the fields that the router may write. */
   readonly blank: (object: KubeObject) => unknown;
 }
@@ -26,12 +26,13 @@ export interface Reading {
 const STABLE = 'checkout';
 const CANARY = 'checkout-canary';
 
-const sumWeights = (backends: readonly Item[]): number => backends.reduce((total, { weight }) => total + weight, 0);
-const filterByName = (backends: readonly Item[], name: string): readonly Item[] =>
+const sumWeights = (backends: readonly WeightedBackend[]): number =>
+  backends.reduce((total, { weight }) => total + weight, 0);
+const filterByName = (backends: readonly WeightedBackend[], name: string): readonly WeightedBackend[] =>
   backends.filter((backend) => backend.name === name);
 
 /** Creates a function that returns stable's and the canary's weight for each backend list that contains stable. */
-export const splitsBy = (readers: readonly Reading[]) => (snapshot: World) =>
+export const createSplitReader = (readers: readonly BackendListReader[]) => (snapshot: ClusterSnapshot) =>
   [...snapshot.values()]
     .flatMap((object) => readers.filter(({ kind }) => kind === object.kind).flatMap(({ lists }) => lists(object)))
     .filter((backends) => filterByName(backends, STABLE).length > 0)
@@ -51,8 +52,8 @@ const formatReducedFraction = (part: number, whole: number): string => {
  * into stable's, and weights become fractions, because the router may rescale weights but must keep the other backends'
  * shares.
  */
-export const foreignBy =
-  (readers: readonly Reading[]) =>
+export const createUnownedFieldsReader =
+  (readers: readonly BackendListReader[]) =>
   (object: KubeObject): unknown => {
     const reader = readers.find(({ kind }) => kind === object.kind);
     if (reader === undefined) return object;
@@ -75,7 +76,7 @@ export const foreignBy =
     };
   };
 
-export const withSpec = (object: KubeObject, changes: Readonly<Record<string, unknown>>): KubeObject => ({
+export const withSpecFields = (object: KubeObject, changes: Readonly<Record<string, unknown>>): KubeObject => ({
   ...object,
   spec: { ...asRecord(object['spec']), ...changes },
 });
@@ -85,7 +86,7 @@ export const withAnnotations = (object: KubeObject, annotations: Readonly<Record
   metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...annotations } },
 });
 
-export const objectFor = (
+export const buildObjectForRef = (
   ref: ObjectRef,
   spec: unknown,
   annotations?: Readonly<Record<string, string>>,
@@ -103,7 +104,7 @@ export const objectFor = (
   spec,
 });
 
-export const place = (object: KubeObject, plural: string): Placed => ({
+export const toSnapshotEntry = (object: KubeObject, plural: string): SnapshotEntry => ({
   ref: {
     apiVersion: object.apiVersion,
     kind: object.kind,
@@ -114,15 +115,19 @@ export const place = (object: KubeObject, plural: string): Placed => ({
   object,
 });
 
-export const worldWith =
+export const createSnapshotBuilder =
   (plural: string) =>
-  (...objects: readonly KubeObject[]): World =>
-    worldOf(objects.map((object) => place(object, plural)));
+  (...objects: readonly KubeObject[]): ClusterSnapshot =>
+    createClusterSnapshot(objects.map((object) => toSnapshotEntry(object, plural)));
 
 /** Applies `change` to every object in the snapshot. */
-export const mapWorld = (snapshot: World, change: (object: KubeObject) => KubeObject): World =>
-  new Map([...snapshot].map(([key, object]) => [key, change(object)]));
+export const mapSnapshotObjects = (
+  snapshot: ClusterSnapshot,
+  change: (object: KubeObject) => KubeObject,
+): ClusterSnapshot => new Map([...snapshot].map(([key, object]) => [key, change(object)]));
 
 /** Returns the annotations without the given keys. A patch must not change the remaining ones. */
-export const without = (annotations: Readonly<Record<string, string>> | undefined, keys: readonly string[]): unknown =>
-  Object.fromEntries(Object.entries(annotations ?? {}).filter(([key]) => !keys.includes(key)));
+export const omitAnnotationKeys = (
+  annotations: Readonly<Record<string, string>> | undefined,
+  keys: readonly string[],
+): unknown => Object.fromEntries(Object.entries(annotations ?? {}).filter(([key]) => !keys.includes(key)));

@@ -1,11 +1,11 @@
 import { ANNOTATION_PREFIX } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 
 // Builders and readers of Emissary Mappings for tests. They are independent of the adapter under test.
 
-export const mapping = (name = 'checkout', version = 'v3alpha1'): ObjectRef => ({
+export const buildMappingRef = (name = 'checkout', version = 'v3alpha1'): ObjectRef => ({
   apiVersion: `getambassador.io/${version}`,
   kind: 'Mapping',
   plural: 'mappings',
@@ -13,7 +13,7 @@ export const mapping = (name = 'checkout', version = 'v3alpha1'): ObjectRef => (
   name,
 });
 
-export const mappingOf = (ref: ObjectRef, spec: object, metadata: object = {}): KubeObject => ({
+export const buildMapping = (ref: ObjectRef, spec: object, metadata: object = {}): KubeObject => ({
   apiVersion: ref.apiVersion,
   kind: ref.kind,
   metadata: {
@@ -27,15 +27,15 @@ export const mappingOf = (ref: ObjectRef, spec: object, metadata: object = {}): 
   spec: { hostname: 'shop.example', prefix: '/', service: 'checkout:80', ...spec },
 });
 
-export const mappingWorld = (...objects: readonly KubeObject[]): World =>
-  worldOf(
+export const buildMappingsSnapshot = (...objects: readonly KubeObject[]): ClusterSnapshot =>
+  createClusterSnapshot(
     objects.map((object) => ({
-      ref: mapping(object.metadata.name, object.apiVersion.split('/')[1]),
+      ref: buildMappingRef(object.metadata.name, object.apiVersion.split('/')[1]),
       object,
     })),
   );
 
-export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
+export const readMappingUserFields = ({ metadata, ...content }: KubeObject): unknown => ({
   ...content,
   labels: metadata.labels ?? {},
   annotations: Object.fromEntries(
@@ -53,7 +53,7 @@ const computeMappingGroupKey = (object: KubeObject): string => {
  * Computes Emissary's traffic split for each group of Mappings. Stable's Mapping has no weight, so it gets the traffic
  * that the canary's does not.
  */
-export const splitsOf = (snapshot: World): readonly { stable: number; canary: number }[] => {
+export const readMappingSplits = (snapshot: ClusterSnapshot): readonly { stable: number; canary: number }[] => {
   const mappings = [...snapshot.values()].filter(({ kind }) => kind === 'Mapping');
   const isCanary = (object: KubeObject): boolean => /checkout-canary/.test(String(getSpec(object)['service']));
   return mappings

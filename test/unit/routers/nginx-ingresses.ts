@@ -1,13 +1,13 @@
 import { ANNOTATION_PREFIX } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 
 // Builds Ingresses, and reads them as ingress-nginx does, independently of the adapter under test.
 
-export const NGINX = 'nginx.ingress.kubernetes.io/';
+export const NGINX_PREFIX = 'nginx.ingress.kubernetes.io/';
 
-export const ingress = (name = 'checkout'): ObjectRef => ({
+export const buildNginxIngressRef = (name = 'checkout'): ObjectRef => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
   plural: 'ingresses',
@@ -15,17 +15,17 @@ export const ingress = (name = 'checkout'): ObjectRef => ({
   name,
 });
 
-export const path = (service: string, value = '/', port: unknown = { number: 80 }, pathType = 'Prefix') => ({
+export const buildNginxPath = (service: string, value = '/', port: unknown = { number: 80 }, pathType = 'Prefix') => ({
   path: value,
   pathType,
   backend: { service: { name: service, port } },
 });
-export const rule = (host: string | null, ...paths: readonly unknown[]) => ({
+export const buildNginxRule = (host: string | null, ...paths: readonly unknown[]) => ({
   ...(host === null ? {} : { host }),
   http: { paths },
 });
 
-export const ingressOf = (
+export const buildNginxIngress = (
   ref: ObjectRef,
   rules: readonly unknown[],
   {
@@ -48,11 +48,11 @@ export const ingressOf = (
   spec: { ingressClassName: 'nginx', rules, ...spec },
 });
 
-export const ingressWorld = (...objects: readonly KubeObject[]): World =>
-  worldOf(objects.map((object) => ({ ref: ingress(object.metadata.name), object })));
+export const buildNginxSnapshot = (...objects: readonly KubeObject[]): ClusterSnapshot =>
+  createClusterSnapshot(objects.map((object) => ({ ref: buildNginxIngressRef(object.metadata.name), object })));
 
 /** Returns the Ingress without the rollout's annotations and the metadata that the API server maintains. */
-export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
+export const readIngressUserFields = ({ metadata, ...content }: KubeObject): unknown => ({
   ...content,
   name: metadata.name,
   labels: metadata.labels ?? {},
@@ -78,13 +78,13 @@ const listLocations = (object: KubeObject): readonly NginxLocation[] =>
   );
 
 const getNginxAnnotation = (object: KubeObject, key: string): string | undefined =>
-  object.metadata.annotations?.[`${NGINX}${key}`];
+  object.metadata.annotations?.[`${NGINX_PREFIX}${key}`];
 
 /**
  * Lists the canary annotations that ingress-nginx would reject or ignore: kubernetes/ingress-nginx,
  * internal/ingress/annotations/canary/main.go (Parse).
  */
-export const faultsIn = (object: KubeObject): readonly string[] => {
+export const listNginxCanaryErrors = (object: KubeObject): readonly string[] => {
   const weight = getNginxAnnotation(object, 'canary-weight');
   const texts = [weight, getNginxAnnotation(object, 'canary-weight-total')].filter((text) => text !== undefined);
   return [
@@ -99,7 +99,7 @@ export const faultsIn = (object: KubeObject): readonly string[] => {
  * Computes ingress-nginx's traffic split at each location that routes to stable. A weight total below 100 counts as 100
  * (balancer.lua).
  */
-export const splitsOf = (snapshot: World): readonly { stable: number; canary: number }[] => {
+export const readNginxSplits = (snapshot: ClusterSnapshot): readonly { stable: number; canary: number }[] => {
   const ingresses = [...snapshot.values()].filter(({ kind }) => kind === 'Ingress');
   const canaries = ingresses.filter((object) => getNginxAnnotation(object, 'canary') === 'true');
   const mainIngresses = ingresses.filter((object) => !canaries.includes(object));

@@ -1,14 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { seenOf } from '../../conformance/world.ts';
-import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
-import { targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { readSnapshotIntoCache } from '../../conformance/world.ts';
+import {
+  buildNginxIngress,
+  buildNginxIngressRef,
+  buildNginxPath,
+  buildNginxRule,
+  buildNginxSnapshot,
+  NGINX_PREFIX,
+} from './nginx-ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Tests the settings of stable's Ingress that behave differently in ingress-nginx once a canary Ingress exists.
 
-const target = targetOf([ingress()], { router: 'nginx' });
+const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
 
 const buildAnnotatedIngress = (
   name: string,
@@ -18,9 +25,11 @@ const buildAnnotatedIngress = (
   metadata: object = {},
 ): KubeObject => {
   const prefixedAnnotations = Object.fromEntries(
-    Object.entries(annotations).map(([key, value]) => [`${NGINX}${key}`, value]),
+    Object.entries(annotations).map(([key, value]) => [`${NGINX_PREFIX}${key}`, value]),
   );
-  const object = ingressOf(ingress(name), [rule(host, path(service))], { annotations: prefixedAnnotations });
+  const object = buildNginxIngress(buildNginxIngressRef(name), [buildNginxRule(host, buildNginxPath(service))], {
+    annotations: prefixedAnnotations,
+  });
   return { ...object, metadata: { ...object.metadata, creationTimestamp: '2026-01-02T00:00:00Z', ...metadata } };
 };
 const buildStableIngress = (annotations: object = {}): KubeObject =>
@@ -30,7 +39,7 @@ const NEWER = { creationTimestamp: '2026-01-03T00:00:00Z' };
 
 const listFindings = (...objects: readonly KubeObject[]) =>
   nginxRouter
-    .check(seenOf(ingressWorld(...objects), nginxRouter.reads(target)), target)
+    .check(readSnapshotIntoCache(buildNginxSnapshot(...objects), nginxRouter.reads(target)), target)
     .filter(({ rule }) => rule !== 'router-end-of-life');
 
 describe("upstream-hash-by on stable's Ingress", () => {
@@ -45,7 +54,7 @@ describe("upstream-hash-by on stable's Ingress", () => {
   test('does not warn about upstream-hash-by if cookie affinity or an older Ingress overrides it', () => {
     const older = buildAnnotatedIngress('first', 'one.example', 'checkout', {}, OLDER);
 
-    expect(listFindings(buildStableIngress({ ...HASH, affinity: 'cookie' })).map(lineOf)).toEqual([
+    expect(listFindings(buildStableIngress({ ...HASH, affinity: 'cookie' })).map(formatRouteFindingLine)).toEqual([
       expect.stringMatching(/route-version-affinity/),
     ]);
     expect(listFindings(buildStableIngress(HASH), older)).toEqual([]);
@@ -141,7 +150,9 @@ describe('a host and path that two Ingresses share', () => {
 
   test('reports no path conflict if the other Ingress has a different class or pathType', () => {
     const otherClassIngress = buildConflictingIngress(OLDER);
-    const exact = ingressOf(ingress('rival'), [rule('shop.example', path('web', '/', { number: 80 }, 'Exact'))]);
+    const exact = buildNginxIngress(buildNginxIngressRef('rival'), [
+      buildNginxRule('shop.example', buildNginxPath('web', '/', { number: 80 }, 'Exact')),
+    ]);
 
     expect(
       listFindings(buildStableIngress(), {
@@ -171,7 +182,11 @@ describe('headers by which a service mesh chooses the destination', () => {
 
 test('suggests a VirtualServer for an Ingress of the F5 NGINX controller', () => {
   const annotations = { 'nginx.org/proxy-connect-timeout': '30s' };
-  const object = ingressOf(ingress(), [rule('shop.example', path('checkout'))], { annotations });
+  const object = buildNginxIngress(
+    buildNginxIngressRef(),
+    [buildNginxRule('shop.example', buildNginxPath('checkout'))],
+    { annotations },
+  );
 
   expect(nginxRouter.describeOtherController?.(object)).toMatchObject({
     wayOut: expect.stringContaining('virtualserver/NAME'),

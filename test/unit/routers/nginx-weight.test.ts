@@ -2,38 +2,51 @@ import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
-import { driverOf } from '../../conformance/router-fixture.ts';
-import { objectAt, operationsOf, send, type World, write } from '../../conformance/world.ts';
-import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  buildNginxIngress,
+  buildNginxIngressRef,
+  buildNginxPath,
+  buildNginxRule,
+  buildNginxSnapshot,
+  NGINX_PREFIX,
+} from './nginx-ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const target = targetOf([ingress()], { router: 'nginx' });
+const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const canaryIngressRef = ingress('checkout-canary');
-const driver = driverOf(
+const canaryIngressRef = buildNginxIngressRef('checkout-canary');
+const driver = createRouterDriver(
   { router: nginxRouter, target, written: [canaryIngressRef], kept: target.routes } as never,
   guard,
 );
 
-const buildStableIngress = (options: Parameters<typeof ingressOf>[2] = {}): KubeObject =>
-  ingressOf(ingress(), [rule('shop.example', path('checkout'))], options);
+const buildStableIngress = (options: Parameters<typeof buildNginxIngress>[2] = {}): KubeObject =>
+  buildNginxIngress(buildNginxIngressRef(), [buildNginxRule('shop.example', buildNginxPath('checkout'))], options);
 const startAtWeight = (weight: number) => {
-  const { world, original } = driver.start(ingressWorld(buildStableIngress()));
+  const { world, original } = driver.start(buildNginxSnapshot(buildStableIngress()));
   return { world: driver.set(world, weight, original), original };
 };
 /** Returns the canary-weight and canary-weight-total annotations of the canary's Ingress. */
-const readWeightAnnotations = (snapshot: World): readonly (string | undefined)[] => {
-  const { annotations = {} } = objectAt(snapshot, canaryIngressRef).metadata;
-  return [annotations[`${NGINX}canary-weight`], annotations[`${NGINX}canary-weight-total`]];
+const readWeightAnnotations = (snapshot: ClusterSnapshot): readonly (string | undefined)[] => {
+  const { annotations = {} } = getSnapshotObject(snapshot, canaryIngressRef).metadata;
+  return [annotations[`${NGINX_PREFIX}canary-weight`], annotations[`${NGINX_PREFIX}canary-weight-total`]];
 };
-const withWeightAnnotations = (snapshot: World, weight: string, total: string): World => {
-  const object = objectAt(snapshot, canaryIngressRef);
+const withWeightAnnotations = (snapshot: ClusterSnapshot, weight: string, total: string): ClusterSnapshot => {
+  const object = getSnapshotObject(snapshot, canaryIngressRef);
   const annotations = {
     ...object.metadata.annotations,
-    [`${NGINX}canary-weight`]: weight,
-    [`${NGINX}canary-weight-total`]: total,
+    [`${NGINX_PREFIX}canary-weight`]: weight,
+    [`${NGINX_PREFIX}canary-weight-total`]: total,
   };
-  return write(snapshot, canaryIngressRef, { ...object, metadata: { ...object.metadata, annotations } });
+  return withUpdatedObject(snapshot, canaryIngressRef, { ...object, metadata: { ...object.metadata, annotations } });
 };
 
 describe("the weight annotations of the canary's Ingress", () => {
@@ -57,7 +70,7 @@ describe("the weight annotations of the canary's Ingress", () => {
     const { world, original } = startAtWeight(50);
     const requests = driver.planned(world, 100, original);
 
-    expect(requests.map((request) => operationsOf(request).filter(({ op }) => op !== 'test'))).toEqual([
+    expect(requests.map((request) => listPatchOperations(request).filter(({ op }) => op !== 'test'))).toEqual([
       [
         { op: 'remove', path: expect.stringContaining('canary-weight-total') },
         { op: 'add', path: expect.stringMatching(/canary-weight$/), value: '1' },
@@ -89,10 +102,9 @@ describe('a rollout started by an older version of the action, which always set 
     expect(readWeightAnnotations(driver.back(legacyRollout, original))).toEqual(['0', '1000']);
     expect(driver.share(driver.back(legacyRollout, original), original)).toBe(0);
     const [deferredRollback] = nginxRouter.planDeferredRollback(driver.read(legacyRollout), target, guard);
-    expect(deferredRollback && readWeightAnnotations(send(legacyRollout, deferredRollback) ?? legacyRollout)).toEqual([
-      '0',
-      '1000',
-    ]);
+    expect(
+      deferredRollback && readWeightAnnotations(tryApplyRequest(legacyRollout, deferredRollback) ?? legacyRollout),
+    ).toEqual(['0', '1000']);
     const restored = driver.restore(driver.back(legacyRollout, original), original);
     expect(driver.read(restored).objects.get('networking.k8s.io/v1/Ingress/shop/checkout-canary')).toBeNull();
   });
@@ -115,7 +127,7 @@ describe('support for weights in tenths of a percent', () => {
     return { ...object, metadata: { ...object.metadata, managedFields } };
   };
   const findGranularity = (object: KubeObject, ingressClass: KubeObject | null = null) => {
-    const cache = driver.read(ingressWorld(object));
+    const cache = driver.read(buildNginxSnapshot(object));
     const [ref] = nginxRouter.granularityReads?.(cache, target) ?? [];
     const objects = new Map([
       ...cache.objects,

@@ -1,37 +1,39 @@
 import fc from 'fast-check';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 import {
-  faultsIn,
-  ingress,
-  ingressOf,
-  ingressWorld,
-  NGINX,
-  path,
-  rule,
-  splitsOf,
-  untouched,
+  buildNginxIngress,
+  buildNginxIngressRef,
+  buildNginxPath,
+  buildNginxRule,
+  buildNginxSnapshot,
+  listNginxCanaryErrors,
+  NGINX_PREFIX,
+  readIngressUserFields,
+  readNginxSplits,
 } from './nginx-ingresses.ts';
-import { targetOf } from './routes.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const weights = [10, 50, 100, 500, 1250, 2000, 3330, 5000, 8000, 9990, 10_000];
-const stableIngress = ingressOf(ingress(), [rule('shop.example', path('checkout'))]);
+const stableIngress = buildNginxIngress(buildNginxIngressRef(), [
+  buildNginxRule('shop.example', buildNginxPath('checkout')),
+]);
 
 const otherPathArbitrary = fc
   .tuple(fc.constantFrom('search', 'legacy', 'checkout-v2'), fc.constantFrom('/s', '/l', '/checkout'))
-  .map(([service, value]) => path(service, value));
+  .map(([service, value]) => buildNginxPath(service, value));
 const stablePathArbitrary = fc
   .tuple(
     fc.constantFrom('', '/', '/pay', '/pay/(.*)'),
     fc.constantFrom({ number: 80 }, { name: 'http' }),
     fc.constantFrom('Prefix', 'Exact', 'ImplementationSpecific'),
   )
-  .map(([value, port, type]) => path('checkout', value, port, type));
+  .map(([value, port, type]) => buildNginxPath('checkout', value, port, type));
 const rulesArbitrary = fc
   .tuple(
     fc.uniqueArray(fc.constantFrom('a.example', 'b.example', '*.c.example', null), { minLength: 1, maxLength: 3 }),
@@ -40,61 +42,70 @@ const rulesArbitrary = fc
     fc.boolean(),
   )
   .map(([hosts, stablePath, others, isFirst]) => [
-    ...hosts.map((host) => rule(host, ...(isFirst ? [stablePath, ...others] : [...others, stablePath]))),
-    rule('d.example', path('search')),
+    ...hosts.map((host) => buildNginxRule(host, ...(isFirst ? [stablePath, ...others] : [...others, stablePath]))),
+    buildNginxRule('d.example', buildNginxPath('search')),
     { host: 'e.example' },
   ]);
 const snapshotArbitrary = fc
   .tuple(
     rulesArbitrary,
-    fc.constantFrom(undefined, { 'cert-manager.io/cluster-issuer': 'le', [`${NGINX}proxy-body-size`]: '8m' }),
+    fc.constantFrom(undefined, { 'cert-manager.io/cluster-issuer': 'le', [`${NGINX_PREFIX}proxy-body-size`]: '8m' }),
     fc.constantFrom({}, { tls: [{ hosts: ['a.example'], secretName: 'a' }] }, { ingressClassName: 'nginx-internal' }),
   )
   .map(([rules, annotations, spec]) =>
-    ingressWorld(ingressOf(ingress(), rules, { spec, ...(annotations === undefined ? {} : { annotations }) })),
+    buildNginxSnapshot(
+      buildNginxIngress(buildNginxIngressRef(), rules, { spec, ...(annotations === undefined ? {} : { annotations }) }),
+    ),
   );
 
-const toSnapshot = (object: KubeObject) => ingressWorld(object);
-const buildSnapshotWithRules = (rules: readonly unknown[], options: Parameters<typeof ingressOf>[2] = {}) =>
-  toSnapshot(ingressOf(ingress(), rules, options));
-const stableRules = [rule('shop.example', path('checkout'))];
+const toSnapshot = (object: KubeObject) => buildNginxSnapshot(object);
+const buildSnapshotWithRules = (rules: readonly unknown[], options: Parameters<typeof buildNginxIngress>[2] = {}) =>
+  toSnapshot(buildNginxIngress(buildNginxIngressRef(), rules, options));
+const stableRules = [buildNginxRule('shop.example', buildNginxPath('checkout'))];
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('an Ingress that does not exist', worldOf([]), 'route-missing', /Ingress shop\/checkout/),
-  wrong(
+  buildInvalidRouteCase(
+    'an Ingress that does not exist',
+    createClusterSnapshot([]),
+    'route-missing',
+    /Ingress shop\/checkout/,
+  ),
+  buildInvalidRouteCase(
     'an Ingress that leads elsewhere',
-    buildSnapshotWithRules([rule('shop.example', path('search'))]),
+    buildSnapshotWithRules([buildNginxRule('shop.example', buildNginxPath('search'))]),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an Ingress whose rules are no list',
     buildSnapshotWithRules([], { spec: { rules: { a: 1 } } }),
     'route-unreadable',
     /spec\.rules is/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule whose paths are no list',
     buildSnapshotWithRules([{ http: { paths: 'x' } }]),
     'route-unreadable',
     /spec\.rules\[0\]\.http\.paths/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an Ingress that is a canary itself',
-    buildSnapshotWithRules(stableRules, { annotations: { [`${NGINX}canary`]: 'true' } }),
+    buildSnapshotWithRules(stableRules, { annotations: { [`${NGINX_PREFIX}canary`]: 'true' } }),
     'nginx-canary-exists',
     /itself/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a rule that has a canary already',
-    ingressWorld(
+    buildNginxSnapshot(
       stableIngress,
-      ingressOf(ingress('beta'), [rule('shop.example', path('beta'))], { annotations: { [`${NGINX}canary`]: 'true' } }),
+      buildNginxIngress(buildNginxIngressRef('beta'), [buildNginxRule('shop.example', buildNginxPath('beta'))], {
+        annotations: { [`${NGINX_PREFIX}canary`]: 'true' },
+      }),
     ),
     'nginx-canary-exists',
     /Ingress beta.*shop\.example\//,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a default backend that leads to stable',
     buildSnapshotWithRules(stableRules, {
       spec: { defaultBackend: { service: { name: 'checkout', port: { number: 80 } } } },
@@ -102,25 +113,25 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-default-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'TLS that is passed through',
-    buildSnapshotWithRules(stableRules, { annotations: { [`${NGINX}ssl-passthrough`]: 'true' } }),
+    buildSnapshotWithRules(stableRules, { annotations: { [`${NGINX_PREFIX}ssl-passthrough`]: 'true' } }),
     'nginx-ssl-passthrough',
     /TLS/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'the class of another controller',
     buildSnapshotWithRules(stableRules, { spec: { ingressClassName: 'traefik' } }),
     'nginx-other-controller',
     /traefik/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     "an Ingress of F5's controller",
     buildSnapshotWithRules(stableRules, { annotations: { 'nginx.org/mergeable-ingress-type': 'minion' } }),
     'nginx-other-controller',
     /F5 NGINX/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'an Ingress that Flagger owns',
     toSnapshot({
       ...stableIngress,
@@ -138,14 +149,16 @@ const invalidRouteCases: RouterFixture['broken'] = [
  * Reads the annotations that configure an upstream from each Ingress that routes to the Service (controller.go,
  * createUpstreams).
  */
-const readUpstreamAnnotations = (snapshot: World, service: string) =>
+const readUpstreamAnnotations = (snapshot: ClusterSnapshot, service: string) =>
   [...snapshot.values()]
     .filter(({ spec }) => JSON.stringify(spec).includes(`"name":"${service}"`))
     .map(({ metadata }) =>
-      ['load-balance', 'upstream-hash-by', 'service-upstream'].map((key) => metadata.annotations?.[`${NGINX}${key}`]),
+      ['load-balance', 'upstream-hash-by', 'service-upstream'].map(
+        (key) => metadata.annotations?.[`${NGINX_PREFIX}${key}`],
+      ),
     );
 
-const locationLevelSetting: Fares = {
+const locationLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source:
     "ingress-nginx v1.15.1, internal/ingress/controller/controller.go, locationApplyAnnotations: a location is made of the user's Ingress, whichever upstream answers",
@@ -153,15 +166,15 @@ const locationLevelSetting: Fares = {
 
 /** `buildAnnotatedSnapshot` must build the fixture's snapshot with the given annotations on every Ingress. */
 const buildSecondBackendEffects = (
-  buildAnnotatedSnapshot: (annotations: Record<string, string>) => World,
-): OneBackend => ({
+  buildAnnotatedSnapshot: (annotations: Record<string, string>) => ClusterSnapshot,
+): SecondBackendEffects => ({
   authentication: locationLevelSetting,
   rewrites: locationLevelSetting,
   stickiness: {
     how: 'warned of',
     source:
       'ingress-nginx v1.15.1, rootfs/etc/nginx/lua/balancer.lua, route_to_alternative_balancer: who has a cookie of stable stays',
-    world: buildAnnotatedSnapshot({ [`${NGINX}affinity`]: 'cookie' }),
+    world: buildAnnotatedSnapshot({ [`${NGINX_PREFIX}affinity`]: 'cookie' }),
     rule: 'route-version-affinity',
   },
   'health checks': {
@@ -176,7 +189,10 @@ const buildSecondBackendEffects = (
   'choice of a pod': {
     how: 'with each backend',
     source: 'ingress-nginx v1.15.1, internal/ingress/controller/controller.go, createUpstreams',
-    world: buildAnnotatedSnapshot({ [`${NGINX}load-balance`]: 'ewma', [`${NGINX}upstream-hash-by`]: '$request_uri' }),
+    world: buildAnnotatedSnapshot({
+      [`${NGINX_PREFIX}load-balance`]: 'ewma',
+      [`${NGINX_PREFIX}upstream-hash-by`]: '$request_uri',
+    }),
     read: readUpstreamAnnotations,
   },
 });
@@ -184,18 +200,21 @@ const buildSecondBackendEffects = (
 const commonFixtureFields = {
   router: nginxRouter,
   weights,
-  faults: faultsIn,
+  faults: listNginxCanaryErrors,
   settle: (snapshot) => snapshot,
   refuse: null,
-  splits: splitsOf,
-  foreign: untouched,
+  splits: readNginxSplits,
+  foreign: readIngressUserFields,
   // Simulates external edits that add a rule or an annotation to the canary's Ingress.
   inserts: [
     (object) => ({
       ...object,
       spec: {
         ...(object['spec'] as object),
-        rules: [rule('x.example', path('x')), ...((object['spec'] as { rules: unknown[] }).rules ?? [])],
+        rules: [
+          buildNginxRule('x.example', buildNginxPath('x')),
+          ...((object['spec'] as { rules: unknown[] }).rules ?? []),
+        ],
       },
     }),
     (object) => ({
@@ -208,33 +227,37 @@ const commonFixtureFields = {
   testsGeneration: false,
 } satisfies Partial<RouterFixture>;
 
-routerConformance({
+defineRouterConformanceTests({
   ...commonFixtureFields,
   title: 'nginx, one Ingress with one rule',
-  target: targetOf([ingress()], { router: 'nginx' }),
-  written: [ingress('checkout-canary')],
-  kept: [ingress()],
+  target: buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' }),
+  written: [buildNginxIngressRef('checkout-canary')],
+  kept: [buildNginxIngressRef()],
   world: toSnapshot(stableIngress),
   worlds: snapshotArbitrary,
   broken: invalidRouteCases,
   oneBackend: buildSecondBackendEffects((annotations) => buildSnapshotWithRules(stableRules, { annotations })),
 });
 
-const twoIngressRefs = [ingress('shop'), ingress('checkout')];
-const buildTwoIngressSnapshot = (rules: readonly unknown[], options: Parameters<typeof ingressOf>[2] = {}) =>
-  ingressWorld(
-    ingressOf(twoIngressRefs[0] ?? ingress(), [rule('other.example', path('checkout', '/pay'))], options),
-    ingressOf(twoIngressRefs[1] ?? ingress(), rules, options),
+const twoIngressRefs = [buildNginxIngressRef('shop'), buildNginxIngressRef('checkout')];
+const buildTwoIngressSnapshot = (rules: readonly unknown[], options: Parameters<typeof buildNginxIngress>[2] = {}) =>
+  buildNginxSnapshot(
+    buildNginxIngress(
+      twoIngressRefs[0] ?? buildNginxIngressRef(),
+      [buildNginxRule('other.example', buildNginxPath('checkout', '/pay'))],
+      options,
+    ),
+    buildNginxIngress(twoIngressRefs[1] ?? buildNginxIngressRef(), rules, options),
   );
 
-routerConformance({
+defineRouterConformanceTests({
   ...commonFixtureFields,
   title: 'nginx, two Ingresses with rules of others',
-  target: targetOf(twoIngressRefs, { router: 'nginx' }),
-  written: [ingress('shop-checkout-canary'), ingress('checkout-canary')],
+  target: buildRouterTarget(twoIngressRefs, { router: 'nginx' }),
+  written: [buildNginxIngressRef('shop-checkout-canary'), buildNginxIngressRef('checkout-canary')],
   kept: twoIngressRefs,
   world: buildTwoIngressSnapshot([
-    rule('shop.example', path('search', '/search'), path('checkout')),
+    buildNginxRule('shop.example', buildNginxPath('search', '/search'), buildNginxPath('checkout')),
     { host: 'empty.example' },
   ]),
   worlds: rulesArbitrary.map((rules) => buildTwoIngressSnapshot(rules)),

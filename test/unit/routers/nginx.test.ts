@@ -4,43 +4,59 @@ import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, send, type World, write } from '../../conformance/world.ts';
-import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  getSnapshotObject,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  buildNginxIngress,
+  buildNginxIngressRef,
+  buildNginxPath,
+  buildNginxRule,
+  buildNginxSnapshot,
+  NGINX_PREFIX,
+} from './nginx-ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const target = targetOf([ingress()], { router: 'nginx' });
+const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const canaryIngressRef = ingress('checkout-canary');
-const stableRules = [rule('shop.example', path('checkout'))];
+const canaryIngressRef = buildNginxIngressRef('checkout-canary');
+const stableRules = [buildNginxRule('shop.example', buildNginxPath('checkout'))];
 const buildStableIngress = (
-  options: Parameters<typeof ingressOf>[2] = {},
+  options: Parameters<typeof buildNginxIngress>[2] = {},
   rules: readonly unknown[] = stableRules,
-): KubeObject => ingressOf(ingress(), rules, options);
+): KubeObject => buildNginxIngress(buildNginxIngressRef(), rules, options);
 
 const createDriver = (rolloutTarget: Target = target) =>
-  driverOf(
+  createRouterDriver(
     { router: nginxRouter, target: rolloutTarget, written: [canaryIngressRef], kept: rolloutTarget.routes } as never,
     guard,
   );
 const startAtWeight = (object: KubeObject, weight = 0) => {
-  const { world, original } = createDriver().start(ingressWorld(object));
+  const { world, original } = createDriver().start(buildNginxSnapshot(object));
   return { world: createDriver().set(world, weight, original), original };
 };
-const createCanaryIngress = (object: KubeObject): KubeObject => objectAt(startAtWeight(object).world, canaryIngressRef);
+const createCanaryIngress = (object: KubeObject): KubeObject =>
+  getSnapshotObject(startAtWeight(object).world, canaryIngressRef);
 const getAnnotations = (object: KubeObject) => object.metadata.annotations ?? {};
-const runCheck = (snapshot: World, original?: Parameters<typeof nginxRouter.check>[2]) =>
+const runCheck = (snapshot: ClusterSnapshot, original?: Parameters<typeof nginxRouter.check>[2]) =>
   nginxRouter.check(createDriver().read(snapshot), target, original);
-const listFindings = (snapshot: World, severity: 'error' | 'warning') =>
+const listFindings = (snapshot: ClusterSnapshot, severity: 'error' | 'warning') =>
   runCheck(snapshot)
     .filter((finding) => finding.severity === severity)
-    .map(lineOf);
-const editCanaryAnnotations = (snapshot: World, changes: Record<string, string | undefined>): World => {
-  const object = objectAt(snapshot, canaryIngressRef);
+    .map(formatRouteFindingLine);
+const editCanaryAnnotations = (
+  snapshot: ClusterSnapshot,
+  changes: Record<string, string | undefined>,
+): ClusterSnapshot => {
+  const object = getSnapshotObject(snapshot, canaryIngressRef);
   const annotations = Object.entries({ ...getAnnotations(object), ...changes }).flatMap(([key, value]) =>
     value === undefined ? [] : [[key, value]],
   );
-  return write(snapshot, canaryIngressRef, {
+  return withUpdatedObject(snapshot, canaryIngressRef, {
     ...object,
     metadata: { ...object.metadata, annotations: Object.fromEntries(annotations) },
   });
@@ -50,14 +66,18 @@ describe("the canary's Ingress", () => {
   test('copies only the rules that route to the Service, with their ports and path types', () => {
     const object = createCanaryIngress(
       buildStableIngress({}, [
-        rule('a.example', path('search', '/s'), path('checkout', '/pay', { name: 'http' }, 'Exact')),
-        rule('b.example', path('search')),
+        buildNginxRule(
+          'a.example',
+          buildNginxPath('search', '/s'),
+          buildNginxPath('checkout', '/pay', { name: 'http' }, 'Exact'),
+        ),
+        buildNginxRule('b.example', buildNginxPath('search')),
         { host: 'c.example' },
       ]),
     );
 
     expect(asRecord(object['spec'])['rules']).toEqual([
-      rule('a.example', path('checkout-canary', '/pay', { name: 'http' }, 'Exact')),
+      buildNginxRule('a.example', buildNginxPath('checkout-canary', '/pay', { name: 'http' }, 'Exact')),
     ]);
   });
 
@@ -80,22 +100,22 @@ describe("the canary's Ingress", () => {
           'external-dns.alpha.kubernetes.io/target': 'lb.example',
           'kubectl.kubernetes.io/last-applied-configuration': '{}',
           'argocd.argoproj.io/tracking-id': 'a',
-          [`${NGINX}rewrite-target`]: '/$1',
-          [`${NGINX}server-alias`]: 'www.shop.example',
-          [`${NGINX}backend-protocol`]: 'GRPC',
-          [`${NGINX}load-balance`]: 'ewma',
+          [`${NGINX_PREFIX}rewrite-target`]: '/$1',
+          [`${NGINX_PREFIX}server-alias`]: 'www.shop.example',
+          [`${NGINX_PREFIX}backend-protocol`]: 'GRPC',
+          [`${NGINX_PREFIX}load-balance`]: 'ewma',
         },
       }),
     );
 
     expect(Object.keys(getAnnotations(object)).filter((key) => !key.startsWith('canary-rollout'))).toEqual([
-      `${NGINX}backend-protocol`,
-      `${NGINX}load-balance`,
+      `${NGINX_PREFIX}backend-protocol`,
+      `${NGINX_PREFIX}load-balance`,
       'external-dns.alpha.kubernetes.io/controller',
       'external-dns.kubernetes.io/controller',
-      `${NGINX}affinity-canary-behavior`,
-      `${NGINX}canary`,
-      `${NGINX}canary-weight`,
+      `${NGINX_PREFIX}affinity-canary-behavior`,
+      `${NGINX_PREFIX}canary`,
+      `${NGINX_PREFIX}canary-weight`,
     ]);
   });
 
@@ -131,51 +151,58 @@ describe("the canary's Ingress", () => {
   });
 
   test('always sets `affinity-canary-behavior: legacy`, so no cookie keeps users on the canary', () => {
-    expect(getAnnotations(createCanaryIngress(buildStableIngress()))[`${NGINX}affinity-canary-behavior`]).toBe(
+    expect(getAnnotations(createCanaryIngress(buildStableIngress()))[`${NGINX_PREFIX}affinity-canary-behavior`]).toBe(
       'legacy',
     );
   });
 
   test("updates the affinity annotations of an older action's canary Ingress at the next weight", () => {
-    const [behaviour, subset] = [`${NGINX}affinity-canary-behavior`, `${NGINX}upstream-hash-by-subset`];
+    const [behaviour, subset] = [`${NGINX_PREFIX}affinity-canary-behavior`, `${NGINX_PREFIX}upstream-hash-by-subset`];
     const { world, original } = startAtWeight(buildStableIngress(), 500);
     const older = editCanaryAnnotations(world, { [behaviour]: undefined, [subset]: 'true' });
-    const annotations = getAnnotations(objectAt(createDriver().set(older, 1000, original), canaryIngressRef));
+    const annotations = getAnnotations(getSnapshotObject(createDriver().set(older, 1000, original), canaryIngressRef));
 
     expect(createDriver().share(older, original)).toBe(500);
-    expect(annotations).toMatchObject({ [behaviour]: 'legacy', [`${NGINX}canary-weight`]: '10' });
+    expect(annotations).toMatchObject({ [behaviour]: 'legacy', [`${NGINX_PREFIX}canary-weight`]: '10' });
     expect(annotations).not.toHaveProperty([subset]);
   });
 
   test('copies upstream-hash-by, but not upstream-hash-by-subset, which would freeze the weight', () => {
-    const annotations = { [`${NGINX}upstream-hash-by`]: '$arg_id', [`${NGINX}upstream-hash-by-subset`]: 'true' };
+    const annotations = {
+      [`${NGINX_PREFIX}upstream-hash-by`]: '$arg_id',
+      [`${NGINX_PREFIX}upstream-hash-by-subset`]: 'true',
+    };
     const copied = getAnnotations(createCanaryIngress(buildStableIngress({ annotations })));
 
-    expect(copied[`${NGINX}upstream-hash-by`]).toBe('$arg_id');
-    expect(copied).not.toHaveProperty([`${NGINX}upstream-hash-by-subset`]);
+    expect(copied[`${NGINX_PREFIX}upstream-hash-by`]).toBe('$arg_id');
+    expect(copied).not.toHaveProperty([`${NGINX_PREFIX}upstream-hash-by-subset`]);
   });
 
   test("prefixes the canary Ingress's name with stable's if it differs from the Service's", () => {
-    expect(nginxRouter.creates?.(targetOf([ingress('shop')]))).toEqual([ingress('shop-checkout-canary')]);
-    expect(nginxRouter.creates?.(targetOf([ingress('x'.repeat(253))]))?.[0]?.name).toHaveLength(253);
+    expect(nginxRouter.creates?.(buildRouterTarget([buildNginxIngressRef('shop')]))).toEqual([
+      buildNginxIngressRef('shop-checkout-canary'),
+    ]);
+    expect(nginxRouter.creates?.(buildRouterTarget([buildNginxIngressRef('x'.repeat(253))]))?.[0]?.name).toHaveLength(
+      253,
+    );
   });
 });
 
 describe('external edits to the Ingresses during the rollout', () => {
   test('reads an externally changed canary-weight, and sets the desired weight again', () => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
-    const changed = editCanaryAnnotations(world, { [`${NGINX}canary-weight`]: '90' });
+    const changed = editCanaryAnnotations(world, { [`${NGINX_PREFIX}canary-weight`]: '90' });
 
     expect(createDriver().share(changed, original)).toBe(9000);
     expect(createDriver().share(createDriver().set(changed, 500, original), original)).toBe(500);
   });
 
   test.each([
-    ['text', { [`${NGINX}canary-weight`]: 'much' }],
-    ['no weight', { [`${NGINX}canary-weight`]: undefined }],
-    ['more than all', { [`${NGINX}canary-weight`]: '101' }],
-    ['another total', { [`${NGINX}canary-weight-total`]: '200' }],
-    ['an Ingress that is no canary any more', { [`${NGINX}canary`]: 'false' }],
+    ['text', { [`${NGINX_PREFIX}canary-weight`]: 'much' }],
+    ['no weight', { [`${NGINX_PREFIX}canary-weight`]: undefined }],
+    ['more than all', { [`${NGINX_PREFIX}canary-weight`]: '101' }],
+    ['another total', { [`${NGINX_PREFIX}canary-weight-total`]: '200' }],
+    ['an Ingress that is no canary any more', { [`${NGINX_PREFIX}canary`]: 'false' }],
   ])('reports and repairs invalid canary annotations: %s', (_name, changes) => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
     const changed = editCanaryAnnotations(world, changes);
@@ -189,11 +216,13 @@ describe('external edits to the Ingresses during the rollout', () => {
 
   test('a patch that re-adds canary-weight fails if another writer has added it first', () => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
-    const changed = editCanaryAnnotations(world, { [`${NGINX}canary-weight`]: undefined });
+    const changed = editCanaryAnnotations(world, { [`${NGINX_PREFIX}canary-weight`]: undefined });
     const [request] = createDriver().planned(changed, 500, original);
 
-    expect(request && send(editCanaryAnnotations(changed, { [`${NGINX}canary-weight`]: '900' }), request)).toBeNull();
-    expect(request && send(editCanaryAnnotations(changed, { other: '1' }), request)).not.toBeNull();
+    expect(
+      request && tryApplyRequest(editCanaryAnnotations(changed, { [`${NGINX_PREFIX}canary-weight`]: '900' }), request),
+    ).toBeNull();
+    expect(request && tryApplyRequest(editCanaryAnnotations(changed, { other: '1' }), request)).not.toBeNull();
   });
 
   test.each([
@@ -204,16 +233,17 @@ describe('external edits to the Ingresses during the rollout', () => {
     "rejects a canary Ingress whose class no longer matches stable's: %s",
     (_name, options, annotations, ingressClassName) => {
       const { world, original } = startAtWeight(buildStableIngress(options));
-      const object = objectAt(editCanaryAnnotations(world, annotations), canaryIngressRef);
+      const object = getSnapshotObject(editCanaryAnnotations(world, annotations), canaryIngressRef);
       const spec = { ...asRecord(object['spec']), ingressClassName };
-      const other = write(world, canaryIngressRef, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
+      const other = withUpdatedObject(world, canaryIngressRef, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
       const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
 
       expect(nginxRouter.plan(createDriver().read(other), target, desiredTraffic, guard, original)).toMatchObject({
         ok: false,
         problem: expect.stringContaining('A different controller may serve it'),
       });
-      for (const request of createDriver().planned(world, 2000, original)) expect(send(other, request)).toBeNull();
+      for (const request of createDriver().planned(world, 2000, original))
+        expect(tryApplyRequest(other, request)).toBeNull();
       expect(nginxRouter.verify(createDriver().read(other), target, { ...desiredTraffic, canary: 0 })).toMatchObject({
         kind: 'refused',
       });
@@ -222,9 +252,9 @@ describe('external edits to the Ingresses during the rollout', () => {
 
   test("cannot raise the weight once stable's rule routes elsewhere, but can still roll back", () => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
-    const moved = write(world, ingress(), {
-      ...objectAt(world, ingress()),
-      spec: { ingressClassName: 'nginx', rules: [rule('shop.example', path('other'))] },
+    const moved = withUpdatedObject(world, buildNginxIngressRef(), {
+      ...getSnapshotObject(world, buildNginxIngressRef()),
+      spec: { ingressClassName: 'nginx', rules: [buildNginxRule('shop.example', buildNginxPath('other'))] },
     });
     const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
 
@@ -233,16 +263,22 @@ describe('external edits to the Ingresses during the rollout', () => {
       ok: false,
     });
     expect(
-      getAnnotations(objectAt(createDriver().back(moved, original), canaryIngressRef))[`${NGINX}canary-weight`],
+      getAnnotations(getSnapshotObject(createDriver().back(moved, original), canaryIngressRef))[
+        `${NGINX_PREFIX}canary-weight`
+      ],
     ).toBe('0');
   });
 
   test('warns if another canary Ingress for the same path appears during the rollout', () => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
-    const annotations = { [`${NGINX}canary`]: 'true', [`${NGINX}canary-weight`]: '50' };
-    const competingCanary = ingressOf(ingress('rival'), [rule('shop.example', path('rival'))], { annotations });
+    const annotations = { [`${NGINX_PREFIX}canary`]: 'true', [`${NGINX_PREFIX}canary-weight`]: '50' };
+    const competingCanary = buildNginxIngress(
+      buildNginxIngressRef('rival'),
+      [buildNginxRule('shop.example', buildNginxPath('rival'))],
+      { annotations },
+    );
 
-    expect(runCheck(new Map([...world, ...ingressWorld(competingCanary)]), original)).toMatchObject([
+    expect(runCheck(new Map([...world, ...buildNginxSnapshot(competingCanary)]), original)).toMatchObject([
       {
         severity: 'warning',
         code: 'route-changed',
@@ -254,9 +290,12 @@ describe('external edits to the Ingresses during the rollout', () => {
 
   test("warns about a host that is added to stable's Ingress during the rollout", () => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
-    const withNewHost = write(world, ingress(), {
-      ...objectAt(world, ingress()),
-      spec: { ingressClassName: 'nginx', rules: [...stableRules, rule('new.example', path('checkout'))] },
+    const withNewHost = withUpdatedObject(world, buildNginxIngressRef(), {
+      ...getSnapshotObject(world, buildNginxIngressRef()),
+      spec: {
+        ingressClassName: 'nginx',
+        rules: [...stableRules, buildNginxRule('new.example', buildNginxPath('checkout'))],
+      },
     });
 
     expect(createDriver().share(withNewHost, original)).toBe(500);
@@ -274,7 +313,9 @@ describe('external edits to the Ingresses during the rollout', () => {
 
 describe("an Ingress that is not recognised as ingress-nginx's", () => {
   const describeController = (ingressClassName: string) =>
-    nginxRouter.describeOtherController?.(ingressOf(ingress(), [], { spec: { ingressClassName } }));
+    nginxRouter.describeOtherController?.(
+      buildNginxIngress(buildNginxIngressRef(), [], { spec: { ingressClassName } }),
+    );
 
   test('suggests a `route` value that depends on whether the Ingress class is known', () => {
     expect(describeController('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
@@ -288,7 +329,11 @@ describe("an Ingress that is not recognised as ingress-nginx's", () => {
 describe('an Ingress whose class does not identify its controller', () => {
   const buildIngressServedBy = (manager: string, ingressClassName?: string) => {
     const managedFields = [{ manager, fieldsV1: { 'f:status': { 'f:loadBalancer': { 'f:ingress': {} } } } }];
-    const object = ingressOf(ingress(), [rule('one.example', path('checkout'))], { spec: { ingressClassName } });
+    const object = buildNginxIngress(
+      buildNginxIngressRef(),
+      [buildNginxRule('one.example', buildNginxPath('checkout'))],
+      { spec: { ingressClassName } },
+    );
     return { ...object, metadata: { ...object.metadata, managedFields } } as KubeObject;
   };
   const listCandidates = (object: KubeObject) =>
@@ -299,7 +344,7 @@ describe('an Ingress whose class does not identify its controller', () => {
     expect(listCandidates(buildIngressServedBy('nginx-ingress-controller'))).toHaveLength(1);
     expect(listCandidates(buildIngressServedBy('another', 'public'))).toEqual([]);
     expect(
-      listFindings(ingressWorld(buildIngressServedBy('nginx-ingress-controller', 'public')), 'warning'),
+      listFindings(buildNginxSnapshot(buildIngressServedBy('nginx-ingress-controller', 'public')), 'warning'),
     ).toHaveLength(1);
   });
 
@@ -308,7 +353,7 @@ describe('an Ingress whose class does not identify its controller', () => {
     expect(nginxRouter.describeOtherController?.(buildIngressServedBy('traefik'))?.whose).toMatch(
       /^is served by Traefik, which does not support/,
     );
-    expect(listFindings(ingressWorld(buildIngressServedBy('traefik')), 'error')).toEqual([
+    expect(listFindings(buildNginxSnapshot(buildIngressServedBy('traefik')), 'error')).toEqual([
       expect.stringMatching(/nginx-other-controller .*Traefik/),
     ]);
     expect(listCandidates(buildIngressServedBy('traefik', 'nginx'))).toHaveLength(1);
@@ -317,8 +362,8 @@ describe('an Ingress whose class does not identify its controller', () => {
 
 describe('ingress-nginx pre-flight findings', () => {
   test('warns only about the end of life of ingress-nginx for a plain Ingress', () => {
-    expect(listFindings(ingressWorld(buildStableIngress()), 'error')).toEqual([]);
-    expect(listFindings(ingressWorld(buildStableIngress()), 'warning')).toEqual([
+    expect(listFindings(buildNginxSnapshot(buildStableIngress()), 'error')).toEqual([]);
+    expect(listFindings(buildNginxSnapshot(buildStableIngress()), 'warning')).toEqual([
       expect.stringMatching(/router-end-of-life .*2026/),
     ]);
   });
@@ -326,55 +371,78 @@ describe('ingress-nginx pre-flight findings', () => {
   test.each([
     ['a class that says nothing', { spec: { ingressClassName: 'public' } }, /nginx-unknown-class .*public/],
     ['no class', { spec: { ingressClassName: undefined } }, /nginx-unknown-class .*no ingress class/],
-    ['cookie affinity', { annotations: { [`${NGINX}affinity`]: 'cookie' } }, /route-version-affinity/],
+    ['cookie affinity', { annotations: { [`${NGINX_PREFIX}affinity`]: 'cookie' } }, /route-version-affinity/],
   ])('warns about an Ingress with %s', (_name, options, message) => {
-    expect(listFindings(ingressWorld(buildStableIngress(options)), 'error')).toEqual([]);
-    expect(listFindings(ingressWorld(buildStableIngress(options)), 'warning').join('\n')).toMatch(message);
+    expect(listFindings(buildNginxSnapshot(buildStableIngress(options)), 'error')).toEqual([]);
+    expect(listFindings(buildNginxSnapshot(buildStableIngress(options)), 'warning').join('\n')).toMatch(message);
   });
 
   test('warns about cookie affinity that another Ingress sets for the Service', () => {
-    const sticky = { annotations: { [`${NGINX}affinity`]: 'cookie' } };
-    const secondStableIngress = ingressOf(ingress('second'), [rule('two.example', path('checkout'))], sticky);
-    const unrelatedIngress = ingressOf(ingress('other'), [rule('three.example', path('search'))], sticky);
+    const sticky = { annotations: { [`${NGINX_PREFIX}affinity`]: 'cookie' } };
+    const secondStableIngress = buildNginxIngress(
+      buildNginxIngressRef('second'),
+      [buildNginxRule('two.example', buildNginxPath('checkout'))],
+      sticky,
+    );
+    const unrelatedIngress = buildNginxIngress(
+      buildNginxIngressRef('other'),
+      [buildNginxRule('three.example', buildNginxPath('search'))],
+      sticky,
+    );
 
-    expect(listFindings(ingressWorld(buildStableIngress(), secondStableIngress), 'warning').join('\n')).toMatch(
+    expect(listFindings(buildNginxSnapshot(buildStableIngress(), secondStableIngress), 'warning').join('\n')).toMatch(
       /route-version-affinity .*Ingress second/,
     );
-    expect(listFindings(ingressWorld(buildStableIngress(), unrelatedIngress), 'warning').join('\n')).not.toMatch(
+    expect(listFindings(buildNginxSnapshot(buildStableIngress(), unrelatedIngress), 'warning').join('\n')).not.toMatch(
       /route-version-affinity/,
     );
   });
 
   test.each(['x', 'traefik'])('truncates a very long Ingress class in its findings: %s', (name) => {
     const annotations = { 'kubernetes.io/ingress.class': name.repeat(5000) };
-    const findings = runCheck(ingressWorld(buildStableIngress({ annotations, spec: { ingressClassName: undefined } })));
+    const findings = runCheck(
+      buildNginxSnapshot(buildStableIngress({ annotations, spec: { ingressClassName: undefined } })),
+    );
 
     expect(findings.length).toBeGreaterThan(0);
     for (const { message } of findings) expect(message.length).toBeLessThan(250);
   });
 
   test('rejects an existing canary on another Ingress of the Service, but not on an unrelated host', () => {
-    const canary = { annotations: { [`${NGINX}canary`]: 'true' } };
-    const second = ingressOf(ingress('second'), [rule('two.example', path('checkout'))]);
-    const competingCanary = ingressOf(ingress('rival'), [rule('two.example', path('rival'))], canary);
-    const other = ingressOf(ingress('other'), [rule('three.example', path('rival'))], canary);
+    const canary = { annotations: { [`${NGINX_PREFIX}canary`]: 'true' } };
+    const second = buildNginxIngress(buildNginxIngressRef('second'), [
+      buildNginxRule('two.example', buildNginxPath('checkout')),
+    ]);
+    const competingCanary = buildNginxIngress(
+      buildNginxIngressRef('rival'),
+      [buildNginxRule('two.example', buildNginxPath('rival'))],
+      canary,
+    );
+    const other = buildNginxIngress(
+      buildNginxIngressRef('other'),
+      [buildNginxRule('three.example', buildNginxPath('rival'))],
+      canary,
+    );
 
-    expect(listFindings(ingressWorld(buildStableIngress(), second, competingCanary), 'error')).toEqual([
+    expect(listFindings(buildNginxSnapshot(buildStableIngress(), second, competingCanary), 'error')).toEqual([
       expect.stringMatching(/nginx-canary-exists .*Ingress rival.*two\.example\//),
     ]);
-    expect(listFindings(ingressWorld(buildStableIngress(), second, other), 'error')).toEqual([]);
+    expect(listFindings(buildNginxSnapshot(buildStableIngress(), second, other), 'error')).toEqual([]);
   });
 });
 
 describe('ingress-nginx route auto-detection', () => {
-  const countCandidates = (options: Parameters<typeof ingressOf>[2], rules = stableRules) =>
-    nginxRouter.candidates([ingressOf(ingress(), rules, options)], { namespace: 'shop', name: 'checkout' }).length;
+  const countCandidates = (options: Parameters<typeof buildNginxIngress>[2], rules = stableRules) =>
+    nginxRouter.candidates([buildNginxIngress(buildNginxIngressRef(), rules, options)], {
+      namespace: 'shop',
+      name: 'checkout',
+    }).length;
 
   test.each([
     ['a class of nginx', {}, 1],
     [
       'another class with annotations of ingress-nginx',
-      { spec: { ingressClassName: 'x' }, annotations: { [`${NGINX}proxy-body-size`]: '8m' } },
+      { spec: { ingressClassName: 'x' }, annotations: { [`${NGINX_PREFIX}proxy-body-size`]: '8m' } },
       1,
     ],
     [
@@ -385,17 +453,17 @@ describe('ingress-nginx route auto-detection', () => {
     ['another class', { spec: { ingressClassName: 'x' } }, 0],
     [
       'a class of another controller',
-      { spec: { ingressClassName: 'alb' }, annotations: { [`${NGINX}proxy-body-size`]: '8m' } },
+      { spec: { ingressClassName: 'alb' }, annotations: { [`${NGINX_PREFIX}proxy-body-size`]: '8m' } },
       0,
     ],
     ["annotations of F5's controller", { annotations: { 'nginx.org/rewrites': 'a' } }, 0],
-    ['a canary Ingress', { annotations: { [`${NGINX}canary`]: 'true' } }, 0],
+    ['a canary Ingress', { annotations: { [`${NGINX_PREFIX}canary`]: 'true' } }, 0],
     ['an Ingress that a rollout made', { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } }, 0],
   ])('auto-detects only user-owned, non-canary Ingresses of ingress-nginx: %s', (_name, options, count) => {
     expect(countCandidates(options)).toBe(count);
   });
 
   test('does not auto-detect an Ingress that routes to another Service', () => {
-    expect(countCandidates({}, [rule('shop.example', path('search'))])).toBe(0);
+    expect(countCandidates({}, [buildNginxRule('shop.example', buildNginxPath('search'))])).toBe(0);
   });
 });

@@ -1,9 +1,15 @@
 import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { objectAt, type World } from '../../conformance/world.ts';
-import { httpRoute, routeOf, routesWorld } from './routes.ts';
-import { entriesOf, rulesOf, to, virtualService, worldWith } from './virtual-services.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import { buildAcceptedRoutesSnapshot, buildGatewayRoute, buildHttpRouteRef } from './routes.ts';
+import {
+  buildIstioDestination,
+  buildVirtualServiceRef,
+  buildVirtualServiceSnapshot,
+  getIstioDestinations,
+  listIstioRules,
+} from './virtual-services.ts';
 
 // Describes how adding the canary as a second backend affects the settings of Gateway API and Istio routes.
 
@@ -14,7 +20,7 @@ const findBackendField = (
   field: string,
 ) => asRecord(entries.find((entry) => getServiceName(entry) === service))[field] ?? null;
 
-const buildUnaffectedSetting = (source: string): Fares => ({ how: 'not touched', source });
+const buildUnaffectedSetting = (source: string): SecondBackendEffect => ({ how: 'not touched', source });
 
 // --- Gateway API ------------------------------------------------------------------------
 
@@ -25,16 +31,16 @@ const HTTP_ROUTE_SOURCE = 'sigs.k8s.io/gateway-api v1.5.1, apis/v1/httproute_typ
  */
 const SERVICE_POLICY_SOURCE = 'src/rules/policies/services.ts refuses policies that only the Service of stable has';
 
-const httpRef: ObjectRef = httpRoute();
-const buildHttpRouteSnapshot = (rule: object, entry: object = {}): World =>
-  routesWorld({
+const httpRef: ObjectRef = buildHttpRouteRef();
+const buildHttpRouteSnapshot = (rule: object, entry: object = {}): ClusterSnapshot =>
+  buildAcceptedRoutesSnapshot({
     ref: httpRef,
-    object: routeOf(httpRef, [{ backendRefs: [{ name: 'checkout', port: 80, ...entry }], ...rule }]),
+    object: buildGatewayRoute(httpRef, [{ backendRefs: [{ name: 'checkout', port: 80, ...entry }], ...rule }]),
   });
-const getBackendRefs = (snapshot: World): readonly unknown[] =>
-  asArray(asRecord(asArray(asRecord(objectAt(snapshot, httpRef)['spec'])['rules'])[0])['backendRefs']);
+const getBackendRefs = (snapshot: ClusterSnapshot): readonly unknown[] =>
+  asArray(asRecord(asArray(asRecord(getSnapshotObject(snapshot, httpRef)['spec'])['rules'])[0])['backendRefs']);
 
-export const httpRouteSettings: OneBackend = {
+export const httpRouteSettings: SecondBackendEffects = {
   authentication: buildUnaffectedSetting(`${HTTP_ROUTE_SOURCE}, HTTPRouteRule.Filters (ExternalAuth)`),
   rewrites: {
     how: 'with each backend',
@@ -67,18 +73,20 @@ const VIRTUAL_SERVICE_SOURCE = 'istio.io/api v1.31, networking/v1alpha3/virtual_
 /** A DestinationRule applies to one host, and the canary has a different host from stable. */
 const DESTINATION_RULE_SOURCE = 'src/rules/policies refuses a DestinationRule that only the host of stable has';
 
-export const virtualServiceSettings: OneBackend = {
+export const virtualServiceSettings: SecondBackendEffects = {
   authentication: buildUnaffectedSetting(
     'src/rules/policies/mesh.ts refuses policies that select the pods of stable only',
   ),
   rewrites: {
     how: 'with each backend',
     source: `${VIRTUAL_SERVICE_SOURCE}, HTTPRouteDestination.headers`,
-    world: worldWith({ http: [{ route: [{ ...to('checkout'), headers: { request: { set: { 'x-team': 'a' } } } }] }] }),
+    world: buildVirtualServiceSnapshot({
+      http: [{ route: [{ ...buildIstioDestination('checkout'), headers: { request: { set: { 'x-team': 'a' } } } }] }],
+    }),
     read: (snapshot, service) => {
-      const [rule] = rulesOf(objectAt(snapshot, virtualService()));
+      const [rule] = listIstioRules(getSnapshotObject(snapshot, buildVirtualServiceRef()));
       const getHost = (entry: unknown): unknown => asRecord(asRecord(entry)['destination'])['host'];
-      return findBackendField(entriesOf(rule), getHost, service, 'headers');
+      return findBackendField(getIstioDestinations(rule), getHost, service, 'headers');
     },
   },
   stickiness: buildUnaffectedSetting(

@@ -2,23 +2,23 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { openshiftRouter } from '../../../src/routers/openshift.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
 import {
-  foreignBy,
-  mapWorld,
-  objectFor,
-  type Reading,
-  splitsBy,
+  type BackendListReader,
+  buildObjectForRef,
+  createSnapshotBuilder,
+  createSplitReader,
+  createUnownedFieldsReader,
+  mapSnapshotObjects,
   withAnnotations,
-  withSpec,
-  worldWith,
+  withSpecFields,
 } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const buildRouteRef = (name = 'checkout'): ObjectRef => ({
   apiVersion: 'route.openshift.io/v1',
@@ -35,7 +35,7 @@ const listBackends = (object: KubeObject): readonly unknown[] => [
   ...getAlternateBackends(object),
 ];
 
-const backendReader: Reading = {
+const backendReader: BackendListReader = {
   kind: 'Route',
   lists: (object) => [
     listBackends(object).map((entry) => {
@@ -88,7 +88,7 @@ const buildBackend = (name: string, weight?: number) => ({
   ...(weight === undefined ? {} : { weight }),
 });
 const buildRoute = (to: unknown, alternateBackends?: unknown): KubeObject =>
-  objectFor(buildRouteRef(), {
+  buildObjectForRef(buildRouteRef(), {
     host: 'shop.example',
     port: { targetPort: 'http' },
     tls: { termination: 'edge' },
@@ -96,8 +96,8 @@ const buildRoute = (to: unknown, alternateBackends?: unknown): KubeObject =>
     to,
     ...(alternateBackends === undefined ? {} : { alternateBackends }),
   });
-const buildRawSnapshot = worldWith('routes');
-const buildAdmittedSnapshot = (object: KubeObject): World =>
+const buildRawSnapshot = createSnapshotBuilder('routes');
+const buildAdmittedSnapshot = (object: KubeObject): ClusterSnapshot =>
   buildRawSnapshot(withAdmittedStatus(withServerDefaults(object)));
 
 // These stable weights can be split into whole percentages without scaling any weight above the limit of 256.
@@ -120,26 +120,26 @@ const routeArbitrary = fc
   });
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a route that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a route that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a route that leads elsewhere',
     buildAdmittedSnapshot(buildRoute(buildBackend('search'))),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route without a backend',
     buildRawSnapshot(withAdmittedStatus(buildRoute(undefined))),
     'route-unreadable',
     /spec\.to.*spec\.alternateBackends/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route whose alternates are no list',
     buildRawSnapshot(withAdmittedStatus(buildRoute(buildBackend('checkout', 100), { name: 'x' }))),
     'route-unreadable',
     /Services/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that names a Service twice',
     buildAdmittedSnapshot(
       buildRoute(buildBackend('checkout', 100), [buildBackend('search', 10), buildBackend('search', 20)]),
@@ -147,19 +147,19 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
     /Service search/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route whose stable Service has weight 0',
     buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 0), [buildBackend('search', 10)])),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that names the canary already',
     buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 90), [buildBackend('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route without a place for one more backend',
     buildAdmittedSnapshot(
       buildRoute(
@@ -170,27 +170,27 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-too-many-backends',
     /4.*4/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route whose weights would exceed the limit',
     buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 3), [buildBackend('search', 1)])),
     'route-weights-inexact',
     /100.*256/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that the router refuses',
     buildRawSnapshot(withAdmittedStatus(buildRoute(buildBackend('checkout', 100)), 'False')),
     'route-not-accepted',
     /Route shop\/checkout.*HostAlreadyClaimed/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route that no router has seen',
     buildRawSnapshot(buildRoute(buildBackend('checkout', 100))),
     'route-not-accepted',
     /admitted Route shop\/checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route with a strange status',
-    mapWorld(buildRawSnapshot(buildRoute(buildBackend('checkout', 100))), (object) => ({
+    mapSnapshotObjects(buildRawSnapshot(buildRoute(buildBackend('checkout', 100))), (object) => ({
       ...object,
       status: { ingress: [null] },
     })),
@@ -199,14 +199,14 @@ const invalidRouteCases: RouterFixture['broken'] = [
   ),
 ];
 
-const routeLevelSetting: Fares = {
+const routeLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source:
     'openshift/router 4b401a8, images/router/haproxy/conf/haproxy-config.template: a Route is one backend of HAProxy, whose settings are for all of its servers',
 };
 const HAPROXY_TEMPLATE_SOURCE = 'openshift/router 4b401a8, images/router/haproxy/conf/haproxy-config.template';
 
-const buildSecondBackendEffects = (object: KubeObject): OneBackend => ({
+const buildSecondBackendEffects = (object: KubeObject): SecondBackendEffects => ({
   authentication: routeLevelSetting,
   rewrites: routeLevelSetting,
   stickiness: {
@@ -222,7 +222,7 @@ const buildSecondBackendEffects = (object: KubeObject): OneBackend => ({
   'TLS to the pods': {
     how: 'refused',
     source: `${HAPROXY_TEMPLATE_SOURCE}: verifyhost; pkg/router/template/router.go: VerifyServiceHostname`,
-    world: buildAdmittedSnapshot(withSpec(object, { tls: { termination: 'reencrypt' } })),
+    world: buildAdmittedSnapshot(withSpecFields(object, { tls: { termination: 'reencrypt' } })),
     rule: 'openshift-reencrypt',
   },
   'timeouts and buffers': routeLevelSetting,
@@ -240,25 +240,25 @@ const buildSecondBackendEffects = (object: KubeObject): OneBackend => ({
 const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `openshift, ${title}`,
   router: openshiftRouter,
-  target: targetOf([buildRouteRef()], { router: 'openshift' }),
+  target: buildRouterTarget([buildRouteRef()], { router: 'openshift' }),
   written: [buildRouteRef()],
   world: buildAdmittedSnapshot(object),
   worlds: routeArbitrary.map(buildAdmittedSnapshot),
   weights: [100, 500, 2000, 5000, 8000, 9900, 10_000],
   onWrite: withServerDefaults,
   // The limits are from github.com/openshift/api 20260501, route/v1/types.go (weight, alternateBackends).
-  faults: (object) => weightFaults(listBackends(object), { most: 256, entries: 4 }),
+  faults: (object) => listWeightViolations(listBackends(object), { most: 256, entries: 4 }),
   settle: (snapshot) => snapshot,
   refuse: {
-    world: (snapshot) => mapWorld(snapshot, (route) => withAdmittedStatus(route, 'False')),
+    world: (snapshot) => mapSnapshotObjects(snapshot, (route) => withAdmittedStatus(route, 'False')),
     code: 'route-not-accepted',
   },
-  splits: splitsBy([backendReader]),
-  foreign: foreignBy([backendReader]),
+  splits: createSplitReader([backendReader]),
+  foreign: createUnownedFieldsReader([backendReader]),
   inserts: [
-    (route) => withSpec(route, { alternateBackends: [buildBackend('new', 0), ...getAlternateBackends(route)] }),
+    (route) => withSpecFields(route, { alternateBackends: [buildBackend('new', 0), ...getAlternateBackends(route)] }),
     // Simulates an external edit that makes another backend the Route's primary one.
-    (route) => withSpec(route, { to: buildBackend('new', 0), alternateBackends: listBackends(route) }),
+    (route) => withSpecFields(route, { to: buildBackend('new', 0), alternateBackends: listBackends(route) }),
   ],
   revert: (_object, start) => start,
   broken: invalidRouteCases,
@@ -267,12 +267,12 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   testsGeneration: true,
 });
 
-routerConformance(buildFixture('one backend', buildRoute(buildBackend('checkout', 100))));
-routerConformance(buildFixture('a backend without a weight', buildRoute(buildBackend('checkout'))));
-routerConformance(
+defineRouterConformanceTests(buildFixture('one backend', buildRoute(buildBackend('checkout', 100))));
+defineRouterConformanceTests(buildFixture('a backend without a weight', buildRoute(buildBackend('checkout'))));
+defineRouterConformanceTests(
   // With the canary and the backend that the suite inserts, this Route reaches the limit of four backends.
   buildFixture('an alternate', buildRoute(buildBackend('checkout', 100), [buildBackend('search', 25)])),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildFixture('stable as an alternate', buildRoute(buildBackend('search', 50), [buildBackend('checkout', 50)])),
 );

@@ -3,10 +3,17 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { openshiftRouter } from '../../../src/routers/openshift.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, operationsOf, send, sendAll, type World, write } from '../../conformance/world.ts';
-import { objectFor, withAnnotations, withSpec, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import { buildObjectForRef, createSnapshotBuilder, withAnnotations, withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'route.openshift.io/v1',
@@ -15,9 +22,9 @@ const ref: ObjectRef = {
   namespace: 'shop',
   name: 'checkout',
 };
-const target = targetOf([ref], { router: 'openshift' });
+const target = buildRouterTarget([ref], { router: 'openshift' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-const driver = driverOf({ router: openshiftRouter, target, written: [ref] } as never, guard);
+const driver = createRouterDriver({ router: openshiftRouter, target, written: [ref] } as never, guard);
 
 const buildBackend = (name: string, weight = 100) => ({ kind: 'Service', name, weight });
 const COOKIES_OFF = { 'haproxy.router.openshift.io/disable_cookies': 'true' };
@@ -27,7 +34,7 @@ const buildRoute = (
 ): KubeObject =>
   withAnnotations(
     {
-      ...objectFor(ref, {
+      ...buildObjectForRef(ref, {
         host: 'shop.example',
         to: buildBackend('checkout'),
         ...(termination === null ? {} : { tls: { termination } }),
@@ -36,17 +43,17 @@ const buildRoute = (
     },
     annotations,
   );
-const toSnapshot = (object: KubeObject): World => worldWith('routes')(object);
-const withoutGeneration = (snapshot: World): World => {
-  const object = objectAt(snapshot, ref);
+const toSnapshot = (object: KubeObject): ClusterSnapshot => createSnapshotBuilder('routes')(object);
+const withoutGeneration = (snapshot: ClusterSnapshot): ClusterSnapshot => {
+  const object = getSnapshotObject(snapshot, ref);
   const { generation: _generation, ...metadata } = object.metadata;
   return toSnapshot({ ...object, metadata });
 };
-const getRouteSpec = (snapshot: World) => asRecord(objectAt(snapshot, ref)['spec']);
+const getRouteSpec = (snapshot: ClusterSnapshot) => asRecord(getSnapshotObject(snapshot, ref)['spec']);
 const formatFindings = (object: KubeObject): string =>
   openshiftRouter
     .check(driver.read(toSnapshot(object)), target)
-    .map(lineOf)
+    .map(formatRouteFindingLine)
     .join('\n');
 
 describe('session affinity on an OpenShift Route', () => {
@@ -89,7 +96,7 @@ describe('session affinity on an OpenShift Route', () => {
   });
 
   test('does not warn about source balancing on a passthrough Route that already has two Services', () => {
-    const object = withSpec(buildRoute('passthrough', {}), { alternateBackends: [buildBackend('search', 100)] });
+    const object = withSpecFields(buildRoute('passthrough', {}), { alternateBackends: [buildBackend('search', 100)] });
 
     expect(formatFindings(object)).not.toMatch(/openshift-source-balance/);
   });
@@ -106,7 +113,7 @@ describe('session affinity on an OpenShift Route', () => {
 describe('Route settings that a second Service would break', () => {
   const LEASTCONN = { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'leastconn' };
   const buildReencryptRoute = (tls: object = {}): KubeObject =>
-    withSpec(buildRoute('reencrypt'), { tls: { termination: 'reencrypt', ...tls } });
+    withSpecFields(buildRoute('reencrypt'), { tls: { termination: 'reencrypt', ...tls } });
   const runCheck = (object: KubeObject) => openshiftRouter.check(driver.read(toSnapshot(object)), target);
 
   test("rejects reencrypt without a destination CA, because the canary's certificate has another name", () => {
@@ -179,10 +186,10 @@ describe('patches on an OpenShift Route', () => {
   test('a rollback makes stable the primary backend again if it was swapped with the canary', () => {
     const { world: start, original } = driver.start(toSnapshot(buildRoute()));
     const snapshot = driver.set(start, 3000, original);
-    const swapped = write(
+    const swapped = withUpdatedObject(
       snapshot,
       ref,
-      withSpec(objectAt(snapshot, ref), {
+      withSpecFields(getSnapshotObject(snapshot, ref), {
         to: buildBackend('checkout-canary', 30),
         alternateBackends: [buildBackend('checkout', 70)],
       }),
@@ -199,10 +206,14 @@ describe('patches on an OpenShift Route', () => {
     const snapshot = driver.set(start, 3000, original);
     const deferredRollback = openshiftRouter.planDeferredRollback(driver.read(snapshot), target, guard);
     const alternateBackends = [buildBackend('checkout-canary', 30), buildBackend('other', 50)];
-    const added = write(snapshot, ref, withSpec(objectAt(snapshot, ref), { alternateBackends }));
+    const added = withUpdatedObject(
+      snapshot,
+      ref,
+      withSpecFields(getSnapshotObject(snapshot, ref), { alternateBackends }),
+    );
 
-    for (const request of deferredRollback) expect(send(added, request)).toBeNull();
-    expect(getRouteSpec(sendAll(snapshot, deferredRollback))['alternateBackends']).toBeUndefined();
+    for (const request of deferredRollback) expect(tryApplyRequest(added, request)).toBeNull();
+    expect(getRouteSpec(applyRequestsOrThrow(snapshot, deferredRollback))['alternateBackends']).toBeUndefined();
     expect(getRouteSpec(driver.back(added, original))['alternateBackends']).toEqual([buildBackend('other', 50)]);
   });
 
@@ -212,30 +223,33 @@ describe('patches on an OpenShift Route', () => {
     const { world: claimed, original } = driver.start(toSnapshot(buildRoute()));
     const start = withoutGeneration(claimed);
     const planned = driver.planned(start, 3000, original);
-    const added = withSpec(objectAt(start, ref), { alternateBackends: [buildBackend('other', 50)] });
+    const added = withSpecFields(getSnapshotObject(start, ref), { alternateBackends: [buildBackend('other', 50)] });
 
-    expect(planned.flatMap(operationsOf)).toContainEqual({
+    expect(planned.flatMap(listPatchOperations)).toContainEqual({
       op: 'test',
       path: '/metadata/resourceVersion',
       value: '11',
     });
-    for (const request of planned) expect(send(write(start, ref, added), request)).toBeNull();
+    for (const request of planned) expect(tryApplyRequest(withUpdatedObject(start, ref, added), request)).toBeNull();
   });
 
   test("a rollback renames the canary backend to stable if stable's was removed", () => {
     const { world: start, original } = driver.start(toSnapshot(buildRoute()));
     const snapshot = driver.set(start, 3000, original);
-    const lost = write(
+    const lost = withUpdatedObject(
       snapshot,
       ref,
-      withSpec(objectAt(snapshot, ref), { to: buildBackend('checkout-canary', 30), alternateBackends: undefined }),
+      withSpecFields(getSnapshotObject(snapshot, ref), {
+        to: buildBackend('checkout-canary', 30),
+        alternateBackends: undefined,
+      }),
     );
 
     expect(getRouteSpec(driver.back(lost, original))['to']).toEqual(buildBackend('checkout', 30));
   });
 
   test('does not mistake a backend of another kind or namespace for stable', () => {
-    const other = withSpec(buildRoute(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
+    const other = withSpecFields(buildRoute(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
 
     expect(formatFindings(other)).toMatch(/route-no-stable-backend .*Service checkout/);
     expect(openshiftRouter.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);

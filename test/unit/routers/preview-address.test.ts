@@ -13,10 +13,10 @@ import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
-import { ALONE, withAction } from './alb-ingresses.ts';
-import { ingressOf, pathTo } from './ingresses.ts';
-import { objectFor } from './lists.ts';
-import { refOf } from './preview-opening.ts';
+import { buildIngressWithAction, STABLE_ONLY_ACTION } from './alb-ingresses.ts';
+import { buildIngressPath, buildIngressWithRules } from './ingresses.ts';
+import { buildObjectForRef } from './lists.ts';
+import { buildCheckoutRef } from './preview-opening.ts';
 
 const stableBackend = { name: 'checkout', port: 80 };
 const glooRouteAction = { single: { kube: { ref: { name: 'checkout', namespace: 'shop' }, port: 80 } } };
@@ -100,18 +100,20 @@ describe('the preview address for testers', () => {
   test.each(ROUTES.map(([router, ...route]) => [router.name, router, ...route] as const))(
     "returns the route's host and path as the preview address, or null without a host: %s",
     (_name, router, apiVersion, kind, spec) => {
-      const object = objectFor(refOf(apiVersion, kind), spec);
+      const object = buildObjectForRef(buildCheckoutRef(apiVersion, kind), spec);
 
       expect(router.preview?.address(object, 'checkout')).toBe('shop.example/pay');
-      expect(router.preview?.address(objectFor(refOf(apiVersion, kind), {}), 'checkout')).toBeNull();
+      expect(router.preview?.address(buildObjectForRef(buildCheckoutRef(apiVersion, kind), {}), 'checkout')).toBeNull();
     },
   );
 
   test('reads the preview address from an Ingress for ingress-nginx, Skipper and ALB', () => {
-    const ingress = ingressOf([{ host: 'shop.example', paths: [pathTo('search', '/'), pathTo('checkout', '/pay')] }]);
-    const { spec, metadata } = withAction(ALONE);
+    const ingress = buildIngressWithRules([
+      { host: 'shop.example', paths: [buildIngressPath('search', '/'), buildIngressPath('checkout', '/pay')] },
+    ]);
+    const { spec, metadata } = buildIngressWithAction(STABLE_ONLY_ACTION);
     const albIngress = {
-      ...withAction(ALONE),
+      ...buildIngressWithAction(STABLE_ONLY_ACTION),
       spec: JSON.parse(JSON.stringify(spec).replace('{"http"', '{"host":"shop.example","http"')),
       metadata,
     };
@@ -122,14 +124,17 @@ describe('the preview address for testers', () => {
   });
 
   test('returns no preview address for a mesh route or a wildcard host', () => {
-    const mapping = objectFor(refOf('getambassador.io/v3alpha1', 'Mapping'), {
+    const mapping = buildObjectForRef(buildCheckoutRef('getambassador.io/v3alpha1', 'Mapping'), {
       hostname: '*',
       prefix: '/',
       service: 'a',
     });
 
     expect(
-      kumaRouter.preview?.address(objectFor(refOf('kuma.io/v1alpha1', 'MeshHTTPRoute'), {}), 'checkout'),
+      kumaRouter.preview?.address(
+        buildObjectForRef(buildCheckoutRef('kuma.io/v1alpha1', 'MeshHTTPRoute'), {}),
+        'checkout',
+      ),
     ).toBeNull();
     expect(emissaryRouter.preview?.address(mapping, 'a')).toBeNull();
   });

@@ -3,18 +3,26 @@ import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Cohort } from '../../../src/model/traffic.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { objectAt } from '../../conformance/world.ts';
-import { ALONE, forward, withAction } from './alb-ingresses.ts';
-import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
-import { COOKIE, HEADER, isOpen, openedWorld, refusalOf, returned, withoutAnnotation } from './preview-opening.ts';
+import { getSnapshotObject } from '../../conformance/world.ts';
+import { buildForwardActionJson, buildIngressWithAction, STABLE_ONLY_ACTION } from './alb-ingresses.ts';
+import { buildIngressPath, buildIngressRef, buildIngressWithRules, withIngressAnnotations } from './ingresses.ts';
+import {
+  COOKIE_COHORT,
+  getPreviewErrors,
+  HEADER_COHORT,
+  isPreviewOpenInSnapshot,
+  openPreviewInSnapshot,
+  rollBackPreview,
+  withAnnotationRemoved,
+} from './preview-opening.ts';
 
 const PREFIX = 'alb.ingress.kubernetes.io/';
 const PREVIEW_ACTION_NAME = 'canary-rollout-preview-checkout';
-const PREVIEW_ACTION = forward([{ serviceName: 'preview-checkout', servicePort: 80, weight: 1 }]);
-const ref = ingressRef();
+const PREVIEW_ACTION = buildForwardActionJson([{ serviceName: 'preview-checkout', servicePort: 80, weight: 1 }]);
+const ref = buildIngressRef();
 
-const openPreview = (object: KubeObject, cohort: Cohort = HEADER): KubeObject =>
-  objectAt(openedWorld({ router: albRouter, ref, object, cohort }), ref);
+const openPreview = (object: KubeObject, cohort: Cohort = HEADER_COHORT): KubeObject =>
+  getSnapshotObject(openPreviewInSnapshot({ router: albRouter, ref, object, cohort }), ref);
 const buildHeaderCondition = (httpHeaderName: string, ...values: readonly string[]) => ({
   field: 'http-header',
   httpHeaderConfig: { httpHeaderName, values },
@@ -28,10 +36,12 @@ describe('preview paths in an ALB Ingress', () => {
   test('inserts each preview path before its original, with the same conditions and transforms', () => {
     const method = { field: 'http-request-method', httpRequestMethodConfig: { values: ['GET'] } };
     const transforms = '[{"type":"url-rewrite"}]';
-    const ingress = annotated(
-      ingressOf([{ paths: [pathTo('search', '/search'), pathTo('checkout', '/', 'use-annotation')] }]),
+    const ingress = withIngressAnnotations(
+      buildIngressWithRules([
+        { paths: [buildIngressPath('search', '/search'), buildIngressPath('checkout', '/', 'use-annotation')] },
+      ]),
       {
-        [`${PREFIX}actions.checkout`]: ALONE,
+        [`${PREFIX}actions.checkout`]: STABLE_ONLY_ACTION,
         [`${PREFIX}conditions.checkout`]: JSON.stringify([method]),
         [`${PREFIX}transforms.checkout`]: transforms,
       },
@@ -51,7 +61,7 @@ describe('preview paths in an ALB Ingress', () => {
   });
 
   test('uses two preview paths for a cookie, because an ALB condition allows only three values', () => {
-    const object = openPreview(withAction(ALONE), COOKIE);
+    const object = openPreview(buildIngressWithAction(STABLE_ONLY_ACTION), COOKIE_COHORT);
 
     expect(listPathServices(object)).toEqual([`${PREVIEW_ACTION_NAME}-1`, `${PREVIEW_ACTION_NAME}-0`, 'checkout']);
     expect(object.metadata.annotations).toMatchObject({
@@ -82,28 +92,39 @@ describe('preview paths in an ALB Ingress', () => {
     ],
     ['has conditions that are no list', { field: 'x' }, /preview-route-unsupported .*conditions\.checkout/],
   ])('rejects a preview if the ALB path %s', (_name, conditions, message) => {
-    const object = withAction(ALONE, { [`${PREFIX}conditions.checkout`]: JSON.stringify(conditions) });
+    const object = buildIngressWithAction(STABLE_ONLY_ACTION, {
+      [`${PREFIX}conditions.checkout`]: JSON.stringify(conditions),
+    });
 
-    expect(refusalOf({ router: albRouter, ref, object, cohort: HEADER })).toMatch(message);
+    expect(getPreviewErrors({ router: albRouter, ref, object, cohort: HEADER_COHORT })).toMatch(message);
   });
 
   test('treats a preview path whose conditions were removed as closed, and rolls it back to stable', () => {
-    const snapshot = openedWorld({ router: albRouter, ref, object: withAction(ALONE), cohort: HEADER });
-    const edited = withoutAnnotation(snapshot, ref, `${PREFIX}conditions.${PREVIEW_ACTION_NAME}-0`);
+    const snapshot = openPreviewInSnapshot({
+      router: albRouter,
+      ref,
+      object: buildIngressWithAction(STABLE_ONLY_ACTION),
+      cohort: HEADER_COHORT,
+    });
+    const edited = withAnnotationRemoved(snapshot, ref, `${PREFIX}conditions.${PREVIEW_ACTION_NAME}-0`);
 
-    expect(isOpen(albRouter, ref, HEADER, snapshot)).toBe(true);
-    expect(isOpen(albRouter, ref, HEADER, edited)).toBe(false);
-    expect(returned(albRouter, ref, HEADER, edited).metadata.annotations).toMatchObject({
-      [`${PREFIX}actions.${PREVIEW_ACTION_NAME}-0`]: forward([{ serviceName: 'checkout', servicePort: 80, weight: 1 }]),
+    expect(isPreviewOpenInSnapshot(albRouter, ref, HEADER_COHORT, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(albRouter, ref, HEADER_COHORT, edited)).toBe(false);
+    expect(rollBackPreview(albRouter, ref, HEADER_COHORT, edited).metadata.annotations).toMatchObject({
+      [`${PREFIX}actions.${PREVIEW_ACTION_NAME}-0`]: buildForwardActionJson([
+        { serviceName: 'checkout', servicePort: 80, weight: 1 },
+      ]),
     });
   });
 
   test('rejects a preview on a default backend, which cannot have conditions', () => {
-    const ingress = annotated(ingressOf([]), { [`${PREFIX}actions.checkout`]: ALONE });
+    const ingress = withIngressAnnotations(buildIngressWithRules([]), {
+      [`${PREFIX}actions.checkout`]: STABLE_ONLY_ACTION,
+    });
     const service = { name: 'checkout', port: { name: 'use-annotation' } };
     const object = { ...ingress, spec: { ...asRecord(ingress['spec']), defaultBackend: { service } } };
 
-    expect(refusalOf({ router: albRouter, ref, object, cohort: HEADER })).toMatch(
+    expect(getPreviewErrors({ router: albRouter, ref, object, cohort: HEADER_COHORT })).toMatch(
       /preview-route-unsupported .*spec\.defaultBackend/,
     );
   });

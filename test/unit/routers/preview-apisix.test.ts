@@ -1,10 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
-import { objectFor } from './lists.ts';
-import { beside, COOKIE, HEADER, opened, refOf, refusal, refusalOf } from './preview-opening.ts';
+import { buildObjectForRef } from './lists.ts';
+import {
+  buildCheckoutRef,
+  buildSameKindObjects,
+  COOKIE_COHORT,
+  getPreviewErrors,
+  getPreviewErrorsForSpec,
+  HEADER_COHORT,
+  openPreviewAndGetSpec,
+} from './preview-opening.ts';
 
-const ref = refOf('apisix.apache.org/v2', 'ApisixRoute');
+const ref = buildCheckoutRef('apisix.apache.org/v2', 'ApisixRoute');
 const backends = [{ serviceName: 'checkout', servicePort: 80 }];
 const match = { hosts: ['shop.example'], paths: ['/*'] };
 
@@ -45,7 +53,14 @@ describe("the preview's ApisixRoute", () => {
   const preview = [{ serviceName: 'preview-checkout', servicePort: 80 }];
 
   test("copies stable's rules with a higher priority, and keeps authentication, plugins and timeouts", () => {
-    expect(opened(apisixRouter, ref, { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] }, HEADER)).toEqual({
+    expect(
+      openPreviewAndGetSpec(
+        apisixRouter,
+        ref,
+        { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] },
+        HEADER_COHORT,
+      ),
+    ).toEqual({
       ingressClassName: 'apisix',
       http: [
         { ...http[1], priority: 8, match: { ...pay, exprs: [...pay.exprs, previewExpression] }, backends: preview },
@@ -55,7 +70,9 @@ describe("the preview's ApisixRoute", () => {
   });
 
   test('matches the preview cookie by name in an APISIX expression', () => {
-    expect(opened(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE)).toMatchObject({
+    expect(
+      openPreviewAndGetSpec(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE_COHORT),
+    ).toMatchObject({
       http: [{ match: { exprs: [{ subject: { scope: 'Cookie', name: 'canary' }, op: 'Equal', value: 'always' }] } }],
     });
   });
@@ -80,7 +97,7 @@ describe('pre-flight checks of a preview on an ApisixRoute', () => {
         { name: 'rest', match: { ...match, methods: ['GET'] }, backends },
       ];
 
-      const errors = refusal(apisixRouter, ref, { http }, HEADER);
+      const errors = getPreviewErrorsForSpec(apisixRouter, ref, { http }, HEADER_COHORT);
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
       else expect(errors).toBe('');
@@ -88,15 +105,15 @@ describe('pre-flight checks of a preview on an ApisixRoute', () => {
   );
 
   test('rejects a preview whose Service lacks the ApisixUpstream that stable has', () => {
-    const upstream = refOf('apisix.apache.org/v2', 'ApisixUpstream');
-    const object = objectFor(ref, { http: [{ name: 'rest', match, backends }] });
+    const upstream = buildCheckoutRef('apisix.apache.org/v2', 'ApisixUpstream');
+    const object = buildObjectForRef(ref, { http: [{ name: 'rest', match, backends }] });
     const getErrorsWithUpstreams = (...names: readonly string[]): string =>
-      refusalOf({
+      getPreviewErrors({
         router: apisixRouter,
         ref,
         object,
-        cohort: HEADER,
-        others: beside(upstream, Object.fromEntries(names.map((name) => [name, { scheme: 'https' }]))),
+        cohort: HEADER_COHORT,
+        others: buildSameKindObjects(upstream, Object.fromEntries(names.map((name) => [name, { scheme: 'https' }]))),
       });
 
     expect(getErrorsWithUpstreams('checkout', 'checkout-canary')).toMatch(

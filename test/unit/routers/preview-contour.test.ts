@@ -2,22 +2,32 @@ import { describe, expect, test } from 'vitest';
 import type { Cohort } from '../../../src/model/traffic.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { objectAt } from '../../conformance/world.ts';
-import { objectFor } from './lists.ts';
-import { COOKIE, HEADER, openedWorld, PATTERN, refOf, refusalOf } from './preview-opening.ts';
+import { getSnapshotObject } from '../../conformance/world.ts';
+import { buildObjectForRef } from './lists.ts';
+import {
+  buildCheckoutRef,
+  COOKIE_COHORT,
+  getPreviewErrors,
+  HEADER_COHORT,
+  openPreviewInSnapshot,
+  PREVIEW_COOKIE_PATTERN,
+} from './preview-opening.ts';
 
-const ref = refOf('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
+const ref = buildCheckoutRef('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 const previewCondition = { header: { name: 'x-canary', exact: 'always' } };
 const teamCondition = { header: { name: 'x-team', exact: 'pay' } };
 const stableService = { name: 'checkout', port: 80 };
 
 const buildHttpProxy = (routes: readonly UnknownRecord[]) => ({
-  ...objectFor(ref, { virtualhost: { fqdn: 'shop.example' }, routes }),
+  ...buildObjectForRef(ref, { virtualhost: { fqdn: 'shop.example' }, routes }),
   status: { conditions: [{ type: 'Valid', status: 'True', observedGeneration: 3 }] },
 });
 
-const openPreviewRoutes = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER): readonly unknown[] => {
-  const object = objectAt(openedWorld({ router: contourRouter, ref, object: buildHttpProxy(routes), cohort }), ref);
+const openPreviewRoutes = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER_COHORT): readonly unknown[] => {
+  const object = getSnapshotObject(
+    openPreviewInSnapshot({ router: contourRouter, ref, object: buildHttpProxy(routes), cohort }),
+    ref,
+  );
   return asArray(asRecord(object['spec'])['routes']).slice(routes.length);
 };
 
@@ -61,11 +71,11 @@ describe('preview routes in an HTTPProxy', () => {
   });
 
   test('matches a cookie with both `contains` and `regex`, for Contour versions that ignore `regex`', () => {
-    expect(openPreviewRoutes([{ services: [stableService] }], COOKIE)).toMatchObject([
+    expect(openPreviewRoutes([{ services: [stableService] }], COOKIE_COHORT)).toMatchObject([
       {
         conditions: [
           { header: { name: 'Cookie', contains: 'canary=always' } },
-          { header: { name: 'Cookie', regex: PATTERN } },
+          { header: { name: 'Cookie', regex: PREVIEW_COOKIE_PATTERN } },
         ],
       },
     ]);
@@ -87,7 +97,7 @@ describe('preview routes in an HTTPProxy', () => {
         { services: [stableService] },
       ]);
 
-      const errors = refusalOf({ router: contourRouter, ref, object, cohort: HEADER });
+      const errors = getPreviewErrors({ router: contourRouter, ref, object, cohort: HEADER_COHORT });
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.routes\[0\]/);
       else expect(errors).toBe('');
@@ -99,7 +109,7 @@ describe('preview routes in an HTTPProxy', () => {
       { conditions: [{ header: { name: 'X-Canary', exact: '1' } }], services: [stableService] },
     ]);
 
-    expect(refusalOf({ router: contourRouter, ref, object, cohort: HEADER })).toMatch(
+    expect(getPreviewErrors({ router: contourRouter, ref, object, cohort: HEADER_COHORT })).toMatch(
       /preview-route-unsupported .*already .*x-canary/,
     );
   });

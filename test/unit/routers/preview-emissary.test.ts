@@ -1,11 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
-import { objectFor } from './lists.ts';
-import { beside, COOKIE, HEADER, opened, PATTERN, refOf, refusal, refusalOf } from './preview-opening.ts';
+import { buildObjectForRef } from './lists.ts';
+import {
+  buildCheckoutRef,
+  buildSameKindObjects,
+  COOKIE_COHORT,
+  getPreviewErrors,
+  getPreviewErrorsForSpec,
+  HEADER_COHORT,
+  openPreviewAndGetSpec,
+  PREVIEW_COOKIE_PATTERN,
+} from './preview-opening.ts';
 
 describe("the preview's Mapping", () => {
-  const ref = refOf('getambassador.io/v3alpha1', 'Mapping');
+  const ref = buildCheckoutRef('getambassador.io/v3alpha1', 'Mapping');
   const mapping = {
     hostname: 'shop.example',
     prefix: '/pay/',
@@ -18,7 +27,7 @@ describe("the preview's Mapping", () => {
   };
 
   test("copies stable's Mapping for the preview, and adds the preview header", () => {
-    expect(opened(emissaryRouter, ref, mapping, HEADER)).toEqual({
+    expect(openPreviewAndGetSpec(emissaryRouter, ref, mapping, HEADER_COHORT)).toEqual({
       ...mapping,
       service: 'https://preview-checkout.shop:443',
       headers: { 'x-team': 'pay', 'x-canary': 'always' },
@@ -27,16 +36,16 @@ describe("the preview's Mapping", () => {
   });
 
   test('matches the preview cookie with regex_headers', () => {
-    expect(opened(emissaryRouter, ref, mapping, COOKIE)).toMatchObject({
+    expect(openPreviewAndGetSpec(emissaryRouter, ref, mapping, COOKIE_COHORT)).toMatchObject({
       headers: { 'x-team': 'pay' },
-      regex_headers: { Cookie: PATTERN },
+      regex_headers: { Cookie: PREVIEW_COOKIE_PATTERN },
     });
   });
 
   test("rejects a preview header that stable's Mapping already matches", () => {
-    expect(refusal(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toMatch(
-      /preview-route-unsupported .*x-canary.*x-canary/,
-    );
+    expect(
+      getPreviewErrorsForSpec(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER_COHORT),
+    ).toMatch(/preview-route-unsupported .*x-canary.*x-canary/);
   });
 
   test.each<[string, UnknownRecord, RegExp | '']>([
@@ -51,9 +60,15 @@ describe("the preview's Mapping", () => {
     ['outranks all others', { precedence: 1, headers: { 'x-team': 'pay' } }, ''],
   ])('rejects a preview only if it takes requests from another Mapping: a Mapping that %s', (_name, other, message) => {
     const spec = { hostname: 'shop.example', prefix: '/', service: 'checkout' };
-    const others = beside(ref, { other: { ...spec, service: 'pay', ...other } });
+    const others = buildSameKindObjects(ref, { other: { ...spec, service: 'pay', ...other } });
 
-    const errors = refusalOf({ router: emissaryRouter, ref, object: objectFor(ref, spec), cohort: HEADER, others });
+    const errors = getPreviewErrors({
+      router: emissaryRouter,
+      ref,
+      object: buildObjectForRef(ref, spec),
+      cohort: HEADER_COHORT,
+      others,
+    });
 
     if (message === '') expect(errors).toBe('');
     else expect(errors).toMatch(message);

@@ -2,21 +2,34 @@ import { describe, expect, test } from 'vitest';
 import type { Cohort } from '../../../src/model/traffic.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';
 import { asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { objectAt } from '../../conformance/world.ts';
-import { objectFor } from './lists.ts';
-import { COOKIE, HEADER, isOpen, openedWorld, refOf, refusalOf, returned } from './preview-opening.ts';
+import { getSnapshotObject } from '../../conformance/world.ts';
+import { buildObjectForRef } from './lists.ts';
+import {
+  buildCheckoutRef,
+  COOKIE_COHORT,
+  getPreviewErrors,
+  HEADER_COHORT,
+  isPreviewOpenInSnapshot,
+  openPreviewInSnapshot,
+  rollBackPreview,
+} from './preview-opening.ts';
 
-const ref = refOf('k8s.nginx.org/v1', 'VirtualServer');
+const ref = buildCheckoutRef('k8s.nginx.org/v1', 'VirtualServer');
 const upstreams = [
   { name: 'shop', service: 'checkout', port: 80, 'read-timeout': '5s', sessionCookie: { enable: true, name: 'pod' } },
   { name: 'pay', service: 'pay', port: 80 },
 ];
 const buildVirtualServer = (routes: readonly UnknownRecord[], extraUpstreams: readonly UnknownRecord[] = []) => ({
-  ...objectFor(ref, { host: 'shop.example', upstreams: [...upstreams, ...extraUpstreams], routes }),
+  ...buildObjectForRef(ref, { host: 'shop.example', upstreams: [...upstreams, ...extraUpstreams], routes }),
   status: { state: 'Valid' },
 });
-const openPreviewSpec = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER): UnknownRecord =>
-  asRecord(objectAt(openedWorld({ router: f5Router, ref, object: buildVirtualServer(routes), cohort }), ref)['spec']);
+const openPreviewSpec = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER_COHORT): UnknownRecord =>
+  asRecord(
+    getSnapshotObject(
+      openPreviewInSnapshot({ router: f5Router, ref, object: buildVirtualServer(routes), cohort }),
+      ref,
+    )['spec'],
+  );
 
 const teamCondition = { header: 'x-team', value: 'pay' };
 const previewCondition = { header: 'x-canary', value: 'always' };
@@ -62,10 +75,10 @@ describe('preview matches in a VirtualServer', () => {
       [{ name: 'pay-preview', service: 'preview-pay' }],
     );
 
-    const snapshot = openedWorld({ router: f5Router, ref, object: shared, cohort: HEADER });
-    const rolledBack = returned(f5Router, ref, HEADER, snapshot);
+    const snapshot = openPreviewInSnapshot({ router: f5Router, ref, object: shared, cohort: HEADER_COHORT });
+    const rolledBack = rollBackPreview(f5Router, ref, HEADER_COHORT, snapshot);
 
-    expect(isOpen(f5Router, ref, HEADER, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(f5Router, ref, HEADER_COHORT, snapshot)).toBe(true);
     const { upstreams: defined, routes } = asRecord(rolledBack['spec']);
     expect(defined).toContainEqual({ name: 'pay-preview', service: 'preview-pay' });
     expect(routes).toContainEqual(pay);
@@ -78,7 +91,7 @@ describe('preview matches in a VirtualServer', () => {
     ];
 
     const getPreviewMatches = (route: UnknownRecord): unknown =>
-      (openPreviewSpec([route], COOKIE)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
+      (openPreviewSpec([route], COOKIE_COHORT)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
 
     const match = { conditions: [{ cookie: 'canary', value: 'always' }], action: previewAction };
     expect(getPreviewMatches({ path: '/', action: { pass: 'shop' } })).toEqual([[match]]);
@@ -88,22 +101,28 @@ describe('preview matches in a VirtualServer', () => {
   test.each<[string, Cohort, readonly UnknownRecord[], readonly UnknownRecord[], RegExp]>([
     [
       'a cookie that the controller does not take',
-      { ...COOKIE, name: 'my-canary' },
+      { ...COOKIE_COHORT, name: 'my-canary' },
       [],
       [],
       /preview-route-unsupported .*`_` in cookie names/,
     ],
-    ['a header that NGINX ignores', { ...HEADER, name: 'x_canary' }, [], [], /preview-route-unsupported .*NGINX.*`_`/],
+    [
+      'a header that NGINX ignores',
+      { ...HEADER_COHORT, name: 'x_canary' },
+      [],
+      [],
+      /preview-route-unsupported .*NGINX.*`_`/,
+    ],
     [
       'a header that a match asks for',
-      HEADER,
+      HEADER_COHORT,
       [{ conditions: [{ header: 'X-Canary', value: '1' }], action: { pass: 'pay' } }],
       [],
       /preview-route-unsupported .*already .*x-canary/,
     ],
     [
       'an upstream of the name',
-      HEADER,
+      HEADER_COHORT,
       [],
       [{ name: 'shop-preview', service: 'pay', port: 80 }],
       /preview-route-unsupported .*spec\.upstreams.*shop-preview/,
@@ -111,8 +130,8 @@ describe('preview matches in a VirtualServer', () => {
   ])('rejects a preview on a VirtualServer with %s', (_name, cohort, matches, extraUpstreams, message) => {
     const route = { path: '/', action: { pass: 'shop' }, ...(matches.length === 0 ? {} : { matches }) };
 
-    expect(refusalOf({ router: f5Router, ref, object: buildVirtualServer([route], extraUpstreams), cohort })).toMatch(
-      message,
-    );
+    expect(
+      getPreviewErrors({ router: f5Router, ref, object: buildVirtualServer([route], extraUpstreams), cohort }),
+    ).toMatch(message);
   });
 });

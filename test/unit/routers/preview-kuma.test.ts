@@ -1,57 +1,88 @@
 import { describe, expect, test } from 'vitest';
 import { kumaRouter } from '../../../src/routers/kuma.ts';
-import { objectAt } from '../../conformance/world.ts';
-import { meshHttpRoute } from '../../e2e/schemas/kuma.ts';
-import { schemaFaults } from './faults.ts';
-import { byLabels, byName, byTag, meshRoute, routeOf, ruleOf, toOf } from './kuma-routes.ts';
-import { COOKIE, HEADER, openedWorld, PATTERN, refusalOf } from './preview-opening.ts';
+import { getSnapshotObject } from '../../conformance/world.ts';
+import { kumaMeshHttpRouteCrd } from '../../e2e/schemas/kuma.ts';
+import { createCrdValidator } from './faults.ts';
+import {
+  buildBackendByLabels,
+  buildBackendByName,
+  buildBackendByTag,
+  buildKumaDestination,
+  buildKumaRoute,
+  buildKumaRouteRef,
+  buildKumaRule,
+} from './kuma-routes.ts';
+import {
+  COOKIE_COHORT,
+  getPreviewErrors,
+  HEADER_COHORT,
+  openPreviewInSnapshot,
+  PREVIEW_COOKIE_PATTERN,
+} from './preview-opening.ts';
 
-const ref = meshRoute();
+const ref = buildKumaRouteRef();
 const buildPathMatch = (value: string) => ({ path: { type: 'PathPrefix', value } });
 const previewHeader = { type: 'Exact', name: 'x-canary', value: 'always' };
 
 describe("the preview's MeshHTTPRoute", () => {
   test('copies only the rules that route to stable, and adds the preview header to them', () => {
     const labels = { 'kuma.io/mesh': 'default', 'kuma.io/display-name': 'checkout', team: 'shop' };
-    const rest = ruleOf([byLabels('checkout', { weight: 7 }), byName('legacy', { weight: 1 })]);
+    const rest = buildKumaRule([
+      buildBackendByLabels('checkout', { weight: 7 }),
+      buildBackendByName('legacy', { weight: 1 }),
+    ]);
     const to = [
-      toOf([ruleOf([byName('search')])], 'search'),
-      toOf([ruleOf([byName('checkout')], '/pay'), ruleOf([byName('search')], '/search'), rest]),
-      toOf([ruleOf([byTag('checkout')])], 'shop'),
+      buildKumaDestination([buildKumaRule([buildBackendByName('search')])], 'search'),
+      buildKumaDestination([
+        buildKumaRule([buildBackendByName('checkout')], '/pay'),
+        buildKumaRule([buildBackendByName('search')], '/search'),
+        rest,
+      ]),
+      buildKumaDestination([buildKumaRule([buildBackendByTag('checkout')])], 'shop'),
     ];
 
-    const snapshot = openedWorld({ router: kumaRouter, ref, object: routeOf(to, ref, { labels }), cohort: HEADER });
+    const snapshot = openPreviewInSnapshot({
+      router: kumaRouter,
+      ref,
+      object: buildKumaRoute(to, ref, { labels }),
+      cohort: HEADER_COHORT,
+    });
 
-    const previewRoute = objectAt(snapshot, { ...ref, name: 'preview-checkout' });
-    const { weight: _weight, ...preview } = byLabels('preview-checkout');
+    const previewRoute = getSnapshotObject(snapshot, { ...ref, name: 'preview-checkout' });
+    const { weight: _weight, ...preview } = buildBackendByLabels('preview-checkout');
     expect(previewRoute['spec']).toEqual({
       targetRef: { kind: 'Mesh' },
       to: [
-        toOf([
+        buildKumaDestination([
           {
-            ...ruleOf([byName('preview-checkout')]),
+            ...buildKumaRule([buildBackendByName('preview-checkout')]),
             matches: [{ ...buildPathMatch('/pay'), headers: [previewHeader] }],
           },
-          { ...ruleOf([preview]), matches: [{ ...buildPathMatch('/'), headers: [previewHeader] }] },
+          { ...buildKumaRule([preview]), matches: [{ ...buildPathMatch('/'), headers: [previewHeader] }] },
         ]),
-        toOf(
-          [{ ...ruleOf([byTag('preview-checkout')]), matches: [{ ...buildPathMatch('/'), headers: [previewHeader] }] }],
+        buildKumaDestination(
+          [
+            {
+              ...buildKumaRule([buildBackendByTag('preview-checkout')]),
+              matches: [{ ...buildPathMatch('/'), headers: [previewHeader] }],
+            },
+          ],
           'shop',
         ),
       ],
     });
     expect(previewRoute.metadata.labels).toMatchObject({ 'kuma.io/mesh': 'default', team: 'shop' });
     expect(previewRoute.metadata.labels).not.toHaveProperty(['kuma.io/display-name']);
-    expect(schemaFaults(meshHttpRoute)(previewRoute)).toEqual([]);
+    expect(createCrdValidator(kumaMeshHttpRouteCrd)(previewRoute)).toEqual([]);
   });
 
   test('matches the preview cookie with a RegularExpression header', () => {
-    const object = routeOf([toOf([ruleOf([byName('checkout')])])]);
+    const object = buildKumaRoute([buildKumaDestination([buildKumaRule([buildBackendByName('checkout')])])]);
 
-    const snapshot = openedWorld({ router: kumaRouter, ref, object, cohort: COOKIE });
+    const snapshot = openPreviewInSnapshot({ router: kumaRouter, ref, object, cohort: COOKIE_COHORT });
 
-    const cookie = { type: 'RegularExpression', name: 'cookie', value: PATTERN };
-    expect(objectAt(snapshot, { ...ref, name: 'preview-checkout' })['spec']).toMatchObject({
+    const cookie = { type: 'RegularExpression', name: 'cookie', value: PREVIEW_COOKIE_PATTERN };
+    expect(getSnapshotObject(snapshot, { ...ref, name: 'preview-checkout' })['spec']).toMatchObject({
       to: [{ rules: [{ matches: [{ headers: [cookie] }] }] }],
     });
   });
@@ -64,10 +95,10 @@ describe("the preview's MeshHTTPRoute", () => {
   ])(
     "rejects a preview only if it would take requests from another Service's rule: a rule with %s",
     (_name, match, isRefused) => {
-      const other = { ...ruleOf([byName('pay')]), matches: [{ ...buildPathMatch('/'), ...match }] };
-      const object = routeOf([toOf([other, ruleOf([byName('checkout')])])]);
+      const other = { ...buildKumaRule([buildBackendByName('pay')]), matches: [{ ...buildPathMatch('/'), ...match }] };
+      const object = buildKumaRoute([buildKumaDestination([other, buildKumaRule([buildBackendByName('checkout')])])]);
 
-      const errors = refusalOf({ router: kumaRouter, ref, object, cohort: HEADER });
+      const errors = getPreviewErrors({ router: kumaRouter, ref, object, cohort: HEADER_COHORT });
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported/);
       else expect(errors).toBe('');

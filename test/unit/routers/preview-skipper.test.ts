@@ -1,23 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { objectAt } from '../../conformance/world.ts';
-import { objectFor } from './lists.ts';
+import { getSnapshotObject } from '../../conformance/world.ts';
+import { buildObjectForRef } from './lists.ts';
 import {
-  COOKIE,
-  HEADER,
-  isOpen,
-  opened,
-  openedWorld,
-  refOf,
-  refusal,
-  refusalOf,
-  returned,
-  withoutAnnotation,
+  buildCheckoutRef,
+  COOKIE_COHORT,
+  getPreviewErrors,
+  getPreviewErrorsForSpec,
+  HEADER_COHORT,
+  isPreviewOpenInSnapshot,
+  openPreviewAndGetSpec,
+  openPreviewInSnapshot,
+  rollBackPreview,
+  withAnnotationRemoved,
 } from './preview-opening.ts';
 
 describe("the preview's Ingress for Skipper", () => {
-  const ref = refOf('networking.k8s.io/v1', 'Ingress', 'ingresses');
+  const ref = buildCheckoutRef('networking.k8s.io/v1', 'Ingress', 'ingresses');
   const buildPath = (name: string, path = '/') => ({
     path,
     pathType: 'Prefix',
@@ -43,14 +43,14 @@ describe("the preview's Ingress for Skipper", () => {
   };
 
   test("copies Skipper's filters to the preview's Ingress, with predicates that outrank the canary's", () => {
-    const snapshot = openedWorld({
+    const snapshot = openPreviewInSnapshot({
       router: skipperRouter,
       ref,
-      object: objectFor(ref, spec, annotations),
-      cohort: HEADER,
+      object: buildObjectForRef(ref, spec, annotations),
+      cohort: HEADER_COHORT,
     });
 
-    const previewIngress = objectAt(snapshot, { ...ref, name: 'preview-checkout' });
+    const previewIngress = getSnapshotObject(snapshot, { ...ref, name: 'preview-checkout' });
     expect(previewIngress['spec']).toEqual({
       ingressClassName: 'skipper',
       rules: [{ host: 'shop.example', http: { paths: [buildPath('preview-checkout')] } }],
@@ -66,17 +66,17 @@ describe("the preview's Ingress for Skipper", () => {
 
   test('treats a preview Ingress whose predicates were removed as closed, and rolls it back to stable', () => {
     const previewRef = { ...ref, name: 'preview-checkout' };
-    const snapshot = openedWorld({
+    const snapshot = openPreviewInSnapshot({
       router: skipperRouter,
       ref,
-      object: objectFor(ref, spec, annotations),
-      cohort: HEADER,
+      object: buildObjectForRef(ref, spec, annotations),
+      cohort: HEADER_COHORT,
     });
-    const edited = withoutAnnotation(snapshot, previewRef, 'zalando.org/skipper-predicate');
+    const edited = withAnnotationRemoved(snapshot, previewRef, 'zalando.org/skipper-predicate');
 
-    expect(isOpen(skipperRouter, ref, HEADER, snapshot)).toBe(true);
-    expect(isOpen(skipperRouter, ref, HEADER, edited)).toBe(false);
-    expect(returned(skipperRouter, ref, HEADER, edited, previewRef)['spec']).toMatchObject({
+    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_COHORT, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_COHORT, edited)).toBe(false);
+    expect(rollBackPreview(skipperRouter, ref, HEADER_COHORT, edited, previewRef)['spec']).toMatchObject({
       rules: [{ http: { paths: [buildPath('checkout')] } }],
     });
   });
@@ -85,14 +85,14 @@ describe("the preview's Ingress for Skipper", () => {
     ['zalando.org/skipper-predicate', 'Header("X-Canary", "1")', /preview-route-unsupported .*x-canary.*x-canary/],
     ['zalando.org/skipper-routes', 'a: Weight(3) -> "https://pay.example"', /preview-route-unsupported .*would/],
   ])('rejects a preview that conflicts with the annotation %s', (key, text, message) => {
-    const object = objectFor(ref, spec, { [key]: text });
+    const object = buildObjectForRef(ref, spec, { [key]: text });
 
-    expect(refusalOf({ router: skipperRouter, ref, object, cohort: HEADER })).toMatch(message);
+    expect(getPreviewErrors({ router: skipperRouter, ref, object, cohort: HEADER_COHORT })).toMatch(message);
   });
 });
 
 describe('preview routes in a RouteGroup', () => {
-  const ref = refOf('zalando.org/v1', 'RouteGroup');
+  const ref = buildCheckoutRef('zalando.org/v1', 'RouteGroup');
   const backends = [
     { name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80 },
     { name: 'search', type: 'service', serviceName: 'search', servicePort: 80 },
@@ -107,7 +107,7 @@ describe('preview routes in a RouteGroup', () => {
       { pathSubtree: '/search', backends: [{ backendName: 'search' }] },
     ];
 
-    const spec = asRecord(opened(skipperRouter, ref, { ...group, routes }, HEADER, 'checkout'));
+    const spec = asRecord(openPreviewAndGetSpec(skipperRouter, ref, { ...group, routes }, HEADER_COHORT, 'checkout'));
 
     expect(spec['routes']).toEqual([
       ...routes,
@@ -130,16 +130,21 @@ describe('preview routes in a RouteGroup', () => {
       routes: [{ path: '/' }, otherPreviewRoute],
     };
 
-    const snapshot = openedWorld({ router: skipperRouter, ref, object: objectFor(ref, shared), cohort: HEADER });
-    const rolledBack = asRecord(returned(skipperRouter, ref, HEADER, snapshot)['spec']);
+    const snapshot = openPreviewInSnapshot({
+      router: skipperRouter,
+      ref,
+      object: buildObjectForRef(ref, shared),
+      cohort: HEADER_COHORT,
+    });
+    const rolledBack = asRecord(rollBackPreview(skipperRouter, ref, HEADER_COHORT, snapshot)['spec']);
 
-    expect(isOpen(skipperRouter, ref, HEADER, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_COHORT, snapshot)).toBe(true);
     expect(rolledBack['backends']).toContainEqual(otherPreviewBackend);
     expect(rolledBack['routes']).toContainEqual(otherPreviewRoute);
   });
 
   test('adds the implicit default route too when it opens a preview in a RouteGroup without routes', () => {
-    expect(opened(skipperRouter, ref, group, COOKIE, 'checkout')).toMatchObject({
+    expect(openPreviewAndGetSpec(skipperRouter, ref, group, COOKIE_COHORT, 'checkout')).toMatchObject({
       routes: [
         { filters: [], methods: [], predicates: [] },
         { predicates: ['Cookie("canary", "^always$")', 'Weight(1)'], backends: preview },
@@ -164,6 +169,6 @@ describe('preview routes in a RouteGroup', () => {
       /preview-route-unsupported .*app-preview/,
     ],
   ])('rejects a preview on a RouteGroup with %s', (_name, changes, message) => {
-    expect(refusal(skipperRouter, ref, { ...group, ...changes }, HEADER)).toMatch(message);
+    expect(getPreviewErrorsForSpec(skipperRouter, ref, { ...group, ...changes }, HEADER_COHORT)).toMatch(message);
   });
 });

@@ -3,15 +3,23 @@ import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.t
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
-import { COOKIE, HEADER, opened, PATTERN, refOf, refusal, writtenFields } from './preview-opening.ts';
-import { targetOf } from './routes.ts';
+import {
+  buildCheckoutRef,
+  COOKIE_COHORT,
+  getPreviewErrorsForSpec,
+  HEADER_COHORT,
+  listPreviewWrittenFields,
+  openPreviewAndGetSpec,
+  PREVIEW_COOKIE_PATTERN,
+} from './preview-opening.ts';
+import { buildRouterTarget } from './routes.ts';
 
 test('Services that share a route each get their own preview route name', () => {
-  const routes = [{ ...refOf('gateway.networking.k8s.io/v1', 'HTTPRoute'), name: 'shop' }];
+  const routes = [{ ...buildCheckoutRef('gateway.networking.k8s.io/v1', 'HTTPRoute'), name: 'shop' }];
   const previewWorkload = { deployment: 'preview', service: 'preview', relabel: {} };
   const listCreatedNames = (service: string) =>
     gatewayApiRouter
-      .creates?.(targetOf(routes, { service, preview: { cohort: HEADER, own: previewWorkload } }))
+      .creates?.(buildRouterTarget(routes, { service, preview: { cohort: HEADER_COHORT, own: previewWorkload } }))
       .map(({ name }) => name);
 
   expect([listCreatedNames('checkout'), listCreatedNames('search'), listCreatedNames('shop')]).toEqual([
@@ -22,7 +30,7 @@ test('Services that share a route each get their own preview route name', () => 
 });
 
 describe("the preview's HTTPRoute", () => {
-  const ref = refOf('gateway.networking.k8s.io/v1', 'HTTPRoute');
+  const ref = buildCheckoutRef('gateway.networking.k8s.io/v1', 'HTTPRoute');
   const parentRefs = [{ name: 'public', sectionName: 'https' }];
   const hostnames = ['shop.example'];
   const rewrite = { type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/' } } };
@@ -52,7 +60,7 @@ describe("the preview's HTTPRoute", () => {
     };
     const previewMatch = { type: 'Exact', name: 'x-canary', value: 'always' };
 
-    expect(opened(gatewayApiRouter, ref, spec, HEADER)).toEqual({
+    expect(openPreviewAndGetSpec(gatewayApiRouter, ref, spec, HEADER_COHORT)).toEqual({
       parentRefs,
       hostnames,
       rules: [
@@ -72,10 +80,12 @@ describe("the preview's HTTPRoute", () => {
   test('matches the preview cookie anywhere in the Cookie header, but not similar cookies', () => {
     const spec = { parentRefs, rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] };
 
-    expect(opened(gatewayApiRouter, ref, spec, COOKIE)).toMatchObject({
-      rules: [{ matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: PATTERN }] }] }],
+    expect(openPreviewAndGetSpec(gatewayApiRouter, ref, spec, COOKIE_COHORT)).toMatchObject({
+      rules: [
+        { matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: PREVIEW_COOKIE_PATTERN }] }] },
+      ],
     });
-    const pattern = new RegExp(PATTERN);
+    const pattern = new RegExp(PREVIEW_COOKIE_PATTERN);
     for (const cookies of ['canary=always', 'a=1; canary=always', 'canary=always; b=2', 'a=1;canary=always;b=2'])
       expect(pattern.test(cookies)).toBe(true);
     for (const cookies of [
@@ -100,7 +110,7 @@ describe("the preview's HTTPRoute", () => {
         { backendRefs: [{ name: 'checkout', port: 80 }] },
       ];
 
-      const errors = refusal(gatewayApiRouter, ref, { parentRefs, rules }, HEADER);
+      const errors = getPreviewErrorsForSpec(gatewayApiRouter, ref, { parentRefs, rules }, HEADER_COHORT);
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*another backend/);
       else expect(errors).not.toContain('preview-route-unsupported');
@@ -113,14 +123,14 @@ describe("the preview's HTTPRoute", () => {
       backendRefs: [{ name: 'checkout', port: 80 }],
     };
 
-    expect(refusal(gatewayApiRouter, ref, { parentRefs, rules: [rule] }, HEADER)).toMatch(
+    expect(getPreviewErrorsForSpec(gatewayApiRouter, ref, { parentRefs, rules: [rule] }, HEADER_COHORT)).toMatch(
       /preview-route-unsupported .*HTTPRoute shop\/checkout.*x-canary.*x-canary/,
     );
   });
 });
 
 describe("the preview's IngressRoute", () => {
-  const ref = refOf('traefik.io/v1alpha1', 'IngressRoute');
+  const ref = buildCheckoutRef('traefik.io/v1alpha1', 'IngressRoute');
   const services = [{ name: 'checkout', port: 80 }];
 
   test('gives each preview route a priority one above its original, so longer paths still win', () => {
@@ -136,7 +146,7 @@ describe("the preview's IngressRoute", () => {
     };
     const preview = [{ name: 'preview-checkout', port: 80 }];
 
-    expect(opened(traefikRouter, ref, spec, HEADER)).toEqual({
+    expect(openPreviewAndGetSpec(traefikRouter, ref, spec, HEADER_COHORT)).toEqual({
       entryPoints: ['websecure'],
       tls: { secretName: 'shop' },
       routes: [
@@ -170,7 +180,7 @@ describe("the preview's IngressRoute", () => {
         { kind: 'Rule', match: match(path), services: [{ name: 'search', port: 80 }] },
       ];
 
-      const errors = refusal(traefikRouter, ref, { routes }, HEADER);
+      const errors = getPreviewErrorsForSpec(traefikRouter, ref, { routes }, HEADER_COHORT);
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
       else expect(errors).toBe('');
@@ -180,19 +190,19 @@ describe("the preview's IngressRoute", () => {
   test("uses Traefik's v2 matcher syntax for the preview if the original route does", () => {
     const routes = [{ kind: 'Rule', match: 'PathPrefix(`/`)', syntax: 'v2', services }];
 
-    expect(opened(traefikRouter, ref, { routes }, COOKIE)).toMatchObject({
-      routes: [{ match: `(PathPrefix(\`/\`)) && HeadersRegexp(\`Cookie\`, \`${PATTERN}\`)` }],
+    expect(openPreviewAndGetSpec(traefikRouter, ref, { routes }, COOKIE_COHORT)).toMatchObject({
+      routes: [{ match: `(PathPrefix(\`/\`)) && HeadersRegexp(\`Cookie\`, \`${PREVIEW_COOKIE_PATTERN}\`)` }],
     });
   });
 });
 
 describe('preview rules in a VirtualService', () => {
-  const ref = refOf('networking.istio.io/v1', 'VirtualService');
+  const ref = buildCheckoutRef('networking.istio.io/v1', 'VirtualService');
 
   test('lists the preview rule among the written fields that a GitOps tool must ignore', () => {
     const spec = { hosts: ['shop.example'], http: [{ route: [{ destination: { host: 'checkout' } }] }] };
 
-    expect(writtenFields(istioRouter, ref, spec)).toContain('spec.http[canary-rollout-preview-checkout]');
+    expect(listPreviewWrittenFields(istioRouter, ref, spec)).toContain('spec.http[canary-rollout-preview-checkout]');
   });
 
   test('inserts each preview rule right before its original, so other Services keep their requests', () => {
@@ -206,11 +216,11 @@ describe('preview rules in a VirtualService', () => {
     const previewMatch = { headers: { 'x-canary': { exact: 'always' } } };
     const name = 'canary-rollout-preview-checkout';
 
-    const { http } = opened(
+    const { http } = openPreviewAndGetSpec(
       istioRouter,
       ref,
       { hosts: ['shop.example'], http: [search, pay, catchAll] },
-      HEADER,
+      HEADER_COHORT,
       'checkout',
     ) as {
       http: readonly UnknownRecord[];

@@ -8,11 +8,11 @@ import {
 } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { replicasRouter } from '../../../src/routers/replicas.ts';
-import { seenOf, worldOf } from '../../conformance/world.ts';
-import { targetOf } from './routes.ts';
+import { createClusterSnapshot, readSnapshotIntoCache } from '../../conformance/world.ts';
+import { buildRouterTarget } from './routes.ts';
 
 /** The Deployments are named as Flagger names them, so the canary's name is a prefix of stable's. */
-const target = targetOf([], {
+const target = buildRouterTarget([], {
   router: 'replicas',
   canaryService: null,
   deployment: 'checkout-primary',
@@ -37,7 +37,7 @@ const buildEndpointSlice = (pods: readonly string[]): KubeObject => ({
 const STABLE_PODS = ['checkout-primary-5d8f9c7b6-x2x2x', 'checkout-primary-5d8f9c7b6-z4z4z'];
 
 const verifyWeight = (weight: number, count: number, pods: readonly string[]) => {
-  const snapshot = worldOf([
+  const snapshot = createClusterSnapshot([
     { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout-primary'), object: buildDeployment('checkout-primary', 2) },
     { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout'), object: buildDeployment('checkout', count) },
     {
@@ -46,9 +46,14 @@ const verifyWeight = (weight: number, count: number, pods: readonly string[]) =>
     },
     { ref: createObjectRef(ENDPOINT_SLICE, 'shop', 's'), object: buildEndpointSlice(pods) },
   ]);
-  return replicasRouter.verify(seenOf(snapshot, replicasRouter.reads(target)), target, toWeightOnlyTraffic(weight), {
-    stableReplicas: 2,
-  });
+  return replicasRouter.verify(
+    readSnapshotIntoCache(snapshot, replicasRouter.reads(target)),
+    target,
+    toWeightOnlyTraffic(weight),
+    {
+      stableReplicas: 2,
+    },
+  );
 };
 
 test("does not count stable's pods as canary pods if the canary's name is a prefix of stable's", () => {

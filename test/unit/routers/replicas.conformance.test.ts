@@ -9,13 +9,13 @@ import {
 } from '../../../src/kube/objects/objects.ts';
 import { replicasRouter } from '../../../src/routers/replicas.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { objectAt, type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const stableRef = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const canaryRef = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
@@ -42,9 +42,9 @@ const buildService = (spec: object = {}): KubeObject => ({
   spec,
 });
 
-const buildSnapshot = (count: unknown, extra: object = {}): World =>
+const buildSnapshot = (count: unknown, extra: object = {}): ClusterSnapshot =>
   withReadyPods(
-    worldOf([
+    createClusterSnapshot([
       { ref: stableRef, object: buildDeployment('checkout', count, extra) },
       { ref: canaryRef, object: buildDeployment('checkout-canary', 0, extra) },
       { ref: serviceRef, object: buildService() },
@@ -63,40 +63,40 @@ const buildSnapshot = (count: unknown, extra: object = {}): World =>
 /**
  * Marks all pods as ready and lists them in the EndpointSlice, along with one terminating and one unready canary pod.
  */
-const withReadyPods = (snapshot: World): World => {
+const withReadyPods = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const next = new Map(snapshot);
   for (const ref of [stableRef, canaryRef]) {
-    const object = objectAt(snapshot, ref);
+    const object = getSnapshotObject(snapshot, ref);
     const count = getReplicas(object);
     next.set(toCacheKey(ref), {
       ...object,
       status: { observedGeneration: object.metadata.generation, replicas: count, readyReplicas: count },
     });
   }
-  const canaryEndpoints = Array.from({ length: getReplicas(objectAt(snapshot, canaryRef)) }, (_, index) =>
+  const canaryEndpoints = Array.from({ length: getReplicas(getSnapshotObject(snapshot, canaryRef)) }, (_, index) =>
     buildEndpoint(`checkout-canary-7d9f6-aaaa${index}`, { ready: true }),
   );
-  const stableEndpoints = Array.from({ length: getReplicas(objectAt(snapshot, stableRef)) }, (_, index) =>
+  const stableEndpoints = Array.from({ length: getReplicas(getSnapshotObject(snapshot, stableRef)) }, (_, index) =>
     buildEndpoint(`checkout-5c8d4-aaaa${index}`, { ready: true }),
   );
   const terminating = buildEndpoint('checkout-canary-7d9f6-zzzzz', { ready: true, terminating: true });
   const unready = buildEndpoint('checkout-canary-7d9f6-yyyyy', { ready: false });
   next.set(toCacheKey(sliceRef), {
-    ...objectAt(snapshot, sliceRef),
+    ...getSnapshotObject(snapshot, sliceRef),
     endpoints: [...stableEndpoints, ...canaryEndpoints, terminating, unready],
   });
   return next;
 };
 
 /** Both versions are behind the same Service, so a route to it has one backend before, during and after the rollout. */
-const serviceLevelSetting: Fares = {
+const serviceLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source:
     'https://kubernetes.io/docs/reference/networking/virtual-ips/: a Service leads to pods, and knows no versions',
 };
-const buildSnapshotWithService = (spec: object): World =>
+const buildSnapshotWithService = (spec: object): ClusterSnapshot =>
   new Map([...buildSnapshot(9)]).set(toCacheKey(serviceRef), buildService(spec));
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: serviceLevelSetting,
   rewrites: serviceLevelSetting,
   stickiness: {
@@ -121,7 +121,7 @@ const oneBackend: OneBackend = {
 const fixture: RouterFixture = {
   title: 'replicas, with a Service',
   router: replicasRouter,
-  target: targetOf([], { router: 'replicas', canaryService: null }),
+  target: buildRouterTarget([], { router: 'replicas', canaryService: null }),
   written: [canaryRef],
   world: buildSnapshot(9),
   worlds: fc
@@ -132,11 +132,14 @@ const fixture: RouterFixture = {
   weights: [1000, 2500, 5000, 7500],
   // The replica limits are from k8s.io/kubernetes 1.36.3, pkg/apis/apps/validation/validation.go
   // (ValidateDeploymentSpec).
-  faults: (object) => weightFaults([{ weight: asRecord(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
+  faults: (object) => listWeightViolations([{ weight: asRecord(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
   settle: withReadyPods,
   refuse: null,
   splits: (snapshot) => [
-    { stable: getReplicas(objectAt(snapshot, stableRef)), canary: getReplicas(objectAt(snapshot, canaryRef)) },
+    {
+      stable: getReplicas(getSnapshotObject(snapshot, stableRef)),
+      canary: getReplicas(getSnapshotObject(snapshot, canaryRef)),
+    },
   ],
   foreign: (object) => {
     const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
@@ -146,11 +149,16 @@ const fixture: RouterFixture = {
   inserts: [],
   revert: (object) => ({ ...object, spec: { ...asRecord(object['spec']), replicas: 0 } }),
   broken: [
-    wrong('a Deployment that does not exist', worldOf([]), 'replicas-stable-missing', /Deployment shop\/checkout/),
-    wrong('a Deployment without pods', buildSnapshot(0), 'replicas-stable-empty'),
-    wrong(
+    buildInvalidRouteCase(
+      'a Deployment that does not exist',
+      createClusterSnapshot([]),
+      'replicas-stable-missing',
+      /Deployment shop\/checkout/,
+    ),
+    buildInvalidRouteCase('a Deployment without pods', buildSnapshot(0), 'replicas-stable-empty'),
+    buildInvalidRouteCase(
       'a Deployment whose count is no number',
-      worldOf([{ ref: stableRef, object: buildDeployment('checkout', 'x') }]),
+      createClusterSnapshot([{ ref: stableRef, object: buildDeployment('checkout', 'x') }]),
       'route-unreadable',
       /spec\.replicas/,
     ),
@@ -159,9 +167,9 @@ const fixture: RouterFixture = {
   testsGeneration: false,
 };
 
-routerConformance({ ...fixture, oneBackend });
-routerConformance({
+defineRouterConformanceTests({ ...fixture, oneBackend });
+defineRouterConformanceTests({
   ...fixture,
   title: 'replicas, without a Service',
-  target: targetOf([], { router: 'replicas', service: null, canaryService: null }),
+  target: buildRouterTarget([], { router: 'replicas', service: null, canaryService: null }),
 });

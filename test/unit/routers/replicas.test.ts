@@ -16,11 +16,11 @@ import {
 } from '../../../src/model/pod-share.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { replicasRouter } from '../../../src/routers/replicas.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { operationsOf, seenOf, worldOf } from '../../conformance/world.ts';
-import { targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { createClusterSnapshot, listPatchOperations, readSnapshotIntoCache } from '../../conformance/world.ts';
+import { buildRouterTarget } from './routes.ts';
 
-const target = targetOf([], { router: 'replicas', canaryService: null });
+const target = buildRouterTarget([], { router: 'replicas', canaryService: null });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const buildDeployment = (name: string, count: number, status: object = {}, generation = 1): KubeObject => ({
   apiVersion: 'apps/v1',
@@ -47,8 +47,8 @@ const buildCache = (
   slices: readonly KubeObject[] = [],
   spec: object = {},
 ) =>
-  seenOf(
-    worldOf([
+  readSnapshotIntoCache(
+    createClusterSnapshot([
       { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout'), object: stable },
       ...(canary === null ? [] : [{ ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), object: canary }]),
       { ref: createObjectRef(SERVICE, 'shop', 'checkout'), object: buildService(spec) },
@@ -141,7 +141,7 @@ describe('the replicas router', () => {
       original,
     );
 
-    expect(plan.ok && plan.value.map((request) => [request.ref.name, operationsOf(request)])).toEqual([
+    expect(plan.ok && plan.value.map((request) => [request.ref.name, listPatchOperations(request)])).toEqual([
       [
         'checkout-canary',
         [
@@ -163,7 +163,7 @@ describe('the replicas router', () => {
         guard,
         original,
       );
-      return plan.ok ? plan.value.flatMap(operationsOf).at(-1)?.value : plan.problem;
+      return plan.ok ? plan.value.flatMap(listPatchOperations).at(-1)?.value : plan.problem;
     };
 
     expect([planCanaryReplicas(2), planCanaryReplicas(4), planCanaryReplicas(7)]).toEqual([4, 4, 7]);
@@ -291,7 +291,7 @@ describe('the replicas router', () => {
         }),
         target,
       )
-      .map(lineOf);
+      .map(formatRouteFindingLine);
 
     expect(warnings).toEqual([
       expect.stringMatching(/warning route-version-affinity .*Service shop\/checkout.*sessionAffinity ClientIP/),

@@ -1,25 +1,25 @@
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { type Placed, type World, worldOf } from '../../conformance/world.ts';
+import { type ClusterSnapshot, createClusterSnapshot, type SnapshotEntry } from '../../conformance/world.ts';
 
 // Builders and readers of Gateway API routes for tests. They are independent of the adapter under test.
 
-export const GROUP = 'gateway.networking.k8s.io';
-export const httpRoute = (name = 'checkout'): ObjectRef => ({
-  apiVersion: `${GROUP}/v1`,
+export const GATEWAY_GROUP = 'gateway.networking.k8s.io';
+export const buildHttpRouteRef = (name = 'checkout'): ObjectRef => ({
+  apiVersion: `${GATEWAY_GROUP}/v1`,
   kind: 'HTTPRoute',
   plural: 'httproutes',
   namespace: 'shop',
   name,
 });
-export const grpcRoute = (name = 'checkout'): ObjectRef => ({
-  ...httpRoute(name),
+export const buildGrpcRouteRef = (name = 'checkout'): ObjectRef => ({
+  ...buildHttpRouteRef(name),
   kind: 'GRPCRoute',
   plural: 'grpcroutes',
 });
 
-export const targetOf = (routes: readonly ObjectRef[], changes: Partial<Target> = {}): Target =>
+export const buildRouterTarget = (routes: readonly ObjectRef[], changes: Partial<Target> = {}): Target =>
   ({
     rolloutId: 'r-1',
     namespace: 'shop',
@@ -39,7 +39,11 @@ export const targetOf = (routes: readonly ObjectRef[], changes: Partial<Target> 
     ...changes,
   }) as Target;
 
-export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: UnknownRecord = {}): KubeObject => ({
+export const buildGatewayRoute = (
+  ref: ObjectRef,
+  rules: readonly unknown[],
+  changes: UnknownRecord = {},
+): KubeObject => ({
   apiVersion: ref.apiVersion,
   kind: ref.kind,
   metadata: {
@@ -53,13 +57,17 @@ export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: Unkn
 });
 
 /** Fills in the CRD's defaults, as the API server does on every write. */
-export const defaulted = (route: KubeObject): KubeObject => {
+export const withGatewayRouteDefaults = (route: KubeObject): KubeObject => {
   const spec = asRecord(route['spec']);
   return {
     ...route,
     spec: {
       ...spec,
-      parentRefs: asArray(spec['parentRefs']).map((parent) => ({ group: GROUP, kind: 'Gateway', ...asRecord(parent) })),
+      parentRefs: asArray(spec['parentRefs']).map((parent) => ({
+        group: GATEWAY_GROUP,
+        kind: 'Gateway',
+        ...asRecord(parent),
+      })),
       rules: asArray(spec['rules']).map((rule) => ({
         ...(route.kind === 'HTTPRoute' ? { matches: [{ path: { type: 'PathPrefix', value: '/' } }] } : {}),
         ...asRecord(rule),
@@ -86,11 +94,14 @@ const buildCondition = (type: string, status: string, observedGeneration: number
  * Adds a status in which every parent has accepted the route's current generation. `conditions` overrides single
  * conditions.
  */
-export const accepted = (route: KubeObject, conditions: Readonly<Record<string, string>> = {}): KubeObject => ({
+export const withAcceptedParents = (
+  route: KubeObject,
+  conditions: Readonly<Record<string, string>> = {},
+): KubeObject => ({
   ...route,
   status: {
     parents: asArray(asRecord(route['spec'])['parentRefs']).map((parent) => ({
-      parentRef: { group: GROUP, kind: 'Gateway', ...asRecord(parent) },
+      parentRef: { group: GATEWAY_GROUP, kind: 'Gateway', ...asRecord(parent) },
       controllerName: 'traefik.io/gateway-controller',
       conditions: Object.entries({ Accepted: 'True', ResolvedRefs: 'True', ...conditions }).map(([type, status]) =>
         buildCondition(type, status, route.metadata.generation ?? 0),
@@ -99,36 +110,40 @@ export const accepted = (route: KubeObject, conditions: Readonly<Record<string, 
   },
 });
 
-export const isRoute = ({ apiVersion }: KubeObject): boolean =>
-  [GROUP, 'policy.linkerd.io'].includes(apiVersion.split('/')[0] ?? '');
+export const isGatewayOrLinkerdRoute = ({ apiVersion }: KubeObject): boolean =>
+  [GATEWAY_GROUP, 'policy.linkerd.io'].includes(apiVersion.split('/')[0] ?? '');
 
-export const mapRoutes = (snapshot: World, change: (route: KubeObject) => KubeObject): World =>
-  new Map([...snapshot].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
+export const mapGatewayRoutes = (
+  snapshot: ClusterSnapshot,
+  change: (route: KubeObject) => KubeObject,
+): ClusterSnapshot =>
+  new Map([...snapshot].map(([key, object]) => [key, isGatewayOrLinkerdRoute(object) ? change(object) : object]));
 
-export const routesWorld = (...placed: readonly Placed[]): World =>
-  worldOf(placed.map(({ ref, object }) => ({ ref, object: accepted(object) })));
+export const buildAcceptedRoutesSnapshot = (...placed: readonly SnapshotEntry[]): ClusterSnapshot =>
+  createClusterSnapshot(placed.map(({ ref, object }) => ({ ref, object: withAcceptedParents(object) })));
 
 const getBackendName = (entry: unknown): unknown => asRecord(entry)['name'];
 const isStableBackend = (entry: unknown): boolean =>
   getBackendName(entry) === 'checkout' && (asRecord(entry)['kind'] ?? 'Service') === 'Service';
 const isCanaryBackend = (entry: unknown): boolean => getBackendName(entry) === 'checkout-canary';
-export const weightOf = (entry: unknown): number => {
+export const getBackendRefWeight = (entry: unknown): number => {
   const weight = asRecord(entry)['weight'];
   return typeof weight === 'number' ? weight : 1;
 };
 const sumWeights = (entries: readonly unknown[]): number =>
-  entries.reduce<number>((total, entry) => total + weightOf(entry), 0);
+  entries.reduce<number>((total, entry) => total + getBackendRefWeight(entry), 0);
 
-export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
+export const getGatewayRouteRules = (route: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(route['spec'])['rules']).map(asRecord);
-export const backendsOf = (rule: UnknownRecord | undefined): readonly unknown[] => asArray(rule?.['backendRefs']);
+export const getRuleBackendRefs = (rule: UnknownRecord | undefined): readonly unknown[] =>
+  asArray(rule?.['backendRefs']);
 
 /** Returns stable's and the canary's weight for each rule that routes to stable. */
-export const splitsOf = (snapshot: World) =>
+export const readGatewaySplits = (snapshot: ClusterSnapshot) =>
   [...snapshot.values()]
-    .filter(isRoute)
-    .flatMap(rulesOf)
-    .map(backendsOf)
+    .filter(isGatewayOrLinkerdRoute)
+    .flatMap(getGatewayRouteRules)
+    .map(getRuleBackendRefs)
     .filter((entries) => entries.some(isStableBackend))
     .map((entries) => ({
       stable: sumWeights(entries.filter(isStableBackend)),
@@ -145,7 +160,7 @@ const formatReducedFraction = (part: number, whole: number): string => {
  * Returns the parts of a route that the router must not change. Canary backends are merged into stable's, and weights
  * become fractions, because the router may rescale weights but must keep the other backends' shares.
  */
-export const foreignOf = (route: KubeObject): unknown => {
+export const readUnownedGatewayFields = (route: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = route.metadata;
   const spec = asRecord(route['spec']);
   return {
@@ -154,8 +169,8 @@ export const foreignOf = (route: KubeObject): unknown => {
     status: null,
     spec: {
       ...spec,
-      rules: rulesOf(route).map((rule) => {
-        const entries = backendsOf(rule);
+      rules: getGatewayRouteRules(route).map((rule) => {
+        const entries = getRuleBackendRefs(rule);
         if (!entries.some(isStableBackend)) return rule;
         const userBackends = entries.filter((entry) => !isCanaryBackend(entry));
         const stableBackends = userBackends.filter(isStableBackend);
@@ -166,7 +181,8 @@ export const foreignOf = (route: KubeObject): unknown => {
             const canaryBackends = entries.filter(
               (other) => isCanaryBackend(other) && asRecord(other)['port'] === asRecord(entry)['port'],
             );
-            const combinedWeight = weightOf(entry) + (isStableBackend(entry) ? sumWeights(canaryBackends) : 0);
+            const combinedWeight =
+              getBackendRefWeight(entry) + (isStableBackend(entry) ? sumWeights(canaryBackends) : 0);
             return {
               ...asRecord(entry),
               weight: formatReducedFraction(combinedWeight, sumWeights(entries)),

@@ -12,11 +12,17 @@ import { asStringMap, type Labels } from '../../../src/kube/objects/selecting.ts
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { selectorRouter } from '../../../src/routers/selector.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
-import { driverOf, type RouterFixture, wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { objectAt, send, type World, worldOf, write } from '../../conformance/world.ts';
-import { targetOf } from './routes.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
+import { buildInvalidRouteCase, createRouterDriver, type RouterFixture } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import {
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const serviceRef = createObjectRef(SERVICE, 'shop', 'checkout');
 const sliceRef = createObjectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
@@ -32,11 +38,13 @@ const VALID_LABEL_VALUE = /^(?:[A-Za-z0-9](?:[-\w.]{0,61}[A-Za-z0-9])?)?$/;
 
 const buildFixture = (title: string, stable: Labels, canary: Labels): RouterFixture => {
   const switchedKeys = Object.keys({ ...stable, ...canary }).filter((key) => stable[key] !== canary[key]);
-  const selects = (snapshot: World, pod: Labels): number =>
+  const selects = (snapshot: ClusterSnapshot, pod: Labels): number =>
     Number(
-      switchedKeys.every((key) => [undefined, pod[key]].includes(getSelector(objectAt(snapshot, serviceRef))[key])),
+      switchedKeys.every((key) =>
+        [undefined, pod[key]].includes(getSelector(getSnapshotObject(snapshot, serviceRef))[key]),
+      ),
     );
-  const settle = (snapshot: World): World => {
+  const settle = (snapshot: ClusterSnapshot): ClusterSnapshot => {
     const pods = [
       ...(selects(snapshot, stable) === 1 ? ['checkout-5c8d4-aaaaa'] : []),
       ...(selects(snapshot, canary) === 1 ? ['checkout-canary-7d9f6-aaaaa'] : []),
@@ -50,7 +58,7 @@ const buildFixture = (title: string, stable: Labels, canary: Labels): RouterFixt
       endpoints,
     });
   };
-  const buildSnapshot = (spec: object = {}, extraMetadata: object = {}): World => {
+  const buildSnapshot = (spec: object = {}, extraMetadata: object = {}): ClusterSnapshot => {
     const metadata = { name: 'checkout', namespace: 'shop', uid: 'uid-1', resourceVersion: '5', ...extraMetadata };
     const object = {
       apiVersion: 'v1',
@@ -58,13 +66,13 @@ const buildFixture = (title: string, stable: Labels, canary: Labels): RouterFixt
       metadata,
       spec: { selector: stable, ports: [{ port: 80 }], ...spec },
     };
-    return settle(worldOf([{ ref: serviceRef, object }]));
+    return settle(createClusterSnapshot([{ ref: serviceRef, object }]));
   };
   const owner = { apiVersion: 'example.com/v1', kind: 'App', name: 'shop', uid: 'u', controller: true };
   return {
     title: `selector, ${title}`,
     router: selectorRouter,
-    target: targetOf([serviceRef], { router: 'selector', selectors: { stable, canary } }),
+    target: buildRouterTarget([serviceRef], { router: 'selector', selectors: { stable, canary } }),
     written: [serviceRef],
     world: buildSnapshot(),
     worlds: fc
@@ -86,14 +94,19 @@ const buildFixture = (title: string, stable: Labels, canary: Labels): RouterFixt
     inserts: [(object) => withSelector(object, { zone: 'a', ...getSelector(object) })],
     revert: (object) => withSelector(object, stable),
     broken: [
-      wrong('a Service that does not exist', worldOf([]), 'route-missing', /Service shop\/checkout/),
-      wrong(
+      buildInvalidRouteCase(
+        'a Service that does not exist',
+        createClusterSnapshot([]),
+        'route-missing',
+        /Service shop\/checkout/,
+      ),
+      buildInvalidRouteCase(
         'a Service without a selector',
         buildSnapshot({ selector: undefined }),
         'route-unreadable',
         /spec\.selector/,
       ),
-      wrong(
+      buildInvalidRouteCase(
         "an operator's Service",
         buildSnapshot({}, { ownerReferences: [owner] }),
         'route-owned-by-controller',
@@ -110,12 +123,12 @@ const CANARY_SELECTOR = { ...STABLE_SELECTOR, 'app.kubernetes.io/name': 'checkou
 const fixture = buildFixture('one key changed', STABLE_SELECTOR, CANARY_SELECTOR);
 
 /** A route to the Service has the same single backend before, during and after the rollout. */
-const serviceLevelSetting: Fares = {
+const serviceLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source:
     'https://kubernetes.io/docs/reference/networking/virtual-ips/: a Service leads to pods, and knows no versions',
 };
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: serviceLevelSetting,
   rewrites: serviceLevelSetting,
   stickiness: serviceLevelSetting,
@@ -127,8 +140,8 @@ const oneBackend: OneBackend = {
   'choice of a pod': serviceLevelSetting,
 };
 
-routerConformance({ ...fixture, oneBackend });
-routerConformance(
+defineRouterConformanceTests({ ...fixture, oneBackend });
+defineRouterConformanceTests(
   buildFixture(
     'keys added and removed',
     { ...STABLE_SELECTOR, 'helm.sh/chart': 'shop' },
@@ -139,10 +152,10 @@ routerConformance(
 describe('a selector switch', () => {
   const { target } = fixture;
   const guard = createFencingGuard('shop', 'checkout', 'token-1', target.rolloutId);
-  const driver = driverOf(fixture, guard);
+  const driver = createRouterDriver(fixture, guard);
   const { world, original } = driver.start(fixture.world);
-  const editService = (snapshot: World, change: (object: KubeObject) => KubeObject): World =>
-    write(snapshot, serviceRef, change(objectAt(snapshot, serviceRef)));
+  const editService = (snapshot: ClusterSnapshot, change: (object: KubeObject) => KubeObject): ClusterSnapshot =>
+    withUpdatedObject(snapshot, serviceRef, change(getSnapshotObject(snapshot, serviceRef)));
   const narrowed = editService(world, (object) => withSelector(object, { ...STABLE_SELECTOR, zone: 'a' }));
 
   test('a selector switch rejects any weight between 0 and 100%', () => {
@@ -153,7 +166,9 @@ describe('a selector switch', () => {
     expect(selectorRouter.plan(driver.read(narrowed), target, toWeightOnlyTraffic(10_000), guard, original).ok).toBe(
       false,
     );
-    expect(driver.planned(world, 10_000, original).map((request) => send(narrowed, request))).toEqual([null]);
+    expect(driver.planned(world, 10_000, original).map((request) => tryApplyRequest(narrowed, request))).toEqual([
+      null,
+    ]);
   });
 
   test('does not roll back a selector that was pointed at other pods externally', () => {

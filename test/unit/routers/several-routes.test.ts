@@ -2,33 +2,65 @@ import { describe, expect, test } from 'vitest';
 import { formatObjectRef, type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
-import { objectAt, seenOf, send, sendAll, type World } from '../../conformance/world.ts';
-import { claimed, guard } from './claimed-route.ts';
-import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, splitsOf, targetOf } from './routes.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  getSnapshotObject,
+  readSnapshotIntoCache,
+  tryApplyRequest,
+} from '../../conformance/world.ts';
+import { gatewayGuard, withRouteFencingTokens } from './claimed-route.ts';
+import {
+  buildAcceptedRoutesSnapshot,
+  buildGatewayRoute,
+  buildGrpcRouteRef,
+  buildHttpRouteRef,
+  buildRouterTarget,
+  mapGatewayRoutes,
+  readGatewaySplits,
+  withAcceptedParents,
+} from './routes.ts';
 
-const [shopRef, adminRef, grpcRef] = [httpRoute('checkout'), httpRoute('admin'), grpcRoute('checkout')];
+const [shopRef, adminRef, grpcRef] = [
+  buildHttpRouteRef('checkout'),
+  buildHttpRouteRef('admin'),
+  buildGrpcRouteRef('checkout'),
+];
 const refs = [shopRef, adminRef, grpcRef];
-const target = targetOf(refs);
+const target = buildRouterTarget(refs);
 
-const start = claimed(
-  routesWorld(
-    ...refs.map((ref) => ({ ref, object: routeOf(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]) })),
+const start = withRouteFencingTokens(
+  buildAcceptedRoutesSnapshot(
+    ...refs.map((ref) => ({
+      ref,
+      object: buildGatewayRoute(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+    })),
   ),
 );
-const readCache = (snapshot: World) => seenOf(snapshot, gatewayApiRouter.reads(target));
+const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, gatewayApiRouter.reads(target));
 const original = gatewayApiRouter.original(readCache(start), target);
 
-const planRequests = (snapshot: World, weight: number) => {
-  const planned = gatewayApiRouter.plan(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
+const planRequests = (snapshot: ClusterSnapshot, weight: number) => {
+  const planned = gatewayApiRouter.plan(
+    readCache(snapshot),
+    target,
+    toWeightOnlyTraffic(weight),
+    gatewayGuard,
+    original,
+  );
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
-const buildSnapshotAtWeight = (weight: number): World =>
-  sendAll(sendAll(start, planRequests(start, 0)), planRequests(sendAll(start, planRequests(start, 0)), weight));
+const buildSnapshotAtWeight = (weight: number): ClusterSnapshot =>
+  applyRequestsOrThrow(
+    applyRequestsOrThrow(start, planRequests(start, 0)),
+    planRequests(applyRequestsOrThrow(start, planRequests(start, 0)), weight),
+  );
 const atHalfWeight = buildSnapshotAtWeight(5_000);
-const withoutObject = (snapshot: World, key: string): World => new Map([...snapshot].filter(([name]) => name !== key));
-const listCanaryShares = (snapshot: World): readonly number[] =>
-  splitsOf(snapshot).map((split) => split.canary / (split.canary + split.stable));
+const withoutObject = (snapshot: ClusterSnapshot, key: string): ClusterSnapshot =>
+  new Map([...snapshot].filter(([name]) => name !== key));
+const listCanaryShares = (snapshot: ClusterSnapshot): readonly number[] =>
+  readGatewaySplits(snapshot).map((split) => split.canary / (split.canary + split.stable));
 
 describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
   test('patches the routes in the order in which they are listed', () => {
@@ -37,14 +69,14 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
   });
 
   test('confirms a weight only when every route has it and is accepted by its gateway', () => {
-    const allAccepted = mapRoutes(atHalfWeight, (route) => accepted(route));
+    const allAccepted = mapGatewayRoutes(atHalfWeight, (route) => withAcceptedParents(route));
     expect(gatewayApiRouter.verify(readCache(allAccepted), target, toWeightOnlyTraffic(5_000), original)).toEqual({
       kind: 'reached',
       rung: 'V1',
     });
 
     const [first] = planRequests(allAccepted, 8_000);
-    const partlyPatched = first === undefined ? null : send(allAccepted, first);
+    const partlyPatched = first === undefined ? null : tryApplyRequest(allAccepted, first);
     if (partlyPatched === null) throw new Error('the first route cannot be written');
 
     expect(gatewayApiRouter.current(readCache(partlyPatched), target, original).ok).toBe(false);
@@ -58,8 +90,8 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
   });
 
   test('reports the weight as rejected if a gateway rejects any one of the routes', () => {
-    const refused = mapRoutes(atHalfWeight, (route) =>
-      accepted(route, route.metadata.name === 'admin' ? { Accepted: 'False' } : {}),
+    const refused = mapGatewayRoutes(atHalfWeight, (route) =>
+      withAcceptedParents(route, route.metadata.name === 'admin' ? { Accepted: 'False' } : {}),
     );
 
     expect(gatewayApiRouter.verify(readCache(refused), target, toWeightOnlyTraffic(5_000), original).kind).toBe(
@@ -69,15 +101,15 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
 
   test("does not report the weights as taken while any route's status is stale", () => {
     const withUnresolvedFirstRoute = (editOtherRoute: (route: KubeObject) => KubeObject) =>
-      mapRoutes(atHalfWeight, (route) =>
+      mapGatewayRoutes(atHalfWeight, (route) =>
         toCacheKey({ ...shopRef, ...route, name: route.metadata.name, namespace: 'shop' }) === toCacheKey(shopRef)
-          ? accepted(route, { ResolvedRefs: 'False' })
+          ? withAcceptedParents(route, { ResolvedRefs: 'False' })
           : editOtherRoute(route),
       );
-    const verify = (snapshot: World) =>
+    const verify = (snapshot: ClusterSnapshot) =>
       gatewayApiRouter.verify(readCache(snapshot), target, toWeightOnlyTraffic(5_000), original);
 
-    expect(verify(withUnresolvedFirstRoute((route) => accepted(route)))).toMatchObject({
+    expect(verify(withUnresolvedFirstRoute((route) => withAcceptedParents(route)))).toMatchObject({
       kind: 'pending',
       taken: true,
     });
@@ -86,17 +118,17 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
 
   test('rolls back all routes even if only some have the latest weight', () => {
     const [first, ...others] = planRequests(buildSnapshotAtWeight(2_000), 8_000);
-    const partlyPatched = first === undefined ? null : send(buildSnapshotAtWeight(2_000), first);
+    const partlyPatched = first === undefined ? null : tryApplyRequest(buildSnapshotAtWeight(2_000), first);
     if (partlyPatched === null) throw new Error('the first route cannot be written');
 
-    const rolledBack = sendAll(
+    const rolledBack = applyRequestsOrThrow(
       partlyPatched,
-      gatewayApiRouter.planRollback(readCache(partlyPatched), target, guard, original),
+      gatewayApiRouter.planRollback(readCache(partlyPatched), target, gatewayGuard, original),
     );
 
     expect(others).toHaveLength(2);
     expect(listCanaryShares(rolledBack)).toEqual([0, 0, 0]);
-    expect(gatewayApiRouter.planRollback(readCache(rolledBack), target, guard, original)).toEqual([]);
+    expect(gatewayApiRouter.planRollback(readCache(rolledBack), target, gatewayGuard, original)).toEqual([]);
   });
 
   test('names a deleted route in the error, and still rolls back and restores the others', () => {
@@ -106,18 +138,22 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
       readCache(withoutAdminRoute),
       target,
       toWeightOnlyTraffic(8_000),
-      guard,
+      gatewayGuard,
       original,
     );
-    const rolledBack = sendAll(
+    const rolledBack = applyRequestsOrThrow(
       withoutAdminRoute,
-      gatewayApiRouter.planRollback(readCache(withoutAdminRoute), target, guard, original),
+      gatewayApiRouter.planRollback(readCache(withoutAdminRoute), target, gatewayGuard, original),
     );
-    const restored = sendAll(rolledBack, gatewayApiRouter.restore(readCache(rolledBack), target, original, guard));
+    const restored = applyRequestsOrThrow(
+      rolledBack,
+      gatewayApiRouter.restore(readCache(rolledBack), target, original, gatewayGuard),
+    );
 
     expect(planned.ok ? '' : planned.problem).toContain('HTTPRoute shop/admin');
     expect(listCanaryShares(rolledBack)).toEqual([0, 0]);
-    expect(gatewayApiRouter.restore(readCache(restored), target, original, guard)).toEqual([]);
-    for (const ref of [shopRef, grpcRef]) expect(objectAt(restored, ref)['spec']).toEqual(objectAt(start, ref)['spec']);
+    expect(gatewayApiRouter.restore(readCache(restored), target, original, gatewayGuard)).toEqual([]);
+    for (const ref of [shopRef, grpcRef])
+      expect(getSnapshotObject(restored, ref)['spec']).toEqual(getSnapshotObject(start, ref)['spec']);
   });
 });

@@ -7,11 +7,27 @@ import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { asRecord } from '../../../src/util/shape.ts';
-import { driverOf } from '../../conformance/router-fixture.ts';
-import { objectAt, operationsOf, seenOf, send, type World, without, worldOf, write } from '../../conformance/world.ts';
-import { mapping, mappingOf } from './mappings.ts';
-import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  readSnapshotIntoCache,
+  tryApplyRequest,
+  withDeletedObjects,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import { buildMapping, buildMappingRef } from './mappings.ts';
+import {
+  buildNginxIngress,
+  buildNginxIngressRef,
+  buildNginxPath,
+  buildNginxRule,
+  buildNginxSnapshot,
+  NGINX_PREFIX,
+} from './nginx-ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Tests the logic shared by the routers that create a second route object for the canary.
 
@@ -50,10 +66,10 @@ const malformedSpecArbitrary = fc.letrec<{ value: unknown }>((tie) => ({
 })).value;
 
 describe.each([
-  ['nginx', nginxRouter, ingress()],
-  ['emissary', emissaryRouter, mapping()],
+  ['nginx', nginxRouter, buildNginxIngressRef()],
+  ['emissary', emissaryRouter, buildMappingRef()],
 ] as const)('malformed route objects: %s', (_name, router: TrafficRouter, ref: ObjectRef) => {
-  const target = targetOf([ref]);
+  const target = buildRouterTarget([ref]);
   const buildObject = (objectRef: ObjectRef, spec: unknown): KubeObject => ({
     apiVersion: objectRef.apiVersion,
     kind: objectRef.kind,
@@ -61,7 +77,7 @@ describe.each([
       name: objectRef.name,
       namespace: objectRef.namespace,
       labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-      annotations: { [guard.wayBack.key]: guard.wayBack.value, [`${NGINX}canary-weight`]: '-1' },
+      annotations: { [guard.wayBack.key]: guard.wayBack.value, [`${NGINX_PREFIX}canary-weight`]: '-1' },
     },
     spec,
   });
@@ -74,8 +90,8 @@ describe.each([
         fc.jsonValue(),
         (stableSpec, canarySpec, original) => {
           const createdRefs = router.creates?.(target) ?? [];
-          const cache = seenOf(
-            worldOf([
+          const cache = readSnapshotIntoCache(
+            createClusterSnapshot([
               { ref, object: buildObject(ref, stableSpec) },
               ...(canarySpec === null
                 ? []
@@ -101,16 +117,18 @@ describe.each([
 });
 
 describe('several canary Ingresses in one rollout', () => {
-  const routes = [ingress('checkout'), ingress('shop')];
-  const written = [ingress('checkout-canary'), ingress('shop-checkout-canary')];
-  const target = targetOf(routes, { router: 'nginx' });
-  const driver = driverOf({ router: nginxRouter, target, written, kept: routes } as never, guard);
-  const [first = ingress(), second = ingress()] = written;
-  const startAtWeight = (weight: number): { world: World; original: ReturnType<typeof nginxRouter.original> } => {
+  const routes = [buildNginxIngressRef('checkout'), buildNginxIngressRef('shop')];
+  const written = [buildNginxIngressRef('checkout-canary'), buildNginxIngressRef('shop-checkout-canary')];
+  const target = buildRouterTarget(routes, { router: 'nginx' });
+  const driver = createRouterDriver({ router: nginxRouter, target, written, kept: routes } as never, guard);
+  const [first = buildNginxIngressRef(), second = buildNginxIngressRef()] = written;
+  const startAtWeight = (
+    weight: number,
+  ): { world: ClusterSnapshot; original: ReturnType<typeof nginxRouter.original> } => {
     const { world: snapshot, original } = driver.start(
-      ingressWorld(
-        ingressOf(ingress('checkout'), [rule('a.example', path('checkout'))]),
-        ingressOf(ingress('shop'), [rule('b.example', path('checkout'))]),
+      buildNginxSnapshot(
+        buildNginxIngress(buildNginxIngressRef('checkout'), [buildNginxRule('a.example', buildNginxPath('checkout'))]),
+        buildNginxIngress(buildNginxIngressRef('shop'), [buildNginxRule('b.example', buildNginxPath('checkout'))]),
       ),
     );
     return { world: driver.set(snapshot, weight, original), original };
@@ -118,9 +136,9 @@ describe('several canary Ingresses in one rollout', () => {
 
   test('reports canary Ingresses with different weights, and patches only the wrong one', () => {
     const { world: snapshot, original } = startAtWeight(500);
-    const object = objectAt(snapshot, second);
-    const annotations = { ...object.metadata.annotations, [`${NGINX}canary-weight`]: '10' };
-    const diverged = write(snapshot, second, { ...object, metadata: { ...object.metadata, annotations } });
+    const object = getSnapshotObject(snapshot, second);
+    const annotations = { ...object.metadata.annotations, [`${NGINX_PREFIX}canary-weight`]: '10' };
+    const diverged = withUpdatedObject(snapshot, second, { ...object, metadata: { ...object.metadata, annotations } });
 
     expect(driver.share(diverged, original)).toBe(
       'Ingress shop/checkout-canary gives the canary 5%, Ingress shop/shop-checkout-canary 10%',
@@ -131,12 +149,12 @@ describe('several canary Ingresses in one rollout', () => {
 
   test('recreates a deleted canary Ingress at weight 0 first, and can roll back without it', () => {
     const { world: snapshot, original } = startAtWeight(500);
-    const withOneDeleted = without(snapshot, [first]);
+    const withOneDeleted = withDeletedObjects(snapshot, [first]);
     const [creation, weight, ...rest] = driver.planned(withOneDeleted, 500, original);
 
     expect(rest).toEqual([]);
     expect(creation).toMatchObject({ verb: 'create', ref: { name: first.name } });
-    expect(weight && operationsOf(weight).filter(({ op }) => op === 'test')).toEqual([
+    expect(weight && listPatchOperations(weight).filter(({ op }) => op === 'test')).toEqual([
       { op: 'test', path: expect.stringContaining('holder-'), value: 'token-1' },
       { op: 'test', path: expect.stringContaining('canary-weight'), value: '0' },
       { op: 'test', path: '/spec/ingressClassName', value: 'nginx' },
@@ -148,9 +166,9 @@ describe('several canary Ingresses in one rollout', () => {
 
   test('does not delete a canary Ingress again that is already terminating', () => {
     const { world: snapshot, original } = startAtWeight(0);
-    const object = objectAt(snapshot, first);
+    const object = getSnapshotObject(snapshot, first);
     const metadata = { ...object.metadata, deletionTimestamp: '2026-11-22T00:00:00Z' };
-    const terminating = write(snapshot, first, { ...object, metadata });
+    const terminating = withUpdatedObject(snapshot, first, { ...object, metadata });
 
     const requests = nginxRouter.restore(driver.read(terminating), target, original, guard);
 
@@ -160,22 +178,28 @@ describe('several canary Ingresses in one rollout', () => {
 
 describe('a canary route that was reassigned to another controller', () => {
   const cases = [
-    ['nginx', nginxRouter, ingress(), ingressOf(ingress(), [rule('a.example', path('checkout'))]), 'ingressClassName'],
-    ['emissary', emissaryRouter, mapping(), mappingOf(mapping(), {}), 'ambassador_id'],
+    [
+      'nginx',
+      nginxRouter,
+      buildNginxIngressRef(),
+      buildNginxIngress(buildNginxIngressRef(), [buildNginxRule('a.example', buildNginxPath('checkout'))]),
+      'ingressClassName',
+    ],
+    ['emissary', emissaryRouter, buildMappingRef(), buildMapping(buildMappingRef(), {}), 'ambassador_id'],
   ] as const;
 
   test.each(cases)(
     '%s: rejects new weights for a canary route of another controller, but rolls it back',
     (_name, router, ref, object, field) => {
-      const target = targetOf([ref]);
+      const target = buildRouterTarget([ref]);
       const written = router.creates?.(target) ?? [];
-      const driver = driverOf({ router, target, written, kept: [ref] } as never, guard);
-      const { world: snapshot, original } = driver.start(worldOf([{ ref, object }]));
+      const driver = createRouterDriver({ router, target, written, kept: [ref] } as never, guard);
+      const { world: snapshot, original } = driver.start(createClusterSnapshot([{ ref, object }]));
       const [canaryRef = ref] = written;
       const shifted = driver.set(snapshot, 500, original);
-      const withOtherController = write(shifted, canaryRef, {
-        ...objectAt(shifted, canaryRef),
-        spec: { ...asRecord(objectAt(shifted, canaryRef)['spec']), [field]: 'other' },
+      const withOtherController = withUpdatedObject(shifted, canaryRef, {
+        ...getSnapshotObject(shifted, canaryRef),
+        spec: { ...asRecord(getSnapshotObject(shifted, canaryRef)['spec']), [field]: 'other' },
       });
       const cache = driver.read(withOtherController);
 
@@ -187,7 +211,7 @@ describe('a canary route that was reassigned to another controller', () => {
       });
       expect(router.plan(cache, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({ ok: false });
       for (const request of driver.planned(shifted, 2000, original))
-        expect(send(withOtherController, request)).toBeNull();
+        expect(tryApplyRequest(withOtherController, request)).toBeNull();
       expect(router.planRollback(cache, target, guard, original)).toHaveLength(1);
       expect(router.restore(cache, target, original, guard)).toHaveLength(1);
     },

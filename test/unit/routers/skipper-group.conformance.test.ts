@@ -2,14 +2,21 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { foreignBy, objectFor, type Reading, splitsBy, withSpec, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  createSnapshotBuilder,
+  createSplitReader,
+  createUnownedFieldsReader,
+  withSpecFields,
+} from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'zalando.org/v1',
@@ -37,7 +44,7 @@ const readWeightedBackends = (object: KubeObject, list: unknown) => {
   }));
 };
 
-const backendReader: Reading = {
+const backendReader: BackendListReader = {
   kind: 'RouteGroup',
   lists: (object) => {
     const { defaultBackends, routes } = getSpec(object);
@@ -75,8 +82,8 @@ const BACKENDS = [
   { name: 'gone', type: 'shunt' },
 ];
 const buildRouteGroup = (spec: Readonly<Record<string, unknown>>): KubeObject =>
-  objectFor(ref, { hosts: ['shop.example'], backends: BACKENDS, ...spec });
-const buildSnapshot = worldWith('routegroups');
+  buildObjectForRef(ref, { hosts: ['shop.example'], backends: BACKENDS, ...spec });
+const buildSnapshot = createSnapshotBuilder('routegroups');
 
 const backendRefsArbitrary = fc
   .tuple(
@@ -105,26 +112,26 @@ const groupArbitrary = fc
   );
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a group that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a group that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a group that leads elsewhere',
     buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('search')] })),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'definitions that are no list',
     buildSnapshot(buildRouteGroup({ backends: { app: 1 }, defaultBackends: [buildBackendRef('app')] })),
     'route-unreadable',
     /spec\.backends/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'routes that are no list',
     buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('app')], routes: 'x' })),
     'route-unreadable',
     /spec\.routes is/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is no whole number',
     buildSnapshot(
       buildRouteGroup({ routes: [{ backends: [buildBackendRef('app', 0.5), buildBackendRef('search', 1)] }] }),
@@ -132,13 +139,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
     /spec\.routes\[0\]\.backends/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a stable Service of weight 0',
     buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('app', 0), buildBackendRef('search', 1)] })),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a group that names the canary already',
     buildSnapshot(
       buildRouteGroup({
@@ -149,7 +156,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a definition of the canary that nothing leads to',
     buildSnapshot(
       buildRouteGroup({
@@ -160,7 +167,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-name-conflict',
     /spec\.backends.*next/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a foreign definition with the name of the canary',
     buildSnapshot(
       buildRouteGroup({
@@ -171,7 +178,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-name-conflict',
     /spec\.backends.*app-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route with a Traffic predicate',
     buildSnapshot(
       buildRouteGroup({ routes: [{ path: '/', predicates: ['Traffic(0.2)'], backends: [buildBackendRef('app')] }] }),
@@ -179,7 +186,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'skipper-traffic-predicate',
     /spec\.routes\[0\].*Traffic\(\)/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a route with a Traffic predicate and the default backends',
     buildSnapshot(
       buildRouteGroup({
@@ -194,7 +201,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
 
 const prependBackendRefs = (object: KubeObject): KubeObject => {
   const { defaultBackends, routes } = getSpec(object);
-  return withSpec(object, {
+  return withSpecFields(object, {
     ...(defaultBackends === undefined
       ? {}
       : { defaultBackends: [buildBackendRef('gone', 0), ...asArray(defaultBackends)] }),
@@ -206,7 +213,7 @@ const prependBackendRefs = (object: KubeObject): KubeObject => {
 };
 
 const SKIPPER_SOURCE = 'github.com/zalando/skipper at v0.27.65';
-const groupLevelSetting: Fares = {
+const groupLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source: `${SKIPPER_SOURCE}, dataclients/kubernetes/routegroup.go (transformExplicitGroupRoute): filters and annotations of the group`,
 };
@@ -217,7 +224,7 @@ const buildSnapshotWithAlgorithm = (algorithm: string) =>
       defaultBackends: [{ backendName: 'app' }],
     }),
   );
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: groupLevelSetting,
   rewrites: groupLevelSetting,
   stickiness: {
@@ -253,7 +260,7 @@ const listControllerErrors = (object: KubeObject): readonly string[] => {
   const lists = [defaultBackends, ...asArray(routes).map((route) => asRecord(route)['backends'])].map(asArray);
   return [
     ...names.filter((name, index) => names.indexOf(name) !== index).map((name) => `${name} is defined twice`),
-    ...lists.flatMap((list) => weightFaults(list, { most: Number.MAX_SAFE_INTEGER })),
+    ...lists.flatMap((list) => listWeightViolations(list, { most: Number.MAX_SAFE_INTEGER })),
     ...lists
       .flat()
       .map((entry) => asRecord(entry)['backendName'])
@@ -265,7 +272,7 @@ const listControllerErrors = (object: KubeObject): readonly string[] => {
 const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `skipper, ${title}`,
   router: skipperRouter,
-  target: targetOf([ref], { router: 'skipper' }),
+  target: buildRouterTarget([ref], { router: 'skipper' }),
   written: [ref],
   world: buildSnapshot(object),
   worlds: groupArbitrary.map((random) => buildSnapshot(random)),
@@ -273,16 +280,16 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   faults: listControllerErrors,
   settle: (snapshot) => snapshot,
   refuse: null,
-  splits: splitsBy([backendReader]),
-  foreign: foreignBy([backendReader]),
+  splits: createSplitReader([backendReader]),
+  foreign: createUnownedFieldsReader([backendReader]),
   inserts: [
     prependBackendRefs,
     (routeGroup) =>
-      withSpec(routeGroup, {
+      withSpecFields(routeGroup, {
         backends: [buildServiceBackend('new', 'new'), ...asArray(getSpec(routeGroup)['backends'])],
       }),
     (routeGroup) =>
-      withSpec(routeGroup, {
+      withSpecFields(routeGroup, {
         routes: [{ path: '/new', backends: [buildBackendRef('search')] }, ...asArray(getSpec(routeGroup)['routes'])],
       }),
   ],
@@ -292,14 +299,14 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   testsGeneration: true,
 });
 
-routerConformance({
+defineRouterConformanceTests({
   ...buildFixture(
     'RouteGroup with one default backend',
     buildRouteGroup({ defaultBackends: [buildBackendRef('app')] }),
   ),
   oneBackend,
 });
-routerConformance(
+defineRouterConformanceTests(
   buildFixture(
     'RouteGroup with routes of their own',
     buildRouteGroup({

@@ -3,11 +3,25 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, send, type World, write } from '../../conformance/world.ts';
-import { annotated, ingressOf, ingressRef, ingressRules, jsonIn, pathsOf, pathTo, serviceOf } from './ingresses.ts';
-import { objectFor, withSpec, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  type ClusterSnapshot,
+  getSnapshotObject,
+  tryApplyRequest,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import {
+  buildIngressPath,
+  buildIngressRef,
+  buildIngressWithRules,
+  getIngressRulePaths,
+  getIngressRules,
+  getPathServiceName,
+  readJsonAnnotation,
+  withIngressAnnotations,
+} from './ingresses.ts';
+import { buildObjectForRef, createSnapshotBuilder, withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 
@@ -27,40 +41,53 @@ const countTrafficPredicates = <Entry>(entries: readonly Entry[], getWeight: (en
 };
 
 const createSkipperDriver = (ref: ObjectRef) => {
-  const target = targetOf([ref], { router: 'skipper' });
+  const target = buildRouterTarget([ref], { router: 'skipper' });
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf({ router: skipperRouter, target, written: [ref] } as never, guard);
-  const errors = (snapshot: World): readonly string[] =>
+  const driver = createRouterDriver({ router: skipperRouter, target, written: [ref] } as never, guard);
+  const errors = (snapshot: ClusterSnapshot): readonly string[] =>
     skipperRouter
       .check(driver.read(snapshot), target)
       .filter(({ severity }) => severity === 'error')
-      .map(lineOf);
+      .map(formatRouteFindingLine);
   return { target, guard, errors, ...driver };
 };
 
 describe('a Skipper Ingress', () => {
-  const driver = createSkipperDriver(ingressRef());
-  const buildSnapshot = worldWith('ingresses');
-  const getIngress = (snapshot: World): KubeObject => objectAt(snapshot, ingressRef());
-  const withAddedAnnotations = (snapshot: World, extraAnnotations: Readonly<Record<string, string>>): World =>
-    write(snapshot, ingressRef(), {
+  const driver = createSkipperDriver(buildIngressRef());
+  const buildSnapshot = createSnapshotBuilder('ingresses');
+  const getIngress = (snapshot: ClusterSnapshot): KubeObject => getSnapshotObject(snapshot, buildIngressRef());
+  const withAddedAnnotations = (
+    snapshot: ClusterSnapshot,
+    extraAnnotations: Readonly<Record<string, string>>,
+  ): ClusterSnapshot =>
+    withUpdatedObject(snapshot, buildIngressRef(), {
       ...getIngress(snapshot),
       metadata: {
         ...getIngress(snapshot).metadata,
         annotations: { ...getIngress(snapshot).metadata.annotations, ...extraAnnotations },
       },
     });
-  const listPathServices = (snapshot: World): readonly string[] =>
-    ingressRules(getIngress(snapshot)).flatMap(pathsOf).map(serviceOf);
-  const multiPathIngress = ingressOf([
-    { host: 'a.example', paths: [pathTo('checkout', '/pay'), pathTo('search', '/'), pathTo('checkout', '/')] },
-    { host: 'b.example', paths: [pathTo('checkout', '/')] },
+  const listPathServices = (snapshot: ClusterSnapshot): readonly string[] =>
+    getIngressRules(getIngress(snapshot)).flatMap(getIngressRulePaths).map(getPathServiceName);
+  const multiPathIngress = buildIngressWithRules([
+    {
+      host: 'a.example',
+      paths: [buildIngressPath('checkout', '/pay'), buildIngressPath('search', '/'), buildIngressPath('checkout', '/')],
+    },
+    { host: 'b.example', paths: [buildIngressPath('checkout', '/')] },
   ]);
 
   test("inserts the canary first in each of stable's paths, in the same patch as the weights", () => {
-    const shared = ingressOf([
-      { host: 'a.example', paths: [pathTo('checkout', '/pay'), pathTo('search', '/'), pathTo('checkout', '/')] },
-      { host: 'b.example', paths: [pathTo('checkout', '/')] },
+    const shared = buildIngressWithRules([
+      {
+        host: 'a.example',
+        paths: [
+          buildIngressPath('checkout', '/pay'),
+          buildIngressPath('search', '/'),
+          buildIngressPath('checkout', '/'),
+        ],
+      },
+      { host: 'b.example', paths: [buildIngressPath('checkout', '/')] },
     ]);
     const { world, original } = driver.start(buildSnapshot(shared));
     const first = driver.set(world, 0, original);
@@ -76,24 +103,28 @@ describe('a Skipper Ingress', () => {
     'keeps the predicate count of the other Ingress backends at %i basis points',
     (weight) => {
       const { world, original } = driver.start(buildSnapshot(multiPathIngress));
-      const createWeightReader = (snapshot: World) => (path: unknown) =>
-        Number(jsonIn(getIngress(snapshot), WEIGHTS_ANNOTATION)[serviceOf(path)] ?? 0);
-      const predicates = (snapshot: World) =>
-        ingressRules(getIngress(snapshot))
-          .flatMap((rule) => Object.values(Object.groupBy(pathsOf(rule), (path) => String(asRecord(path)['path']))))
+      const createWeightReader = (snapshot: ClusterSnapshot) => (path: unknown) =>
+        Number(readJsonAnnotation(getIngress(snapshot), WEIGHTS_ANNOTATION)[getPathServiceName(path)] ?? 0);
+      const predicates = (snapshot: ClusterSnapshot) =>
+        getIngressRules(getIngress(snapshot))
+          .flatMap((rule) =>
+            Object.values(Object.groupBy(getIngressRulePaths(rule), (path) => String(asRecord(path)['path']))),
+          )
           .flatMap((group) => countTrafficPredicates(group ?? [], createWeightReader(snapshot)))
-          .filter(({ entry }) => serviceOf(entry) !== 'checkout-canary');
+          .filter(({ entry }) => getPathServiceName(entry) !== 'checkout-canary');
 
       expect(predicates(driver.set(world, weight, original))).toEqual(predicates(world));
     },
   );
 
   test("removes the canary's paths at the end, and the weights annotation if the rollout added it", () => {
-    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const { world, original } = driver.start(
+      buildSnapshot(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }])),
+    );
     const shifted = driver.set(world, 500, original);
     const restored = driver.restore(shifted, original);
 
-    expect(jsonIn(getIngress(shifted), WEIGHTS_ANNOTATION)).toEqual({ checkout: 95, 'checkout-canary': 5 });
+    expect(readJsonAnnotation(getIngress(shifted), WEIGHTS_ANNOTATION)).toEqual({ checkout: 95, 'checkout-canary': 5 });
     expect(getIngress(restored).metadata.annotations).not.toHaveProperty([WEIGHTS_ANNOTATION]);
     expect(listPathServices(restored)).toEqual(['checkout']);
   });
@@ -101,20 +132,24 @@ describe('a Skipper Ingress', () => {
   test.each(['{"search":1}', '', 'null'])(
     'does not overwrite a weights annotation %j that another writer added first',
     (text) => {
-      const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+      const { world, original } = driver.start(
+        buildSnapshot(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }])),
+      );
       const [request] = driver.planned(world, 500, original);
       const raced = withAddedAnnotations(world, { [WEIGHTS_ANNOTATION]: text });
 
-      expect(request && send(raced, request)).toBeNull();
-      expect(request && send(withAddedAnnotations(world, { other: '1' }), request)).not.toBeNull();
+      expect(request && tryApplyRequest(raced, request)).toBeNull();
+      expect(request && tryApplyRequest(withAddedAnnotations(world, { other: '1' }), request)).not.toBeNull();
     },
   );
 
   test('reads a removed weights annotation as 50% canary, and can still roll back', () => {
-    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const { world, original } = driver.start(
+      buildSnapshot(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }])),
+    );
     const shifted = driver.set(world, 500, original);
     const { [WEIGHTS_ANNOTATION]: _gone, ...annotations } = getIngress(shifted).metadata.annotations ?? {};
-    const even = write(shifted, ingressRef(), {
+    const even = withUpdatedObject(shifted, buildIngressRef(), {
       ...getIngress(shifted),
       metadata: { ...getIngress(shifted).metadata, annotations },
     });
@@ -124,10 +159,12 @@ describe('a Skipper Ingress', () => {
   });
 
   test('restores the Ingress in one patch if the weights annotation was removed externally', () => {
-    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const { world, original } = driver.start(
+      buildSnapshot(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }])),
+    );
     const shifted = driver.set(world, 500, original);
     const { [WEIGHTS_ANNOTATION]: _gone, ...annotations } = getIngress(shifted).metadata.annotations ?? {};
-    const withoutWeights = write(shifted, ingressRef(), {
+    const withoutWeights = withUpdatedObject(shifted, buildIngressRef(), {
       ...getIngress(shifted),
       metadata: { ...getIngress(shifted).metadata, annotations },
     });
@@ -137,18 +174,18 @@ describe('a Skipper Ingress', () => {
     expect(getIngress(restored).metadata.annotations).not.toHaveProperty([WEIGHTS_ANNOTATION]);
     expect(listPathServices(restored)).toEqual(['checkout']);
     expect(skipperRouter.restore(driver.read(restored), driver.target, original, driver.guard)).toEqual([]);
-    expect(request && send(shifted, request)).toBeNull();
+    expect(request && tryApplyRequest(shifted, request)).toBeNull();
   });
 
   test('reports and re-adds a canary backend that was removed from one path', () => {
     const { world, original } = driver.start(buildSnapshot(multiPathIngress));
     const shifted = driver.set(world, 500, original);
-    const [first, second] = ingressRules(getIngress(shifted));
-    const paths = pathsOf(first).filter((_path, index) => index !== 0);
-    const lost = write(
+    const [first, second] = getIngressRules(getIngress(shifted));
+    const paths = getIngressRulePaths(first).filter((_path, index) => index !== 0);
+    const lost = withUpdatedObject(
       shifted,
-      ingressRef(),
-      withSpec(getIngress(shifted), { rules: [{ ...asRecord(first), http: { paths } }, second] }),
+      buildIngressRef(),
+      withSpecFields(getIngress(shifted), { rules: [{ ...asRecord(first), http: { paths } }, second] }),
     );
 
     expect(driver.share(lost, original)).toMatch(/has no canary backend/);
@@ -159,11 +196,11 @@ describe('a Skipper Ingress', () => {
   test('removes all canary paths at the end, even if they were reordered', () => {
     const { world, original } = driver.start(buildSnapshot(multiPathIngress));
     const shifted = driver.set(world, 500, original);
-    const rules = ingressRules(getIngress(shifted)).map((rule) => ({
+    const rules = getIngressRules(getIngress(shifted)).map((rule) => ({
       ...asRecord(rule),
-      http: { paths: [...pathsOf(rule)].reverse() },
+      http: { paths: [...getIngressRulePaths(rule)].reverse() },
     }));
-    const reversed = write(shifted, ingressRef(), withSpec(getIngress(shifted), { rules }));
+    const reversed = withUpdatedObject(shifted, buildIngressRef(), withSpecFields(getIngress(shifted), { rules }));
 
     expect(listPathServices(driver.restore(reversed, original))).toEqual([
       'checkout',
@@ -176,19 +213,21 @@ describe('a Skipper Ingress', () => {
   test('accepts and keeps a fractional weight of a Service that shares no path with stable', () => {
     const weights = '{"elsewhere": 0.25}';
     const { world, original } = driver.start(
-      buildSnapshot(annotated(multiPathIngress, { [WEIGHTS_ANNOTATION]: weights })),
+      buildSnapshot(withIngressAnnotations(multiPathIngress, { [WEIGHTS_ANNOTATION]: weights })),
     );
     const shifted = driver.set(world, 500, original);
 
-    expect(jsonIn(getIngress(shifted), WEIGHTS_ANNOTATION)).toMatchObject({ elsewhere: 0.25 });
+    expect(readJsonAnnotation(getIngress(shifted), WEIGHTS_ANNOTATION)).toMatchObject({ elsewhere: 0.25 });
     expect(getIngress(driver.restore(shifted, original)).metadata.annotations?.[WEIGHTS_ANNOTATION]).toBe(weights);
   });
 
   test("a rollback points the canary's path at stable if stable's path was removed", () => {
-    const { world, original } = driver.start(buildSnapshot(ingressOf([{ paths: [pathTo('checkout')] }])));
+    const { world, original } = driver.start(
+      buildSnapshot(buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }])),
+    );
     const shifted = driver.set(world, 500, original);
-    const alone = [{ http: { paths: [pathTo('checkout-canary')] } }];
-    const lost = write(shifted, ingressRef(), withSpec(getIngress(shifted), { rules: alone }));
+    const alone = [{ http: { paths: [buildIngressPath('checkout-canary')] } }];
+    const lost = withUpdatedObject(shifted, buildIngressRef(), withSpecFields(getIngress(shifted), { rules: alone }));
 
     expect(listPathServices(driver.back(lost, original))).toEqual(['checkout']);
   });
@@ -207,9 +246,9 @@ describe('a Skipper Ingress', () => {
   ])(
     'rejects a skipper-routes route only if the canary could take its requests: %s',
     (_name, text, extraAnnotations, count) => {
-      const ingress = ingressOf([{ paths: [pathTo('checkout')] }]);
+      const ingress = buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }]);
       const errors = driver.errors(
-        buildSnapshot(annotated(ingress, { 'zalando.org/skipper-routes': text, ...extraAnnotations })),
+        buildSnapshot(withIngressAnnotations(ingress, { 'zalando.org/skipper-routes': text, ...extraAnnotations })),
       );
 
       expect(errors.filter((message) => /skipper-route-priority .*skipper-routes/.test(message))).toHaveLength(count);
@@ -219,13 +258,15 @@ describe('a Skipper Ingress', () => {
 
   test('auto-detects a Skipper Ingress by its class or its weights annotation', () => {
     const buildIngress = (spec: Readonly<Record<string, unknown>>) =>
-      ingressOf([{ paths: [pathTo('checkout')] }], spec);
+      buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }], spec);
     const countCandidates = (object: KubeObject) =>
       skipperRouter.candidates([object], { namespace: 'shop', name: 'checkout' }).length;
 
     expect(countCandidates(buildIngress({ ingressClassName: 'skipper' }))).toBe(1);
-    expect(countCandidates(annotated(buildIngress({}), { 'kubernetes.io/ingress.class': 'skipper' }))).toBe(1);
-    expect(countCandidates(annotated(buildIngress({}), { [WEIGHTS_ANNOTATION]: '{}' }))).toBe(1);
+    expect(
+      countCandidates(withIngressAnnotations(buildIngress({}), { 'kubernetes.io/ingress.class': 'skipper' })),
+    ).toBe(1);
+    expect(countCandidates(withIngressAnnotations(buildIngress({}), { [WEIGHTS_ANNOTATION]: '{}' }))).toBe(1);
     expect(countCandidates(buildIngress({ ingressClassName: 'nginx' }))).toBe(0);
   });
 });
@@ -240,12 +281,12 @@ describe('a Skipper RouteGroup', () => {
   };
   const driver = createSkipperDriver(ref);
   const app = { name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80, algorithm: 'random' };
-  const group = objectFor(ref, { backends: [app], defaultBackends: [{ backendName: 'app' }] });
-  const getSpec = (snapshot: World) => asRecord(objectAt(snapshot, ref)['spec']);
+  const group = buildObjectForRef(ref, { backends: [app], defaultBackends: [{ backendName: 'app' }] });
+  const getSpec = (snapshot: ClusterSnapshot) => asRecord(getSnapshotObject(snapshot, ref)['spec']);
   const copy = { ...app, name: 'app-canary', serviceName: 'checkout-canary' };
 
   test("defines the canary's backend as a copy of stable's, and removes it at the end", () => {
-    const { world, original } = driver.start(worldWith('routegroups')(group));
+    const { world, original } = driver.start(createSnapshotBuilder('routegroups')(group));
     const first = driver.set(world, 0, original);
 
     expect(getSpec(first)['backends']).toEqual([app, copy]);
@@ -260,9 +301,9 @@ describe('a Skipper RouteGroup', () => {
     'keeps the predicate count of the other RouteGroup backends at %i basis points',
     (weight) => {
       const search = { backendName: 'search', weight: 1 };
-      const shared = withSpec(group, { defaultBackends: [search, { backendName: 'app', weight: 3 }] });
-      const { world, original } = driver.start(worldWith('routegroups')(shared));
-      const predicates = (snapshot: World) =>
+      const shared = withSpecFields(group, { defaultBackends: [search, { backendName: 'app', weight: 3 }] });
+      const { world, original } = driver.start(createSnapshotBuilder('routegroups')(shared));
+      const predicates = (snapshot: ClusterSnapshot) =>
         countTrafficPredicates(asArray(getSpec(snapshot)['defaultBackends']).map(asRecord), (entry) =>
           Number(entry['weight'] ?? 0),
         )
@@ -289,7 +330,7 @@ describe('a Skipper RouteGroup', () => {
         { pathSubtree: '/', ...stableFields },
         { pathSubtree: '/', backends: search, ...otherFields },
       ];
-      const errors = driver.errors(worldWith('routegroups')(withSpec(group, { routes })));
+      const errors = driver.errors(createSnapshotBuilder('routegroups')(withSpecFields(group, { routes })));
 
       expect(
         errors.filter((message) => /skipper-route-priority .*spec\.routes\[1\].*spec\.routes\[0\]/.test(message)),
@@ -299,19 +340,23 @@ describe('a Skipper RouteGroup', () => {
   );
 
   test("re-adds the canary's removed backend definition with the next weight", () => {
-    const { world, original } = driver.start(worldWith('routegroups')(group));
+    const { world, original } = driver.start(createSnapshotBuilder('routegroups')(group));
     const shifted = driver.set(world, 500, original);
-    const lost = write(shifted, ref, withSpec(objectAt(shifted, ref), { backends: [app] }));
+    const lost = withUpdatedObject(shifted, ref, withSpecFields(getSnapshotObject(shifted, ref), { backends: [app] }));
 
     expect(asArray(getSpec(driver.set(lost, 2000, original))['backends'])).toEqual([app, copy]);
     expect(getSpec(driver.restore(lost, original))).toEqual(group['spec']);
   });
 
   test("a rollback points the canary's backend reference at stable if stable's was removed", () => {
-    const { world, original } = driver.start(worldWith('routegroups')(group));
+    const { world, original } = driver.start(createSnapshotBuilder('routegroups')(group));
     const shifted = driver.set(world, 500, original);
     const alone = [{ backendName: 'app-canary', weight: 5 }];
-    const lost = write(shifted, ref, withSpec(objectAt(shifted, ref), { defaultBackends: alone }));
+    const lost = withUpdatedObject(
+      shifted,
+      ref,
+      withSpecFields(getSnapshotObject(shifted, ref), { defaultBackends: alone }),
+    );
 
     expect(getSpec(driver.back(lost, original))['defaultBackends']).toEqual([{ backendName: 'app', weight: 5 }]);
   });

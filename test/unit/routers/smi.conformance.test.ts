@@ -2,14 +2,22 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { smiRouter } from '../../../src/routers/smi.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { foreignBy, mapWorld, objectFor, type Reading, splitsBy, withSpec, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  createSnapshotBuilder,
+  createSplitReader,
+  createUnownedFieldsReader,
+  mapSnapshotObjects,
+  withSpecFields,
+} from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const buildTrafficSplitRef = (version: string, name = 'checkout'): ObjectRef => ({
   apiVersion: `split.smi-spec.io/${version}`,
@@ -21,7 +29,7 @@ const buildTrafficSplitRef = (version: string, name = 'checkout'): ObjectRef => 
 const V1ALPHA4_REF = buildTrafficSplitRef('v1alpha4');
 const getBackends = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['backends']);
 
-const backendReader: Reading = {
+const backendReader: BackendListReader = {
   kind: 'TrafficSplit',
   lists: (object) => [
     getBackends(object).map((entry) => {
@@ -29,15 +37,15 @@ const backendReader: Reading = {
       return { name: String(service), weight: Number(weight), rest };
     }),
   ],
-  blank: (object) => withSpec(object, { backends: null }),
+  blank: (object) => withSpecFields(object, { backends: null }),
 };
 
 const buildTrafficSplit = (
   ref: ObjectRef,
   backends: unknown,
   changes: Readonly<Record<string, unknown>> = {},
-): KubeObject => objectFor(ref, { service: 'checkout-all', backends, ...changes });
-const buildSnapshot = worldWith('trafficsplits');
+): KubeObject => buildObjectForRef(ref, { service: 'checkout-all', backends, ...changes });
+const buildSnapshot = createSnapshotBuilder('trafficsplits');
 const buildBackend = (service: string, weight: number) => ({ service, weight });
 
 const backendsArbitrary = fc
@@ -53,52 +61,52 @@ const backendsArbitrary = fc
   });
 
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a split that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a split that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a split that leads elsewhere',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('search', 1)])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a split whose backends are no list',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, { service: 'checkout' })),
     'route-unreadable',
     /spec\.backends.*Services/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is no whole number',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [{ service: 'checkout', weight: 0.5 }, buildBackend('b', 1)])),
     'route-unreadable',
     /weights/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a weight that is a quantity',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [{ service: 'checkout', weight: '500m' }])),
     'route-unreadable',
     /weights/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a split that names stable twice',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 1), buildBackend('checkout', 2)])),
     'route-unreadable',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a split whose stable Service has weight 0',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 0), buildBackend('b', 1)])),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a split that names the canary already',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 90), buildBackend('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a split that Flagger made',
-    mapWorld(buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 1)])), (object) => ({
+    mapSnapshotObjects(buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 1)])), (object) => ({
       ...object,
       metadata: {
         ...object.metadata,
@@ -111,15 +119,15 @@ const invalidRouteCases: RouterFixture['broken'] = [
 ];
 
 const prependBackend = (object: KubeObject): KubeObject =>
-  withSpec(object, { backends: [buildBackend('new', 0), ...getBackends(object)] });
+  withSpecFields(object, { backends: [buildBackend('new', 0), ...getBackends(object)] });
 
 /** A TrafficSplit has only backends and weights. All other settings are specific to each mesh. */
-const meshLevelSetting: Fares = {
+const meshLevelSetting: SecondBackendEffect = {
   how: 'not touched',
   source:
     'github.com/servicemeshinterface/smi-spec at 11fbee2, apis/traffic-split/v1alpha4/traffic-split.md: a split has backends and weights alone',
 };
-const oneBackend: OneBackend = {
+const oneBackend: SecondBackendEffects = {
   authentication: meshLevelSetting,
   rewrites: meshLevelSetting,
   stickiness: meshLevelSetting,
@@ -134,17 +142,17 @@ const oneBackend: OneBackend = {
 const buildFixture = (title: string, ref: ObjectRef, backends: readonly unknown[]): RouterFixture => ({
   title: `smi, ${title}`,
   router: smiRouter,
-  target: targetOf([ref], { router: 'smi' }),
+  target: buildRouterTarget([ref], { router: 'smi' }),
   written: [ref],
   world: buildSnapshot(buildTrafficSplit(ref, backends)),
   worlds: backendsArbitrary.map((random) => buildSnapshot(buildTrafficSplit(ref, random, { matches: [] }))),
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
   // The CRD requires a numeric weight: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/split.yaml.
-  faults: (object) => weightFaults(getBackends(object), { most: Number.MAX_SAFE_INTEGER, isRequired: true }),
-  settle: (snapshot: World) => snapshot,
+  faults: (object) => listWeightViolations(getBackends(object), { most: Number.MAX_SAFE_INTEGER, isRequired: true }),
+  settle: (snapshot: ClusterSnapshot) => snapshot,
   refuse: null,
-  splits: splitsBy([backendReader]),
-  foreign: foreignBy([backendReader]),
+  splits: createSplitReader([backendReader]),
+  foreign: createUnownedFieldsReader([backendReader]),
   inserts: [prependBackend],
   revert: (_object, start) => start,
   broken: ref.apiVersion === V1ALPHA4_REF.apiVersion ? invalidRouteCases : [],
@@ -152,8 +160,11 @@ const buildFixture = (title: string, ref: ObjectRef, backends: readonly unknown[
   testsGeneration: true,
 });
 
-routerConformance({ ...buildFixture('one backend', V1ALPHA4_REF, [buildBackend('checkout', 100)]), oneBackend });
-routerConformance(
+defineRouterConformanceTests({
+  ...buildFixture('one backend', V1ALPHA4_REF, [buildBackend('checkout', 100)]),
+  oneBackend,
+});
+defineRouterConformanceTests(
   buildFixture('foreign backends around stable', V1ALPHA4_REF, [
     buildBackend('search', 3),
     buildBackend('checkout', 7),
@@ -161,4 +172,4 @@ routerConformance(
   ]),
 );
 for (const version of smiRouter.kinds.flatMap(({ versions }) => versions).slice(1))
-  routerConformance(buildFixture(version, buildTrafficSplitRef(version), [buildBackend('checkout', 1)]));
+  defineRouterConformanceTests(buildFixture(version, buildTrafficSplitRef(version), [buildBackend('checkout', 1)]));

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { smiRouter } from '../../../src/routers/smi.ts';
-import { lineOf } from '../../conformance/router-fixture.ts';
-import { seenOf } from '../../conformance/world.ts';
-import { objectFor, worldWith } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import { readSnapshotIntoCache } from '../../conformance/world.ts';
+import { buildObjectForRef, createSnapshotBuilder } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'split.smi-spec.io/v1alpha4',
@@ -13,29 +13,34 @@ const ref: ObjectRef = {
   namespace: 'shop',
   name: 'checkout',
 };
-const target = targetOf([ref], { router: 'smi' });
+const target = buildRouterTarget([ref], { router: 'smi' });
 const buildTrafficSplit = (spec: Readonly<Record<string, unknown>>) =>
-  objectFor(ref, { service: 'all', backends: [{ service: 'checkout', weight: 1 }], ...spec });
+  buildObjectForRef(ref, { service: 'all', backends: [{ service: 'checkout', weight: 1 }], ...spec });
 const runCheck = (spec: Readonly<Record<string, unknown>>) =>
-  smiRouter.check(seenOf(worldWith('trafficsplits')(buildTrafficSplit(spec)), smiRouter.reads(target)), target);
+  smiRouter.check(
+    readSnapshotIntoCache(createSnapshotBuilder('trafficsplits')(buildTrafficSplit(spec)), smiRouter.reads(target)),
+    target,
+  );
 
 test('warns that SMI is archived, and suggests an HTTPRoute', () => {
   const [finding, ...others] = runCheck({});
 
   expect(others).toEqual([]);
   expect(finding).toMatchObject({ severity: 'warning', code: 'route-unsupported' });
-  expect(lineOf(finding)).toMatch(/router-end-of-life .*2023/);
+  expect(formatRouteFindingLine(finding)).toMatch(/router-end-of-life .*2023/);
   expect(finding?.advice).toMatch(/HTTPRoute/);
 });
 
 test('warns about a TrafficSplit whose root Service is stable itself', () => {
-  expect(runCheck({ service: 'checkout' }).map(lineOf).join('\n')).toMatch(/smi-root-is-backend .*Service checkout/);
+  expect(runCheck({ service: 'checkout' }).map(formatRouteFindingLine).join('\n')).toMatch(
+    /smi-root-is-backend .*Service checkout/,
+  );
 });
 
 test('warns that a TrafficSplit with `matches` splits only some requests', () => {
   expect(
     runCheck({ matches: [{ kind: 'HTTPRouteGroup', name: 'api' }] })
-      .map(lineOf)
+      .map(formatRouteFindingLine)
       .join('\n'),
   ).toMatch(/route-partial-split .*`matches`/);
 });

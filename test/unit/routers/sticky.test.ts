@@ -9,17 +9,32 @@ import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.t
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { driverOf } from '../../conformance/router-fixture.ts';
-import { COOKIE, pinned } from '../../conformance/router-sticky.ts';
-import { objectAt, sendAll, type World, worldOf } from '../../conformance/world.ts';
-import { HEADER, refOf } from './preview-opening.ts';
-import { defaulted, grpcRoute, httpRoute, routeOf, targetOf } from './routes.ts';
-import { serviceOf, to, virtualService } from './virtual-services.ts';
+import { createRouterDriver } from '../../conformance/router-fixture.ts';
+import { buildStickyTraffic, TEST_STICKY_COOKIE } from '../../conformance/router-sticky.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+} from '../../conformance/world.ts';
+import { buildCheckoutRef, HEADER_COHORT } from './preview-opening.ts';
+import {
+  buildGatewayRoute,
+  buildGrpcRouteRef,
+  buildHttpRouteRef,
+  buildRouterTarget,
+  withGatewayRouteDefaults,
+} from './routes.ts';
+import { buildIstioDestination, buildIstioVirtualService, buildVirtualServiceRef } from './virtual-services.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const buildSetCookieValue = (version: string): string => `${COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
-const buildCookiePattern = (value: string): string => `^(.*; *)?${COOKIE.name}=${value}(;.*)?$`;
-const PREVIEW = { cohort: HEADER, own: { deployment: 'preview-checkout', service: 'preview-checkout', relabel: {} } };
+const buildSetCookieValue = (version: string): string =>
+  `${TEST_STICKY_COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
+const buildCookiePattern = (value: string): string => `^(.*; *)?${TEST_STICKY_COOKIE.name}=${value}(;.*)?$`;
+const PREVIEW = {
+  cohort: HEADER_COHORT,
+  own: { deployment: 'preview-checkout', service: 'preview-checkout', relabel: {} },
+};
 
 const startStickyRollout = (
   router: TrafficRouter,
@@ -27,22 +42,22 @@ const startStickyRollout = (
   object: KubeObject,
   changes: Partial<Target> = {},
 ) => {
-  const target = targetOf([ref], { router: router.name, sticky: COOKIE, ...changes });
-  const driver = driverOf({ router, target, written: [ref] }, guard);
-  const initial = worldOf([{ ref, object }]);
+  const target = buildRouterTarget([ref], { router: router.name, sticky: TEST_STICKY_COOKIE, ...changes });
+  const driver = createRouterDriver({ router, target, written: [ref] }, guard);
+  const initial = createClusterSnapshot([{ ref, object }]);
   const { world, original } = driver.start(initial);
-  const set = (snapshot: World, traffic: Traffic): World => {
+  const set = (snapshot: ClusterSnapshot, traffic: Traffic): ClusterSnapshot => {
     const planned = router.plan(driver.read(snapshot), target, traffic, guard, original);
     if (!planned.ok) throw new Error(planned.problem);
-    return sendAll(snapshot, planned.value);
+    return applyRequestsOrThrow(snapshot, planned.value);
   };
   return {
     errors: () => router.check(driver.read(initial), target).filter(({ rule }) => rule.startsWith('sticky-')),
-    at: (...steps: readonly Traffic[]): World => steps.reduce(set, world),
-    current: (snapshot: World) => router.current(driver.read(snapshot), target, original),
-    back: (snapshot: World): World => driver.back(snapshot, original),
-    restore: (snapshot: World): World => driver.restore(snapshot, original),
-    spec: (snapshot: World): UnknownRecord => asRecord(objectAt(snapshot, ref)['spec']),
+    at: (...steps: readonly Traffic[]): ClusterSnapshot => steps.reduce(set, world),
+    current: (snapshot: ClusterSnapshot) => router.current(driver.read(snapshot), target, original),
+    back: (snapshot: ClusterSnapshot): ClusterSnapshot => driver.back(snapshot, original),
+    restore: (snapshot: ClusterSnapshot): ClusterSnapshot => driver.restore(snapshot, original),
+    spec: (snapshot: ClusterSnapshot): UnknownRecord => asRecord(getSnapshotObject(snapshot, ref)['spec']),
   };
 };
 
@@ -63,10 +78,15 @@ describe('sticky sessions on an HTTPRoute', () => {
     rules: readonly UnknownRecord[],
     controller = 'istio.io',
     changes: Partial<Target> = {},
-    ref = httpRoute(),
+    ref = buildHttpRouteRef(),
   ) => {
     const status = { parents: [{ controllerName: `${controller}/gateway-controller`, conditions: [] }] };
-    return startStickyRollout(gatewayApiRouter, ref, { ...defaulted(routeOf(ref, rules)), status }, changes);
+    return startStickyRollout(
+      gatewayApiRouter,
+      ref,
+      { ...withGatewayRouteDefaults(buildGatewayRoute(ref, rules)), status },
+      changes,
+    );
   };
   const buildSetCookieFilter = (version: string, others: readonly UnknownRecord[] = []): UnknownRecord => ({
     type: 'ResponseHeaderModifier',
@@ -81,12 +101,12 @@ describe('sticky sessions on an HTTPRoute', () => {
     const kept = { filters: [{ type: 'ExtensionRef', extensionRef: { name: 'auth' } }], timeouts: { request: '5s' } };
     const { at, spec, back } = startOnHttpRoute([{ ...kept, backendRefs: [stable] }]);
 
-    expect(spec(at(pinned(500)))['rules']).toMatchObject([
+    expect(spec(at(buildStickyTraffic(500)))['rules']).toMatchObject([
       { backendRefs: [{ filters: [buildSetCookieFilter('stable')] }, { filters: [buildSetCookieFilter('canary')] }] },
       { ...kept, ...buildCookieRule('canary', 'checkout-canary') },
       { ...kept, ...buildCookieRule('stable', 'checkout') },
     ]);
-    expect(asArray(spec(back(at(pinned(500))))['rules'])[1]).toMatchObject(
+    expect(asArray(spec(back(at(buildStickyTraffic(500))))['rules'])[1]).toMatchObject(
       buildCookieRule('canary-released', 'checkout-canary'),
     );
   });
@@ -100,7 +120,9 @@ describe('sticky sessions on an HTTPRoute', () => {
   test('sets the cookie again in the cookie-matching rules only on Traefik', () => {
     const getCookieRuleFilters = (controller: string): unknown => {
       const { at, spec } = startOnHttpRoute([{ backendRefs: [stable] }], controller);
-      return asRecord(asArray(asRecord(asArray(spec(at(pinned(500)))['rules'])[1])['backendRefs'])[0])['filters'];
+      return asRecord(asArray(asRecord(asArray(spec(at(buildStickyTraffic(500)))['rules'])[1])['backendRefs'])[0])[
+        'filters'
+      ];
     };
 
     expect([getCookieRuleFilters('traefik.io'), getCookieRuleFilters('istio.io')]).toEqual([
@@ -114,24 +136,24 @@ describe('sticky sessions on an HTTPRoute', () => {
     const filters = [{ type: 'ResponseHeaderModifier', responseHeaderModifier: { add: [header] } }];
     const { at, spec, restore } = startOnHttpRoute([{ backendRefs: [{ ...stable, filters }] }]);
 
-    expect(asArray(spec(at(pinned(500)))['rules'])[0]).toMatchObject({
+    expect(asArray(spec(at(buildStickyTraffic(500)))['rules'])[0]).toMatchObject({
       backendRefs: [
         { filters: [buildSetCookieFilter('stable', [header])] },
         { filters: [buildSetCookieFilter('canary', [header])] },
       ],
     });
-    expect(spec(restore(at(pinned(500))))).toEqual(spec(at()));
+    expect(spec(restore(at(buildStickyTraffic(500))))).toEqual(spec(at()));
   });
 
   test("reports the removal of stable's cookie rule, because all clients would drift to the canary", () => {
     const { at, spec, current } = startOnHttpRoute([{ backendRefs: [stable] }]);
-    const snapshot = at(pinned(500));
+    const snapshot = at(buildStickyTraffic(500));
     const object = {
-      ...objectAt(snapshot, httpRoute()),
+      ...getSnapshotObject(snapshot, buildHttpRouteRef()),
       spec: { rules: asArray(spec(snapshot)['rules']).slice(0, 2) },
     };
 
-    expect(current(worldOf([{ ref: httpRoute(), object: object as KubeObject }])).ok).toBe(false);
+    expect(current(createClusterSnapshot([{ ref: buildHttpRouteRef(), object: object as KubeObject }])).ok).toBe(false);
   });
 
   const stableRule = { backendRefs: [stable] };
@@ -167,7 +189,7 @@ describe('sticky sessions on an HTTPRoute', () => {
       UNSUPPORTED_RULE_ID,
     ],
     ['a preview', startOnHttpRoute([stableRule], 'istio.io', { preview: PREVIEW }), UNSUPPORTED_RULE_ID],
-    ['another kind', startOnHttpRoute([stableRule], 'istio.io', {}, grpcRoute()), UNSUPPORTED_RULE_ID],
+    ['another kind', startOnHttpRoute([stableRule], 'istio.io', {}, buildGrpcRouteRef()), UNSUPPORTED_RULE_ID],
     ['a named rule', startOnHttpRoute([{ ...stableRule, name: 'pay' }]), 'sticky-named-rule'],
     ['an untested controller', startOnHttpRoute([stableRule], 'konghq.com'), 'sticky-untested-controller'],
   ])('rejects `sticky` on an HTTPRoute with %s', (_, { errors }, rule) => {
@@ -181,11 +203,16 @@ describe('sticky sessions on an HTTPRoute', () => {
 
 describe('sticky sessions on a VirtualService', () => {
   const startOnVirtualService = (spec: UnknownRecord, changes: Partial<Target> = {}) =>
-    startStickyRollout(istioRouter, virtualService(), serviceOf(virtualService(), spec), changes);
+    startStickyRollout(
+      istioRouter,
+      buildVirtualServiceRef(),
+      buildIstioVirtualService(buildVirtualServiceRef(), spec),
+      changes,
+    );
   const http = [
-    { match: [{ uri: { prefix: '/search' } }], route: [to('search')] },
-    { match: [{ uri: { prefix: '/pay' } }], timeout: '5s', route: [to('checkout')] },
-    { route: [to('checkout')] },
+    { match: [{ uri: { prefix: '/search' } }], route: [buildIstioDestination('search')] },
+    { match: [{ uri: { prefix: '/pay' } }], timeout: '5s', route: [buildIstioDestination('checkout')] },
+    { route: [buildIstioDestination('checkout')] },
   ];
   const listRuleHosts = (spec: UnknownRecord): readonly string[] =>
     asArray(spec['http']).map((rule) =>
@@ -197,7 +224,7 @@ describe('sticky sessions on a VirtualService', () => {
 
   test('inserts the cookie rules directly before each split rule, because the first match wins', () => {
     const { at, spec } = startOnVirtualService({ http });
-    const stickySpec = spec(at(pinned(500)));
+    const stickySpec = spec(at(buildStickyTraffic(500)));
     const headers = (version: string): UnknownRecord => ({
       headers: { response: { add: { 'set-cookie': buildSetCookieValue(version) } } },
     });
@@ -220,8 +247,8 @@ describe('sticky sessions on a VirtualService', () => {
     const { at, spec, restore, back } = startOnVirtualService({ http }, { preview: PREVIEW });
     const snapshot = at(
       toWeightOnlyTraffic(0),
-      { ...toWeightOnlyTraffic(0), cohort: HEADER },
-      { ...pinned(500), cohort: HEADER },
+      { ...toWeightOnlyTraffic(0), cohort: HEADER_COHORT },
+      { ...buildStickyTraffic(500), cohort: HEADER_COHORT },
     );
 
     expect(listRuleHosts(spec(snapshot))).toEqual([
@@ -235,7 +262,7 @@ describe('sticky sessions on a VirtualService', () => {
   });
 
   test('rejects `sticky` on a VirtualService without an HTTP rule', () => {
-    expect(startOnVirtualService({ tcp: [{ route: [to('checkout')] }] }).errors()).toMatchObject([
+    expect(startOnVirtualService({ tcp: [{ route: [buildIstioDestination('checkout')] }] }).errors()).toMatchObject([
       { rule: 'sticky-route-unsupported' },
     ]);
   });
@@ -244,18 +271,23 @@ describe('sticky sessions on a VirtualService', () => {
 describe('sticky sessions on Traefik', () => {
   const services = [{ name: 'checkout', port: 80 }];
   const startOnTraefik = (kind: string, spec: UnknownRecord) => {
-    const ref = refOf('traefik.io/v1alpha1', kind);
-    return startStickyRollout(traefikRouter, ref, { ...routeOf(ref, []), spec } as KubeObject);
+    const ref = buildCheckoutRef('traefik.io/v1alpha1', kind);
+    return startStickyRollout(traefikRouter, ref, { ...buildGatewayRoute(ref, []), spec } as KubeObject);
   };
 
   test("renames a TraefikService's existing sticky cookie for the rollout, and restores it", () => {
     const weighted = { services, sticky: { cookie: { name: 'version', secure: true } } };
     const { at, spec, restore, back } = startOnTraefik('TraefikService', { weighted });
 
-    expect(asRecord(spec(at(pinned(500)))['weighted'])['sticky']).toEqual({
-      cookie: { name: `${COOKIE.name}-80`, secure: true, httpOnly: true, maxAge: COOKIE.maxAge },
+    expect(asRecord(spec(at(buildStickyTraffic(500)))['weighted'])['sticky']).toEqual({
+      cookie: {
+        name: `${TEST_STICKY_COOKIE.name}-80`,
+        secure: true,
+        httpOnly: true,
+        maxAge: TEST_STICKY_COOKIE.maxAge,
+      },
     });
-    expect(spec(restore(back(at(pinned(500)))))).toEqual({ weighted });
+    expect(spec(restore(back(at(buildStickyTraffic(500)))))).toEqual({ weighted });
   });
 
   test('rejects `sticky` on an IngressRoute', () => {

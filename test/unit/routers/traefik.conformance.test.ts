@@ -2,14 +2,23 @@ import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { routerConformance } from '../../conformance/router.ts';
+import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
-import { wrong } from '../../conformance/router-fixture.ts';
-import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
-import { objectAt, type World, worldOf } from '../../conformance/world.ts';
-import { weightFaults } from './faults.ts';
-import { foreignBy, type Item, mapWorld, objectFor, place, type Reading, splitsBy, withSpec } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
+import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
+import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
+import { listWeightViolations } from './faults.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  createSplitReader,
+  createUnownedFieldsReader,
+  mapSnapshotObjects,
+  toSnapshotEntry,
+  type WeightedBackend,
+  withSpecFields,
+} from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Describes how adding the canary as a second Service affects the settings in Traefik's objects.
 
@@ -30,19 +39,19 @@ const TRAEFIK_SERVICE_FORMAT: Omit<RouteFormat, 'ref'> = {
   services: (spec) => asArray(asRecord(asRecord(spec)['weighted'])['services']),
 };
 
-const buildSnapshotWithSettings = ({ ref, spec }: RouteFormat, settings: object): World =>
-  worldOf([{ ref, object: objectFor(ref, spec([{ name: 'checkout', port: 80, ...settings }])) }]);
+const buildSnapshotWithSettings = ({ ref, spec }: RouteFormat, settings: object): ClusterSnapshot =>
+  createClusterSnapshot([{ ref, object: buildObjectForRef(ref, spec([{ name: 'checkout', port: 80, ...settings }])) }]);
 
 /**
  * Describes fields of stable's service entry, which is copied for the canary. Traefik's buildServersLB reads them from
  * each entry.
  */
-const buildPerServiceSetting = (format: RouteFormat, settings: object): Fares => ({
+const buildPerServiceSetting = (format: RouteFormat, settings: object): SecondBackendEffect => ({
   how: 'with each backend',
   source: `${TRAEFIK_SOURCE}, buildServersLB`,
   world: buildSnapshotWithSettings(format, settings),
   read: (snapshot, service) => {
-    const entries = format.services(objectAt(snapshot, format.ref)['spec']).map(asRecord);
+    const entries = format.services(getSnapshotObject(snapshot, format.ref)['spec']).map(asRecord);
     const entry = entries.find(({ name }) => name === service);
     return entry === undefined ? null : Object.keys(settings).map((key) => entry[key]);
   },
@@ -51,9 +60,12 @@ const buildPerServiceSetting = (format: RouteFormat, settings: object): Fares =>
 /**
  * Middlewares are attached to Traefik's router, so they run before any load balancing (loadIngressRouteConfiguration).
  */
-const ROUTE_LEVEL_SETTING: Fares = { how: 'not touched', source: `${TRAEFIK_SOURCE}, loadIngressRouteConfiguration` };
+const ROUTE_LEVEL_SETTING: SecondBackendEffect = {
+  how: 'not touched',
+  source: `${TRAEFIK_SOURCE}, loadIngressRouteConfiguration`,
+};
 
-const buildSecondBackendEffects = (format: RouteFormat, stickiness: Fares): OneBackend => ({
+const buildSecondBackendEffects = (format: RouteFormat, stickiness: SecondBackendEffect): SecondBackendEffects => ({
   authentication: ROUTE_LEVEL_SETTING,
   rewrites: buildPerServiceSetting(format, { passHostHeader: false, middlewares: [{ name: 'strip' }] }),
   stickiness,
@@ -75,7 +87,7 @@ const STICKY_COOKIE_FINDING = {
   data: /sticky\.cookie/,
 };
 
-const buildIngressRouteEffects = (ref: ObjectRef): OneBackend => {
+const buildIngressRouteEffects = (ref: ObjectRef): SecondBackendEffects => {
   const format = { ...INGRESS_ROUTE_FORMAT, ref };
   return buildSecondBackendEffects(format, {
     how: 'refused',
@@ -84,7 +96,7 @@ const buildIngressRouteEffects = (ref: ObjectRef): OneBackend => {
   });
 };
 
-const buildTraefikServiceEffects = (ref: ObjectRef): OneBackend => {
+const buildTraefikServiceEffects = (ref: ObjectRef): SecondBackendEffects => {
   const format = { ...TRAEFIK_SERVICE_FORMAT, ref };
   return buildSecondBackendEffects(format, {
     how: 'warned of',
@@ -105,7 +117,7 @@ const INGRESS_ROUTE_REF = buildTraefikRef('IngressRoute', 'ingressroutes');
 const TCP_ROUTE_REF = buildTraefikRef('IngressRouteTCP', 'ingressroutetcps', 'database');
 const REFS = [TRAEFIK_SERVICE_REF, INGRESS_ROUTE_REF, TCP_ROUTE_REF];
 
-const readWeightedBackend = (entry: unknown): Item => {
+const readWeightedBackend = (entry: unknown): WeightedBackend => {
   const { name, weight, ...rest } = asRecord(entry);
   const prefix = rest['kind'] === 'TraefikService' ? 'TraefikService ' : '';
   return {
@@ -119,33 +131,33 @@ const getWeightedSpec = (object: KubeObject) => asRecord(asRecord(object['spec']
 const getServices = (place: unknown): readonly unknown[] => asArray(asRecord(place)['services']);
 const getRoutes = (object: KubeObject) => asArray(asRecord(object['spec'])['routes']);
 
-const createRoutesReader = (kind: string): Reading => ({
+const createRoutesReader = (kind: string): BackendListReader => ({
   kind,
   lists: (object) => getRoutes(object).map((route) => getServices(route).map(readWeightedBackend)),
   blank: (object) =>
-    withSpec(object, { routes: getRoutes(object).map((route) => ({ ...asRecord(route), services: null })) }),
+    withSpecFields(object, { routes: getRoutes(object).map((route) => ({ ...asRecord(route), services: null })) }),
 });
 
-const backendReaders: readonly Reading[] = [
+const backendReaders: readonly BackendListReader[] = [
   {
     kind: 'TraefikService',
     lists: (object) => [getServices(getWeightedSpec(object)).map(readWeightedBackend)],
-    blank: (object) => withSpec(object, { weighted: { ...getWeightedSpec(object), services: null } }),
+    blank: (object) => withSpecFields(object, { weighted: { ...getWeightedSpec(object), services: null } }),
   },
   createRoutesReader('IngressRoute'),
   createRoutesReader('IngressRouteTCP'),
 ];
 
 const buildTraefikService = (services: unknown, changes: object = {}): KubeObject =>
-  objectFor(TRAEFIK_SERVICE_REF, { weighted: { services, ...changes } });
+  buildObjectForRef(TRAEFIK_SERVICE_REF, { weighted: { services, ...changes } });
 const buildIngressRouteTcp = (lists: readonly unknown[]): KubeObject =>
-  objectFor(TCP_ROUTE_REF, {
+  buildObjectForRef(TCP_ROUTE_REF, {
     entryPoints: ['database'],
     routes: lists.map((services, index) => ({ match: `HostSNI(\`${index}\`)`, services })),
     tls: { passthrough: true },
   });
 const buildIngressRoute = (lists: readonly unknown[]): KubeObject =>
-  objectFor(INGRESS_ROUTE_REF, {
+  buildObjectForRef(INGRESS_ROUTE_REF, {
     entryPoints: ['websecure'],
     routes: lists.map((services, index) => ({
       kind: 'Rule',
@@ -155,8 +167,10 @@ const buildIngressRoute = (lists: readonly unknown[]): KubeObject =>
     })),
     tls: { secretName: 'shop' },
   });
-const buildSnapshot = (...objects: readonly KubeObject[]): World =>
-  worldOf(objects.map((object) => place(object, REFS.find(({ kind }) => kind === object.kind)?.plural ?? '')));
+const buildSnapshot = (...objects: readonly KubeObject[]): ClusterSnapshot =>
+  createClusterSnapshot(
+    objects.map((object) => toSnapshotEntry(object, REFS.find(({ kind }) => kind === object.kind)?.plural ?? '')),
+  );
 const buildServiceEntry = (name: string, weight?: number, port: number | string = 80) => ({
   name,
   port,
@@ -192,76 +206,81 @@ const withFlaggerOwner = (object: KubeObject): KubeObject => ({
   },
 });
 const invalidRouteCases: RouterFixture['broken'] = [
-  wrong('a service that does not exist', worldOf([]), 'route-missing'),
-  wrong(
+  buildInvalidRouteCase('a service that does not exist', createClusterSnapshot([]), 'route-missing'),
+  buildInvalidRouteCase(
     'a service that leads elsewhere',
     buildSnapshot(buildTraefikService([buildServiceEntry('search')])),
     'route-no-stable-backend',
   ),
-  wrong(
+  buildInvalidRouteCase(
     'one that leads to a TraefikService of the same name',
     buildSnapshot(buildTraefikService([{ name: 'checkout', kind: 'TraefikService' }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'one that leads to a Service of the same name elsewhere',
     buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout'), namespace: 'other' }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a service of another provider',
     buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout@file') }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'services that are no list',
     buildSnapshot(buildTraefikService({})),
     'route-unreadable',
     /spec\.weighted\.services/,
   ),
-  wrong('an entry without a name', buildSnapshot(buildTraefikService([{ port: 80 }])), 'route-unreadable', /weights/),
-  wrong(
+  buildInvalidRouteCase(
+    'an entry without a name',
+    buildSnapshot(buildTraefikService([{ port: 80 }])),
+    'route-unreadable',
+    /weights/,
+  ),
+  buildInvalidRouteCase(
     'a weight that is no whole number',
     buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout'), weight: 0.5 }])),
     'route-unreadable',
     /weights/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a mirroring service',
-    buildSnapshot(objectFor(TRAEFIK_SERVICE_REF, { mirroring: { name: 'checkout', port: 80, mirrors: [] } })),
+    buildSnapshot(buildObjectForRef(TRAEFIK_SERVICE_REF, { mirroring: { name: 'checkout', port: 80, mirrors: [] } })),
     'route-unreadable',
     /TraefikService shop\/checkout.*spec\.mirroring.*`name`.*TraefikService/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a failover service',
-    buildSnapshot(objectFor(TRAEFIK_SERVICE_REF, { failover: { service: {}, fallback: {} } })),
+    buildSnapshot(buildObjectForRef(TRAEFIK_SERVICE_REF, { failover: { service: {}, fallback: {} } })),
     'route-unreadable',
     /spec\.failover/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'no service at all',
-    buildSnapshot(objectFor(TRAEFIK_SERVICE_REF, null)),
+    buildSnapshot(buildObjectForRef(TRAEFIK_SERVICE_REF, null)),
     'route-unreadable',
     /spec\.weighted is missing/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a service whose stable Service has weight 0',
     buildSnapshot(buildTraefikService([buildServiceEntry('checkout', 0), buildServiceEntry('b', 1)])),
     'route-already-split',
     /Service checkout.*0/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'a service that names the canary already',
     buildSnapshot(buildTraefikService([buildServiceEntry('checkout', 90), buildServiceEntry('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'one that Flagger made',
-    mapWorld(buildSnapshot(buildTraefikService([buildServiceEntry('checkout')])), withFlaggerOwner),
+    mapSnapshotObjects(buildSnapshot(buildTraefikService([buildServiceEntry('checkout')])), withFlaggerOwner),
     'route-owned-by-controller',
     /Canary checkout/,
   ),
@@ -270,19 +289,19 @@ const buildInvalidIngressRouteCases = (
   routeRef: ObjectRef,
   buildRoute: (lists: readonly unknown[]) => KubeObject,
 ): RouterFixture['broken'] => [
-  wrong(
+  buildInvalidRouteCase(
     'routes that are no list',
-    buildSnapshot(objectFor(routeRef, { routes: 'x' })),
+    buildSnapshot(buildObjectForRef(routeRef, { routes: 'x' })),
     'route-unreadable',
     /spec\.routes is/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'services that are no list',
     buildSnapshot(buildRoute(['x'])),
     'route-unreadable',
     /spec\.routes\[0\]\.services/,
   ),
-  wrong(
+  buildInvalidRouteCase(
     'one that leads to a TraefikService, which has the weights',
     buildSnapshot(buildRoute([[{ name: 'checkout', kind: 'TraefikService' }]])),
     'route-no-stable-backend',
@@ -293,17 +312,17 @@ const buildInvalidIngressRouteCases = (
 const addedService = buildServiceEntry('new', 0);
 const prependService = (object: KubeObject): KubeObject =>
   object.kind === TRAEFIK_SERVICE_REF.kind
-    ? withSpec(object, {
+    ? withSpecFields(object, {
         weighted: { ...getWeightedSpec(object), services: [addedService, ...getServices(getWeightedSpec(object))] },
       })
-    : withSpec(object, {
+    : withSpecFields(object, {
         routes: getRoutes(object).map((route) => ({
           ...asRecord(route),
           services: [addedService, ...getServices(route)],
         })),
       });
 const prependRoute = (object: KubeObject): KubeObject =>
-  withSpec(object, {
+  withSpecFields(object, {
     routes: [{ match: 'HostSNI(`new`)', services: [buildServiceEntry('search', 2)] }, ...getRoutes(object)],
   });
 
@@ -314,12 +333,12 @@ const commonFixtureFields = {
   // (ingressroute.go, ingressroutetcp.go).
   faults: (object: KubeObject) =>
     [getWeightedSpec(object), ...getRoutes(object)].flatMap((serviceList) =>
-      weightFaults(getServices(serviceList), { most: Number.MAX_SAFE_INTEGER }),
+      listWeightViolations(getServices(serviceList), { most: Number.MAX_SAFE_INTEGER }),
     ),
-  settle: (snapshot: World) => snapshot,
+  settle: (snapshot: ClusterSnapshot) => snapshot,
   refuse: null,
-  splits: splitsBy(backendReaders),
-  foreign: foreignBy(backendReaders),
+  splits: createSplitReader(backendReaders),
+  foreign: createUnownedFieldsReader(backendReaders),
   revert: (_object: KubeObject, start: KubeObject) => start,
   restores: true,
   testsGeneration: true,
@@ -328,7 +347,7 @@ const commonFixtureFields = {
 const buildTraefikServiceFixture = (title: string, services: readonly unknown[]): RouterFixture => ({
   ...commonFixtureFields,
   title: `traefik, ${title}`,
-  target: targetOf([TRAEFIK_SERVICE_REF], { router: 'traefik' }),
+  target: buildRouterTarget([TRAEFIK_SERVICE_REF], { router: 'traefik' }),
   written: [TRAEFIK_SERVICE_REF],
   world: buildSnapshot(buildTraefikService(services, { sticky: { cookie: { name: 'shop' } } })),
   worlds: servicesArbitrary.map((random) => buildSnapshot(buildTraefikService(random))),
@@ -344,7 +363,7 @@ const buildIngressRouteFixture = (
 ): RouterFixture => ({
   ...commonFixtureFields,
   title: `traefik, ${title}`,
-  target: targetOf([routeRef], { router: 'traefik' }),
+  target: buildRouterTarget([routeRef], { router: 'traefik' }),
   written: [routeRef],
   world: buildSnapshot(buildRoute(lists)),
   worlds: fc
@@ -354,24 +373,24 @@ const buildIngressRouteFixture = (
   broken: buildInvalidIngressRouteCases(routeRef, buildRoute),
 });
 
-routerConformance({
+defineRouterConformanceTests({
   ...buildTraefikServiceFixture('a TraefikService with one entry', [buildServiceEntry('checkout')]),
   oneBackend: buildTraefikServiceEffects(TRAEFIK_SERVICE_REF),
 });
-routerConformance(
+defineRouterConformanceTests(
   buildTraefikServiceFixture('a TraefikService with others', [
     { name: 'chained', kind: 'TraefikService', weight: 3 },
     { ...buildServiceEntry('checkout', 7), passHostHeader: false },
     buildServiceEntry('legacy', 0),
   ]),
 );
-routerConformance({
+defineRouterConformanceTests({
   ...buildIngressRouteFixture('an IngressRoute with one Service', INGRESS_ROUTE_REF, buildIngressRoute, [
     [buildServiceEntry('checkout')],
   ]),
   oneBackend: buildIngressRouteEffects(INGRESS_ROUTE_REF),
 });
-routerConformance(
+defineRouterConformanceTests(
   buildIngressRouteFixture('an IngressRoute with others', INGRESS_ROUTE_REF, buildIngressRoute, [
     [{ name: 'chained', kind: 'TraefikService' }],
     [
@@ -382,16 +401,16 @@ routerConformance(
     [buildServiceEntry('checkout', undefined, 'http')],
   ]),
 );
-routerConformance(
+defineRouterConformanceTests(
   buildIngressRouteFixture('an IngressRouteTCP', TCP_ROUTE_REF, buildIngressRouteTcp, [
     [buildServiceEntry('search')],
     [buildServiceEntry('legacy', 20), buildServiceEntry('checkout', 80)],
     [buildServiceEntry('checkout', undefined, 'tls')],
   ]),
 );
-routerConformance({
+defineRouterConformanceTests({
   ...buildTraefikServiceFixture('both kinds', [buildServiceEntry('checkout')]),
-  target: targetOf([TRAEFIK_SERVICE_REF, TCP_ROUTE_REF], { router: 'traefik' }),
+  target: buildRouterTarget([TRAEFIK_SERVICE_REF, TCP_ROUTE_REF], { router: 'traefik' }),
   written: [TRAEFIK_SERVICE_REF, TCP_ROUTE_REF],
   world: buildSnapshot(
     buildTraefikService([buildServiceEntry('checkout')]),

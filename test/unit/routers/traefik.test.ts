@@ -3,10 +3,17 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { driverOf, lineOf } from '../../conformance/router-fixture.ts';
-import { objectAt, operationsOf, send, sendAll, type World, worldOf } from '../../conformance/world.ts';
-import { objectFor, withSpec } from './lists.ts';
-import { targetOf } from './routes.ts';
+import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
+import {
+  applyRequestsOrThrow,
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  listPatchOperations,
+  tryApplyRequest,
+} from '../../conformance/world.ts';
+import { buildObjectForRef, withSpecFields } from './lists.ts';
+import { buildRouterTarget } from './routes.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'traefik.io/v1alpha1',
@@ -15,15 +22,16 @@ const ref: ObjectRef = {
   namespace: 'shop',
   name: 'checkout',
 };
-const target = targetOf([ref], { router: 'traefik' });
+const target = buildRouterTarget([ref], { router: 'traefik' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: traefikRouter, target, written: [ref] }, guard);
+const driver = createRouterDriver({ router: traefikRouter, target, written: [ref] }, guard);
 
-const buildSnapshot = (services: readonly unknown[], weighted: object = {}): World =>
-  worldOf([{ ref, object: objectFor(ref, { weighted: { services, ...weighted } }) }]);
+const buildSnapshot = (services: readonly unknown[], weighted: object = {}): ClusterSnapshot =>
+  createClusterSnapshot([{ ref, object: buildObjectForRef(ref, { weighted: { services, ...weighted } }) }]);
 const getWeightedServices = (object: KubeObject): readonly unknown[] =>
   asArray(asRecord(asRecord(object['spec'])['weighted'])['services']);
-const readServices = (snapshot: World): readonly unknown[] => getWeightedServices(objectAt(snapshot, ref));
+const readServices = (snapshot: ClusterSnapshot): readonly unknown[] =>
+  getWeightedServices(getSnapshotObject(snapshot, ref));
 const sharedServices = [
   { name: 'search', port: 80, weight: 1 },
   { name: 'checkout', port: 'http', weight: 3 },
@@ -51,7 +59,7 @@ describe("the canary's entry in a TraefikService", () => {
     const requests = traefikRouter.planRollback(driver.read(shifted), target, guard, original);
 
     expect(requests).toHaveLength(1);
-    expect(operationsOf(requests[0] ?? throwMissingRequest()).slice(-2)).toEqual([
+    expect(listPatchOperations(requests[0] ?? throwMissingRequest()).slice(-2)).toEqual([
       { op: 'add', path: '/spec/weighted/services/1/weight', value: 3000 },
       { op: 'remove', path: '/spec/weighted/services/2' },
     ]);
@@ -68,7 +76,9 @@ describe("the canary's entry in a TraefikService", () => {
     const [first, firstCanary, second, secondCanary] = readServices(shifted);
     const search = { name: 'search', port: 80 };
     const weighted = { services: [first, second, secondCanary, firstCanary, search] };
-    const edited = worldOf([{ ref, object: withSpec(objectAt(shifted, ref), { weighted }) }]);
+    const edited = createClusterSnapshot([
+      { ref, object: withSpecFields(getSnapshotObject(shifted, ref), { weighted }) },
+    ]);
 
     expect(readServices(driver.set(edited, 0, original))).toEqual([
       { name: 'checkout', port: 80, weight: 100 },
@@ -104,7 +114,7 @@ describe("the watchdog's rollback patch, planned before the first weight", () =>
     expect(requests).toHaveLength(1);
     for (const weight of [50, 1000, 5000, 10_000]) {
       const shifted = driver.set(world, weight, original);
-      const rolledBack = sendAll(shifted, requests);
+      const rolledBack = applyRequestsOrThrow(shifted, requests);
       expect(driver.share(rolledBack, original)).toBe(0);
       expect(readServices(rolledBack)).toHaveLength(entries.length);
       expect(readServices(driver.restore(rolledBack, original))).toEqual(entries);
@@ -114,29 +124,35 @@ describe("the watchdog's rollback patch, planned before the first weight", () =>
   test("the watchdog's patch fails before the canary is added, or without the rollback token", () => {
     const { world, original } = driver.start(buildSnapshot(sharedServices));
     const [request] = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
-    const withoutTokens = worldOf([
-      { ref, object: objectFor(ref, asRecord(objectAt(driver.set(world, 1000, original), ref)['spec'])) },
+    const withoutTokens = createClusterSnapshot([
+      {
+        ref,
+        object: buildObjectForRef(ref, asRecord(getSnapshotObject(driver.set(world, 1000, original), ref)['spec'])),
+      },
     ]);
 
-    expect(send(world, request ?? throwMissingRequest())).toBeNull();
-    expect(send(withoutTokens, request ?? throwMissingRequest())).toBeNull();
+    expect(tryApplyRequest(world, request ?? throwMissingRequest())).toBeNull();
+    expect(tryApplyRequest(withoutTokens, request ?? throwMissingRequest())).toBeNull();
   });
 
   test("the watchdog's patch fails if another entry was inserted before stable's", () => {
     const { world, original } = driver.start(buildSnapshot([{ name: 'checkout', port: 80 }]));
     const [request] = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
     const shifted = driver.set(world, 1000, original);
-    const object = objectAt(shifted, ref);
-    const edited = withSpec(object, {
+    const object = getSnapshotObject(shifted, ref);
+    const edited = withSpecFields(object, {
       weighted: { services: [{ name: 'new', port: 80 }, ...getWeightedServices(object)] },
     });
 
-    expect(send(worldOf([{ ref, object: edited }]), request ?? throwMissingRequest())).toBeNull();
+    expect(
+      tryApplyRequest(createClusterSnapshot([{ ref, object: edited }]), request ?? throwMissingRequest()),
+    ).toBeNull();
   });
 });
 
 describe('Traefik findings and auto-detection', () => {
-  const listFindings = (snapshot: World) => traefikRouter.check(driver.read(snapshot), target).map(lineOf);
+  const listFindings = (snapshot: ClusterSnapshot) =>
+    traefikRouter.check(driver.read(snapshot), target).map(formatRouteFindingLine);
 
   test('warns about a sticky cookie, only before the rollout starts', () => {
     const sticky = buildSnapshot([{ name: 'checkout' }], { sticky: { cookie: {} } });
@@ -160,7 +176,7 @@ describe('Traefik findings and auto-detection', () => {
   });
 
   test('auto-detects only a traefik.io TraefikService that splits to the Service directly', () => {
-    const buildTraefikService = (name: string, spec: unknown): KubeObject => objectFor({ ...ref, name }, spec);
+    const buildTraefikService = (name: string, spec: unknown): KubeObject => buildObjectForRef({ ...ref, name }, spec);
     const candidates = traefikRouter.candidates(
       [
         buildTraefikService('direct', { weighted: { services: [{ name: 'checkout' }] } }),

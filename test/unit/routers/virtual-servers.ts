@@ -1,7 +1,12 @@
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { objectAt, type World, worldOf, write } from '../../conformance/world.ts';
-import { type Item, objectFor, type Reading, withSpec } from './lists.ts';
+import {
+  type ClusterSnapshot,
+  createClusterSnapshot,
+  getSnapshotObject,
+  withUpdatedObject,
+} from '../../conformance/world.ts';
+import { type BackendListReader, buildObjectForRef, type WeightedBackend, withSpecFields } from './lists.ts';
 
 // Builds VirtualServers, and reads them as F5's controller does, independently of the adapter under test.
 
@@ -12,50 +17,64 @@ const buildF5Ref = (kind: string, plural: string): ObjectRef => ({
   namespace: 'shop',
   name: 'checkout',
 });
-export const SERVER = buildF5Ref('VirtualServer', 'virtualservers');
-export const ROUTE = buildF5Ref('VirtualServerRoute', 'virtualserverroutes');
+export const VIRTUAL_SERVER_REF = buildF5Ref('VirtualServer', 'virtualservers');
+export const VIRTUAL_SERVER_ROUTE_REF = buildF5Ref('VirtualServerRoute', 'virtualserverroutes');
 
 const getRoutesFieldName = ({ kind }: Pick<KubeObject, 'kind'>): 'routes' | 'subroutes' =>
-  kind === SERVER.kind ? 'routes' : 'subroutes';
-export const routesIn = (object: KubeObject): readonly UnknownRecord[] =>
+  kind === VIRTUAL_SERVER_REF.kind ? 'routes' : 'subroutes';
+export const getF5Routes = (object: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])[getRoutesFieldName(object)]).map(asRecord);
-export const withRoutes = (object: KubeObject, routes: readonly unknown[]): KubeObject =>
-  withSpec(object, { [getRoutesFieldName(object)]: routes });
-export const upstreamsIn = (object: KubeObject): readonly UnknownRecord[] =>
+export const withF5Routes = (object: KubeObject, routes: readonly unknown[]): KubeObject =>
+  withSpecFields(object, { [getRoutesFieldName(object)]: routes });
+export const getF5Upstreams = (object: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])['upstreams']).map(asRecord);
 
-export const upstream = (name: string, service = name, changes: object = {}) => ({
+export const buildF5Upstream = (name: string, service = name, changes: object = {}) => ({
   name,
   service,
   port: 80,
   ...changes,
 });
-export const pass = (name: string) => ({ pass: name });
-export const split = (weight: number, name: string) => ({ weight, action: pass(name) });
+export const buildPassAction = (name: string) => ({ pass: name });
+export const buildF5Split = (weight: number, name: string) => ({ weight, action: buildPassAction(name) });
 
 /** The default upstreams: one for another Service, and two for different ports of stable. */
-export const UPSTREAMS = [
-  upstream('search'),
-  upstream('main', 'checkout', { 'connect-timeout': '3s', 'lb-method': 'round_robin' }),
-  upstream('grpc', 'checkout', { port: 9000 }),
+export const DEFAULT_F5_UPSTREAMS = [
+  buildF5Upstream('search'),
+  buildF5Upstream('main', 'checkout', { 'connect-timeout': '3s', 'lb-method': 'round_robin' }),
+  buildF5Upstream('grpc', 'checkout', { port: 9000 }),
 ];
 
 /** Builds the object as a deep copy without shared references, so that a patch cannot change two places at once. */
-export const server = (ref: ObjectRef, routes: unknown, upstreams: unknown = UPSTREAMS): KubeObject =>
-  JSON.parse(JSON.stringify(objectFor(ref, { host: 'shop.example', upstreams, [getRoutesFieldName(ref)]: routes })));
+export const buildVirtualServer = (
+  ref: ObjectRef,
+  routes: unknown,
+  upstreams: unknown = DEFAULT_F5_UPSTREAMS,
+): KubeObject =>
+  JSON.parse(
+    JSON.stringify(buildObjectForRef(ref, { host: 'shop.example', upstreams, [getRoutesFieldName(ref)]: routes })),
+  );
 
-export const worldWith = (routes: unknown, upstreams: unknown = UPSTREAMS): World =>
-  worldOf([{ ref: SERVER, object: server(SERVER, routes, upstreams) }]);
-export const edit = (snapshot: World, change: (object: KubeObject) => KubeObject): World =>
-  write(snapshot, SERVER, change(objectAt(snapshot, SERVER)));
+export const buildVirtualServerSnapshot = (
+  routes: unknown,
+  upstreams: unknown = DEFAULT_F5_UPSTREAMS,
+): ClusterSnapshot =>
+  createClusterSnapshot([
+    { ref: VIRTUAL_SERVER_REF, object: buildVirtualServer(VIRTUAL_SERVER_REF, routes, upstreams) },
+  ]);
+export const editVirtualServer = (
+  snapshot: ClusterSnapshot,
+  change: (object: KubeObject) => KubeObject,
+): ClusterSnapshot =>
+  withUpdatedObject(snapshot, VIRTUAL_SERVER_REF, change(getSnapshotObject(snapshot, VIRTUAL_SERVER_REF)));
 
 const getActionUpstreamName = (action: UnknownRecord): unknown =>
   action['pass'] ?? asRecord(action['proxy'])['upstream'];
 
 /** Resolves an action to its upstream, and the upstream to its Service, as F5's controller does. */
-const resolveActionBackend = (object: KubeObject, weight: number, action: UnknownRecord): Item => {
+const resolveActionBackend = (object: KubeObject, weight: number, action: UnknownRecord): WeightedBackend => {
   const name = getActionUpstreamName(action);
-  const definition = upstreamsIn(object).find((candidate) => candidate['name'] === name);
+  const definition = getF5Upstreams(object).find((candidate) => candidate['name'] === name);
   const service = definition === undefined ? `nothing: ${JSON.stringify(action)}` : String(definition['service']);
   const { pass: _pass, proxy, ...rest } = action;
   const { upstream: _upstream, ...proxied } = asRecord(proxy);
@@ -63,7 +82,7 @@ const resolveActionBackend = (object: KubeObject, weight: number, action: Unknow
   return { name: service.split('/').at(-1) ?? '', weight, rest: [rest, proxied], pair };
 };
 
-const readWeightedBackends = (object: KubeObject, routeOrMatch: UnknownRecord): readonly Item[] => {
+const readWeightedBackends = (object: KubeObject, routeOrMatch: UnknownRecord): readonly WeightedBackend[] => {
   const { splits, action } = routeOrMatch;
   if (splits !== undefined)
     return asArray(splits)
@@ -72,45 +91,47 @@ const readWeightedBackends = (object: KubeObject, routeOrMatch: UnknownRecord): 
   return action === undefined ? [] : [resolveActionBackend(object, 100, asRecord(action))];
 };
 
-export const placesIn = (object: KubeObject): readonly UnknownRecord[] =>
-  routesIn(object).flatMap((route) => [route, ...asArray(route['matches']).map(asRecord)]);
+export const listF5RoutesAndMatches = (object: KubeObject): readonly UnknownRecord[] =>
+  getF5Routes(object).flatMap((route) => [route, ...asArray(route['matches']).map(asRecord)]);
 
 const withoutActionAndSplits = ({ splits: _splits, action: _action, ...rest }: UnknownRecord): UnknownRecord => rest;
 
-const createBackendReader = (kind: string): Reading => ({
+const createBackendReader = (kind: string): BackendListReader => ({
   kind,
-  lists: (object) => placesIn(object).map((routeOrMatch) => readWeightedBackends(object, routeOrMatch)),
+  lists: (object) => listF5RoutesAndMatches(object).map((routeOrMatch) => readWeightedBackends(object, routeOrMatch)),
   blank: (object) =>
-    withSpec(
-      withRoutes(
+    withSpecFields(
+      withF5Routes(
         object,
-        routesIn(object).map((route) => ({
+        getF5Routes(object).map((route) => ({
           ...withoutActionAndSplits(route),
           matches: asArray(route['matches']).map(asRecord).map(withoutActionAndSplits),
         })),
       ),
-      { upstreams: upstreamsIn(object).filter(({ service }) => !String(service).endsWith('checkout-canary')) },
+      { upstreams: getF5Upstreams(object).filter(({ service }) => !String(service).endsWith('checkout-canary')) },
     ),
 });
-export const readings = [SERVER, ROUTE].map(({ kind }) => createBackendReader(kind));
+export const f5BackendReaders = [VIRTUAL_SERVER_REF, VIRTUAL_SERVER_ROUTE_REF].map(({ kind }) =>
+  createBackendReader(kind),
+);
 
 /**
  * Lists the errors for which F5's controller would reject the object and stop serving its host
  * (pkg/apis/configuration/validation/virtualserver.go).
  */
-export const faultsIn = (object: KubeObject): readonly string[] => {
-  const names = upstreamsIn(object).map(({ name }) => String(name));
+export const listF5ValidationErrors = (object: KubeObject): readonly string[] => {
+  const names = getF5Upstreams(object).map(({ name }) => String(name));
   const duplicateErrors = names
     .filter((name, index) => names.indexOf(name) !== index)
     .map((name) => `${name} is defined twice`);
-  const routeErrors = placesIn(object).flatMap(({ splits, action, route }) => {
+  const routeErrors = listF5RoutesAndMatches(object).flatMap(({ splits, action, route }) => {
     if ([splits, action, route].filter((part) => part !== undefined).length !== 1) return ['not exactly one form'];
     if (splits === undefined) return [];
     const entries = asArray(splits).map(asRecord);
     const sum = entries.reduce((total, { weight }) => total + Number(weight ?? 0), 0);
     return [...(entries.length < 2 ? ['less than two splits'] : []), ...(sum === 100 ? [] : [`the sum is ${sum}`])];
   });
-  const actions = placesIn(object).flatMap(({ splits, action }) => [
+  const actions = listF5RoutesAndMatches(object).flatMap(({ splits, action }) => [
     ...(action === undefined ? [] : [asRecord(action)]),
     ...asArray(splits).map((entry) => asRecord(asRecord(entry)['action'])),
   ]);

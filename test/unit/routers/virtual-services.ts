@@ -1,23 +1,23 @@
 import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
-import { type World, worldOf } from '../../conformance/world.ts';
-import { targetOf as target } from './routes.ts';
+import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
+import { buildRouterTarget } from './routes.ts';
 
 // Builders and readers of Istio VirtualServices for tests. They are independent of the adapter under test.
 
-export const SECTIONS = ['http', 'tls', 'tcp'] as const;
+export const VIRTUAL_SERVICE_SECTIONS = ['http', 'tls', 'tcp'] as const;
 
-export const virtualService = (name = 'checkout'): ObjectRef =>
+export const buildVirtualServiceRef = (name = 'checkout'): ObjectRef =>
   createObjectRef(
     { apiVersion: 'networking.istio.io/v1', kind: 'VirtualService', plural: 'virtualservices' },
     'shop',
     name,
   );
 
-export const targetOf = (refs: readonly ObjectRef[], changes: Parameters<typeof target>[1] = {}) =>
-  target(refs, { router: 'istio', ...changes });
+export const buildIstioTarget = (refs: readonly ObjectRef[], changes: Parameters<typeof buildRouterTarget>[1] = {}) =>
+  buildRouterTarget(refs, { router: 'istio', ...changes });
 
-export const serviceOf = (ref: ObjectRef, spec: UnknownRecord): KubeObject => ({
+export const buildIstioVirtualService = (ref: ObjectRef, spec: UnknownRecord): KubeObject => ({
   apiVersion: ref.apiVersion,
   kind: ref.kind,
   metadata: {
@@ -31,21 +31,26 @@ export const serviceOf = (ref: ObjectRef, spec: UnknownRecord): KubeObject => ({
 });
 
 /** Builds a route destination, and omits `weight` if it is undefined. */
-export const to = (host: string, weight?: number, rest: UnknownRecord = {}): UnknownRecord => ({
+export const buildIstioDestination = (host: string, weight?: number, rest: UnknownRecord = {}): UnknownRecord => ({
   destination: { host, ...rest },
   ...(weight === undefined ? {} : { weight }),
 });
 
-export const worldWith = (spec: UnknownRecord): World =>
-  worldOf([{ ref: virtualService(), object: serviceOf(virtualService(), spec) }]);
+export const buildVirtualServiceSnapshot = (spec: UnknownRecord): ClusterSnapshot =>
+  createClusterSnapshot([
+    { ref: buildVirtualServiceRef(), object: buildIstioVirtualService(buildVirtualServiceRef(), spec) },
+  ]);
 
-export const isRoute = ({ kind }: KubeObject): boolean => kind === 'VirtualService';
-export const mapRoutes = (snapshot: World, change: (route: KubeObject) => KubeObject): World =>
-  new Map([...snapshot].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
+export const isVirtualServiceObject = ({ kind }: KubeObject): boolean => kind === 'VirtualService';
+export const mapVirtualServices = (
+  snapshot: ClusterSnapshot,
+  change: (route: KubeObject) => KubeObject,
+): ClusterSnapshot =>
+  new Map([...snapshot].map(([key, object]) => [key, isVirtualServiceObject(object) ? change(object) : object]));
 
-export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
-  SECTIONS.flatMap((section) => asArray(asRecord(route['spec'])[section]).map(asRecord));
-export const entriesOf = (rule: UnknownRecord | undefined): readonly UnknownRecord[] =>
+export const listIstioRules = (route: KubeObject): readonly UnknownRecord[] =>
+  VIRTUAL_SERVICE_SECTIONS.flatMap((section) => asArray(asRecord(route['spec'])[section]).map(asRecord));
+export const getIstioDestinations = (rule: UnknownRecord | undefined): readonly UnknownRecord[] =>
   asArray(rule?.['route']).map(asRecord);
 
 const getDestination = (entry: UnknownRecord): UnknownRecord => asRecord(entry['destination']);
@@ -53,9 +58,9 @@ const getDestinationHost = (entry: UnknownRecord): string => String(getDestinati
 const hasServiceHost = (entry: UnknownRecord, name: string): boolean =>
   [name, `${name}.shop`, `${name}.shop.svc`, `${name}.shop.svc.cluster.local`].includes(getDestinationHost(entry));
 /** The subset `v0` is not stable. It represents other pods of stable's Service that get no traffic. */
-export const isStable = (entry: UnknownRecord): boolean =>
+export const isIstioStableDestination = (entry: UnknownRecord): boolean =>
   hasServiceHost(entry, 'checkout') && getDestination(entry)['subset'] !== 'v0';
-export const isCanary = (entry: UnknownRecord): boolean => hasServiceHost(entry, 'checkout-canary');
+export const isIstioCanaryDestination = (entry: UnknownRecord): boolean => hasServiceHost(entry, 'checkout-canary');
 
 /** Maps each destination to its effective weight. A rule's only destination gets all traffic. */
 const computeEffectiveWeights = (entries: readonly UnknownRecord[]): ReadonlyMap<UnknownRecord, number> =>
@@ -63,17 +68,17 @@ const computeEffectiveWeights = (entries: readonly UnknownRecord[]): ReadonlyMap
 const sumWeights = (entries: readonly UnknownRecord[], weights: ReadonlyMap<UnknownRecord, number>): number =>
   entries.reduce((total, entry) => total + (weights.get(entry) ?? 0), 0);
 
-export const splitsOf = (snapshot: World) =>
+export const readIstioSplits = (snapshot: ClusterSnapshot) =>
   [...snapshot.values()]
-    .filter(isRoute)
-    .flatMap(rulesOf)
-    .map(entriesOf)
-    .filter((entries) => entries.some(isStable))
+    .filter(isVirtualServiceObject)
+    .flatMap(listIstioRules)
+    .map(getIstioDestinations)
+    .filter((entries) => entries.some(isIstioStableDestination))
     .map((entries) => {
       const weights = computeEffectiveWeights(entries);
       return {
-        stable: sumWeights(entries.filter(isStable), weights),
-        canary: sumWeights(entries.filter(isCanary), weights),
+        stable: sumWeights(entries.filter(isIstioStableDestination), weights),
+        canary: sumWeights(entries.filter(isIstioCanaryDestination), weights),
       };
     });
 
@@ -86,22 +91,22 @@ const formatReducedFraction = (part: number, whole: number): string => {
 const withEditedDestinations = (
   rule: UnknownRecord,
   edit: (entries: readonly UnknownRecord[]) => readonly unknown[],
-): UnknownRecord => (rule['route'] === undefined ? rule : { ...rule, route: edit(entriesOf(rule)) });
+): UnknownRecord => (rule['route'] === undefined ? rule : { ...rule, route: edit(getIstioDestinations(rule)) });
 
 /** Applies `edit` to every HTTP, TLS and TCP rule of the VirtualService. */
-export const mapRules = (route: KubeObject, edit: (rule: UnknownRecord) => UnknownRecord): KubeObject => {
+export const mapIstioRules = (route: KubeObject, edit: (rule: UnknownRecord) => UnknownRecord): KubeObject => {
   const spec = asRecord(route['spec']);
-  const sections = SECTIONS.filter((section) => spec[section] !== undefined).map((section) => [
+  const sections = VIRTUAL_SERVICE_SECTIONS.filter((section) => spec[section] !== undefined).map((section) => [
     section,
     asArray(spec[section]).map((rule) => edit(asRecord(rule))),
   ]);
   return { ...route, spec: { ...spec, ...Object.fromEntries(sections) } };
 };
 
-export const mapEntries = (
+export const mapIstioDestinations = (
   route: KubeObject,
   edit: (entries: readonly UnknownRecord[]) => readonly unknown[],
-): KubeObject => mapRules(route, (rule) => withEditedDestinations(rule, edit));
+): KubeObject => mapIstioRules(route, (rule) => withEditedDestinations(rule, edit));
 
 const getDestinationPort = (entry: UnknownRecord): unknown => asRecord(getDestination(entry)['port'])['number'];
 
@@ -109,17 +114,19 @@ const getDestinationPort = (entry: UnknownRecord): unknown => asRecord(getDestin
  * Returns the VirtualService with the canary's destinations merged into stable's, and each weight as a fraction of its
  * rule's total.
  */
-export const foreignOf = (route: KubeObject): unknown => {
+export const readUnownedIstioFields = (route: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = route.metadata;
-  const normalized = mapEntries(route, (entries) => {
-    if (!entries.some(isStable)) return entries;
+  const normalized = mapIstioDestinations(route, (entries) => {
+    if (!entries.some(isIstioStableDestination)) return entries;
     const weights = computeEffectiveWeights(entries);
     const whole = sumWeights(entries, weights);
     return entries
-      .filter((entry) => !isCanary(entry))
+      .filter((entry) => !isIstioCanaryDestination(entry))
       .map((entry) => {
-        const copies = isStable(entry)
-          ? entries.filter((other) => isCanary(other) && getDestinationPort(other) === getDestinationPort(entry))
+        const copies = isIstioStableDestination(entry)
+          ? entries.filter(
+              (other) => isIstioCanaryDestination(other) && getDestinationPort(other) === getDestinationPort(entry),
+            )
           : [];
         return { ...entry, weight: formatReducedFraction(sumWeights([entry, ...copies], weights), whole) };
       });

@@ -14,11 +14,19 @@ import { selectServedPathKinds } from '../../../src/preflight/path-kinds.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { routers } from '../../../src/routers/index.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { aSpec } from '../../fakes/spec.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { type Changes, deployment, pod, replicaSet, seeFor, service, targetIn } from '../workloads/deployment/world.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  resolveTargetOrThrow,
+  type WorkloadRequestOverrides,
+} from '../workloads/deployment/world.ts';
 
-export interface Around {
+export interface ClusterCheckSetup {
   readonly stable?: KubeObject;
   /** The other objects in the cluster, such as ResourceQuotas, PersistentVolumeClaims, nodes and pods. */
   readonly others?: readonly KubeObject[];
@@ -26,7 +34,7 @@ export interface Around {
   readonly unread?: readonly string[];
   readonly spec?: Partial<Spec>;
   readonly plan?: Partial<Plan>;
-  readonly changes?: Changes;
+  readonly changes?: WorkloadRequestOverrides;
   /** The routes that the rollout writes. */
   readonly routes?: readonly ObjectRef[];
   /** The name of the router that manages `routes`. */
@@ -38,9 +46,9 @@ export interface Around {
 }
 
 const buildReplicaSetAndPod = (stable: KubeObject): readonly KubeObject[] => {
-  const owner = replicaSet(stable, '1a2b');
+  const owner = buildOwnedReplicaSet(stable, '1a2b');
   const { template } = stable['spec'] as { template: { spec: object } };
-  const stablePod = pod(owner, 'x1y2z', { labels: { app: 'checkout' } });
+  const stablePod = buildOwnedPod(owner, 'x1y2z', { labels: { app: 'checkout' } });
   return [owner, { ...stablePod, spec: { ...template.spec, nodeName: 'node-1' } }];
 };
 
@@ -64,29 +72,39 @@ const buildListCache = (
  * Runs a pre-flight check against a cluster with a healthy stable Deployment, one of its pods, its Service and the
  * setup's other objects.
  */
-export const findAround = (check: ClusterCheck, setup: Around = {}): readonly Finding[] => {
-  const { stable = deployment(), others = [], unread = [], changes = {}, admit = (sent) => sent } = setup;
+export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = {}): readonly Finding[] => {
+  const { stable = buildHealthyDeployment(), others = [], unread = [], changes = {}, admit = (sent) => sent } = setup;
   const [owner, basePod] = buildReplicaSetAndPod(stable);
   if (owner === undefined || basePod === undefined) throw new Error('stable has no pod');
   const objects = [
     stable,
-    service('checkout', { app: 'checkout' }),
+    buildClusterIpService('checkout', { app: 'checkout' }),
     owner,
     setup.stablePod?.(basePod) ?? basePod,
     ...others,
   ];
-  const target = { ...targetIn(objects, changes), router: setup.router ?? 'gateway-api', routes: setup.routes ?? [] };
+  const target = {
+    ...resolveTargetOrThrow(objects, changes),
+    router: setup.router ?? 'gateway-api',
+    routes: setup.routes ?? [],
+  };
   const { replicas } = stable['spec'] as { replicas: number };
-  const plan = aPlan({ target, stableReplicas: replicas, ...setup.plan });
-  const cache = seeFor(target, objects);
+  const plan = buildThreeStepPlan({ target, stableReplicas: replicas, ...setup.plan });
+  const cache = buildCacheForTarget(target, objects);
   const { ref, body } = deploymentWorkload.samplePod(cache, target);
   const admitted = admit === null ? null : admit(JSON.parse(JSON.stringify(body)) as KubeObject);
   const cacheWithSamplePod = mergeCaches(cache, { objects: new Map([[toCacheKey(ref), admitted]]), lists: new Map() });
-  const context = { spec: aSpec(setup.spec), target, plan, fields: {}, paths: selectServedPathKinds(routers, null) };
+  const context = {
+    spec: buildTestSpec(setup.spec),
+    target,
+    plan,
+    fields: {},
+    paths: selectServedPathKinds(routers, null),
+  };
   const refs = [...check.reads(context, cacheWithSamplePod), ...(check.optional?.(context, cacheWithSamplePod) ?? [])];
   return check.find(context, mergeCaches(cacheWithSamplePod, buildListCache(refs, objects, unread)));
 };
 
 /** Formats each finding as its severity, its reason code and the `allow` value that overrides it, if any. */
-export const marksOf = (findings: readonly Finding[]): readonly string[] =>
+export const summarizeFindings = (findings: readonly Finding[]): readonly string[] =>
   findings.map(({ severity, code, allow }) => `${severity} ${code}${allow === undefined ? '' : ` ${allow}`}`);

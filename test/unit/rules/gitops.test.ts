@@ -3,66 +3,74 @@ import { parse } from 'yaml';
 import { downgradeAllowedErrors } from '../../../src/findings/allow.ts';
 import { createObjectRef, HORIZONTAL_POD_AUTOSCALER } from '../../../src/kube/objects/objects.ts';
 import { gitopsCheck } from '../../../src/rules/gitops/gitops.ts';
-import { CONDUCT } from '../../fakes/conduct.ts';
-import { aPlan } from '../rollout/plan.ts';
-import { naming, ofRule } from '../workloads/deployment/world.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
+import { buildThreeStepPlan } from '../rollout/plan.ts';
+import { buildRuleMatcher, stringWithWordsInOrder } from '../workloads/deployment/world.ts';
 import {
-  ARGO_DEPLOYMENT,
-  ARGO_ROUTE,
-  aDeployment,
-  aRoute,
-  type Changes,
-  HELM_CLI,
-  HELM_RELEASE,
-  IMAGE,
-  KUSTOMIZATION,
-  managed,
-  seeing,
-  situation,
+  ARGO_DEPLOYMENT_METADATA,
+  ARGO_ROUTE_METADATA,
+  buildGitopsCache,
+  buildGitopsContext,
+  buildManagedFieldsEntry,
+  buildOwnedDeployment,
+  buildOwnedRoute,
+  type GitopsContextOverrides,
+  HELM_CLI_METADATA,
+  HELM_RELEASE_METADATA,
+  KUSTOMIZATION_METADATA,
+  MANAGED_DEPLOYMENT_FIELDS,
 } from './owned.ts';
 
-type OwnerMetadata = Parameters<typeof aDeployment>[0];
+type OwnerMetadata = Parameters<typeof buildOwnedDeployment>[0];
 
-const checkStableOwner = (metadata: OwnerMetadata, changes: Changes = {}) =>
-  gitopsCheck.find(situation(changes), seeing(aDeployment(metadata), aRoute({})));
-const checkRouteOwner = (metadata: OwnerMetadata, changes: Changes = {}) =>
-  gitopsCheck.find(situation(changes), seeing(aDeployment({}), aRoute(metadata)));
+const checkStableOwner = (metadata: OwnerMetadata, changes: GitopsContextOverrides = {}) =>
+  gitopsCheck.find(buildGitopsContext(changes), buildGitopsCache(buildOwnedDeployment(metadata), buildOwnedRoute({})));
+const checkRouteOwner = (metadata: OwnerMetadata, changes: GitopsContextOverrides = {}) =>
+  gitopsCheck.find(buildGitopsContext(changes), buildGitopsCache(buildOwnedDeployment({}), buildOwnedRoute(metadata)));
 
 describe('a stable Deployment that a GitOps tool manages', () => {
   test.each([
-    ['Argo CD', ARGO_DEPLOYMENT, 'Argo CD Application shop-prod'],
-    ['a Kustomization', KUSTOMIZATION, 'Flux Kustomization flux-system/apps'],
-    ['a HelmRelease', HELM_RELEASE, 'Flux HelmRelease shop/checkout'],
+    ['Argo CD', ARGO_DEPLOYMENT_METADATA, 'Argo CD Application shop-prod'],
+    ['a Kustomization', KUSTOMIZATION_METADATA, 'Flux Kustomization flux-system/apps'],
+    ['a HelmRelease', HELM_RELEASE_METADATA, 'Flux HelmRelease shop/checkout'],
     ['Config Sync', { annotations: { 'configmanagement.gke.io/managed': 'enabled' } }, 'Config Sync'],
-    ['a controller without marks', { managedFields: [managed('argocd-controller', IMAGE)] }, 'Argo CD'],
+    [
+      'a controller without marks',
+      { managedFields: [buildManagedFieldsEntry('argocd-controller', MANAGED_DEPLOYMENT_FIELDS)] },
+      'Argo CD',
+    ],
   ])('rejects a stable Deployment managed by %s, and suggests `until` or `allow`', (_, metadata, text) => {
     const findings = checkStableOwner(metadata);
 
     expect(findings).toMatchObject([
       { severity: 'error', code: 'owned-by-controller', where: 'Deployment shop/checkout', allow: 'drift' },
     ]);
-    expect(findings[0]).toMatchObject(ofRule('gitops-owns-stable', 'image', text));
-    expect(downgradeAllowedErrors(findings, [])[0]?.advice).toEqual(naming('`until: promotion`', '`allow: drift`'));
+    expect(findings[0]).toMatchObject(buildRuleMatcher('gitops-owns-stable', 'image', text));
+    expect(downgradeAllowedErrors(findings, [])[0]?.advice).toEqual(
+      stringWithWordsInOrder('`until: promotion`', '`allow: drift`'),
+    );
     expect(downgradeAllowedErrors(findings, ['drift'])[0]?.severity).toBe('warning');
   });
 
   test('accepts a GitOps-managed stable with `until: promotion`, but not with an `until` weight', () => {
-    const conduct = { ...CONDUCT, until: { kind: 'promotion' } as const };
+    const conduct = { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } as const };
 
-    expect(checkStableOwner(ARGO_DEPLOYMENT, { spec: { conduct } })).toEqual([]);
+    expect(checkStableOwner(ARGO_DEPLOYMENT_METADATA, { spec: { conduct } })).toEqual([]);
     expect(
-      checkStableOwner(ARGO_DEPLOYMENT, { spec: { conduct: { ...CONDUCT, until: { kind: 'weight', weight: 500 } } } }),
+      checkStableOwner(ARGO_DEPLOYMENT_METADATA, {
+        spec: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 500 } } },
+      }),
     ).toHaveLength(1);
   });
 
   test('does not suggest `until` if the plan promotes at the last step', () => {
-    const [finding] = checkStableOwner(ARGO_DEPLOYMENT, { plan: { promoteAt: 'last-step' } });
+    const [finding] = checkStableOwner(ARGO_DEPLOYMENT_METADATA, { plan: { promoteAt: 'last-step' } });
 
     expect(finding?.advice).not.toContain('until');
   });
 
   test('warns about a Helm-managed stable, without naming the new tag that may be rolled back', () => {
-    const findings = checkStableOwner(HELM_CLI);
+    const findings = checkStableOwner(HELM_CLI_METADATA);
 
     expect(findings).toMatchObject([
       { severity: 'warning', code: 'owned-by-controller', where: 'Deployment shop/checkout' },
@@ -72,20 +80,23 @@ describe('a stable Deployment that a GitOps tool manages', () => {
 
   test('counts a manager of any pod template field as an owner if the release has a manifest', () => {
     const labels = { 'f:spec': { 'f:template': { 'f:metadata': { 'f:labels': {} } } } };
-    const managedFields = [managed('kustomize-controller', labels)];
+    const managedFields = [buildManagedFieldsEntry('kustomize-controller', labels)];
 
     expect(checkStableOwner({ managedFields })).toEqual([]);
     expect(checkStableOwner({ managedFields }, { target: { template: {} } })[0]).toMatchObject(
-      ofRule('gitops-owns-stable', 'pod template'),
+      buildRuleMatcher('gitops-owns-stable', 'pod template'),
     );
   });
 
   test('ignores a GitOps tool that only manages the image of a container that is not released', () => {
     const images = [{ container: 'sidecar', image: 'sidecar:2' }];
 
-    expect(checkStableOwner({ managedFields: [managed('argocd-controller', IMAGE)] }, { target: { images } })).toEqual(
-      [],
-    );
+    expect(
+      checkStableOwner(
+        { managedFields: [buildManagedFieldsEntry('argocd-controller', MANAGED_DEPLOYMENT_FIELDS)] },
+        { target: { images } },
+      ),
+    ).toEqual([]);
   });
 });
 
@@ -99,15 +110,22 @@ describe('an owner reference without `controller: true`', () => {
     const findings = checkStableOwner(OWNED_BY_APP);
 
     expect(findings).toMatchObject([
-      { severity: 'error', code: 'owned-by-controller', rule: 'owner-reference', message: naming('App benefits') },
+      {
+        severity: 'error',
+        code: 'owned-by-controller',
+        rule: 'owner-reference',
+        message: stringWithWordsInOrder('App benefits'),
+      },
     ]);
     expect(downgradeAllowedErrors(findings, ['drift'])).toMatchObject([{ severity: 'warning' }]);
   });
 
   test('accepts an owner reference with `until: promotion`, because the owner updates stable', () => {
-    expect(checkStableOwner(OWNED_BY_APP, { spec: { conduct: { ...CONDUCT, until: { kind: 'promotion' } } } })).toEqual(
-      [],
-    );
+    expect(
+      checkStableOwner(OWNED_BY_APP, {
+        spec: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } },
+      }),
+    ).toEqual([]);
   });
 
   test.each([
@@ -137,7 +155,7 @@ describe('an OpenShift image trigger on stable', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'owned-by-controller' });
-    expect(finding).toMatchObject(ofRule('openshift-image-trigger', 'ImageStreamTag checkout:latest'));
+    expect(finding).toMatchObject(buildRuleMatcher('openshift-image-trigger', 'ImageStreamTag checkout:latest'));
     expect(finding?.advice).toContain('oc -n shop set triggers deployment/checkout --manual');
   });
 
@@ -155,7 +173,10 @@ describe('an OpenShift image trigger on stable', () => {
 describe('a user-owned canary Deployment that a GitOps tool manages', () => {
   const pair = { replicas: 0, images: [], arms: '' };
   const checkCanaryOwner = (metadata: OwnerMetadata, target = {}) =>
-    gitopsCheck.find(situation({ target }), seeing(aDeployment(metadata, 'checkout-canary')));
+    gitopsCheck.find(
+      buildGitopsContext({ target }),
+      buildGitopsCache(buildOwnedDeployment(metadata, 'checkout-canary')),
+    );
 
   test("rejects a user's canary Deployment that Argo CD manages, but not one installed by Helm", () => {
     const tracking = { labels: { 'argocd.argoproj.io/instance': 'shop' } };
@@ -163,13 +184,13 @@ describe('a user-owned canary Deployment that a GitOps tool manages', () => {
     expect(checkCanaryOwner(tracking, { pair })).toMatchObject([
       { severity: 'error', where: 'Deployment shop/checkout-canary', allow: 'drift' },
     ]);
-    expect(checkCanaryOwner(HELM_CLI, { pair })).toEqual([]);
+    expect(checkCanaryOwner(HELM_CLI_METADATA, { pair })).toEqual([]);
     expect(checkCanaryOwner(tracking)).toEqual([]);
   });
 });
 
 describe('a route that a GitOps tool manages', () => {
-  const getAdviceSnippet = (metadata: OwnerMetadata, changes: Changes = {}) => {
+  const getAdviceSnippet = (metadata: OwnerMetadata, changes: GitopsContextOverrides = {}) => {
     const [finding, ...others] = checkRouteOwner(metadata, changes);
 
     expect(others).toEqual([]);
@@ -182,14 +203,16 @@ describe('a route that a GitOps tool manages', () => {
   };
 
   test('omits the 2s wait for a GitOps revert if the router adds no canary backend at weight 0', () => {
-    const { abilities } = aPlan();
-    const { message } = getAdviceSnippet(ARGO_ROUTE, { plan: { abilities: { ...abilities, zeroWeightEntry: false } } });
+    const { abilities } = buildThreeStepPlan();
+    const { message } = getAdviceSnippet(ARGO_ROUTE_METADATA, {
+      plan: { abilities: { ...abilities, zeroWeightEntry: false } },
+    });
 
     expect(message).not.toContain('2s');
   });
 
   test('suggests Argo CD ignoreDifferences for the written fields, with RespectIgnoreDifferences', () => {
-    const { message, yaml } = getAdviceSnippet(ARGO_ROUTE, { plan: {} });
+    const { message, yaml } = getAdviceSnippet(ARGO_ROUTE_METADATA, { plan: {} });
 
     expect(message).toContain('2s');
     expect(yaml).toEqual({
@@ -217,7 +240,7 @@ describe('a route that a GitOps tool manages', () => {
   test('selects an Istio destination by its host in the suggested jqPathExpressions', () => {
     const entry = 'spec.http[0].route[destination.host=checkout.shop.svc.cluster.local]';
 
-    expect(getAdviceSnippet(ARGO_ROUTE, { fields: [`${entry}.weight`] }).yaml).toMatchObject({
+    expect(getAdviceSnippet(ARGO_ROUTE_METADATA, { fields: [`${entry}.weight`] }).yaml).toMatchObject({
       spec: {
         ignoreDifferences: [
           {
@@ -236,7 +259,7 @@ describe('a route that a GitOps tool manages', () => {
       `spec.rules[${rule}].backendRefs[].weight`,
     ]);
 
-    expect(getAdviceSnippet(ARGO_ROUTE, { fields }).yaml).toMatchObject({
+    expect(getAdviceSnippet(ARGO_ROUTE_METADATA, { fields }).yaml).toMatchObject({
       spec: {
         ignoreDifferences: [
           {
@@ -251,9 +274,9 @@ describe('a route that a GitOps tool manages', () => {
   });
 
   test("suggests that a Flux Kustomization ignores the route's backendRefs by JSON pointer", () => {
-    const { message, yaml } = getAdviceSnippet(KUSTOMIZATION);
+    const { message, yaml } = getAdviceSnippet(KUSTOMIZATION_METADATA);
 
-    expect(message).toEqual(naming('Flux Kustomization', 'Flux'));
+    expect(message).toEqual(stringWithWordsInOrder('Flux Kustomization', 'Flux'));
     expect(yaml).toEqual({
       apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
       kind: 'Kustomization',
@@ -270,7 +293,7 @@ describe('a route that a GitOps tool manages', () => {
   });
 
   test('suggests driftDetection.ignore for a route that a Flux HelmRelease manages', () => {
-    expect(getAdviceSnippet(HELM_RELEASE).yaml).toEqual({
+    expect(getAdviceSnippet(HELM_RELEASE_METADATA).yaml).toEqual({
       apiVersion: 'helm.toolkit.fluxcd.io/v2',
       kind: 'HelmRelease',
       metadata: { name: 'checkout', namespace: 'shop' },
@@ -288,7 +311,7 @@ describe('a route that a GitOps tool manages', () => {
   });
 
   test('does not warn about a route installed by Helm, which reverts nothing until an upgrade', () => {
-    expect(checkRouteOwner(HELM_CLI)).toEqual([]);
+    expect(checkRouteOwner(HELM_CLI_METADATA)).toEqual([]);
   });
 });
 
@@ -301,7 +324,10 @@ describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool man
     metadata: { name: 'checkout', namespace: 'shop', ...metadata },
   });
   const checkAutoscalerOwner = (metadata: OwnerMetadata) =>
-    gitopsCheck.find(situation({ target: { autoscaler: { ref, fields } } }), seeing(buildHpa(metadata)));
+    gitopsCheck.find(
+      buildGitopsContext({ target: { autoscaler: { ref, fields } } }),
+      buildGitopsCache(buildHpa(metadata)),
+    );
 
   test('warns about an HPA that Argo CD manages, and suggests ignoring minReplicas', () => {
     const [finding] = checkAutoscalerOwner({ labels: { 'argocd.argoproj.io/instance': 'shop' } });

@@ -2,8 +2,8 @@ import { parser } from '@prometheus-io/lezer-promql';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bindPlaceholders, findPlaceholders, findUnclosedPlaceholders } from '../../../src/model/placeholders.ts';
-import { anyCharacters } from '../../any-characters.ts';
-import { cases } from '../../many.ts';
+import { anyUnicodeString } from '../../any-characters.ts';
+import { chooseCaseCount } from '../../many.ts';
 
 const PLACEHOLDER_VALUES = {
   namespace: 'shop',
@@ -73,7 +73,7 @@ describe('query placeholders', () => {
 
     fc.assert(
       fc.property(
-        anyCharacters(),
+        anyUnicodeString(),
         fc.string({ unit: fc.constantFrom('"', "'", '\\', '}', '\n', 'a') }),
         (pods, arm) => {
           expect(toSyntaxTree(bindPlaceholders(query, { ...PLACEHOLDER_VALUES, pods, arm, route: arm }))).toBe(
@@ -81,7 +81,7 @@ describe('query placeholders', () => {
           );
         },
       ),
-      { seed: 3, numRuns: cases(200, 2_000) },
+      { seed: 3, numRuns: chooseCaseCount(200, 2_000) },
     );
   });
 });

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePercentEncoding } from '../../../src/util/percent-encoding.ts';
 import { createSecretFragmentRedactor, createSecretRedactor } from '../../../src/util/redact.ts';
-import { cases } from '../../many.ts';
+import { chooseCaseCount } from '../../many.ts';
 
-const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: cases(300, 2_000) };
+const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: chooseCaseCount(300, 2_000) };
 
 describe('secret redaction', () => {
   test('redacts a secret that appears whole, truncated or in a different case', () => {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { createHelmClient } from '../../../src/whole-release/helm/client.ts';
 import { parseHelmCommand } from '../../../src/whole-release/helm/command.ts';
 import { createSecretMasker } from '../../../src/whole-release/secrets.ts';
-import { fakeTools } from '../../fakes/application.ts';
+import { createFakeTools } from '../../fakes/application.ts';
 
 const HELM_WORDS = [
   ...[
@@ -49,7 +49,7 @@ test('no Helm arguments can consume or override the --dry-run flag used for rend
     const command = parseHelmCommand(text, { EMPTY: '' });
     if (!command.ok) return;
     const calls: (readonly string[])[] = [];
-    const tools = fakeTools((_program, args) => {
+    const tools = createFakeTools((_program, args) => {
       calls.push(args);
       return { kind: 'exited', code: 0, stdout: '{}', stderr: '' };
     });

@@ -4,7 +4,7 @@ import { isMainThread, parentPort, Worker, workerData } from 'node:worker_thread
 import { markdownTable } from 'markdown-table';
 import type { Exporter, Scenario } from '../../../sandbox/app/scenario.ts';
 import { STICKY_BOT } from '../../../sandbox/app/scenarios.ts';
-import { release } from './release.ts';
+import { runAnalysedRelease } from './release.ts';
 
 const EXPORTERS: readonly Exporter[] = ['pods', 'express', 'traefik', 'istio'];
 const REQUEST_RATES = [5, 20, 50];
@@ -35,7 +35,7 @@ interface ReleaseTaskResult extends ReleaseTask {
 const runReleaseTask = async (task: ReleaseTask): Promise<ReleaseTaskResult> => {
   const { world, exporter, seed } = task;
   const rps = REQUEST_RATES[seed % REQUEST_RATES.length] ?? 0;
-  const { reason } = await release(
+  const { reason } = await runAnalysedRelease(
     { name: world, expect: 'promoted', exporter, rps, ...TRAFFIC_PATTERNS[world]?.(seed) },
     seed,
   );
@@ -51,7 +51,7 @@ const runTasksInWorker = (tasks: readonly ReleaseTask[]): Promise<readonly Relea
  * Runs `runs` A/A releases for each traffic pattern and exporter, each with its own seed. Returns the rollbacks as a
  * Markdown table.
  */
-export const equalVersions = async (runs: number): Promise<string> => {
+export const measureFalsePositives = async (runs: number): Promise<string> => {
   const tasks = Object.keys(TRAFFIC_PATTERNS)
     .flatMap((world) => EXPORTERS.flatMap((exporter) => Array.from({ length: runs }, () => ({ world, exporter }))))
     .map((task, index): ReleaseTask => ({ ...task, seed: index + 1 }));

@@ -2,10 +2,15 @@
 // a retrying proxy.
 import { parseArgs } from 'node:util';
 import { markdownTable } from 'markdown-table';
-import { afterIncident, behindRetryingProxy, INCIDENTS, type Incident } from '../../../sandbox/app/incidents.ts';
-import { scrapeMsOf } from '../../../sandbox/app/release.ts';
+import {
+  buildAfterIncidentScenario,
+  buildRetryingProxyScenario,
+  INCIDENTS,
+  type Incident,
+} from '../../../sandbox/app/incidents.ts';
+import { getScrapeIntervalMs } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
-import { type Ending, release } from './release.ts';
+import { type AnalysedReleaseResult, runAnalysedRelease } from './release.ts';
 
 const OPTIONS = {
   /** The number of releases for each incident, fault, exporter and scrape interval. */
@@ -17,9 +22,12 @@ const { values } = parseArgs({ options: OPTIONS });
 
 const MAX_HARMED_REQUESTS = 25;
 
-const runReleasesForSeeds = async (create: () => Scenario, seeds: readonly number[]): Promise<readonly Ending[]> => {
-  const results: Ending[] = [];
-  for (const seed of seeds) results.push(await release(create(), seed));
+const runReleasesForSeeds = async (
+  create: () => Scenario,
+  seeds: readonly number[],
+): Promise<readonly AnalysedReleaseResult[]> => {
+  const results: AnalysedReleaseResult[] = [];
+  for (const seed of seeds) results.push(await runAnalysedRelease(create(), seed));
   return results;
 };
 
@@ -27,8 +35,8 @@ const listSeeds = (count: number): readonly number[] => Array.from({ length: cou
 
 /** Runs each seed twice, once with the router's counters and once with the pods' counters. */
 const runReleasesAfterIncident = async (incident: Incident, errorRate: number, seeds: readonly number[]) => [
-  ...(await runReleasesForSeeds(() => afterIncident(incident, errorRate, { exporter: 'traefik' }), seeds)),
-  ...(await runReleasesForSeeds(() => afterIncident(incident, errorRate, { exporter: 'pods' }), seeds)),
+  ...(await runReleasesForSeeds(() => buildAfterIncidentScenario(incident, errorRate, { exporter: 'traefik' }), seeds)),
+  ...(await runReleasesForSeeds(() => buildAfterIncidentScenario(incident, errorRate, { exporter: 'pods' }), seeds)),
 ];
 
 const formatMedianAndMax = (numbers: readonly number[]): string => {
@@ -36,10 +44,10 @@ const formatMedianAndMax = (numbers: readonly number[]): string => {
   return `${sorted[sorted.length >> 1]}, ${sorted.at(-1)}`;
 };
 
-const formatRollbackCount = (results: readonly Ending[]): string =>
+const formatRollbackCount = (results: readonly AnalysedReleaseResult[]): string =>
   `${results.filter(({ reason }) => reason !== null).length}/${results.length}`;
 
-const formatHarm = (results: readonly Ending[]): string => {
+const formatHarm = (results: readonly AnalysedReleaseResult[]): string => {
   const costs = results.map(({ harmed }) => harmed);
   return `${formatMedianAndMax(costs)} (${costs.filter((cost) => cost > MAX_HARMED_REQUESTS).length})`;
 };
@@ -47,7 +55,7 @@ const formatHarm = (results: readonly Ending[]): string => {
 const measureIncident = async (name: string, incident: Incident): Promise<string[]> => {
   const seeds = listSeeds(2 * Number(values.runs));
   const selectSeedsByScrapeInterval = (ms: number): readonly number[] =>
-    seeds.filter((seed) => scrapeMsOf(seed) === ms);
+    seeds.filter((seed) => getScrapeIntervalMs(seed) === ms);
   const resultsAt15s = await runReleasesAfterIncident(incident, 1, selectSeedsByScrapeInterval(15_000));
   const resultsAt30s = await runReleasesAfterIncident(incident, 1, selectSeedsByScrapeInterval(30_000));
   const partialFailureResults = await runReleasesAfterIncident(incident, 0.2, seeds.slice(0, seeds.length / 2));
@@ -72,7 +80,10 @@ console.log(
 );
 
 for (const retries of 'retries'.includes(values.only) ? [1, 2] : []) {
-  const results = await runReleasesForSeeds(() => behindRetryingProxy(retries), listSeeds(10 * Number(values.runs)));
+  const results = await runReleasesForSeeds(
+    () => buildRetryingProxyScenario(retries),
+    listSeeds(10 * Number(values.runs)),
+  );
   const phi = formatMedianAndMax(results.map((result) => result.phi));
   console.log(
     `Equal versions, proxy retries: ${retries}. \`phi\` ${phi}. Rolled back: ${formatRollbackCount(results)}`,

@@ -17,11 +17,11 @@ import { buildRolloutPlan, DEFAULT_WEIGHTS } from '../../../../src/rollout/machi
 import { ok } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
-import { evaluate } from '../../../sandbox/prometheus/promql.ts';
-import type { Samples } from '../../../sandbox/prometheus/samples.ts';
+import { evaluatePromql } from '../../../sandbox/prometheus/promql.ts';
+import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';
 
-export const SEEN: ObjectCache = { objects: new Map(), lists: new Map() };
-export const SIGNAL = new AbortController().signal;
+export const BENCH_EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
+export const BENCH_SIGNAL = new AbortController().signal;
 const MINUTE = 60_000;
 
 const TARGET: Target = {
@@ -54,28 +54,32 @@ const SPEC: Spec = {
   smoke: [],
 };
 
-export const armStatus = (ready: number): VersionStatus => ({
+export const buildReadyVersionStatus = (ready: number): VersionStatus => ({
   ...{ uid: '', replicas: ready, ready, endpoints: ready, rolledOut: true, template: '' },
   ...{ images: [], imageIds: [], problem: null, lives: null },
 });
 
-export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: Scenario): Workload => {
+export const createBenchWorkload = ({
+  replicas = 3,
+  probePath = '/healthz',
+  probeSeconds = 10,
+}: Scenario): Workload => {
   const probe = { httpGet: { path: probePath }, periodSeconds: probeSeconds };
   const containers = [{ name: 'checkout', readinessProbe: probe, livenessProbe: probe }];
   const pod: KubeObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'checkout-old-0' }, spec: { containers } };
   return {
     ...deploymentWorkload,
-    observe: () => ({ stable: armStatus(replicas), canary: null }),
+    observe: () => ({ stable: buildReadyVersionStatus(replicas), canary: null }),
     pods: () => [pod],
     podsOf: () => createListRef(POD, 'shop', ''),
     podsExpression: () => ({ stable: 'checkout-old-.+', canary: 'checkout-canary-.+' }),
   };
 };
 
-export const sourceOf = (samples: Samples, now: () => number): MetricsProvider => {
+export const createInProcessMetricsProvider = (samples: SeriesStore, now: () => number): MetricsProvider => {
   const runQuery: RunQuery = async (query, queryTime) => {
     const at = queryTime ?? now();
-    const value = evaluate(query, samples, at);
+    const value = evaluatePromql(query, samples, at);
     if (value.kind === 'matrix') return ok({ type: 'matrix', series: value.series });
     const vector = value.kind === 'vector' ? value.samples : [];
     return ok({
@@ -92,11 +96,18 @@ export const sourceOf = (samples: Samples, now: () => number): MetricsProvider =
   };
 };
 
-export const planOf = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {
-  const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
+export const buildBenchPlan = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {
+  const input = {
+    spec: SPEC,
+    source,
+    presets: PRESETS,
+    workload: createBenchWorkload(scenario),
+    now,
+    signal: BENCH_SIGNAL,
+  };
   const isSticky = scenario.inputs?.['sticky'] === 'true';
   const target = isSticky ? { ...TARGET, sticky: buildStickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
-  const validated = await validateMetrics(input, target, SEEN);
+  const validated = await validateMetrics(input, target, BENCH_EMPTY_CACHE);
   const planResult = buildRolloutPlan(SPEC, {
     ...{ ...validated, target, settleMs: 0, revertMs: 0, readsPerPoll: 1, smoke: [], uids: {}, original: null },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },

@@ -18,10 +18,17 @@ import {
 import { updateStepRecord } from '../../../../src/rollout/machine/steps.ts';
 import { bindMetricQueries } from '../../../../src/rollout/reconciler/sampling.ts';
 import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
-import { scrapeMsOf } from '../../../sandbox/app/release.ts';
+import { getScrapeIntervalMs } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
-import type { Samples } from '../../../sandbox/prometheus/samples.ts';
-import { armStatus, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
+import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';
+import {
+  BENCH_EMPTY_CACHE,
+  BENCH_SIGNAL,
+  buildBenchPlan,
+  buildReadyVersionStatus,
+  createBenchWorkload,
+  createInProcessMetricsProvider,
+} from './plan.ts';
 
 const START_TIME = Date.parse('2026-03-01T10:00:00Z');
 const HISTORY_MS = 15 * 60_000;
@@ -29,7 +36,7 @@ const POLL_MS = 5_000;
 /** The next step's pods start this long before the current step ends, as in the state machine. */
 const SCALE_AHEAD_MS = 30_000;
 
-export interface Ending {
+export interface AnalysedReleaseResult {
   /** The reason for the rollback, or null if the last step passed. */
   readonly reason: Reason | null;
   /** The canary's weight when the release ended, in percent. */
@@ -42,7 +49,7 @@ export interface Ending {
 
 const createSimulatedCluster = (scenario: Scenario, seed: number) => {
   const { replicas = 3, startSeconds = 10 } = scenario;
-  const samples: Samples = new Map();
+  const samples: SeriesStore = new Map();
   const state = { now: START_TIME, weight: 0, readyAt: [] as number[] };
   const stable = Array.from({ length: replicas }, (_, index) => ({
     name: `checkout-old-${index}`,
@@ -66,13 +73,13 @@ const createSimulatedCluster = (scenario: Scenario, seed: number) => {
     backends,
     restart: () => {},
     samples,
-    scrapeMs: scrapeMsOf(seed),
+    scrapeMs: getScrapeIntervalMs(seed),
   };
   const app = createApp(scenario, platform, seed);
   return {
     state,
     app,
-    source: sourceOf(samples, () => state.now),
+    source: createInProcessMetricsProvider(samples, () => state.now),
     readyPods: (): number => listReadyPodNames(listCanaryPods()).length,
     scale: (pods: number): void => {
       while (state.readyAt.length < pods) state.readyAt.push(state.now + startSeconds * 1000);
@@ -95,7 +102,7 @@ const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observa
     asWanted: true,
   },
   ...{ verification: null, progress: null, restored: false },
-  ...{ stable: armStatus(plan.stableReplicas), canary: armStatus(cluster.readyPods()) },
+  ...{ stable: buildReadyVersionStatus(plan.stableReplicas), canary: buildReadyVersionStatus(cluster.readyPods()) },
 });
 
 const enterBakeStage = (rollout: Rollout, step: number, now: number): Rollout => {
@@ -126,20 +133,22 @@ const pollMetricsOnce = async (
       ? stage
       : { ...stage, heldMs: stage.heldMs + (isStepClockStopped(rollout) ? 0 : POLL_MS), countedUntil: now },
   };
-  const queries = bindMetricQueries(plan.metrics, workloadOf(scenario), SEEN, plan.target, { windowMs: intervalMs });
+  const queries = bindMetricQueries(plan.metrics, createBenchWorkload(scenario), BENCH_EMPTY_CACHE, plan.target, {
+    windowMs: intervalMs,
+  });
   const from = Math.min(...rollout.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
-  const samples = await cluster.source.sample(queries, from, now, SIGNAL);
+  const samples = await cluster.source.sample(queries, from, now, BENCH_SIGNAL);
   const names = plan.metrics.map(({ name }) => name);
   return updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now);
 };
 
-export const release = async (scenario: Scenario, seed: number): Promise<Ending> => {
+export const runAnalysedRelease = async (scenario: Scenario, seed: number): Promise<AnalysedReleaseResult> => {
   const cluster = createSimulatedCluster(scenario, seed);
   const { state } = cluster;
   cluster.pass(HISTORY_MS + (seed % 60) * TICK_MS);
-  const plan = await planOf(scenario, cluster.source, state.now);
+  const plan = await buildBenchPlan(scenario, cluster.source, state.now);
   let rollout = createInitialRollout(plan, state.now);
-  const buildResult = (reason: Reason | null): Ending => ({
+  const buildResult = (reason: Reason | null): AnalysedReleaseResult => ({
     reason,
     weight: state.weight / 100,
     seconds: (state.now - (rollout.traffic.firstAt ?? 0)) / 1000,

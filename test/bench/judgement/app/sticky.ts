@@ -2,9 +2,9 @@
 // true` correction.
 import { parseArgs } from 'node:util';
 import { markdownTable } from 'markdown-table';
-import { type Exporter, HANGS, type Scenario } from '../../../sandbox/app/scenario.ts';
+import { type Exporter, type Scenario, STATUS_HANGS } from '../../../sandbox/app/scenario.ts';
 import type { Sessions } from '../../../sandbox/app/sessions.ts';
-import { type Ending, release } from './release.ts';
+import { type AnalysedReleaseResult, runAnalysedRelease } from './release.ts';
 
 const EXPORTERS: readonly Exporter[] = ['pods', 'express', 'traefik', 'istio'];
 const REQUEST_RATES = [5, 20, 50];
@@ -29,7 +29,7 @@ const STICKY_SCENARIOS: Readonly<Record<string, Partial<Scenario>>> = {
   },
   'Bad: 5% errors': { ...UNEVEN_CLIENTS, change: createCanaryFault(0.05) },
   'Bad: 50% errors': { ...UNEVEN_CLIENTS, change: createCanaryFault(0.5) },
-  'Bad: hangs': { ...UNEVEN_CLIENTS, change: createCanaryFault(1, HANGS) },
+  'Bad: hangs': { ...UNEVEN_CLIENTS, change: createCanaryFault(1, STATUS_HANGS) },
 };
 
 const OPTIONS = {
@@ -50,13 +50,13 @@ const computeMedian = (numbers: readonly number[]): number =>
 const measureRollbackRate = async (name: string, sticky: string): Promise<string> => {
   const isBad = name.startsWith('Bad');
   const runs = Math.ceil(Number(values.runs) / (isBad ? 4 : 1));
-  const rolledBack: Ending[] = [];
+  const rolledBack: AnalysedReleaseResult[] = [];
   for (let seed = Number(values.from); seed < Number(values.from) + runs; seed += 1) {
     const [rps = 0, exporter = 'pods'] = [
       REQUEST_RATES[seed % REQUEST_RATES.length],
       EXPORTERS[(seed >> 1) % EXPORTERS.length],
     ];
-    const result = await release(
+    const result = await runAnalysedRelease(
       { name, expect: 'promoted', exporter, rps, ...STICKY_SCENARIOS[name], inputs: { sticky } },
       seed,
     );

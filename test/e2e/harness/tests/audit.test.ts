@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { auditOf } from '../audit.ts';
+import { readAuditEvents } from '../audit.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -29,6 +29,6 @@ test("reads one user's audit events in order, without duplicates or a half-writt
   ];
   writeFileSync(file, `${lines.join('\n')}\n${buildAuditLine('c', 'anna', 3).slice(0, -5)}`);
 
-  expect(auditOf(file, 'anna').map(({ auditID }) => auditID)).toEqual(['a', 'b']);
-  expect(auditOf(file, 'ann')).toEqual([]);
+  expect(readAuditEvents(file, 'anna').map(({ auditID }) => auditID)).toEqual(['a', 'b']);
+  expect(readAuditEvents(file, 'ann')).toEqual([]);
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { runBeside } from '../room.ts';
-import type { Suite } from '../suite.ts';
+import { runSuitesInParallel } from '../room.ts';
+import type { E2eSuite } from '../suite.ts';
 
-const buildSuite = (name: string, releases?: number): Suite => ({
+const buildSuite = (name: string, releases?: number): E2eSuite => ({
   name,
   title: name,
   alone: false,
@@ -11,9 +11,9 @@ const buildSuite = (name: string, releases?: number): Suite => ({
 });
 
 /** Starts suites that each run until the test calls `end` with their name. */
-const startManualSuites = (suites: readonly Suite[], maxReleases: number) => {
+const startManualSuites = (suites: readonly E2eSuite[], maxReleases: number) => {
   const running = new Map<string, () => void>();
-  const allFinished = runBeside(
+  const allFinished = runSuitesInParallel(
     suites,
     maxReleases,
     ({ name }) =>

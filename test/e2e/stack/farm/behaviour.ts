@@ -2,7 +2,7 @@
  * A fake pod's error rate and latency. They come from its annotations or its image tag, because a release often changes
  * only the image.
  */
-export interface Behaviour {
+export interface PodBehaviour {
   /** The share of requests that fail when there is no incident, from 0 to 1. */
   readonly errorRate: number;
   /** True if a failing response is cut off in its body, instead of having status 500. */
@@ -32,7 +32,7 @@ const parseTagNumber = (tag: string, word: string, defaultValue: number): number
   return digits ? Number(digits) : defaultValue;
 };
 
-export const behaviourOf = (annotations: Readonly<Record<string, string>>, tag: string): Behaviour => {
+export const parsePodBehaviour = (annotations: Readonly<Record<string, string>>, tag: string): PodBehaviour => {
   const drain = annotations['farm/drain'];
   const latencyMs = Number(annotations['farm/latency-ms'] ?? parseTagNumber(tag, 'slow', 300) ?? 2);
   return {

@@ -1,6 +1,6 @@
-import type { Mirror } from './watch.ts';
+import type { WatchCache } from './watch.ts';
 
-export interface Slice {
+export interface FarmEndpointSlice {
   readonly metadata: { readonly uid: string };
   readonly endpoints?:
     | readonly {
@@ -11,15 +11,15 @@ export interface Slice {
 }
 
 /** Tracks the pods that EndpointSlices list as ready, and that proxies therefore send traffic to. */
-export interface Endpoints extends Mirror<Slice> {
+export interface ReadyEndpointCache extends WatchCache<FarmEndpointSlice> {
   /** True if any EndpointSlice lists the pod as ready. */
   isListed(podUid: string): boolean;
 }
 
-const listReadyPodUids = ({ endpoints }: Slice): ReadonlySet<string> =>
+const listReadyPodUids = ({ endpoints }: FarmEndpointSlice): ReadonlySet<string> =>
   new Set((endpoints ?? []).flatMap(({ conditions, targetRef }) => (conditions?.ready && targetRef?.uid) || []));
 
-export const createEndpoints = (): Endpoints => {
+export const createReadyEndpointCache = (): ReadyEndpointCache => {
   const bySlice = new Map<string, ReadonlySet<string>>();
   const remove = (uid: string): void => void bySlice.delete(uid);
   return {

@@ -1,15 +1,15 @@
 import http from 'node:http';
-import { LATENCY_BUCKETS, type Pod, type Pods, type Tally } from './pods.ts';
+import { FARM_LATENCY_BUCKETS, type FarmPod, type FarmPods, type RequestHistogram } from './pods.ts';
 
 const formatHistogramLines = (
   name: string,
   labels: string,
-  { count, sumSeconds, buckets }: Tally,
+  { count, sumSeconds, buckets }: RequestHistogram,
 ): readonly string[] => {
   let cumulative = 0;
   const lines = buckets.map((inBucket, index) => {
     cumulative += inBucket;
-    return `${name}_bucket{${labels},le="${LATENCY_BUCKETS[index]}"} ${cumulative}`;
+    return `${name}_bucket{${labels},le="${FARM_LATENCY_BUCKETS[index]}"} ${cumulative}`;
   });
   return [
     ...lines,
@@ -19,7 +19,7 @@ const formatHistogramLines = (
   ];
 };
 
-const formatPrometheusMetrics = (pods: readonly Pod[]): string => {
+const formatPrometheusMetrics = (pods: readonly FarmPod[]): string => {
   const requests = ['# TYPE http_requests_total counter'];
   const durations = ['# TYPE http_request_duration_seconds histogram'];
   const calls = ['# TYPE grpc_server_handled_total counter'];
@@ -37,7 +37,7 @@ const formatPrometheusMetrics = (pods: readonly Pod[]): string => {
 };
 
 /** Lists the running pods as scrape targets, in the format of Prometheus' HTTP service discovery. */
-const formatScrapeTargets = (pods: Pods, port: number): string => {
+const formatScrapeTargets = (pods: FarmPods, port: number): string => {
   const running = pods.all().filter((pod) => pod.running);
   return JSON.stringify([{ targets: running.map((pod) => `${pod.ip}:${port}`) }]);
 };
@@ -46,13 +46,13 @@ const formatScrapeTargets = (pods: Pods, port: number): string => {
  * Handles `POST /incident?namespace=shop&factor=8`, which simulates a failing dependency of both versions until the
  * factor is set back to 1.
  */
-const handleIncidentRequest = (pods: Pods, url: URL): void =>
+const handleIncidentRequest = (pods: FarmPods, url: URL): void =>
   pods.disturb(url.searchParams.get('namespace') ?? '', Number(url.searchParams.get('factor')));
 
 /**
  * On a pod's IP, serves that pod's metrics. On loopback, serves the metrics of all pods, `/targets` and `/incident`.
  */
-export const createMetricsServer = (pods: Pods, port: number): http.Server =>
+export const createFarmMetricsServer = (pods: FarmPods, port: number): http.Server =>
   http.createServer((incoming, response) => {
     const address = incoming.socket.localAddress ?? '';
     const pod = pods.at(address);

@@ -1,6 +1,6 @@
 import http2 from 'node:http2';
 import type { Socket } from 'node:net';
-import { type Connection, nextOutcome, type Pod, type Pods, record } from './pods.ts';
+import { drawRequestOutcome, type FarmPod, type FarmPods, type PodConnection, recordPodRequest } from './pods.ts';
 
 /** The gRPC status codes are listed at https://github.com/grpc/grpc/blob/master/doc/statuscodes.md */
 const OK = { status: '0', name: 'OK' } as const;
@@ -8,8 +8,8 @@ const INTERNAL = { status: '13', name: 'Internal' } as const;
 /** An empty, uncompressed gRPC message: one flag byte and four length bytes. */
 const EMPTY_MESSAGE = Buffer.alloc(5);
 
-const respondToGrpcCall = (pod: Pod, stream: http2.ServerHttp2Stream): void => {
-  const { fails, ms } = nextOutcome(pod);
+const respondToGrpcCall = (pod: FarmPod, stream: http2.ServerHttp2Stream): void => {
+  const { fails, ms } = drawRequestOutcome(pod);
   const code = fails ? INTERNAL : OK;
   const send = (): void => {
     if (stream.destroyed) return;
@@ -24,14 +24,14 @@ const respondToGrpcCall = (pod: Pod, stream: http2.ServerHttp2Stream): void => {
       { waitForTrailers: true },
     );
     stream.end(code === OK ? EMPTY_MESSAGE : undefined);
-    record(pod.grpc, code.name, ms);
+    recordPodRequest(pod.grpc, code.name, ms);
   };
   setTimeout(send, ms);
 };
 
 /** Creates the server that responds to the gRPC calls of all fake pods, over cleartext HTTP/2. */
-export const createGrpcServer = (pods: Pods): http2.Http2Server => {
-  const podBySession = new WeakMap<http2.Http2Session, Pod>();
+export const createFarmGrpcServer = (pods: FarmPods): http2.Http2Server => {
+  const podBySession = new WeakMap<http2.Http2Session, FarmPod>();
   const server = http2.createServer();
   server.prependListener('connection', (socket: Socket) => {
     const pod = pods.at(socket.localAddress);
@@ -45,7 +45,7 @@ export const createGrpcServer = (pods: Pods): http2.Http2Server => {
       return;
     }
     podBySession.set(session, pod);
-    const connection: Connection = { finish: () => session.close(), reset: () => session.destroy() };
+    const connection: PodConnection = { finish: () => session.close(), reset: () => session.destroy() };
     pod.connections.add(connection);
     session.on('close', () => pod.connections.delete(connection));
     session.on('error', () => {});

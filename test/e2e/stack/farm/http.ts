@@ -3,10 +3,10 @@ import http from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';
-import { type Connection, nextOutcome, type Pod, type Pods, record } from './pods.ts';
+import { drawRequestOutcome, type FarmPod, type FarmPods, type PodConnection, recordPodRequest } from './pods.ts';
 
-interface HttpConnection extends Connection {
-  readonly pod: Pod;
+interface HttpConnection extends PodConnection {
+  readonly pod: FarmPod;
   busy: number;
 }
 
@@ -18,7 +18,7 @@ const sendTruncatedResponse = (response: http.ServerResponse): void => {
 
 const respondToHttpRequest = (connection: HttpConnection, response: http.ServerResponse): void => {
   const { pod } = connection;
-  const { fails, ms } = nextOutcome(pod);
+  const { fails, ms } = drawRequestOutcome(pod);
   const code = fails ? 500 : 200;
   const send = (): void => {
     response.writeHead(code, {
@@ -28,7 +28,7 @@ const respondToHttpRequest = (connection: HttpConnection, response: http.ServerR
       ...(pod.draining && { connection: 'close' }), // A draining server makes its clients reconnect.
     });
     response.end(JSON.stringify(pod.identity));
-    record(pod.http, String(code), ms);
+    recordPodRequest(pod.http, String(code), ms);
   };
   setTimeout(fails && pod.behaviour.cutsOff ? () => sendTruncatedResponse(response) : send, ms);
 };
@@ -40,7 +40,7 @@ const resetConnection = (socket: Socket): void => {
 };
 
 /** Creates the server that responds to the HTTP requests of all fake pods, each on its own IP. */
-export const createHttpServer = (pods: Pods): http.Server => {
+export const createFarmHttpServer = (pods: FarmPods): http.Server => {
   const connections = new WeakMap<Socket, HttpConnection>();
   const server = http.createServer((incoming, response) => {
     const connection = connections.get(incoming.socket);
@@ -84,7 +84,7 @@ export const createHttpServer = (pods: Pods): http.Server => {
  * Puts the HTTP server behind TLS. It uses the API server's certificate, because the test clients do not verify host
  * names.
  */
-export const createTlsServer = (server: http.Server, certificates: string): tls.Server => {
+export const createFarmTlsServer = (server: http.Server, certificates: string): tls.Server => {
   const [key, cert] = ['apiserver.key', 'apiserver.crt'].map((name) => fs.readFileSync(join(certificates, name)));
   const tlsServer = tls.createServer({ key, cert }, (socket) => server.emit('connection', socket));
   tlsServer.on('tlsClientError', () => {}); // Client disconnects are expected.

@@ -1,8 +1,8 @@
-import { randomOf } from '../random.ts';
-import { type Behaviour, behaviourOf } from './behaviour.ts';
-import type { Mirror } from './watch.ts';
+import { createWordSeededRandom } from '../random.ts';
+import { type PodBehaviour, parsePodBehaviour } from './behaviour.ts';
+import type { WatchCache } from './watch.ts';
 
-export interface Manifest {
+export interface FarmPodManifest {
   readonly metadata: {
     readonly uid: string;
     readonly name: string;
@@ -15,22 +15,22 @@ export interface Manifest {
   readonly status?: { readonly podIP?: string; readonly phase?: string };
 }
 
-export const LATENCY_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] as const;
+export const FARM_LATENCY_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] as const;
 
-export interface Tally {
+export interface RequestHistogram {
   count: number;
   sumSeconds: number;
   readonly buckets: number[];
 }
 
 /** An open HTTP/1 or HTTP/2 connection to a fake pod. */
-export interface Connection {
+export interface PodConnection {
   /** Closes the connection once its requests in flight have completed. */
   finish(): void;
   reset(): void;
 }
 
-export interface Pod {
+export interface FarmPod {
   readonly uid: string;
   readonly ip: string;
   readonly identity: {
@@ -40,29 +40,33 @@ export interface Pod {
     readonly version: string;
   };
   readonly labels: string;
-  readonly behaviour: Behaviour;
+  readonly behaviour: PodBehaviour;
   /** The factor by which an incident multiplies the pod's error rate. */
   incident: number;
   readonly random: () => number;
   running: boolean;
   draining: boolean;
   stopped: boolean;
-  readonly connections: Set<Connection>;
+  readonly connections: Set<PodConnection>;
   /** Request counts and latencies by HTTP status. `grpc` has them by gRPC status code. */
-  readonly http: Map<string, Tally>;
-  readonly grpc: Map<string, Tally>;
+  readonly http: Map<string, RequestHistogram>;
+  readonly grpc: Map<string, RequestHistogram>;
 }
 
 /**
  * Records a request with its intended latency, so that delays from a busy machine are not blamed on the pod's version.
  */
-export const record = (histogramsByCode: Map<string, Tally>, code: string, ms: number): void => {
+export const recordPodRequest = (histogramsByCode: Map<string, RequestHistogram>, code: string, ms: number): void => {
   const seconds = ms / 1000;
-  const histogram = histogramsByCode.get(code) ?? { count: 0, sumSeconds: 0, buckets: LATENCY_BUCKETS.map(() => 0) };
+  const histogram = histogramsByCode.get(code) ?? {
+    count: 0,
+    sumSeconds: 0,
+    buckets: FARM_LATENCY_BUCKETS.map(() => 0),
+  };
   histogramsByCode.set(code, histogram);
   histogram.count += 1;
   histogram.sumSeconds += seconds;
-  const bucket = LATENCY_BUCKETS.findIndex((limit) => seconds <= limit);
+  const bucket = FARM_LATENCY_BUCKETS.findIndex((limit) => seconds <= limit);
   if (bucket >= 0) histogram.buckets[bucket] = (histogram.buckets[bucket] ?? 0) + 1;
 };
 
@@ -75,12 +79,16 @@ const formatMetricLabels = (labels: Readonly<Record<string, string>>): string =>
  * Draws the next request's result and latency. It always takes two random numbers in this order, so that a seed is
  * reproducible.
  */
-export const nextOutcome = ({ behaviour, incident, random }: Pod): { readonly fails: boolean; readonly ms: number } => {
+export const drawRequestOutcome = ({
+  behaviour,
+  incident,
+  random,
+}: FarmPod): { readonly fails: boolean; readonly ms: number } => {
   const fails = random() < behaviour.errorRate * incident;
   return { fails, ms: random() < 0.02 ? behaviour.latencyP99Ms : behaviour.latencyMs };
 };
 
-const createFarmPod = (manifest: Manifest, ip: string, random: () => number): Pod => {
+const createFarmPod = (manifest: FarmPodManifest, ip: string, random: () => number): FarmPod => {
   const { uid, name, namespace, labels = {}, annotations = {} } = manifest.metadata;
   const image = manifest.spec.containers[0]?.image ?? '';
   const version = image.split(/[:@]/).at(-1) ?? image;
@@ -98,7 +106,7 @@ const createFarmPod = (manifest: Manifest, ip: string, random: () => number): Po
       pod_template_hash: labels['pod-template-hash'] ?? labels['rollouts-pod-template-hash'] ?? '',
       version,
     }),
-    behaviour: behaviourOf(annotations, version),
+    behaviour: parsePodBehaviour(annotations, version),
     incident: 1,
     random,
     running: false,
@@ -111,7 +119,7 @@ const createFarmPod = (manifest: Manifest, ip: string, random: () => number): Po
 };
 
 /** Simulates a graceful shutdown: requests in flight finish, and new ones are refused. */
-const stopPodGracefully = (pod: Pod): void => {
+const stopPodGracefully = (pod: FarmPod): void => {
   pod.stopped = true;
   for (const connection of pod.connections) connection.finish();
 };
@@ -122,13 +130,13 @@ const DRAIN_TICK_MS = 50;
  * Acts as a typical preStop sleep, counted from when no EndpointSlice lists the pod as ready. On two busy cores, a
  * proxy has taken over five seconds to notice that.
  */
-export const PROXIES_MS = 10_000;
+export const DEFAULT_POD_DRAIN_MS = 10_000;
 
 /**
  * Stops the pod once `mayReceiveTraffic` has been false for `ms`. Time is counted in timer ticks: if the machine stalls
  * the farm for seconds, the farm cannot read requests that a real server would have answered.
  */
-const stopPodAfterDrain = (pod: Pod, ms: number, mayReceiveTraffic: () => boolean, remainingMs = ms): void => {
+const stopPodAfterDrain = (pod: FarmPod, ms: number, mayReceiveTraffic: () => boolean, remainingMs = ms): void => {
   if (remainingMs <= 0) stopPodGracefully(pod);
   else
     setTimeout(
@@ -137,14 +145,14 @@ const stopPodAfterDrain = (pod: Pod, ms: number, mayReceiveTraffic: () => boolea
     );
 };
 
-const syncPodWithManifest = (pod: Pod, manifest: Manifest, isListed: IsListed): void => {
+const syncPodWithManifest = (pod: FarmPod, manifest: FarmPodManifest, isListed: IsListed): void => {
   // A pod serves as soon as it has an IP, because other watchers may see it running before the farm does. Readiness
   // only decides whether EndpointSlices list it.
   pod.running = manifest.status?.phase !== 'Succeeded' && !pod.identity.version.includes('crash');
   if (manifest.metadata.deletionTimestamp && !pod.draining) {
     pod.draining = true;
     const { drainMs } = pod.behaviour;
-    if (drainMs === null) stopPodAfterDrain(pod, PROXIES_MS, () => isListed(pod.uid));
+    if (drainMs === null) stopPodAfterDrain(pod, DEFAULT_POD_DRAIN_MS, () => isListed(pod.uid));
     else stopPodAfterDrain(pod, drainMs, () => false);
   }
 };
@@ -152,35 +160,35 @@ const syncPodWithManifest = (pod: Pod, manifest: Manifest, isListed: IsListed): 
 /** Returns true if any EndpointSlice lists the pod with this uid as ready. */
 type IsListed = (uid: string) => boolean;
 
-export interface Pods extends Mirror<Manifest> {
+export interface FarmPods extends WatchCache<FarmPodManifest> {
   /**
    * Handles a deleted Pod object. A draining pod finishes its requests, and any other pod has its connections reset.
    */
   remove(uid: string): void;
   /** Multiplies the error rate of all current and future pods in a namespace by this factor. */
   disturb(namespace: string, errorFactor: number): void;
-  at(ip: string | undefined): Pod | undefined;
-  all(): readonly Pod[];
+  at(ip: string | undefined): FarmPod | undefined;
+  all(): readonly FarmPod[];
 }
 
 /**
  * Creates the farm's registry of fake pods. Pod names are random, so a pod's request outcomes depend on the seed, its
  * image and the number of earlier pods with that image.
  */
-export const createPods = (seed: string, isListed: IsListed): Pods => {
-  const byUid = new Map<string, Pod>();
-  const byIp = new Map<string, Pod>();
+export const createFarmPods = (seed: string, isListed: IsListed): FarmPods => {
+  const byUid = new Map<string, FarmPod>();
+  const byIp = new Map<string, FarmPod>();
   const podCounts = new Map<string, number>();
   const incidents = new Map<string, number>();
 
-  const addPod = (manifest: Manifest, ip: string): Pod => {
+  const addPod = (manifest: FarmPodManifest, ip: string): FarmPod => {
     const versionKey = `${manifest.metadata.namespace} ${manifest.spec.containers[0]?.image}`;
     const ordinal = podCounts.get(versionKey) ?? 0;
     podCounts.set(versionKey, ordinal + 1);
     const pod = createFarmPod(
       manifest,
       ip,
-      randomOf(manifest.metadata.annotations?.['farm/seed'] ?? seed, versionKey, ordinal),
+      createWordSeededRandom(manifest.metadata.annotations?.['farm/seed'] ?? seed, versionKey, ordinal),
     );
     const predecessor = byIp.get(ip);
     if (predecessor) stopPodGracefully(predecessor); // Requests on the old pod's connections are meant for the new pod.
@@ -198,7 +206,7 @@ export const createPods = (seed: string, isListed: IsListed): Pods => {
     for (const connection of pod.connections) connection.reset();
     if (byIp.get(pod.ip) === pod) byIp.delete(pod.ip); // The IP may already belong to a new pod.
   };
-  const upsert = (manifest: Manifest): void => {
+  const upsert = (manifest: FarmPodManifest): void => {
     const ip = manifest.status?.podIP;
     if (!ip) return;
     const pod = byUid.get(manifest.metadata.uid) ?? addPod(manifest, ip);

@@ -4,7 +4,7 @@ import https from 'node:https';
 import { createInterface } from 'node:readline';
 
 /** A cache that a list and watch keeps in sync with the cluster's objects of one kind. */
-export interface Mirror<T> {
+export interface WatchCache<T> {
   upsert(object: T): void;
   remove(uid: string): void;
   /** Drops every cached object whose uid is not in this set. */
@@ -41,7 +41,7 @@ const createApiStreamOpener = (kubeconfigFile: string): OpenApiStream => {
 const listAndWatch = async <T extends ObjectWithUid>(
   open: OpenApiStream,
   path: string,
-  cache: Mirror<T>,
+  cache: WatchCache<T>,
 ): Promise<void> => {
   let body = '';
   for await (const chunk of await open(path)) body += chunk;
@@ -59,10 +59,10 @@ const listAndWatch = async <T extends ObjectWithUid>(
 };
 
 /** Keeps a cache in sync with the objects at an API path until the process ends. */
-export const followForever = async <T extends ObjectWithUid>(
+export const listAndWatchForever = async <T extends ObjectWithUid>(
   kubeconfigFile: string,
   path: string,
-  cache: Mirror<T>,
+  cache: WatchCache<T>,
 ): Promise<never> => {
   const open = createApiStreamOpener(kubeconfigFile);
   for (;;) {

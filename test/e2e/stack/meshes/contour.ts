@@ -1,10 +1,19 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { BIN, kubeconfigOf, PORT } from '../settings.ts';
+import { BIN, getStackKubeconfigPath, PORT } from '../settings.ts';
 import type { Stack } from '../stack.ts';
-import { answers, define, type Mesh, oncePerStack, START_MS, startEnvoy, urlOf, writeJson } from './mesh.ts';
-import { scrape } from './scrape-jobs.ts';
+import {
+  buildLoopbackUrl,
+  installCrdFolder,
+  isLoopbackEndpointOk,
+  MESH_START_TIMEOUT_MS,
+  type MeshDataPlane,
+  memoizePerStack,
+  startEnvoy,
+  writeStackConfigFile,
+} from './mesh.ts';
+import { addEnvoyScrapeTarget } from './scrape-jobs.ts';
 
 /** The ingress class of the HTTPProxies and Ingresses that Contour serves. */
 export const CONTOUR_CLASS = 'contour';
@@ -13,8 +22,8 @@ const startContourController = (stack: Stack): void => {
   const config = { 'accesslog-level': 'disabled', network: { 'admin-port': PORT.contourEnvoyAdmin } };
   stack.processes.start('contour', join(BIN, 'contour'), [
     'serve',
-    `--kubeconfig=${kubeconfigOf(stack.folders, 'contour')}`,
-    `--config-path=${writeJson(stack, 'contour.json', config)}`,
+    `--kubeconfig=${getStackKubeconfigPath(stack.folders, 'contour')}`,
+    `--config-path=${writeStackConfigFile(stack, 'contour.json', config)}`,
     '--insecure', // Serves xDS to Envoy without TLS.
     '--xds-address=127.0.0.1',
     `--xds-port=${PORT.contourXds}`,
@@ -49,14 +58,25 @@ const writeEnvoyBootstrap = async ({ folders }: Stack): Promise<string> => {
 };
 
 /** Starts Contour and its Envoy on a running stack, at most once per stack. Resolves when both are ready. */
-export const startContour = oncePerStack(async (stack: Stack): Promise<Mesh> => {
+export const startContour = memoizePerStack(async (stack: Stack): Promise<MeshDataPlane> => {
   const { processes } = stack;
-  await define(stack, 'contour');
+  await installCrdFolder(stack, 'contour');
   startContourController(stack);
-  await processes.until('contour ready', () => answers(PORT.contourHttp, '/healthz'), START_MS);
+  await processes.until(
+    'contour ready',
+    () => isLoopbackEndpointOk(PORT.contourHttp, '/healthz'),
+    MESH_START_TIMEOUT_MS,
+  );
   const flags = ['--service-cluster', 'contour', '--service-node', 'contour-envoy'];
   startEnvoy(stack, 'contour-envoy', await writeEnvoyBootstrap(stack), flags);
-  await processes.until('the gateway of Contour ready', () => answers(PORT.contourEnvoy, '/ready'), START_MS);
-  scrape(stack.folders, 'contour-gateway', PORT.contourEnvoy);
-  return { gatewayUrl: urlOf(PORT.contourGateway), metricsUrl: urlOf(PORT.contourEnvoy, '/stats/prometheus') };
+  await processes.until(
+    'the gateway of Contour ready',
+    () => isLoopbackEndpointOk(PORT.contourEnvoy, '/ready'),
+    MESH_START_TIMEOUT_MS,
+  );
+  addEnvoyScrapeTarget(stack.folders, 'contour-gateway', PORT.contourEnvoy);
+  return {
+    gatewayUrl: buildLoopbackUrl(PORT.contourGateway),
+    metricsUrl: buildLoopbackUrl(PORT.contourEnvoy, '/stats/prometheus'),
+  };
 });

@@ -50,7 +50,7 @@ const adsConfigSource = { ads: {}, resource_api_version: 'V3', initial_fetch_tim
 /**
  * Builds the Envoy bootstrap that pilot-agent would generate, without the parts for sidecars, certificates and tracing.
  */
-export const istioBootstrap = (): object => ({
+export const buildIstioEnvoyBootstrap = (): object => ({
   node: envoyNode,
   admin: { address: buildSocketAddress(PORT.istioEnvoy) },
   stats_config: statsConfig,

@@ -125,7 +125,7 @@ const buildEnvoyFilter = (): object => ({
 });
 
 /** Builds the objects that istiod needs to serve routes through one gateway. */
-export const istioObjects = (): readonly object[] => [
+export const buildIstioGatewayObjects = (): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: ISTIO_NAMESPACE } },
   ...buildGatewayServiceObjects(),
   ...buildGatewayObjects(),

@@ -1,12 +1,22 @@
 import { join } from 'node:path';
-import { BIN, kubeconfigOf, PORT } from '../settings.ts';
+import { BIN, getStackKubeconfigPath, PORT } from '../settings.ts';
 import type { Stack } from '../stack.ts';
-import { istioBootstrap } from './istio-bootstrap.ts';
-import { ISTIO_GATEWAY, ISTIO_NAMESPACE, istioObjects } from './istio-objects.ts';
-import { answers, apply, define, type Mesh, oncePerStack, START_MS, startEnvoy, urlOf, writeJson } from './mesh.ts';
-import { scrape } from './scrape-jobs.ts';
+import { buildIstioEnvoyBootstrap } from './istio-bootstrap.ts';
+import { buildIstioGatewayObjects, ISTIO_GATEWAY, ISTIO_NAMESPACE } from './istio-objects.ts';
+import {
+  applyStackObjects,
+  buildLoopbackUrl,
+  installCrdFolder,
+  isLoopbackEndpointOk,
+  MESH_START_TIMEOUT_MS,
+  type MeshDataPlane,
+  memoizePerStack,
+  startEnvoy,
+  writeStackConfigFile,
+} from './mesh.ts';
+import { addEnvoyScrapeTarget } from './scrape-jobs.ts';
 
-export interface Istio extends Mesh {
+export interface IstioDataPlane extends MeshDataPlane {
   /** The plain HTTP URL for Gateway API routes. */
   readonly routesUrl: string;
 }
@@ -32,9 +42,9 @@ const startIstiod = (stack: Stack): void =>
     join(BIN, 'pilot-discovery'),
     [
       'discovery',
-      `--kubeconfig=${kubeconfigOf(stack.folders, 'istiod')}`,
+      `--kubeconfig=${getStackKubeconfigPath(stack.folders, 'istiod')}`,
       // With automatic mTLS, Envoy's clusters would refer to a secret discovery service that only pilot-agent provides.
-      `--meshConfig=${writeJson(stack, 'mesh.json', { enableAutoMtls: false })}`,
+      `--meshConfig=${writeStackConfigFile(stack, 'mesh.json', { enableAutoMtls: false })}`,
       `--grpcAddr=127.0.0.1:${PORT.istiodXds}`,
       `--httpAddr=127.0.0.1:${PORT.istiodHttp}`,
       `--monitoringAddr=127.0.0.1:${PORT.istiodMetrics}`,
@@ -49,21 +59,25 @@ const startIstiod = (stack: Stack): void =>
  * Starts istiod and a gateway Envoy on a running stack, at most once per stack. Resolves when both are ready.
  * VirtualServices and Gateway API routes both refer to the gateway as `istio-system/canary-gateway`.
  */
-export const startIstio = oncePerStack(async (stack: Stack): Promise<Istio> => {
+export const startIstio = memoizePerStack(async (stack: Stack): Promise<IstioDataPlane> => {
   const { processes, kubectl } = stack;
-  await define(stack, 'istio');
-  await apply(stack, istioObjects());
+  await installCrdFolder(stack, 'istio');
+  await applyStackObjects(stack, buildIstioGatewayObjects());
   startIstiod(stack);
-  await processes.until('istiod ready', () => answers(PORT.istiodHttp, '/ready'), START_MS);
-  startEnvoy(stack, 'istio-envoy', writeJson(stack, 'istio-envoy.json', istioBootstrap()));
-  await processes.until('the gateway of Istio ready', () => answers(PORT.istioEnvoy, '/ready'), START_MS);
+  await processes.until('istiod ready', () => isLoopbackEndpointOk(PORT.istiodHttp, '/ready'), MESH_START_TIMEOUT_MS);
+  startEnvoy(stack, 'istio-envoy', writeStackConfigFile(stack, 'istio-envoy.json', buildIstioEnvoyBootstrap()));
+  await processes.until(
+    'the gateway of Istio ready',
+    () => isLoopbackEndpointOk(PORT.istioEnvoy, '/ready'),
+    MESH_START_TIMEOUT_MS,
+  );
   // The API group is needed, because Istio also has a Gateway kind.
   const gateway = `gateways.gateway.networking.k8s.io/${ISTIO_GATEWAY}`;
   await kubectl(['-n', ISTIO_NAMESPACE, 'wait', '--for=condition=Programmed', gateway, '--timeout=60s']);
-  scrape(stack.folders, 'istio-gateway', PORT.istioEnvoy);
+  addEnvoyScrapeTarget(stack.folders, 'istio-gateway', PORT.istioEnvoy);
   return {
-    gatewayUrl: urlOf(PORT.istioGateway),
-    routesUrl: urlOf(PORT.istioRoutes),
-    metricsUrl: urlOf(PORT.istioEnvoy, '/stats/prometheus'),
+    gatewayUrl: buildLoopbackUrl(PORT.istioGateway),
+    routesUrl: buildLoopbackUrl(PORT.istioRoutes),
+    metricsUrl: buildLoopbackUrl(PORT.istioEnvoy, '/stats/prometheus'),
   };
 });

@@ -1,10 +1,10 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { BIN, manifests } from '../settings.ts';
+import { BIN, getManifestsFolder } from '../settings.ts';
 import type { Stack } from '../stack.ts';
 
 /** An Envoy-based data plane that runs in addition to Traefik. */
-export interface Mesh {
+export interface MeshDataPlane {
   /** The plain HTTP URL for the mesh's own route kind. */
   readonly gatewayUrl: string;
   /** The URL of the Envoy's metrics, in Prometheus format. */
@@ -12,26 +12,27 @@ export interface Mesh {
 }
 
 /** The maximum time for a mesh process to become ready, even on a busy machine. */
-export const START_MS = 60_000;
+export const MESH_START_TIMEOUT_MS = 60_000;
 
-export const urlOf = (port: number, path = ''): string => `http://127.0.0.1:${port}${path}`;
+export const buildLoopbackUrl = (port: number, path = ''): string => `http://127.0.0.1:${port}${path}`;
 
-export const answers = async (port: number, path: string): Promise<boolean> => (await fetch(urlOf(port, path))).ok;
+export const isLoopbackEndpointOk = async (port: number, path: string): Promise<boolean> =>
+  (await fetch(buildLoopbackUrl(port, path))).ok;
 
 /** Applies the CRDs in a manifests folder, and waits until they are established. */
-export const define = async ({ kubectl }: Stack, name: string): Promise<void> => {
-  const definitions = ['-f', manifests(name)];
+export const installCrdFolder = async ({ kubectl }: Stack, name: string): Promise<void> => {
+  const definitions = ['-f', getManifestsFolder(name)];
   await kubectl(['apply', '--server-side', ...definitions]);
   await kubectl(['wait', '--for=condition=Established', ...definitions, '--timeout=30s']);
 };
 
-export const apply = async ({ kubectl }: Stack, items: readonly object[]): Promise<void> => {
+export const applyStackObjects = async ({ kubectl }: Stack, items: readonly object[]): Promise<void> => {
   const list = { apiVersion: 'v1', kind: 'List', items };
   await kubectl(['apply', '--server-side', '--field-manager=stack', '-f', '-'], JSON.stringify(list));
 };
 
 /** Writes a config file into the stack's folder as JSON, which is also valid YAML. Returns its path. */
-export const writeJson = ({ folders }: Stack, name: string, content: object): string => {
+export const writeStackConfigFile = ({ folders }: Stack, name: string, content: object): string => {
   const path = join(folders.run, name);
   fs.writeFileSync(path, JSON.stringify(content));
   return path;
@@ -53,7 +54,7 @@ export const startEnvoy = (
   ]);
 
 /** Suites share a stack, and a second control plane would find its ports taken and exit. */
-export const oncePerStack = <Started>(start: (stack: Stack) => Promise<Started>): typeof start => {
+export const memoizePerStack = <Started>(start: (stack: Stack) => Promise<Started>): typeof start => {
   const startedByStack = new WeakMap<Stack, Promise<Started>>();
   return (stack) => {
     const started = startedByStack.get(stack) ?? start(stack);

@@ -1,17 +1,17 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Folders } from '../settings.ts';
+import type { StackFolders } from '../settings.ts';
 
 export type MeshJob = 'istio-gateway' | 'contour-gateway';
 
-const getTargetsFolder = ({ run }: Folders): string => join(run, 'targets');
-const getTargetsFile = (folders: Folders, job: MeshJob): string => join(getTargetsFolder(folders), `${job}.json`);
+const getTargetsFolder = ({ run }: StackFolders): string => join(run, 'targets');
+const getTargetsFile = (folders: StackFolders, job: MeshJob): string => join(getTargetsFolder(folders), `${job}.json`);
 
 /** The targets folder must be created before Prometheus starts, because Prometheus watches only folders that exist. */
-export const makeTargetsFolder = (folders: Folders): void => fs.mkdirSync(getTargetsFolder(folders));
+export const createTargetsFolder = (folders: StackFolders): void => fs.mkdirSync(getTargetsFolder(folders));
 
 /** Makes Prometheus scrape the Envoy that serves its metrics on this port. */
-export const scrape = (folders: Folders, job: MeshJob, port: number): void =>
+export const addEnvoyScrapeTarget = (folders: StackFolders, job: MeshJob, port: number): void =>
   fs.writeFileSync(getTargetsFile(folders, job), JSON.stringify([{ targets: [`127.0.0.1:${port}`] }]));
 
 interface Relabel {
@@ -45,7 +45,7 @@ const istioRelabels: readonly object[] = [
   { regex: 'upstream|workload', action: 'labeldrop' },
 ];
 
-const buildScrapeJob = (folders: Folders, job: MeshJob, relabels: readonly object[]): object => ({
+const buildScrapeJob = (folders: StackFolders, job: MeshJob, relabels: readonly object[]): object => ({
   job_name: job,
   metrics_path: '/stats/prometheus',
   file_sd_configs: [{ files: [getTargetsFile(folders, job)], refresh_interval: '1s' }],
@@ -53,7 +53,7 @@ const buildScrapeJob = (folders: Folders, job: MeshJob, relabels: readonly objec
 });
 
 /** Builds the Istio and Contour scrape jobs, which have no target until that mesh is started. */
-export const meshJobs = (folders: Folders): readonly object[] => [
+export const buildMeshScrapeJobs = (folders: StackFolders): readonly object[] => [
   buildScrapeJob(folders, 'istio-gateway', istioRelabels),
   buildScrapeJob(folders, 'contour-gateway', []),
 ];

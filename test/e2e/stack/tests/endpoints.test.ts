@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { createEndpoints, type Slice } from '../farm/endpoints.ts';
+import { createReadyEndpointCache, type FarmEndpointSlice } from '../farm/endpoints.ts';
 
-const buildEndpointSlice = (uid: string, pods: Readonly<Record<string, boolean>>): Slice => ({
+const buildEndpointSlice = (uid: string, pods: Readonly<Record<string, boolean>>): FarmEndpointSlice => ({
   metadata: { uid },
   endpoints: Object.entries(pods).map(([pod, ready]) => ({ conditions: { ready }, targetRef: { uid: pod } })),
 });
 
 test('lists a fake pod while any EndpointSlice has it as ready', () => {
-  const endpoints = createEndpoints();
+  const endpoints = createReadyEndpointCache();
   endpoints.upsert(buildEndpointSlice('stable', { a: true, b: false }));
   endpoints.upsert(buildEndpointSlice('both', { a: true }));
   expect([endpoints.isListed('a'), endpoints.isListed('b')]).toEqual([true, false]);
@@ -19,7 +19,7 @@ test('lists a fake pod while any EndpointSlice has it as ready', () => {
 });
 
 test('forgets EndpointSlices that were deleted while the watch was down', () => {
-  const endpoints = createEndpoints();
+  const endpoints = createReadyEndpointCache();
   endpoints.upsert(buildEndpointSlice('gone', { a: true }));
   endpoints.upsert(buildEndpointSlice('kept', { b: true }));
   endpoints.keep(new Set(['kept']));

@@ -1,5 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { createPods, type Manifest, nextOutcome, type Pods, PROXIES_MS } from '../farm/pods.ts';
+import {
+  createFarmPods,
+  DEFAULT_POD_DRAIN_MS,
+  drawRequestOutcome,
+  type FarmPodManifest,
+  type FarmPods,
+} from '../farm/pods.ts';
 
 const IP = '10.244.0.7';
 
@@ -17,7 +23,7 @@ const buildPod = ({
   isDeleted = false,
   tag = '1.0',
   phase = 'Running',
-}: PodOptions = {}): Manifest => ({
+}: PodOptions = {}): FarmPodManifest => ({
   metadata: {
     uid,
     name: `checkout-${uid}`,
@@ -29,7 +35,7 @@ const buildPod = ({
   status: { podIP: IP, phase },
 });
 
-const isPodServing = (pods: Pods): boolean => pods.at(IP)?.stopped === false;
+const isPodServing = (pods: FarmPods): boolean => pods.at(IP)?.stopped === false;
 
 describe('a deleted fake pod', () => {
   beforeEach(() => void vi.useFakeTimers());
@@ -37,23 +43,23 @@ describe('a deleted fake pod', () => {
 
   test('keeps a deleted pod serving while an EndpointSlice lists it, and for the drain time after that', () => {
     const listed = new Set(['a']);
-    const pods = createPods('1', (uid) => listed.has(uid));
+    const pods = createFarmPods('1', (uid) => listed.has(uid));
     pods.upsert(buildPod());
     pods.upsert(buildPod({ isDeleted: true }));
     vi.advanceTimersByTime(4500);
     pods.remove('a');
-    vi.advanceTimersByTime(2 * PROXIES_MS);
+    vi.advanceTimersByTime(2 * DEFAULT_POD_DRAIN_MS);
     expect(isPodServing(pods)).toBe(true);
 
     listed.clear();
-    vi.advanceTimersByTime(PROXIES_MS - 500);
+    vi.advanceTimersByTime(DEFAULT_POD_DRAIN_MS - 500);
     expect(isPodServing(pods)).toBe(true);
     vi.advanceTimersByTime(1000);
     expect(isPodServing(pods)).toBe(false);
   });
 
   test('stops a deleted pod after its `farm/drain` time, even if an EndpointSlice still lists it', () => {
-    const pods = createPods('1', () => true);
+    const pods = createFarmPods('1', () => true);
     const annotations = { 'farm/drain': '1s' };
     pods.upsert(buildPod({ annotations }));
     pods.upsert(buildPod({ annotations, isDeleted: true }));
@@ -63,7 +69,7 @@ describe('a deleted fake pod', () => {
   });
 
   test('stops a draining pod when a new pod gets its IP', () => {
-    const pods = createPods('1', () => true);
+    const pods = createFarmPods('1', () => true);
     pods.upsert(buildPod());
     const oldPod = pods.at(IP);
     pods.upsert(buildPod({ isDeleted: true }));
@@ -75,7 +81,7 @@ describe('a deleted fake pod', () => {
 
 test('runs a fake pod as soon as it has an IP, unless its container crashes or has completed', () => {
   const isRunning = (options: PodOptions): boolean | undefined => {
-    const pods = createPods('1', () => false);
+    const pods = createFarmPods('1', () => false);
     pods.upsert(buildPod(options));
     return pods.at(IP)?.running;
   };
@@ -86,10 +92,10 @@ test('runs a fake pod as soon as it has an IP, unless its container crashes or h
 
 test("seeds request failures with the `farm/seed` annotation, or otherwise with the stack's seed", () => {
   const drawFailurePattern = (stackSeed: string, annotations: Readonly<Record<string, string>> = {}): string => {
-    const pods = createPods(stackSeed, () => false);
+    const pods = createFarmPods(stackSeed, () => false);
     pods.upsert(buildPod({ tag: '1.0-bad50', annotations }));
     const onlyPod = pods.all()[0];
-    return Array.from({ length: 50 }, () => (onlyPod && nextOutcome(onlyPod).fails ? 'x' : '.')).join('');
+    return Array.from({ length: 50 }, () => (onlyPod && drawRequestOutcome(onlyPod).fails ? 'x' : '.')).join('');
   };
   expect(drawFailurePattern('1')).toBe(drawFailurePattern('1'));
   expect(drawFailurePattern('1')).not.toBe(drawFailurePattern('2'));

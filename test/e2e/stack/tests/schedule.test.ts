@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { randomOf } from '../random.ts';
-import { createSchedule } from '../schedule.ts';
+import { createWordSeededRandom } from '../random.ts';
+import { createRequestSchedule } from '../schedule.ts';
 
 /** Polls a schedule at these times, and returns the number of requests sent at each. */
 const countRequestsSent = (pollTimes: readonly number[], rps: number): readonly number[] => {
-  const next = createSchedule(rps, randomOf('schedule'), 0);
+  const next = createRequestSchedule(rps, createWordSeededRandom('schedule'), 0);
   return pollTimes.map((now) => {
     let sent = 0;
     while (next(now) !== null) sent += 1;
@@ -31,6 +31,6 @@ test('the load generator catches up only 200 ms after a long stall, then keeps i
 });
 
 test('the load schedule returns how late a request is, or null if none is due', () => {
-  const next = createSchedule(100, () => 0, 0);
+  const next = createRequestSchedule(100, () => 0, 0);
   expect([next(0), next(5), next(3010)]).toEqual([0, null, 3000]);
 });

@@ -1,21 +1,21 @@
 import type { RunningAction } from '../../harness/action.ts';
-import type { Case } from '../../harness/case.ts';
-import { annotate } from '../../harness/command.ts';
-import { type KubeObject, listAt, numberAt, textAt } from '../../harness/json.ts';
-import { collectionOf } from '../../harness/kinds.ts';
-import { paths } from '../../harness/kube.ts';
-import { deployment, httpRoute, service } from '../../harness/objects.ts';
+import type { E2eCase } from '../../harness/case.ts';
+import { annotateStateWithCommand } from '../../harness/command.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../harness/json.ts';
+import { getCollectionPath } from '../../harness/kinds.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
 import {
-  type CheckCase,
-  type CheckContext,
-  type Outcome,
-  type Release,
-  refused,
-  release,
-  released,
-  type Setting,
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  type ClusterSetup,
+  type ReleaseSetup,
+  runRejectionCase,
+  runReleaseCase,
+  runReleaseUnderLoad,
 } from './case.ts';
-import { foreignObject } from './surroundings.ts';
+import { buildForeignObject } from './surroundings.ts';
 
 const INITIAL_REPLICAS = 3;
 const RAISED_REPLICAS = 5;
@@ -23,7 +23,7 @@ const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
 const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 
 const buildHpa = (namespace: string, spec: object = {}, name = 'checkout'): KubeObject =>
-  foreignObject(
+  buildForeignObject(
     'autoscaling/v2',
     'HorizontalPodAutoscaler',
     { name, namespace, annotations: { team: 'shop' } },
@@ -42,7 +42,7 @@ const buildHpa = (namespace: string, spec: object = {}, name = 'checkout'): Kube
   );
 
 const buildScaledObject = (namespace: string, annotations: Record<string, string>): KubeObject =>
-  foreignObject(
+  buildForeignObject(
     'keda.sh/v1alpha1',
     'ScaledObject',
     { name: 'checkout', namespace, annotations },
@@ -64,22 +64,22 @@ interface ScalingHistory {
 const createScalingHistory = (): ScalingHistory => ({ sizes: [], ready: [], minimums: [], maximums: [], copies: [] });
 
 const recordScalingHistory = async (
-  { kube, namespace }: CheckContext,
+  { kube, namespace }: ClusterCaseContext,
   history: ScalingHistory,
   action: RunningAction,
 ): Promise<void> => {
-  const autoscalers = collectionOf('HorizontalPodAutoscaler', namespace);
+  const autoscalers = getCollectionPath('HorizontalPodAutoscaler', namespace);
   const stops = await Promise.all([
-    kube.watch(paths.deployments(namespace), 'checkout', (object) => {
-      history.sizes.push(numberAt(object, 'spec', 'replicas'));
-      history.ready.push(numberAt(object, 'status', 'readyReplicas'));
+    kube.watch(apiPaths.deployments(namespace), 'checkout', (object) => {
+      history.sizes.push(getNumberAtPath(object, 'spec', 'replicas'));
+      history.ready.push(getNumberAtPath(object, 'status', 'readyReplicas'));
     }),
     kube.watch(autoscalers, 'checkout', (object) => {
-      history.minimums.push(numberAt(object, 'spec', 'minReplicas'));
-      history.maximums.push(numberAt(object, 'spec', 'maxReplicas'));
+      history.minimums.push(getNumberAtPath(object, 'spec', 'minReplicas'));
+      history.maximums.push(getNumberAtPath(object, 'spec', 'maxReplicas'));
     }),
     kube.watch(autoscalers, 'checkout-canary', (object, type) => {
-      if (type !== 'DELETED') history.copies.push(numberAt(object, 'spec', 'minReplicas'));
+      if (type !== 'DELETED') history.copies.push(getNumberAtPath(object, 'spec', 'minReplicas'));
     }),
   ]);
   await action.done;
@@ -93,20 +93,23 @@ const FULL_LOAD_REPLICAS = RAISED_REPLICAS + Math.ceil(INITIAL_REPLICAS / 2);
  * Simulates more load by scaling stable up once the canary has half of the traffic, because the stack serves no
  * resource metrics. Promotes only after the canary's HPA has followed, however long stable's new pods take.
  */
-const simulateLoadIncrease = async ({ kube, namespace }: CheckContext, { copies }: ScalingHistory): Promise<void> => {
+const simulateLoadIncrease = async (
+  { kube, namespace }: ClusterCaseContext,
+  { copies }: ScalingHistory,
+): Promise<void> => {
   await kube.until('half of the traffic on the canary', async () => {
-    const route = await kube.get(`${paths.httpRoutes(namespace)}/checkout`);
-    const [rule] = listAt(route, 'spec', 'rules');
-    return numberAt(listAt(rule, 'backendRefs')[1], 'weight') === 50;
+    const route = await kube.get(`${apiPaths.httpRoutes(namespace)}/checkout`);
+    const [rule] = getArrayAtPath(route, 'spec', 'rules');
+    return getNumberAtPath(getArrayAtPath(rule, 'backendRefs')[1], 'weight') === 50;
   });
-  await kube.merge(`${paths.deployments(namespace)}/checkout`, { spec: { replicas: RAISED_REPLICAS } });
+  await kube.merge(`${apiPaths.deployments(namespace)}/checkout`, { spec: { replicas: RAISED_REPLICAS } });
   await kube.until("half of stable's pods on the canary", async () =>
     copies.includes(Math.ceil(FULL_LOAD_REPLICAS / 2)),
   );
-  await annotate(kube, namespace, 'promote');
+  await annotateStateWithCommand(kube, namespace, 'promote');
 };
 
-const expectMinReplicasHeld = ({ claims }: CheckContext, { minimums, sizes, ready }: ScalingHistory): void => {
+const expectMinReplicasHeld = ({ claims }: ClusterCaseContext, { minimums, sizes, ready }: ScalingHistory): void => {
   const distinctMinimums = [...new Set(minimums)];
   claims.claim(
     'the minimum is held at the number of pods at the start',
@@ -120,9 +123,9 @@ const expectMinReplicasHeld = ({ claims }: CheckContext, { minimums, sizes, read
 const HPA_DESCRIPTION =
   'an HPA on stable (min 1, max 8). The stack serves no metrics, so its controller keeps to the bounds alone';
 
-const runHpaPromotion = async (context: CheckContext): Promise<Outcome> => {
+const runHpaPromotion = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const history = createScalingHistory();
-  const { outcome } = await release(context, {
+  const { outcome } = await runReleaseUnderLoad(context, {
     foreign: [buildHpa(context.namespace)],
     version: '2.0',
     expect: 'promoted',
@@ -142,9 +145,9 @@ const runHpaPromotion = async (context: CheckContext): Promise<Outcome> => {
     ['1,2,3,4,7', '1,2,4,7'].includes(canaryMinimums.join()),
     `minReplicas was ${canaryMinimums.join(', ')}`,
   );
-  const stable = await context.kube.get(`${paths.deployments(context.namespace)}/checkout`);
-  const [container] = listAt(stable, 'spec', 'template', 'spec', 'containers');
-  const stableDescription = `${textAt(container, 'image')} with ${numberAt(stable, 'spec', 'replicas')} pods`;
+  const stable = await context.kube.get(`${apiPaths.deployments(context.namespace)}/checkout`);
+  const [container] = getArrayAtPath(stable, 'spec', 'template', 'spec', 'containers');
+  const stableDescription = `${getStringAtPath(container, 'image')} with ${getNumberAtPath(stable, 'spec', 'replicas')} pods`;
   context.claims.claim(
     'stable has the new image and the pods for the whole load',
     stableDescription.endsWith(`:2.0 with ${FULL_LOAD_REPLICAS} pods`),
@@ -153,9 +156,9 @@ const runHpaPromotion = async (context: CheckContext): Promise<Outcome> => {
   return outcome;
 };
 
-const runHpaRollback = async (context: CheckContext): Promise<Outcome> => {
+const runHpaRollback = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const history = createScalingHistory();
-  const { outcome } = await release(context, {
+  const { outcome } = await runReleaseUnderLoad(context, {
     foreign: [buildHpa(context.namespace)],
     version: '2.0-bad',
     expect: 'rolled-back',
@@ -167,15 +170,15 @@ const runHpaRollback = async (context: CheckContext): Promise<Outcome> => {
   return outcome;
 };
 
-const runHpaWithReplicasRouter = async (context: CheckContext): Promise<Outcome> => {
+const runHpaWithReplicasRouter = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
   const history = createScalingHistory();
-  const { outcome } = await release(context, {
+  const { outcome } = await runReleaseUnderLoad(context, {
     foreign: [buildHpa(namespace)],
     objects: [
-      deployment({ namespace, name: 'checkout', version: '1.0', labels: { app: 'checkout', track: 'stable' } }),
-      service(namespace, 'checkout'),
-      httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+      buildAppDeployment({ namespace, name: 'checkout', version: '1.0', labels: { app: 'checkout', track: 'stable' } }),
+      buildHttpService(namespace, 'checkout'),
+      buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
     ],
     version: '2.0',
     expect: 'promoted',
@@ -195,18 +198,18 @@ const runHpaWithReplicasRouter = async (context: CheckContext): Promise<Outcome>
 };
 
 const createKedaCaseRunner =
-  (version: string, expect: Release['expect']) =>
-  async (context: CheckContext): Promise<Outcome> => {
+  (version: string, expect: ReleaseSetup['expect']) =>
+  async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
     const { kube, namespace, claims } = context;
     const pausedValues: string[] = [];
-    const watchPausedAnnotation = async (_opened: Case, action: RunningAction): Promise<void> => {
-      const stop = await kube.watch(collectionOf('ScaledObject', namespace), 'checkout', ({ metadata }) => {
+    const watchPausedAnnotation = async (_opened: E2eCase, action: RunningAction): Promise<void> => {
+      const stop = await kube.watch(getCollectionPath('ScaledObject', namespace), 'checkout', ({ metadata }) => {
         pausedValues.push(metadata.annotations?.[KEDA_PAUSED_ANNOTATION] ?? 'absent');
       });
       await action.done;
       stop();
     };
-    const { outcome } = await release(context, {
+    const { outcome } = await runReleaseUnderLoad(context, {
       foreign: [buildScaledObject(namespace, { team: 'shop' })],
       version,
       expect,
@@ -224,10 +227,10 @@ const createKedaCaseRunner =
     return outcome;
   };
 
-const runVpaCase = (context: CheckContext): Promise<Outcome> =>
-  released(context, {
+const runVpaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runReleaseCase(context, {
     foreign: [
-      foreignObject(
+      buildForeignObject(
         'autoscaling.k8s.io/v1',
         'VerticalPodAutoscaler',
         { name: 'checkout', namespace: context.namespace },
@@ -246,11 +249,11 @@ const runVpaCase = (context: CheckContext): Promise<Outcome> =>
   });
 
 const createAutoscalerRejectionRunner =
-  (buildAutoscalers: (namespace: string) => NonNullable<Setting['foreign']>, text: string) =>
-  (context: CheckContext): Promise<Outcome> =>
-    refused(context, { foreign: buildAutoscalers(context.namespace), reasonCode: 'autoscaler', text });
+  (buildAutoscalers: (namespace: string) => NonNullable<ClusterSetup['foreign']>, text: string) =>
+  (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+    runRejectionCase(context, { foreign: buildAutoscalers(context.namespace), reasonCode: 'autoscaler', text });
 
-export const cases: readonly CheckCase[] = [
+export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'hpa-good',

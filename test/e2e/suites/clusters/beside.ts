@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../harness/json.ts';
-import { deployment, service } from '../../harness/objects.ts';
-import { type CheckCase, type CheckContext, released } from './case.ts';
-import { foreignObject } from './surroundings.ts';
+import { buildAppDeployment, buildHttpService } from '../../harness/objects.ts';
+import { type ClusterCase, type ClusterCaseContext, runReleaseCase } from './case.ts';
+import { buildForeignObject } from './surroundings.ts';
 
 const CART_SELECTOR = { matchLabels: { app: 'cart' } };
 
@@ -11,13 +11,15 @@ const CART_SELECTOR = { matchLabels: { app: 'cart' } };
 const buildUnrelatedAppObjects = (namespace: string): readonly KubeObject[] => {
   const metadata = { name: 'cart', namespace };
   return [
-    deployment({ namespace, name: 'cart', version: '1.0', replicas: 1 }),
-    service(namespace, 'cart'),
-    foreignObject('networking.k8s.io/v1', 'NetworkPolicy', metadata, {
+    buildAppDeployment({ namespace, name: 'cart', version: '1.0', replicas: 1 }),
+    buildHttpService(namespace, 'cart'),
+    buildForeignObject('networking.k8s.io/v1', 'NetworkPolicy', metadata, {
       spec: { podSelector: CART_SELECTOR, policyTypes: ['Ingress'], ingress: [{ from: [{ podSelector: {} }] }] },
     }),
-    foreignObject('policy/v1', 'PodDisruptionBudget', metadata, { spec: { selector: CART_SELECTOR, minAvailable: 1 } }),
-    foreignObject('autoscaling/v2', 'HorizontalPodAutoscaler', metadata, {
+    buildForeignObject('policy/v1', 'PodDisruptionBudget', metadata, {
+      spec: { selector: CART_SELECTOR, minAvailable: 1 },
+    }),
+    buildForeignObject('autoscaling/v2', 'HorizontalPodAutoscaler', metadata, {
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'cart' },
         minReplicas: 1,
@@ -27,17 +29,17 @@ const buildUnrelatedAppObjects = (namespace: string): readonly KubeObject[] => {
         ],
       },
     }),
-    foreignObject('v1', 'ResourceQuota', metadata, { spec: { hard: { pods: '50' } } }),
-    foreignObject('networking.k8s.io/v1', 'Ingress', metadata, {
+    buildForeignObject('v1', 'ResourceQuota', metadata, { spec: { hard: { pods: '50' } } }),
+    buildForeignObject('networking.k8s.io/v1', 'Ingress', metadata, {
       spec: { defaultBackend: { service: { name: 'cart', port: { name: 'http' } } } },
     }),
-    foreignObject('monitoring.coreos.com/v1', 'ServiceMonitor', metadata, {
+    buildForeignObject('monitoring.coreos.com/v1', 'ServiceMonitor', metadata, {
       spec: { selector: CART_SELECTOR, endpoints: [{ port: 'http' }] },
     }),
-    foreignObject('networking.istio.io/v1', 'DestinationRule', metadata, {
+    buildForeignObject('networking.istio.io/v1', 'DestinationRule', metadata, {
       spec: { host: 'cart', exportTo: ['.'], trafficPolicy: { tls: { mode: 'ISTIO_MUTUAL' } } },
     }),
-    foreignObject('security.istio.io/v1', 'AuthorizationPolicy', metadata, {
+    buildForeignObject('security.istio.io/v1', 'AuthorizationPolicy', metadata, {
       spec: { selector: CART_SELECTOR, action: 'ALLOW', rules: [{}] },
     }),
   ];
@@ -47,16 +49,16 @@ const NEIGHBOURS_DESCRIPTION =
   "another application's Deployment, Service, HPA, NetworkPolicy, PDB, quota, Ingress, ServiceMonitor, Istio policies";
 const EXPECTED_BEHAVIOUR = 'nothing: it is not in the way';
 
-const runPromotionWithNeighbours = (context: CheckContext) =>
-  released(context, {
+const runPromotionWithNeighbours = (context: ClusterCaseContext) =>
+  runReleaseCase(context, {
     foreign: buildUnrelatedAppObjects(context.namespace),
     version: '2.0',
     expect: 'promoted',
     does: EXPECTED_BEHAVIOUR,
   });
 
-const runRollbackWithNeighbours = (context: CheckContext) =>
-  released(context, {
+const runRollbackWithNeighbours = (context: ClusterCaseContext) =>
+  runReleaseCase(context, {
     foreign: buildUnrelatedAppObjects(context.namespace),
     version: '2.0-bad',
     expect: 'rolled-back',
@@ -64,7 +66,7 @@ const runRollbackWithNeighbours = (context: CheckContext) =>
   });
 
 /** Objects that are unrelated to the release cause no finding, and are left unchanged. */
-export const cases: readonly CheckCase[] = [
+export const neighbourCases: readonly ClusterCase[] = [
   { check: '–', name: 'neighbours-good', what: NEIGHBOURS_DESCRIPTION, run: runPromotionWithNeighbours },
   { check: '–', name: 'neighbours-bad', what: NEIGHBOURS_DESCRIPTION, run: runRollbackWithNeighbours },
 ];

@@ -1,8 +1,8 @@
-import { deployment, service } from '../../harness/objects.ts';
-import { serviceSplitter } from '../../schemas/consul.ts';
-import { apply } from '../../stack/meshes/mesh.ts';
-import { type CheckCase, type CheckContext, type Outcome, refused } from './case.ts';
-import { foreignObject } from './surroundings.ts';
+import { buildAppDeployment, buildHttpService } from '../../harness/objects.ts';
+import { consulServiceSplitterCrd } from '../../schemas/consul.ts';
+import { applyStackObjects } from '../../stack/meshes/mesh.ts';
+import { type ClusterCase, type ClusterCaseContext, type ClusterCaseOutcome, runRejectionCase } from './case.ts';
+import { buildForeignObject } from './surroundings.ts';
 
 const CONNECT_SERVICE_ANNOTATION = 'consul.hashicorp.com/connect-service';
 
@@ -10,20 +10,20 @@ const CONNECT_SERVICE_ANNOTATION = 'consul.hashicorp.com/connect-service';
  * No Consul controller runs on the stack, so the ServiceSplitter is never synced. That is the first reason for the
  * rejection.
  */
-const runConsulAnnotationCase = async (context: CheckContext): Promise<Outcome> => {
+const runConsulAnnotationCase = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace, stack } = context;
-  await apply(stack, [serviceSplitter]);
+  await applyStackObjects(stack, [consulServiceSplitterCrd]);
   await stack.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
-  return refused(context, {
+  return runRejectionCase(context, {
     objects: [
-      deployment({
+      buildAppDeployment({
         namespace,
         name: 'checkout',
         version: '1.0',
         podAnnotations: { [CONNECT_SERVICE_ANNOTATION]: 'checkout' },
       }),
-      service(namespace, 'checkout'),
-      foreignObject(
+      buildHttpService(namespace, 'checkout'),
+      buildForeignObject(
         'consul.hashicorp.com/v1alpha1',
         'ServiceSplitter',
         { name: 'checkout', namespace },
@@ -39,7 +39,7 @@ const runConsulAnnotationCase = async (context: CheckContext): Promise<Outcome> 
   });
 };
 
-export const cases: readonly CheckCase[] = [
+export const consulClusterCases: readonly ClusterCase[] = [
   {
     check: 'consul',
     name: 'consul-annotation',

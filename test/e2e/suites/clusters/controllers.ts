@@ -1,16 +1,24 @@
 import type { KubeObject } from '../../harness/json.ts';
-import { service } from '../../harness/objects.ts';
-import { openShop } from '../../harness/shop.ts';
-import { type CheckCase, type CheckContext, type Outcome, refused, released } from './case.ts';
-import { behind, checkout, shop } from './stable-shape.ts';
-import { foreignObject } from './surroundings.ts';
+import { buildHttpService } from '../../harness/objects.ts';
+import { deployShop } from '../../harness/shop.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  runRejectionCase,
+  runReleaseCase,
+} from './case.ts';
+import { buildCheckoutServiceAndRoute, buildCheckoutWithOverrides, buildShopWithOverrides } from './stable-shape.ts';
+import { buildForeignObject } from './surroundings.ts';
 
 const TARGET_GROUP_READINESS_GATE = 'target-health.elbv2.k8s.aws/k8s-shop-checkout-0123456789';
 
 /** The stack's pods pass every readiness gate, as stable's pods would in their target group. */
-const runReadinessGateCase = (context: CheckContext): Promise<Outcome> =>
-  refused(context, {
-    objects: shop(context.namespace, { podSpec: { readinessGates: [{ conditionType: TARGET_GROUP_READINESS_GATE }] } }),
+const runReadinessGateCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runRejectionCase(context, {
+    objects: buildShopWithOverrides(context.namespace, {
+      podSpec: { readinessGates: [{ conditionType: TARGET_GROUP_READINESS_GATE }] },
+    }),
     reasonCode: 'unsafe-strategy',
     text: ['in its readinessGates', 'would never become ready'],
     allow: 'readinessGates',
@@ -22,7 +30,7 @@ const buildNginxIngress = (
   annotations: Readonly<Record<string, string>>,
 ): KubeObject => {
   const path = { path: '/', pathType: 'Prefix', backend: { service: { name: 'checkout', port: { number: 80 } } } };
-  return foreignObject(
+  return buildForeignObject(
     'networking.k8s.io/v1',
     'Ingress',
     { name: 'checkout', namespace, annotations },
@@ -30,14 +38,18 @@ const buildNginxIngress = (
   );
 };
 
-const runCanaryIngressElsewhereCase = async (context: CheckContext): Promise<Outcome> => {
+const runCanaryIngressElsewhereCase = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
   const [otherNamespace, host] = [`${namespace}-next`, `${namespace}.example`];
-  await openShop(context, otherNamespace, [
+  await deployShop(context, otherNamespace, [
     buildNginxIngress(otherNamespace, host, { 'nginx.ingress.kubernetes.io/canary': 'true' }),
   ]);
-  return refused(context, {
-    objects: [checkout(namespace, {}), service(namespace, 'checkout'), buildNginxIngress(namespace, host, {})],
+  return runRejectionCase(context, {
+    objects: [
+      buildCheckoutWithOverrides(namespace, {}),
+      buildHttpService(namespace, 'checkout'),
+      buildNginxIngress(namespace, host, {}),
+    ],
     inputs: { route: 'nginx/checkout' },
     reasonCode: 'route-unsupported',
     text: `Ingress ${otherNamespace}/checkout is already a canary for`,
@@ -45,11 +57,11 @@ const runCanaryIngressElsewhereCase = async (context: CheckContext): Promise<Out
   });
 };
 
-const runKeelPolicyCase = (context: CheckContext): Promise<Outcome> => {
-  const stable = checkout(context.namespace, {});
+const runKeelPolicyCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
+  const stable = buildCheckoutWithOverrides(context.namespace, {});
   const metadata = { ...stable.metadata, annotations: { 'keel.sh/policy': 'minor' } };
-  return released(context, {
-    objects: [{ ...stable, metadata }, ...behind(context.namespace)],
+  return runReleaseCase(context, {
+    objects: [{ ...stable, metadata }, ...buildCheckoutServiceAndRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
     does: 'warns that Keel may update stable without steps',
@@ -58,7 +70,7 @@ const runKeelPolicyCase = (context: CheckContext): Promise<Outcome> => {
 };
 
 /** These cases cover configuration for controllers that do not run on the stack. */
-export const cases: readonly CheckCase[] = [
+export const controllerCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'readiness-gate',

@@ -1,6 +1,6 @@
-import { CUSTOM_KINDS, collectionOf, type Served } from '../../harness/kinds.ts';
-import type { Context } from '../../harness/shop.ts';
-import { define } from '../../stack/meshes/mesh.ts';
+import { CUSTOM_KINDS, getCollectionPath, type KindDescriptor } from '../../harness/kinds.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import { installCrdFolder } from '../../stack/meshes/mesh.ts';
 
 /** The kinds that get a minimal CRD. Istio's kinds use Istio's own CRDs. */
 const STUBBED_KINDS = CUSTOM_KINDS.filter(({ apiVersion }) => !apiVersion.includes('.istio.io/'));
@@ -11,7 +11,7 @@ const ANY_OBJECT_SCHEMA = { type: 'object', 'x-kubernetes-preserve-unknown-field
  * Builds a minimal CRD. Its group, names and scope are the real ones, and it preserves every field of `spec` and
  * `status`.
  */
-const buildMinimalCrd = ({ kind, apiVersion, plural }: Served): object => {
+const buildMinimalCrd = ({ kind, apiVersion, plural }: KindDescriptor): object => {
   const [group = '', version = ''] = apiVersion.split('/');
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -38,19 +38,19 @@ const buildMinimalCrd = ({ kind, apiVersion, plural }: Served): object => {
 };
 
 /** The note that is printed below the results table. */
-export const DEFINED_HERE = `real objects of minimal definitions of ours, on which no controller acts: ${STUBBED_KINDS.map(({ kind }) => kind).join(', ')}`;
+export const STUBBED_KINDS_NOTE = `real objects of minimal definitions of ours, on which no controller acts: ${STUBBED_KINDS.map(({ kind }) => kind).join(', ')}`;
 
 /** Installs CRDs that clusters commonly have and the stack lacks. Resolves when the API server serves all of them. */
-export const defineKinds = async ({ kube, stack }: Context): Promise<void> => {
-  const definitions = collectionOf('CustomResourceDefinition', '');
+export const installCommonCrds = async ({ kube, stack }: SuiteContext): Promise<void> => {
+  const definitions = getCollectionPath('CustomResourceDefinition', '');
   await Promise.all([
-    define(stack, 'istio'),
+    installCrdFolder(stack, 'istio'),
     ...STUBBED_KINDS.map((kind) => kube.create(definitions, buildMinimalCrd(kind))),
   ]);
   for (const { kind } of CUSTOM_KINDS) {
     await kube.until(
       `${kind} served`,
-      async () => (await kube.call('GET', collectionOf(kind, 'default'))).status === 200,
+      async () => (await kube.call('GET', getCollectionPath(kind, 'default'))).status === 200,
     );
   }
 };

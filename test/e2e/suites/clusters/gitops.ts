@@ -1,21 +1,31 @@
-import { claimNoneLost, claimPromoted, claimStatus, runAction } from '../../harness/case.ts';
+import { expectNoLostRequests, expectRunStatus, expectStablePromoted, runActionOnStack } from '../../harness/case.ts';
 import type { KubeObject } from '../../harness/json.ts';
-import { paths } from '../../harness/kube.ts';
-import { deployment, httpRoute, imageOf, service } from '../../harness/objects.ts';
-import { claimNothingLeft } from '../../harness/remains.ts';
-import { releaseInputs, untilMeasured } from '../../harness/shop.ts';
-import { httpSender, lost, startTraffic, untilServed } from '../../harness/traffic.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../../harness/objects.ts';
+import { expectNoLeftoverObjects } from '../../harness/remains.ts';
+import { buildShortReleaseInputs, waitForPrometheusSamples } from '../../harness/shop.ts';
 import {
-  allowed,
-  type CheckCase,
-  type CheckContext,
-  type Outcome,
-  openSetting,
-  refused,
-  released,
-  type Setting,
+  countLostRequests,
+  createGatewayHttpSender,
+  startUserTraffic,
+  waitUntilAppResponds,
+} from '../../harness/traffic.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  type ClusterSetup,
+  createClusterSetup,
+  runAllowedReleaseCase,
+  runRejectionCase,
+  runReleaseCase,
 } from './case.ts';
-import { ALL_KINDS, claimAllEqual, everything, shopObjects } from './surroundings.ts';
+import {
+  ALL_SNAPSHOT_KINDS,
+  buildStandardShopObjects,
+  expectExistingObjectsUnchanged,
+  snapshotAllKinds,
+} from './surroundings.ts';
 
 const NEW_VERSION_TAG = '2.0';
 const STABLE_KEY = 'Deployment/checkout';
@@ -27,7 +37,7 @@ interface OwnershipMetadata {
 }
 
 /** Builds the tracking annotation that Argo CD puts on an object that it owns. */
-export const argoCd = (namespace: string, type: string): OwnershipMetadata => ({
+export const buildArgoCdMetadata = (namespace: string, type: string): OwnershipMetadata => ({
   annotations: { 'argocd.argoproj.io/tracking-id': `shop-prod:${type}:${namespace}/checkout` },
 });
 const FLUX_METADATA: OwnershipMetadata = {
@@ -39,7 +49,10 @@ const HELM_METADATA: OwnershipMetadata = {
 };
 const NO_METADATA: OwnershipMetadata = {};
 
-export const marked = (object: KubeObject, { labels = {}, annotations = {} }: OwnershipMetadata): KubeObject => ({
+export const withOwnershipMetadata = (
+  object: KubeObject,
+  { labels = {}, annotations = {} }: OwnershipMetadata,
+): KubeObject => ({
   ...object,
   metadata: {
     ...object.metadata,
@@ -54,44 +67,51 @@ const buildSetupWithOwnedObject = (
   name: string,
   manager: string,
   ownership: OwnershipMetadata,
-): Setting => ({
+): ClusterSetup => ({
   managers: { [name]: manager },
-  objects: shopObjects(namespace).map((object) =>
-    `${object.kind}/${object.metadata.name}` === name ? marked(object, ownership) : object,
+  objects: buildStandardShopObjects(namespace).map((object) =>
+    `${object.kind}/${object.metadata.name}` === name ? withOwnershipMetadata(object, ownership) : object,
   ),
 });
 
 const createOwnedStableBuilder =
-  (manager: string, buildOwnership: (namespace: string) => OwnershipMetadata) => (context: CheckContext) =>
+  (manager: string, buildOwnership: (namespace: string) => OwnershipMetadata) => (context: ClusterCaseContext) =>
     buildSetupWithOwnedObject(context.namespace, STABLE_KEY, manager, buildOwnership(context.namespace));
 const buildArgoCdStableSetup = createOwnedStableBuilder('argocd-controller', (namespace) =>
-  argoCd(namespace, 'apps/Deployment'),
+  buildArgoCdMetadata(namespace, 'apps/Deployment'),
 );
 const buildFluxStableSetup = createOwnedStableBuilder('kustomize-controller', () => FLUX_METADATA);
 const buildFieldManagerOnlySetup = createOwnedStableBuilder('argocd-controller', () => NO_METADATA);
 const buildHelmStableSetup = createOwnedStableBuilder('helm', () => HELM_METADATA);
 
-const buildOwnedRouteSetup = (context: CheckContext, manager: string, ownership: OwnershipMetadata): Setting =>
-  buildSetupWithOwnedObject(context.namespace, ROUTE_KEY, manager, ownership);
-const buildArgoCdRouteSetup = (context: CheckContext): Setting =>
-  buildOwnedRouteSetup(context, 'argocd-controller', argoCd(context.namespace, 'gateway.networking.k8s.io/HTTPRoute'));
+const buildOwnedRouteSetup = (
+  context: ClusterCaseContext,
+  manager: string,
+  ownership: OwnershipMetadata,
+): ClusterSetup => buildSetupWithOwnedObject(context.namespace, ROUTE_KEY, manager, ownership);
+const buildArgoCdRouteSetup = (context: ClusterCaseContext): ClusterSetup =>
+  buildOwnedRouteSetup(
+    context,
+    'argocd-controller',
+    buildArgoCdMetadata(context.namespace, 'gateway.networking.k8s.io/HTTPRoute'),
+  );
 
 const createOwnershipRejectionRunner =
-  (buildSetup: (context: CheckContext) => Setting, text: string) => (context: CheckContext) =>
-    refused(context, { ...buildSetup(context), reasonCode: 'owned-by-controller', text, allow: 'drift' });
+  (buildSetup: (context: ClusterCaseContext) => ClusterSetup, text: string) => (context: ClusterCaseContext) =>
+    runRejectionCase(context, { ...buildSetup(context), reasonCode: 'owned-by-controller', text, allow: 'drift' });
 
 /**
  * Simulates Flux's next reconciliation after the new image is committed to git. Returns the HTTP status of its apply.
  */
-const simulateFluxReconcile = async ({ kube, namespace }: CheckContext, image: string): Promise<number> => {
-  const { metadata, ...rest } = marked(
-    deployment({ namespace, name: 'checkout', version: NEW_VERSION_TAG }),
+const simulateFluxReconcile = async ({ kube, namespace }: ClusterCaseContext, image: string): Promise<number> => {
+  const { metadata, ...rest } = withOwnershipMetadata(
+    buildAppDeployment({ namespace, name: 'checkout', version: NEW_VERSION_TAG }),
     FLUX_METADATA,
   );
-  const path = `${paths.deployments(namespace)}/checkout?fieldManager=kustomize-controller&force=true`;
+  const path = `${apiPaths.deployments(namespace)}/checkout?fieldManager=kustomize-controller&force=true`;
   const { status } = await kube.call('PATCH', path, { ...rest, metadata }, 'application/apply-patch+yaml');
   await kube.until(`stable on ${image}`, async () => {
-    const { spec, status: deploymentStatus } = await kube.get(`${paths.deployments(namespace)}/checkout`);
+    const { spec, status: deploymentStatus } = await kube.get(`${apiPaths.deployments(namespace)}/checkout`);
     const { updatedReplicas = 0, readyReplicas = 0 } = (deploymentStatus ?? {}) as Record<string, number>;
     return JSON.stringify(spec).includes(image) && updatedReplicas === 3 && readyReplicas === 3;
   });
@@ -99,33 +119,37 @@ const simulateFluxReconcile = async ({ kube, namespace }: CheckContext, image: s
 };
 
 /** Moves all traffic to the canary, lets Flux update stable, and then finishes the rollout in a second job. */
-const runUntilPromotionCase = async (context: CheckContext): Promise<Outcome> => {
+const runUntilPromotionCase = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const leaveGate = await context.gate.enter();
   try {
-    const shop = await openSetting(context, buildFluxStableSetup(context));
-    const sender = httpSender(shop.host);
-    await untilServed(sender);
-    const traffic = startTraffic({ sender, rps: context.full ? 200 : 100, seed: `${context.seed} ${shop.namespace}` });
-    await untilMeasured(shop);
-    const before = await everything(context, shop);
-    const image = imageOf('checkout', NEW_VERSION_TAG);
-    const inputs = releaseInputs(shop, image, 'checkout');
+    const shop = await createClusterSetup(context, buildFluxStableSetup(context));
+    const sender = createGatewayHttpSender(shop.host);
+    await waitUntilAppResponds(sender);
+    const traffic = startUserTraffic({
+      sender,
+      rps: context.full ? 200 : 100,
+      seed: `${context.seed} ${shop.namespace}`,
+    });
+    await waitForPrometheusSamples(shop);
+    const before = await snapshotAllKinds(context, shop);
+    const image = buildImageRef('checkout', NEW_VERSION_TAG);
+    const inputs = buildShortReleaseInputs(shop, image, 'checkout');
     const shortStepInputs = { weights: '50', interval: '3s', drain: '2s' };
-    const pausedRun = await runAction(context, { ...inputs, ...shortStepInputs, until: 'promotion' });
-    claimStatus(context, pausedRun, 'paused', 'paused', 0);
+    const pausedRun = await runActionOnStack(context, { ...inputs, ...shortStepInputs, until: 'promotion' });
+    expectRunStatus(context, pausedRun, 'paused', 'paused', 0);
     const status = await simulateFluxReconcile(context, image);
     context.claims.claim('its controller updates stable', status === 200, status);
     const { prometheus = '', kubeconfig = '' } = inputs;
     const { namespace } = shop;
     const resumeInputs = { command: 'resume', deployment: 'checkout', namespace, kubeconfig, prometheus };
-    const resumedRun = await runAction(context, resumeInputs);
-    claimStatus(context, resumedRun, 'promoted', 'completed', 0);
+    const resumedRun = await runActionOnStack(context, resumeInputs);
+    expectRunStatus(context, resumedRun, 'promoted', 'completed', 0);
     const report = await traffic.end();
-    claimNoneLost(context, report);
-    await claimNothingLeft(context, shop, before, shop.namespace, ALL_KINDS);
-    claimAllEqual(context.claims, before, await everything(context, shop), [STABLE_KEY]);
-    await claimPromoted(context, { shop, before, traffic }, 'checkout', image);
-    const outcome = `paused, then ${resumedRun.outputs['status']}, ${lost(report)} of ${report.sent} lost`;
+    expectNoLostRequests(context, report);
+    await expectNoLeftoverObjects(context, shop, before, shop.namespace, ALL_SNAPSHOT_KINDS);
+    expectExistingObjectsUnchanged(context.claims, before, await snapshotAllKinds(context, shop), [STABLE_KEY]);
+    await expectStablePromoted(context, { shop, before, traffic }, 'checkout', image);
+    const outcome = `paused, then ${resumedRun.outputs['status']}, ${countLostRequests(report)} of ${report.sent} lost`;
     return { does: 'leaves stable to its owner, and finishes', outcome, override: '`until: promotion`' };
   } finally {
     leaveGate();
@@ -133,15 +157,15 @@ const runUntilPromotionCase = async (context: CheckContext): Promise<Outcome> =>
 };
 
 /** Builds a shop whose Service can select the canary's pods as well as stable's. */
-const buildReplicasRouterObjects = ({ namespace }: CheckContext): readonly KubeObject[] => [
-  deployment({ namespace, name: 'checkout', version: '1.0', labels: { app: 'checkout', role: 'web' } }),
-  service(namespace, 'checkout'),
-  httpRoute(namespace, 'outside', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+const buildReplicasRouterObjects = ({ namespace }: ClusterCaseContext): readonly KubeObject[] => [
+  buildAppDeployment({ namespace, name: 'checkout', version: '1.0', labels: { app: 'checkout', role: 'web' } }),
+  buildHttpService(namespace, 'checkout'),
+  buildAppHttpRoute(namespace, 'outside', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
 ];
 
 const REPLICAS_ROUTER_INPUTS = { route: 'replicas', weights: '5, 50' };
 
-const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
+const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   {
     name: 'gitops-argo-cd',
     what: 'a Deployment that Argo CD made and tracks',
@@ -167,7 +191,7 @@ const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
     name: 'gitops-drift',
     what: 'a Deployment that a Flux Kustomization made',
     run: (context) =>
-      allowed(context, 'drift', {
+      runAllowedReleaseCase(context, 'drift', {
         ...buildFluxStableSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
@@ -179,7 +203,7 @@ const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
     name: 'gitops-drift-bad',
     what: 'a Deployment that Argo CD made and tracks, and a bad version',
     run: (context) =>
-      allowed(context, 'drift', {
+      runAllowedReleaseCase(context, 'drift', {
         ...buildArgoCdStableSetup(context),
         version: '3.0-bad50',
         expect: 'rolled-back',
@@ -195,7 +219,7 @@ const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
     name: 'gitops-route',
     what: 'a route that Argo CD made and tracks',
     run: (context) =>
-      released(context, {
+      runReleaseCase(context, {
         ...buildArgoCdRouteSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
@@ -207,7 +231,7 @@ const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
     name: 'gitops-route-bad',
     what: 'a route that a Flux Kustomization made, and a bad version',
     run: (context) =>
-      released(context, {
+      runReleaseCase(context, {
         ...buildOwnedRouteSetup(context, 'kustomize-controller', FLUX_METADATA),
         version: '3.0-bad50',
         expect: 'rolled-back',
@@ -219,7 +243,7 @@ const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
     name: 'gitops-helm',
     what: 'a Deployment of a Helm release',
     run: (context) =>
-      released(context, {
+      runReleaseCase(context, {
         ...buildHelmStableSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
@@ -229,12 +253,12 @@ const OWNERSHIP_CASES: readonly Omit<CheckCase, 'check'>[] = [
   },
 ];
 
-const ROUNDING_CASES: readonly Omit<CheckCase, 'check'>[] = [
+const ROUNDING_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   {
     name: 'rounding',
     what: 'three stable pods, and 5 % asked of `route: replicas`',
     run: (context) =>
-      refused(context, {
+      runRejectionCase(context, {
         objects: buildReplicasRouterObjects(context),
         inputs: REPLICAS_ROUTER_INPUTS,
         reasonCode: 'route-unsupported',
@@ -246,7 +270,7 @@ const ROUNDING_CASES: readonly Omit<CheckCase, 'check'>[] = [
     name: 'rounding-allowed',
     what: 'three stable pods, and 5 % asked of `route: replicas`',
     run: (context) =>
-      allowed(context, 'rounding', {
+      runAllowedReleaseCase(context, 'rounding', {
         objects: buildReplicasRouterObjects(context),
         inputs: REPLICAS_ROUTER_INPUTS,
         version: NEW_VERSION_TAG,
@@ -256,7 +280,7 @@ const ROUNDING_CASES: readonly Omit<CheckCase, 'check'>[] = [
   },
 ];
 
-export const cases: readonly CheckCase[] = [
+export const gitopsClusterCases: readonly ClusterCase[] = [
   ...OWNERSHIP_CASES.map((clusterCase) => ({ ...clusterCase, check: 'gitops' })),
   ...ROUNDING_CASES.map((clusterCase) => ({ ...clusterCase, check: 'rounding' })),
 ];

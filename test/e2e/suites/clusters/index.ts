@@ -1,41 +1,41 @@
-import { abandon } from '../../harness/abandon.ts';
-import type { Claims } from '../../harness/claims.ts';
-import { createGate } from '../../harness/gate.ts';
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
-import { aligned } from '../../harness/table.ts';
-import { cases as autoscaling } from './autoscaling.ts';
-import { cases as beside } from './beside.ts';
-import type { CheckCase, CheckContext, Outcome } from './case.ts';
-import { cases as consul } from './consul.ts';
-import { cases as controllers } from './controllers.ts';
-import { DEFINED_HERE, defineKinds } from './crds.ts';
-import { cases as gitops } from './gitops.ts';
-import { cases as manifest } from './manifest.ts';
-import { cases as monitors } from './monitors.ts';
-import { cases as pair } from './pair.ts';
-import { cases as paths } from './paths.ts';
-import { cases as policies } from './policies.ts';
-import { cases as sameSelectors } from './same-selectors.ts';
-import { cases as together } from './together.ts';
-import { cases as unread } from './unread.ts';
-import { cases as workload } from './workload.ts';
+import { deleteCostlyObjects } from '../../harness/abandon.ts';
+import type { SuiteAssertions } from '../../harness/claims.ts';
+import { createSemaphore } from '../../harness/gate.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
+import { formatAlignedTable } from '../../harness/table.ts';
+import { autoscalingCases } from './autoscaling.ts';
+import { neighbourCases } from './beside.ts';
+import type { ClusterCase, ClusterCaseContext, ClusterCaseOutcome } from './case.ts';
+import { consulClusterCases } from './consul.ts';
+import { controllerCases } from './controllers.ts';
+import { installCommonCrds, STUBBED_KINDS_NOTE } from './crds.ts';
+import { gitopsClusterCases } from './gitops.ts';
+import { manifestClusterCases } from './manifest.ts';
+import { monitorCases } from './monitors.ts';
+import { pairCases } from './pair.ts';
+import { bypassAndCapacityCases } from './paths.ts';
+import { policyCases } from './policies.ts';
+import { sameSelectorCases } from './same-selectors.ts';
+import { multipleRejectionCases } from './together.ts';
+import { unreadablePolicyCases } from './unread.ts';
+import { workloadCases } from './workload.ts';
 
-const CASES: readonly CheckCase[] = [
-  ...together,
-  ...manifest,
-  ...autoscaling,
-  ...policies,
-  ...monitors,
-  ...consul,
-  ...workload,
-  ...gitops,
-  ...controllers,
-  ...pair,
-  ...sameSelectors,
-  ...paths,
-  ...beside,
-  ...unread,
+const CASES: readonly ClusterCase[] = [
+  ...multipleRejectionCases,
+  ...manifestClusterCases,
+  ...autoscalingCases,
+  ...policyCases,
+  ...monitorCases,
+  ...consulClusterCases,
+  ...workloadCases,
+  ...gitopsClusterCases,
+  ...controllerCases,
+  ...pairCases,
+  ...sameSelectorCases,
+  ...bypassAndCapacityCases,
+  ...neighbourCases,
+  ...unreadablePolicyCases,
 ];
 
 /** The number of releases that run under load at the same time. */
@@ -50,11 +50,11 @@ const TABLE_HEADER = ['check', 'what was in the cluster', 'what we do', 'outcome
 
 /** Prefixes each assertion with the case's name, and counts those that fail. */
 const createCaseAssertions = (
-  claims: Claims,
+  claims: SuiteAssertions,
   name: string,
-): { readonly own: Claims; readonly failed: () => number } => {
+): { readonly own: SuiteAssertions; readonly failed: () => number } => {
   let failed = 0;
-  const caseClaims: Claims = {
+  const caseClaims: SuiteAssertions = {
     ...claims,
     claim: (label, holds, measured) => {
       if (!holds) failed += 1;
@@ -65,11 +65,11 @@ const createCaseAssertions = (
   return { own: caseClaims, failed: () => failed };
 };
 
-const UNFINISHED_OUTCOME: Outcome = { does: '', outcome: 'did not end', override: '' };
+const UNFINISHED_OUTCOME: ClusterCaseOutcome = { does: '', outcome: 'did not end', override: '' };
 
 const runClusterCase = async (
-  context: Omit<CheckContext, 'namespace'>,
-  { check, name, what, run }: CheckCase,
+  context: Omit<ClusterCaseContext, 'namespace'>,
+  { check, name, what, run }: ClusterCase,
 ): Promise<readonly string[]> => {
   const { own: caseClaims, failed } = createCaseAssertions(context.claims, name);
   const namespace = `clusters-${name}`;
@@ -77,21 +77,21 @@ const runClusterCase = async (
     caseClaims.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
     return UNFINISHED_OUTCOME;
   });
-  await abandon(context, namespace);
+  await deleteCostlyObjects(context, namespace);
   const failures = failed() === 0 ? '' : `, ${failed()} CLAIMS FAILED`;
   return [check, what, outcome.does, `${outcome.outcome}${failures}`, outcome.override];
 };
 
-const selectCases = ({ full, only }: Context): readonly CheckCase[] =>
+const selectCases = ({ full, only }: SuiteContext): readonly ClusterCase[] =>
   CASES.filter((clusterCase) =>
     only.length > 0 ? only.includes(clusterCase.name) : full || clusterCase.isShort === true,
   );
 
 const runCasesConcurrently = async (
-  context: Context,
-  cases: readonly CheckCase[],
+  context: SuiteContext,
+  cases: readonly ClusterCase[],
 ): Promise<readonly (readonly string[])[]> => {
-  const gate = createGate(MAX_RELEASES_UNDER_LOAD);
+  const gate = createSemaphore(MAX_RELEASES_UNDER_LOAD);
   const waiting = cases.map((clusterCase, index) => ({ one: clusterCase, turn: index }));
   const rows: (readonly string[])[] = [];
   const runWorker = async (): Promise<void> => {
@@ -102,7 +102,7 @@ const runCasesConcurrently = async (
   return rows;
 };
 
-export const clusters: Suite = {
+export const clustersSuite: E2eSuite = {
   name: 'clusters',
   title: 'what is usually in a cluster: each check refused before the first write, or handled without harm',
   alone: 'full',
@@ -118,8 +118,8 @@ export const clusters: Suite = {
     );
     const names = CASES.map(({ name }) => name);
     claims.claim('every case has a name of its own', new Set(names).size === names.length, `${names.length} cases`);
-    await defineKinds(context);
+    await installCommonCrds(context);
     const rows = await runCasesConcurrently(context, selectCases(context));
-    claims.print(`\n${aligned([TABLE_HEADER, ...rows])}\n\n${DEFINED_HERE}\n`);
+    claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows])}\n\n${STUBBED_KINDS_NOTE}\n`);
   },
 };

@@ -1,13 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { startAction } from '../../harness/action.ts';
-import { auditOf, writesOf } from '../../harness/audit.ts';
-import { claimStatus } from '../../harness/case.ts';
-import { at, type KubeObject, textAt } from '../../harness/json.ts';
-import { collectionOf } from '../../harness/kinds.ts';
-import { deployment, httpRoute, imageOf, service } from '../../harness/objects.ts';
-import { openShop, releaseInputs } from '../../harness/shop.ts';
-import { type CheckCase, type CheckContext, type Outcome, refused, release, released } from './case.ts';
-import { checkout, type Shape } from './stable-shape.ts';
+import { readAuditEvents, selectWriteEvents } from '../../harness/audit.ts';
+import { expectRunStatus } from '../../harness/case.ts';
+import { getStringAtPath, getValueAtPath, type KubeObject } from '../../harness/json.ts';
+import { getCollectionPath } from '../../harness/kinds.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../../harness/objects.ts';
+import { buildShortReleaseInputs, deployShop } from '../../harness/shop.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  runRejectionCase,
+  runReleaseCase,
+  runReleaseUnderLoad,
+} from './case.ts';
+import { buildCheckoutWithOverrides, type DeploymentOverrides } from './stable-shape.ts';
 
 const MANIFEST_FILE = 'checkout.yaml';
 const CONFIG_MAP_NAME = 'checkout-config-7g2k';
@@ -20,8 +27,8 @@ const buildLevelConfigMap = (namespace: string, name = CONFIG_MAP_NAME, level = 
  * as well as the image.
  */
 const buildDeploymentManifest = (namespace: string, version: string): object => {
-  const { spec, ...rest } = deployment({ namespace, name: 'checkout', version });
-  const podSpec = at(spec, 'template', 'spec') as Readonly<Record<string, unknown>>;
+  const { spec, ...rest } = buildAppDeployment({ namespace, name: 'checkout', version });
+  const podSpec = getValueAtPath(spec, 'template', 'spec') as Readonly<Record<string, unknown>>;
   const [container] = podSpec['containers'] as readonly Readonly<Record<string, unknown>>[];
   const env = [
     { name: 'REGION', value: 'eu' },
@@ -29,7 +36,7 @@ const buildDeploymentManifest = (namespace: string, version: string): object => 
   ];
   const resources = { requests: { cpu: '10m', memory: '16Mi' } };
   const template = {
-    metadata: at(spec, 'template', 'metadata'),
+    metadata: getValueAtPath(spec, 'template', 'metadata'),
     spec: { ...podSpec, containers: [{ ...container, env, resources }] },
   };
   return { ...rest, spec: { ...(spec as object), template } };
@@ -41,13 +48,13 @@ const toYamlDocuments = (...documents: readonly object[]): string =>
 const buildManifestFiles = (namespace: string, version: string): Readonly<Record<string, string>> => ({
   [MANIFEST_FILE]: toYamlDocuments(
     buildLevelConfigMap(namespace),
-    service(namespace, 'checkout'),
+    buildHttpService(namespace, 'checkout'),
     buildDeploymentManifest(namespace, version),
   ),
 });
 
-const runManifestPromotion = async (context: CheckContext): Promise<Outcome> => {
-  const { outcome, opened } = await release(context, {
+const runManifestPromotion = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
+  const { outcome, opened } = await runReleaseUnderLoad(context, {
     version: '2.0',
     expect: 'promoted',
     does: 'releases the whole pod template',
@@ -57,12 +64,19 @@ const runManifestPromotion = async (context: CheckContext): Promise<Outcome> => 
     onlyImage: false,
   });
   const { namespace } = opened.shop;
-  const [stable] = await context.kube.list(collectionOf('Deployment', namespace));
-  const container = at(stable, 'spec', 'template', 'spec', 'containers', 0);
-  const expectedContainer = at(buildDeploymentManifest(namespace, '2.0'), 'spec', 'template', 'spec', 'containers', 0);
+  const [stable] = await context.kube.list(getCollectionPath('Deployment', namespace));
+  const container = getValueAtPath(stable, 'spec', 'template', 'spec', 'containers', 0);
+  const expectedContainer = getValueAtPath(
+    buildDeploymentManifest(namespace, '2.0'),
+    'spec',
+    'template',
+    'spec',
+    'containers',
+    0,
+  );
   const fields = ['image', 'env', 'resources'] as const;
   const matchingFields = fields.filter((field) =>
-    isDeepStrictEqual(at(container, field), at(expectedContainer, field)),
+    isDeepStrictEqual(getValueAtPath(container, field), getValueAtPath(expectedContainer, field)),
   );
   context.claims.claim(
     'stable has what the file says of its container',
@@ -73,8 +87,8 @@ const runManifestPromotion = async (context: CheckContext): Promise<Outcome> => 
 };
 
 /** The manifest has a placeholder for the image tag, and the `image` input supplies the real image. */
-const runManifestRollback = (context: CheckContext): Promise<Outcome> =>
-  released(context, {
+const runManifestRollback = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runReleaseCase(context, {
     version: '2.0-bad50',
     expect: 'rolled-back',
     does: 'releases the whole pod template, with `image` put in',
@@ -83,8 +97,8 @@ const runManifestRollback = (context: CheckContext): Promise<Outcome> =>
     inputs: { manifest: MANIFEST_FILE, interval: '20s' },
   });
 
-const runMissingConfigMapCase = (context: CheckContext): Promise<Outcome> =>
-  refused(context, {
+const runMissingConfigMapCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runRejectionCase(context, {
     reasonCode: 'invalid-config',
     text: [`ConfigMap ${context.namespace}/${CONFIG_MAP_NAME} does not exist`, 'Did you mean checkout-config-9x4m?'],
     foreign: [buildLevelConfigMap(context.namespace, 'checkout-config-9x4m')],
@@ -92,46 +106,56 @@ const runMissingConfigMapCase = (context: CheckContext): Promise<Outcome> =>
     inputs: { image: '', manifest: MANIFEST_FILE },
   });
 
-const runChangedSelectorCase = (context: CheckContext): Promise<Outcome> => {
+const runChangedSelectorCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
   const labels = { app: 'checkout', tier: 'web' };
-  return refused(context, {
+  return runRejectionCase(context, {
     reasonCode: 'invalid-config',
     text: 'selectors are immutable',
-    files: { [MANIFEST_FILE]: toYamlDocuments(deployment({ namespace, name: 'checkout', version: '2.0', labels })) },
+    files: {
+      [MANIFEST_FILE]: toYamlDocuments(buildAppDeployment({ namespace, name: 'checkout', version: '2.0', labels })),
+    },
     inputs: { image: '', manifest: MANIFEST_FILE },
   });
 };
 
 /** Mistakes that only a real API server detects. The sandbox accepts any pod spec. */
-const MANIFEST_MISTAKES: readonly (readonly [name: string, what: string, shape: Shape, text: string])[] = [
-  ['unit', '`memory: 128MiB`', { container: { resources: { limits: { memory: '128MiB' } } } }, 'quantities must match'],
+const MANIFEST_MISTAKES: readonly (readonly [name: string, what: string, shape: DeploymentOverrides, text: string])[] =
   [
-    'requests',
-    'requests above limits',
-    { container: { resources: { requests: { cpu: '2' }, limits: { cpu: '1' } } } },
-    'resources.requests',
-  ],
-  ['mount', 'a mount without its volume', { podSpec: { volumes: [] } }, 'volumeMounts[0].name'],
-  [
-    'field',
-    '`mountPath` in a volume',
-    { podSpec: { volumes: [{ name: 'cache', emptyDir: {}, mountPath: '/' }] } },
-    'mountPath',
-  ],
-];
+    [
+      'unit',
+      '`memory: 128MiB`',
+      { container: { resources: { limits: { memory: '128MiB' } } } },
+      'quantities must match',
+    ],
+    [
+      'requests',
+      'requests above limits',
+      { container: { resources: { requests: { cpu: '2' }, limits: { cpu: '1' } } } },
+      'resources.requests',
+    ],
+    ['mount', 'a mount without its volume', { podSpec: { volumes: [] } }, 'volumeMounts[0].name'],
+    [
+      'field',
+      '`mountPath` in a volume',
+      { podSpec: { volumes: [{ name: 'cache', emptyDir: {}, mountPath: '/' }] } },
+      'mountPath',
+    ],
+  ];
 
-const manifestMistakeCases: readonly CheckCase[] = MANIFEST_MISTAKES.map(([name, mistake, shape, text]) => ({
+const manifestMistakeCases: readonly ClusterCase[] = MANIFEST_MISTAKES.map(([name, mistake, shape, text]) => ({
   check: 'manifest',
   name: `manifest-slip-${name}`,
   what: `a manifest with ${mistake}`,
   run: (context) =>
-    refused(context, {
+    runRejectionCase(context, {
       reasonCode: 'refused-by-cluster',
       text: [text, MANIFEST_FILE],
       // The output must not mention the pods' environment variable.
       unsaid: 'REGION',
-      files: { [MANIFEST_FILE]: toYamlDocuments(checkout(context.namespace, { ...shape, version: '2.0' })) },
+      files: {
+        [MANIFEST_FILE]: toYamlDocuments(buildCheckoutWithOverrides(context.namespace, { ...shape, version: '2.0' })),
+      },
       inputs: { image: '', manifest: MANIFEST_FILE },
     }),
 }));
@@ -139,22 +163,26 @@ const manifestMistakeCases: readonly CheckCase[] = MANIFEST_MISTAKES.map(([name,
 /** Creates the runner for a first deployment, where the Deployment does not exist yet. */
 const createFirstDeployRunner =
   (version: string, status: 'promoted' | 'rolled-back') =>
-  async (context: CheckContext): Promise<Outcome> => {
+  async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
     const { claims, kube, namespace, github, stack } = context;
     const objects = [
       buildLevelConfigMap(namespace),
-      service(namespace, 'checkout'),
-      httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+      buildHttpService(namespace, 'checkout'),
+      buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
     ];
-    const shop = await openShop(context, namespace, objects);
-    const inputs = { ...releaseInputs(shop, '', 'checkout'), manifest: MANIFEST_FILE, 'ready-timeout': '20s' };
+    const shop = await deployShop(context, namespace, objects);
+    const inputs = {
+      ...buildShortReleaseInputs(shop, '', 'checkout'),
+      manifest: MANIFEST_FILE,
+      'ready-timeout': '20s',
+    };
     const actionRun = await startAction(inputs, github.url, null, {}, buildManifestFiles(namespace, version)).done;
     const isGood = status === 'promoted';
-    claimStatus(context, actionRun, status, isGood ? 'completed' : 'canary-not-ready', isGood ? 0 : 1);
+    expectRunStatus(context, actionRun, status, isGood ? 'completed' : 'canary-not-ready', isGood ? 0 : 1);
     const reason = actionRun.outputs['reason'] ?? '';
     const expectedText = isGood ? 'there was no canary analysis' : 'was deleted';
     claims.claim(`it says ${JSON.stringify(expectedText)}`, reason.includes(expectedText), reason);
-    const deployments = await kube.list(collectionOf('Deployment', namespace));
+    const deployments = await kube.list(getCollectionPath('Deployment', namespace));
     const names = deployments.map(({ metadata }) => metadata.name);
     claims.claim(
       'the Deployment is there if it is ready, and only then',
@@ -170,16 +198,18 @@ const createFirstDeployRunner =
       metadataKeys,
     );
     if (isGood) {
-      const image = textAt(deployments[0], 'spec', 'template', 'spec', 'containers', 0, 'image');
-      claims.claim('it runs the image of the file', image === imageOf('checkout', version), image);
+      const image = getStringAtPath(deployments[0], 'spec', 'template', 'spec', 'containers', 0, 'image');
+      claims.claim('it runs the image of the file', image === buildImageRef('checkout', version), image);
     }
-    const writes = writesOf(auditOf(stack.auditLog, shop.user)).map(({ verb, uri }) => `${verb} ${uri}`);
+    const writes = selectWriteEvents(readAuditEvents(stack.auditLog, shop.user)).map(
+      ({ verb, uri }) => `${verb} ${uri}`,
+    );
     claims.note('what was written', writes);
     const outcome = isGood ? 'promoted, nothing to compare with' : 'rolled back, removed again';
     return { does: 'creates it from the manifest', outcome, override: '' };
   };
 
-export const cases: readonly CheckCase[] = [
+export const manifestClusterCases: readonly ClusterCase[] = [
   ...manifestMistakeCases,
   {
     check: 'manifest',

@@ -1,15 +1,15 @@
 import type { RunningAction } from '../../harness/action.ts';
-import { at, type KubeObject, listAt, textAt } from '../../harness/json.ts';
-import { paths } from '../../harness/kube.ts';
-import { type CheckCase, type CheckContext, type Outcome, released } from './case.ts';
-import { foreignObject, shopObjects } from './surroundings.ts';
+import { getArrayAtPath, getStringAtPath, getValueAtPath, type KubeObject } from '../../harness/json.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { type ClusterCase, type ClusterCaseContext, type ClusterCaseOutcome, runReleaseCase } from './case.ts';
+import { buildForeignObject, buildStandardShopObjects } from './surroundings.ts';
 
 const COPIED_SERVICE_NAME = 'checkout-metrics-canary';
 const METRICS_SERVICE_LABELS = { app: 'checkout', component: 'metrics' };
 
 /** The Service is a NodePort, so it has fields that the API server would reject in a copy, or would allocate again. */
 const buildMetricsServiceAndMonitor = (namespace: string): readonly KubeObject[] => [
-  foreignObject(
+  buildForeignObject(
     'v1',
     'Service',
     { name: 'checkout-metrics', namespace, labels: METRICS_SERVICE_LABELS },
@@ -22,7 +22,7 @@ const buildMetricsServiceAndMonitor = (namespace: string): readonly KubeObject[]
       },
     },
   ),
-  foreignObject(
+  buildForeignObject(
     'monitoring.coreos.com/v1',
     'ServiceMonitor',
     { name: 'checkout', namespace },
@@ -32,15 +32,18 @@ const buildMetricsServiceAndMonitor = (namespace: string): readonly KubeObject[]
 
 /** The stack's Prometheus does not read ServiceMonitors, so the EndpointSlices show which pods a monitor would find. */
 const expectCopiedServiceSelectsCanary = async (
-  { kube, namespace, claims }: CheckContext,
+  { kube, namespace, claims }: ClusterCaseContext,
   action: RunningAction,
 ): Promise<void> => {
   const [types, pods] = [new Set<unknown>(), new Set<string>()];
   const stops = await Promise.all([
-    kube.watch(paths.services(namespace), COPIED_SERVICE_NAME, (copy) => types.add(at(copy, 'spec', 'type'))),
-    kube.watch(paths.endpointSlices(namespace), null, (slice) => {
+    kube.watch(apiPaths.services(namespace), COPIED_SERVICE_NAME, (copy) =>
+      types.add(getValueAtPath(copy, 'spec', 'type')),
+    ),
+    kube.watch(apiPaths.endpointSlices(namespace), null, (slice) => {
       if (slice.metadata.labels?.['kubernetes.io/service-name'] !== COPIED_SERVICE_NAME) return;
-      for (const endpoint of listAt(slice, 'endpoints')) pods.add(textAt(endpoint, 'targetRef', 'name'));
+      for (const endpoint of getArrayAtPath(slice, 'endpoints'))
+        pods.add(getStringAtPath(endpoint, 'targetRef', 'name'));
     }),
   ]);
   await action.done;
@@ -50,8 +53,8 @@ const expectCopiedServiceSelectsCanary = async (
   claims.claim("its endpoints are the canary's pods, and no others", hasOnlyCanaryPods, [...pods].join(', '));
 };
 
-const runCopiedMetricsServiceCase = (context: CheckContext): Promise<Outcome> =>
-  released(context, {
+const runCopiedMetricsServiceCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runReleaseCase(context, {
     foreign: buildMetricsServiceAndMonitor(context.namespace),
     version: '2.0',
     expect: 'promoted',
@@ -60,19 +63,19 @@ const runCopiedMetricsServiceCase = (context: CheckContext): Promise<Outcome> =>
     meanwhile: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
   });
 
-const runServiceQuotaCase = (context: CheckContext): Promise<Outcome> => {
+const runServiceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
-  const quota = foreignObject(
+  const quota = buildForeignObject(
     'v1',
     'ResourceQuota',
     { name: 'team', namespace },
     { spec: { hard: { services: '3' } } },
   );
-  return released(context, {
+  return runReleaseCase(context, {
     foreign: buildMetricsServiceAndMonitor(namespace),
     // The quota is created last. Until a new quota's usage has been computed, the API server rejects everything that it
     // limits.
-    objects: [...shopObjects(namespace), quota],
+    objects: [...buildStandardShopObjects(namespace), quota],
     version: '2.0',
     expect: 'promoted',
     does: 'warns that the canary is not scraped',
@@ -80,7 +83,7 @@ const runServiceQuotaCase = (context: CheckContext): Promise<Outcome> => {
   });
 };
 
-export const cases: readonly CheckCase[] = [
+export const monitorCases: readonly ClusterCase[] = [
   {
     check: 'monitors',
     name: 'scraped-service-copied',

@@ -1,17 +1,24 @@
 import { isDeepStrictEqual } from 'node:util';
-import { at, type KubeObject, numberAt } from '../../harness/json.ts';
-import { collectionOf } from '../../harness/kinds.ts';
-import { deployment, httpRoute, imageOf, service } from '../../harness/objects.ts';
-import { type CheckCase, type CheckContext, type Outcome, type Release, refused, release } from './case.ts';
+import { getNumberAtPath, getValueAtPath, type KubeObject } from '../../harness/json.ts';
+import { getCollectionPath } from '../../harness/kinds.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../../harness/objects.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  type ReleaseSetup,
+  runRejectionCase,
+  runReleaseUnderLoad,
+} from './case.ts';
 
 /** The second Deployment, which the user maintains next to `checkout` and names in `canary-deployment`. */
-export const PAIR = 'checkout-b';
+export const PAIR_DEPLOYMENT_NAME = 'checkout-b';
 const PRIMARY_LABELS = { app: 'checkout', track: 'primary' };
 const CANARY_LABELS = { app: 'checkout', track: 'canary' };
 
 /** Builds both Deployments, a Service with the given selector, and the shop's route to that Service. */
 const buildDeploymentPair = (namespace: string, selector: Readonly<Record<string, string>>): readonly KubeObject[] => {
-  const pairDeployment = deployment({
+  const pairDeployment = buildAppDeployment({
     namespace,
     name: 'checkout',
     version: '1.0',
@@ -19,10 +26,10 @@ const buildDeploymentPair = (namespace: string, selector: Readonly<Record<string
     labels: CANARY_LABELS,
   });
   return [
-    deployment({ namespace, name: 'checkout', version: '1.0', labels: PRIMARY_LABELS }),
-    { ...pairDeployment, metadata: { ...pairDeployment.metadata, name: PAIR } },
-    service(namespace, 'checkout', selector),
-    httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0', labels: PRIMARY_LABELS }),
+    { ...pairDeployment, metadata: { ...pairDeployment.metadata, name: PAIR_DEPLOYMENT_NAME } },
+    buildHttpService(namespace, 'checkout', selector),
+    buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
   ];
 };
 
@@ -37,42 +44,47 @@ const pickUserOwnedFields = ({ metadata, spec }: KubeObject): unknown => {
  * Asserts that the user's canary Deployment has its original spec, labels and annotations. Only the image may differ,
  * after a promotion.
  */
-export const claimGivenBack = async (
-  context: CheckContext,
+export const expectPairDeploymentRestored = async (
+  context: ClusterCaseContext,
   original: KubeObject | undefined,
   version: string,
 ): Promise<void> => {
   const { kube, claims, namespace } = context;
-  const path = `${collectionOf('Deployment', namespace)}/${PAIR}`;
+  const path = `${getCollectionPath('Deployment', namespace)}/${PAIR_DEPLOYMENT_NAME}`;
   if (original === undefined) return claims.claim('the pair was there', false, path);
   const expected: unknown = JSON.parse(
-    JSON.stringify(pickUserOwnedFields(original)).replaceAll(imageOf('checkout', '1.0'), imageOf('checkout', version)),
+    JSON.stringify(pickUserOwnedFields(original)).replaceAll(
+      buildImageRef('checkout', '1.0'),
+      buildImageRef('checkout', version),
+    ),
   );
   const current = await kube.get(path);
   const isSame = isDeepStrictEqual(pickUserOwnedFields(current), expected);
   claims.claim(
     `the pair is what it was${version === '1.0' ? '' : ', but for its image'}, and was never deleted`,
     isSame,
-    isSame ? `${numberAt(current, 'spec', 'replicas')} replicas, ${imageOf('checkout', version)}` : at(current, 'spec'),
+    isSame
+      ? `${getNumberAtPath(current, 'spec', 'replicas')} replicas, ${buildImageRef('checkout', version)}`
+      : getValueAtPath(current, 'spec'),
   );
-  await kube.until(`${path} ready`, async () => numberAt(await kube.get(path), 'status', 'readyReplicas') === 1);
+  await kube.until(`${path} ready`, async () => getNumberAtPath(await kube.get(path), 'status', 'readyReplicas') === 1);
 };
 
 const runPairRelease = async (
-  context: CheckContext,
+  context: ClusterCaseContext,
   selector: Readonly<Record<string, string>>,
-  setup: Release,
-): Promise<Outcome> => {
+  setup: ReleaseSetup,
+): Promise<ClusterCaseOutcome> => {
   const objects = buildDeploymentPair(context.namespace, selector);
-  const inputs = { ...setup.inputs, 'canary-deployment': PAIR };
-  const { outcome, opened } = await release(context, {
+  const inputs = { ...setup.inputs, 'canary-deployment': PAIR_DEPLOYMENT_NAME };
+  const { outcome, opened } = await runReleaseUnderLoad(context, {
     ...setup,
     objects,
     inputs,
-    except: [`Deployment/${PAIR}`],
+    except: [`Deployment/${PAIR_DEPLOYMENT_NAME}`],
   });
   const finalVersion = setup.expect === 'promoted' ? setup.version : '1.0';
-  await claimGivenBack(context, opened.before.get(`Deployment/${PAIR}`), finalVersion);
+  await expectPairDeploymentRestored(context, opened.before.get(`Deployment/${PAIR_DEPLOYMENT_NAME}`), finalVersion);
   return outcome;
 };
 
@@ -83,7 +95,7 @@ const EXPECTED_BEHAVIOUR = 'sets its image, scales it, judges it, and gives it b
 const SHARED_SERVICE_DESCRIPTION = 'two Deployments kept side by side by hand, behind one Service';
 const PRIMARY_SERVICE_DESCRIPTION = 'two Deployments kept side by side by hand; the route leads to the Service of one';
 
-export const cases: readonly CheckCase[] = [
+export const pairCases: readonly ClusterCase[] = [
   {
     check: 'pair',
     name: 'pair-pods-good',
@@ -123,9 +135,9 @@ export const cases: readonly CheckCase[] = [
     name: 'pair-route-one-service',
     what: `${SHARED_SERVICE_DESCRIPTION}, with a route that splits requests`,
     run: (context) =>
-      refused(context, {
+      runRejectionCase(context, {
         objects: buildDeploymentPair(context.namespace, { app: 'checkout' }),
-        inputs: { 'canary-deployment': PAIR },
+        inputs: { 'canary-deployment': PAIR_DEPLOYMENT_NAME },
         reasonCode: 'ambiguous-service',
         text: ['without going through the route', 'route: replicas'],
       }),
@@ -135,11 +147,11 @@ export const cases: readonly CheckCase[] = [
     name: 'pair-missing',
     what: 'a pair whose name is written wrong',
     run: (context) =>
-      refused(context, {
+      runRejectionCase(context, {
         objects: buildDeploymentPair(context.namespace, PRIMARY_LABELS),
         inputs: { 'canary-deployment': 'checkout-c' },
         reasonCode: 'deployment-not-found',
-        text: `Did you mean "${PAIR}"?`,
+        text: `Did you mean "${PAIR_DEPLOYMENT_NAME}"?`,
       }),
   },
 ];

@@ -1,29 +1,42 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type KubeObject, listAt, numberAt, textAt } from '../../harness/json.ts';
-import { paths } from '../../harness/kube.ts';
-import { httpRoute, service } from '../../harness/objects.ts';
-import type { Shop } from '../../harness/shop.ts';
-import { httpSender, lost, lostText, startTraffic, untilServed } from '../../harness/traffic.ts';
-import type { Sender } from '../../stack/senders.ts';
-import { type CheckCase, type CheckContext, type Outcome, type Release, refused, release } from './case.ts';
-import { foreignObject, shopObjects } from './surroundings.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../harness/json.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
+import type { E2eShop } from '../../harness/shop.ts';
+import {
+  countLostRequests,
+  createGatewayHttpSender,
+  formatLostRequests,
+  startUserTraffic,
+  waitUntilAppResponds,
+} from '../../harness/traffic.ts';
+import type { RequestSender } from '../../stack/senders.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  type ReleaseSetup,
+  runRejectionCase,
+  runReleaseUnderLoad,
+} from './case.ts';
+import { buildForeignObject, buildStandardShopObjects } from './surroundings.ts';
 
 /** Returns the host of a second route to the same Service. */
 const getAdminHost = (namespace: string): string => `admin.${namespace}.example`;
 
 const buildAdminRoute = (namespace: string): KubeObject => {
-  const route = httpRoute(namespace, 'admin', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const route = buildAppHttpRoute(namespace, 'admin', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   return { ...route, spec: { ...(route.spec as object), hostnames: [getAdminHost(namespace)] } } as KubeObject;
 };
 
 const buildShopWithAdminRoute = (namespace: string): readonly KubeObject[] => [
-  ...shopObjects(namespace),
+  ...buildStandardShopObjects(namespace),
   buildAdminRoute(namespace),
 ];
 
 /** Creates a sender that alternates between the shop's host and the admin host. */
-const createTwoHostSender = ({ host, namespace }: Shop): Sender => {
-  const senders = [httpSender(host), httpSender(getAdminHost(namespace))] as const;
+const createTwoHostSender = ({ host, namespace }: E2eShop): RequestSender => {
+  const senders = [createGatewayHttpSender(host), createGatewayHttpSender(getAdminHost(namespace))] as const;
   let requestCount = 0;
   return {
     send: () => senders[requestCount++ % 2 === 0 ? 0 : 1].send(),
@@ -33,11 +46,11 @@ const createTwoHostSender = ({ host, namespace }: Shop): Sender => {
   };
 };
 
-const runReleaseForOutcome = async (context: CheckContext, setup: Release): Promise<Outcome> =>
-  (await release(context, setup)).outcome;
+const runReleaseForOutcome = async (context: ClusterCaseContext, setup: ReleaseSetup): Promise<ClusterCaseOutcome> =>
+  (await runReleaseUnderLoad(context, setup)).outcome;
 
 /** Requests through a route that `route` does not name are counted in the report, and none of them is lost. */
-const runUnnamedRouteCase = (context: CheckContext): Promise<Outcome> =>
+const runUnnamedRouteCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
   runReleaseForOutcome(context, {
     objects: buildShopWithAdminRoute(context.namespace),
     version: '2.0',
@@ -50,12 +63,16 @@ const runUnnamedRouteCase = (context: CheckContext): Promise<Outcome> =>
       'The new version serves all traffic on the route',
     ],
     meanwhile: async (_, action) => {
-      const sender = httpSender(getAdminHost(context.namespace));
-      await untilServed(sender);
-      const adminTraffic = startTraffic({ sender, rps: 100, seed: `${context.seed} admin` });
+      const sender = createGatewayHttpSender(getAdminHost(context.namespace));
+      await waitUntilAppResponds(sender);
+      const adminTraffic = startUserTraffic({ sender, rps: 100, seed: `${context.seed} admin` });
       await action.done;
       const report = await adminTraffic.end();
-      context.claims.claim('no request of the other route is lost', lost(report) === 0, lostText(report));
+      context.claims.claim(
+        'no request of the other route is lost',
+        countLostRequests(report) === 0,
+        formatLostRequests(report),
+      );
     },
   });
 
@@ -63,7 +80,7 @@ const runUnnamedRouteCase = (context: CheckContext): Promise<Outcome> =>
  * Builds a Traefik IngressRoute for the admin host. The kind belongs to a different router than the shop's HTTPRoute.
  */
 const buildAdminIngressRoute = (namespace: string): KubeObject =>
-  foreignObject(
+  buildForeignObject(
     'traefik.io/v1alpha1',
     'IngressRoute',
     { name: 'admin', namespace },
@@ -83,7 +100,7 @@ const buildAdminIngressRoute = (namespace: string): KubeObject =>
 
 /** Returns the epoch ms at which stable got the new version, or null if the action ended first. */
 const waitForStableUpdate = async (
-  { kube, namespace }: CheckContext,
+  { kube, namespace }: ClusterCaseContext,
   done: Promise<unknown>,
 ): Promise<number | null> => {
   let isOver = false;
@@ -92,9 +109,9 @@ const waitForStableUpdate = async (
   });
   while (!isOver) {
     const polledAt = Date.now();
-    const stable = await kube.get(`${paths.deployments(namespace)}/checkout`);
-    const [container] = listAt(stable, 'spec', 'template', 'spec', 'containers');
-    if (textAt(container, 'image').endsWith(':2.0')) return polledAt;
+    const stable = await kube.get(`${apiPaths.deployments(namespace)}/checkout`);
+    const [container] = getArrayAtPath(stable, 'spec', 'template', 'spec', 'containers');
+    if (getStringAtPath(container, 'image').endsWith(':2.0')) return polledAt;
     await sleep(50);
   }
   return null;
@@ -104,7 +121,7 @@ const waitForStableUpdate = async (
  * The action warns about traffic through another router's kind. That traffic gets the old version until stable is
  * updated.
  */
-const runIngressRouteBypassCase = (context: CheckContext): Promise<Outcome> =>
+const runIngressRouteBypassCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
   runReleaseForOutcome(context, {
     foreign: [buildAdminIngressRoute(context.namespace)],
     version: '2.0',
@@ -113,9 +130,9 @@ const runIngressRouteBypassCase = (context: CheckContext): Promise<Outcome> =>
     inputs: { route: 'httproute/checkout' },
     text: ["IngressRoute admin also sends traffic to stable's pods", 'The new version serves all traffic on the route'],
     meanwhile: async (_, action) => {
-      const sender = httpSender(getAdminHost(context.namespace));
-      await untilServed(sender);
-      const adminTraffic = startTraffic({ sender, rps: 50, seed: `${context.seed} admin` });
+      const sender = createGatewayHttpSender(getAdminHost(context.namespace));
+      await waitUntilAppResponds(sender);
+      const adminTraffic = startUserTraffic({ sender, rps: 50, seed: `${context.seed} admin` });
       const stableUpdatedAt = await waitForStableUpdate(context, action.done);
       await action.done;
       const report = await adminTraffic.end();
@@ -129,12 +146,16 @@ const runIngressRouteBypassCase = (context: CheckContext): Promise<Outcome> =>
         isOnlyOldVersion,
         `${newVersionCount} of ${responsesBeforeUpdate.length} answers were of the new version`,
       );
-      context.claims.claim('no request of the IngressRoute is lost', lost(report) === 0, lostText(report));
+      context.claims.claim(
+        'no request of the IngressRoute is lost',
+        countLostRequests(report) === 0,
+        formatLostRequests(report),
+      );
     },
   });
 
-const runAmbiguousRouteCase = (context: CheckContext): Promise<Outcome> =>
-  refused(context, {
+const runAmbiguousRouteCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runRejectionCase(context, {
     objects: buildShopWithAdminRoute(context.namespace),
     reasonCode: 'ambiguous-route',
     text: ['httproute/admin', 'httproute/checkout', 'route: |'],
@@ -142,7 +163,7 @@ const runAmbiguousRouteCase = (context: CheckContext): Promise<Outcome> =>
 
 const BOTH_ROUTES = 'httproute/checkout\nhttproute/admin';
 
-const createBothRoutesRunner = (version: string, expect: Release['expect']) => (context: CheckContext) =>
+const createBothRoutesRunner = (version: string, expect: ReleaseSetup['expect']) => (context: ClusterCaseContext) =>
   runReleaseForOutcome(context, {
     objects: buildShopWithAdminRoute(context.namespace),
     version,
@@ -153,8 +174,8 @@ const createBothRoutesRunner = (version: string, expect: Release['expect']) => (
   });
 
 const buildInternalServiceAndIngress = (namespace: string): readonly KubeObject[] => [
-  { ...service(namespace, 'checkout-internal', { app: 'checkout' }) },
-  foreignObject(
+  { ...buildHttpService(namespace, 'checkout-internal', { app: 'checkout' }) },
+  buildForeignObject(
     'networking.k8s.io/v1',
     'Ingress',
     { name: 'checkout', namespace },
@@ -164,7 +185,7 @@ const buildInternalServiceAndIngress = (namespace: string): readonly KubeObject[
   ),
 ];
 
-const runServiceAndIngressBypassCase = (context: CheckContext): Promise<Outcome> =>
+const runServiceAndIngressBypassCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
   runReleaseForOutcome(context, {
     foreign: buildInternalServiceAndIngress(context.namespace),
     version: '2.0',
@@ -191,15 +212,15 @@ interface PodCountExtremes {
 }
 
 const isPodOwnedBy = (pod: KubeObject, owner: string): boolean =>
-  textAt(pod, 'metadata', 'name').startsWith(`${owner}-`);
+  getStringAtPath(pod, 'metadata', 'name').startsWith(`${owner}-`);
 
 const isPodReady = (pod: KubeObject): boolean =>
-  listAt(pod, 'status', 'conditions').some(
-    (condition) => textAt(condition, 'type') === 'Ready' && textAt(condition, 'status') === 'True',
+  getArrayAtPath(pod, 'status', 'conditions').some(
+    (condition) => getStringAtPath(condition, 'type') === 'Ready' && getStringAtPath(condition, 'status') === 'True',
   );
 
-const recordPodCounts = async ({ kube, namespace }: CheckContext, extremes: PodCountExtremes): Promise<void> => {
-  const pods = (await kube.list(paths.pods(namespace))).filter(
+const recordPodCounts = async ({ kube, namespace }: ClusterCaseContext, extremes: PodCountExtremes): Promise<void> => {
+  const pods = (await kube.list(apiPaths.pods(namespace))).filter(
     ({ metadata }) => !('deletionTimestamp' in metadata) && metadata.name.startsWith('checkout-'),
   );
   const canary = pods.filter((pod) => isPodOwnedBy(pod, 'checkout-canary'));
@@ -211,50 +232,55 @@ const recordPodCounts = async ({ kube, namespace }: CheckContext, extremes: PodC
 
 const REPLICAS = 4;
 
-const createLastStepPromotionRunner = (version: string, expect: Release['expect']) => async (context: CheckContext) => {
-  const { claims, kube, namespace } = context;
-  const extremes: PodCountExtremes = { leastStable: REPLICAS, mostPods: 0, mostCanary: 0 };
-  const objects = shopObjects(namespace).map((object) =>
-    object.kind === 'Deployment'
-      ? ({ ...object, spec: { ...(object.spec as object), replicas: REPLICAS } } as KubeObject)
-      : object,
-  );
-  let maxUnavailable = 0;
-  const { outcome, run } = await release(context, {
-    objects,
-    version,
-    expect,
-    does: 'updates stable in place at the last weight, without a second full set of pods',
-    inputs: { 'promote-at': 'last-step', weights: '25, 50' },
-    meanwhile: async (_, action) => {
-      const stable = await kube.get(`${paths.deployments(namespace)}/checkout`);
-      // `maxUnavailable` defaults to 25% of the four replicas:
-      // https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
-      maxUnavailable = Math.floor(numberAt(stable, 'spec', 'replicas') / 4);
-      let isOver = false;
-      void action.done.finally(() => {
-        isOver = true;
-      });
-      while (!isOver) {
-        await recordPodCounts(context, extremes);
-        await sleep(100);
-      }
-    },
-  });
-  const minReadyPods = REPLICAS - maxUnavailable;
-  claims.claim(
-    `stable has at least ${minReadyPods} ready pods throughout`,
-    extremes.leastStable >= minReadyPods,
-    extremes,
-  );
-  claims.claim('the canary has no more pods than its last weight needs', extremes.mostCanary <= REPLICAS / 2, extremes);
-  const peak = `at most ${extremes.mostPods} pods, stable never below ${extremes.leastStable} of ${REPLICAS}`;
-  claims.note('peak pods', peak);
-  claims.claim('it is told', expect === 'rolled-back' || run.log.includes('in place, with the canary at 50%'), peak);
-  return { ...outcome, outcome: `${outcome.outcome}; ${peak}` };
-};
+const createLastStepPromotionRunner =
+  (version: string, expect: ReleaseSetup['expect']) => async (context: ClusterCaseContext) => {
+    const { claims, kube, namespace } = context;
+    const extremes: PodCountExtremes = { leastStable: REPLICAS, mostPods: 0, mostCanary: 0 };
+    const objects = buildStandardShopObjects(namespace).map((object) =>
+      object.kind === 'Deployment'
+        ? ({ ...object, spec: { ...(object.spec as object), replicas: REPLICAS } } as KubeObject)
+        : object,
+    );
+    let maxUnavailable = 0;
+    const { outcome, run } = await runReleaseUnderLoad(context, {
+      objects,
+      version,
+      expect,
+      does: 'updates stable in place at the last weight, without a second full set of pods',
+      inputs: { 'promote-at': 'last-step', weights: '25, 50' },
+      meanwhile: async (_, action) => {
+        const stable = await kube.get(`${apiPaths.deployments(namespace)}/checkout`);
+        // `maxUnavailable` defaults to 25% of the four replicas:
+        // https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
+        maxUnavailable = Math.floor(getNumberAtPath(stable, 'spec', 'replicas') / 4);
+        let isOver = false;
+        void action.done.finally(() => {
+          isOver = true;
+        });
+        while (!isOver) {
+          await recordPodCounts(context, extremes);
+          await sleep(100);
+        }
+      },
+    });
+    const minReadyPods = REPLICAS - maxUnavailable;
+    claims.claim(
+      `stable has at least ${minReadyPods} ready pods throughout`,
+      extremes.leastStable >= minReadyPods,
+      extremes,
+    );
+    claims.claim(
+      'the canary has no more pods than its last weight needs',
+      extremes.mostCanary <= REPLICAS / 2,
+      extremes,
+    );
+    const peak = `at most ${extremes.mostPods} pods, stable never below ${extremes.leastStable} of ${REPLICAS}`;
+    claims.note('peak pods', peak);
+    claims.claim('it is told', expect === 'rolled-back' || run.log.includes('in place, with the canary at 50%'), peak);
+    return { ...outcome, outcome: `${outcome.outcome}; ${peak}` };
+  };
 
-export const cases: readonly CheckCase[] = [
+export const bypassAndCapacityCases: readonly ClusterCase[] = [
   {
     check: 'other-paths',
     name: 'route-not-named',

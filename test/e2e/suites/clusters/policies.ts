@@ -1,17 +1,17 @@
-import { claimStatus, runAction } from '../../harness/case.ts';
+import { expectRunStatus, runActionOnStack } from '../../harness/case.ts';
 import type { KubeObject } from '../../harness/json.ts';
-import { deployment, httpRoute, service } from '../../harness/objects.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
 import {
-  allowed,
-  type CheckCase,
-  type CheckContext,
-  inputsOf,
-  openSetting,
-  type Refusal,
-  refused,
-  released,
+  buildClusterCaseInputs,
+  type ClusterCase,
+  type ClusterCaseContext,
+  createClusterSetup,
+  type RejectionSetup,
+  runAllowedReleaseCase,
+  runRejectionCase,
+  runReleaseCase,
 } from './case.ts';
-import { foreignObject, shopObjects } from './surroundings.ts';
+import { buildForeignObject, buildStandardShopObjects } from './surroundings.ts';
 
 const CHECKOUT_SELECTOR = { matchLabels: { app: 'checkout' } };
 const POLICY_MISMATCH = 'policy-mismatch';
@@ -22,7 +22,7 @@ const buildPolicyObject = (
   kind: string,
   spec: KubeObject['spec'],
   name = 'checkout',
-): KubeObject => foreignObject(apiVersion, kind, { name, namespace }, { spec });
+): KubeObject => buildForeignObject(apiVersion, kind, { name, namespace }, { spec });
 
 type PolicyBuilder = (namespace: string) => KubeObject;
 
@@ -118,23 +118,23 @@ const buildCiliumNetworkPolicy: PolicyBuilder = (namespace) =>
 
 /** Builds a shop whose Service has Helm's `managed-by` label, which is never copied to the canary Service. */
 const buildShopWithHelmService = (namespace: string): readonly KubeObject[] => {
-  const checkoutService = service(namespace, 'checkout');
+  const checkoutService = buildHttpService(namespace, 'checkout');
   const labels = { app: 'checkout', 'app.kubernetes.io/managed-by': 'Helm' };
   return [
-    deployment({ namespace, name: 'checkout', version: '1.0' }),
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
     { ...checkoutService, metadata: { ...checkoutService.metadata, labels } },
-    httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+    buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
   ];
 };
 
 const CANARY_NOT_SELECTED_TEXT = 'selects the pods of Deployment checkout but not the canary';
 
 const createPolicyRejectionRunner =
-  (buildPolicy: PolicyBuilder, text: string, overrides: Partial<Refusal> = {}) =>
-  (context: CheckContext) => {
+  (buildPolicy: PolicyBuilder, text: string, overrides: Partial<RejectionSetup> = {}) =>
+  (context: ClusterCaseContext) => {
     const object = buildPolicy(context.namespace);
     const allow = `${object.kind}/${object.metadata.name}`;
-    return refused(context, {
+    return runRejectionCase(context, {
       foreign: [object],
       reasonCode: POLICY_MISMATCH,
       text: [allow, text],
@@ -144,7 +144,7 @@ const createPolicyRejectionRunner =
   };
 
 /** A sample of the policies that are never copied. It represents all of them in the case with several rejections. */
-export const ONE_OF_EACH = [
+export const UNCOPIED_POLICY_BUILDERS = [
   createServicePolicyBuilder('XBackendTrafficPolicy', 'gateway.networking.x-k8s.io/v1alpha1', 'targetRefs'),
   buildLinkerdServer,
 ];
@@ -153,11 +153,16 @@ export const ONE_OF_EACH = [
  * Creates a runner that asserts that `plan` lists the canary's copy of the policy. The API server validates that copy
  * in a dry run.
  */
-const createPlannedCopyRunner = (buildPolicy: PolicyBuilder) => async (context: CheckContext) => {
+const createPlannedCopyRunner = (buildPolicy: PolicyBuilder) => async (context: ClusterCaseContext) => {
   const object = buildPolicy(context.namespace);
-  const shop = await openSetting(context, { foreign: [object] });
-  const planRun = await runAction(context, { ...inputsOf(shop, {}), metrics: '', prometheus: '', command: 'plan' });
-  claimStatus(context, planRun, 'planned', 'planned', 0);
+  const shop = await createClusterSetup(context, { foreign: [object] });
+  const planRun = await runActionOnStack(context, {
+    ...buildClusterCaseInputs(shop, {}),
+    metrics: '',
+    prometheus: '',
+    command: 'plan',
+  });
+  expectRunStatus(context, planRun, 'planned', 'planned', 0);
   const copy = `${object.kind} ${context.namespace}/${object.metadata.name}-canary`;
   context.claims.claim(`the plan makes ${copy}`, planRun.log.includes(copy), copy);
   return { does: 'copies it for the canary, removed at the end', outcome: 'planned', override: '' };
@@ -173,17 +178,18 @@ const COPIED_POLICY_BUILDERS = [
 const COPIED_POLICIES_DESCRIPTION =
   'NetworkPolicy of stable, NetworkPolicy of its database, PodDisruptionBudget, PodMonitor, DestinationRule';
 
-const createCopiedPoliciesRunner = (version: string, expect: 'promoted' | 'rolled-back') => (context: CheckContext) =>
-  released(context, {
-    foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
-    version,
-    expect,
-    does: 'copies them for the canary, removed at the end',
-    text: ['Copying ', 'NetworkPolicy'],
-  });
+const createCopiedPoliciesRunner =
+  (version: string, expect: 'promoted' | 'rolled-back') => (context: ClusterCaseContext) =>
+    runReleaseCase(context, {
+      foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
+      version,
+      expect,
+      does: 'copies them for the canary, removed at the end',
+      text: ['Copying ', 'NetworkPolicy'],
+    });
 
-const runCopiedServiceMonitorCase = (context: CheckContext) =>
-  released(context, {
+const runCopiedServiceMonitorCase = (context: ClusterCaseContext) =>
+  runReleaseCase(context, {
     objects: buildShopWithHelmService(context.namespace),
     foreign: [buildServiceMonitor(context.namespace)],
     version: '2.0',
@@ -194,8 +200,8 @@ const runCopiedServiceMonitorCase = (context: CheckContext) =>
 const ALLOWED_POLICIES =
   'NetworkPolicy/checkout\nNetworkPolicy/database\nPodDisruptionBudget/checkout\nPodMonitor/checkout\nDestinationRule/checkout';
 
-const runAllowedPoliciesCase = (context: CheckContext) =>
-  allowed(context, ALLOWED_POLICIES, {
+const runAllowedPoliciesCase = (context: ClusterCaseContext) =>
+  runAllowedReleaseCase(context, ALLOWED_POLICIES, {
     foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
     version: '2.0',
     expect: 'promoted',
@@ -206,12 +212,12 @@ const runAllowedPoliciesCase = (context: CheckContext) =>
 /**
  * Both versions are already covered by policies, in one object or in two, so the action has nothing to copy or report.
  */
-const runCanaryAlreadyCoveredCase = (context: CheckContext) => {
+const runCanaryAlreadyCoveredCase = (context: ClusterCaseContext) => {
   const { namespace } = context;
   const allPodsSpec = { podSelector: {}, policyTypes: ['Ingress' as const], ingress: [{}] };
   const canarySelector = { matchLabels: { app: 'checkout-canary' } };
-  return released(context, {
-    objects: shopObjects(namespace),
+  return runReleaseCase(context, {
+    objects: buildStandardShopObjects(namespace),
     foreign: [
       buildPolicyObject(namespace, NETWORKING_API_VERSION, 'NetworkPolicy', allPodsSpec, 'everybody'),
       buildDisruptionBudget(namespace),
@@ -230,14 +236,14 @@ const runCanaryAlreadyCoveredCase = (context: CheckContext) => {
   });
 };
 
-const buildPolicyCase = (check: string, name: string, description: string, run: CheckCase['run']): CheckCase => ({
+const buildPolicyCase = (check: string, name: string, description: string, run: ClusterCase['run']): ClusterCase => ({
   check,
   name,
   what: description,
   run,
 });
 
-export const cases: readonly CheckCase[] = [
+export const policyCases: readonly ClusterCase[] = [
   buildPolicyCase(
     'gateway-policies',
     'backend-tls-policy',

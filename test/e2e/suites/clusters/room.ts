@@ -1,15 +1,21 @@
-import { startInjector } from '../../harness/injector.ts';
-import { imageOf } from '../../harness/objects.ts';
-import { type CheckCase, type CheckContext, type Outcome, refused, released } from './case.ts';
-import { checkout, type Shape, shop } from './stable-shape.ts';
-import { foreignObject } from './surroundings.ts';
+import { startMutatingWebhook } from '../../harness/injector.ts';
+import { buildImageRef } from '../../harness/objects.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  runRejectionCase,
+  runReleaseCase,
+} from './case.ts';
+import { buildCheckoutWithOverrides, buildShopWithOverrides, type DeploymentOverrides } from './stable-shape.ts';
+import { buildForeignObject } from './surroundings.ts';
 
-const runResourceQuotaCase = (context: CheckContext): Promise<Outcome> => {
+const runResourceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
   const hard = { pods: '6', 'requests.cpu': '500m' };
-  return refused(context, {
-    foreign: [foreignObject('v1', 'ResourceQuota', { name: 'team', namespace }, { spec: { hard } })],
-    objects: shop(namespace, {
+  return runRejectionCase(context, {
+    foreign: [buildForeignObject('v1', 'ResourceQuota', { name: 'team', namespace }, { spec: { hard } })],
+    objects: buildShopWithOverrides(namespace, {
       podSpec: { initContainers: [] },
       container: { resources: { requests: { cpu: '50m' } } },
     }),
@@ -23,7 +29,7 @@ const runResourceQuotaCase = (context: CheckContext): Promise<Outcome> => {
  * Pod settings that the `restricted` Pod Security level admits:
  * https://kubernetes.io/docs/concepts/security/pod-security-standards/
  */
-const RESTRICTED_POD_OVERRIDES: Shape = {
+const RESTRICTED_POD_OVERRIDES: DeploymentOverrides = {
   podSpec: {
     initContainers: [],
     securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
@@ -37,14 +43,18 @@ const MANIFEST_FILE = 'checkout.yaml';
 const createAdmissionRejectionRunner =
   (
     text: string,
-    stableOverrides: Shape,
-    canaryOverrides: Shape,
-    setupOverrides: Partial<Parameters<typeof refused>[1]> = {},
+    stableOverrides: DeploymentOverrides,
+    canaryOverrides: DeploymentOverrides,
+    setupOverrides: Partial<Parameters<typeof runRejectionCase>[1]> = {},
   ) =>
-  (context: CheckContext): Promise<Outcome> =>
-    refused(context, {
-      objects: shop(context.namespace, stableOverrides),
-      files: { [MANIFEST_FILE]: JSON.stringify(checkout(context.namespace, { ...canaryOverrides, version: '2.0' })) },
+  (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+    runRejectionCase(context, {
+      objects: buildShopWithOverrides(context.namespace, stableOverrides),
+      files: {
+        [MANIFEST_FILE]: JSON.stringify(
+          buildCheckoutWithOverrides(context.namespace, { ...canaryOverrides, version: '2.0' }),
+        ),
+      },
       inputs: { image: '', manifest: MANIFEST_FILE },
       reasonCode: 'refused-by-cluster',
       text,
@@ -52,10 +62,10 @@ const createAdmissionRejectionRunner =
       ...setupOverrides,
     });
 
-const runLimitRangeCase = (context: CheckContext): Promise<Outcome> => {
+const runLimitRangeCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
   const spec = { limits: [{ type: 'Container', max: { cpu: '1' } }] };
-  const withCpuLimit = (cpu: string): Shape => ({
+  const withCpuLimit = (cpu: string): DeploymentOverrides => ({
     podSpec: { initContainers: [] },
     container: { resources: { limits: { cpu } } },
   });
@@ -64,12 +74,12 @@ const runLimitRangeCase = (context: CheckContext): Promise<Outcome> => {
     withCpuLimit('1'),
     withCpuLimit('2'),
     {
-      foreign: [foreignObject('v1', 'LimitRange', { name: 'small', namespace }, { spec })],
+      foreign: [buildForeignObject('v1', 'LimitRange', { name: 'small', namespace }, { spec })],
     },
   )(context);
 };
 
-const SIDECAR_CONTAINER = { name: 'mesh-proxy', image: imageOf('mesh-proxy', '1') };
+const SIDECAR_CONTAINER = { name: 'mesh-proxy', image: buildImageRef('mesh-proxy', '1') };
 const SIDECAR_PATCH = [{ op: 'add', path: '/spec/containers/-', value: SIDECAR_CONTAINER }];
 
 /**
@@ -78,17 +88,21 @@ const SIDECAR_PATCH = [{ op: 'add', path: '/spec/containers/-', value: SIDECAR_C
  */
 const createSidecarInjectionRunner =
   (labels: Readonly<Record<string, string>>, does: string, text: readonly string[]) =>
-  async (context: CheckContext): Promise<Outcome> => {
-    const stopInjector = await startInjector(context, { namespace: context.namespace, labels, patch: SIDECAR_PATCH });
+  async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
+    const stopInjector = await startMutatingWebhook(context, {
+      namespace: context.namespace,
+      labels,
+      patch: SIDECAR_PATCH,
+    });
     try {
-      return await released(context, { version: '2.0', expect: 'promoted', does, text });
+      return await runReleaseCase(context, { version: '2.0', expect: 'promoted', does, text });
     } finally {
       await stopInjector();
     }
   };
 
 /** These cases cover quotas, admission control and sidecar injection. */
-export const cases: readonly CheckCase[] = [
+export const admissionCases: readonly ClusterCase[] = [
   {
     check: 'capacity',
     name: 'quota',

@@ -1,11 +1,17 @@
 import type { RunningAction } from '../../harness/action.ts';
-import { type KubeObject, listAt, numberAt, textAt } from '../../harness/json.ts';
-import { collectionOf } from '../../harness/kinds.ts';
-import { paths } from '../../harness/kube.ts';
-import { deployment } from '../../harness/objects.ts';
-import { type CheckCase, type CheckContext, type Outcome, type Release, release } from './case.ts';
-import { claimGivenBack, PAIR } from './pair.ts';
-import { foreignObject, shopObjects } from './surroundings.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../harness/json.ts';
+import { getCollectionPath } from '../../harness/kinds.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { buildAppDeployment } from '../../harness/objects.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  type ReleaseSetup,
+  runReleaseUnderLoad,
+} from './case.ts';
+import { expectPairDeploymentRestored, PAIR_DEPLOYMENT_NAME } from './pair.ts';
+import { buildForeignObject, buildStandardShopObjects } from './surroundings.ts';
 
 // `kubectl expose` and `helm create` give the Service and the Deployment the same selector, so stable's selector
 // matches the canary's pods too.
@@ -17,22 +23,24 @@ const buildHpaAndDisruptionBudget = (namespace: string): readonly KubeObject[] =
   const metadata = { name: 'checkout', namespace };
   const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
   return [
-    foreignObject('autoscaling/v2', 'HorizontalPodAutoscaler', metadata, {
+    buildForeignObject('autoscaling/v2', 'HorizontalPodAutoscaler', metadata, {
       spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 8 },
     }),
-    foreignObject('policy/v1', 'PodDisruptionBudget', metadata, { spec: { selector: SELECTOR, maxUnavailable: 1 } }),
+    buildForeignObject('policy/v1', 'PodDisruptionBudget', metadata, {
+      spec: { selector: SELECTOR, maxUnavailable: 1 },
+    }),
   ];
 };
 
 const buildPairDeployment = (namespace: string): KubeObject => {
-  const pairDeployment = deployment({
+  const pairDeployment = buildAppDeployment({
     namespace,
     name: 'checkout',
     version: '1.0',
     replicas: 1,
     podLabels: { track: 'b' },
   });
-  return { ...pairDeployment, metadata: { ...pairDeployment.metadata, name: PAIR } };
+  return { ...pairDeployment, metadata: { ...pairDeployment.metadata, name: PAIR_DEPLOYMENT_NAME } };
 };
 
 /** The changes by Kubernetes controllers that watches saw during the rollout. */
@@ -45,26 +53,28 @@ interface ControllerHistory {
 }
 
 const recordControllerHistory = async (
-  { kube, namespace }: CheckContext,
+  { kube, namespace }: ClusterCaseContext,
   history: ControllerHistory,
   action: RunningAction,
 ): Promise<void> => {
   const recordOwner = (object: KubeObject): void => {
     const { name } = object.metadata;
-    const owner = textAt(listAt(object, 'metadata', 'ownerReferences')[0], 'name');
+    const owner = getStringAtPath(getArrayAtPath(object, 'metadata', 'ownerReferences')[0], 'name');
     history.owners.set(name, new Set([...(history.owners.get(name) ?? []), owner]));
   };
   const stops = await Promise.all([
-    kube.watch(paths.replicaSets(namespace), null, recordOwner),
-    kube.watch(paths.pods(namespace), null, recordOwner),
-    kube.watch(paths.deployments(namespace), 'checkout', (stable) =>
-      history.sizes.add(numberAt(stable, 'spec', 'replicas')),
+    kube.watch(apiPaths.replicaSets(namespace), null, recordOwner),
+    kube.watch(apiPaths.pods(namespace), null, recordOwner),
+    kube.watch(apiPaths.deployments(namespace), 'checkout', (stable) =>
+      history.sizes.add(getNumberAtPath(stable, 'spec', 'replicas')),
     ),
-    kube.watch(collectionOf('HorizontalPodAutoscaler', namespace), 'checkout', (hpa) =>
-      history.bounds.add(`${numberAt(hpa, 'spec', 'minReplicas')} to ${numberAt(hpa, 'spec', 'maxReplicas')}`),
+    kube.watch(getCollectionPath('HorizontalPodAutoscaler', namespace), 'checkout', (hpa) =>
+      history.bounds.add(
+        `${getNumberAtPath(hpa, 'spec', 'minReplicas')} to ${getNumberAtPath(hpa, 'spec', 'maxReplicas')}`,
+      ),
     ),
-    kube.watch(collectionOf('PodDisruptionBudget', namespace), 'checkout', (budget) =>
-      history.budgeted.add(numberAt(budget, 'status', 'expectedPods')),
+    kube.watch(getCollectionPath('PodDisruptionBudget', namespace), 'checkout', (budget) =>
+      history.budgeted.add(getNumberAtPath(budget, 'status', 'expectedPods')),
     ),
   ]);
   await action.done;
@@ -72,7 +82,7 @@ const recordControllerHistory = async (
 };
 
 const expectControllersUndisturbed = (
-  { claims }: CheckContext,
+  { claims }: ClusterCaseContext,
   { owners, sizes, bounds, budgeted }: ControllerHistory,
 ): void => {
   const reownedObjects = [...owners]
@@ -92,25 +102,30 @@ const expectControllersUndisturbed = (
   claims.claim('the budget counts the pods of both sides', Math.max(...budgeted) > STABLE_REPLICAS, [...budgeted]);
 };
 
-type ExpectedRelease = Pick<Release, 'version' | 'expect'>;
+type ExpectedRelease = Pick<ReleaseSetup, 'version' | 'expect'>;
 
 const createSameSelectorRunner =
   (expected: ExpectedRelease, isPair: boolean) =>
-  async (context: CheckContext): Promise<Outcome> => {
+  async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
     const { namespace } = context;
     const history: ControllerHistory = { owners: new Map(), sizes: new Set(), bounds: new Set(), budgeted: new Set() };
-    const { outcome, opened } = await release(context, {
+    const { outcome, opened } = await runReleaseUnderLoad(context, {
       ...expected,
       foreign: buildHpaAndDisruptionBudget(namespace),
-      objects: [...shopObjects(namespace), ...(isPair ? [buildPairDeployment(namespace)] : [])],
+      objects: [...buildStandardShopObjects(namespace), ...(isPair ? [buildPairDeployment(namespace)] : [])],
       does: 'runs both side by side, and holds the autoscaler',
-      inputs: { route: 'replicas', weights: '25, 50', ...(isPair && { 'canary-deployment': PAIR }) },
-      except: isPair ? [`Deployment/${PAIR}`] : [],
+      inputs: { route: 'replicas', weights: '25, 50', ...(isPair && { 'canary-deployment': PAIR_DEPLOYMENT_NAME }) },
+      except: isPair ? [`Deployment/${PAIR_DEPLOYMENT_NAME}`] : [],
       meanwhile: (_opened, action) => recordControllerHistory(context, history, action),
     });
     expectControllersUndisturbed(context, history);
     const finalVersion = expected.expect === 'promoted' ? expected.version : '1.0';
-    if (isPair) await claimGivenBack(context, opened.before.get(`Deployment/${PAIR}`), finalVersion);
+    if (isPair)
+      await expectPairDeploymentRestored(
+        context,
+        opened.before.get(`Deployment/${PAIR_DEPLOYMENT_NAME}`),
+        finalVersion,
+      );
     return outcome;
   };
 
@@ -120,7 +135,7 @@ const SHARED_SELECTOR_DESCRIPTION =
   'Service and Deployment with one selector, an HPA and a PodDisruptionBudget, with route: replicas';
 const PAIR_DESCRIPTION = `${SHARED_SELECTOR_DESCRIPTION}; a second Deployment of that selector is kept by hand`;
 
-export const cases: readonly CheckCase[] = [
+export const sameSelectorCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'same-selectors-good',

@@ -1,35 +1,41 @@
-import { at, type Json, type KubeObject } from '../../harness/json.ts';
-import { deployment, httpRoute, service } from '../../harness/objects.ts';
+import { getValueAtPath, type Json, type KubeObject } from '../../harness/json.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
 
-export type Fields = Readonly<Record<string, unknown>>;
+export type SpecFields = Readonly<Record<string, unknown>>;
 
-export interface Shape {
+export interface DeploymentOverrides {
   readonly replicas?: number;
   readonly version?: string;
   /** Fields of the Deployment's spec other than `replicas`, `selector` and `template`. */
-  readonly spec?: Fields;
-  readonly podSpec?: Fields;
-  readonly container?: Fields;
+  readonly spec?: SpecFields;
+  readonly podSpec?: SpecFields;
+  readonly container?: SpecFields;
 }
 
 /** Builds the suite's `checkout` Deployment, with the overrides that a case needs. */
-export const checkout = (namespace: string, { replicas = 3, version = '1.0', ...overrides }: Shape): KubeObject => {
-  const { spec, ...rest } = deployment({ namespace, name: 'checkout', version, replicas });
-  const podSpec = at(spec, 'template', 'spec') as Fields;
-  const [container] = podSpec['containers'] as readonly Fields[];
+export const buildCheckoutWithOverrides = (
+  namespace: string,
+  { replicas = 3, version = '1.0', ...overrides }: DeploymentOverrides,
+): KubeObject => {
+  const { spec, ...rest } = buildAppDeployment({ namespace, name: 'checkout', version, replicas });
+  const podSpec = getValueAtPath(spec, 'template', 'spec') as SpecFields;
+  const [container] = podSpec['containers'] as readonly SpecFields[];
   const containers = [{ ...container, ...overrides.container }];
-  const template = { ...(at(spec, 'template') as Fields), spec: { ...podSpec, ...overrides.podSpec, containers } };
-  return { ...rest, spec: { ...(spec as Fields), ...overrides.spec, template } as unknown as Json };
+  const template = {
+    ...(getValueAtPath(spec, 'template') as SpecFields),
+    spec: { ...podSpec, ...overrides.podSpec, containers },
+  };
+  return { ...rest, spec: { ...(spec as SpecFields), ...overrides.spec, template } as unknown as Json };
 };
 
 /** Builds the Service and the HTTPRoute of `checkout`. */
-export const behind = (namespace: string): readonly KubeObject[] => [
-  service(namespace, 'checkout'),
-  httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+export const buildCheckoutServiceAndRoute = (namespace: string): readonly KubeObject[] => [
+  buildHttpService(namespace, 'checkout'),
+  buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
 ];
 
 /** Builds the Deployment, the Service and the HTTPRoute of `checkout`. */
-export const shop = (namespace: string, overrides: Shape): readonly KubeObject[] => [
-  checkout(namespace, overrides),
-  ...behind(namespace),
+export const buildShopWithOverrides = (namespace: string, overrides: DeploymentOverrides): readonly KubeObject[] => [
+  buildCheckoutWithOverrides(namespace, overrides),
+  ...buildCheckoutServiceAndRoute(namespace),
 ];

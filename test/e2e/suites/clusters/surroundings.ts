@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Claims } from '../../harness/claims.ts';
-import { at, type KubeObject } from '../../harness/json.ts';
-import { CUSTOM_KINDS, collectionOf, NEIGHBOUR_KINDS } from '../../harness/kinds.ts';
-import type { Path } from '../../harness/kube.ts';
-import { deployment, httpRoute, service } from '../../harness/objects.ts';
-import { KINDS, type Snapshot, snapshot } from '../../harness/remains.ts';
-import type { Context, Shop } from '../../harness/shop.ts';
+import type { SuiteAssertions } from '../../harness/claims.ts';
+import { getValueAtPath, type KubeObject } from '../../harness/json.ts';
+import { CUSTOM_KINDS, getCollectionPath, NEIGHBOUR_KINDS } from '../../harness/kinds.ts';
+import type { ApiPath } from '../../harness/kube.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
+import { type NamespaceSnapshot, SNAPSHOT_KINDS, takeNamespaceSnapshot } from '../../harness/remains.ts';
+import type { E2eShop, SuiteContext } from '../../harness/shop.ts';
 
 /** The kinds that a release may change, and the kinds of the objects around it. */
-export const ALL_KINDS: Readonly<Record<string, (namespace: string) => Path>> = {
-  ...KINDS,
+export const ALL_SNAPSHOT_KINDS: Readonly<Record<string, (namespace: string) => ApiPath>> = {
+  ...SNAPSHOT_KINDS,
   ...Object.fromEntries(
-    [...CUSTOM_KINDS, ...NEIGHBOUR_KINDS].map(({ kind }) => [kind, (ns: string) => collectionOf(kind, ns)]),
+    [...CUSTOM_KINDS, ...NEIGHBOUR_KINDS].map(({ kind }) => [kind, (ns: string) => getCollectionPath(kind, ns)]),
   ),
 };
 
@@ -19,17 +19,17 @@ export const ALL_KINDS: Readonly<Record<string, (namespace: string) => Path>> = 
 const TRANSIENT_KINDS = ['ReplicaSet', 'Pod', 'EndpointSlice', 'Lease', 'Job'];
 
 /** Builds the default shop of a case: the `checkout` Deployment with three replicas, its Service and its route. */
-export const shopObjects = (namespace: string): readonly KubeObject[] => [
-  deployment({ namespace, name: 'checkout', version: '1.0' }),
-  service(namespace, 'checkout'),
-  httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
+export const buildStandardShopObjects = (namespace: string): readonly KubeObject[] => [
+  buildAppDeployment({ namespace, name: 'checkout', version: '1.0' }),
+  buildHttpService(namespace, 'checkout'),
+  buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
 ];
 
 /**
  * Builds another owner's object, such as a policy. Its kind must be in the harness's list of kinds. `fields` holds
  * `spec` and any other top-level fields.
  */
-export const foreignObject = (
+export const buildForeignObject = (
   apiVersion: string,
   kind: string,
   metadata: KubeObject['metadata'],
@@ -49,13 +49,14 @@ const withoutServerFields = (object: KubeObject): unknown => {
 
 const describeChangedFields = (original: KubeObject, current: KubeObject): readonly string[] => {
   const [before, after] = [withoutServerFields(original), withoutServerFields(current)];
-  const listKeys = (value: unknown, key: string): readonly string[] => Object.keys((at(value, key) as object) ?? {});
+  const listKeys = (value: unknown, key: string): readonly string[] =>
+    Object.keys((getValueAtPath(value, key) as object) ?? {});
   return ['metadata', 'spec', 'data', 'value'].flatMap((section) =>
     [...new Set([...listKeys(before, section), ...listKeys(after, section)])]
-      .filter((key) => !isDeepStrictEqual(at(before, section, key), at(after, section, key)))
+      .filter((key) => !isDeepStrictEqual(getValueAtPath(before, section, key), getValueAtPath(after, section, key)))
       .map(
         (key) =>
-          `${section}.${key}: ${JSON.stringify(at(before, section, key))} is ${JSON.stringify(at(after, section, key))}`,
+          `${section}.${key}: ${JSON.stringify(getValueAtPath(before, section, key))} is ${JSON.stringify(getValueAtPath(after, section, key))}`,
       ),
   );
 };
@@ -64,7 +65,12 @@ const describeChangedFields = (original: KubeObject, current: KubeObject): reado
  * Asserts that every object that existed in the namespace before is unchanged, apart from those in `except`
  * (`Kind/name`).
  */
-export const claimAllEqual = (claims: Claims, before: Snapshot, after: Snapshot, except: readonly string[]): void => {
+export const expectExistingObjectsUnchanged = (
+  claims: SuiteAssertions,
+  before: NamespaceSnapshot,
+  after: NamespaceSnapshot,
+  except: readonly string[],
+): void => {
   const compared = [...before].filter(
     ([name]) => !TRANSIENT_KINDS.includes(name.split('/')[0] ?? '') && !except.includes(name),
   );
@@ -84,4 +90,5 @@ export const claimAllEqual = (claims: Claims, before: Snapshot, after: Snapshot,
   );
 };
 
-export const everything = ({ kube }: Context, shop: Shop): Promise<Snapshot> => snapshot(kube, shop, ALL_KINDS);
+export const snapshotAllKinds = ({ kube }: SuiteContext, shop: E2eShop): Promise<NamespaceSnapshot> =>
+  takeNamespaceSnapshot(kube, shop, ALL_SNAPSHOT_KINDS);

@@ -1,24 +1,27 @@
-import { type CheckCase, type CheckContext, type Outcome, refused } from './case.ts';
-import { argoCd, marked } from './gitops.ts';
-import { ONE_OF_EACH } from './policies.ts';
-import { behind, checkout } from './stable-shape.ts';
-import { foreignObject } from './surroundings.ts';
+import { type ClusterCase, type ClusterCaseContext, type ClusterCaseOutcome, runRejectionCase } from './case.ts';
+import { buildArgoCdMetadata, withOwnershipMetadata } from './gitops.ts';
+import { UNCOPIED_POLICY_BUILDERS } from './policies.ts';
+import { buildCheckoutServiceAndRoute, buildCheckoutWithOverrides } from './stable-shape.ts';
+import { buildForeignObject } from './surroundings.ts';
 
 /**
  * Combines several causes of rejection that a careful team's cluster has. One release and one plan then cover them all.
  */
-const runMultipleRejectionsCase = (context: CheckContext): Promise<Outcome> => {
+const runMultipleRejectionsCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
-  const stable = checkout(namespace, { spec: { strategy: { type: 'Recreate' } } });
-  const policies = ONE_OF_EACH.map((buildPolicy) => buildPolicy(namespace));
+  const stable = buildCheckoutWithOverrides(namespace, { spec: { strategy: { type: 'Recreate' } } });
+  const policies = UNCOPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(namespace));
   const names = policies.map(({ kind, metadata }) => `${kind}/${metadata.name}`);
-  return refused(context, {
+  return runRejectionCase(context, {
     managers: { 'Deployment/checkout': 'argocd-controller' },
     foreign: [
-      foreignObject('v1', 'ResourceQuota', { name: 'team', namespace }, { spec: { hard: { pods: '5' } } }),
+      buildForeignObject('v1', 'ResourceQuota', { name: 'team', namespace }, { spec: { hard: { pods: '5' } } }),
       ...policies,
     ],
-    objects: [marked(stable, argoCd(namespace, 'apps/Deployment')), ...behind(namespace)],
+    objects: [
+      withOwnershipMetadata(stable, buildArgoCdMetadata(namespace, 'apps/Deployment')),
+      ...buildCheckoutServiceAndRoute(namespace),
+    ],
     reasonCode: 'unsafe-strategy',
     text: [
       'image is managed by the Argo CD Application shop-prod',
@@ -30,7 +33,7 @@ const runMultipleRejectionsCase = (context: CheckContext): Promise<Outcome> => {
   });
 };
 
-export const cases: readonly CheckCase[] = [
+export const multipleRejectionCases: readonly ClusterCase[] = [
   {
     check: '–',
     name: 'together',

@@ -1,21 +1,37 @@
 import type { KubeObject } from '../../harness/json.ts';
-import { allowed, type CheckCase, type CheckContext, type Outcome, refused, released } from './case.ts';
-import { cases as room } from './room.ts';
-import { behind, checkout, type Fields, type Shape, shop } from './stable-shape.ts';
-import { foreignObject } from './surroundings.ts';
+import {
+  type ClusterCase,
+  type ClusterCaseContext,
+  type ClusterCaseOutcome,
+  runAllowedReleaseCase,
+  runRejectionCase,
+  runReleaseCase,
+} from './case.ts';
+import { admissionCases } from './room.ts';
+import {
+  buildCheckoutServiceAndRoute,
+  buildCheckoutWithOverrides,
+  buildShopWithOverrides,
+  type DeploymentOverrides,
+  type SpecFields,
+} from './stable-shape.ts';
+import { buildForeignObject } from './surroundings.ts';
 
-const RECREATE_STRATEGY: Shape = { spec: { strategy: { type: 'Recreate' } } };
-const ALL_PODS_UNAVAILABLE: Shape = {
+const RECREATE_STRATEGY: DeploymentOverrides = { spec: { strategy: { type: 'Recreate' } } };
+const ALL_PODS_UNAVAILABLE: DeploymentOverrides = {
   spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } } },
 };
 
-const ONLY_POD_UNAVAILABLE: Shape = { replicas: 1, spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } };
+const ONLY_POD_UNAVAILABLE: DeploymentOverrides = {
+  replicas: 1,
+  spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } },
+};
 
 const createUnsafeStrategyRunner =
-  (overrides: Shape, text: string, allow?: string) =>
-  (context: CheckContext): Promise<Outcome> =>
-    refused(context, {
-      objects: shop(context.namespace, overrides),
+  (overrides: DeploymentOverrides, text: string, allow?: string) =>
+  (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+    runRejectionCase(context, {
+      objects: buildShopWithOverrides(context.namespace, overrides),
       reasonCode: 'unsafe-strategy',
       text,
       ...(allow === undefined ? {} : { allow }),
@@ -26,19 +42,19 @@ const createUnsafeStrategyRunner =
  * all traffic.
  */
 const createAllowedStrategyRunner =
-  (overrides: Shape, allow: string) =>
-  (context: CheckContext): Promise<Outcome> =>
-    allowed(context, allow, {
-      objects: shop(context.namespace, overrides),
+  (overrides: DeploymentOverrides, allow: string) =>
+  (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+    runAllowedReleaseCase(context, allow, {
+      objects: buildShopWithOverrides(context.namespace, overrides),
       version: '2.0',
       expect: 'promoted',
       does: 'updates stable while the canary has all traffic',
       text: `(allowed by \`allow: ${allow}\`)`,
     });
 
-const runRecreateAtLastStepCase = (context: CheckContext): Promise<Outcome> =>
-  refused(context, {
-    objects: shop(context.namespace, RECREATE_STRATEGY),
+const runRecreateAtLastStepCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runRejectionCase(context, {
+    objects: buildShopWithOverrides(context.namespace, RECREATE_STRATEGY),
     reasonCode: 'unsafe-strategy',
     text: 'uses the Recreate strategy',
     inputs: { 'promote-at': 'last-step', allow: 'Recreate' },
@@ -46,18 +62,18 @@ const runRecreateAtLastStepCase = (context: CheckContext): Promise<Outcome> =>
 
 const createMinReadySecondsRunner =
   (version: string, expect: 'promoted' | 'rolled-back') =>
-  (context: CheckContext): Promise<Outcome> =>
-    released(context, {
-      objects: shop(context.namespace, { spec: { minReadySeconds: 4 } }),
+  (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+    runReleaseCase(context, {
+      objects: buildShopWithOverrides(context.namespace, { spec: { minReadySeconds: 4 } }),
       version,
       expect,
       does: 'counts pods once they are available',
       inputs: expect === 'promoted' ? {} : { interval: '20s' },
     });
 
-const runMinReadySecondsTooLongCase = (context: CheckContext): Promise<Outcome> =>
-  refused(context, {
-    objects: shop(context.namespace, { spec: { minReadySeconds: 5 } }),
+const runMinReadySecondsTooLongCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runRejectionCase(context, {
+    objects: buildShopWithOverrides(context.namespace, { spec: { minReadySeconds: 5 } }),
     reasonCode: 'unsafe-strategy',
     text: 'minReadySeconds is 5s, and `ready-timeout` is 5s',
     inputs: { 'ready-timeout': '5s' },
@@ -67,7 +83,7 @@ const buildVolumeAndClaim = (namespace: string, accessMode: string): readonly Ku
   const resources = { storage: '1Gi' };
   const spec = { accessModes: [accessMode], storageClassName: '' };
   return [
-    foreignObject(
+    buildForeignObject(
       'v1',
       'PersistentVolume',
       { name: namespace },
@@ -80,7 +96,7 @@ const buildVolumeAndClaim = (namespace: string, accessMode: string): readonly Ku
         },
       },
     ),
-    foreignObject(
+    buildForeignObject(
       'v1',
       'PersistentVolumeClaim',
       { name: 'data', namespace },
@@ -91,10 +107,10 @@ const buildVolumeAndClaim = (namespace: string, accessMode: string): readonly Ku
 
 const createVolumeRejectionRunner =
   (accessMode: string, allow?: string) =>
-  (context: CheckContext): Promise<Outcome> =>
-    refused(context, {
+  (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+    runRejectionCase(context, {
       foreign: buildVolumeAndClaim(context.namespace, accessMode),
-      objects: shop(context.namespace, {
+      objects: buildShopWithOverrides(context.namespace, {
         replicas: 1,
         podSpec: { volumes: [{ name: 'cache', persistentVolumeClaim: { claimName: 'data' } }] },
       }),
@@ -103,33 +119,36 @@ const createVolumeRejectionRunner =
       ...(allow === undefined ? {} : { allow }),
     });
 
-const HOST_PORT_OVERRIDES: Shape = {
+const HOST_PORT_OVERRIDES: DeploymentOverrides = {
   replicas: 2,
   container: { ports: [{ name: 'http', containerPort: 8080, hostPort: 18_080 }] },
 };
 
-const runNoReadinessProbeCase = (context: CheckContext): Promise<Outcome> =>
-  released(context, {
-    objects: shop(context.namespace, { container: { readinessProbe: undefined } }),
+const runNoReadinessProbeCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
+  runReleaseCase(context, {
+    objects: buildShopWithOverrides(context.namespace, { container: { readinessProbe: undefined } }),
     version: '2.0',
     expect: 'promoted',
     does: 'warns',
     text: 'has no readinessProbe',
   });
 
-const runStatefulSetCase = (context: CheckContext): Promise<Outcome> => {
+const runStatefulSetCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const { namespace } = context;
-  const { spec, metadata } = checkout(namespace, { replicas: 1 });
-  const statefulSetSpec = { ...(spec as Fields), serviceName: 'checkout' };
-  return refused(context, {
-    objects: [foreignObject('apps/v1', 'StatefulSet', metadata, { spec: statefulSetSpec }), ...behind(namespace)],
+  const { spec, metadata } = buildCheckoutWithOverrides(namespace, { replicas: 1 });
+  const statefulSetSpec = { ...(spec as SpecFields), serviceName: 'checkout' };
+  return runRejectionCase(context, {
+    objects: [
+      buildForeignObject('apps/v1', 'StatefulSet', metadata, { spec: statefulSetSpec }),
+      ...buildCheckoutServiceAndRoute(namespace),
+    ],
     reasonCode: 'deployment-not-found',
     text: 'checkout is a StatefulSet; only Deployments can be rolled out',
     does: 'refuses, and says what it is',
   });
 };
 
-export const cases: readonly CheckCase[] = [
+export const workloadCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'recreate',
@@ -169,8 +188,8 @@ export const cases: readonly CheckCase[] = [
     name: 'max-unavailable-by-pods',
     what: 'one pod, maxUnavailable: 1, with route: replicas',
     run: (context) =>
-      released(context, {
-        objects: shop(context.namespace, ONLY_POD_UNAVAILABLE),
+      runReleaseCase(context, {
+        objects: buildShopWithOverrides(context.namespace, ONLY_POD_UNAVAILABLE),
         version: '2.0',
         expect: 'promoted',
         does: "warns, and updates stable while the canary's pod serves",
@@ -226,5 +245,5 @@ export const cases: readonly CheckCase[] = [
     what: 'a container without a readiness probe',
     run: runNoReadinessProbeCase,
   },
-  ...room,
+  ...admissionCases,
 ];

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { APP } from '../../../bench/rivals/contender.ts';
-import type { ActionRun, Inputs, RunningAction } from '../../harness/action.ts';
-import { at, textAt } from '../../harness/json.ts';
-import { imageOf } from '../../harness/objects.ts';
+import { CONTENDER_APP_NAME } from '../../../bench/rivals/contender.ts';
+import type { ActionInputs, ActionRun, RunningAction } from '../../harness/action.ts';
+import { getStringAtPath, getValueAtPath } from '../../harness/json.ts';
+import { buildImageRef } from '../../harness/objects.ts';
 import { HTTP_METRICS } from '../../harness/shop.ts';
-import { fits, shareOf } from '../../harness/traffic.ts';
-import { startRival } from '../../stack/rivals.ts';
+import { isShareWithinTolerance, measureVersionShare } from '../../harness/traffic.ts';
+import { startRivalController } from '../../stack/rivals.ts';
 import { PROMETHEUS_URL } from '../../stack/settings.ts';
-import type { Lane } from './lane.ts';
+import type { ControllerLane } from './lane.ts';
 
-export interface Case {
+export interface ControllerCase {
   readonly key: string;
   readonly what: string;
   /** The expected `status reason-code exit-code` of each job. */
@@ -17,19 +17,19 @@ export interface Case {
   /** The version that serves all users afterwards, or null if that is still the previous version. */
   readonly serves: string | null;
   readonly comment: RegExp;
-  play(lane: Lane): Promise<readonly ActionRun[]>;
+  play(lane: ControllerLane): Promise<readonly ActionRun[]>;
 }
 
-const startControllerRelease = (lane: Lane, version: string, extraInputs: Inputs = {}): RunningAction =>
-  lane.act({ image: imageOf(APP, version), ...extraInputs });
-const runCommandJob = (lane: Lane, command: string): Promise<ActionRun> => lane.act({ command }).done;
-const waitInLane = (lane: Lane, label: string, condition: () => boolean | Promise<boolean>): Promise<void> =>
+const startControllerRelease = (lane: ControllerLane, version: string, extraInputs: ActionInputs = {}): RunningAction =>
+  lane.act({ image: buildImageRef(CONTENDER_APP_NAME, version), ...extraInputs });
+const runCommandJob = (lane: ControllerLane, command: string): Promise<ActionRun> => lane.act({ command }).done;
+const waitInLane = (lane: ControllerLane, label: string, condition: () => boolean | Promise<boolean>): Promise<void> =>
   lane.context.kube.until(`${lane.namespace}: ${label}`, async () => condition(), 150_000);
-const expectInLane = ({ context, shape }: Lane, label: string, holds: boolean, measured: unknown): void =>
+const expectInLane = ({ context, shape }: ControllerLane, label: string, holds: boolean, measured: unknown): void =>
   context.claims.claim(`${shape.title}: ${label}`, holds, measured);
 
 /** Starts a release, and resolves once the new version has answered its first request. */
-const startReleaseAndAwaitTraffic = async (lane: Lane, version: string): Promise<RunningAction> => {
+const startReleaseAndAwaitTraffic = async (lane: ControllerLane, version: string): Promise<RunningAction> => {
   const running = startControllerRelease(lane, version);
   await waitInLane(lane, `users on ${version}`, () =>
     lane.users.answers.slice(-100).some((response) => response.version === version),
@@ -41,7 +41,7 @@ const [PROMOTED, HANDED_OVER] = ['promoted completed 0', 'accepted handed-over 0
 const [SUPERSEDED, METRIC_FAILED] = ['rolled-back superseded 1', 'rolled-back metric-failed 1'];
 const PROMOTED_COMMENT_PATTERN = /🟢.* promoted by/;
 
-export const good: Case = {
+export const goodReleaseCase: ControllerCase = {
   ...{ key: 'good', what: 'good, then the same again', serves: 'good', comment: /nothing to do/ },
   ends: [PROMOTED, 'unchanged already-running 0'],
   play: async (lane) => [
@@ -50,7 +50,7 @@ export const good: Case = {
   ],
 };
 
-export const bad: Case = {
+export const badReleaseCase: ControllerCase = {
   ...{ key: 'bad', what: 'bad', ends: [METRIC_FAILED], serves: null },
   comment: /🔴.*(success rate [\d.]+|assessed Failed)/,
   play: async (lane) => [await startControllerRelease(lane, 'a-bad70').done],
@@ -59,7 +59,7 @@ export const bad: Case = {
 /** The pause is longer than both steps together. */
 const PAUSE_MS = 32_000;
 
-export const paused: Case = {
+export const pauseAndResumeCase: ControllerCase = {
   ...{
     key: 'paused',
     what: 'paused and resumed',
@@ -72,13 +72,16 @@ export const paused: Case = {
     const pause = await runCommandJob(lane, 'pause');
     await sleep(PAUSE_MS);
     const weight = Number(/is at (\d+)%, paused by octocat/.exec(lane.comment())?.[1]) / 100;
-    const share = shareOf(lane.users.answers, 'paused', Date.now() - 20_000, Date.now());
-    expectInLane(lane, 'the weight that the comment calls paused stands', fits(share, weight), { weight, ...share });
+    const share = measureVersionShare(lane.users.answers, 'paused', Date.now() - 20_000, Date.now());
+    expectInLane(lane, 'the weight that the comment calls paused stands', isShareWithinTolerance(share, weight), {
+      weight,
+      ...share,
+    });
     return [pause, await runCommandJob(lane, 'resume'), await running.done];
   },
 };
 
-export const aborted: Case = {
+export const abortCase: ControllerCase = {
   ...{ key: 'aborted', what: 'aborted', serves: null, comment: /aborted.*octocat asked/ },
   ends: [HANDED_OVER, 'aborted aborted-by-user 1'],
   play: async (lane) => {
@@ -87,7 +90,7 @@ export const aborted: Case = {
   },
 };
 
-export const second: Case = {
+export const supersededReleaseCase: ControllerCase = {
   ...{
     key: 'second',
     what: 'a second image in the middle',
@@ -99,7 +102,7 @@ export const second: Case = {
     Promise.all([(await startReleaseAndAwaitTraffic(lane, 'first')).done, startControllerRelease(lane, 'second').done]),
 };
 
-export const killed: Case = {
+export const controllerRestartCase: ControllerCase = {
   ...{
     key: 'killed',
     what: 'the controller killed and back',
@@ -111,20 +114,22 @@ export const killed: Case = {
     const running = await startReleaseAndAwaitTraffic(lane, 'killed');
     await lane.context.stack.processes.kill(lane.shape.controller);
     await sleep(20_000);
-    await startRival(lane.context.stack, lane.shape.controller);
+    await startRivalController(lane.context.stack, lane.shape.controller);
     return [await running.done];
   },
 };
 
-const hasControllerFinished = async ({ context, object }: Lane): Promise<boolean> =>
-  ['Succeeded', 'Failed', 'Healthy', 'Degraded'].includes(textAt(await context.kube.get(object), 'status', 'phase'));
+const hasControllerFinished = async ({ context, object }: ControllerLane): Promise<boolean> =>
+  ['Succeeded', 'Failed', 'Healthy', 'Degraded'].includes(
+    getStringAtPath(await context.kube.get(object), 'status', 'phase'),
+  );
 
 /** Reverts the pod template during a release, as `kubectl rollout undo` does. This case runs after a promotion. */
-export const setBack: Case = {
+export const imageRevertedCase: ControllerCase = {
   ...{ key: 'back', what: 'the image set back', ends: [SUPERSEDED], serves: null, comment: /which stable runs/ },
   play: async (lane) => {
     const { kube } = lane.context;
-    const stableTemplate = at(await kube.get(lane.holder), 'spec', 'template');
+    const stableTemplate = getValueAtPath(await kube.get(lane.holder), 'spec', 'template');
     const running = await startReleaseAndAwaitTraffic(lane, 'undone');
     await kube.call(
       'PATCH',
@@ -136,13 +141,13 @@ export const setBack: Case = {
     await waitInLane(lane, 'the end', () => hasControllerFinished(lane));
     lane.context.claims.note(
       `${lane.shape.title} calls what was set back`,
-      textAt(await kube.get(lane.object), 'status', 'phase'),
+      getStringAtPath(await kube.get(lane.object), 'status', 'phase'),
     );
     return [run];
   },
 };
 
-export const hurried: Case = {
+export const earlyPromotionCase: ControllerCase = {
   ...{ key: 'promote', what: 'promoted early, by kubectl', ends: [PROMOTED], serves: 'hurried', comment: /skipped/ },
   play: async (lane) => {
     const running = await startReleaseAndAwaitTraffic(lane, 'hurried');
@@ -153,7 +158,7 @@ export const hurried: Case = {
   },
 };
 
-export const judged: Case = {
+export const worseThanStableCase: ControllerCase = {
   ...{
     key: 'judged',
     what: 'within its limit, worse than stable',
@@ -166,7 +171,7 @@ export const judged: Case = {
   ],
 };
 
-export const swept: Case = {
+export const sweepAfterPauseCase: ControllerCase = {
   ...{ key: 'swept', what: 'left at 20 %, then a sweep', serves: 'swept', comment: PROMOTED_COMMENT_PATTERN },
   ends: ['paused paused 0', 'accepted swept 0'],
   play: async (lane) => {
@@ -176,7 +181,7 @@ export const swept: Case = {
   },
 };
 
-export const approved: Case = {
+export const approvalCase: ControllerCase = {
   ...{
     key: 'approved',
     what: 'approved',

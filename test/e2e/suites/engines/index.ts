@@ -1,46 +1,72 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { at } from '../../harness/json.ts';
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
-import { aligned } from '../../harness/table.ts';
-import { startRivals } from '../../stack/rivals.ts';
+import { getValueAtPath } from '../../harness/json.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
+import { formatAlignedTable } from '../../harness/table.ts';
+import { startFlaggerAndArgoRollouts } from '../../stack/rivals.ts';
 import {
-  aborted,
-  approved,
-  bad,
-  type Case,
-  good,
-  hurried,
-  judged,
-  killed,
-  paused,
-  second,
-  setBack,
-  swept,
+  abortCase,
+  approvalCase,
+  badReleaseCase,
+  type ControllerCase,
+  controllerRestartCase,
+  earlyPromotionCase,
+  goodReleaseCase,
+  imageRevertedCase,
+  pauseAndResumeCase,
+  supersededReleaseCase,
+  sweepAfterPauseCase,
+  worseThanStableCase,
 } from './cases.ts';
-import { ARGO, BLUE_GREEN, BY_REFERENCE, FLAGGER, type Lane, openLane, type Shape } from './lane.ts';
+import {
+  ARGO_BLUE_GREEN_SETUP,
+  ARGO_CANARY_SETUP,
+  ARGO_WORKLOAD_REF_SETUP,
+  type ControllerLane,
+  type ControllerSetup,
+  FLAGGER_SETUP,
+  openControllerLane,
+} from './lane.ts';
 
-type LanePlans = readonly (readonly [namespace: string, shape: Shape, cases: readonly Case[]])[];
+type LanePlans = readonly (readonly [namespace: string, shape: ControllerSetup, cases: readonly ControllerCase[]])[];
 
 /** The lanes run concurrently. Within a lane, each release starts from the state that the previous one left. */
 const MAIN_LANES: LanePlans = [
-  ['follow-f1', FLAGGER, [bad, good, setBack, hurried, judged]],
-  ['follow-f2', FLAGGER, [paused, aborted, second, swept]],
-  ['follow-a1', ARGO, [bad, good, setBack, paused, aborted, second, hurried, judged, swept]],
-  ['follow-a2', BY_REFERENCE, [bad, good]],
-  ['follow-a3', BLUE_GREEN, [approved]],
+  [
+    'follow-f1',
+    FLAGGER_SETUP,
+    [badReleaseCase, goodReleaseCase, imageRevertedCase, earlyPromotionCase, worseThanStableCase],
+  ],
+  ['follow-f2', FLAGGER_SETUP, [pauseAndResumeCase, abortCase, supersededReleaseCase, sweepAfterPauseCase]],
+  [
+    'follow-a1',
+    ARGO_CANARY_SETUP,
+    [
+      badReleaseCase,
+      goodReleaseCase,
+      imageRevertedCase,
+      pauseAndResumeCase,
+      abortCase,
+      supersededReleaseCase,
+      earlyPromotionCase,
+      worseThanStableCase,
+      sweepAfterPauseCase,
+    ],
+  ],
+  ['follow-a2', ARGO_WORKLOAD_REF_SETUP, [badReleaseCase, goodReleaseCase]],
+  ['follow-a3', ARGO_BLUE_GREEN_SETUP, [approvalCase]],
 ];
 /** These lanes run last, because they kill a controller that all lanes share. */
 const CONTROLLER_RESTART_LANES: LanePlans = [
-  ['follow-f3', FLAGGER, [killed]],
-  ['follow-a4', ARGO, [killed]],
+  ['follow-f3', FLAGGER_SETUP, [controllerRestartCase]],
+  ['follow-a4', ARGO_CANARY_SETUP, [controllerRestartCase]],
 ];
 
 const TABLE_HEADER = ['engine', 'case', 'jobs end as', 'then serves', 'requests', 'lost', 'first line of the comment'];
 /** Traefik applies a route change within 2 s. */
 const SETTLE_MS = 5_000;
 
-const runControllerCase = async (lane: Lane, controllerCase: Case): Promise<readonly string[]> => {
+const runControllerCase = async (lane: ControllerLane, controllerCase: ControllerCase): Promise<readonly string[]> => {
   const { claims, kube } = lane.context;
   const name = `${lane.shape.title}, ${controllerCase.what}`;
   const [from, previousVersion] = [lane.users.answers.length, lane.users.answers.at(-1)?.version];
@@ -63,7 +89,7 @@ const runControllerCase = async (lane: Lane, controllerCase: Case): Promise<read
     ...Object.keys(object.metadata.annotations ?? {}).filter(
       (key) => key.startsWith('canary-rollout') && !key.endsWith('/last-release'),
     ),
-    ...['suspend', 'skipAnalysis', 'paused'].filter((field) => at(object, 'spec', field) === true),
+    ...['suspend', 'skipAnalysis', 'paused'].filter((field) => getValueAtPath(object, 'spec', field) === true),
   ];
   claims.claim(`${name}: nothing of a command or the run stays`, leftovers.length === 0, leftovers);
   // Lost requests are counted but not asserted, because Flagger or Argo Rollouts moves the traffic and the pods.
@@ -81,12 +107,15 @@ const runControllerCase = async (lane: Lane, controllerCase: Case): Promise<read
   ];
 };
 
-const runLanesConcurrently = async (context: Context, lanes: LanePlans): Promise<readonly (readonly string[])[]> => {
+const runLanesConcurrently = async (
+  context: SuiteContext,
+  lanes: LanePlans,
+): Promise<readonly (readonly string[])[]> => {
   const laneRows = lanes.map(async ([namespace, setup, laneCases]) => {
     const cases = laneCases.filter(({ key }) => context.only.length === 0 || context.only.includes(key));
     const rows: (readonly string[])[] = [];
     if (cases.length === 0) return rows;
-    const lane = await openLane(context, setup, namespace);
+    const lane = await openControllerLane(context, setup, namespace);
     try {
       for (const controllerCase of cases) rows.push(await runControllerCase(lane, controllerCase));
     } catch (error) {
@@ -98,17 +127,19 @@ const runLanesConcurrently = async (context: Context, lanes: LanePlans): Promise
   return (await Promise.all(laneRows)).flat();
 };
 
-export const engines: Suite = {
+export const enginesSuite: E2eSuite = {
   name: 'engines',
   title: 'releases that Flagger and Argo Rollouts carry out are started, steered and followed to their end',
   alone: true,
   components: ['rivals'],
   run: async (context) => {
-    await startRivals(context.stack);
+    await startFlaggerAndArgoRollouts(context.stack);
     const rows = [
       ...(await runLanesConcurrently(context, MAIN_LANES)),
       ...(await runLanesConcurrently(context, CONTROLLER_RESTART_LANES)),
     ];
-    context.claims.print(`\n${aligned([TABLE_HEADER, ...rows.sort(([a = ''], [b = '']) => b.localeCompare(a))])}\n`);
+    context.claims.print(
+      `\n${formatAlignedTable([TABLE_HEADER, ...rows.sort(([a = ''], [b = '']) => b.localeCompare(a))])}\n`,
+    );
   },
 };

@@ -1,35 +1,40 @@
-import { argo } from '../../../bench/rivals/argo.ts';
-import { APP, applyAll, RPS } from '../../../bench/rivals/contender.ts';
-import { flagger } from '../../../bench/rivals/flagger.ts';
-import { type Inputs, type RunningAction, startAction, tailOf } from '../../harness/action.ts';
-import { numberAt, textAt } from '../../harness/json.ts';
-import { paths } from '../../harness/kube.ts';
-import { deployment, imageOf } from '../../harness/objects.ts';
-import { grant, rightsIn } from '../../harness/roles.ts';
-import { type Context, kubeconfigOf, untilMeasured } from '../../harness/shop.ts';
-import { httpSender, startTraffic, type Traffic, untilServed } from '../../harness/traffic.ts';
+import { createArgoContender } from '../../../bench/rivals/argo.ts';
+import { applyObjectsServerSide, CONTENDER_APP_NAME, CONTENDER_RPS } from '../../../bench/rivals/contender.ts';
+import { flaggerContender } from '../../../bench/rivals/flagger.ts';
+import { type ActionInputs, formatLogTail, type RunningAction, startAction } from '../../harness/action.ts';
+import { getNumberAtPath, getStringAtPath } from '../../harness/json.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { buildAppDeployment, buildImageRef } from '../../harness/objects.ts';
+import { createAccountWithPermissions, parsePrintedPermissions } from '../../harness/roles.ts';
+import { issueAccountKubeconfig, type SuiteContext, waitForPrometheusSamples } from '../../harness/shop.ts';
+import {
+  createGatewayHttpSender,
+  startUserTraffic,
+  type UserTraffic,
+  waitUntilAppResponds,
+} from '../../harness/traffic.ts';
 import type { Rival } from '../../stack/rivals.ts';
 
 /** One way to configure an app for Flagger or Argo Rollouts. */
-export interface Shape {
+export interface ControllerSetup {
   readonly title: string;
   readonly controller: Rival;
   /**
    * Installs the benchmark's app with two steps, and with thresholds that its baseline failures never reach. Returns
    * the paths of the Canary or Rollout (`object`) and of the object with the pod template (`holder`).
    */
-  install(context: Context, namespace: string): Promise<{ readonly object: string; readonly holder: string }>;
+  install(context: SuiteContext, namespace: string): Promise<{ readonly object: string; readonly holder: string }>;
 }
 
-export const FLAGGER: Shape = {
+export const FLAGGER_SETUP: ControllerSetup = {
   title: 'Flagger',
   controller: 'flagger',
   install: async (context, namespace) => {
-    await flagger.install(context, namespace);
-    const object = `/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${APP}`;
+    await flaggerContender.install(context, namespace);
+    const object = `/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${CONTENDER_APP_NAME}`;
     const metrics = [{ name: 'request-success-rate', interval: '20s', thresholdRange: { min: 70 } }];
     await context.kube.merge(object, { spec: { analysis: { stepWeights: [20, 50], threshold: 2, metrics } } });
-    return { object, holder: `${paths.deployments(namespace)}/${APP}` };
+    return { object, holder: `${apiPaths.deployments(namespace)}/${CONTENDER_APP_NAME}` };
   },
 };
 
@@ -41,11 +46,11 @@ const ARGO_STEPS = [20, 50].flatMap((setWeight) => [{ setWeight }, { pause: { du
  */
 const ANNOTATIONS_WITH_ESCAPES = { command: 'a && b < c > d' };
 
-const createArgoSetup = (title: string, spec: object): Shape => ({
+const createArgoSetup = (title: string, spec: object): ControllerSetup => ({
   title,
   controller: 'argo-rollouts',
   install: async (context, namespace) => {
-    await argo(5).install(context, namespace);
+    await createArgoContender(5).install(context, namespace);
     const group = `/apis/argoproj.io/v1alpha1/namespaces/${namespace}`;
     const successCondition = {
       op: 'add',
@@ -60,62 +65,83 @@ const createArgoSetup = (title: string, spec: object): Shape => ({
       'application/json-patch+json',
     );
     const [object, app, usesWorkloadRef] = [
-      `${group}/rollouts/${APP}`,
-      deployment({ namespace, name: APP, version: '1.0', podAnnotations: ANNOTATIONS_WITH_ESCAPES }),
+      `${group}/rollouts/${CONTENDER_APP_NAME}`,
+      buildAppDeployment({
+        namespace,
+        name: CONTENDER_APP_NAME,
+        version: '1.0',
+        podAnnotations: ANNOTATIONS_WITH_ESCAPES,
+      }),
       'workloadRef' in spec,
     ];
-    if (usesWorkloadRef) await applyAll(context, [{ ...app, spec: { ...(app.spec as object), replicas: 0 } }]);
+    if (usesWorkloadRef)
+      await applyObjectsServerSide(context, [{ ...app, spec: { ...(app.spec as object), replicas: 0 } }]);
     const { metadata } = await context.kube.merge(object, { spec });
     const isHealthy = async (): Promise<boolean> => {
       const rollout = await context.kube.get(object);
       return (
-        Number(textAt(rollout, 'status', 'observedGeneration')) >= numberAt(metadata, 'generation') &&
-        textAt(rollout, 'status', 'phase') === 'Healthy'
+        Number(getStringAtPath(rollout, 'status', 'observedGeneration')) >= getNumberAtPath(metadata, 'generation') &&
+        getStringAtPath(rollout, 'status', 'phase') === 'Healthy'
       );
     };
     await context.kube.until(`${namespace} healthy`, isHealthy, 120_000);
-    return { object, holder: usesWorkloadRef ? `${paths.deployments(namespace)}/${APP}` : object };
+    return { object, holder: usesWorkloadRef ? `${apiPaths.deployments(namespace)}/${CONTENDER_APP_NAME}` : object };
   },
 });
 
-export const ARGO = createArgoSetup('Argo Rollouts', { strategy: { canary: { steps: ARGO_STEPS } } });
-export const BY_REFERENCE = createArgoSetup('Argo, workloadRef', {
+export const ARGO_CANARY_SETUP = createArgoSetup('Argo Rollouts', { strategy: { canary: { steps: ARGO_STEPS } } });
+export const ARGO_WORKLOAD_REF_SETUP = createArgoSetup('Argo, workloadRef', {
   strategy: { canary: { steps: ARGO_STEPS } },
   template: null,
-  workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP },
+  workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: CONTENDER_APP_NAME },
 });
-export const BLUE_GREEN = createArgoSetup('Argo, blue-green', {
-  strategy: { canary: null, blueGreen: { activeService: APP, autoPromotionEnabled: false } },
+export const ARGO_BLUE_GREEN_SETUP = createArgoSetup('Argo, blue-green', {
+  strategy: { canary: null, blueGreen: { activeService: CONTENDER_APP_NAME, autoPromotionEnabled: false } },
 });
 
 /** An app under load that is released repeatedly, by a ServiceAccount with the Role that its plan prints. */
-export interface Lane {
-  readonly context: Context;
-  readonly shape: Shape;
+export interface ControllerLane {
+  readonly context: SuiteContext;
+  readonly shape: ControllerSetup;
   readonly namespace: string;
   readonly object: string;
   readonly holder: string;
-  readonly users: Traffic;
-  act(inputs: Inputs): RunningAction;
+  readonly users: UserTraffic;
+  act(inputs: ActionInputs): RunningAction;
   /** Returns the current text of the pull request comment. */
   comment(): string;
 }
 
-export const openLane = async (context: Context, shape: Shape, namespace: string): Promise<Lane> => {
+export const openControllerLane = async (
+  context: SuiteContext,
+  shape: ControllerSetup,
+  namespace: string,
+): Promise<ControllerLane> => {
   const installed = await shape.install(context, namespace);
-  const startActionAs = (kubeconfig: string, inputs: Inputs): RunningAction =>
-    startAction({ deployment: APP, namespace, kubeconfig, timeout: '4m', ...inputs }, context.github.url);
-  const adminKubeconfig = await kubeconfigOf(context, namespace, 'release');
-  const plan = await startActionAs(adminKubeconfig, { command: 'plan', image: imageOf(APP, 'planned') }).done;
-  if (plan.outputs['status'] !== 'planned') throw new Error(`${namespace} has no plan: ${tailOf(plan)}`);
-  const followerKubeconfig = await grant(context, namespace, 'follower', rightsIn(plan.summary));
-  const sender = httpSender(`${namespace}.example`);
-  await untilServed(sender);
-  const users = startTraffic({ sender, rps: RPS, seed: `${context.seed} ${namespace}` });
-  await untilMeasured({ namespace });
+  const startActionAs = (kubeconfig: string, inputs: ActionInputs): RunningAction =>
+    startAction(
+      { deployment: CONTENDER_APP_NAME, namespace, kubeconfig, timeout: '4m', ...inputs },
+      context.github.url,
+    );
+  const adminKubeconfig = await issueAccountKubeconfig(context, namespace, 'release');
+  const plan = await startActionAs(adminKubeconfig, {
+    command: 'plan',
+    image: buildImageRef(CONTENDER_APP_NAME, 'planned'),
+  }).done;
+  if (plan.outputs['status'] !== 'planned') throw new Error(`${namespace} has no plan: ${formatLogTail(plan)}`);
+  const followerKubeconfig = await createAccountWithPermissions(
+    context,
+    namespace,
+    'follower',
+    parsePrintedPermissions(plan.summary),
+  );
+  const sender = createGatewayHttpSender(`${namespace}.example`);
+  await waitUntilAppResponds(sender);
+  const users = startUserTraffic({ sender, rps: CONTENDER_RPS, seed: `${context.seed} ${namespace}` });
+  await waitForPrometheusSamples({ namespace });
   const readComment = (): string => {
     const lastRequest = context.github.requests.findLast(({ body }) => body.includes(`canary-rollout:${namespace}/`));
-    return textAt(JSON.parse(lastRequest?.body ?? '{}'), 'body');
+    return getStringAtPath(JSON.parse(lastRequest?.body ?? '{}'), 'body');
   };
   return {
     context,

@@ -1,4 +1,4 @@
-import { randomOf } from '../../stack/random.ts';
+import { createWordSeededRandom } from '../../stack/random.ts';
 
 /** Random choices that depend only on the seed. */
 export interface Dice {
@@ -10,7 +10,7 @@ export interface Dice {
 }
 
 export const createDice = (...seed: readonly (string | number)[]): Dice => {
-  const random = randomOf(...seed);
+  const random = createWordSeededRandom(...seed);
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1));
   return {
     chance: (probability) => random() < probability,

@@ -1,6 +1,6 @@
 // Generates manifest files with objects in many YAML and JSON styles, and mutates them with a few random edits.
 import type { Dice } from './dice.ts';
-import { generateBlockScalar, generateInlineScalar, generateWord, spaces } from './scalars.ts';
+import { buildIndent, generateBlockScalar, generateInlineScalar, generateScalarWord } from './scalars.ts';
 
 interface YamlGeneratorState {
   readonly dice: Dice;
@@ -33,7 +33,7 @@ const MUTATION_INSERTS = [
 ];
 
 const generateMapKey = ({ dice }: YamlGeneratorState): string =>
-  dice.chance(0.15) ? generateWord(dice) : dice.pick(MAP_KEYS);
+  dice.chance(0.15) ? generateScalarWord(dice) : dice.pick(MAP_KEYS);
 
 const generateYamlComment = ({ dice }: YamlGeneratorState): string =>
   dice.chance(0.1) ? dice.pick([' # why', '  #: "', '\t# [']) : '';
@@ -54,7 +54,7 @@ const generateFlowCollection = (writer: YamlGeneratorState, indent: number, dept
   const { dice } = writer;
   const gap = (): string =>
     dice.chance(0.2)
-      ? `${generateYamlComment(writer)}\n${spaces(dice.between(0, indent + 3))}`
+      ? `${generateYamlComment(writer)}\n${buildIndent(dice.between(0, indent + 3))}`
       : dice.pick(['', ' ', ' ']);
   const value = (): string => {
     if (depth > 0 && dice.chance(0.2)) return generateFlowCollection(writer, indent, depth - 1);
@@ -80,11 +80,14 @@ const generateUnanchoredValue = (writer: YamlGeneratorState, indent: number, dep
     return `${generateYamlComment(writer)}\n${generateBlockMap(writer, inner, depth - 1)}`;
   if (depth > 0 && dice.chance(0.2)) return `\n${generateBlockList(writer, dice.pick([indent, inner]), depth - 1)}`;
   if (dice.chance(0.2))
-    return dice.pick([' ', ' ', ' ', `\n${spaces(indent)}`, `\n${spaces(inner)}`]) + generateBlockScalar(dice, indent);
+    return (
+      dice.pick([' ', ' ', ' ', `\n${buildIndent(indent)}`, `\n${buildIndent(inner)}`]) +
+      generateBlockScalar(dice, indent)
+    );
   if (dice.chance(0.04)) return generateYamlComment(writer);
   const value = dice.chance(0.25) ? generateFlowCollection(writer, indent, 2) : generateInlineScalar(dice, indent);
   const comment = /["'\]}]$/.test(value) && dice.chance(0.05) ? '#why' : generateYamlComment(writer);
-  return dice.pick([' ', ' ', ' ', '  ', `\n${spaces(inner)}`]) + value + comment;
+  return dice.pick([' ', ' ', ' ', '  ', `\n${buildIndent(inner)}`]) + value + comment;
 };
 
 const generateYamlValue = (writer: YamlGeneratorState, indent: number, depth: number): string => {
@@ -106,12 +109,12 @@ const generateBlockMap = (writer: YamlGeneratorState, indent: number, depth: num
   const entries = dice.repeat(1, 4, () => {
     if (dice.chance(0.08)) return generateMergeKey(writer);
     const key = generateMapKey(writer);
-    const head = dice.chance(0.03) ? `? ${key}\n${spaces(indent)}:` : `${key}${dice.pick([':', ':', ':', ' :'])}`;
+    const head = dice.chance(0.03) ? `? ${key}\n${buildIndent(indent)}:` : `${key}${dice.pick([':', ':', ':', ' :'])}`;
     return head + generateYamlValue(writer, indent, depth);
   });
   const between = (): string =>
-    dice.chance(0.08) ? `\n${spaces(dice.between(0, indent))}${dice.pick(['', '# note'])}` : '';
-  return entries.map((entry) => spaces(indent) + entry + between()).join('\n');
+    dice.chance(0.08) ? `\n${buildIndent(dice.between(0, indent))}${dice.pick(['', '# note'])}` : '';
+  return entries.map((entry) => buildIndent(indent) + entry + between()).join('\n');
 };
 
 const generateBlockList = (writer: YamlGeneratorState, indent: number, depth: number): string => {
@@ -121,7 +124,7 @@ const generateBlockList = (writer: YamlGeneratorState, indent: number, depth: nu
     if (depth > 0 && dice.chance(0.1)) return ` ${generateBlockList(writer, indent + 2, depth - 1).trimStart()}`;
     return generateYamlValue(writer, indent, depth);
   });
-  return items.map((item) => `${spaces(indent)}-${item}`).join('\n');
+  return items.map((item) => `${buildIndent(indent)}-${item}`).join('\n');
 };
 
 const generateKubernetesObject = (dice: Dice, indent: number, isTyped = true): string => {
@@ -130,7 +133,7 @@ const generateKubernetesObject = (dice: Dice, indent: number, isTyped = true): s
     `metadata: {name: t${dice.between(0, 99)}}`,
     'spec:',
   ];
-  return `${head.map((line) => spaces(indent) + line).join('\n')}\n${generateBlockMap({ dice, anchors: [] }, indent + 2, 2)}`;
+  return `${head.map((line) => buildIndent(indent) + line).join('\n')}\n${generateBlockMap({ dice, anchors: [] }, indent + 2, 2)}`;
 };
 
 const generateYamlDocument = (dice: Dice): string => {
@@ -158,7 +161,7 @@ const generateJsonManifest = (dice: Dice): string => {
   ];
   const value = (depth: number): string => {
     if (depth === 0 || dice.chance(0.3))
-      return dice.chance(0.5) ? dice.pick(literals) : JSON.stringify(generateWord(dice));
+      return dice.chance(0.5) ? dice.pick(literals) : JSON.stringify(generateScalarWord(dice));
     if (dice.chance(0.3)) return `[${dice.repeat(1, 3, () => gap() + value(depth - 1))}]`;
     return `{${dice.repeat(1, 3, () => `${gap()}"${dice.pick(['a', 'b', '<<', '1', '__proto__'])}"${gap()}:${gap()}${value(depth - 1)}`)}}`;
   };

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { Claims } from '../../harness/claims.ts';
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
+import type { SuiteAssertions } from '../../harness/claims.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
 import { BIN } from '../../stack/settings.ts';
 import { createDice } from './dice.ts';
 import { generateManifest, mutateManifest } from './generate.ts';
 import { type KubectlReading, readWithKubectl } from './kubectl.ts';
-import { type Reading, readWithProduct } from './reader.ts';
+import { type ManifestReadResult, readWithActionReader } from './reader.ts';
 
 const FILE_COUNTS = { short: 2_000, full: 50_000 } as const;
 /** The number of converted files is limited, because each conversion starts a process. */
@@ -38,7 +38,7 @@ const NEEDS_CONVERSION = [
 interface Comparison {
   readonly text: string;
   readonly kubectl: KubectlReading;
-  readonly product: Reading;
+  readonly product: ManifestReadResult;
 }
 
 const matchesKubectl = ({ kubectl, product }: Comparison): boolean =>
@@ -63,7 +63,7 @@ const compareWithKubectl = async (
   toolFolder?: string,
 ): Promise<readonly Comparison[]> => {
   const kubectl = await readWithKubectl(folder, texts);
-  const product = await readWithProduct(texts, toolFolder);
+  const product = await readWithActionReader(texts, toolFolder);
   return product.map((reading, index) => ({
     text: texts[index] ?? '',
     kubectl: kubectl[index] ?? null,
@@ -71,7 +71,11 @@ const compareWithKubectl = async (
   }));
 };
 
-const expectNoDifferenceFromKubectl = (claims: Claims, subject: string, comparisons: readonly Comparison[]): void => {
+const expectNoDifferenceFromKubectl = (
+  claims: SuiteAssertions,
+  subject: string,
+  comparisons: readonly Comparison[],
+): void => {
   const different = comparisons.filter(differsFromKubectl);
   const measured =
     different.length > 0
@@ -87,7 +91,7 @@ const countProblemsByMessage = (comparisons: readonly Comparison[]): Readonly<Re
   return Object.fromEntries([...groups].map(([problem, group]) => [problem, group.length]));
 };
 
-const expectReaderMatchesKubectl = (claims: Claims, comparisons: readonly Comparison[]): void => {
+const expectReaderMatchesKubectl = (claims: SuiteAssertions, comparisons: readonly Comparison[]): void => {
   const accepted = comparisons.filter(({ kubectl }) => kubectl !== null);
   const read = accepted.filter(({ product }) => product.ok);
   const refused = comparisons.filter(({ kubectl }) => kubectl === null);
@@ -113,7 +117,7 @@ const expectReaderMatchesKubectl = (claims: Claims, comparisons: readonly Compar
 };
 
 const expectConvertersMatchKubectl = async (
-  claims: Claims,
+  claims: SuiteAssertions,
   folder: string,
   refusedTexts: readonly string[],
 ): Promise<void> => {
@@ -137,11 +141,11 @@ const expectConvertersMatchKubectl = async (
 };
 
 /** Compares the action's manifest reader with kubectl. Needs only kubectl and Helm, not the stack. */
-export const runManifests = async ({
+export const runManifestsSuite = async ({
   claims,
   full,
   seed,
-}: Pick<Context, 'claims' | 'full' | 'seed'>): Promise<void> => {
+}: Pick<SuiteContext, 'claims' | 'full' | 'seed'>): Promise<void> => {
   const form = full ? 'full' : 'short';
   claims.note(
     'seed',
@@ -168,11 +172,11 @@ export const runManifests = async ({
   }
 };
 
-export const manifests: Suite = {
+export const manifestsSuite: E2eSuite = {
   name: 'manifests',
   title: 'generated and mutated manifests mean what they mean to kubectl',
   // The suite uses a whole core, which would disturb the suites that time requests.
   alone: true,
   needsHelm: true,
-  run: runManifests,
+  run: runManifestsSuite,
 };

@@ -3,14 +3,17 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-export type Reading =
+export type ManifestReadResult =
   | { readonly ok: true; readonly value: readonly unknown[] }
   | { readonly ok: false; readonly problem: string };
 
 const SCRIPT = join(import.meta.dirname, '../../../../scripts/read-manifests.ts');
 
 /** If `toolFolder` is set, the kubectl or Helm in that folder converts the manifests that the reader rejects. */
-export const readWithProduct = async (texts: readonly string[], toolFolder?: string): Promise<readonly Reading[]> => {
+export const readWithActionReader = async (
+  texts: readonly string[],
+  toolFolder?: string,
+): Promise<readonly ManifestReadResult[]> => {
   const args = toolFolder === undefined ? [SCRIPT] : [SCRIPT, toolFolder];
   const running = promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 28 });
   running.child.stdin?.end(JSON.stringify(texts));

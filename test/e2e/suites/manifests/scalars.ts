@@ -80,9 +80,9 @@ const TAGGED_SCALARS = [
   '!!map 1',
 ];
 
-export const spaces = (count: number): string => ' '.repeat(Math.max(0, count));
+export const buildIndent = (count: number): string => ' '.repeat(Math.max(0, count));
 
-export const generateWord = (dice: Dice): string => {
+export const generateScalarWord = (dice: Dice): string => {
   if (dice.chance(0.005)) return dice.pick(HAZARDOUS_SCALARS);
   if (dice.chance(0.1)) return dice.repeat(7, 7, () => dice.pick([...'0123456789abcdeee0'])).join('');
   if (dice.chance(0.15)) return dice.repeat(1, 6, () => dice.pick([...'00112789._+-eExob'])).join('');
@@ -90,15 +90,15 @@ export const generateWord = (dice: Dice): string => {
 };
 
 const generateLineBreak = (dice: Dice, indent: number): string =>
-  `${dice.pick(['', '', ' ', '\t'])}\n${dice.pick(['', '', '', '\n', '  \n\n'])}${spaces(indent)}`;
+  `${dice.pick(['', '', ' ', '\t'])}\n${dice.pick(['', '', '', '\n', '  \n\n'])}${buildIndent(indent)}`;
 
 const generateQuotedScalar = (dice: Dice, indent: number): string => {
   const quote = dice.pick(['"', "'"]);
   const parts = dice.repeat(0, 4, () => {
     if (dice.chance(0.15)) return generateLineBreak(dice, dice.between(0, indent + 3));
     if (dice.chance(0.2)) return dice.pick([' ', ': ', ' #', '[', '}', ', ', '\t', '\u00a0', '\ufeff']);
-    if (quote === '"' && dice.chance(0.25)) return dice.pick([...ESCAPES, `\\\n${spaces(indent)}`]);
-    return quote === '"' ? generateWord(dice) : generateWord(dice).replaceAll("'", "''");
+    if (quote === '"' && dice.chance(0.25)) return dice.pick([...ESCAPES, `\\\n${buildIndent(indent)}`]);
+    return quote === '"' ? generateScalarWord(dice) : generateScalarWord(dice).replaceAll("'", "''");
   });
   return `${quote}${parts.join('')}${quote}`;
 };
@@ -108,8 +108,8 @@ export const generateInlineScalar = (dice: Dice, indent: number): string => {
   if (dice.chance(0.3)) return generateQuotedScalar(dice, indent);
   if (dice.chance(0.06)) return dice.pick(TAGGED_SCALARS);
   if (dice.chance(0.06))
-    return `${dice.pick(WORDS)}${generateLineBreak(dice, indent + dice.between(1, 3))}${generateWord(dice)}`;
-  const word = generateWord(dice);
+    return `${dice.pick(WORDS)}${generateLineBreak(dice, indent + dice.between(1, 3))}${generateScalarWord(dice)}`;
+  const word = generateScalarWord(dice);
   return word === '-' && dice.chance(0.8) ? '"-"' : word;
 };
 
@@ -120,8 +120,12 @@ export const generateBlockScalar = (dice: Dice, indent: number): string => {
   if (dice.chance(0.5)) indicators.reverse();
   const lines = dice.repeat(0, 5, (index) => {
     const extra = (index > 0 || isExplicit) && dice.chance(0.3) ? dice.pick([' ', '  ', '\t']) : '';
-    if (dice.chance(0.25)) return spaces(dice.between(0, indent + step + extra.length));
-    return spaces(indent + step) + extra + dice.pick([generateWord(dice), '# text', 'a: "b', '- [', '---', 'end ']);
+    if (dice.chance(0.25)) return buildIndent(dice.between(0, indent + step + extra.length));
+    return (
+      buildIndent(indent + step) +
+      extra +
+      dice.pick([generateScalarWord(dice), '# text', 'a: "b', '- [', '---', 'end '])
+    );
   });
   return [dice.pick(['|', '>']) + indicators.join('') + dice.pick(['', '', ' # why', '#why', ' ']), ...lines].join(
     '\n',

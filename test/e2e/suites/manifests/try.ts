@@ -3,8 +3,8 @@
 // Usage: node test/e2e/suites/manifests/try.ts [--full] [--seed WORD]
 
 import { parseArgs } from 'node:util';
-import { createLedger } from '../../harness/claims.ts';
-import { runManifests } from './index.ts';
+import { createResultRecorder } from '../../harness/claims.ts';
+import { runManifestsSuite } from './index.ts';
 
 const { values } = parseArgs({
   options: {
@@ -12,7 +12,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Date.now() / 1000) % 100_000) },
   },
 });
-const recorder = createLedger(console.log);
-await runManifests({ claims: recorder.of('manifests'), ...values });
+const recorder = createResultRecorder(console.log);
+await runManifestsSuite({ claims: recorder.of('manifests'), ...values });
 console.log(`${recorder.passed()} passed, ${recorder.failed()} failed`);
 process.exit(recorder.failed() === 0 ? 0 : 1);

@@ -1,27 +1,36 @@
-import { httpRoute, service } from '../../harness/objects.ts';
-import { APP, appIn, autoscaler, type Case, ingress, ingressRoute, objectOf, successOf } from './case.ts';
+import { buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
+import {
+  buildFragileDeployment,
+  buildMigrationHpa,
+  buildMigrationIngress,
+  buildMigrationIngressRoute,
+  buildObjectWithSpec,
+  buildSuccessRateQuery,
+  MIGRATED_APP,
+  type MigrationCase,
+} from './case.ts';
 
 const ARGO_API_VERSION = 'argoproj.io/v1alpha1';
 const ISTIO_API_VERSION = 'networking.istio.io/v1';
-const CANARY_SERVICE = `${APP}-canary`;
+const CANARY_SERVICE = `${MIGRATED_APP}-canary`;
 const ANALYSIS = {
-  templates: [{ templateName: APP }],
+  templates: [{ templateName: MIGRATED_APP }],
   args: [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' } }],
 };
 const CANARY_STEPS = {
   analysis: { ...ANALYSIS, startingStep: 1 },
   steps: [{ setWeight: 25 }, { pause: { duration: '10s' } }],
 };
-const CANARY_STEPS_WITH_SERVICES = { ...CANARY_STEPS, stableService: APP, canaryService: CANARY_SERVICE };
+const CANARY_STEPS_WITH_SERVICES = { ...CANARY_STEPS, stableService: MIGRATED_APP, canaryService: CANARY_SERVICE };
 
 /**
  * The template has Prometheus's in-cluster address, as a controller would use. The action reaches it through the API
  * server.
  */
 const buildAnalysisTemplate = (namespace: string): object => {
-  const query = successOf(`namespace="${namespace}",rollouts_pod_template_hash="{{args.hash}}"`, '1m');
+  const query = buildSuccessRateQuery(`namespace="${namespace}",rollouts_pod_template_hash="{{args.hash}}"`, '1m');
   const provider = { prometheus: { address: 'http://prometheus.monitoring.svc:9090', query } };
-  return objectOf(ARGO_API_VERSION, 'AnalysisTemplate', namespace, {
+  return buildObjectWithSpec(ARGO_API_VERSION, 'AnalysisTemplate', namespace, {
     args: [{ name: 'hash' }],
     metrics: [{ name: 'success', interval: '10s', count: 2, successCondition: 'result[0] >= 0.99', provider }],
   });
@@ -30,35 +39,38 @@ const buildAnalysisTemplate = (namespace: string): object => {
 const buildRolloutAndTemplate = (
   namespace: string,
   strategy: object,
-  workloadSpec = appIn(namespace).spec as object,
+  workloadSpec = buildFragileDeployment(namespace).spec as object,
 ): readonly object[] => [
   buildAnalysisTemplate(namespace),
-  objectOf(ARGO_API_VERSION, 'Rollout', namespace, { ...workloadSpec, strategy }),
+  buildObjectWithSpec(ARGO_API_VERSION, 'Rollout', namespace, { ...workloadSpec, strategy }),
 ];
 
 const buildStableAndCanaryServices = (namespace: string): readonly object[] =>
-  [APP, CANARY_SERVICE].map((name) => service(namespace, name, { app: APP }));
+  [MIGRATED_APP, CANARY_SERVICE].map((name) => buildHttpService(namespace, name, { app: MIGRATED_APP }));
 const buildStableHttpRoute = (namespace: string): object =>
-  httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]);
+  buildAppHttpRoute(namespace, MIGRATED_APP, [{ backendRefs: [{ name: MIGRATED_APP, port: 80 }] }]);
 
-export const ARGO_CASES: readonly Case[] = [
+export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
   {
     name: 'argo-traefik',
     engine: 'argo',
     objects: (namespace) => [
       ...buildStableAndCanaryServices(namespace),
-      objectOf('traefik.io/v1alpha1', 'TraefikService', namespace, {
+      buildObjectWithSpec('traefik.io/v1alpha1', 'TraefikService', namespace, {
         weighted: {
           services: [
-            { name: APP, port: 80, weight: 100 },
+            { name: MIGRATED_APP, port: 80, weight: 100 },
             { name: CANARY_SERVICE, port: 80, weight: 0 },
           ],
         },
       }),
-      ingressRoute(namespace),
-      autoscaler(namespace, ARGO_API_VERSION, 'Rollout'),
+      buildMigrationIngressRoute(namespace),
+      buildMigrationHpa(namespace, ARGO_API_VERSION, 'Rollout'),
       ...buildRolloutAndTemplate(namespace, {
-        canary: { ...CANARY_STEPS_WITH_SERVICES, trafficRouting: { traefik: { weightedTraefikServiceName: APP } } },
+        canary: {
+          ...CANARY_STEPS_WITH_SERVICES,
+          trafficRouting: { traefik: { weightedTraefikServiceName: MIGRATED_APP } },
+        },
       }),
     ],
     left: ['TraefikService', 'HorizontalPodAutoscaler Deployment 2 6'],
@@ -68,9 +80,13 @@ export const ARGO_CASES: readonly Case[] = [
     engine: 'argo',
     objects: (namespace) => [
       ...buildStableAndCanaryServices(namespace),
-      ingress(namespace),
+      buildMigrationIngress(namespace),
       ...buildRolloutAndTemplate(namespace, {
-        canary: { ...CANARY_STEPS_WITH_SERVICES, maxSurge: 1, trafficRouting: { nginx: { stableIngress: APP } } },
+        canary: {
+          ...CANARY_STEPS_WITH_SERVICES,
+          maxSurge: 1,
+          trafficRouting: { nginx: { stableIngress: MIGRATED_APP } },
+        },
       }),
     ],
     left: ['Ingress'],
@@ -80,15 +96,15 @@ export const ARGO_CASES: readonly Case[] = [
     engine: 'argo',
     byPods: true,
     objects: (namespace) => [
-      appIn(namespace),
-      service(namespace, APP),
+      buildFragileDeployment(namespace),
+      buildHttpService(namespace, MIGRATED_APP),
       buildStableHttpRoute(namespace),
       ...buildRolloutAndTemplate(
         namespace,
         { canary: CANARY_STEPS },
         {
           replicas: 3,
-          workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP, scaleDown: 'progressively' },
+          workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: MIGRATED_APP, scaleDown: 'progressively' },
         },
       ),
     ],
@@ -98,11 +114,11 @@ export const ARGO_CASES: readonly Case[] = [
     name: 'argo-blue-green',
     engine: 'argo',
     objects: (namespace) => [
-      service(namespace, APP),
+      buildHttpService(namespace, MIGRATED_APP),
       buildStableHttpRoute(namespace),
       ...buildRolloutAndTemplate(namespace, {
         blueGreen: {
-          activeService: APP,
+          activeService: MIGRATED_APP,
           activeMetadata: { labels: { role: 'active' } },
           autoPromotionSeconds: 10,
           scaleDownDelaySeconds: 10,
@@ -117,19 +133,19 @@ export const ARGO_CASES: readonly Case[] = [
     engine: 'argo',
     isOfIstio: true,
     objects: (namespace) => [
-      service(namespace, APP),
-      objectOf(ISTIO_API_VERSION, 'DestinationRule', namespace, {
-        host: APP,
-        subsets: ['stable', 'canary'].map((name) => ({ name, labels: { app: APP } })),
+      buildHttpService(namespace, MIGRATED_APP),
+      buildObjectWithSpec(ISTIO_API_VERSION, 'DestinationRule', namespace, {
+        host: MIGRATED_APP,
+        subsets: ['stable', 'canary'].map((name) => ({ name, labels: { app: MIGRATED_APP } })),
       }),
-      objectOf(ISTIO_API_VERSION, 'VirtualService', namespace, {
+      buildObjectWithSpec(ISTIO_API_VERSION, 'VirtualService', namespace, {
         hosts: [`${namespace}.example`],
         gateways: ['istio-system/canary-gateway'],
         http: [
           {
             route: [
-              { destination: { host: APP, subset: 'stable' }, weight: 100 },
-              { destination: { host: APP, subset: 'canary' }, weight: 0 },
+              { destination: { host: MIGRATED_APP, subset: 'stable' }, weight: 100 },
+              { destination: { host: MIGRATED_APP, subset: 'canary' }, weight: 0 },
             ],
           },
         ],
@@ -139,8 +155,8 @@ export const ARGO_CASES: readonly Case[] = [
           ...CANARY_STEPS,
           trafficRouting: {
             istio: {
-              virtualService: { name: APP },
-              destinationRule: { name: APP, stableSubsetName: 'stable', canarySubsetName: 'canary' },
+              virtualService: { name: MIGRATED_APP },
+              destinationRule: { name: MIGRATED_APP, stableSubsetName: 'stable', canarySubsetName: 'canary' },
             },
           },
         },

@@ -1,10 +1,10 @@
 import type { KubeObject } from '../../harness/json.ts';
-import { deployment } from '../../harness/objects.ts';
+import { buildAppDeployment } from '../../harness/objects.ts';
 
-export const APP = 'checkout';
-export const STABLE = '1.0';
+export const MIGRATED_APP = 'checkout';
+export const MIGRATED_APP_VERSION = '1.0';
 
-export interface Case {
+export interface MigrationCase {
   readonly name: string;
   readonly engine: 'flagger' | 'argo';
   readonly objects: (namespace: string) => readonly object[];
@@ -18,7 +18,13 @@ export interface Case {
   readonly left: readonly string[];
 }
 
-export const objectOf = (apiVersion: string, kind: string, namespace: string, spec: object, name = APP): object => ({
+export const buildObjectWithSpec = (
+  apiVersion: string,
+  kind: string,
+  namespace: string,
+  spec: object,
+  name = MIGRATED_APP,
+): object => ({
   apiVersion,
   kind,
   metadata: { name, namespace },
@@ -29,40 +35,48 @@ export const objectOf = (apiVersion: string, kind: string, namespace: string, sp
  * Builds a Deployment whose pods start slowly and stop as soon as they are deleted, so that any step in the wrong order
  * loses requests.
  */
-export const appIn = (namespace: string): KubeObject =>
-  deployment({
+export const buildFragileDeployment = (namespace: string): KubeObject =>
+  buildAppDeployment({
     namespace,
-    name: APP,
-    version: STABLE,
+    name: MIGRATED_APP,
+    version: MIGRATED_APP_VERSION,
     podAnnotations: { 'farm/drain': '0s', 'farm/start-delay': '3s' },
   });
 
-export const autoscaler = (namespace: string, apiVersion: string, kind: string): object =>
-  objectOf('autoscaling/v2', 'HorizontalPodAutoscaler', namespace, {
-    scaleTargetRef: { apiVersion, kind, name: APP },
+export const buildMigrationHpa = (namespace: string, apiVersion: string, kind: string): object =>
+  buildObjectWithSpec('autoscaling/v2', 'HorizontalPodAutoscaler', namespace, {
+    scaleTargetRef: { apiVersion, kind, name: MIGRATED_APP },
     minReplicas: 2,
     maxReplicas: 6,
   });
 
-export const ingress = (namespace: string): object =>
-  objectOf('networking.k8s.io/v1', 'Ingress', namespace, {
+export const buildMigrationIngress = (namespace: string): object =>
+  buildObjectWithSpec('networking.k8s.io/v1', 'Ingress', namespace, {
     ingressClassName: 'nginx',
     rules: [
       {
         host: `${namespace}.example`,
-        http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: APP, port: { number: 80 } } } }] },
+        http: {
+          paths: [
+            { path: '/', pathType: 'Prefix', backend: { service: { name: MIGRATED_APP, port: { number: 80 } } } },
+          ],
+        },
       },
     ],
   });
 
-export const ingressRoute = (namespace: string): object =>
-  objectOf('traefik.io/v1alpha1', 'IngressRoute', namespace, {
+export const buildMigrationIngressRoute = (namespace: string): object =>
+  buildObjectWithSpec('traefik.io/v1alpha1', 'IngressRoute', namespace, {
     entryPoints: ['web'],
     routes: [
-      { kind: 'Rule', match: `Host(\`${namespace}.example\`)`, services: [{ kind: 'TraefikService', name: APP }] },
+      {
+        kind: 'Rule',
+        match: `Host(\`${namespace}.example\`)`,
+        services: [{ kind: 'TraefikService', name: MIGRATED_APP }],
+      },
     ],
   });
 
 /** Builds the success rate query that the Flagger and Argo Rollouts cases share. */
-export const successOf = (pods: string, window: string): string =>
+export const buildSuccessRateQuery = (pods: string, window: string): string =>
   `sum(rate(http_requests_total{${pods},code!~"5.."}[${window}])) / sum(rate(http_requests_total{${pods}}[${window}]))`;

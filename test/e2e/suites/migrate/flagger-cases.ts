@@ -1,16 +1,25 @@
-import { httpRoute } from '../../harness/objects.ts';
+import { buildAppHttpRoute } from '../../harness/objects.ts';
 import { PROMETHEUS_URL } from '../../stack/settings.ts';
-import { APP, appIn, autoscaler, type Case, ingress, ingressRoute, objectOf, successOf } from './case.ts';
+import {
+  buildFragileDeployment,
+  buildMigrationHpa,
+  buildMigrationIngress,
+  buildMigrationIngressRoute,
+  buildObjectWithSpec,
+  buildSuccessRateQuery,
+  MIGRATED_APP,
+  type MigrationCase,
+} from './case.ts';
 
 const FLAGGER_API_VERSION = 'flagger.app/v1beta1';
 
 const buildMetricTemplate = (namespace: string): object =>
-  objectOf(FLAGGER_API_VERSION, 'MetricTemplate', namespace, {
+  buildObjectWithSpec(FLAGGER_API_VERSION, 'MetricTemplate', namespace, {
     provider: { type: 'prometheus', address: PROMETHEUS_URL },
-    query: `100 * ${successOf('namespace="{{ namespace }}",pod=~"{{ target }}-[0-9a-z]+(-[0-9a-z]+)"', '{{ interval }}')}`,
+    query: `100 * ${buildSuccessRateQuery('namespace="{{ namespace }}",pod=~"{{ target }}-[0-9a-z]+(-[0-9a-z]+)"', '{{ interval }}')}`,
   });
 
-const CUSTOM_METRICS = [{ name: 'success', templateRef: { name: APP }, thresholdRange: { min: 99 } }];
+const CUSTOM_METRICS = [{ name: 'success', templateRef: { name: MIGRATED_APP }, thresholdRange: { min: 99 } }];
 const BUILT_IN_METRICS = [
   { name: 'request-success-rate', thresholdRange: { min: 99 } },
   { name: 'request-duration', thresholdRange: { max: 5000 } },
@@ -23,8 +32,8 @@ const buildCanaryAndTemplate = (
   metrics: readonly object[] = CUSTOM_METRICS,
 ): readonly object[] => [
   buildMetricTemplate(namespace),
-  objectOf(FLAGGER_API_VERSION, 'Canary', namespace, {
-    targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP },
+  buildObjectWithSpec(FLAGGER_API_VERSION, 'Canary', namespace, {
+    targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: MIGRATED_APP },
     service: { port: 80, targetPort: 8080, ...service },
     analysis: { interval: '10s', threshold: 1, stepWeights: [30], metrics },
     ...spec,
@@ -33,27 +42,27 @@ const buildCanaryAndTemplate = (
 
 /** Flagger copies both the ConfigMap and the Secret for its primary Deployment. */
 const buildAppWithConfigAndSecret = (namespace: string): readonly object[] => {
-  const envFrom = JSON.stringify([{ configMapRef: { name: APP } }, { secretRef: { name: APP } }]);
-  const metadata = { name: APP, namespace };
+  const envFrom = JSON.stringify([{ configMapRef: { name: MIGRATED_APP } }, { secretRef: { name: MIGRATED_APP } }]);
+  const metadata = { name: MIGRATED_APP, namespace };
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { COLOUR: 'blue' } },
     { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { WORD: 'of-the-test' } },
-    JSON.parse(JSON.stringify(appIn(namespace)).replace('"env":', `"envFrom":${envFrom},"env":`)),
+    JSON.parse(JSON.stringify(buildFragileDeployment(namespace)).replace('"env":', `"envFrom":${envFrom},"env":`)),
   ];
 };
 
-export const FLAGGER_CASES: readonly Case[] = [
+export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
   {
     name: 'flagger-httproute',
     engine: 'flagger',
     objects: (namespace) => [
       ...buildAppWithConfigAndSecret(namespace),
-      autoscaler(namespace, 'apps/v1', 'Deployment'),
+      buildMigrationHpa(namespace, 'apps/v1', 'Deployment'),
       ...buildCanaryAndTemplate(
         namespace,
         {
           revertOnDeletion: true,
-          autoscalerRef: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', name: APP },
+          autoscalerRef: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', name: MIGRATED_APP },
         },
         { hosts: [`${namespace}.example`], gatewayRefs: [{ name: 'canary-gateway', namespace: 'default' }] },
         BUILT_IN_METRICS,
@@ -65,8 +74,8 @@ export const FLAGGER_CASES: readonly Case[] = [
     name: 'flagger-traefik',
     engine: 'flagger',
     objects: (namespace) => [
-      appIn(namespace),
-      ingressRoute(namespace),
+      buildFragileDeployment(namespace),
+      buildMigrationIngressRoute(namespace),
       ...buildCanaryAndTemplate(namespace, { provider: 'traefik' }),
     ],
     left: ['TraefikService'],
@@ -75,11 +84,11 @@ export const FLAGGER_CASES: readonly Case[] = [
     name: 'flagger-nginx',
     engine: 'flagger',
     objects: (namespace) => [
-      appIn(namespace),
-      ingress(namespace),
+      buildFragileDeployment(namespace),
+      buildMigrationIngress(namespace),
       ...buildCanaryAndTemplate(namespace, {
         provider: 'nginx',
-        ingressRef: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: APP },
+        ingressRef: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: MIGRATED_APP },
       }),
     ],
     left: ['Ingress'],
@@ -89,8 +98,8 @@ export const FLAGGER_CASES: readonly Case[] = [
     engine: 'flagger',
     byPods: true,
     objects: (namespace) => [
-      appIn(namespace),
-      httpRoute(namespace, APP, [{ backendRefs: [{ name: APP, port: 80 }] }]),
+      buildFragileDeployment(namespace),
+      buildAppHttpRoute(namespace, MIGRATED_APP, [{ backendRefs: [{ name: MIGRATED_APP, port: 80 }] }]),
       ...buildCanaryAndTemplate(namespace, { provider: 'kubernetes' }),
     ],
     left: ['HTTPRoute'],
@@ -100,7 +109,7 @@ export const FLAGGER_CASES: readonly Case[] = [
     engine: 'flagger',
     isOfIstio: true,
     objects: (namespace) => [
-      appIn(namespace),
+      buildFragileDeployment(namespace),
       ...buildCanaryAndTemplate(
         namespace,
         { provider: 'istio' },

@@ -1,25 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { abandon } from '../../harness/abandon.ts';
+import { deleteCostlyObjects } from '../../harness/abandon.ts';
 import type { ActionRun } from '../../harness/action.ts';
-import { claimNoneLost, claimStatus, runAction } from '../../harness/case.ts';
-import { at, listAt, textAt } from '../../harness/json.ts';
-import { paths } from '../../harness/kube.ts';
-import { imageOf } from '../../harness/objects.ts';
-import { type Context, openShop, type Shop, untilMeasured } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
-import { aligned } from '../../harness/table.ts';
-import { lost, startTraffic, type Traffic, untilServed } from '../../harness/traffic.ts';
+import { expectNoLostRequests, expectRunStatus, runActionOnStack } from '../../harness/case.ts';
+import { getArrayAtPath, getStringAtPath, getValueAtPath } from '../../harness/json.ts';
+import { apiPaths } from '../../harness/kube.ts';
+import { buildImageRef } from '../../harness/objects.ts';
+import { deployShop, type E2eShop, type SuiteContext, waitForPrometheusSamples } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
+import { formatAlignedTable } from '../../harness/table.ts';
+import { countLostRequests, startUserTraffic, type UserTraffic, waitUntilAppResponds } from '../../harness/traffic.ts';
 import { startIstio } from '../../stack/meshes/istio.ts';
-import { startRivals } from '../../stack/rivals.ts';
+import { startFlaggerAndArgoRollouts } from '../../stack/rivals.ts';
 import { createHttpSender } from '../../stack/senders.ts';
 import { GATEWAY_URL, PORT } from '../../stack/settings.ts';
-import { ARGO_CASES } from './argo-cases.ts';
-import { APP, type Case, STABLE } from './case.ts';
-import { FLAGGER_CASES } from './flagger-cases.ts';
-import { blocksIn, runScript, runWorkflow } from './printed.ts';
+import { ARGO_MIGRATION_CASES } from './argo-cases.ts';
+import { MIGRATED_APP, MIGRATED_APP_VERSION, type MigrationCase } from './case.ts';
+import { FLAGGER_MIGRATION_CASES } from './flagger-cases.ts';
+import { listSummaryCodeBlocks, runPrintedScript, runPrintedWorkflow } from './printed.ts';
 
-const CASES = [...FLAGGER_CASES, ...ARGO_CASES];
+const CASES = [...FLAGGER_MIGRATION_CASES, ...ARGO_MIGRATION_CASES];
 /**
  * These cases also test a failed release before the migration, and the requests lost by simply deleting the Canary or
  * Rollout.
@@ -36,54 +36,63 @@ const CONTROLLERS = {
 } as const;
 
 interface MigrationScene {
-  readonly context: Context;
+  readonly context: SuiteContext;
   /** The migration case that is being run. */
-  readonly one: Case;
-  readonly shop: Shop;
+  readonly one: MigrationCase;
+  readonly shop: E2eShop;
   /** The API path of the Canary or Rollout. */
   readonly path: string;
 }
 
 const waitForControllerPhase = ({ context: { kube }, path }: MigrationScene, phase: string): Promise<void> =>
-  kube.until(`${path} ${phase}`, async () => textAt(await kube.get(path), 'status', 'phase') === phase, 120_000);
+  kube.until(
+    `${path} ${phase}`,
+    async () => getStringAtPath(await kube.get(path), 'status', 'phase') === phase,
+    120_000,
+  );
 
 /** Waits until only the pods that serve traffic are left. */
 const waitForSingleSetOfPods = ({ context: { kube }, shop }: MigrationScene): Promise<void> =>
   kube.until(
     `one set of pods in ${shop.namespace}`,
-    async () => (await kube.list(paths.pods(shop.namespace))).length === 3,
+    async () => (await kube.list(apiPaths.pods(shop.namespace))).length === 3,
     120_000,
   );
 
 const openMigrationScene = async (
-  suiteContext: Context,
-  migrationCase: Case,
+  suiteContext: SuiteContext,
+  migrationCase: MigrationCase,
   namespace: string,
 ): Promise<MigrationScene> => {
-  const claim: Context['claims']['claim'] = (label, ...rest) =>
+  const claim: SuiteContext['claims']['claim'] = (label, ...rest) =>
     suiteContext.claims.claim(`${migrationCase.name}: ${label}`, ...rest);
   const context = { ...suiteContext, claims: { ...suiteContext.claims, claim } };
-  const shop = await openShop(context, namespace, []);
+  const shop = await deployShop(context, namespace, []);
   await context.stack.kubectl(
     ['apply', '-f', '-'],
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: migrationCase.objects(namespace) }),
   );
   const { api, plural, idle } = CONTROLLERS[migrationCase.engine];
-  const scene = { context, one: migrationCase, shop, path: `/apis/${api}/namespaces/${namespace}/${plural}/${APP}` };
+  const scene = {
+    context,
+    one: migrationCase,
+    shop,
+    path: `/apis/${api}/namespaces/${namespace}/${plural}/${MIGRATED_APP}`,
+  };
   await waitForControllerPhase(scene, idle);
   await waitForSingleSetOfPods(scene);
   return scene;
 };
 
-const startGatewayTraffic = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<Traffic> => {
+const startGatewayTraffic = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<UserTraffic> => {
   const url = migrationCase.isOfIstio ? `http://127.0.0.1:${PORT.istioGateway}` : GATEWAY_URL;
   const sender = createHttpSender({ url, host: shop.host, method: 'POST' });
-  await untilServed(sender);
-  return startTraffic({ sender, rps: RPS, seed: `${context.seed} ${shop.namespace}` });
+  await waitUntilAppResponds(sender);
+  return startUserTraffic({ sender, rps: RPS, seed: `${context.seed} ${shop.namespace}` });
 };
 
 const runMigrateCommand = ({ context, shop }: MigrationScene): Promise<ActionRun> =>
-  runAction(context, { command: 'migrate', from: 'cluster', kubeconfig: shop.kubeconfig });
+  runActionOnStack(context, { command: 'migrate', from: 'cluster', kubeconfig: shop.kubeconfig });
 
 /**
  * After a failed release, the pod template has a version that must not get traffic. Flagger fails the release because
@@ -95,16 +104,16 @@ const expectNoCutoverAfterFailedRelease = async (scene: MigrationScene): Promise
   const setImage = (version: string): Promise<unknown> =>
     context.kube.call(
       'PATCH',
-      isArgo ? path : `${paths.deployments(shop.namespace)}/${APP}`,
-      [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: imageOf(APP, version) }],
+      isArgo ? path : `${apiPaths.deployments(shop.namespace)}/${MIGRATED_APP}`,
+      [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: buildImageRef(MIGRATED_APP, version) }],
       'application/json-patch+json',
     );
-  const [earlierScript = ''] = blocksIn(await runMigrateCommand(scene), 'sh');
+  const [earlierScript = ''] = listSummaryCodeBlocks(await runMigrateCommand(scene), 'sh');
   await setImage(isArgo ? '2.0-never' : '2.0-bad');
   await waitForControllerPhase(scene, 'Progressing');
   if (isArgo) await context.kube.merge(`${path}/status`, { status: { abort: true } });
   await waitForControllerPhase(scene, CONTROLLERS[migrationCase.engine].failed);
-  const staleResult = await runScript(context, earlierScript);
+  const staleResult = await runPrintedScript(context, earlierScript);
   const isStopped =
     !staleResult.isDone &&
     /\+ test [^\n]*\n$/.test(staleResult.output) &&
@@ -118,10 +127,10 @@ const expectNoCutoverAfterFailedRelease = async (scene: MigrationScene): Promise
   const explanation = /No cutover script was generated.*/.exec(migrateRun.summary)?.[0] ?? null;
   context.claims.claim(
     'after a failed release no order is printed',
-    explanation !== null && blocksIn(migrateRun, 'sh').length === 0,
+    explanation !== null && listSummaryCodeBlocks(migrateRun, 'sh').length === 0,
     explanation,
   );
-  await setImage(STABLE);
+  await setImage(MIGRATED_APP_VERSION);
   if (isArgo) await waitForControllerPhase(scene, 'Healthy');
   await waitForSingleSetOfPods(scene);
 };
@@ -131,15 +140,24 @@ const INSPECTED_KINDS =
 
 const expectNoControllerLeftovers = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<void> => {
   const kinds = `${INSPECTED_KINDS}${migrationCase.isOfIstio ? ',virtualservices.networking.istio.io,destinationrules' : ''}`;
-  const objects = listAt(
+  const objects = getArrayAtPath(
     JSON.parse(await context.stack.kubectl(['-n', shop.namespace, 'get', kinds, '-o', 'json'])),
     'items',
-  ).filter((object) => textAt(object, 'metadata', 'name').includes(APP));
+  ).filter((object) => getStringAtPath(object, 'metadata', 'name').includes(MIGRATED_APP));
   const descriptions = objects.map((object) => {
-    const spec = at(object, 'spec');
+    const spec = getValueAtPath(object, 'spec');
     const traces = JSON.stringify(spec ?? null).match(/checkout-(?:primary|canary)|pod-template-hash/g) ?? [];
-    const range = [at(spec, 'scaleTargetRef', 'kind'), at(spec, 'minReplicas'), at(spec, 'maxReplicas')];
-    return [at(object, 'kind'), ...range, ...traces, at(object, 'metadata', 'ownerReferences', 0, 'kind')]
+    const range = [
+      getValueAtPath(spec, 'scaleTargetRef', 'kind'),
+      getValueAtPath(spec, 'minReplicas'),
+      getValueAtPath(spec, 'maxReplicas'),
+    ];
+    return [
+      getValueAtPath(object, 'kind'),
+      ...range,
+      ...traces,
+      getValueAtPath(object, 'metadata', 'ownerReferences', 0, 'kind'),
+    ]
       .filter(Boolean)
       .join(' ');
   });
@@ -153,29 +171,35 @@ const expectNoControllerLeftovers = async ({ context, one: migrationCase, shop }
 const runPrintedWorkflowUnderLoad = async (scene: MigrationScene, migrateRun: ActionRun): Promise<string> => {
   const { context, one: migrationCase, shop } = scene;
   const traffic = await startGatewayTraffic(scene);
-  await untilMeasured(shop);
-  const run = await runWorkflow(context, shop, migrateRun, '3.0', migrationCase.byPods ? {} : { command: 'run' });
-  claimStatus(
+  await waitForPrometheusSamples(shop);
+  const run = await runPrintedWorkflow(
+    context,
+    shop,
+    migrateRun,
+    '3.0',
+    migrationCase.byPods ? {} : { command: 'run' },
+  );
+  expectRunStatus(
     context,
     run,
     migrationCase.byPods ? 'planned' : 'promoted',
     migrationCase.byPods ? 'planned' : 'completed',
     0,
   );
-  claimNoneLost(context, await traffic.end(), 'the printed workflow loses no request');
+  expectNoLostRequests(context, await traffic.end(), 'the printed workflow loses no request');
   return run.outputs['status'] ?? '';
 };
 
-const runCutoverCase = async (suiteContext: Context, migrationCase: Case): Promise<readonly string[]> => {
+const runCutoverCase = async (suiteContext: SuiteContext, migrationCase: MigrationCase): Promise<readonly string[]> => {
   const scene = await openMigrationScene(suiteContext, migrationCase, `leave-${migrationCase.name}`);
   const { context } = scene;
   if (THOROUGH_CASE_NAMES.includes(migrationCase.name)) await expectNoCutoverAfterFailedRelease(scene);
   const traffic = await startGatewayTraffic(scene);
   const migrateRun = await runMigrateCommand(scene);
-  claimStatus(context, migrateRun, 'accepted', 'translated', 0);
+  expectRunStatus(context, migrateRun, 'accepted', 'translated', 0);
   if (context.only.length === 1) context.claims.print(migrateRun.summary);
-  const [script = 'echo no order >&2; false'] = blocksIn(migrateRun, 'sh');
-  const { isDone, output } = await runScript(context, script);
+  const [script = 'echo no order >&2; false'] = listSummaryCodeBlocks(migrateRun, 'sh');
+  const { isDone, output } = await runPrintedScript(context, script);
   context.claims.claim(
     'the printed order runs to its end',
     isDone,
@@ -183,15 +207,24 @@ const runCutoverCase = async (suiteContext: Context, migrationCase: Case): Promi
   );
   await sleep(OBSERVATION_MS);
   const report = await traffic.end();
-  claimNoneLost(context, report, 'leaving loses no request');
+  expectNoLostRequests(context, report, 'leaving loses no request');
   await expectNoControllerLeftovers(scene);
   const workflowStatus = await runPrintedWorkflowUnderLoad(scene, migrateRun);
-  await abandon(context, scene.shop.namespace);
-  return [migrationCase.name, 'the printed order', String(report.sent), String(lost(report)), workflowStatus];
+  await deleteCostlyObjects(context, scene.shop.namespace);
+  return [
+    migrationCase.name,
+    'the printed order',
+    String(report.sent),
+    String(countLostRequests(report)),
+    workflowStatus,
+  ];
 };
 
 /** Deletes the Canary or Rollout without the cutover script, to show that this test's traffic detects an outage. */
-const runPlainDeleteCase = async (suiteContext: Context, migrationCase: Case): Promise<readonly string[]> => {
+const runPlainDeleteCase = async (
+  suiteContext: SuiteContext,
+  migrationCase: MigrationCase,
+): Promise<readonly string[]> => {
   const scene = await openMigrationScene(suiteContext, migrationCase, `delete-${migrationCase.name}`);
   const traffic = await startGatewayTraffic(scene);
   await suiteContext.kube.call('DELETE', scene.path);
@@ -199,13 +232,13 @@ const runPlainDeleteCase = async (suiteContext: Context, migrationCase: Case): P
   const report = await traffic.end();
   scene.context.claims.claim(
     'just deleting its object loses requests',
-    lost(report) > 0,
-    `${lost(report)} of ${report.sent}`,
+    countLostRequests(report) > 0,
+    `${countLostRequests(report)} of ${report.sent}`,
   );
-  return [migrationCase.name, 'kubectl delete', String(report.sent), String(lost(report)), ''];
+  return [migrationCase.name, 'kubectl delete', String(report.sent), String(countLostRequests(report)), ''];
 };
 
-export const migrate: Suite = {
+export const migrateSuite: E2eSuite = {
   name: 'migrate',
   title: 'the printed order leaves Flagger and Argo Rollouts without losing a request, and the printed files release',
   alone: true,
@@ -214,7 +247,7 @@ export const migrate: Suite = {
     const cases = CASES.filter(({ name }) => context.only.length === 0 || context.only.includes(name));
     const { stack } = context;
     if (cases.some(({ isOfIstio }) => isOfIstio)) await startIstio(stack);
-    await startRivals(stack);
+    await startFlaggerAndArgoRollouts(stack);
     const queue = [
       ...cases.map((migrationCase) => () => runCutoverCase(context, migrationCase)),
       ...cases
@@ -230,6 +263,8 @@ export const migrate: Suite = {
         );
     };
     await Promise.all(Array.from({ length: MAX_CONCURRENT_CASES }, runWorker));
-    context.claims.print(aligned([['case', 'left by', 'requests', 'lost', 'printed workflow'], ...rows.sort()]));
+    context.claims.print(
+      formatAlignedTable([['case', 'left by', 'requests', 'lost', 'printed workflow'], ...rows.sort()]),
+    );
   },
 };

@@ -1,26 +1,31 @@
-import type { Placed } from '../../../conformance/world.ts';
-import type { KeyPair, Pods } from './pods.ts';
-import type { Program } from './programs.ts';
-import type { Question } from './users.ts';
+import type { SnapshotEntry } from '../../../conformance/world.ts';
+import type { EchoPods, TlsKeyPair } from './pods.ts';
+import type { ProxyProgram } from './programs.ts';
+import type { ProbeRequest } from './users.ts';
 
-export const HOST = 'shop.example';
+export const PROXY_HOST = 'shop.example';
 
 /** A user's route with one setting under test, and the proxy that its controller runs. */
 export interface ProxyCase {
   /** The router and the setting, such as `f5: a route that ends in /`. */
   readonly name: string;
-  readonly program: Program;
+  readonly program: ProxyProgram;
   readonly router: 'f5' | 'openshift';
   /** The route that the release changes. */
-  readonly route: Placed['ref'];
+  readonly route: SnapshotEntry['ref'];
   /** All objects that the controller reads for this host. */
-  readonly objects: readonly Placed[];
-  readonly render: (objects: readonly Placed['object'][], pods: Pods, port: number, folder: string) => string;
+  readonly objects: readonly SnapshotEntry[];
+  readonly render: (
+    objects: readonly SnapshotEntry['object'][],
+    pods: EchoPods,
+    port: number,
+    folder: string,
+  ) => string;
   /** The pods' key and certificate. Set only if the pods serve TLS. */
-  readonly keys?: KeyPair;
+  readonly keys?: TlsKeyPair;
   readonly isTls?: boolean;
   /** Probe requests that are sent before, during and after the release. Their responses must stay the same. */
-  readonly questions: readonly Question[];
+  readonly questions: readonly ProbeRequest[];
   /** True if a user is pinned to one stable pod, and must stay on it. */
   readonly keepsPod?: boolean;
   /** The path that the steady traffic requests. These requests are counted. Unset if the case has no steady traffic. */

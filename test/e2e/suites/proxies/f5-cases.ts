@@ -1,8 +1,8 @@
-import type { Placed } from '../../../conformance/world.ts';
-import { HOST, type ProxyCase } from './case.ts';
-import { renderF5 } from './f5.ts';
+import type { SnapshotEntry } from '../../../conformance/world.ts';
+import { PROXY_HOST, type ProxyCase } from './case.ts';
+import { renderF5NginxConfig } from './f5.ts';
 
-const buildF5Ref = (kind: string, name: string): Placed['ref'] => ({
+const buildF5Ref = (kind: string, name: string): SnapshotEntry['ref'] => ({
   apiVersion: 'k8s.nginx.org/v1',
   kind,
   plural: `${kind.toLowerCase()}s`,
@@ -10,7 +10,7 @@ const buildF5Ref = (kind: string, name: string): Placed['ref'] => ({
   name,
 });
 
-const buildF5Entry = (kind: string, name: string, spec: object): Placed => {
+const buildF5Entry = (kind: string, name: string, spec: object): SnapshotEntry => {
   const ref = buildF5Ref(kind, name);
   const metadata = { name, namespace: 'shop', uid: `uid-${kind}`, generation: 1, resourceVersion: '1' };
   const status = { state: 'Valid', reason: 'AddedOrUpdated' };
@@ -22,9 +22,9 @@ const SEARCH_UPSTREAM = buildUpstreamSpec('search');
 const FALLBACK_ROUTE = { path: '/', action: { pass: 'search' } };
 
 /** Builds a VirtualServer with one route to stable. All other paths go to the `search` Service. */
-const buildVirtualServerEntries = (route: object, changes: object = {}): readonly Placed[] => [
+const buildVirtualServerEntries = (route: object, changes: object = {}): readonly SnapshotEntry[] => [
   buildF5Entry('VirtualServer', 'checkout', {
-    host: HOST,
+    host: PROXY_HOST,
     upstreams: [SEARCH_UPSTREAM, buildUpstreamSpec('checkout', changes)],
     routes: [route, FALLBACK_ROUTE],
   }),
@@ -36,7 +36,7 @@ const buildF5Case = ({ name, ...rest }: F5CaseOptions): ProxyCase => ({
   program: 'nginx',
   router: 'f5',
   route: buildF5Ref('VirtualServer', 'checkout'),
-  render: renderF5,
+  render: renderF5NginxConfig,
   ...rest,
   name: `f5: ${name}`,
 });
@@ -52,7 +52,7 @@ const PASS_ACTION = { pass: 'checkout' };
 
 const HEADER_MATCHES = [{ conditions: [{ header: 'x-shop', value: 'one' }], action: { pass: 'search' } }];
 
-export const F5_CASES: readonly ProxyCase[] = [
+export const F5_PROXY_CASES: readonly ProxyCase[] = [
   buildF5Case({
     name: 'a VirtualServer',
     objects: buildVirtualServerEntries(
@@ -67,9 +67,9 @@ export const F5_CASES: readonly ProxyCase[] = [
     name: 'a VirtualServerRoute, with a rule for a header',
     route: buildF5Ref('VirtualServerRoute', 'checkout'),
     objects: [
-      buildF5Entry('VirtualServer', 'shop', { host: HOST, routes: [{ path: '/shop', route: 'checkout' }] }),
+      buildF5Entry('VirtualServer', 'shop', { host: PROXY_HOST, routes: [{ path: '/shop', route: 'checkout' }] }),
       buildF5Entry('VirtualServerRoute', 'checkout', {
-        host: HOST,
+        host: PROXY_HOST,
         upstreams: [SEARCH_UPSTREAM, buildUpstreamSpec('checkout')],
         subroutes: [{ path: '/shop/pay', matches: HEADER_MATCHES, action: PASS_ACTION }],
       }),
@@ -104,7 +104,7 @@ export const F5_CASES: readonly ProxyCase[] = [
  * Settings that nginx treats differently once the route has splits, because its location then only redirects to
  * internal locations.
  */
-export const F5_ROUTE_CASES: readonly ProxyCase[] = [
+export const F5_SPLIT_SENSITIVE_CASES: readonly ProxyCase[] = [
   buildF5Case({
     name: 'bodies of more than 1 MB',
     objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'client-max-body-size': '8m' }),

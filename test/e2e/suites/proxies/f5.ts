@@ -5,22 +5,22 @@
 // their contents. Upstream fields that no case sets are omitted. The controller writes them the same way for an action
 // and for a split.
 
-import type { Placed } from '../../../conformance/world.ts';
-import { at, type Fields, fieldsOf, listAt, textOf } from '../../harness/json.ts';
-import type { Pods } from './pods.ts';
+import type { SnapshotEntry } from '../../../conformance/world.ts';
+import { getArrayAtPath, getValueAtPath, type JsonRecord, toJsonRecord, toStringOrNull } from '../../harness/json.ts';
+import type { EchoPods } from './pods.ts';
 
-type KubeObject = Placed['object'];
+type KubeObject = SnapshotEntry['object'];
 
-const getRecordsAtPath = (value: unknown, ...path: readonly string[]): readonly Fields[] =>
-  listAt(value, ...path).map(fieldsOf);
-const getActionUpstream = (action: Fields): string | null =>
-  textOf(at(action, 'pass')) ?? textOf(at(action, 'proxy', 'upstream'));
+const getRecordsAtPath = (value: unknown, ...path: readonly string[]): readonly JsonRecord[] =>
+  getArrayAtPath(value, ...path).map(toJsonRecord);
+const getActionUpstream = (action: JsonRecord): string | null =>
+  toStringOrNull(getValueAtPath(action, 'pass')) ?? toStringOrNull(getValueAtPath(action, 'proxy', 'upstream'));
 
 /** A VirtualServer's route or a subroute, with its upstreams and the prefix of their names. */
 interface F5Route {
-  readonly fields: Fields;
+  readonly fields: JsonRecord;
   readonly prefix: string;
-  readonly upstreams: readonly Fields[];
+  readonly upstreams: readonly JsonRecord[];
 }
 
 /** The nginx configuration blocks that one route adds. */
@@ -32,9 +32,9 @@ interface RouteConfig {
   readonly locations: readonly string[];
 }
 
-const renderUpstreamBlock = (prefix: string, fields: Fields, pods: Pods): string => {
-  const method = textOf(fields['lb-method']) ?? 'random two least_conn';
-  const service = (textOf(fields['service']) ?? '').split('/').at(-1) ?? '';
+const renderUpstreamBlock = (prefix: string, fields: JsonRecord, pods: EchoPods): string => {
+  const method = toStringOrNull(fields['lb-method']) ?? 'random two least_conn';
+  const service = (toStringOrNull(fields['service']) ?? '').split('/').at(-1) ?? '';
   const keepalive = Number(fields['keepalive'] ?? 0);
   return `
 upstream ${prefix}_${fields['name']} {
@@ -56,16 +56,16 @@ const formatLocationPath = (path: string): string => {
 };
 
 /** Renders the directives that choose the upstream and rewrite the path. A plain action leaves both to `proxy_pass`. */
-const renderProxyPass = (route: F5Route, action: Fields, isInternal: boolean): readonly string[] => {
+const renderProxyPass = (route: F5Route, action: JsonRecord, isInternal: boolean): readonly string[] => {
   const name = getActionUpstream(action) ?? '';
-  const scheme = at(
+  const scheme = getValueAtPath(
     route.upstreams.find((candidate) => candidate['name'] === name),
     'tls',
     'enable',
   );
   const target = `${scheme === true ? 'https' : 'http'}://${route.prefix}_${name}`;
-  const path = textOf(route.fields['path']) ?? '';
-  const rewritten = textOf(at(action, 'proxy', 'rewritePath'));
+  const path = toStringOrNull(route.fields['path']) ?? '';
+  const rewritten = toStringOrNull(getValueAtPath(action, 'proxy', 'rewritePath'));
   if (rewritten === null) return [`proxy_pass ${target}${isInternal ? '$request_uri' : ''};`];
   const isExpression = path.startsWith('~');
   if (!isInternal && !isExpression) return [`proxy_pass ${target}${rewritten};`];
@@ -85,15 +85,15 @@ const FORWARDING_HEADERS = {
   'X-Forwarded-Proto': '$scheme',
 };
 
-const renderLocationBlock = (route: F5Route, action: Fields, internalPath: string | null): string => {
+const renderLocationBlock = (route: F5Route, action: JsonRecord, internalPath: string | null): string => {
   const name = getActionUpstream(action);
-  const upstreamSpec = fieldsOf(route.upstreams.find((candidate) => candidate['name'] === name));
+  const upstreamSpec = toJsonRecord(route.upstreams.find((candidate) => candidate['name'] === name));
   const set = getRecordsAtPath(action, 'proxy', 'requestHeaders', 'set');
   const add = getRecordsAtPath(action, 'proxy', 'responseHeaders', 'add');
-  const hide = listAt(action, 'proxy', 'responseHeaders', 'hide');
+  const hide = getArrayAtPath(action, 'proxy', 'responseHeaders', 'hide');
   const lines = [
     ...(internalPath === null ? [] : ['internal;']),
-    ...(textOf(route.fields['location-snippets']) ?? '').split('\n'),
+    ...(toStringOrNull(route.fields['location-snippets']) ?? '').split('\n'),
     `set $default_connection_header ${Number(upstreamSpec['keepalive'] ?? 0) === 0 ? 'close' : '""'};`,
     `proxy_connect_timeout ${upstreamSpec['connect-timeout'] ?? '60s'};`,
     `client_max_body_size ${upstreamSpec['client-max-body-size'] ?? '1m'};`,
@@ -108,7 +108,7 @@ const renderLocationBlock = (route: F5Route, action: Fields, internalPath: strin
     ...renderProxyPass(route, action, internalPath !== null),
     'proxy_next_upstream error timeout;',
   ];
-  return `location ${internalPath ?? formatLocationPath(textOf(route.fields['path']) ?? '')} {\n    ${lines.join('\n    ')}\n  }`;
+  return `location ${internalPath ?? formatLocationPath(toStringOrNull(route.fields['path']) ?? '')} {\n    ${lines.join('\n    ')}\n  }`;
 };
 
 interface SplitConfig {
@@ -118,18 +118,18 @@ interface SplitConfig {
 }
 
 /** A split with weight 0 is left out of `split_clients`, but keeps its location. */
-const renderSplitClients = (route: F5Route, splits: readonly Fields[], index: number): SplitConfig => {
+const renderSplitClients = (route: F5Route, splits: readonly JsonRecord[], index: number): SplitConfig => {
   const variable = `$vs_splits_${index}`;
   const getSplitPath = (entry: number): string => `/internal_location_splits_${index}_split_${entry}`;
   const parts = splits.flatMap(({ weight }, entry) => (weight === 0 ? [] : [`${weight}% ${getSplitPath(entry)};`]));
   return {
     variable,
     client: `split_clients $request_id ${variable} {\n  ${parts.join('\n  ')}\n}`,
-    locations: splits.map(({ action }, entry) => renderLocationBlock(route, fieldsOf(action), getSplitPath(entry))),
+    locations: splits.map(({ action }, entry) => renderLocationBlock(route, toJsonRecord(action), getSplitPath(entry))),
   };
 };
 
-const getConditionVariable = ({ header, cookie, argument, variable }: Fields): string => {
+const getConditionVariable = ({ header, cookie, argument, variable }: JsonRecord): string => {
   if (header !== undefined) return `$http_${String(header).replaceAll('-', '_')}`;
   if (cookie !== undefined) return `$cookie_${cookie}`;
   return argument === undefined ? String(variable) : `$arg_${argument}`;
@@ -144,7 +144,7 @@ const renderRouteWithMatches = (route: F5Route, splitsBefore: number, index: num
     const splits = getRecordsAtPath(branch, 'splits');
     if (splits.length === 0) {
       const path = `/internal_location_matches_${index}_${entry}`;
-      locations.push(renderLocationBlock(route, fieldsOf(branch['action']), path));
+      locations.push(renderLocationBlock(route, toJsonRecord(branch['action']), path));
       return path;
     }
     const {
@@ -184,7 +184,7 @@ const renderRouteConfig = (route: F5Route, splitsBefore: number, index: number):
   if (getRecordsAtPath(route.fields, 'matches').length > 0) return renderRouteWithMatches(route, splitsBefore, index);
   const splits = getRecordsAtPath(route.fields, 'splits');
   if (splits.length === 0) {
-    const actionLocation = renderLocationBlock(route, fieldsOf(route.fields['action']), null);
+    const actionLocation = renderLocationBlock(route, toJsonRecord(route.fields['action']), null);
     return { maps: [], clients: [], redirects: [], locations: [actionLocation] };
   }
   const { variable, client, locations } = renderSplitClients(route, splits, splitsBefore);
@@ -240,7 +240,12 @@ ${httpContent}
 }
 `;
 
-export const renderF5 = (objects: readonly KubeObject[], pods: Pods, port: number, folder: string): string => {
+export const renderF5NginxConfig = (
+  objects: readonly KubeObject[],
+  pods: EchoPods,
+  port: number,
+  folder: string,
+): string => {
   const [server, ...virtualServerRoutes] = objects;
   if (server === undefined) throw new Error('there is no VirtualServer');
   const routes = listRoutesAndSubroutes(server, virtualServerRoutes);
@@ -254,7 +259,7 @@ export const renderF5 = (objects: readonly KubeObject[], pods: Pods, port: numbe
       ...parts.flatMap(({ maps }) => maps),
       'server {',
       `  listen 127.0.0.1:${port};`,
-      `  server_name ${at(server, 'spec', 'host')};`,
+      `  server_name ${getValueAtPath(server, 'spec', 'host')};`,
       ...parts.flatMap(({ redirects }) => redirects.map((text) => `  ${text}`)),
       ...parts.flatMap(({ locations }) => locations.map((text) => `  ${text}`)),
       '}',

@@ -1,26 +1,29 @@
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
-import { aligned } from '../../harness/table.ts';
-import { fits, percent } from '../../harness/traffic.ts';
-import { HOST, type ProxyCase } from './case.ts';
-import { F5_CASES, F5_ROUTE_CASES } from './f5-cases.ts';
-import { openshiftCases } from './openshift-cases.ts';
-import { type Played, play, type Step } from './play.ts';
-import { certificateFor, versionOf } from './programs.ts';
-import type { Answered } from './users.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
+import { formatAlignedTable } from '../../harness/table.ts';
+import { formatSharePercent, isShareWithinTolerance } from '../../harness/traffic.ts';
+import { PROXY_HOST, type ProxyCase } from './case.ts';
+import { F5_PROXY_CASES, F5_SPLIT_SENSITIVE_CASES } from './f5-cases.ts';
+import { buildOpenShiftProxyCases } from './openshift-cases.ts';
+import { type ProxyCaseResult, type ProxyStepTraffic, runProxyCase } from './play.ts';
+import { createSelfSignedKeyPair, readProxyVersion } from './programs.ts';
+import type { SteadyResponse } from './users.ts';
 
 /** The number of steady requests that a case counts at each weight. */
 const REQUESTS_PER_WEIGHT = { full: 1500, short: 400 } as const;
 /** The number of cases that run at the same time. */
 const MAX_CONCURRENT_CASES = 2;
 
-const measureServiceShare = ({ answers }: Step, service: string) => ({
+const measureServiceShare = ({ answers }: ProxyStepTraffic, service: string) => ({
   requests: answers.length,
   share: answers.filter((answer) => answer.service === service).length / answers.length,
 });
 
 /** Returns the share of traffic that each Service should get at a step's weight. */
-const computeExpectedShares = ({ others = {} }: ProxyCase, { canary }: Step): Readonly<Record<string, number>> => {
+const computeExpectedShares = (
+  { others = {} }: ProxyCase,
+  { canary }: ProxyStepTraffic,
+): Readonly<Record<string, number>> => {
   const checkoutShare = 1 - Object.values(others).reduce((sum, share) => sum + share, 0);
   return { ...others, checkout: checkoutShare * (1 - canary), 'checkout-canary': checkoutShare * canary };
 };
@@ -31,18 +34,18 @@ interface ShareComparison {
   readonly isGood: boolean;
 }
 
-const compareTrafficShares = (proxyCase: ProxyCase, { steps }: Played): readonly ShareComparison[] =>
+const compareTrafficShares = (proxyCase: ProxyCase, { steps }: ProxyCaseResult): readonly ShareComparison[] =>
   steps.flatMap((step) =>
     Object.entries(computeExpectedShares(proxyCase, step)).map(([service, expected]) => {
       const actual = measureServiceShare(step, service);
-      const text = `${step.what} ${service} has ${percent(actual.share)} of ${actual.requests}`;
-      return { text, error: Math.abs(actual.share - expected), isGood: fits(actual, expected) };
+      const text = `${step.what} ${service} has ${formatSharePercent(actual.share)} of ${actual.requests}`;
+      return { text, error: Math.abs(actual.share - expected), isGood: isShareWithinTolerance(actual, expected) };
     }),
   );
 
 /** Lists the effects of a release that users would notice: changed responses, wrong shares and lost requests. */
 const listUserVisibleEffects = (
-  { changes, all: responses }: Played,
+  { changes, all: responses }: ProxyCaseResult,
   shares: readonly ShareComparison[],
 ): readonly string[] => [
   ...changes,
@@ -50,13 +53,13 @@ const listUserVisibleEffects = (
   ...listFailedResponses(responses).map((answer) => JSON.stringify(answer)),
 ];
 
-const listFailedResponses = (answers: readonly Answered[]): readonly Answered[] =>
+const listFailedResponses = (answers: readonly SteadyResponse[]): readonly SteadyResponse[] =>
   answers.filter(({ code }) => code !== 200);
 
 /** Returns whether pre-flight rejected the release, warned about it, or accepted it. */
 const classifyPreflightResult = (
   { told: warningPattern }: ProxyCase,
-  { findings }: Played,
+  { findings }: ProxyCaseResult,
 ): 'refused' | 'warned of' | 'released' => {
   if (findings.some(({ severity }) => severity === 'error')) return 'refused';
   return findings.some(({ message }) => warningPattern?.test(message)) ? 'warned of' : 'released';
@@ -64,9 +67,9 @@ const classifyPreflightResult = (
 
 /** Asserts a case's result, and returns its row of the results table. */
 const expectProxyCaseResult = (
-  { claims }: Pick<Context, 'claims'>,
+  { claims }: Pick<SuiteContext, 'claims'>,
   proxyCase: ProxyCase,
-  result: Played,
+  result: ProxyCaseResult,
 ): readonly string[] => {
   const { changes, all: responses } = result;
   const shares = compareTrafficShares(proxyCase, result);
@@ -101,11 +104,11 @@ const mapWithConcurrency = async <T, R>(items: readonly T[], run: (item: T) => P
   return results;
 };
 
-const selectProxyCases = ({ full, only }: Pick<Context, 'full' | 'only'>): readonly ProxyCase[] => {
+const selectProxyCases = ({ full, only }: Pick<SuiteContext, 'full' | 'only'>): readonly ProxyCase[] => {
   const allCases = [
-    ...F5_CASES,
-    ...F5_ROUTE_CASES,
-    ...openshiftCases(certificateFor(HOST), certificateFor('checkout.shop.svc')),
+    ...F5_PROXY_CASES,
+    ...F5_SPLIT_SENSITIVE_CASES,
+    ...buildOpenShiftProxyCases(createSelfSignedKeyPair(PROXY_HOST), createSelfSignedKeyPair('checkout.shop.svc')),
   ];
   if (only.length > 0) return allCases.filter(({ name }) => only.some((part) => name.includes(part)));
   return allCases.filter(({ path, isShort }) => full || path === undefined || isShort);
@@ -114,19 +117,25 @@ const selectProxyCases = ({ full, only }: Pick<Context, 'full' | 'only'>): reado
 const TABLE_HEADER = ['object', 'a release is', 'lost requests', 'share off by', 'what users would notice'];
 
 /** Runs the suite without a stack. It starts its own proxies, mock pods and clients. */
-export const runProxies = async (context: Pick<Context, 'claims' | 'full' | 'only'>): Promise<void> => {
+export const runProxiesSuite = async (context: Pick<SuiteContext, 'claims' | 'full' | 'only'>): Promise<void> => {
   const { claims, full } = context;
-  claims.note('data planes', `${versionOf('nginx')}, ${versionOf('haproxy')}`);
+  claims.note('data planes', `${readProxyVersion('nginx')}, ${readProxyVersion('haproxy')}`);
   const rows = await mapWithConcurrency(selectProxyCases(context), async (proxyCase) =>
-    expectProxyCaseResult(context, proxyCase, await play(proxyCase, REQUESTS_PER_WEIGHT[full ? 'full' : 'short'])),
+    expectProxyCaseResult(
+      context,
+      proxyCase,
+      await runProxyCase(proxyCase, REQUESTS_PER_WEIGHT[full ? 'full' : 'short']),
+    ),
   );
-  claims.print(`\n${aligned([TABLE_HEADER, ...rows.map((row) => row.map((cell) => cell.slice(0, 120)))])}\n`);
+  claims.print(
+    `\n${formatAlignedTable([TABLE_HEADER, ...rows.map((row) => row.map((cell) => cell.slice(0, 120)))])}\n`,
+  );
 };
 
-export const proxies: Suite = {
+export const proxiesSuite: E2eSuite = {
   name: 'proxies',
   title: 'routers whose controller cannot run here: their proxy, configured as the controller does',
   alone: false,
   components: ['proxies'],
-  run: runProxies,
+  run: runProxiesSuite,
 };

@@ -1,12 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
-import { fieldsOf } from '../../harness/json.ts';
+import { toJsonRecord } from '../../harness/json.ts';
 import type { ProxyCase } from './case.ts';
-import { ask, connectionTo, type Door, type Question, type Reply } from './users.ts';
+import {
+  createProxyConnection,
+  type ProbeRequest,
+  type ProbeResponse,
+  type ProxyAddress,
+  sendProbeRequest,
+} from './users.ts';
 
 /** The response that a user got, and the request that the pod received. */
 type Observation = Readonly<Record<string, unknown>>;
 
-export interface Noticed {
+export interface ProbeResults {
   readonly sights: readonly Observation[];
   /** The cookies that each probe request sends from then on. */
   readonly cookies: readonly string[];
@@ -15,11 +21,11 @@ export interface Noticed {
 /** Headers that differ in every response, or that are compared separately. */
 const VOLATILE_HEADERS = ['date', 'x-service', 'x-pod', 'set-cookie', 'content-length'];
 
-const buildCookieHeader = ({ headers }: Reply): string =>
+const buildCookieHeader = ({ headers }: ProbeResponse): string =>
   (headers['set-cookie'] ?? []).map((text) => text.split(';')[0]).join('; ');
 
 /** Returns each cookie's name and attributes, without its value. */
-const listCookiesWithoutValues = ({ headers }: Reply): readonly string[] =>
+const listCookiesWithoutValues = ({ headers }: ProbeResponse): readonly string[] =>
   (headers['set-cookie'] ?? []).map((text) => text.replace(/=[^;]*/, ''));
 
 const parseJsonOrText = (text: string): unknown => {
@@ -30,11 +36,11 @@ const parseJsonOrText = (text: string): unknown => {
   }
 };
 
-const toObservation = (reply: Reply, keepsPod: boolean): Observation => {
+const toObservation = (reply: ProbeResponse, keepsPod: boolean): Observation => {
   const stableHeaders = Object.fromEntries(
     Object.entries(reply.headers).filter(([name]) => !VOLATILE_HEADERS.includes(name)),
   );
-  const { headers, ...receivedRequest } = fieldsOf(parseJsonOrText(reply.body));
+  const { headers, ...receivedRequest } = toJsonRecord(parseJsonOrText(reply.body));
   return {
     'the status': reply.problem ?? reply.code,
     'the answer': stableHeaders,
@@ -51,26 +57,30 @@ const MAX_PROBE_ATTEMPTS = 400;
  * The probes test stable's users while there are any. Each probe is repeated until the response is not the canary's, or
  * the attempts run out.
  */
-const probeStable = async (address: Door, probe: Question, canaryWeight: number): Promise<Reply> => {
+const probeStable = async (
+  address: ProxyAddress,
+  probe: ProbeRequest,
+  canaryWeight: number,
+): Promise<ProbeResponse> => {
   for (let attempt = 1; ; attempt += 1) {
-    const agent = connectionTo(address, false);
-    const reply = await ask(address, agent, probe);
+    const agent = createProxyConnection(address, false);
+    const reply = await sendProbeRequest(address, agent, probe);
     agent.destroy();
     if (canaryWeight === 1 || attempt === MAX_PROBE_ATTEMPTS || reply.headers['x-service'] !== 'checkout-canary')
       return reply;
   }
 };
 
-const withCookie = (probe: Question, cookie: string | undefined): Question =>
+const withCookie = (probe: ProbeRequest, cookie: string | undefined): ProbeRequest =>
   cookie ? { ...probe, headers: { ...probe.headers, cookie } } : probe;
 
 /** Sends all of a case's probe requests. A user who must stay on one pod sends the cookies of the first response. */
-export const notice = async (
-  address: Door,
+export const runProbeRequests = async (
+  address: ProxyAddress,
   { questions, keepsPod = false }: ProxyCase,
   canaryWeight: number,
-  baseline: Noticed | null,
-): Promise<Noticed> => {
+  baseline: ProbeResults | null,
+): Promise<ProbeResults> => {
   const observations: Observation[] = [];
   const cookies: string[] = [];
   for (const [index, probe] of questions.entries()) {
@@ -90,7 +100,7 @@ const formatTruncatedJson = (value: unknown): string => {
 
 /** Describes the difference between two values. For objects, it lists only the keys that changed. */
 const describeChangedValues = (before: unknown, current: unknown): string => {
-  const [a, b] = [fieldsOf(before), fieldsOf(current)];
+  const [a, b] = [toJsonRecord(before), toJsonRecord(current)];
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])].filter(
     (name) => !isDeepStrictEqual(a[name], b[name]),
   );
@@ -100,7 +110,7 @@ const describeChangedValues = (before: unknown, current: unknown): string => {
     .join(', ');
 };
 
-export const differences = (baseline: Noticed, current: Noticed): readonly string[] =>
+export const listProbeDifferences = (baseline: ProbeResults, current: ProbeResults): readonly string[] =>
   current.sights.flatMap((observation, index) => {
     const before = baseline.sights[index] ?? {};
     const changed = Object.keys(observation).filter((name) => !isDeepStrictEqual(observation[name], before[name]));

@@ -1,9 +1,9 @@
-import type { Placed } from '../../../conformance/world.ts';
-import { HOST, type ProxyCase } from './case.ts';
-import { renderOpenShift } from './openshift.ts';
-import type { KeyPair } from './pods.ts';
+import type { SnapshotEntry } from '../../../conformance/world.ts';
+import { PROXY_HOST, type ProxyCase } from './case.ts';
+import { renderOpenShiftHaproxyConfig } from './openshift.ts';
+import type { TlsKeyPair } from './pods.ts';
 
-const ROUTE_REF: Placed['ref'] = {
+const ROUTE_REF: SnapshotEntry['ref'] = {
   apiVersion: 'route.openshift.io/v1',
   kind: 'Route',
   plural: 'routes',
@@ -69,7 +69,7 @@ const CASE_OPTIONS: readonly OpenShiftCaseOptions[] = [
 const buildRouteEntry = (
   { annotations = {}, spec = {}, tls, hasCa = false }: OpenShiftCaseOptions,
   ca: string,
-): Placed => {
+): SnapshotEntry => {
   const { apiVersion, kind, name, namespace } = ROUTE_REF;
   const metadata = { name, namespace, annotations, uid: 'uid-route', generation: 1, resourceVersion: '1' };
   const to = { kind: 'Service', name: 'checkout', weight: 100 };
@@ -77,7 +77,7 @@ const buildRouteEntry = (
   const security = tls && { tls: { ...tls, ...(hasCa && { destinationCACertificate: ca }) } };
   return {
     ref: ROUTE_REF,
-    object: { apiVersion, kind, metadata, spec: { host: HOST, to, ...spec, ...security }, status },
+    object: { apiVersion, kind, metadata, spec: { host: PROXY_HOST, to, ...spec, ...security }, status },
   };
 };
 
@@ -85,7 +85,7 @@ const buildRouteEntry = (
  * `routerKeys` is the certificate that the router shows to users. `podKeys` is the pods' certificate, which names
  * stable's Service.
  */
-export const openshiftCases = (routerKeys: KeyPair, podKeys: KeyPair): readonly ProxyCase[] =>
+export const buildOpenShiftProxyCases = (routerKeys: TlsKeyPair, podKeys: TlsKeyPair): readonly ProxyCase[] =>
   CASE_OPTIONS.map((options) => ({
     program: 'haproxy',
     router: 'openshift',
@@ -93,7 +93,7 @@ export const openshiftCases = (routerKeys: KeyPair, podKeys: KeyPair): readonly 
     objects: [buildRouteEntry(options, podKeys.cert)],
     render: ([object], pods, port, folder) => {
       if (object === undefined) throw new Error('there is no Route');
-      return renderOpenShift(object, pods, port, folder, {
+      return renderOpenShiftHaproxyConfig(object, pods, port, folder, {
         certificate: routerKeys.cert + routerKeys.key,
         defaultCa: podKeys.cert,
       });

@@ -7,31 +7,31 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Placed } from '../../../conformance/world.ts';
-import { type Fields, fieldsOf, listAt, textOf } from '../../harness/json.ts';
-import type { Pod, Pods } from './pods.ts';
+import type { SnapshotEntry } from '../../../conformance/world.ts';
+import { getArrayAtPath, type JsonRecord, toJsonRecord, toStringOrNull } from '../../harness/json.ts';
+import type { EchoPod, EchoPods } from './pods.ts';
 
 /** The certificates that the router has in addition to the Route. */
-export interface RouterFiles {
+export interface OpenShiftRouterCertificates {
   /** The certificate that the router shows to users, with its key. */
   readonly certificate: string;
   /** The CA for the pods' certificates if the Route names none. The router then also verifies their host name. */
   readonly defaultCa: string | null;
 }
 
-type Route = Placed['object'];
+type Route = SnapshotEntry['object'];
 
 const ANNOTATION_PREFIX = 'haproxy.router.openshift.io';
 
 interface Backend {
   readonly service: string;
   readonly weight: number;
-  readonly pods: readonly Pod[];
+  readonly pods: readonly EchoPod[];
 }
 
-const listRouteBackends = (spec: Fields, pods: Pods): readonly Backend[] =>
-  [spec['to'], ...listAt(spec['alternateBackends'])].map(fieldsOf).map(({ name, weight }) => {
-    const service = textOf(name) ?? '';
+const listRouteBackends = (spec: JsonRecord, pods: EchoPods): readonly Backend[] =>
+  [spec['to'], ...getArrayAtPath(spec['alternateBackends'])].map(toJsonRecord).map(({ name, weight }) => {
+    const service = toStringOrNull(name) ?? '';
     return { service, weight: Number(weight ?? 1), pods: pods.of(service) };
   });
 
@@ -64,14 +64,14 @@ const computeMd5 = (text: string): string => createHash('md5').update(text).dige
  * If a `reencrypt` Route has no CA of its own, the router verifies the pod's certificate against each Service's name.
  */
 const renderReencryptOptions = (
-  tls: Fields,
+  tls: JsonRecord,
   service: string,
   namespace: string,
   folder: string,
   defaultCa: string | null,
 ) => {
   if (tls['termination'] !== 'reencrypt') return '';
-  const routeCa = textOf(tls['destinationCACertificate']);
+  const routeCa = toStringOrNull(tls['destinationCACertificate']);
   const ca = routeCa ?? defaultCa;
   if (ca === null) return 'ssl alpn h2,http/1.1 verify none';
   const file = join(folder, routeCa === null ? 'default-ca.pem' : 'route-ca.pem');
@@ -97,7 +97,7 @@ const FORWARDED_HEADER_LINES = [
 ];
 
 /** Renders the backend directives that apply only in HTTP mode. */
-const renderHttpDirectives = (route: Route, spec: Fields, tls: Fields): readonly string[] => {
+const renderHttpDirectives = (route: Route, spec: JsonRecord, tls: JsonRecord): readonly string[] => {
   const annotations = route.metadata.annotations ?? {};
   const name = computeMd5(` ${route.metadata.namespace}:${route.metadata.name}`);
   const secure = tls['termination'] === undefined ? '' : ' secure attr SameSite=None';
@@ -105,14 +105,14 @@ const renderHttpDirectives = (route: Route, spec: Fields, tls: Fields): readonly
   return [
     'option redispatch',
     ...FORWARDED_HEADER_LINES,
-    ...renderPathRewrite(textOf(spec['path']) ?? '', annotations[`${ANNOTATION_PREFIX}/rewrite-target`]),
+    ...renderPathRewrite(toStringOrNull(spec['path']) ?? '', annotations[`${ANNOTATION_PREFIX}/rewrite-target`]),
     ...(isSticky ? [`cookie ${name} insert indirect nocache httponly${secure}`] : []),
   ];
 };
 
-const renderBackendSection = (route: Route, pods: Pods, folder: string, defaultCa: string | null): string => {
-  const spec = fieldsOf(route['spec']);
-  const tls = fieldsOf(spec['tls']);
+const renderBackendSection = (route: Route, pods: EchoPods, folder: string, defaultCa: string | null): string => {
+  const spec = toJsonRecord(route['spec']);
+  const tls = toJsonRecord(spec['tls']);
   const isPassthrough = tls['termination'] === 'passthrough';
   const backends = listRouteBackends(spec, pods);
   const active = backends.filter(({ weight }) => weight > 0);
@@ -140,14 +140,14 @@ const renderBackendSection = (route: Route, pods: Pods, folder: string, defaultC
   ].join('\n  ');
 };
 
-export const renderOpenShift = (
+export const renderOpenShiftHaproxyConfig = (
   route: Route,
-  pods: Pods,
+  pods: EchoPods,
   port: number,
   folder: string,
-  { certificate, defaultCa }: RouterFiles,
+  { certificate, defaultCa }: OpenShiftRouterCertificates,
 ): string => {
-  const tls = fieldsOf(fieldsOf(route['spec'])['tls']);
+  const tls = toJsonRecord(toJsonRecord(route['spec'])['tls']);
   const isPassthrough = tls['termination'] === 'passthrough';
   const file = join(folder, 'router.pem');
   fs.writeFileSync(file, certificate);

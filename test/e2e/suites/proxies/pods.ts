@@ -5,21 +5,21 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 
 /** A local HTTP server that acts as one pod of a Service. */
-export interface Pod {
+export interface EchoPod {
   readonly name: string;
   readonly service: string;
   readonly port: number;
 }
 
 /** A TLS key and certificate. The router's configuration decides which CA and host name it verifies. */
-export interface KeyPair {
+export interface TlsKeyPair {
   readonly key: string;
   readonly cert: string;
 }
 
-export interface Pods {
-  readonly all: readonly Pod[];
-  of(service: string): readonly Pod[];
+export interface EchoPods {
+  readonly all: readonly EchoPod[];
+  of(service: string): readonly EchoPod[];
   end(): void;
 }
 
@@ -50,7 +50,7 @@ const createEchoHandler =
     });
   };
 
-const createEchoServer = (service: string, pod: string, keys: KeyPair | undefined): Server => {
+const createEchoServer = (service: string, pod: string, keys: TlsKeyPair | undefined): Server => {
   const server =
     keys === undefined
       ? http.createServer(createEchoHandler(service, pod))
@@ -60,7 +60,7 @@ const createEchoServer = (service: string, pod: string, keys: KeyPair | undefine
 };
 
 /** Returns a port that is not in use at the moment. */
-export const freePort = async (): Promise<number> => {
+export const findFreeLoopbackPort = async (): Promise<number> => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -70,7 +70,7 @@ export const freePort = async (): Promise<number> => {
 };
 
 /** `counts` is the number of pods for each Service. */
-export const startPods = async (counts: Readonly<Record<string, number>>, keys?: KeyPair): Promise<Pods> => {
+export const startEchoPods = async (counts: Readonly<Record<string, number>>, keys?: TlsKeyPair): Promise<EchoPods> => {
   const names = Object.entries(counts).flatMap(([service, count]) =>
     Array.from({ length: count }, (_, index) => ({ service, name: `${service}-${index}` })),
   );

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { BIN } from '../../stack/settings.ts';
 
 /** A proxy process in front of the pods, run the way its controller runs it. */
-export interface Plane {
+export interface RunningProxy {
   /** The folder for the files that a configuration refers to. */
   readonly folder: string;
   /**
@@ -18,7 +18,7 @@ export interface Plane {
   stop(): Promise<void>;
 }
 
-export type Program = 'nginx' | 'haproxy';
+export type ProxyProgram = 'nginx' | 'haproxy';
 
 const PROXIES_FOLDER = join(BIN, 'proxies');
 const LIBRARY_FOLDERS = ['lib', 'usr/lib'].flatMap((folder) => {
@@ -27,20 +27,20 @@ const LIBRARY_FOLDERS = ['lib', 'usr/lib'].flatMap((folder) => {
 });
 const ENVIRONMENT = { ...process.env, LD_LIBRARY_PATH: LIBRARY_FOLDERS.join(':') };
 
-const getProxyBinaryPath = (program: Program): string => {
+const getProxyBinaryPath = (program: ProxyProgram): string => {
   const path = join(PROXIES_FOLDER, 'usr/sbin', program);
   if (!fs.existsSync(path)) throw new Error(`${path} is missing: run test/e2e/stack/build.sh proxies`);
   return path;
 };
 
 /** Returns the proxy's name and version, such as `nginx 1.22.1`. */
-export const versionOf = (program: Program): string => {
+export const readProxyVersion = (program: ProxyProgram): string => {
   const { stdout, stderr } = spawnSync(getProxyBinaryPath(program), ['-v'], { env: ENVIRONMENT, encoding: 'utf8' });
   return `${program} ${/\d+\.\d+\.\d+/.exec(stdout + stderr)?.[0] ?? '?'}`;
 };
 
 /** Runs the proxy's configuration check. Returns its error, or null if the configuration is valid. */
-const findConfigError = (program: Program, args: readonly string[]): string | null => {
+const findConfigError = (program: ProxyProgram, args: readonly string[]): string | null => {
   const { status, stdout, stderr } = spawnSync(getProxyBinaryPath(program), args, {
     env: ENVIRONMENT,
     encoding: 'utf8',
@@ -61,9 +61,9 @@ const terminateProcess = async (child: ChildProcess | null): Promise<void> => {
   await once(child, 'exit');
 };
 
-const createProxyTempFolder = (program: Program): string => fs.mkdtempSync(join(tmpdir(), `canary-${program}-`));
+const createProxyTempFolder = (program: ProxyProgram): string => fs.mkdtempSync(join(tmpdir(), `canary-${program}-`));
 
-const spawnProxy = (program: Program, args: readonly string[], folder: string): ChildProcess => {
+const spawnProxy = (program: ProxyProgram, args: readonly string[], folder: string): ChildProcess => {
   const log = fs.openSync(join(folder, 'log'), 'a');
   const child = spawn(getProxyBinaryPath(program), args, { env: ENVIRONMENT, stdio: ['ignore', log, log] });
   fs.closeSync(log);
@@ -81,7 +81,7 @@ const listWorkerPids = ({ pid }: ChildProcess): readonly string[] =>
  * Checks each configuration and then reloads nginx with a signal, as F5's controller does:
  * https://github.com/nginx/kubernetes-ingress at 0eb3072, internal/nginx/manager.go
  */
-const startNginx = (): Plane => {
+const startNginx = (): RunningProxy => {
   const folder = createProxyTempFolder('nginx');
   const file = join(folder, 'nginx.conf');
   let master: ChildProcess | null = null;
@@ -118,7 +118,7 @@ const startNginx = (): Plane => {
  * On a reload, a new HAProxy process takes over the sockets and the old one exits: https://github.com/openshift/router
  * at 4b401a8, images/router/haproxy/reload-haproxy
  */
-const startHaproxy = (): Plane => {
+const startHaproxy = (): RunningProxy => {
   const folder = createProxyTempFolder('haproxy');
   const file = join(folder, 'haproxy.config');
   const socket = join(folder, 'haproxy.sock');
@@ -146,10 +146,11 @@ const startHaproxy = (): Plane => {
   };
 };
 
-export const startPlane = (program: Program): Plane => (program === 'nginx' ? startNginx() : startHaproxy());
+export const startProxyProgram = (program: ProxyProgram): RunningProxy =>
+  program === 'nginx' ? startNginx() : startHaproxy();
 
 /** Creates a self-signed certificate for one host name. */
-export const certificateFor = (name: string): { readonly key: string; readonly cert: string } => {
+export const createSelfSignedKeyPair = (name: string): { readonly key: string; readonly cert: string } => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-keys-'));
   const [key, cert] = [join(folder, 'key'), join(folder, 'cert')];
   const options = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2'];

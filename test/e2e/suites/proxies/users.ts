@@ -3,21 +3,21 @@ import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The address at which clients reach the proxy. */
-export interface Door {
+export interface ProxyAddress {
   readonly port: number;
   readonly host: string;
   /** True if clients connect with TLS. They do not verify the certificate. */
   readonly isTls: boolean;
 }
 
-export interface Question {
+export interface ProbeRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   /** The size of the request body, in bytes. */
   readonly bytes?: number;
 }
 
-export interface Reply {
+export interface ProbeResponse {
   /** The HTTP status, or 0 if there was no complete response. */
   readonly code: number;
   readonly headers: http.IncomingHttpHeaders;
@@ -25,17 +25,21 @@ export interface Reply {
   readonly problem?: string;
 }
 
-export type Connection = http.Agent;
+export type ProxyConnection = http.Agent;
 
-export const connectionTo = ({ isTls }: Door, isKeepAlive: boolean): Connection =>
+export const createProxyConnection = ({ isTls }: ProxyAddress, isKeepAlive: boolean): ProxyConnection =>
   isTls
     ? new https.Agent({ keepAlive: isKeepAlive, maxSockets: 1 })
     : new http.Agent({ keepAlive: isKeepAlive, maxSockets: 1 });
 
 const isConnectionClosedError = (problem: string): boolean => ['ECONNRESET', 'EPIPE'].includes(problem);
 
-const sendRequestOnce = (address: Door, agent: Connection, { path, headers = {}, bytes = 0 }: Question) =>
-  new Promise<Reply & { readonly isReused: boolean }>((resolve) => {
+const sendRequestOnce = (
+  address: ProxyAddress,
+  agent: ProxyConnection,
+  { path, headers = {}, bytes = 0 }: ProbeRequest,
+) =>
+  new Promise<ProbeResponse & { readonly isReused: boolean }>((resolve) => {
     const options = {
       agent,
       host: '127.0.0.1',
@@ -70,14 +74,18 @@ const sendRequestOnce = (address: Door, agent: Connection, { path, headers = {},
 /**
  * Retries once if a keep-alive connection was closed during the request, as every client must: RFC 9112, section 9.3.1.
  */
-export const ask = async (address: Door, agent: Connection, probe: Question): Promise<Reply> => {
+export const sendProbeRequest = async (
+  address: ProxyAddress,
+  agent: ProxyConnection,
+  probe: ProbeRequest,
+): Promise<ProbeResponse> => {
   const reply = await sendRequestOnce(address, agent, probe);
   return reply.isReused && isConnectionClosedError(reply.problem ?? '')
     ? sendRequestOnce(address, agent, probe)
     : reply;
 };
 
-export interface Answered {
+export interface SteadyResponse {
   readonly service: string;
   readonly pod: string;
   readonly code: number;
@@ -86,8 +94,8 @@ export interface Answered {
   readonly problem?: string;
 }
 
-export interface Users {
-  readonly answers: readonly Answered[];
+export interface SteadyClients {
+  readonly answers: readonly SteadyResponse[];
   end(): Promise<void>;
 }
 
@@ -95,14 +103,14 @@ export interface Users {
  * Starts clients that keep their connection, and as many that open a new one for each request. Each client sends one
  * request at a time.
  */
-export const startUsers = (address: Door, path: string, clientsPerKind = 4): Users => {
-  const answers: Answered[] = [];
+export const startSteadyClients = (address: ProxyAddress, path: string, clientsPerKind = 4): SteadyClients => {
+  const answers: SteadyResponse[] = [];
   let isOver = false;
   const runClient = async (isKeepAlive: boolean): Promise<void> => {
-    const agent = connectionTo(address, isKeepAlive);
+    const agent = createProxyConnection(address, isKeepAlive);
     while (!isOver) {
       const sentAt = performance.now();
-      const { code, headers, problem } = await ask(address, agent, { path });
+      const { code, headers, problem } = await sendProbeRequest(address, agent, { path });
       const [service, pod] = [String(headers['x-service'] ?? ''), String(headers['x-pod'] ?? '')];
       const endedAt = performance.now();
       answers.push({ service, pod, code, sentAt, endedAt, ...(problem !== undefined && { problem }) });

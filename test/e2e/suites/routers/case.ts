@@ -1,11 +1,11 @@
-import type { Inputs } from '../../harness/action.ts';
+import type { ActionInputs } from '../../harness/action.ts';
 import type { Json, KubeObject } from '../../harness/json.ts';
-import { deployment, service } from '../../harness/objects.ts';
-import type { Headers } from '../../harness/traffic.ts';
-import type { Sender } from '../../stack/senders.ts';
+import { buildAppDeployment, buildHttpService } from '../../harness/objects.ts';
+import type { RequestHeaders } from '../../harness/traffic.ts';
+import type { RequestSender } from '../../stack/senders.ts';
 
 /** One traffic split in the user's objects, such as a route rule, with its current weights. */
-export interface Split {
+export interface ObservedSplit {
   /** The split's location, such as `spec.rules[0]`. It is the same at every weight. */
   readonly place: string;
   readonly stable: number;
@@ -15,10 +15,10 @@ export interface Split {
 }
 
 /** A real data plane on the stack, and how to send traffic through it. */
-export interface Plane {
+export interface RouterDataPlane {
   readonly needs: 'traefik' | 'istio' | 'contour';
   /** `headers` marks a tester or a cohort, if the data plane can route by headers. */
-  readonly sender: (host: string, headers?: Headers) => Sender;
+  readonly sender: (host: string, headers?: RequestHeaders) => RequestSender;
   /** Returns the weights (0 to 1) that the router can really apply, if they differ from the requested ones. */
   readonly expressed?: (weights: readonly number[]) => readonly number[];
   /** The counter that shows when Prometheus has seen traffic. Defaults to `http_requests_total`. */
@@ -43,9 +43,9 @@ export interface RouterCase {
   /** The names of the kinds (test/e2e/harness/kinds.ts) whose objects define how traffic is split. */
   readonly watched: readonly string[];
   /** Reads the splits from all objects of the watched kinds. A missing canary backend has weight 0. */
-  readonly splits: (objects: readonly KubeObject[]) => readonly Split[];
+  readonly splits: (objects: readonly KubeObject[]) => readonly ObservedSplit[];
   /** Inputs added to those of a short release. */
-  readonly inputs?: Inputs;
+  readonly inputs?: ActionInputs;
   /**
    * Returns the status that the router's controller would write for an object, or null for none. Set only if that
    * controller does not run on the stack.
@@ -69,14 +69,14 @@ export interface RouterCase {
   /** Set if the canary's share is a number of pods, which start one by one. */
   readonly unit?: 'pods';
   /** Unset if no data plane for this router can run on the stack. */
-  readonly plane?: Plane;
+  readonly plane?: RouterDataPlane;
 }
 
-export const STABLE = 'checkout';
-export const CANARY = 'checkout-canary';
+export const STABLE_NAME = 'checkout';
+export const CANARY_NAME = 'checkout-canary';
 
 /** Builds an object of any kind. Its `spec` is typed only as JSON. */
-export const objectOf = (
+export const buildRouterObject = (
   apiVersion: string,
   kind: string,
   metadata: KubeObject['metadata'],
@@ -84,14 +84,14 @@ export const objectOf = (
 ): KubeObject => ({ apiVersion, kind, metadata, ...fields });
 
 /** Builds the shop's Deployment and Service, and the Services of two other apps that the routes also use. */
-export const shop = (namespace: string): readonly KubeObject[] => [
-  deployment({ namespace, name: STABLE, version: '1.0' }),
-  service(namespace, STABLE),
-  service(namespace, 'search'),
-  service(namespace, 'legacy'),
+export const buildRouterShopObjects = (namespace: string): readonly KubeObject[] => [
+  buildAppDeployment({ namespace, name: STABLE_NAME, version: '1.0' }),
+  buildHttpService(namespace, STABLE_NAME),
+  buildHttpService(namespace, 'search'),
+  buildHttpService(namespace, 'legacy'),
 ];
 
-export const hostOf = (namespace: string): string => `${namespace}.example`;
+export const getShopHost = (namespace: string): string => `${namespace}.example`;
 
 interface WeightedBackend {
   readonly name: string;
@@ -99,12 +99,12 @@ interface WeightedBackend {
 }
 
 /** Sums a list of weighted backends into stable, canary and others, by name. */
-export const splitOf = (
+export const toObservedSplit = (
   place: string,
   entries: readonly WeightedBackend[],
-  stable: string = STABLE,
-  canary: string = CANARY,
-): Split => {
+  stable: string = STABLE_NAME,
+  canary: string = CANARY_NAME,
+): ObservedSplit => {
   const sumWeights = (matches: (name: string) => boolean): number =>
     entries.filter(({ name }) => matches(name)).reduce((total, { weight }) => total + weight, 0);
   return {
@@ -116,5 +116,5 @@ export const splitOf = (
 };
 
 /** Keeps only the splits that send traffic to stable or to the canary. */
-export const ours = (splits: readonly Split[]): readonly Split[] =>
+export const selectSplitsOfApp = (splits: readonly ObservedSplit[]): readonly ObservedSplit[] =>
   splits.filter(({ stable, canary }) => stable > 0 || canary > 0);

@@ -1,22 +1,22 @@
 import { isDeepStrictEqual } from 'node:util';
-import { auditOf, writesOf } from '../../harness/audit.ts';
-import { kindName } from '../../harness/kinds.ts';
-import { claimNothingLeft, claimUntouched } from '../../harness/remains.ts';
-import type { Context } from '../../harness/shop.ts';
-import { percent } from '../../harness/traffic.ts';
-import type { Journal, Version } from './journal.ts';
-import { shareIn } from './journal.ts';
-import { kindsOf, type Opened } from './open.ts';
+import { readAuditEvents, selectWriteEvents } from '../../harness/audit.ts';
+import { getQualifiedKindName } from '../../harness/kinds.ts';
+import { expectNoLeftoverObjects, expectObjectUnchanged } from '../../harness/remains.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import { formatSharePercent } from '../../harness/traffic.ts';
+import type { SplitJournal, SplitSnapshot } from './journal.ts';
+import { computeCommonCanaryShare } from './journal.ts';
+import { getRouterCaseKinds, type OpenedRouterCase } from './open.ts';
 
 const WEIGHT_TOLERANCE = 0.0006;
 const matchesAnyWeight = (share: number, weights: readonly number[]): boolean =>
   weights.some((weight) => Math.abs(weight - share) < WEIGHT_TOLERANCE);
 
-const formatSplitSnapshot = ({ splits }: Version): string =>
+const formatSplitSnapshot = ({ splits }: SplitSnapshot): string =>
   splits.map(({ place, stable, canary, others }) => `${place} ${stable}/${canary} others ${others}`).join(', ');
 
 /** Formats the share that other backends get in each split. */
-const formatOtherBackendShares = ({ splits }: Version): readonly string[] =>
+const formatOtherBackendShares = ({ splits }: SplitSnapshot): readonly string[] =>
   splits.map(({ place, stable, canary, others }) => `${place} ${(others / (stable + canary + others)).toFixed(4)}`);
 
 /** True if the weights were held in this order, whatever was held between them. */
@@ -26,7 +26,7 @@ const containsWeightsInOrder = (shares: readonly number[], weights: readonly num
   return next === weights.length;
 };
 
-const describeWrongSnapshots = (wrongSnapshots: readonly Version[], successText: string): unknown =>
+const describeWrongSnapshots = (wrongSnapshots: readonly SplitSnapshot[], successText: string): unknown =>
   wrongSnapshots.length === 0 ? successText : wrongSnapshots.map(formatSplitSnapshot);
 
 /**
@@ -34,7 +34,11 @@ const describeWrongSnapshots = (wrongSnapshots: readonly Version[], successText:
  * are from 0 to 1, in order. Also allowed are 0 at both ends, and a promotion's 100% and then 80% as traffic returns to
  * stable.
  */
-export const claimJournal = ({ claims }: Context, journal: Journal, weights: readonly number[]): void => {
+export const expectAtomicWeightChanges = (
+  { claims }: SuiteContext,
+  journal: SplitJournal,
+  weights: readonly number[],
+): void => {
   const snapshots = journal.versions();
   const allZeroSnapshots = snapshots.filter(({ splits }) => splits.some(({ stable, canary }) => stable + canary <= 0));
   claims.claim(
@@ -43,16 +47,18 @@ export const claimJournal = ({ claims }: Context, journal: Journal, weights: rea
     describeWrongSnapshots(allZeroSnapshots, `${snapshots.length} versions`),
   );
   const allowed = [0, ...weights, 1, 0.8];
-  const unexpectedSnapshots = snapshots.filter(({ splits }) => !matchesAnyWeight(shareIn(splits), allowed));
-  const shares = snapshots.map(({ splits }) => shareIn(splits));
-  const sharesText = shares.map(percent).join(', ');
+  const unexpectedSnapshots = snapshots.filter(
+    ({ splits }) => !matchesAnyWeight(computeCommonCanaryShare(splits), allowed),
+  );
+  const shares = snapshots.map(({ splits }) => computeCommonCanaryShare(splits));
+  const sharesText = shares.map(formatSharePercent).join(', ');
   claims.claim(
     'each weight is there after one patch',
     unexpectedSnapshots.length === 0,
     describeWrongSnapshots(unexpectedSnapshots, sharesText),
   );
   claims.claim(
-    `the weights are ${weights.map(percent).join(', ')}`,
+    `the weights are ${weights.map(formatSharePercent).join(', ')}`,
     containsWeightsInOrder(shares, weights),
     sharesText,
   );
@@ -68,8 +74,8 @@ export const claimJournal = ({ claims }: Context, journal: Journal, weights: rea
 };
 
 /** Checks in the audit log that the action's writes request strict validation, and are accepted. */
-export const claimStrict = ({ claims, stack }: Context, { shop }: Opened): void => {
-  const writes = writesOf(auditOf(stack.auditLog, shop.user)).filter(({ verb }) => verb !== 'delete');
+export const expectStrictlyValidatedWrites = ({ claims, stack }: SuiteContext, { shop }: OpenedRouterCase): void => {
+  const writes = selectWriteEvents(readAuditEvents(stack.auditLog, shop.user)).filter(({ verb }) => verb !== 'delete');
   const nonStrictWrites = writes
     .filter(({ uri }) => !uri.includes('fieldValidation=Strict'))
     .map(({ verb, uri }) => `${verb} ${uri}`);
@@ -91,11 +97,15 @@ export const claimStrict = ({ claims, stack }: Context, { shop }: Opened): void 
  * Asserts that every object of the case is unchanged, apart from a promoted Deployment, and that nothing is left
  * behind.
  */
-export const claimBack = async (context: Context, opened: Opened, isPromoted: boolean): Promise<void> => {
+export const expectRouterObjectsRestored = async (
+  context: SuiteContext,
+  opened: OpenedRouterCase,
+  isPromoted: boolean,
+): Promise<void> => {
   const { one: routerCase, shop, before } = opened;
   for (const object of routerCase.objects(shop.namespace)) {
     if (isPromoted && object.kind === 'Deployment' && object.metadata.name === 'checkout') continue;
-    await claimUntouched(context, shop, before, `${kindName(object)}/${object.metadata.name}`);
+    await expectObjectUnchanged(context, shop, before, `${getQualifiedKindName(object)}/${object.metadata.name}`);
   }
-  await claimNothingLeft(context, shop, before, shop.namespace, kindsOf(routerCase, shop.namespace));
+  await expectNoLeftoverObjects(context, shop, before, shop.namespace, getRouterCaseKinds(routerCase, shop.namespace));
 };

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { at, listAt, textAt } from '../../harness/json.ts';
+import { getArrayAtPath, getStringAtPath, getValueAtPath } from '../../harness/json.ts';
 
 const REPOSITORY_ROOT = join(import.meta.dirname, '../../../..');
 const VITEST_PATH = join(REPOSITORY_ROOT, 'node_modules/vitest/vitest.mjs');
@@ -36,25 +36,25 @@ const runRouterUnitTests = async (folder: string): Promise<unknown> => {
  * (test/conformance/router.ts).
  */
 const isConformanceTestOfRouter = (router: string, test: unknown): boolean =>
-  listAt(test, 'ancestorTitles').some((title) => {
+  getArrayAtPath(test, 'ancestorTitles').some((title) => {
     const text = String(title);
     return text.startsWith(`router ${router}`) && !/^[\w-]/.test(text.slice(`router ${router}`.length));
   });
 
 /** Runs the conformance suite, and returns a summary for each router, such as `passed, 61 tests`. */
-export const conformanceOf = async (
+export const summarizeRouterConformance = async (
   folder: string,
   routers: readonly string[],
 ): Promise<ReadonlyMap<string, string>> => {
-  const tests = listAt(await runRouterUnitTests(folder), 'testResults').flatMap((file) =>
-    listAt(file, 'assertionResults'),
+  const tests = getArrayAtPath(await runRouterUnitTests(folder), 'testResults').flatMap((file) =>
+    getArrayAtPath(file, 'assertionResults'),
   );
   return new Map(
     [...new Set(routers)].map((router) => {
       const routerTests = tests.filter((test) => isConformanceTestOfRouter(router, test));
       const failedTests = routerTests
-        .filter((test) => at(test, 'status') !== 'passed')
-        .map((test) => textAt(test, 'fullName'));
+        .filter((test) => getValueAtPath(test, 'status') !== 'passed')
+        .map((test) => getStringAtPath(test, 'fullName'));
       if (routerTests.length === 0) return [router, 'no suite'];
       return [
         router,

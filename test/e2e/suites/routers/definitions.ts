@@ -1,25 +1,25 @@
-import type { Context } from '../../harness/shop.ts';
-import { OWN_DEFINITIONS } from '../../schemas/index.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import { UNOFFICIAL_CRDS } from '../../schemas/index.ts';
 import { startContour } from '../../stack/meshes/contour.ts';
 import { startIstio } from '../../stack/meshes/istio.ts';
-import { manifests } from '../../stack/settings.ts';
-import type { Plane } from './case.ts';
+import { getManifestsFolder } from '../../stack/settings.ts';
+import type { RouterDataPlane } from './case.ts';
 
 /** The folders into which build.sh copies the official CRDs. */
 const OFFICIAL_CRD_FOLDERS = ['istio', 'contour', 'knative', 'smi', 'apisix', 'openshift', 'emissary', 'f5', 'skipper'];
 
 /** Installs the CRDs of all routers, with strict schemas. Resolves when the API server serves all of them. */
-export const defineRoutes = async (context: Context): Promise<void> => {
+export const installRouterCrds = async (context: SuiteContext): Promise<void> => {
   const { kubectl } = context.stack;
-  const files = OFFICIAL_CRD_FOLDERS.flatMap((name) => ['-f', manifests(name)]);
+  const files = OFFICIAL_CRD_FOLDERS.flatMap((name) => ['-f', getManifestsFolder(name)]);
   await kubectl(['apply', '--server-side', ...files]);
-  const unofficialCrdList = { apiVersion: 'v1', kind: 'List', items: OWN_DEFINITIONS };
+  const unofficialCrdList = { apiVersion: 'v1', kind: 'List', items: UNOFFICIAL_CRDS };
   await kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(unofficialCrdList));
   await kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=60s']);
 };
 
 /** Starts Istio and Contour if the cases need them. Traefik is always running. */
-export const startPlanes = async ({ stack }: Context, planes: readonly Plane[]): Promise<void> => {
+export const startDataPlanes = async ({ stack }: SuiteContext, planes: readonly RouterDataPlane[]): Promise<void> => {
   const needs = new Set(planes.map((plane) => plane.needs));
   await Promise.all([
     needs.has('istio') ? startIstio(stack) : undefined,

@@ -1,17 +1,17 @@
-import { abandon } from '../../harness/abandon.ts';
+import { deleteCostlyObjects } from '../../harness/abandon.ts';
 import type { ActionRun } from '../../harness/action.ts';
-import type { Claims, Figure } from '../../harness/claims.ts';
-import { createGate, type Gate } from '../../harness/gate.ts';
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
+import type { Measurement, SuiteAssertions } from '../../harness/claims.ts';
+import { createSemaphore, type Semaphore } from '../../harness/gate.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
 import type { RouterCase } from './case.ts';
-import { CASES } from './cases/index.ts';
-import { conformanceOf } from './conformance.ts';
-import { defineRoutes, startPlanes } from './definitions.ts';
-import { planeCase } from './plane.ts';
-import { ROWS } from './rows.ts';
-import { plannedCase, schemaCase } from './schema.ts';
-import { type Found, routersTable, rungsOf } from './table.ts';
+import { ALL_ROUTER_CASES } from './cases/index.ts';
+import { summarizeRouterConformance } from './conformance.ts';
+import { installRouterCrds, startDataPlanes } from './definitions.ts';
+import { runDataPlaneCase } from './plane.ts';
+import { STACK_ROUTER_ROWS } from './rows.ts';
+import { runPlannedRouterCase, runSchemaOnlyCase } from './schema.ts';
+import { formatRoutersTable, listVerificationLevels, type RouterCaseResult } from './table.ts';
 
 /** The number of releases that run under load at the same time. */
 const MAX_RELEASES_UNDER_LOAD = 2;
@@ -22,13 +22,16 @@ const MAX_CASES_WITHOUT_LOAD = { full: 8, short: 2 } as const;
 
 interface CaseTally {
   failed: number;
-  readonly figures: Figure[];
+  readonly figures: Measurement[];
 }
 
 /** Prefixes each assertion with the case's name, and collects the case's failures and measurements. */
-const createCaseAssertions = (claims: Claims, name: string): { readonly own: Claims; readonly page: CaseTally } => {
+const createCaseAssertions = (
+  claims: SuiteAssertions,
+  name: string,
+): { readonly own: SuiteAssertions; readonly page: CaseTally } => {
   const tally: CaseTally = { failed: 0, figures: [] };
-  const caseClaims: Claims = {
+  const caseClaims: SuiteAssertions = {
     ...claims,
     claim: (label, holds, measured) => {
       if (!holds) tally.failed += 1;
@@ -44,18 +47,18 @@ const createCaseAssertions = (claims: Claims, name: string): { readonly own: Cla
 };
 
 /** A case that `--only` names is released, even in the short form. */
-const shouldReleaseCase = ({ full, only }: Context, { short }: RouterCase): boolean =>
+const shouldReleaseCase = ({ full, only }: SuiteContext, { short }: RouterCase): boolean =>
   full || only.length > 0 || short === 'released';
 
-const planOrReleaseCase = (context: Context, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
+const planOrReleaseCase = (context: SuiteContext, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
   if (routerCase.isPlanned === true || !shouldReleaseCase(context, routerCase))
-    return plannedCase(context, routerCase, namespace);
+    return runPlannedRouterCase(context, routerCase, namespace);
   return routerCase.plane === undefined
-    ? schemaCase(context, routerCase, namespace)
-    : planeCase(context, routerCase, routerCase.plane, namespace);
+    ? runSchemaOnlyCase(context, routerCase, namespace)
+    : runDataPlaneCase(context, routerCase, routerCase.plane, namespace);
 };
 
-const runRouterCase = async (context: Context, routerCase: RouterCase): Promise<Found> => {
+const runRouterCase = async (context: SuiteContext, routerCase: RouterCase): Promise<RouterCaseResult> => {
   const { own: caseClaims, page: tally } = createCaseAssertions(context.claims, routerCase.name);
   const namespace = `routers-${routerCase.name}`;
   const caseContext = { ...context, claims: caseClaims };
@@ -65,14 +68,14 @@ const runRouterCase = async (context: Context, routerCase: RouterCase): Promise<
     return null;
   });
   caseClaims.note('took', `${((Date.now() - startedAt) / 1000).toFixed(1)} s`);
-  await abandon(
+  await deleteCostlyObjects(
     context,
     namespace,
     routerCase.watched.filter((kind) => kind !== 'EndpointSlice'),
   );
   const { failed, figures } = tally;
   return {
-    rungs: rungsOf(run?.result),
+    rungs: listVerificationLevels(run?.result),
     isPlayed: routerCase.plays !== undefined,
     hasUsers: routerCase.plane !== undefined && shouldReleaseCase(context, routerCase),
     figures,
@@ -81,15 +84,15 @@ const runRouterCase = async (context: Context, routerCase: RouterCase): Promise<
 };
 
 const runAllRouterCases = async (
-  context: Context,
+  context: SuiteContext,
   cases: readonly RouterCase[],
-): Promise<ReadonlyMap<string, Found>> => {
+): Promise<ReadonlyMap<string, RouterCaseResult>> => {
   const gates = {
-    loaded: createGate(MAX_RELEASES_UNDER_LOAD),
-    unloaded: createGate(MAX_CASES_WITHOUT_LOAD[context.full ? 'full' : 'short']),
+    loaded: createSemaphore(MAX_RELEASES_UNDER_LOAD),
+    unloaded: createSemaphore(MAX_CASES_WITHOUT_LOAD[context.full ? 'full' : 'short']),
   };
-  const results = new Map<string, Found>();
-  const runWhenAdmitted = async (gate: Gate, routerCase: RouterCase): Promise<void> => {
+  const results = new Map<string, RouterCaseResult>();
+  const runWhenAdmitted = async (gate: Semaphore, routerCase: RouterCase): Promise<void> => {
     const freeSlot = await gate.enter();
     try {
       results.set(routerCase.name, await runRouterCase(context, routerCase));
@@ -105,15 +108,15 @@ const runAllRouterCases = async (
   return results;
 };
 
-const expectRowsMatchCases = ({ claims, only }: Context): void => {
-  const names = CASES.map(({ name }) => name);
+const expectRowsMatchCases = ({ claims, only }: SuiteContext): void => {
+  const names = ALL_ROUTER_CASES.map(({ name }) => name);
   const unknown = only.filter((name) => !names.includes(name));
   claims.claim('every case asked for is known', unknown.length === 0, unknown.length === 0 ? 'yes' : unknown);
-  const rows = ROWS.map(({ name }) => name);
+  const rows = STACK_ROUTER_ROWS.map(({ name }) => name);
   const unmatchedNames = [...names, ...rows].filter((name) => !names.includes(name) || !rows.includes(name));
-  const rowsWithWrongPlane = ROWS.filter(
+  const rowsWithWrongPlane = STACK_ROUTER_ROWS.filter(
     ({ name, plane }) =>
-      (plane === null) !== (CASES.find((routerCase) => routerCase.name === name)?.plane === undefined),
+      (plane === null) !== (ALL_ROUTER_CASES.find((routerCase) => routerCase.name === name)?.plane === undefined),
   );
   const mismatches = [...unmatchedNames, ...rowsWithWrongPlane.map(({ name }) => name)];
   claims.claim(
@@ -123,7 +126,7 @@ const expectRowsMatchCases = ({ claims, only }: Context): void => {
   );
 };
 
-export const routers: Suite = {
+export const routersSuite: E2eSuite = {
   name: 'routers',
   title: 'every router: by its real schema, and through a real data plane where one runs here',
   alone: 'full',
@@ -132,17 +135,19 @@ export const routers: Suite = {
   run: async (context) => {
     const { claims, full, only, stack } = context;
     expectRowsMatchCases(context);
-    const cases = CASES.filter(({ name, short }) =>
+    const cases = ALL_ROUTER_CASES.filter(({ name, short }) =>
       only.length > 0 ? only.includes(name) : full || short !== undefined,
     );
-    await defineRoutes(context);
-    await startPlanes(
+    await installRouterCrds(context);
+    await startDataPlanes(
       context,
       cases.flatMap(({ plane }) => plane ?? []),
     );
     const results = await runAllRouterCases(context, cases);
-    const testedRouters = ROWS.filter(({ name }) => results.has(name)).map(({ router }) => router);
-    const conformance = full ? await conformanceOf(stack.folders.run, testedRouters) : new Map<string, string>();
+    const testedRouters = STACK_ROUTER_ROWS.filter(({ name }) => results.has(name)).map(({ router }) => router);
+    const conformance = full
+      ? await summarizeRouterConformance(stack.folders.run, testedRouters)
+      : new Map<string, string>();
     const failingRouters = full ? testedRouters.filter((router) => !conformance.get(router)?.startsWith('passed')) : [];
     if (full)
       claims.claim(
@@ -150,6 +155,6 @@ export const routers: Suite = {
         failingRouters.length === 0,
         [...conformance].join('; '),
       );
-    claims.print(`\n${routersTable(ROWS, results, conformance)}\n`);
+    claims.print(`\n${formatRoutersTable(STACK_ROUTER_ROWS, results, conformance)}\n`);
   },
 };

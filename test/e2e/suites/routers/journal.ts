@@ -1,46 +1,46 @@
-import type { Held } from '../../harness/journal.ts';
+import type { WeightSpan } from '../../harness/journal.ts';
 import type { KubeObject } from '../../harness/json.ts';
-import { collectionOf, kindName } from '../../harness/kinds.ts';
-import type { Kube } from '../../harness/kube.ts';
-import type { RouterCase, Split } from './case.ts';
+import { getCollectionPath, getQualifiedKindName } from '../../harness/kinds.ts';
+import type { E2eKubeClient } from '../../harness/kube.ts';
+import type { ObservedSplit, RouterCase } from './case.ts';
 
 /** The traffic splits between one write and the next. */
-export interface Version {
+export interface SplitSnapshot {
   /** The epoch ms at which the watch saw these splits. */
   readonly at: number;
-  readonly splits: readonly Split[];
+  readonly splits: readonly ObservedSplit[];
 }
 
-export interface Journal {
+export interface SplitJournal {
   /** Returns each snapshot that differs from the previous one. */
-  versions(): readonly Version[];
-  held(): readonly Held[];
+  versions(): readonly SplitSnapshot[];
+  held(): readonly WeightSpan[];
   stop(): void;
 }
 
-const computeSplitShare = ({ stable, canary }: Split): number => canary / (stable + canary);
+const computeSplitShare = ({ stable, canary }: ObservedSplit): number => canary / (stable + canary);
 
 /**
  * Returns the canary's share (0 to 1) of the traffic to both versions. Returns NaN if the splits disagree, or if
  * neither version has any weight.
  */
-export const shareIn = (splits: readonly Split[]): number => {
+export const computeCommonCanaryShare = (splits: readonly ObservedSplit[]): number => {
   const [first = Number.NaN, ...rest] = splits.map(computeSplitShare);
   return rest.every((share) => Math.abs(share - first) < 0.0005) ? first : Number.NaN;
 };
 
 /** Watches the router's objects and records their splits, independently of the action and its route adapters. */
-export const followSplits = async (
-  kube: Kube,
+export const watchRouterSplits = async (
+  kube: E2eKubeClient,
   { watched, objects, splits }: RouterCase,
   namespace: string,
-): Promise<Journal> => {
+): Promise<SplitJournal> => {
   const objectsByName = new Map<string, KubeObject>();
-  const versions: Version[] = [];
+  const versions: SplitSnapshot[] = [];
   const unseenObjects = new Set(
     objects(namespace)
-      .filter((object) => watched.includes(kindName(object)))
-      .map((object) => `${kindName(object)}/${object.metadata.name}`),
+      .filter((object) => watched.includes(getQualifiedKindName(object)))
+      .map((object) => `${getQualifiedKindName(object)}/${object.metadata.name}`),
   );
   const onObject = (kind: string) => (object: KubeObject, type: string) => {
     const name = `${kind}/${object.metadata.name}`;
@@ -53,13 +53,13 @@ export const followSplits = async (
       versions.push({ at: Date.now(), splits: currentSplits });
   };
   const stops = await Promise.all(
-    watched.map((kind) => kube.watch(collectionOf(kind, namespace), null, onObject(kind))),
+    watched.map((kind) => kube.watch(getCollectionPath(kind, namespace), null, onObject(kind))),
   );
   return {
     versions: () => versions,
     held: () =>
       versions.map((version, index) => ({
-        weight: shareIn(version.splits),
+        weight: computeCommonCanaryShare(version.splits),
         from: version.at,
         to: versions[index + 1]?.at ?? Number.POSITIVE_INFINITY,
       })),

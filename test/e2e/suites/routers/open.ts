@@ -1,58 +1,65 @@
-import type { ActionRun, Inputs } from '../../harness/action.ts';
-import { collectionOf, kindName } from '../../harness/kinds.ts';
-import type { Path } from '../../harness/kube.ts';
-import { imageOf } from '../../harness/objects.ts';
-import { KINDS, type Snapshot, snapshot } from '../../harness/remains.ts';
-import { type Context, openShop, releaseInputs, type Shop } from '../../harness/shop.ts';
-import { type RouterCase, STABLE } from './case.ts';
-import { followSplits, type Journal } from './journal.ts';
-import { type Player, startPlayer } from './player.ts';
+import type { ActionInputs, ActionRun } from '../../harness/action.ts';
+import { getCollectionPath, getQualifiedKindName } from '../../harness/kinds.ts';
+import type { ApiPath } from '../../harness/kube.ts';
+import { buildImageRef } from '../../harness/objects.ts';
+import { type NamespaceSnapshot, SNAPSHOT_KINDS, takeNamespaceSnapshot } from '../../harness/remains.ts';
+import { buildShortReleaseInputs, deployShop, type E2eShop, type SuiteContext } from '../../harness/shop.ts';
+import { type RouterCase, STABLE_NAME } from './case.ts';
+import { type SplitJournal, watchRouterSplits } from './journal.ts';
+import { type MockRouterController, startMockRouterController } from './player.ts';
 
 /** A router case's shop, with its objects as they were before the release. */
-export interface Opened {
+export interface OpenedRouterCase {
   /** The router case that the shop belongs to. */
   readonly one: RouterCase;
-  readonly shop: Shop;
-  readonly before: Snapshot;
+  readonly shop: E2eShop;
+  readonly before: NamespaceSnapshot;
 }
 
 /** Returns the kinds of the case's objects, and the kinds that a release may change. */
-export const kindsOf = (
+export const getRouterCaseKinds = (
   { objects, watched }: RouterCase,
   namespace: string,
-): Readonly<Record<string, (namespace: string) => Path>> => {
-  const names = [...objects(namespace).map(kindName), ...watched];
-  return { ...KINDS, ...Object.fromEntries(names.map((name) => [name, (ns: string) => collectionOf(name, ns)])) };
+): Readonly<Record<string, (namespace: string) => ApiPath>> => {
+  const names = [...objects(namespace).map(getQualifiedKindName), ...watched];
+  return {
+    ...SNAPSHOT_KINDS,
+    ...Object.fromEntries(names.map((name) => [name, (ns: string) => getCollectionPath(name, ns)])),
+  };
 };
 
-export const before = (context: Context, routerCase: RouterCase, shop: Shop): Promise<Snapshot> =>
-  snapshot(context.kube, shop, kindsOf(routerCase, shop.namespace));
+export const snapshotRouterCase = (
+  context: SuiteContext,
+  routerCase: RouterCase,
+  shop: E2eShop,
+): Promise<NamespaceSnapshot> =>
+  takeNamespaceSnapshot(context.kube, shop, getRouterCaseKinds(routerCase, shop.namespace));
 
 /** Creates the case's objects with strict field validation. */
-export const openIn = (context: Context, routerCase: RouterCase, namespace: string): Promise<Shop> =>
-  openShop(context, namespace, routerCase.objects(namespace), { validation: 'Strict' });
+export const deployRouterCase = (context: SuiteContext, routerCase: RouterCase, namespace: string): Promise<E2eShop> =>
+  deployShop(context, namespace, routerCase.objects(namespace), { validation: 'Strict' });
 
-export const inputsOf = (routerCase: RouterCase, shop: Shop, version: string): Inputs => ({
-  ...releaseInputs(shop, imageOf(STABLE, version), STABLE),
+export const buildRouterCaseInputs = (routerCase: RouterCase, shop: E2eShop, version: string): ActionInputs => ({
+  ...buildShortReleaseInputs(shop, buildImageRef(STABLE_NAME, version), STABLE_NAME),
   route: routerCase.route,
   ...routerCase.inputs,
 });
 
 /** If a release was not promoted, its case skips the remaining assertions. */
-export const isPromoted = ({ outputs }: ActionRun): boolean => outputs['status'] === 'promoted';
+export const isRunPromoted = ({ outputs }: ActionRun): boolean => outputs['status'] === 'promoted';
 
 /**
  * Calls `run` while the splits are recorded. If the router's controller does not run on the stack, a mock writes its
  * statuses meanwhile.
  */
-export const beside = async <T>(
-  context: Context,
+export const runWithSplitJournal = async <T>(
+  context: SuiteContext,
   routerCase: RouterCase,
   namespace: string,
-  run: (journal: Journal, mockController: Player) => Promise<T>,
+  run: (journal: SplitJournal, mockController: MockRouterController) => Promise<T>,
 ): Promise<T> => {
-  const mockController = await startPlayer(context.kube, routerCase, namespace);
-  const journal = await followSplits(context.kube, routerCase, namespace);
+  const mockController = await startMockRouterController(context.kube, routerCase, namespace);
+  const journal = await watchRouterSplits(context.kube, routerCase, namespace);
   try {
     return await run(journal, mockController);
   } finally {

@@ -1,38 +1,59 @@
-import type { ActionRun, Inputs } from '../../harness/action.ts';
-import { claimNoneLost, claimPromoted, claimShares, claimStatus, runAction } from '../../harness/case.ts';
-import { heldUntilWritten } from '../../harness/held.ts';
-import { imageOf } from '../../harness/objects.ts';
-import { type Context, untilMeasured } from '../../harness/shop.ts';
+import type { ActionInputs, ActionRun } from '../../harness/action.ts';
 import {
-  type Answered,
-  fits,
-  lostSince,
-  percent,
-  shareOf,
-  startTraffic,
-  type Traffic,
-  untilServed,
+  expectNoLostRequests,
+  expectRunStatus,
+  expectStablePromoted,
+  expectTrafficSplits,
+  runActionOnStack,
+} from '../../harness/case.ts';
+import { clipWeightSpansAtWrites } from '../../harness/held.ts';
+import { buildImageRef } from '../../harness/objects.ts';
+import { type SuiteContext, waitForPrometheusSamples } from '../../harness/shop.ts';
+import {
+  formatSharePercent,
+  isShareWithinTolerance,
+  listLostRequestsSince,
+  measureVersionShare,
+  startUserTraffic,
+  type UserResponse,
+  type UserTraffic,
+  waitUntilAppResponds,
 } from '../../harness/traffic.ts';
-import { hostOf, type Plane, type RouterCase, STABLE } from './case.ts';
-import { claimBack, claimJournal, claimStrict } from './claims.ts';
-import { before, beside, inputsOf, isPromoted, type Opened, openIn } from './open.ts';
+import { getShopHost, type RouterCase, type RouterDataPlane, STABLE_NAME } from './case.ts';
+import { expectAtomicWeightChanges, expectRouterObjectsRestored, expectStrictlyValidatedWrites } from './claims.ts';
+import {
+  buildRouterCaseInputs,
+  deployRouterCase,
+  isRunPromoted,
+  type OpenedRouterCase,
+  runWithSplitJournal,
+  snapshotRouterCase,
+} from './open.ts';
 
 const WEIGHTS = { full: [5, 20, 50, 80], short: [5, 50] } as const;
 const GOOD_VERSION = '2.0';
 const BAD_VERSION = '3.0-bad20';
 
 /** Starts traffic through the data plane, and waits until Prometheus has measured it. */
-const startDataPlaneTraffic = async (context: Context, plane: Plane, namespace: string): Promise<Traffic> => {
-  const sender = plane.sender(hostOf(namespace));
-  await untilServed(sender);
+const startDataPlaneTraffic = async (
+  context: SuiteContext,
+  plane: RouterDataPlane,
+  namespace: string,
+): Promise<UserTraffic> => {
+  const sender = plane.sender(getShopHost(namespace));
+  await waitUntilAppResponds(sender);
   const rps = context.full ? 200 : 50;
-  const traffic = startTraffic({ sender, rps, seed: `${context.seed} ${namespace}` });
-  await untilMeasured({ namespace }, plane.metric);
+  const traffic = startUserTraffic({ sender, rps, seed: `${context.seed} ${namespace}` });
+  await waitForPrometheusSamples({ namespace }, plane.metric);
   return traffic;
 };
 
-const buildDataPlaneInputs = (opened: Opened, { metrics }: Plane, version: string): Inputs => ({
-  ...inputsOf(opened.one, opened.shop, version),
+const buildDataPlaneInputs = (
+  opened: OpenedRouterCase,
+  { metrics }: RouterDataPlane,
+  version: string,
+): ActionInputs => ({
+  ...buildRouterCaseInputs(opened.one, opened.shop, version),
   ...(metrics === undefined ? {} : { metrics }),
   drain: '2s',
 });
@@ -42,49 +63,61 @@ const buildDataPlaneInputs = (opened: Opened, { metrics }: Plane, version: strin
  * because the weights divide those.
  */
 const checkAndExcludeOtherBackend = (
-  { claims }: Context,
-  { others }: Plane,
-  answers: readonly Answered[],
-): readonly Answered[] => {
+  { claims }: SuiteContext,
+  { others }: RouterDataPlane,
+  answers: readonly UserResponse[],
+): readonly UserResponse[] => {
   if (others === undefined) return answers;
-  const otherShare = shareOf(answers, others.version, 0, Number.POSITIVE_INFINITY);
-  const measured = `${percent(otherShare.share)} of ${otherShare.requests} requests`;
-  claims.claim(`others get ${percent(others.share)} all the time`, fits(otherShare, others.share), measured);
+  const otherShare = measureVersionShare(answers, others.version, 0, Number.POSITIVE_INFINITY);
+  const measured = `${formatSharePercent(otherShare.share)} of ${otherShare.requests} requests`;
+  claims.claim(
+    `others get ${formatSharePercent(others.share)} all the time`,
+    isShareWithinTolerance(otherShare, others.share),
+    measured,
+  );
   return answers.filter(({ version }) => version !== others.version);
 };
 
-const runGoodDataPlaneRelease = (context: Context, opened: Opened, plane: Plane): Promise<ActionRun> =>
-  beside(context, opened.one, opened.shop.namespace, async (journal) => {
+const runGoodDataPlaneRelease = (
+  context: SuiteContext,
+  opened: OpenedRouterCase,
+  plane: RouterDataPlane,
+): Promise<ActionRun> =>
+  runWithSplitJournal(context, opened.one, opened.shop.namespace, async (journal) => {
     const requestedWeights = WEIGHTS[context.full ? 'full' : 'short'];
     const traffic = await startDataPlaneTraffic(context, plane, opened.shop.namespace);
     const inputs = { ...buildDataPlaneInputs(opened, plane, GOOD_VERSION), weights: requestedWeights.join(', ') };
-    const run = await runAction(context, { ...inputs, ...opened.one.inputs });
+    const run = await runActionOnStack(context, { ...inputs, ...opened.one.inputs });
     const report = await traffic.end();
     const weights = requestedWeights.map((weight) => weight / 100);
-    claimStatus(context, run, 'promoted', 'completed', 0);
-    if (!isPromoted(run)) return run;
-    claimNoneLost(context, report);
-    claimShares(
+    expectRunStatus(context, run, 'promoted', 'completed', 0);
+    if (!isRunPromoted(run)) return run;
+    expectNoLostRequests(context, report);
+    expectTrafficSplits(
       context,
-      heldUntilWritten(context, opened.shop.user, opened.one.watched, journal.held()),
+      clipWeightSpansAtWrites(context, opened.shop.user, opened.one.watched, journal.held()),
       checkAndExcludeOtherBackend(context, plane, traffic.answers),
       GOOD_VERSION,
       plane.expressed?.(weights) ?? weights,
     );
-    if (opened.one.unit !== 'pods') claimJournal(context, journal, weights);
-    await claimPromoted(context, opened, STABLE, imageOf(STABLE, GOOD_VERSION));
+    if (opened.one.unit !== 'pods') expectAtomicWeightChanges(context, journal, weights);
+    await expectStablePromoted(context, opened, STABLE_NAME, buildImageRef(STABLE_NAME, GOOD_VERSION));
     return run;
   });
 
 /** Only the bad version's own failures may reach users, and only until it is rolled back. */
-const runBadDataPlaneRelease = (context: Context, opened: Opened, plane: Plane): Promise<void> =>
-  beside(context, opened.one, opened.shop.namespace, async () => {
+const runBadDataPlaneRelease = (
+  context: SuiteContext,
+  opened: OpenedRouterCase,
+  plane: RouterDataPlane,
+): Promise<void> =>
+  runWithSplitJournal(context, opened.one, opened.shop.namespace, async () => {
     const traffic = await startDataPlaneTraffic(context, plane, opened.shop.namespace);
     const inputs = { ...buildDataPlaneInputs(opened, plane, BAD_VERSION), weights: '20, 50', interval: '30s' };
-    const run = await runAction(context, inputs);
+    const run = await runActionOnStack(context, inputs);
     const report = await traffic.end();
-    claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
-    const lostRequests = lostSince(traffic.answers, 0, BAD_VERSION);
+    expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
+    const lostRequests = listLostRequestsSince(traffic.answers, 0, BAD_VERSION);
     const lostCount = lostRequests.length + report.notSent;
     context.claims.figure({ kind: 'requests', sent: report.sent, lost: lostCount });
     const measured = `${lostCount} others of ${report.sent} ${JSON.stringify(lostRequests.slice(0, 3))}`;
@@ -93,22 +126,22 @@ const runBadDataPlaneRelease = (context: Context, opened: Opened, plane: Plane):
   });
 
 /** Releases a router case with real traffic through a real data plane. */
-export const planeCase = async (
-  context: Context,
+export const runDataPlaneCase = async (
+  context: SuiteContext,
   routerCase: RouterCase,
-  plane: Plane,
+  plane: RouterDataPlane,
   namespace: string,
 ): Promise<ActionRun> => {
-  const shop = await openIn(context, routerCase, namespace);
-  const opened = { one: routerCase, shop, before: await before(context, routerCase, shop) };
+  const shop = await deployRouterCase(context, routerCase, namespace);
+  const opened = { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
   const run = await runGoodDataPlaneRelease(context, opened, plane);
-  if (!isPromoted(run)) return run;
-  await claimBack(context, opened, true);
+  if (!isRunPromoted(run)) return run;
+  await expectRouterObjectsRestored(context, opened, true);
   if (context.full) {
-    const reopened = { ...opened, before: await before(context, routerCase, shop) };
+    const reopened = { ...opened, before: await snapshotRouterCase(context, routerCase, shop) };
     await runBadDataPlaneRelease(context, reopened, plane);
-    await claimBack(context, reopened, false);
+    await expectRouterObjectsRestored(context, reopened, false);
   }
-  claimStrict(context, opened);
+  expectStrictlyValidatedWrites(context, opened);
   return run;
 };

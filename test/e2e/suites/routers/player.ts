@@ -1,29 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type KubeObject, numberAt, textAt } from '../../harness/json.ts';
-import { collectionOf } from '../../harness/kinds.ts';
-import type { Kube } from '../../harness/kube.ts';
+import { getNumberAtPath, getStringAtPath, type KubeObject } from '../../harness/json.ts';
+import { getCollectionPath } from '../../harness/kinds.ts';
+import type { E2eKubeClient } from '../../harness/kube.ts';
 import type { RouterCase } from './case.ts';
 
 /** A real controller takes about this long to see a change and write its status. */
 const CONTROLLER_DELAY_MS = 150;
 
-export interface Player {
+export interface MockRouterController {
   /** Returns the number of statuses written, and the errors of those that failed. */
   played(): { readonly written: number; readonly refused: readonly string[] };
   stop(): void;
 }
 
-const NOOP_CONTROLLER: Player = { played: () => ({ written: 0, refused: [] }), stop: () => {} };
+const NOOP_CONTROLLER: MockRouterController = { played: () => ({ written: 0, refused: [] }), stop: () => {} };
 
 /**
  * Writes the status that the router's controller would write, once for each generation of an object. Does nothing if
  * the case defines no status.
  */
-export const startPlayer = async (
-  kube: Kube,
+export const startMockRouterController = async (
+  kube: E2eKubeClient,
   { plays: buildStatus, watched }: RouterCase,
   namespace: string,
-): Promise<Player> => {
+): Promise<MockRouterController> => {
   if (buildStatus === undefined) return NOOP_CONTROLLER;
   const handledGenerations = new Set<string>();
   const refused: string[] = [];
@@ -33,19 +33,20 @@ export const startPlayer = async (
     const type = 'application/merge-patch+json';
     const { status: code, body } = await kube.call('PATCH', `${path}/status?fieldValidation=Strict`, { status }, type);
     if (code < 300) written += 1;
-    else if ((await kube.call('GET', path)).status === 200) refused.push(`${path}: ${code} ${textAt(body, 'message')}`);
+    else if ((await kube.call('GET', path)).status === 200)
+      refused.push(`${path}: ${code} ${getStringAtPath(body, 'message')}`);
   };
   const onObject = (kind: string) => (object: KubeObject, type: string) => {
     const { name, uid = '' } = object.metadata;
-    const generationKey = `${uid} ${numberAt(object, 'metadata', 'generation')}`;
+    const generationKey = `${uid} ${getNumberAtPath(object, 'metadata', 'generation')}`;
     const status = type === 'DELETED' || handledGenerations.has(generationKey) ? null : buildStatus(object);
     if (status === null) return;
     handledGenerations.add(generationKey);
-    const path = `${collectionOf(kind, namespace)}/${name}`;
+    const path = `${getCollectionPath(kind, namespace)}/${name}`;
     writeStatus(path, status).catch((error: unknown) => refused.push(`${path}: ${error}`));
   };
   const stops = await Promise.all(
-    watched.map((kind) => kube.watch(collectionOf(kind, namespace), null, onObject(kind))),
+    watched.map((kind) => kube.watch(getCollectionPath(kind, namespace), null, onObject(kind))),
   );
   return {
     played: () => ({ written, refused }),

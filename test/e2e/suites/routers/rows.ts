@@ -41,7 +41,7 @@ const buildRouterRow = (
   by?: string,
 ): RouterRow => ({ name, router, kind, schema, plane, ...(by !== undefined && { by }) });
 
-export const ROWS: readonly RouterRow[] = [
+export const STACK_ROUTER_ROWS: readonly RouterRow[] = [
   buildRouterRow('httproute-traefik', 'gateway-api', 'HTTPRoute', GATEWAY_API_SCHEMA, TRAEFIK_PLANE),
   buildRouterRow('httproute-istio', 'gateway-api', 'HTTPRoute', GATEWAY_API_SCHEMA, ISTIO_PLANE),
   buildRouterRow('grpcroute', 'gateway-api', 'GRPCRoute', GATEWAY_API_SCHEMA, TRAEFIK_PLANE),
@@ -105,7 +105,7 @@ export const ROWS: readonly RouterRow[] = [
 ];
 
 /** Also includes the routers that need kube-proxy, whose cases are in test/e2e/real-node. */
-export const ALL_ROWS: readonly RouterRow[] = [
-  ...ROWS,
+export const ALL_ROUTER_ROWS: readonly RouterRow[] = [
+  ...STACK_ROUTER_ROWS,
   buildRouterRow('selector', 'selector', 'Service', BUILT_IN_SCHEMA, `kube-proxy 1.34 and ${TRAEFIK_PLANE}`),
 ];

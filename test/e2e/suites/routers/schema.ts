@@ -1,33 +1,44 @@
-import type { Inputs } from '../../harness/action.ts';
-import { type ActionRun, startAction, tailOf } from '../../harness/action.ts';
-import { auditOf } from '../../harness/audit.ts';
-import { claimPromoted, claimStatus, runAction } from '../../harness/case.ts';
-import { annotate, storeOf } from '../../harness/command.ts';
-import { textAt } from '../../harness/json.ts';
-import { imageOf } from '../../harness/objects.ts';
-import type { Context } from '../../harness/shop.ts';
-import { type RouterCase, STABLE } from './case.ts';
-import { claimBack, claimJournal, claimStrict } from './claims.ts';
-import { type Journal, shareIn } from './journal.ts';
-import { before, beside, inputsOf, isPromoted, type Opened, openIn } from './open.ts';
+import type { ActionInputs } from '../../harness/action.ts';
+import { type ActionRun, formatLogTail, startAction } from '../../harness/action.ts';
+import { readAuditEvents } from '../../harness/audit.ts';
+import { expectRunStatus, expectStablePromoted, runActionOnStack } from '../../harness/case.ts';
+import { annotateStateWithCommand, getStateConfigMapPath } from '../../harness/command.ts';
+import { getStringAtPath } from '../../harness/json.ts';
+import { buildImageRef } from '../../harness/objects.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import { type RouterCase, STABLE_NAME } from './case.ts';
+import { expectAtomicWeightChanges, expectRouterObjectsRestored, expectStrictlyValidatedWrites } from './claims.ts';
+import { computeCommonCanaryShare, type SplitJournal } from './journal.ts';
+import {
+  buildRouterCaseInputs,
+  deployRouterCase,
+  isRunPromoted,
+  type OpenedRouterCase,
+  runWithSplitJournal,
+  snapshotRouterCase,
+} from './open.ts';
 
 const WEIGHTS = [5, 20, 50, 80];
 /** A cloud load balancer gets two minutes to add the canary backend, two to settle, and two for the first weight. */
 const MAX_SETTLE_MS = 600_000;
 
-const openRouterCase = async (context: Context, routerCase: RouterCase, namespace: string): Promise<Opened> => {
-  const shop = await openIn(context, routerCase, namespace);
-  return { one: routerCase, shop, before: await before(context, routerCase, shop) };
+const openRouterCase = async (
+  context: SuiteContext,
+  routerCase: RouterCase,
+  namespace: string,
+): Promise<OpenedRouterCase> => {
+  const shop = await deployRouterCase(context, routerCase, namespace);
+  return { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
 };
 
 /** These cases have no traffic, so the release has no metrics. It waits only for a mocked status. */
 const buildInputsWithoutMetrics = (
   routerCase: RouterCase,
-  opened: Opened,
+  opened: OpenedRouterCase,
   version: string,
   weights: readonly number[],
-): Inputs => ({
-  ...inputsOf(routerCase, opened.shop, version),
+): ActionInputs => ({
+  ...buildRouterCaseInputs(routerCase, opened.shop, version),
   metrics: '',
   prometheus: '',
   weights: weights.join(', '),
@@ -36,16 +47,16 @@ const buildInputsWithoutMetrics = (
 });
 
 const runReleaseWithoutTraffic = (
-  context: Context,
+  context: SuiteContext,
   routerCase: RouterCase,
-  opened: Opened,
+  opened: OpenedRouterCase,
   weights: readonly number[],
 ): Promise<ActionRun> =>
-  beside(context, routerCase, opened.shop.namespace, async (journal, mockController) => {
-    const run = await runAction(context, buildInputsWithoutMetrics(routerCase, opened, '2.0', weights));
-    claimStatus(context, run, 'promoted', 'completed', 0);
-    if (!isPromoted(run)) return run;
-    claimJournal(
+  runWithSplitJournal(context, routerCase, opened.shop.namespace, async (journal, mockController) => {
+    const run = await runActionOnStack(context, buildInputsWithoutMetrics(routerCase, opened, '2.0', weights));
+    expectRunStatus(context, run, 'promoted', 'completed', 0);
+    if (!isRunPromoted(run)) return run;
+    expectAtomicWeightChanges(
       context,
       journal,
       weights.map((weight) => weight / 100),
@@ -62,24 +73,24 @@ const runReleaseWithoutTraffic = (
 
 /** True if the route has this weight, and the saved state shows that the weight is confirmed and being held. */
 const isBakingAtWeight = async (
-  { kube }: Context,
-  opened: Opened,
-  journal: Journal,
+  { kube }: SuiteContext,
+  opened: OpenedRouterCase,
+  journal: SplitJournal,
   share: number,
 ): Promise<boolean> => {
-  if (Math.abs(shareIn(journal.versions().at(-1)?.splits ?? []) - share) >= 0.0006) return false;
-  const { body } = await kube.call('GET', storeOf(opened.shop.namespace));
-  return textAt(JSON.parse(textAt(body, 'data', 'state') || 'null'), 'stage', 'name') === 'bake';
+  if (Math.abs(computeCommonCanaryShare(journal.versions().at(-1)?.splits ?? []) - share) >= 0.0006) return false;
+  const { body } = await kube.call('GET', getStateConfigMapPath(opened.shop.namespace));
+  return getStringAtPath(JSON.parse(getStringAtPath(body, 'data', 'state') || 'null'), 'stage', 'name') === 'bake';
 };
 
 /** Aborts a release in the middle of a step, using only the command annotation. */
 const runAbortedRelease = (
-  context: Context,
+  context: SuiteContext,
   routerCase: RouterCase,
-  opened: Opened,
+  opened: OpenedRouterCase,
   weight: number,
 ): Promise<ActionRun> =>
-  beside(context, routerCase, opened.shop.namespace, async (journal) => {
+  runWithSplitJournal(context, routerCase, opened.shop.namespace, async (journal) => {
     const inputs = { ...buildInputsWithoutMetrics(routerCase, opened, '3.0', [weight]), interval: '60s' };
     const action = startAction(inputs, context.github.url);
     const share = weight / 100;
@@ -89,25 +100,29 @@ const runAbortedRelease = (
       MAX_SETTLE_MS,
     );
     const endedEarly = action.done.then((run) =>
-      Promise.reject(new Error(`it ended before the weight: ${tailOf(run)}`)),
+      Promise.reject(new Error(`it ended before the weight: ${formatLogTail(run)}`)),
     );
     for (const promise of [weightHeld, endedEarly]) promise.catch(() => {}); // The promise that loses the race may still reject later.
     await Promise.race([weightHeld, endedEarly]);
-    await annotate(context.kube, opened.shop.namespace, 'abort');
+    await annotateStateWithCommand(context.kube, opened.shop.namespace, 'abort');
     const run = await action.done;
-    claimStatus(context, run, 'aborted', 'aborted-by-user', 1);
-    claimJournal(context, journal, [share]);
+    expectRunStatus(context, run, 'aborted', 'aborted-by-user', 1);
+    expectAtomicWeightChanges(context, journal, [share]);
     return run;
   });
 
 /** Plans the release, so that the API server validates each of its writes in a dry run. */
-export const plannedCase = async (context: Context, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
+export const runPlannedRouterCase = async (
+  context: SuiteContext,
+  routerCase: RouterCase,
+  namespace: string,
+): Promise<ActionRun> => {
   const opened = await openRouterCase(context, routerCase, namespace);
-  const run = await beside(context, routerCase, namespace, () =>
-    runAction(context, { ...buildInputsWithoutMetrics(routerCase, opened, '2.0', WEIGHTS), command: 'plan' }),
+  const run = await runWithSplitJournal(context, routerCase, namespace, () =>
+    runActionOnStack(context, { ...buildInputsWithoutMetrics(routerCase, opened, '2.0', WEIGHTS), command: 'plan' }),
   );
-  claimStatus(context, run, 'planned', 'planned', 0);
-  const dryRunWrites = auditOf(context.stack.auditLog, opened.shop.user).filter(({ uri }) =>
+  expectRunStatus(context, run, 'planned', 'planned', 0);
+  const dryRunWrites = readAuditEvents(context.stack.auditLog, opened.shop.user).filter(({ uri }) =>
     uri.includes('dryRun=All'),
   );
   const invalidWrites = dryRunWrites.filter(
@@ -122,23 +137,23 @@ export const plannedCase = async (context: Context, routerCase: RouterCase, name
     invalidWrites.length === 0 && dryRunWrites.length > 0,
     measured,
   );
-  await claimBack(context, opened, false);
+  await expectRouterObjectsRestored(context, opened, false);
   return run;
 };
 
-const runPromotionAndExpectRestored = async (context: Context, opened: Opened): Promise<ActionRun> => {
+const runPromotionAndExpectRestored = async (context: SuiteContext, opened: OpenedRouterCase): Promise<ActionRun> => {
   const run = await runReleaseWithoutTraffic(context, opened.one, opened, WEIGHTS);
-  if (!isPromoted(run)) return run;
-  await claimPromoted(context, opened, STABLE, imageOf(STABLE, '2.0'));
-  await claimBack(context, opened, true);
+  if (!isRunPromoted(run)) return run;
+  await expectStablePromoted(context, opened, STABLE_NAME, buildImageRef(STABLE_NAME, '2.0'));
+  await expectRouterObjectsRestored(context, opened, true);
   return run;
 };
 
-const runAbortAndExpectRestored = async (context: Context, opened: Opened): Promise<ActionRun> => {
-  const reopened = { ...opened, before: await before(context, opened.one, opened.shop) };
+const runAbortAndExpectRestored = async (context: SuiteContext, opened: OpenedRouterCase): Promise<ActionRun> => {
+  const reopened = { ...opened, before: await snapshotRouterCase(context, opened.one, opened.shop) };
   const run = await runAbortedRelease(context, reopened.one, reopened, 20);
-  await claimBack(context, reopened, false);
-  claimStrict(context, reopened);
+  await expectRouterObjectsRestored(context, reopened, false);
+  expectStrictlyValidatedWrites(context, reopened);
   return run;
 };
 
@@ -146,10 +161,14 @@ const runAbortAndExpectRestored = async (context: Context, opened: Opened): Prom
  * Releases against the real API server without a data plane. Checks the weights that are written, and that every change
  * is undone.
  */
-export const schemaCase = async (context: Context, routerCase: RouterCase, namespace: string): Promise<ActionRun> => {
+export const runSchemaOnlyCase = async (
+  context: SuiteContext,
+  routerCase: RouterCase,
+  namespace: string,
+): Promise<ActionRun> => {
   const opened = await openRouterCase(context, routerCase, namespace);
   if (routerCase.isSlow === true) return runAbortAndExpectRestored(context, opened);
   const run = await runPromotionAndExpectRestored(context, opened);
-  if (isPromoted(run)) await runAbortAndExpectRestored(context, opened);
+  if (isRunPromoted(run)) await runAbortAndExpectRestored(context, opened);
   return run;
 };

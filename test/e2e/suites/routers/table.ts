@@ -1,18 +1,18 @@
-import type { Figure } from '../../harness/claims.ts';
-import { listAt, textAt } from '../../harness/json.ts';
-import { aligned } from '../../harness/table.ts';
-import { percent } from '../../harness/traffic.ts';
+import type { Measurement } from '../../harness/claims.ts';
+import { getArrayAtPath, getStringAtPath } from '../../harness/json.ts';
+import { formatAlignedTable } from '../../harness/table.ts';
+import { formatSharePercent } from '../../harness/traffic.ts';
 import type { RouterRow } from './rows.ts';
 
 /** A router case's results, for its row of the table. */
-export interface Found {
+export interface RouterCaseResult {
   /** The verification levels of the report's steps, such as `V1`. */
   readonly rungs: readonly string[];
   /** True if a mock wrote the controller's status. */
   readonly isPlayed: boolean;
   /** True if real requests went through the router's data plane. */
   readonly hasUsers: boolean;
-  readonly figures: readonly Figure[];
+  readonly figures: readonly Measurement[];
   /** The number of failed assertions. */
   readonly failed: number;
 }
@@ -29,21 +29,21 @@ const TABLE_HEADER = [
 ];
 
 /** Lists the levels at which the report says that the weights were confirmed. */
-export const rungsOf = (result: unknown): readonly string[] =>
-  [...new Set(listAt(result, 'steps').map((step) => textAt(step, 'verification')))].sort();
+export const listVerificationLevels = (result: unknown): readonly string[] =>
+  [...new Set(getArrayAtPath(result, 'steps').map((step) => getStringAtPath(step, 'verification')))].sort();
 
-const formatLostRequestsCell = (figures: readonly Figure[]): string => {
+const formatLostRequestsCell = (figures: readonly Measurement[]): string => {
   const requests = figures.filter((figure) => figure.kind === 'requests');
   const sum = (key: 'sent' | 'lost'): number => requests.reduce((total, figure) => total + figure[key], 0);
   return requests.length === 0 ? '' : `${sum('lost')}/${sum('sent')}`;
 };
 
-const formatShareErrorCell = (figures: readonly Figure[]): string => {
+const formatShareErrorCell = (figures: readonly Measurement[]): string => {
   const errors = figures.filter((figure) => figure.kind === 'share-error').map(({ value }) => value);
-  return errors.length === 0 ? '' : `${percent(Math.max(...errors)).replace(' %', '')} points`;
+  return errors.length === 0 ? '' : `${formatSharePercent(Math.max(...errors)).replace(' %', '')} points`;
 };
 
-const formatVerificationCell = ({ rungs, isPlayed, failed }: Found): string =>
+const formatVerificationCell = ({ rungs, isPlayed, failed }: RouterCaseResult): string =>
   [
     rungs.length === 0 && failed === 0 ? 'planned only' : rungs.join(', '),
     isPlayed ? '(status played)' : '',
@@ -53,19 +53,19 @@ const formatVerificationCell = ({ rungs, isPlayed, failed }: Found): string =>
     .join(' ');
 
 /** Names the data plane, or the way in which a router without one is tested. */
-const formatDataPlaneCell = ({ plane, proxy, schema }: RouterRow, { hasUsers }: Found): string => {
+const formatDataPlaneCell = ({ plane, proxy, schema }: RouterRow, { hasUsers }: RouterCaseResult): string => {
   if (plane !== null) return hasUsers ? plane : `${plane}: no users in this form`;
   if (proxy !== undefined) return 'none: see the suite proxies';
   return schema === 'own schema' ? 'none: own schema' : 'none: schema only';
 };
 
 /** Formats one row for each case that was run. `conformance` is keyed by router name. */
-export const routersTable = (
+export const formatRoutersTable = (
   rows: readonly RouterRow[],
-  results: ReadonlyMap<string, Found>,
+  results: ReadonlyMap<string, RouterCaseResult>,
   conformance: ReadonlyMap<string, string>,
 ): string =>
-  aligned([
+  formatAlignedTable([
     TABLE_HEADER,
     ...rows.flatMap((row) => {
       const result = results.get(row.name);

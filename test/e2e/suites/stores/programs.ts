@@ -3,10 +3,17 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { deploymentOf } from '../../../sandbox/stores/counting.ts';
+import { getDeploymentFromPodName } from '../../../sandbox/stores/counting.ts';
 import { MOTO_VERSION, startMoto } from '../../stack/moto.ts';
 import { BIN } from '../../stack/settings.ts';
-import { cellsOf, post, type Real, type Start, summing, untilUp } from './real.ts';
+import {
+  createRunningTotals,
+  groupRequestsIntoBuckets,
+  type ProviderStarter,
+  type RealMetricsProvider,
+  sendToProvider,
+  waitUntilUrlResponds,
+} from './real.ts';
 
 // The ports can be fixed, because each stack has its own network namespace.
 
@@ -14,38 +21,41 @@ const PROVIDERS_FOLDER = join(BIN, 'stores');
 const readInstalledVersion = (name: string): string =>
   /\d+\.\d+\.\d+/.exec(fs.readFileSync(join(PROVIDERS_FOLDER, `${name}.version`), 'utf8'))?.[0] ?? '?';
 
-const startVictoriaMetrics: Start = async (processes, folder) => {
+const startVictoriaMetrics: ProviderStarter = async (processes, folder) => {
   const url = 'http://127.0.0.1:8428';
   processes.start('victoriametrics', join(PROVIDERS_FOLDER, 'usr/bin/victoria-metrics'), [
     `-storageDataPath=${folder}`,
     '-httpListenAddr=127.0.0.1:8428',
   ]);
-  await untilUp(processes, `${url}/health`);
+  await waitUntilUrlResponds(processes, `${url}/health`);
   const counters = new Map<string, number>();
-  const add: Real['add'] = async (requests) => {
+  const add: RealMetricsProvider['add'] = async (requests) => {
     for (const { namespace, pod, code } of requests) {
       const series = `http_requests_total{namespace="${namespace}",pod="${pod}",code="${code}"}`;
       counters.set(series, (counters.get(series) ?? 0) + 1);
     }
-    await post(`${url}/api/v1/import/prometheus`, [...counters].map((line) => `${line.join(' ')}\n`).join(''));
+    await sendToProvider(
+      `${url}/api/v1/import/prometheus`,
+      [...counters].map((line) => `${line.join(' ')}\n`).join(''),
+    );
   };
   return { name: 'victoriametrics', version: `VictoriaMetrics ${readInstalledVersion('victoria-metrics')}`, url, add };
 };
 
-const startInfluxDb: Start = async (processes, folder) => {
+const startInfluxDb: ProviderStarter = async (processes, folder) => {
   const url = 'http://127.0.0.1:8086';
   const config = `reporting-disabled = true\n[meta]\ndir = "${folder}/meta"\n[data]\ndir = "${folder}/data"\nwal-dir = "${folder}/wal"\n[http]\nbind-address = "127.0.0.1:8086"\n`;
   fs.writeFileSync(join(folder, 'config'), config);
   processes.start('influxdb', join(PROVIDERS_FOLDER, 'usr/bin/influxd'), ['-config', join(folder, 'config')]);
-  await untilUp(processes, `${url}/ping`);
-  await post(`${url}/query?q=CREATE+DATABASE+telegraf`, '');
-  const sum = summing();
-  const add: Real['add'] = async (requests) => {
-    const lines = cellsOf(requests, 1_000).map(({ namespace, pod, status, count, latencyMs, at }) => {
+  await waitUntilUrlResponds(processes, `${url}/ping`);
+  await sendToProvider(`${url}/query?q=CREATE+DATABASE+telegraf`, '');
+  const sum = createRunningTotals();
+  const add: RealMetricsProvider['add'] = async (requests) => {
+    const lines = groupRequestsIntoBuckets(requests, 1_000).map(({ namespace, pod, status, count, latencyMs, at }) => {
       const series = `http,namespace=${namespace},pod=${pod},status=${status}`;
       return `${series} requests=${sum(`${series} ${at}`, count)}i,total=${sum(series, count)}i,duration=${latencyMs} ${at}`;
     });
-    await post(`${url}/write?db=telegraf&precision=ms`, lines.join('\n'));
+    await sendToProvider(`${url}/write?db=telegraf&precision=ms`, lines.join('\n'));
   };
   return { name: 'influxdb', version: `InfluxDB ${readInstalledVersion('influxdb')}`, url, add };
 };
@@ -56,7 +66,7 @@ const buildGraphiteConfigFiles = (folder: string): Readonly<Record<string, strin
   'stack_settings.py': `SECRET_KEY = 'stack'\nTIME_ZONE = 'UTC'\nSTORAGE_DIR = LOG_DIR = CONF_DIR = '${folder}'\nWHISPER_DIR = '${folder}/whisper'\nINDEX_FILE = '${folder}/index'\n`,
 });
 
-const startGraphite: Start = async (processes, folder) => {
+const startGraphite: ProviderStarter = async (processes, folder) => {
   const url = 'http://127.0.0.1:8085';
   fs.mkdirSync(join(folder, 'whisper'));
   for (const [name, text] of Object.entries(buildGraphiteConfigFiles(folder)))
@@ -88,16 +98,18 @@ const startGraphite: Start = async (processes, folder) => {
       ),
     300_000,
   );
-  await untilUp(processes, `${url}/render?target=none&format=json`);
-  const sum = summing();
-  const add: Real['add'] = async (requests) => {
-    const points = cellsOf(requests, 10_000).flatMap(({ namespace, pod, status, count, latencyMs, at }) => {
-      const path = `stats_counts.${namespace}.${pod}.status.${status}`;
-      return [
-        [path, sum(`${path} ${at}`, count), at / 1000] as const,
-        [`stats.timers.${namespace}.${pod}.duration.mean`, latencyMs, at / 1000] as const,
-      ];
-    });
+  await waitUntilUrlResponds(processes, `${url}/render?target=none&format=json`);
+  const sum = createRunningTotals();
+  const add: RealMetricsProvider['add'] = async (requests) => {
+    const points = groupRequestsIntoBuckets(requests, 10_000).flatMap(
+      ({ namespace, pod, status, count, latencyMs, at }) => {
+        const path = `stats_counts.${namespace}.${pod}.status.${status}`;
+        return [
+          [path, sum(`${path} ${at}`, count), at / 1000] as const,
+          [`stats.timers.${namespace}.${pod}.duration.mean`, latencyMs, at / 1000] as const,
+        ];
+      },
+    );
     await send(points.map((point) => `${point.join(' ')}\n`).join(''));
     // A glob finds a series only after carbon has created its Whisper file.
     const hasWhisperFile = (path: string): boolean =>
@@ -109,7 +121,7 @@ const startGraphite: Start = async (processes, folder) => {
 
 const JSON_HEADERS = { 'content-type': 'application/json' };
 
-const startOpenSearch: Start = async (processes, folder) => {
+const startOpenSearch: ProviderStarter = async (processes, folder) => {
   const [url, home] = ['http://127.0.0.1:9200', join(folder, 'home')];
   const settings = [
     'discovery.type=single-node',
@@ -127,22 +139,22 @@ const startOpenSearch: Start = async (processes, folder) => {
     OPENSEARCH_JAVA_OPTS: '-Xms512m -Xmx512m -XX:TieredStopAtLevel=1',
     OPENSEARCH_TMPDIR: folder,
   });
-  await untilUp(processes, `${url}/_cluster/health`);
+  await waitUntilUrlResponds(processes, `${url}/_cluster/health`);
   const properties = {
     '@timestamp': { type: 'date' },
     'kubernetes.namespace': { type: 'keyword' },
     'kubernetes.pod.name': { type: 'keyword' },
   };
-  await post(`${url}/logs-shop`, JSON.stringify({ mappings: { properties } }), JSON_HEADERS, 'PUT');
-  const add: Real['add'] = async (requests) => {
+  await sendToProvider(`${url}/logs-shop`, JSON.stringify({ mappings: { properties } }), JSON_HEADERS, 'PUT');
+  const add: RealMetricsProvider['add'] = async (requests) => {
     const lines = requests.map(({ namespace, pod, code, at, latencyMs }) => ({
       '@timestamp': at,
       kubernetes: { namespace, pod: { name: pod } },
-      workload: deploymentOf(pod),
+      workload: getDeploymentFromPodName(pod),
       status: code,
       duration: latencyMs,
     }));
-    await post(
+    await sendToProvider(
       `${url}/logs-shop/_bulk?refresh=true`,
       lines.map((line) => `{"index":{}}\n${JSON.stringify(line)}\n`).join(''),
       JSON_HEADERS,
@@ -160,11 +172,11 @@ const PUT_METRIC_DATA_HEADERS = {
     'AWS4-HMAC-SHA256 Credential=agent/20260101/eu-west-1/monitoring/aws4_request, SignedHeaders=host, Signature=0',
 };
 
-const startMockCloudWatch: Start = async () => {
+const startMockCloudWatch: ProviderStarter = async () => {
   const { url, stop } = await startMoto();
-  const add: Real['add'] = async (requests) => {
-    const buckets = cellsOf(
-      requests.map((request) => ({ ...request, pod: deploymentOf(request.pod) })),
+  const add: RealMetricsProvider['add'] = async (requests) => {
+    const buckets = groupRequestsIntoBuckets(
+      requests.map((request) => ({ ...request, pod: getDeploymentFromPodName(request.pod) })),
       10_000,
     );
     const MetricData = buckets.flatMap(({ namespace, pod, status, count, latencyMs, at }) => {
@@ -184,12 +196,12 @@ const startMockCloudWatch: Start = async () => {
         Timestamp: at / 1000,
       }));
     });
-    await post(url, JSON.stringify({ Namespace: 'AWS/ApplicationELB', MetricData }), PUT_METRIC_DATA_HEADERS);
+    await sendToProvider(url, JSON.stringify({ Namespace: 'AWS/ApplicationELB', MetricData }), PUT_METRIC_DATA_HEADERS);
   };
   return { name: 'cloudwatch', version: `moto ${MOTO_VERSION}`, url, add, stop };
 };
 
-export const PROGRAMS: Readonly<Record<string, Start>> = {
+export const PROVIDER_STARTERS: Readonly<Record<string, ProviderStarter>> = {
   victoriametrics: startVictoriaMetrics,
   graphite: startGraphite,
   influxdb: startInfluxDb,

@@ -1,23 +1,23 @@
-import type { Hit } from '../../../sandbox/stores/counting.ts';
-import type { Processes } from '../../stack/processes.ts';
+import type { RecordedRequest } from '../../../sandbox/stores/counting.ts';
+import type { ProcessSupervisor } from '../../stack/processes.ts';
 
-export interface Served extends Hit {
+export interface NamespacedRequest extends RecordedRequest {
   readonly namespace: string;
 }
 
 /** A running metrics provider, with a way to send it requests as a metrics agent would. */
-export interface Real {
+export interface RealMetricsProvider {
   readonly name: string;
   readonly version: string;
   readonly url: string;
   /** Records the requests, and resolves when they can be queried. */
-  add(requests: readonly Served[]): Promise<void>;
+  add(requests: readonly NamespacedRequest[]): Promise<void>;
   stop?(): Promise<void>;
 }
 
-export type Start = (processes: Processes, folder: string) => Promise<Real>;
+export type ProviderStarter = (processes: ProcessSupervisor, folder: string) => Promise<RealMetricsProvider>;
 
-export const post = async (
+export const sendToProvider = async (
   url: string,
   body: string,
   headers: Record<string, string> = {},
@@ -29,7 +29,7 @@ export const post = async (
   return text;
 };
 
-export const untilUp = (processes: Processes, url: string): Promise<void> =>
+export const waitUntilUrlResponds = (processes: ProcessSupervisor, url: string): Promise<void> =>
   processes.until(
     url,
     () =>
@@ -40,13 +40,16 @@ export const untilUp = (processes: Processes, url: string): Promise<void> =>
     300_000,
   );
 
-export interface Cell extends Served {
+export interface RequestBucket extends NamespacedRequest {
   readonly status: '2xx' | '5xx';
   readonly count: number;
 }
 
 /** Groups requests by pod, status and time span. Each bucket's `at` is the start of its span. */
-export const cellsOf = (requests: readonly Served[], spanMs: number): readonly Cell[] =>
+export const groupRequestsIntoBuckets = (
+  requests: readonly NamespacedRequest[],
+  spanMs: number,
+): readonly RequestBucket[] =>
   [
     ...Map.groupBy(
       requests,
@@ -54,7 +57,7 @@ export const cellsOf = (requests: readonly Served[], spanMs: number): readonly C
     ).values(),
   ].flatMap((group) =>
     group.slice(0, 1).map(
-      (first): Cell => ({
+      (first): RequestBucket => ({
         ...first,
         at: first.at - (first.at % spanMs),
         status: first.code < 500 ? '2xx' : '5xx',
@@ -67,7 +70,7 @@ export const cellsOf = (requests: readonly Served[], spanMs: number): readonly C
  * Returns a function that adds to a key's total and returns that total. Some providers need totals, because a second
  * point with the same timestamp replaces the first.
  */
-export const summing = (): ((key: string, increment: number) => number) => {
+export const createRunningTotals = (): ((key: string, increment: number) => number) => {
   const sums = new Map<string, number>();
   return (key, increment) => sums.set(key, (sums.get(key) ?? 0) + increment).get(key) ?? 0;
 };

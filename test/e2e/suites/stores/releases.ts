@@ -1,22 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ERRORS_METRIC } from '../../../sandbox/shop.ts';
-import { AWS_KEYS, storeInputs } from '../../../sandbox/stores/usages.ts';
-import { type Inputs, startAction, tailOf } from '../../harness/action.ts';
+import { AWS_KEYS, buildProviderInputs } from '../../../sandbox/stores/usages.ts';
+import { type ActionInputs, formatLogTail, startAction } from '../../harness/action.ts';
 import { openCase } from '../../harness/case.ts';
-import { deployment, httpRoute, imageOf, service } from '../../harness/objects.ts';
-import { type Context, releaseInputs } from '../../harness/shop.ts';
-import { httpSender } from '../../harness/traffic.ts';
-import type { Sender } from '../../stack/senders.ts';
-import type { Real, Served } from './real.ts';
+import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../../harness/objects.ts';
+import { buildShortReleaseInputs, type SuiteContext } from '../../harness/shop.ts';
+import { createGatewayHttpSender } from '../../harness/traffic.ts';
+import type { RequestSender } from '../../stack/senders.ts';
+import type { NamespacedRequest, RealMetricsProvider } from './real.ts';
 
 const RPS = 20;
 const FLUSH_MS = 2_000;
 /** Stable serves traffic this long before the release, so that it has one bucket that the analysis trusts. */
 const STABLE_HISTORY_MS = 20_000;
 
-const buildRealProviderInputs = ({ name, url }: Real): Inputs => {
+const buildRealProviderInputs = ({ name, url }: RealMetricsProvider): ActionInputs => {
   if (name === 'victoriametrics') return { prometheus: url, metrics: ERRORS_METRIC };
-  const { metrics = '', ...inputs } = storeInputs(name, url, 'bucket: 10s\ndelay: 10s');
+  const { metrics = '', ...inputs } = buildProviderInputs(name, url, 'bucket: 10s\ndelay: 10s');
   // The target group is spelled out, because no controller creates TargetGroupBindings on the stack.
   return {
     ...inputs,
@@ -26,9 +26,9 @@ const buildRealProviderInputs = ({ name, url }: Real): Inputs => {
 };
 
 /** Creates a sender that records each response in `log`, as an access log would. */
-const createLoggingSender = (namespace: string, log: Served[]): Sender => {
-  const sender = httpSender(`${namespace}.example`);
-  const send: Sender['send'] = async () => {
+const createLoggingSender = (namespace: string, log: NamespacedRequest[]): RequestSender => {
+  const sender = createGatewayHttpSender(`${namespace}.example`);
+  const send: RequestSender['send'] = async () => {
     const reply = await sender.send();
     if (reply.pod !== undefined)
       log.push({ namespace, at: Date.now(), pod: reply.pod, code: reply.code, latencyMs: 2 });
@@ -38,19 +38,19 @@ const createLoggingSender = (namespace: string, log: Served[]): Sender => {
 };
 
 const runReleaseWithProvider = async (
-  context: Context,
-  provider: Real,
+  context: SuiteContext,
+  provider: RealMetricsProvider,
   failurePercent: number,
-  log: Served[],
+  log: NamespacedRequest[],
 ): Promise<string> => {
   const [namespace, version] = [
     `${provider.name}-${failurePercent}`,
     failurePercent === 0 ? '2.0' : `2.0-bad${failurePercent}`,
   ];
-  const route = httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+  const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   const objects = [
-    deployment({ namespace, name: 'checkout', version: '1.0', replicas: 2 }),
-    service(namespace, 'checkout'),
+    buildAppDeployment({ namespace, name: 'checkout', version: '1.0', replicas: 2 }),
+    buildHttpService(namespace, 'checkout'),
     route,
   ];
   const { shop, traffic } = await openCase(context, {
@@ -61,7 +61,7 @@ const runReleaseWithProvider = async (
   });
   await sleep(STABLE_HISTORY_MS);
   const inputs = {
-    ...releaseInputs(shop, imageOf('checkout', version), 'checkout'),
+    ...buildShortReleaseInputs(shop, buildImageRef('checkout', version), 'checkout'),
     ...buildRealProviderInputs(provider),
     scrape: 'off',
     weights: '20, 30',
@@ -77,14 +77,14 @@ const runReleaseWithProvider = async (
   context.claims.claim(
     `${provider.version}: a release that fails ${failurePercent} % ends as ${expected}`,
     isAsExpected,
-    isAsExpected ? run.outputs['reason'] : tailOf(run),
+    isAsExpected ? run.outputs['reason'] : formatLogTail(run),
   );
   return `${failurePercent} %: ${run.outputs['status']} after ${Math.round((run.endedAt - run.startedAt) / 1000)} s, ${harmed} harmed`;
 };
 
 /** Runs three releases concurrently, while their access log is shipped to the metrics provider. */
-export const tryReleases = async (context: Context, provider: Real): Promise<void> => {
-  const log: Served[] = [];
+export const runProviderReleases = async (context: SuiteContext, provider: RealMetricsProvider): Promise<void> => {
+  const log: NamespacedRequest[] = [];
   let isOver = false;
   const shipAccessLog = async (): Promise<void> => {
     while (!isOver) await Promise.all([sleep(FLUSH_MS), log.length > 0 && provider.add(log.splice(0))]);

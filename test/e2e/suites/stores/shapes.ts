@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { SHAPES } from '../../../conformance/count-store.ts';
-import { type Behind, openStore, type Recording, requestText } from '../../../conformance/count-store-subject.ts';
-import { ALB_UNANSWERED } from '../../../sandbox/stores/usages.ts';
-import type { Real } from './real.ts';
+import { VENDOR_CONFORMANCE_CASES } from '../../../conformance/count-store.ts';
+import {
+  createVendorUnderTest,
+  formatVendorRequest,
+  type VendorBackend,
+  type VendorRecording,
+} from '../../../conformance/count-store-subject.ts';
+import { ALB_UNANSWERED_METRIC } from '../../../sandbox/stores/usages.ts';
+import type { RealMetricsProvider } from './real.ts';
 
 const RECORDINGS_FOLDER = join(import.meta.dirname, '../../../unit/providers/vendors/recorded');
 
@@ -60,7 +65,7 @@ const REAL_PROVIDER_CASES: readonly (readonly [
   [
     'cloudwatch',
     'subtracts responses from requests',
-    { metrics: JSON.stringify([ALB_UNANSWERED]) },
+    { metrics: JSON.stringify([ALB_UNANSWERED_METRIC]) },
     /,90\]\]\}\],"failures":\[\]/,
   ],
   ['graphite', 'counts without pods', { 'store-settings': '' }, /"pod":null.*,90\]\]/],
@@ -76,9 +81,12 @@ const REAL_PROVIDER_CASES: readonly (readonly [
 type RecordAssertion = (text: string, holds: boolean, measured: string) => void;
 
 /** Runs the conformance cases that need no injected fault, and the cases that only a real provider can show. */
-export const tryShapes = async (provider: Real, claim: RecordAssertion): Promise<void> => {
+export const runProviderConformance = async (provider: RealMetricsProvider, claim: RecordAssertion): Promise<void> => {
   const origin = (Math.floor(Date.now() / 60_000) - 10) * 60_000;
-  const createBackend = (namespace: string, recordedCalls: Recording['shapes'][string][number][] = []): Behind => ({
+  const createBackend = (
+    namespace: string,
+    recordedCalls: VendorRecording['shapes'][string][number][] = [],
+  ): VendorBackend => ({
     ...{ name: provider.name, url: provider.url, namespace, origin },
     add: (hits) => provider.add(hits.map((hit) => ({ ...hit, namespace }))),
     answer: async (call) => {
@@ -89,7 +97,7 @@ export const tryShapes = async (provider: Real, claim: RecordAssertion): Promise
         body: body || null,
       });
       const reply = { status: response.status, body: await response.text(), retryAfterMs: null };
-      recordedCalls.push({ request: requestText(call), ...reply });
+      recordedCalls.push({ request: formatVendorRequest(call), ...reply });
       return reply;
     },
   });
@@ -98,15 +106,15 @@ export const tryShapes = async (provider: Real, claim: RecordAssertion): Promise
       () => claim(`${provider.version} ${description}`, true, ''),
       (error: unknown) => claim(`${provider.version} ${description}`, false, String(error)),
     );
-  const shapes: Record<string, Recording['shapes'][string][number][]> = {};
-  for (const { name, says, run } of SHAPES.filter(({ trouble }) => trouble === undefined)) {
+  const shapes: Record<string, VendorRecording['shapes'][string][number][]> = {};
+  for (const { name, says, run } of VENDOR_CONFORMANCE_CASES.filter(({ trouble }) => trouble === undefined)) {
     shapes[name] = [];
-    await expectToPass(says, run(openStore(createBackend(`shape-${name}`, shapes[name]))));
+    await expectToPass(says, run(createVendorUnderTest(createBackend(`shape-${name}`, shapes[name]))));
   }
   for (const [, description, inputs, expected] of REAL_PROVIDER_CASES.filter(([name]) => name === provider.name))
     await expectToPass(
       description,
-      openStore({ ...createBackend('shape-value'), inputs })
+      createVendorUnderTest({ ...createBackend('shape-value'), inputs })
         .counts(2)
         .then(([stable]) => assert.match(JSON.stringify(stable), expected)),
     );

@@ -1,14 +1,18 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type GitHub, startGitHub } from '../../../sandbox/github/index.ts';
-import { documented, playWorkflow, type RunStep } from '../../../sandbox/runner/workflow.ts';
-import type { Inputs } from '../../harness/action.ts';
-import { imageOf } from '../../harness/objects.ts';
-import { APP } from '../../harness/scene.ts';
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
-import { type Facts, relay } from './region.ts';
-import { type Region, startRegion } from './regions.ts';
+import { type MockGitHub, startMockGitHub } from '../../../sandbox/github/index.ts';
+import {
+  type ClusterStepRunner,
+  readDocumentedWorkflow,
+  runDocumentedWorkflow,
+} from '../../../sandbox/runner/workflow.ts';
+import type { ActionInputs } from '../../harness/action.ts';
+import { buildImageRef } from '../../harness/objects.ts';
+import { APP_NAME } from '../../harness/scene.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
+import { createSocketRelay, type RegionStats } from './region.ts';
+import { type RunningRegion, startRegion } from './regions.ts';
 
 const REGION_NAMES = ['eu-west', 'us-east', 'ap-south'];
 
@@ -17,7 +21,7 @@ interface WaveCase {
   readonly workflow: 'waves' | 'in step';
   readonly version: string;
   /** Input overrides by region. Pods fail depending on their image tag, so a bad region gets its own tag. */
-  readonly odd: Readonly<Record<string, Inputs>>;
+  readonly odd: Readonly<Record<string, ActionInputs>>;
   readonly jobs: Readonly<Record<string, readonly string[]>>;
   /** The expected icon of each row of the comment, followed by the state of the overall commit status. */
   readonly signs: string;
@@ -29,7 +33,7 @@ const WAVE_CASES: readonly WaveCase[] = [
     title: 'a bad first region',
     workflow: 'waves',
     version: '2.0',
-    odd: { 'eu-west': { image: imageOf(APP, '2.0-bad'), interval: '60s' } },
+    odd: { 'eu-west': { image: buildImageRef(APP_NAME, '2.0-bad'), interval: '60s' } },
     jobs: { first: ['rolled-back'], rest: [] },
     signs: '🔴 ⚪ ⚪ failure',
     versions: ['1.0', '1.0', '1.0'],
@@ -38,7 +42,10 @@ const WAVE_CASES: readonly WaveCase[] = [
     title: 'a bad region in the second wave',
     workflow: 'waves',
     version: '3.0',
-    odd: { 'us-east': { image: imageOf(APP, '3.0-bad'), interval: '60s' }, 'ap-south': { interval: '120s' } },
+    odd: {
+      'us-east': { image: buildImageRef(APP_NAME, '3.0-bad'), interval: '60s' },
+      'ap-south': { interval: '120s' },
+    },
     jobs: { first: ['promoted'], rest: ['rolled-back', 'aborted'] },
     signs: '🟢 🔴 ⏹️ failure',
     versions: ['3.0', '1.0', '1.0'],
@@ -59,15 +66,25 @@ const getPullRequestOfCase = (waveCase: WaveCase): { readonly number: number; re
   return { number, headSha: String(number).repeat(40) };
 };
 
-const fetchAllRegionStats = (regions: readonly Region[]): Promise<readonly Facts[]> =>
+const fetchAllRegionStats = (regions: readonly RunningRegion[]): Promise<readonly RegionStats[]> =>
   Promise.all(regions.map((region) => region.facts(null)));
 
 const createRegionStepRunner =
-  ({ claims }: Context, regions: readonly Region[], github: GitHub, waveCase: WaveCase): RunStep =>
+  (
+    { claims }: SuiteContext,
+    regions: readonly RunningRegion[],
+    github: MockGitHub,
+    waveCase: WaveCase,
+  ): ClusterStepRunner =>
   async (name, stepInputs, cancel) => {
     const region = regions[REGION_NAMES.indexOf(name)];
     if (region === undefined) throw new Error(`there is no region ${name}`);
-    const quickInputs = { image: imageOf(APP, waveCase.version), weights: '20, 50', interval: '5s', drain: '3s' };
+    const quickInputs = {
+      image: buildImageRef(APP_NAME, waveCase.version),
+      weights: '20, 50',
+      interval: '5s',
+      drain: '3s',
+    };
     const inputs = { ...stepInputs, ...quickInputs, ...waveCase.odd[name], 'github-token': github.token };
     cancel.addEventListener('abort', () => void region.cancel(null));
     const jobResult = await region.run({ inputs, commit: getPullRequestOfCase(waveCase).headSha });
@@ -76,16 +93,16 @@ const createRegionStepRunner =
   };
 
 const runWaveCase = async (
-  context: Context,
-  regions: readonly Region[],
-  github: GitHub,
+  context: SuiteContext,
+  regions: readonly RunningRegion[],
+  github: MockGitHub,
   waveCase: WaveCase,
 ): Promise<void> => {
   const expectEqual = (label: string, actual: unknown, expected: unknown): void =>
     context.claims.claim(`${waveCase.title}: ${label}`, isDeepStrictEqual(actual, expected), actual);
   const [before, requestsBefore] = [await fetchAllRegionStats(regions), github.requests.length];
-  const jobs = await playWorkflow(
-    documented('guides/multiple-clusters.md', waveCase.workflow),
+  const jobs = await runDocumentedWorkflow(
+    readDocumentedWorkflow('guides/multiple-clusters.md', waveCase.workflow),
     createRegionStepRunner(context, regions, github, waveCase),
   );
   const after = await fetchAllRegionStats(regions);
@@ -108,12 +125,12 @@ const runWaveCase = async (
   context.claims.print(comments.join('\n'));
 };
 
-const runWavesSuite = async (context: Context): Promise<void> => {
+const runWavesSuite = async (context: SuiteContext): Promise<void> => {
   const { claims, stack, seed } = context;
-  const github = await startGitHub({ pulls: WAVE_CASES.map(getPullRequestOfCase), basePath: '' });
+  const github = await startMockGitHub({ pulls: WAVE_CASES.map(getPullRequestOfCase), basePath: '' });
   const socket = join(stack.folders.run, 'github.sock');
-  const gitHubRelay = relay({ host: '127.0.0.1', port: Number(new URL(github.url).port) }).listen(socket);
-  const regions: Region[] = [];
+  const gitHubRelay = createSocketRelay({ host: '127.0.0.1', port: Number(new URL(github.url).port) }).listen(socket);
+  const regions: RunningRegion[] = [];
   try {
     for (const name of REGION_NAMES) regions.push(await startRegion(name, stack.folders.run, socket, seed));
     for (const waveCase of WAVE_CASES) await runWaveCase(context, regions, github, waveCase);
@@ -133,7 +150,7 @@ const runWavesSuite = async (context: Context): Promise<void> => {
   }
 };
 
-export const waves: Suite = {
+export const wavesSuite: E2eSuite = {
   name: 'waves',
   title:
     'the workflows of docs/guides/multiple-clusters.md on three stacks: one comment, and a bad region stops those behind it',

@@ -7,27 +7,27 @@ import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
 import { json } from 'node:stream/consumers';
-import { type Inputs, type RunningAction, startAction, tailOf } from '../../harness/action.ts';
-import { auditOf } from '../../harness/audit.ts';
-import type { Case } from '../../harness/case.ts';
-import { createLedger } from '../../harness/claims.ts';
-import { textAt } from '../../harness/json.ts';
-import { createKube, paths } from '../../harness/kube.ts';
-import { APP, inScene } from '../../harness/scene.ts';
-import type { Context } from '../../harness/shop.ts';
-import { enterNamespace } from '../../stack/namespace.ts';
+import { type ActionInputs, formatLogTail, type RunningAction, startAction } from '../../harness/action.ts';
+import { readAuditEvents } from '../../harness/audit.ts';
+import type { E2eCase } from '../../harness/case.ts';
+import { createResultRecorder } from '../../harness/claims.ts';
+import { getStringAtPath } from '../../harness/json.ts';
+import { apiPaths, createE2eKubeClient } from '../../harness/kube.ts';
+import { APP_NAME, withWatchedCase } from '../../harness/scene.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import { enterLinuxNamespace } from '../../stack/namespace.ts';
 import { startStack } from '../../stack/stack.ts';
 
-export interface Orders {
+export interface RegionApi {
   run(job: {
-    readonly inputs: Inputs;
+    readonly inputs: ActionInputs;
     readonly commit: string;
-  }): Promise<{ code: number; outputs: Inputs; tail: string }>;
+  }): Promise<{ code: number; outputs: ActionInputs; tail: string }>;
   cancel(nothing: null): Promise<null>;
-  facts(nothing: null): Promise<Facts>;
+  facts(nothing: null): Promise<RegionStats>;
 }
 
-export interface Facts {
+export interface RegionStats {
   /** The UID of the kube-system namespace, which identifies the cluster. */
   readonly uid: string;
   /** The image tags of all of the shop's Deployments. */
@@ -41,21 +41,24 @@ export interface Facts {
 
 const GITHUB_PORT = 7070;
 
-const collectRegionStats = async ({ kube, stack }: Context, { shop, traffic }: Case): Promise<Facts> => ({
-  uid: textAt(await kube.get(`${paths.namespaces()}/kube-system`), 'metadata', 'uid'),
-  versions: (await kube.list(paths.deployments(shop.namespace)))
-    .map((deployment) => textAt(deployment, 'spec', 'template', 'spec', 'containers', 0, 'image').split(`${APP}:`)[1])
+const collectRegionStats = async ({ kube, stack }: SuiteContext, { shop, traffic }: E2eCase): Promise<RegionStats> => ({
+  uid: getStringAtPath(await kube.get(`${apiPaths.namespaces()}/kube-system`), 'metadata', 'uid'),
+  versions: (await kube.list(apiPaths.deployments(shop.namespace)))
+    .map(
+      (deployment) =>
+        getStringAtPath(deployment, 'spec', 'template', 'spec', 'containers', 0, 'image').split(`${APP_NAME}:`)[1],
+    )
     .join(' and '),
-  requests: auditOf(stack.auditLog, shop.user).length,
+  requests: readAuditEvents(stack.auditLog, shop.user).length,
   sent: traffic.answers.length,
   lost: traffic.answers.filter(({ code, version }) => code !== 200 && !version?.includes('bad')).length,
 });
 
-const createRegionApi = (context: Context, opened: Case): Orders => {
+const createRegionApi = (context: SuiteContext, opened: E2eCase): RegionApi => {
   let running: RunningAction | null = null;
   return {
     run: async ({ inputs, commit }) => {
-      const startStep = (state: Inputs | null): RunningAction =>
+      const startStep = (state: ActionInputs | null): RunningAction =>
         startAction({ ...inputs, kubeconfig: opened.shop.kubeconfig }, context.github.url, state, {
           GITHUB_SHA: commit,
         });
@@ -63,7 +66,7 @@ const createRegionApi = (context: Context, opened: Case): Orders => {
       const main = await running.done;
       running = null;
       const post = await startStep(main.state).done;
-      return { code: main.exitCode, outputs: { ...main.outputs, ...post.outputs }, tail: tailOf(main) };
+      return { code: main.exitCode, outputs: { ...main.outputs, ...post.outputs }, tail: formatLogTail(main) };
     },
     cancel: async () => {
       await running?.cancel();
@@ -74,7 +77,7 @@ const createRegionApi = (context: Context, opened: Case): Orders => {
 };
 
 /** Creates a server that forwards each connection to `target`. */
-export const relay = (target: net.NetConnectOpts): net.Server =>
+export const createSocketRelay = (target: net.NetConnectOpts): net.Server =>
   net.createServer((incoming) => {
     const outgoing = net.connect(target);
     incoming.on('error', () => outgoing.destroy()).pipe(outgoing);
@@ -83,14 +86,17 @@ export const relay = (target: net.NetConnectOpts): net.Server =>
 
 const serveRegion = async ([socket = '', path = '', seed = '']: readonly string[]): Promise<void> => {
   const stack = await startStack(seed);
-  relay({ path }).listen(GITHUB_PORT, '127.0.0.1');
+  createSocketRelay({ path }).listen(GITHUB_PORT, '127.0.0.1');
   const github = { url: `http://127.0.0.1:${GITHUB_PORT}`, requests: [], stop: () => undefined };
-  const [kube, claims] = [createKube(stack.certificate, stack.token), createLedger(console.error).of('region')];
-  const context: Context = { stack, kube, github, claims, seed, full: false, only: [], opened: new Set() };
-  await inScene(context, 'shop', async ({ opened }) => {
+  const [kube, claims] = [
+    createE2eKubeClient(stack.certificate, stack.token),
+    createResultRecorder(console.error).of('region'),
+  ];
+  const context: SuiteContext = { stack, kube, github, claims, seed, full: false, only: [], opened: new Set() };
+  await withWatchedCase(context, 'shop', async ({ opened }) => {
     const api = createRegionApi(context, opened);
     const server = http.createServer(async (request, response) => {
-      const handler = api[request.url?.slice(1) as keyof Orders];
+      const handler = api[request.url?.slice(1) as keyof RegionApi];
       response.end(JSON.stringify(await handler((await json(request)) as never)));
     });
     server.listen(socket, () => console.log('ready'));
@@ -100,4 +106,4 @@ const serveRegion = async ([socket = '', path = '', seed = '']: readonly string[
   process.exit(0);
 };
 
-if (import.meta.main && enterNamespace(import.meta.filename)) await serveRegion(process.argv.slice(2));
+if (import.meta.main && enterLinuxNamespace(import.meta.filename)) await serveRegion(process.argv.slice(2));

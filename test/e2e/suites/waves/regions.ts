@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { INSIDE } from '../../stack/namespace.ts';
-import type { Orders } from './region.ts';
+import { IN_NAMESPACE_ENV } from '../../stack/namespace.ts';
+import type { RegionApi } from './region.ts';
 
-export interface Region extends Orders {
+export interface RunningRegion extends RegionApi {
   readonly name: string;
   stop(): Promise<unknown>;
 }
@@ -17,17 +17,17 @@ export const startRegion = async (
   folder: string,
   gitHubSocket: string,
   seed: string,
-): Promise<Region> => {
+): Promise<RunningRegion> => {
   const socketPath = join(folder, `${name}.sock`);
   const child = spawn(process.execPath, [join(import.meta.dirname, 'region.ts'), socketPath, gitHubSocket, seed], {
     stdio: ['pipe', 'pipe', 'inherit'],
-    env: { ...process.env, [INSIDE]: '' },
+    env: { ...process.env, [IN_NAMESPACE_ENV]: '' },
   });
   const exited = once(child, 'exit');
   await Promise.race([once(child.stdout, 'data'), exited]);
   if (child.exitCode !== null) throw new Error(`the stack of ${name} did not start`);
   const createApiCall =
-    (path: `/${keyof Orders}`) =>
+    (path: `/${keyof RegionApi}`) =>
     async <Answer>(body: unknown): Promise<Answer> => {
       const request = http.request({ socketPath, path, method: 'POST', agent: false }).end(JSON.stringify(body));
       const [response] = await once(request, 'response');

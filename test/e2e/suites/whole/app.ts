@@ -4,20 +4,26 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActionRun, type Inputs, type RunningAction, startAction, tailOf } from '../../harness/action.ts';
-import { type Context, identityOf } from '../../harness/shop.ts';
+import {
+  type ActionInputs,
+  type ActionRun,
+  formatLogTail,
+  type RunningAction,
+  startAction,
+} from '../../harness/action.ts';
+import { createAccountKubeconfig, type SuiteContext } from '../../harness/shop.ts';
 import { BIN } from '../../stack/settings.ts';
 
 export type HelmMajor = 3 | 4;
 
-export interface Step {
-  readonly environment?: Inputs;
+export interface WorkflowStepOptions {
+  readonly environment?: ActionInputs;
   /** The files to write to the workspace, by name. */
-  readonly files?: Inputs;
+  readonly files?: ActionInputs;
 }
 
-export interface App {
-  readonly context: Context;
+export interface HelmApp {
+  readonly context: SuiteContext;
   readonly major: HelmMajor;
   readonly namespace: string;
   /** The user name of the ServiceAccount that the action runs as. `kubeconfig` logs in as it. */
@@ -33,9 +39,9 @@ export interface App {
   /** Installs the chart with plain Helm, and gives the `web` Deployment a route. */
   install(values?: string): Promise<void>;
   route(name: string): Promise<void>;
-  start(inputs: Inputs, step?: Step): RunningAction;
+  start(inputs: ActionInputs, step?: WorkflowStepOptions): RunningAction;
   /** Runs the action to release the chart with these Helm arguments. */
-  upgrade(args: string, inputs?: Inputs): Promise<ActionRun>;
+  upgrade(args: string, inputs?: ActionInputs): Promise<ActionRun>;
   revisions(): Promise<readonly string[]>;
   /** Asserts that two values are equal as JSON. */
   same(label: string, actual: unknown, expected: unknown): void;
@@ -43,20 +49,20 @@ export interface App {
   expectOutcome(label: string, run: ActionRun, outcome: string): void;
 }
 
-export interface Case {
+export interface HelmCase {
   readonly name: string;
   /** The Helm versions that the short form, and so CI, runs. The full form runs both. */
   readonly short: readonly HelmMajor[];
   /** Set if the case applies to only one Helm version. */
   readonly only?: HelmMajor;
-  readonly play: (app: App) => Promise<void>;
+  readonly play: (app: HelmApp) => Promise<void>;
 }
 
-export const PROMOTED = 'promoted, completed';
+export const PROMOTED_OUTCOME = 'promoted, completed';
 
-export const helmFolder = (major: HelmMajor): string => join(BIN, `real-node/helm${major}`);
+export const getHelmBinaryFolder = (major: HelmMajor): string => join(BIN, `real-node/helm${major}`);
 
-export const waitUntil = async (description: string, isReached: () => Promise<boolean>): Promise<void> => {
+export const waitForCondition = async (description: string, isReached: () => Promise<boolean>): Promise<void> => {
   const deadline = Date.now() + 180_000;
   while (!(await isReached())) {
     if (Date.now() > deadline) throw new Error(`timed out waiting until ${description}`);
@@ -90,11 +96,11 @@ const buildPersistentVolumeJson = (namespace: string): string =>
     },
   });
 
-export const openApp = async (context: Context, name: string, major: HelmMajor): Promise<App> => {
+export const openHelmApp = async (context: SuiteContext, name: string, major: HelmMajor): Promise<HelmApp> => {
   const { stack, claims, github } = context;
   const namespace = `whole-${name}-${major}`;
   await stack.kubectl(['create', 'namespace', namespace]);
-  const kubeconfig = await identityOf(context, namespace, 'releaser');
+  const kubeconfig = await createAccountKubeconfig(context, namespace, 'releaser');
   const binding = ['clusterrolebinding', namespace, '--clusterrole=cluster-admin'];
   await stack.kubectl(['create', ...binding, `--serviceaccount=${namespace}:releaser`]);
   await stack.kubectl(['create', '-f', '-'], buildPersistentVolumeJson(namespace));
@@ -102,21 +108,28 @@ export const openApp = async (context: Context, name: string, major: HelmMajor):
   const chart = join(folder, 'chart');
   fs.cpSync(join(import.meta.dirname, 'chart'), chart, { recursive: true });
 
-  const kubectl: App['kubectl'] = (args, input) => stack.kubectl(['--namespace', namespace, ...args], input);
-  const helm: App['helm'] = (...args) =>
+  const kubectl: HelmApp['kubectl'] = (args, input) => stack.kubectl(['--namespace', namespace, ...args], input);
+  const helm: HelmApp['helm'] = (...args) =>
     new Promise((resolve) => {
       const options = { cwd: folder, env: { HOME: folder, KUBECONFIG: stack.kubeconfig }, maxBuffer: 64 * 2 ** 20 };
-      execFile(join(helmFolder(major), 'helm'), ['--namespace', namespace, ...args], options, (error, stdout, stderr) =>
-        resolve({ ok: error === null, output: error === null ? stdout : stderr }),
+      execFile(
+        join(getHelmBinaryFolder(major), 'helm'),
+        ['--namespace', namespace, ...args],
+        options,
+        (error, stdout, stderr) => resolve({ ok: error === null, output: error === null ? stdout : stderr }),
       );
     });
-  const route: App['route'] = async (deployment) => {
+  const route: HelmApp['route'] = async (deployment) => {
     await kubectl(['apply', '-f', '-'], buildHttpRouteJson(deployment, namespace));
     await kubectl(['rollout', 'status', `deployment/${deployment}`, '--timeout=3m']);
   };
-  const start: App['start'] = (inputs, { environment = {}, files = {} } = {}) => {
+  const start: HelmApp['start'] = (inputs, { environment = {}, files = {} } = {}) => {
     const defaults = { deployment: 'web', namespace, kubeconfig, weights: '50', interval: '1s', drain: '0s' };
-    const variables = { PATH: `${helmFolder(major)}:${BIN}`, GITHUB_RUN_ID: String(Date.now()), ...environment };
+    const variables = {
+      PATH: `${getHelmBinaryFolder(major)}:${BIN}`,
+      GITHUB_RUN_ID: String(Date.now()),
+      ...environment,
+    };
     return startAction({ ...defaults, ...inputs }, github.url, null, variables, files);
   };
   const claim = (label: string, holds: boolean, measured: unknown): void =>
@@ -143,7 +156,7 @@ export const openApp = async (context: Context, name: string, major: HelmMajor):
       claim(
         `${label} ends as ${outcome}`,
         actual === outcome,
-        actual === outcome ? actual : `${actual}: ${tailOf(run)}`,
+        actual === outcome ? actual : `${actual}: ${formatLogTail(run)}`,
       );
     },
   };

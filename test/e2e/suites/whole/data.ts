@@ -1,7 +1,7 @@
 // Checks that rollbacks, recoveries, hooks and pruning never delete an object that may hold data.
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { type App, type Case, helmFolder, PROMOTED, waitUntil } from './app.ts';
+import { getHelmBinaryFolder, type HelmApp, type HelmCase, PROMOTED_OUTCOME, waitForCondition } from './app.ts';
 
 const DATABASE_OBJECTS = 'pvc/uploads statefulset/db secret/db service/db';
 
@@ -9,22 +9,22 @@ const DATABASE_OBJECTS = 'pvc/uploads statefulset/db secret/db service/db';
  * Reads the database objects' UIDs, their deletion timestamps and the password. A PersistentVolumeClaim that is being
  * deleted lingers with a timestamp.
  */
-const readDatabaseIdentity = async (app: App): Promise<readonly string[]> => [
+const readDatabaseIdentity = async (app: HelmApp): Promise<readonly string[]> => [
   await app.field(DATABASE_OBJECTS, '.items[*].metadata.uid'),
   await app.field(DATABASE_OBJECTS, '.items[*].metadata.deletionTimestamp'),
   await app.field('secret/db', '.data.password'),
 ];
 
-const expectDatabaseUnchanged = async (app: App, event: string, before: readonly string[]): Promise<void> => {
+const expectDatabaseUnchanged = async (app: HelmApp, event: string, before: readonly string[]): Promise<void> => {
   app.same(`the database and its password are as before after ${event}`, await readDatabaseIdentity(app), before);
   const policies = await app.field(DATABASE_OBJECTS, '.items[*].metadata.annotations.helm\\.sh/resource-policy');
   app.same(`no \`keep\` of the action's is left after ${event}`, policies, '');
 };
 
-const readDeploymentImage = (app: App, deployment = 'web'): Promise<string> =>
+const readDeploymentImage = (app: HelmApp, deployment = 'web'): Promise<string> =>
   app.field(`deployment/${deployment}`, '..image');
 
-const runDatabaseSurvivesRollbackCase = async (app: App): Promise<void> => {
+const runDatabaseSurvivesRollbackCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   const badRun = await app.upgrade('--set tag=v2-never,database=true,jobHook=pre-upgrade', { 'ready-timeout': '15s' });
   app.expectOutcome('a bad release with a new database', badRun, 'rolled-back, canary-not-ready');
@@ -34,7 +34,11 @@ const runDatabaseSurvivesRollbackCase = async (app: App): Promise<void> => {
   const removed = await app.kubectl([...command.split(' ').slice(1), '--dry-run=server', '-o', 'name']);
   app.same('the command in the report would remove them', removed.trim().split('\n').length, 4);
 
-  app.expectOutcome('the next release', await app.upgrade('--set tag=v3,database=true,jobHook=pre-upgrade'), PROMOTED);
+  app.expectOutcome(
+    'the next release',
+    await app.upgrade('--set tag=v3,database=true,jobHook=pre-upgrade'),
+    PROMOTED_OUTCOME,
+  );
   await expectDatabaseUnchanged(app, 'the next release', database);
   app.same('a key that the fix removed is gone', await app.field('secret/db', '.data.BROKEN'), '');
   const stored = await app.helm('get', 'manifest', 'shop');
@@ -42,7 +46,7 @@ const runDatabaseSurvivesRollbackCase = async (app: App): Promise<void> => {
   app.same('Helm still has the hook', (await app.helm('get', 'hooks', 'shop')).output.includes('migrate'), true);
 
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED);
+  app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
   app.same('stable has the first version again', await readDeploymentImage(app), 'registry.example/web:v1');
   await expectDatabaseUnchanged(app, '`command: rollback`', database);
   app.same(
@@ -53,11 +57,11 @@ const runDatabaseSurvivesRollbackCase = async (app: App): Promise<void> => {
 };
 
 /** Simulates a lost runner: the action and Helm are killed together while Helm waits for the new pods. */
-const killDuringHelm = async (app: App, args: string): Promise<readonly string[]> => {
-  const wrapper = `#!/bin/sh\necho $$ >${app.folder}/pid\nexec ${helmFolder(app.major)}/helm "$@"\n`;
+const killDuringHelm = async (app: HelmApp, args: string): Promise<readonly string[]> => {
+  const wrapper = `#!/bin/sh\necho $$ >${app.folder}/pid\nexec ${getHelmBinaryFolder(app.major)}/helm "$@"\n`;
   fs.writeFileSync(join(app.folder, 'helm'), wrapper, { mode: 0o755 });
   const action = app.start({ helm: `upgrade shop ${app.chart} ${args}` }, { environment: { PATH: app.folder } });
-  await waitUntil('Helm has updated stable', async () => (await readDeploymentImage(app)).endsWith(':v2'));
+  await waitForCondition('Helm has updated stable', async () => (await readDeploymentImage(app)).endsWith(':v2'));
   action.kill('SIGKILL');
   process.kill(Number(fs.readFileSync(join(app.folder, 'pid'), 'utf8')), 'SIGKILL');
   await action.done;
@@ -67,15 +71,15 @@ const killDuringHelm = async (app: App, args: string): Promise<readonly string[]
 
 const SLOW_RELEASE_ARGS = '--set tag=v2,database=true,startDelay=6s --wait';
 
-const runKilledThenRerunCase = async (app: App): Promise<void> => {
+const runKilledThenRerunCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   const database = await killDuringHelm(app, SLOW_RELEASE_ARGS);
-  app.expectOutcome('the re-run', await app.upgrade(SLOW_RELEASE_ARGS), PROMOTED);
+  app.expectOutcome('the re-run', await app.upgrade(SLOW_RELEASE_ARGS), PROMOTED_OUTCOME);
   await expectDatabaseUnchanged(app, 'the re-run', database);
   app.same('the interrupted revision has failed', await app.revisions(), ['superseded', 'failed', 'deployed']);
 };
 
-const runKilledThenSweptCase = async (app: App): Promise<void> => {
+const runKilledThenSweptCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   const database = await killDuringHelm(app, SLOW_RELEASE_ARGS);
   await app.start({ command: 'sweep', deployment: '', weights: '', interval: '', drain: '' }).done;
@@ -88,20 +92,20 @@ const runKilledThenSweptCase = async (app: App): Promise<void> => {
   );
 };
 
-const runHelmAtomicRollbackCase = async (app: App): Promise<void> => {
+const runHelmAtomicRollbackCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   const flag = app.major === 3 ? '--atomic' : '--rollback-on-failure';
   const action = app.start({
     helm: `upgrade shop ${app.chart} --set tag=v2,database=true,worker=never ${flag} --timeout 15s`,
   });
-  await waitUntil('the canary exists', async () => (await readDeploymentImage(app, 'web-canary')) !== '');
+  await waitForCondition('the canary exists', async () => (await readDeploymentImage(app, 'web-canary')) !== '');
   const database = await readDatabaseIdentity(app);
   app.expectOutcome(`a release that ${flag} undoes`, await action.done, 'rolled-back, promote-failed');
   await expectDatabaseUnchanged(app, flag, database);
   app.same('the worker that the upgrade created is gone', await readDeploymentImage(app, 'worker'), '');
 };
 
-const runHooksKeepDataCase = async (app: App): Promise<void> => {
+const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
   const group = `${app.namespace}.example`;
   const values = `crdHook=${group},claimHook=true,jobHook=pre-upgrade+post-upgrade`;
   await app.install(values);
@@ -111,7 +115,7 @@ const runHooksKeepDataCase = async (app: App): Promise<void> => {
   );
   const readData = (): Promise<string> => app.field(`tenants.${group}/acme pvc/backups`, '.items[*].metadata.uid');
   const before = await readData();
-  app.expectOutcome('a release with hooks', await app.upgrade(`--set tag=v2,${values}`), PROMOTED);
+  app.expectOutcome('a release with hooks', await app.upgrade(`--set tag=v2,${values}`), PROMOTED_OUTCOME);
   app.same('the custom resource and the claim are the same objects', await readData(), before);
   app.same('the CRD is updated in place', await app.field(`crd/tenants.${group}`, '.metadata.labels.version'), 'v2');
   const hookEvents = 'events --field-selector involvedObject.name=migrate,reason=SuccessfulCreate';
@@ -120,14 +124,18 @@ const runHooksKeepDataCase = async (app: App): Promise<void> => {
     (await app.field(hookEvents, '.items[*].metadata.name')).split(' ').length,
     2,
   );
-  app.expectOutcome('a release without a canary', await app.upgrade(`--set tag=v2,flags=1,${values}`), PROMOTED);
+  app.expectOutcome(
+    'a release without a canary',
+    await app.upgrade(`--set tag=v2,flags=1,${values}`),
+    PROMOTED_OUTCOME,
+  );
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.expectOutcome('a rollback with the claim as its hook', rollbackRun, PROMOTED);
+  app.expectOutcome('a rollback with the claim as its hook', rollbackRun, PROMOTED_OUTCOME);
   app.same('they are still the same objects', await readData(), before);
 };
 
 /** Helm runs the rollback hooks of the revision that it returns to, which the new chart may no longer have. */
-const runRollbackHooksCase = async (app: App): Promise<void> => {
+const runRollbackHooksCase = async (app: HelmApp): Promise<void> => {
   await app.install('secretHook=true');
   const readSecret = (): Promise<string> => app.field('secret/token', '.metadata.uid');
   const before = await readSecret();
@@ -137,14 +145,14 @@ const runRollbackHooksCase = async (app: App): Promise<void> => {
   app.same(`the hook is the same Secret after ${flag}`, await readSecret(), before);
 
   const goodRun = await app.upgrade(`--set tag=v3,jobHook=post-upgrade ${flag}`);
-  app.expectOutcome('a good release', goodRun, PROMOTED);
+  app.expectOutcome('a good release', goodRun, PROMOTED_OUTCOME);
   app.same('its post-upgrade hook ran', await app.field('job/migrate', '.status.succeeded'), '1');
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED);
+  app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
   app.same('the hook is the same Secret after `command: rollback`', await readSecret(), before);
 };
 
-const runPruneCase = async (app: App): Promise<void> => {
+const runPruneCase = async (app: HelmApp): Promise<void> => {
   const renderChart = async (tag: string): Promise<string> =>
     (await app.helm('template', app.chart, '--set', `tag=${tag}`)).output;
   await app.kubectl(['apply', '-f', '-'], await renderChart('v1'));
@@ -178,9 +186,9 @@ const runPruneCase = async (app: App): Promise<void> => {
     { apply: 'app.yaml', prune: 'part=web', interval: '5s' },
     { files: { 'app.yaml': await renderChart('v2') } },
   );
-  await waitUntil('the canary exists', async () => (await readDeploymentImage(app, 'web-canary')) !== '');
+  await waitForCondition('the canary exists', async () => (await readDeploymentImage(app, 'web-canary')) !== '');
   await apply(buildConfigMap('moved', 'cart'));
-  app.expectOutcome('a release with `prune`', await action.done, PROMOTED);
+  app.expectOutcome('a release with `prune`', await action.done, PROMOTED_OUTCOME);
   const remainingNames = await app.field(
     'configmap/old configmap/moved statefulset/db pvc/data-db-0',
     '.items[*].metadata.name',
@@ -188,7 +196,7 @@ const runPruneCase = async (app: App): Promise<void> => {
   app.same('only the ConfigMap that still has the label is gone', remainingNames, 'moved db data-db-0');
 };
 
-const runConcurrentUpgradesCase = async (app: App): Promise<void> => {
+const runConcurrentUpgradesCase = async (app: HelmApp): Promise<void> => {
   await app.install('deployments={web,cart}');
   await app.route('cart');
   const args = '--set deployments={web,cart},tag=v2 --set flags=1';
@@ -200,7 +208,7 @@ const runConcurrentUpgradesCase = async (app: App): Promise<void> => {
   app.same('they make one revision', await app.revisions(), ['superseded', 'deployed']);
 };
 
-export const DATA_CASES: readonly Case[] = [
+export const DATA_SAFETY_CASES: readonly HelmCase[] = [
   { name: 'killed', short: [3], play: runKilledThenRerunCase },
   { name: 'database', short: [3, 4], play: runDatabaseSurvivesRollbackCase },
   { name: 'swept', short: [], play: runKilledThenSweptCase },

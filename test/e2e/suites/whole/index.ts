@@ -1,25 +1,30 @@
 // Tests the edge cases of releases with `helm` and `apply`, using the real Helm 3, Helm 4 and kubectl.
 import fs from 'node:fs';
-import type { Context } from '../../harness/shop.ts';
-import type { Suite } from '../../harness/suite.ts';
-import { type Case, type HelmMajor, openApp } from './app.ts';
-import { DATA_CASES } from './data.ts';
-import { PLAN_CASES } from './plans.ts';
-import { SECRET_CASES } from './secrets.ts';
+import type { SuiteContext } from '../../harness/shop.ts';
+import type { E2eSuite } from '../../harness/suite.ts';
+import { type HelmCase, type HelmMajor, openHelmApp } from './app.ts';
+import { DATA_SAFETY_CASES } from './data.ts';
+import { HELM_PLAN_CASES } from './plans.ts';
+import { SECRET_LEAK_CASES } from './secrets.ts';
 import { TEAM_HELM_CASES } from './team-helm.ts';
 
-const HELM_CASES: readonly Case[] = [...DATA_CASES, ...TEAM_HELM_CASES, ...PLAN_CASES, ...SECRET_CASES];
+const HELM_CASES: readonly HelmCase[] = [
+  ...DATA_SAFETY_CASES,
+  ...TEAM_HELM_CASES,
+  ...HELM_PLAN_CASES,
+  ...SECRET_LEAK_CASES,
+];
 const MAX_CONCURRENT_CASES = 4;
 
-const listHelmVersionsToTest = ({ full, only }: Context, testCase: Case): readonly HelmMajor[] => {
+const listHelmVersionsToTest = ({ full, only }: SuiteContext, testCase: HelmCase): readonly HelmMajor[] => {
   if (only.length > 0 && !only.includes(testCase.name)) return [];
   if (!full && only.length === 0) return testCase.short;
   return testCase.only === undefined ? [3, 4] : [testCase.only];
 };
 
-const runHelmCase = async (context: Context, { name, play }: Case, major: HelmMajor): Promise<void> => {
+const runHelmCase = async (context: SuiteContext, { name, play }: HelmCase, major: HelmMajor): Promise<void> => {
   try {
-    const app = await openApp(context, name, major);
+    const app = await openHelmApp(context, name, major);
     await play(app).finally(() => fs.rmSync(app.folder, { recursive: true, force: true }));
     await context.stack.kubectl(['delete', 'namespace', app.namespace, '--wait=false']);
   } catch (error) {
@@ -27,7 +32,7 @@ const runHelmCase = async (context: Context, { name, play }: Case, major: HelmMa
   }
 };
 
-export const whole: Suite = {
+export const wholeReleaseSuite: E2eSuite = {
   name: 'whole',
   title: '`helm` and `apply` delete no data, write nothing in a plan, show no secret, and leave Helm working',
   alone: true,

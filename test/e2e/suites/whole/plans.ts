@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { auditOf, writesOf } from '../../harness/audit.ts';
-import { randomOf } from '../../stack/random.ts';
-import { type App, type Case, helmFolder, PROMOTED, waitUntil } from './app.ts';
+import { readAuditEvents, selectWriteEvents } from '../../harness/audit.ts';
+import { createWordSeededRandom } from '../../stack/random.ts';
+import { getHelmBinaryFolder, type HelmApp, type HelmCase, PROMOTED_OUTCOME, waitForCondition } from './app.ts';
 
 interface HelpFlag {
   readonly name: string;
@@ -15,7 +15,7 @@ interface HelpFlag {
 }
 
 /** Cobra prints a type after a flag that takes a value, and `[=…]` if the value is optional. */
-const readHelmUpgradeFlags = async (app: App): Promise<readonly HelpFlag[]> => {
+const readHelmUpgradeFlags = async (app: HelmApp): Promise<readonly HelpFlag[]> => {
   const { output } = await app.helm('upgrade', '--help');
   const lines = output.slice(output.indexOf('\nFlags:')).matchAll(/^ +(?:-\w, )?(--[\w-]+)( \S+)? {2,}/gm);
   return [...lines].map(([, name = '', type]) => ({ name, takesValue: type !== undefined && !type.includes('[=') }));
@@ -29,13 +29,13 @@ interface RenderResults {
 
 /** Runs the action's own Helm client, without the rest of a plan. */
 const renderHelmCommandLines = async (
-  app: App,
+  app: HelmApp,
   lines: readonly string[],
   flags: readonly string[] = [],
 ): Promise<RenderResults> => {
   const args = [
     join(import.meta.dirname, '../../../../scripts/render-chart.ts'),
-    helmFolder(app.major),
+    getHelmBinaryFolder(app.major),
     app.folder,
     app.namespace,
   ];
@@ -88,14 +88,14 @@ const generateHelmCommandLine = (random: () => number, flags: readonly HelpFlag[
   return words.join(' ');
 };
 
-const runGeneratedCommandLinesCase = async (app: App): Promise<void> => {
+const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
   const { seed, full, stack } = app.context;
   await app.install();
   const flags = await readHelmUpgradeFlags(app);
 
   // These flags would start a program or contact a host, and prove nothing about the dry run.
   const localFlags = flags.filter(({ name }) => !['--repo', '--post-renderer', '--enable-dns'].includes(name));
-  const random = randomOf(seed, 'helm lines', app.major);
+  const random = createWordSeededRandom(seed, 'helm lines', app.major);
   const danglingFlagLines = localFlags
     .filter((flag) => flag.takesValue)
     .map(({ name }) => `upgrade shop ./chart --set tag=v2 ${name}`);
@@ -121,13 +121,13 @@ const runGeneratedCommandLinesCase = async (app: App): Promise<void> => {
   );
   app.expectOutcome('a whole plan', plan, 'planned, planned');
 
-  const requests = auditOf(stack.auditLog, app.user);
+  const requests = readAuditEvents(stack.auditLog, app.user);
   app.same(
     `${rendered} of ${lines.length} lines render, with ${requests.length} requests`,
     rendered > 10 && requests.length > rendered,
     true,
   );
-  app.same('the audit log has no write', writesOf(requests), []);
+  app.same('the audit log has no write', selectWriteEvents(requests), []);
   app.same('Helm has no new revision', await app.revisions(), ['deployed']);
 };
 
@@ -143,7 +143,7 @@ const VALUES_FILES = {
  * The action renders copies of the chart and the values files. The result must equal plain Helm's rendering of the
  * originals.
  */
-const runValuesMatchHelmCase = async (app: App): Promise<void> => {
+const runValuesMatchHelmCase = async (app: HelmApp): Promise<void> => {
   for (const [name, text] of Object.entries(VALUES_FILES)) fs.writeFileSync(join(app.folder, name), text);
   fs.writeFileSync(join(app.folder, 'store.jks'), Buffer.from([0xfe, 0xed, 0, 0xff, 10]));
   fs.writeFileSync(join(app.chart, '.helmignore'), 'ignored.txt\n');
@@ -172,7 +172,7 @@ const runValuesMatchHelmCase = async (app: App): Promise<void> => {
   }
 };
 
-const runChangingRepositoryCase = async (app: App): Promise<void> => {
+const runChangingRepositoryCase = async (app: HelmApp): Promise<void> => {
   await app.install('flags=1');
   const repository = join(app.folder, 'repository');
   const publish = async (version: string, size: string): Promise<void> => {
@@ -193,16 +193,16 @@ const runChangingRepositoryCase = async (app: App): Promise<void> => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const action = app.start({ helm: `upgrade shop shop --repo ${url} -f ${url}/values.yaml`, interval: '5s' });
-  await waitUntil('the canary exists', async () => (await app.field('deployment/web-canary', '.kind')) !== '');
+  await waitForCondition('the canary exists', async () => (await app.field('deployment/web-canary', '.kind')) !== '');
   await publish('1.2.0', 'untested');
-  app.expectOutcome('a release from a repository', await action.done, PROMOTED);
+  app.expectOutcome('a release from a repository', await action.done, PROMOTED_OUTCOME);
   server.close();
   app.same('each file is downloaded once', downloads.toSorted(), ['/index.yaml', '/shop-1.1.0.tgz', '/values.yaml']);
   const promoted = [await app.field('configmap/from-1.2.0', '.kind'), await app.field('configmap/flags', '.data.SIZE')];
   app.same('the analysed chart and values are promoted', promoted, ['', 'tested']);
 };
 
-export const PLAN_CASES: readonly Case[] = [
+export const HELM_PLAN_CASES: readonly HelmCase[] = [
   { name: 'lines', short: [3, 4], play: runGeneratedCommandLinesCase },
   { name: 'values', short: [3, 4], play: runValuesMatchHelmCase },
   { name: 'moving', short: [3], play: runChangingRepositoryCase },

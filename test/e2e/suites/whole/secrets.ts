@@ -1,21 +1,21 @@
 // Checks that errors from Helm and Kustomize leak no secret, and that their text appears only in the log.
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Inputs } from '../../harness/action.ts';
-import type { App, Case } from './app.ts';
+import type { ActionInputs } from '../../harness/action.ts';
+import type { HelmApp, HelmCase } from './app.ts';
 
 /** Both passwords are made up. The second does not look random, so the action can mask it only by knowing its value. */
 const PASSWORDS = ['Zq7madeUp41xVk9w', 'tuesday-walrus'] as const;
 
 interface ToolFailure {
   readonly what: string;
-  readonly inputs: Inputs;
-  readonly files?: Inputs;
+  readonly inputs: ActionInputs;
+  readonly files?: ActionInputs;
 }
 
-const listToolFailures = ({ chart }: App, password: string): readonly ToolFailure[] => {
-  const upgrade = (args: string): Inputs => ({ helm: `upgrade --install shop ${chart} ${args}` });
-  const kustomization = (text: string): Inputs => ({ 'k8s/kustomization.yaml': text });
+const listToolFailures = ({ chart }: HelmApp, password: string): readonly ToolFailure[] => {
+  const upgrade = (args: string): ActionInputs => ({ helm: `upgrade --install shop ${chart} ${args}` });
+  const kustomization = (text: string): ActionInputs => ({ 'k8s/kustomization.yaml': text });
   return [
     { what: 'a values file against a schema', inputs: upgrade('-f v.yaml'), files: { 'v.yaml': `pw: ${password}\n` } },
     { what: 'a chart URL', inputs: { helm: 'upgrade --install shop shop --repo "http://ci:$PW@127.0.0.1:1/charts"' } },
@@ -52,7 +52,7 @@ const listToolFailures = ({ chart }: App, password: string): readonly ToolFailur
   ];
 };
 
-const runToolErrorsCase = async (app: App): Promise<void> => {
+const runToolErrorsCase = async (app: HelmApp): Promise<void> => {
   const { github, full } = app.context;
   fs.writeFileSync(join(app.chart, 'values.schema.json'), '{"properties":{"pw":{"type":"string","pattern":"^sk_"}}}');
   const cases = PASSWORDS.flatMap((password) =>
@@ -82,4 +82,4 @@ const runToolErrorsCase = async (app: App): Promise<void> => {
   }
 };
 
-export const SECRET_CASES: readonly Case[] = [{ name: 'errors', short: [3], play: runToolErrorsCase }];
+export const SECRET_LEAK_CASES: readonly HelmCase[] = [{ name: 'errors', short: [3], play: runToolErrorsCase }];

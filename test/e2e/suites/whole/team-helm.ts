@@ -1,17 +1,17 @@
 // Checks that plain Helm keeps working on a release that the action has upgraded.
-import { type App, type Case, PROMOTED } from './app.ts';
+import { type HelmApp, type HelmCase, PROMOTED_OUTCOME } from './app.ts';
 
-const readFieldManagers = (app: App): Promise<string> =>
+const readFieldManagers = (app: HelmApp): Promise<string> =>
   app.field('configmap/flags', '.metadata.managedFields[*].manager');
 
-const expectPlainHelmUpgradeWorks = async (app: App, subject: string, size: string, tag: string): Promise<void> => {
+const expectPlainHelmUpgradeWorks = async (app: HelmApp, subject: string, size: string, tag: string): Promise<void> => {
   const { ok, output } = await app.helm('upgrade', 'shop', app.chart, '--set', `tag=${tag},flags=${size}`);
   app.same(`a plain upgrade changes ${subject}`, ok ? await app.field('configmap/flags', '.data.SIZE') : output, size);
 };
 
-const runNewObjectManagersCase = async (app: App): Promise<void> => {
+const runNewObjectManagersCase = async (app: HelmApp): Promise<void> => {
   await app.install();
-  app.expectOutcome('a release that adds a ConfigMap', await app.upgrade('--set tag=v2,flags=10'), PROMOTED);
+  app.expectOutcome('a release that adds a ConfigMap', await app.upgrade('--set tag=v2,flags=10'), PROMOTED_OUTCOME);
   app.same('Helm is its only field manager', await readFieldManagers(app), 'helm');
   await expectPlainHelmUpgradeWorks(app, 'it', '20', 'v2');
 
@@ -29,7 +29,7 @@ const runNewObjectManagersCase = async (app: App): Promise<void> => {
   await expectPlainHelmUpgradeWorks(app, 'the repaired object', '30', 'v2');
 };
 
-const runFieldConflictCase = async (app: App): Promise<void> => {
+const runFieldConflictCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   await app.kubectl(['scale', 'deployment/web', '--replicas=2']);
   app.expectOutcome(
@@ -43,7 +43,7 @@ const runFieldConflictCase = async (app: App): Promise<void> => {
   app.expectOutcome(
     'the release with `--force-conflicts`',
     await app.upgrade('--set tag=v3 --force-conflicts'),
-    PROMOTED,
+    PROMOTED_OUTCOME,
   );
   app.same('the history has a revision that was never live', await app.revisions(), [
     'superseded',
@@ -55,7 +55,7 @@ const runFieldConflictCase = async (app: App): Promise<void> => {
   app.same('`command: rollback` skips it', await app.field('deployment/web', '..image'), 'registry.example/web:v1');
 };
 
-const runHaltedRerunCase = async (app: App): Promise<void> => {
+const runHaltedRerunCase = async (app: HelmApp): Promise<void> => {
   await app.install('worker=v1');
   for (const attempt of ['the first attempt', 'the re-run']) {
     const run = await app.upgrade('--reuse-values --set tag=v2,worker=v2-never', { 'ready-timeout': '15s' });
@@ -64,15 +64,15 @@ const runHaltedRerunCase = async (app: App): Promise<void> => {
 };
 
 /** The canary of the rollback needs a ConfigMap that the last release removed, and Helm 3 does not expect it to exist. */
-const runRestoredConfigMapCase = async (app: App): Promise<void> => {
+const runRestoredConfigMapCase = async (app: HelmApp): Promise<void> => {
   await app.install('flags=10');
   await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2', '--wait');
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.expectOutcome('a rollback that restores a ConfigMap', rollbackRun, PROMOTED);
+  app.expectOutcome('a rollback that restores a ConfigMap', rollbackRun, PROMOTED_OUTCOME);
   await expectPlainHelmUpgradeWorks(app, 'it', '20', 'v1');
 };
 
-export const TEAM_HELM_CASES: readonly Case[] = [
+export const TEAM_HELM_CASES: readonly HelmCase[] = [
   { name: 'managers', short: [4], only: 4, play: runNewObjectManagersCase },
   { name: 'conflict', short: [4], only: 4, play: runFieldConflictCase },
   { name: 'halted', short: [], play: runHaltedRerunCase },

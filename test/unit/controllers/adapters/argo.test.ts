@@ -3,24 +3,30 @@ import { argoRolloutsController } from '../../../../src/controllers/adapters/arg
 import { devtronController } from '../../../../src/controllers/adapters/argo/devtron.ts';
 import { EXTERNAL_CONTROLLERS } from '../../../../src/controllers/adapters/index.ts';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
-import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
+import {
+  buildControllerSnapshot,
+  buildRevisionTemplate,
+  buildRolloutOwnedObject,
+  describeSteeringPatches,
+  NEW_REVISION,
+} from './snapshots.ts';
 
 const steps = [{ setWeight: 20 }, { pause: { duration: 30 } }, { analysis: {} }, { setWeight: 50 }, { pause: {} }];
 const pauseConditions = [{ reason: 'CanaryPauseStep' }];
 
 const buildReplicaSet = (tag: string, readyReplicas: number) =>
-  object(
+  buildRolloutOwnedObject(
     'ReplicaSet',
     `web-${tag}`,
-    { spec: { template: template(tag) }, status: { readyReplicas } },
+    { spec: { template: buildRevisionTemplate(tag) }, status: { readyReplicas } },
     { 'rollouts-pod-template-hash': tag },
   );
 
 const buildBareSnapshot = (status: object, spec: object = {}, ...otherObjects: readonly KubeObject[]) =>
-  lookAt(
+  buildControllerSnapshot(
     argoRolloutsController,
-    object('Rollout', 'web', {
-      spec: { selector: {}, template: template('new'), strategy: { canary: { steps } }, ...spec },
+    buildRolloutOwnedObject('Rollout', 'web', {
+      spec: { selector: {}, template: buildRevisionTemplate('new'), strategy: { canary: { steps } }, ...spec },
       status: { currentPodHash: 'new', ...status },
     }),
     buildReplicaSet('old', 3),
@@ -88,7 +94,7 @@ describe('Argo Rollouts', () => {
       { reason: { code: 'engine-failed', text: 'Argo Rollouts: Metric "m" assessed Error' } },
     ],
   ])('reads the progress of an Argo Rollout: %s', (_, snapshot, expected) =>
-    expect(argoRolloutsController.read(snapshot, NEW)).toMatchObject(expected),
+    expect(argoRolloutsController.read(snapshot, NEW_REVISION)).toMatchObject(expected),
   );
 
   test('`resume` advances to the next step after an inconclusive analysis', () => {
@@ -97,7 +103,7 @@ describe('Argo Rollouts', () => {
       pauseConditions: [{ reason: 'InconclusiveAnalysisRun' }],
       canary: { currentStepAnalysisRunStatus: { status: 'Inconclusive' } },
     };
-    expect(changesOf(argoRolloutsController.steer(buildArgoSnapshot(status), 'resume'))).toContain(
+    expect(describeSteeringPatches(argoRolloutsController.steer(buildArgoSnapshot(status), 'resume'))).toContain(
       'status: /status/currentStepIndex=3',
     );
   });
@@ -145,7 +151,7 @@ describe('Argo Rollouts', () => {
     expect(
       argoRolloutsController.read(
         buildArgoSnapshot(status, buildRoutedSpec({ steps: [{ experiment: { templates } }] })),
-        NEW,
+        NEW_REVISION,
       ).weight,
     ).toBe(weight);
   });
@@ -156,7 +162,9 @@ describe('Argo Rollouts', () => {
     [undefined, { phase: 'rolled-back', weight: 0 }],
   ])('reads an aborted Rollout whose weights have `verified: %s` as %j', (verified, expected) => {
     const status = { abort: true, canary: { weights: { canary: { weight: 0 }, verified } } };
-    expect(argoRolloutsController.read(buildArgoSnapshot(status, buildRoutedSpec({})), NEW)).toMatchObject(expected);
+    expect(argoRolloutsController.read(buildArgoSnapshot(status, buildRoutedSpec({})), NEW_REVISION)).toMatchObject(
+      expected,
+    );
   });
 
   test.each([
@@ -170,27 +178,27 @@ describe('Argo Rollouts', () => {
         metadata: { ...replicaSet.metadata, creationTimestamp: `2026-01-0${day + 1}T00:00:00Z` },
       };
     });
-    const snapshot = lookAt(
+    const snapshot = buildControllerSnapshot(
       argoRolloutsController,
       buildArgoSnapshot({ abort: true }, { rollbackWindow: { revisions } }).object,
       ...sets,
     );
     expect([
-      argoRolloutsController.read(snapshot, NEW).phase,
+      argoRolloutsController.read(snapshot, NEW_REVISION).phase,
       argoRolloutsController.steer(snapshot, 'abort').ok,
     ]).toEqual([phase, canAbort]);
   });
 
   test('rejects `abort` after a full promotion, because Argo Rollouts would ignore it', () =>
-    expect(changesOf(argoRolloutsController.steer(buildArgoSnapshot({ promoteFull: true }), 'abort'))).toMatch(
-      /cannot be stopped/,
-    ));
+    expect(
+      describeSteeringPatches(argoRolloutsController.steer(buildArgoSnapshot({ promoteFull: true }), 'abort')),
+    ).toMatch(/cannot be stopped/));
 
   test('reports a `workloadRef` Deployment that runs its own pods', () => {
     const snapshot = buildArgoSnapshot(
       {},
       { workloadRef: { kind: 'Deployment', name: 'app' } },
-      object('Deployment', 'app', { spec: { replicas: 2 } }),
+      buildRolloutOwnedObject('Deployment', 'app', { spec: { replicas: 2 } }),
     );
     expect(argoRolloutsController.obstacles(snapshot)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
   });
@@ -215,7 +223,7 @@ describe("Devtron's fork of Argo Rollouts", () => {
     expect(
       devtronController.read(
         buildDevtronSnapshot({ updatedReplicas: 1, availableReplicas: 1, ...status }, { strategy }),
-        NEW,
+        NEW_REVISION,
       ).phase,
     ).toBe(phase),
   );
@@ -226,22 +234,28 @@ describe("Devtron's fork of Argo Rollouts", () => {
       { name: 'success', phase: 'Failed', failed: 1, measurements: [{ value: '[0.5]' }] },
     ];
     const progress = devtronController.read(
-      buildDevtronSnapshot({ abort: true }, {}, object('AnalysisRun', 'run', { status: { metricResults } })),
-      NEW,
+      buildDevtronSnapshot(
+        { abort: true },
+        {},
+        buildRolloutOwnedObject('AnalysisRun', 'run', { status: { metricResults } }),
+      ),
+      NEW_REVISION,
     );
     expect(progress).toMatchObject({ reason: { metric: 'success' }, checks: [{ verdict: 'pending' }, { value: 0.5 }] });
     expect(JSON.stringify(progress)).not.toContain('hunter2');
   });
 
   test('patches a Devtron Rollout without the status subresource, and cannot abort blue-green', () => {
-    expect(changesOf(devtronController.steer(buildDevtronSnapshot({}), 'abort'))).toEqual([
+    expect(describeSteeringPatches(devtronController.steer(buildDevtronSnapshot({}), 'abort'))).toEqual([
       'object: /status/abort=true',
     ]);
-    expect(changesOf(devtronController.steer(buildDevtronSnapshot({}), 'promote'))).toEqual([
+    expect(describeSteeringPatches(devtronController.steer(buildDevtronSnapshot({}), 'promote'))).toEqual([
       'object: /status/currentStepIndex=5',
     ]);
     expect(
-      changesOf(devtronController.steer(buildDevtronSnapshot({}, { strategy: { blueGreen: {} } }), 'abort')),
+      describeSteeringPatches(
+        devtronController.steer(buildDevtronSnapshot({}, { strategy: { blueGreen: {} } }), 'abort'),
+      ),
     ).toMatch(/only with the canary/);
   });
 });

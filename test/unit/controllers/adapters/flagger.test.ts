@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { flaggerController } from '../../../../src/controllers/adapters/flagger/flagger.ts';
-import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
+import {
+  buildControllerSnapshot,
+  buildRevisionTemplate,
+  buildRolloutOwnedObject,
+  describeSteeringPatches,
+  NEW_REVISION,
+} from './snapshots.ts';
 
 const [BEFORE, LATER] = ['2026-01-01T10:00:00Z', '2026-01-01T11:00:00Z'];
 const analysis = {
@@ -11,8 +17,8 @@ const analysis = {
 };
 
 const buildDeployment = (name: string, tag: string, ready: number) =>
-  object('Deployment', name, {
-    spec: { replicas: 1, template: template(tag) },
+  buildRolloutOwnedObject('Deployment', name, {
+    spec: { replicas: 1, template: buildRevisionTemplate(tag) },
     status: {
       observedGeneration: 1,
       replicas: 1,
@@ -26,15 +32,15 @@ const buildFlaggerSnapshot = (
   phase: string,
   { spec = {}, status = {}, target = 'new', primary = 'old', ready = 1, turn = LATER, event = '', at = LATER } = {},
 ) =>
-  lookAt(
+  buildControllerSnapshot(
     flaggerController,
-    object('Canary', 'web', {
+    buildRolloutOwnedObject('Canary', 'web', {
       spec: { targetRef: { kind: 'Deployment', name: 'web' }, analysis, ...spec },
       status: { phase, lastAppliedSpec: 'after', conditions: [{ type: 'Promoted', lastUpdateTime: turn }], ...status },
     }),
     buildDeployment('web', target, 1),
     buildDeployment('web-primary', primary, ready),
-    ...(event === '' ? [] : [object('Event', 'e', { message: event, lastTimestamp: at })]),
+    ...(event === '' ? [] : [buildRolloutOwnedObject('Event', 'e', { message: event, lastTimestamp: at })]),
   );
 
 describe('Flagger', () => {
@@ -76,7 +82,7 @@ describe('Flagger', () => {
       { phase: 'stuck', weight: 10_000 },
     ],
   ])('reads the progress of a Flagger Canary: %s', (_, snapshot, expected) =>
-    expect(flaggerController.read(snapshot, NEW)).toMatchObject(expected),
+    expect(flaggerController.read(snapshot, NEW_REVISION)).toMatchObject(expected),
   );
 
   test.each([
@@ -97,7 +103,7 @@ describe('Flagger', () => {
       'canary deployment web.shop not ready: deadline',
     ],
   ])('takes the failure reason from an Event, without URLs or response bodies: %s', (event, code, text) =>
-    expect(flaggerController.read(buildFlaggerSnapshot('Failed', { event }), NEW).reason).toMatchObject({
+    expect(flaggerController.read(buildFlaggerSnapshot('Failed', { event }), NEW_REVISION).reason).toMatchObject({
       code,
       text: `Flagger: ${text}`,
     }),
@@ -112,7 +118,7 @@ describe('Flagger', () => {
       spec: { provider, analysis: { iterations: 3 } },
       status: { iterations: 4 },
     });
-    expect(flaggerController.read(snapshot, NEW)).toMatchObject({ phase: 'stepping', weight });
+    expect(flaggerController.read(snapshot, NEW_REVISION)).toMatchObject({ phase: 'stepping', weight });
   });
 
   test.each([
@@ -131,7 +137,7 @@ describe('Flagger', () => {
 
   test('ignores an Event of an earlier release as the failure reason', () =>
     expect(
-      flaggerController.read(buildFlaggerSnapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text,
+      flaggerController.read(buildFlaggerSnapshot('Failed', { event: 'old', at: BEFORE }), NEW_REVISION).reason?.text,
     ).toContain('no readable Event'));
 
   test.each([
@@ -152,12 +158,16 @@ describe('Flagger', () => {
     ['Waiting', 'abort', /before its analysis/],
     ['WaitingPromotion', 'resume', /confirm-promotion webhook \(gate\)/],
   ] as const)('in the phase %s, rejects `%s` and explains why', (phase, command, expectedMessage) =>
-    expect(changesOf(flaggerController.steer(buildFlaggerSnapshot(phase), command))).toMatch(expectedMessage),
+    expect(describeSteeringPatches(flaggerController.steer(buildFlaggerSnapshot(phase), command))).toMatch(
+      expectedMessage,
+    ),
   );
 
   test('`abort` sets failedChecks to the threshold, then resumes a suspended Canary', () =>
     expect(
-      changesOf(flaggerController.steer(buildFlaggerSnapshot('Progressing', { spec: { suspend: true } }), 'abort')),
+      describeSteeringPatches(
+        flaggerController.steer(buildFlaggerSnapshot('Progressing', { spec: { suspend: true } }), 'abort'),
+      ),
     ).toEqual(['status: /status/failedChecks=3', 'object: /spec/suspend=false']));
 
   test.each([

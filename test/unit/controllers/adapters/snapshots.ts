@@ -2,19 +2,19 @@ import { createObjectRef, isListRef, type KubeObject, toCacheKey } from '../../.
 import { type FollowedRevision, REVISION_ANNOTATION } from '../../../../src/model/external-note.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../../src/ports/external-controller.ts';
 
-export const template = (tag: string, revision = tag): object => ({
+export const buildRevisionTemplate = (tag: string, revision = tag): object => ({
   metadata: { annotations: { [REVISION_ANNOTATION]: revision } },
   spec: { containers: [{ name: 'web', image: `web:${tag}` }] },
 });
 
-export const NEW: FollowedRevision = {
+export const NEW_REVISION: FollowedRevision = {
   images: [{ container: 'web', image: 'web:new' }],
   mark: 'new',
   baseline: { hash: 'before', turn: '2026-01-01T10:00:00Z', tick: '2026-01-01T10:00:00Z' },
   wasThere: false,
 };
 
-export const object = (kind: string, name: string, rest: object, labels = {}): KubeObject => ({
+export const buildRolloutOwnedObject = (kind: string, name: string, rest: object, labels = {}): KubeObject => ({
   apiVersion: 'v1',
   kind,
   metadata: {
@@ -28,7 +28,7 @@ export const object = (kind: string, name: string, rest: object, labels = {}): K
  * Builds a snapshot by serving the controller adapter's reads from the given objects. The first is the controller's
  * custom resource.
  */
-export const lookAt = (
+export const buildControllerSnapshot = (
   controller: ExternalController,
   customResource: KubeObject,
   ...others: readonly KubeObject[]
@@ -47,7 +47,7 @@ export const lookAt = (
  * Formats each patch operation like `status: /status/abort=true`. Returns the error message if the command was
  * rejected.
  */
-export const changesOf = (result: ReturnType<ExternalController['steer']>): readonly string[] | string =>
+export const describeSteeringPatches = (result: ReturnType<ExternalController['steer']>): readonly string[] | string =>
   result.ok
     ? result.value.flatMap(({ subresource = 'object', body }) =>
         (body as readonly { op: string; path: string; value?: string }[])

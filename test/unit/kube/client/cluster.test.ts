@@ -7,8 +7,8 @@ import {
   POD,
   type WriteRequest,
 } from '../../../../src/kube/objects/objects.ts';
-import { startServer } from '../../system/http/server.ts';
-import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../kubeconfig/fixtures.ts';
 
 type RequestHandler = (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void;
 
@@ -21,10 +21,13 @@ const { signal } = new AbortController();
 const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout', uid: 'u1' } };
 
-const startMockApiServer = async (handle: RequestHandler, changes: Parameters<typeof connected>[0] = {}) => {
-  const server = await startServer(handle);
+const startMockApiServer = async (
+  handle: RequestHandler,
+  changes: Parameters<typeof createTestClusterClient>[0] = {},
+) => {
+  const server = await startTestHttpServer(handle);
   cleanups.push(server.close);
-  const cluster = connected({ kubeconfig: kubeconfigFor(server.origin), ...changes });
+  const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin), ...changes });
   return { cluster, requests: server.requests, origin: server.origin };
 };
 
@@ -121,7 +124,7 @@ describe('API server reads', () => {
 
   test('times out a read at the deadline', async () => {
     const { cluster, origin } = await startMockApiServer(() => {}, {});
-    const shortDeadlineCluster = connected({ kubeconfig: kubeconfigFor(origin), deadlineMs: 50 });
+    const shortDeadlineCluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(origin), deadlineMs: 50 });
 
     expect(await shortDeadlineCluster.read(REF, signal)).toEqual({
       kind: 'unreachable',
@@ -260,7 +263,7 @@ describe('API server responses', () => {
   });
 
   test("reports a refused connection as unreachable, with the server's URL", async () => {
-    const cluster = connected({ kubeconfig: kubeconfigFor('http://127.0.0.1:1') });
+    const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig('http://127.0.0.1:1') });
 
     expect(await cluster.send(patchRequest, { dryRun: false, signal })).toMatchObject({
       kind: 'unreachable',
@@ -386,8 +389,8 @@ describe('access reviews, logs and the service proxy', () => {
       (_request, response) => response.writeHead(400).end('{"status":"error"}'),
       {},
     );
-    const countingCluster = connected({
-      kubeconfig: kubeconfigFor(cluster.server),
+    const countingCluster = createTestClusterClient({
+      kubeconfig: buildTestKubeconfig(cluster.server),
       onRequest: (kind) => kinds.push(kind),
     });
 

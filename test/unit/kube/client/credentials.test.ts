@@ -6,9 +6,13 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { createClusterClient } from '../../../../src/kube/client/cluster.ts';
 import { createCredentialReader } from '../../../../src/kube/client/credentials.ts';
 import { findProxyForUrl } from '../../../../src/system/http/proxy.ts';
-import { OBJECT, REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
-import { startProxy } from '../../system/http/server.ts';
-import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
+import {
+  SERVED_DEPLOYMENT,
+  SERVED_DEPLOYMENT_REF,
+  startDeploymentApiServer,
+} from '../../rollout/state/one-deployment.ts';
+import { startTestHttpProxy } from '../../system/http/server.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../kubeconfig/fixtures.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -24,7 +28,7 @@ const createTempFolder = (): string => {
 };
 
 const startMockApiServer = async (isValid?: (token: string) => boolean) => {
-  const server = await serveDeployment(isValid);
+  const server = await startDeploymentApiServer(isValid);
   cleanups.push(server.close);
   return { ...server, tokens: () => server.requests.map(({ headers }) => headers.authorization) };
 };
@@ -58,21 +62,23 @@ const CLIENT_CERTIFICATE_DATA = Buffer.from(
 describe('loading the kubeconfig', () => {
   test('reads the server and namespace from a kubeconfig given as content or as a path', () => {
     const path = join(createTempFolder(), 'config');
-    writeFileSync(path, kubeconfigFor('https://k8s.example:6443/'));
+    writeFileSync(path, buildTestKubeconfig('https://k8s.example:6443/'));
 
-    for (const kubeconfig of [kubeconfigFor('https://k8s.example:6443/'), path]) {
-      const { server, defaultNamespace } = connected({ kubeconfig });
+    for (const kubeconfig of [buildTestKubeconfig('https://k8s.example:6443/'), path]) {
+      const { server, defaultNamespace } = createTestClusterClient({ kubeconfig });
       expect({ server, defaultNamespace }).toEqual({ server: 'https://k8s.example:6443', defaultNamespace: 'shop' });
     }
   });
 
   test('merges the files of $KUBECONFIG, and the first entry of a name wins', () => {
     const folder = createTempFolder();
-    writeFileSync(join(folder, 'a'), kubeconfigFor('https://a.example'));
-    writeFileSync(join(folder, 'b'), kubeconfigFor('https://b.example'));
+    writeFileSync(join(folder, 'a'), buildTestKubeconfig('https://a.example'));
+    writeFileSync(join(folder, 'b'), buildTestKubeconfig('https://b.example'));
     const paths = ['missing', 'a', 'b'].map((name) => join(folder, name));
 
-    expect(connected({ environment: { KUBECONFIG: paths.join(delimiter) } }).server).toBe('https://a.example');
+    expect(createTestClusterClient({ environment: { KUBECONFIG: paths.join(delimiter) } }).server).toBe(
+      'https://a.example',
+    );
   });
 
   test('falls back to ~/.kube/config if $KUBECONFIG is unset', () => {
@@ -80,33 +86,38 @@ describe('loading the kubeconfig', () => {
     const environment = { HOME: home };
     const errorWithoutConfig = getConnectError({ environment });
     mkdirSync(join(home, '.kube'));
-    writeFileSync(join(home, '.kube', 'config'), kubeconfigFor('https://home.example'));
-    writeFileSync(join(home, 'other'), kubeconfigFor('https://other.example'));
+    writeFileSync(join(home, '.kube', 'config'), buildTestKubeconfig('https://home.example'));
+    writeFileSync(join(home, 'other'), buildTestKubeconfig('https://other.example'));
 
     expect(errorWithoutConfig).toContain('kubeconfig-missing');
-    expect(connected({ environment }).server).toBe('https://home.example');
-    expect(connected({ environment: { ...environment, KUBECONFIG: join(home, 'other') } }).server).toBe(
+    expect(createTestClusterClient({ environment }).server).toBe('https://home.example');
+    expect(createTestClusterClient({ environment: { ...environment, KUBECONFIG: join(home, 'other') } }).server).toBe(
       'https://other.example',
     );
   });
 
   test('uses the requested kubeconfig context instead of the current one', () => {
-    expect(connected({ kubeconfig: kubeconfigFor('https://a.example'), context: 'other' }).defaultNamespace).toBe(
-      'default',
-    );
+    expect(
+      createTestClusterClient({ kubeconfig: buildTestKubeconfig('https://a.example'), context: 'other' })
+        .defaultNamespace,
+    ).toBe('default');
   });
 
   test.each<[string, Partial<Parameters<typeof createClusterClient>[0]>, string]>([
     [
       'an unknown context names the known ones',
-      { kubeconfig: kubeconfigFor('https://a.example'), context: 'x' },
+      { kubeconfig: buildTestKubeconfig('https://a.example'), context: 'x' },
       'main, other',
     ],
     ['a path that is not there', { kubeconfig: 'no/such/file' }, 'kubeconfig-missing'],
     ['something that is no kubeconfig', { kubeconfig: 'a: 1\nb: 2\n' }, 'kubeconfig-wrong-content'],
     ['something that is no YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'kubeconfig-unreadable'],
-    ['a server that is no URL', { kubeconfig: kubeconfigFor('k8s') }, 'kubeconfig-server'],
-    ['plain http to another machine', { kubeconfig: kubeconfigFor('http://k8s.example') }, 'kubeconfig-plain-http'],
+    ['a server that is no URL', { kubeconfig: buildTestKubeconfig('k8s') }, 'kubeconfig-server'],
+    [
+      'plain http to another machine',
+      { kubeconfig: buildTestKubeconfig('http://k8s.example') },
+      'kubeconfig-plain-http',
+    ],
   ])('rejects an invalid kubeconfig without quoting its token: %s', (_name, options, expectedText) => {
     const message = getConnectError(options);
 
@@ -131,7 +142,7 @@ contexts:
   - { name: main, context: { <<: *base } }
 `;
 
-  expect(connected({ kubeconfig }).defaultNamespace).toBe('shop');
+  expect(createTestClusterClient({ kubeconfig }).defaultNamespace).toBe('shop');
   await turn();
   expect(warnings).toEqual([]);
 });
@@ -141,9 +152,9 @@ describe('kubeconfig credentials', () => {
     const folder = createTempFolder();
     const server = await startMockApiServer();
     writeFileSync(join(folder, 'token'), 'from-file\n');
-    writeFileSync(join(folder, 'config'), kubeconfigFor(server.origin, { tokenFile: 'token' }));
+    writeFileSync(join(folder, 'config'), buildTestKubeconfig(server.origin, { tokenFile: 'token' }));
 
-    await connected({ kubeconfig: join(folder, 'config') }).read(REF, signal);
+    await createTestClusterClient({ kubeconfig: join(folder, 'config') }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(server.tokens()).toEqual(['Bearer from-file']);
   });
@@ -152,12 +163,14 @@ describe('kubeconfig credentials', () => {
     const folder = createTempFolder();
     const server = await startMockApiServer((token) => token === 'new');
     writeFileSync(join(folder, 'token'), 'old');
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, { tokenFile: join(folder, 'token') }) });
-    await cluster.read(REF, signal);
+    const cluster = createTestClusterClient({
+      kubeconfig: buildTestKubeconfig(server.origin, { tokenFile: join(folder, 'token') }),
+    });
+    await cluster.read(SERVED_DEPLOYMENT_REF, signal);
     writeFileSync(join(folder, 'token'), 'new');
 
     const result = await cluster.send(
-      { verb: 'create', ref: REF, contentType: 'application/json', body: OBJECT },
+      { verb: 'create', ref: SERVED_DEPLOYMENT_REF, contentType: 'application/json', body: SERVED_DEPLOYMENT },
       { dryRun: false, signal },
     );
 
@@ -178,10 +191,10 @@ describe('kubeconfig credentials', () => {
     const server = await startMockApiServer();
     const script = `console.log(JSON.stringify({status: {token: process.env.A + JSON.parse(process.env.KUBERNETES_EXEC_INFO).kind,
       expirationTimestamp: '2999-01-01T00:00:00Z'}}))`;
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, buildExecUser(script)) });
+    const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, buildExecUser(script)) });
 
-    await cluster.read(REF, signal);
-    await cluster.read(REF, signal);
+    await cluster.read(SERVED_DEPLOYMENT_REF, signal);
+    await cluster.read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(server.tokens()).toEqual(['Bearer bExecCredential', 'Bearer bExecCredential']);
     expect(cluster.credentialsExpireAt()).toBeNull();
@@ -190,9 +203,9 @@ describe('kubeconfig credentials', () => {
   test("reports a failed exec plugin's last output line, with token-like text redacted", async () => {
     const server = await startMockApiServer();
     const script = "console.error('log in first: ' + 'x'.repeat(40)); process.exit(3)";
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, buildExecUser(script)) });
+    const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, buildExecUser(script)) });
 
-    const result = await cluster.read(REF, signal);
+    const result = await cluster.read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(result).toMatchObject({
       kind: 'unreachable',
@@ -203,9 +216,9 @@ describe('kubeconfig credentials', () => {
 
   test('reports a missing exec plugin by name', async () => {
     const user = { exec: { command: 'no-such-plugin-anywhere' } };
-    const cluster = connected({ kubeconfig: kubeconfigFor('http://127.0.0.1:1', user) });
+    const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig('http://127.0.0.1:1', user) });
 
-    expect(await cluster.read(REF, signal)).toMatchObject({
+    expect(await cluster.read(SERVED_DEPLOYMENT_REF, signal)).toMatchObject({
       kind: 'unreachable',
       local: 'credential-plugin',
       message: expect.stringContaining('no-such-plugin-anywhere'),
@@ -217,9 +230,9 @@ describe('kubeconfig credentials', () => {
     async (name) => {
       const config = { 'cmd-path': '/no/such/program', 'cmd-args': 'config s3cr3t' };
       const user = { 'auth-provider': { name, config } };
-      const cluster = connected({ kubeconfig: kubeconfigFor('http://127.0.0.1:1', user) });
+      const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig('http://127.0.0.1:1', user) });
 
-      const result = await cluster.read(REF, signal);
+      const result = await cluster.read(SERVED_DEPLOYMENT_REF, signal);
 
       expect(result).toMatchObject({ message: expect.stringContaining('gke-gcloud-auth-plugin') });
       expect(JSON.stringify(result)).not.toContain('s3cr3t');
@@ -228,9 +241,11 @@ describe('kubeconfig credentials', () => {
 
   test("sends a kubeconfig's username and password as basic auth", async () => {
     const server = await startMockApiServer();
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, { username: 'u', password: 'p4ssw0rd' }) });
+    const cluster = createTestClusterClient({
+      kubeconfig: buildTestKubeconfig(server.origin, { username: 'u', password: 'p4ssw0rd' }),
+    });
 
-    await cluster.read(REF, signal);
+    await cluster.read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(server.tokens()).toEqual([`Basic ${Buffer.from('u:p4ssw0rd').toString('base64')}`]);
   });
@@ -256,7 +271,9 @@ describe('kubeconfig credentials', () => {
       null,
     ],
   ])('reports the expiry of credentials only if it is known and final: %s', (_name, user, expected) => {
-    expect(connected({ kubeconfig: kubeconfigFor('https://a.example', user) }).credentialsExpireAt()).toBe(expected);
+    expect(
+      createTestClusterClient({ kubeconfig: buildTestKubeconfig('https://a.example', user) }).credentialsExpireAt(),
+    ).toBe(expected);
   });
 });
 
@@ -265,11 +282,11 @@ describe('credentials that expire soon', () => {
     const path = join(createTempFolder(), 'config');
     const expiringToken = buildJwt({ exp: Math.floor(Date.now() / 1000) + 30 });
     const server = await startMockApiServer();
-    writeFileSync(path, kubeconfigFor(server.origin, { token: expiringToken }));
-    const cluster = connected({ kubeconfig: path });
-    writeFileSync(path, kubeconfigFor(server.origin, { token: 'renewed' }));
+    writeFileSync(path, buildTestKubeconfig(server.origin, { token: expiringToken }));
+    const cluster = createTestClusterClient({ kubeconfig: path });
+    writeFileSync(path, buildTestKubeconfig(server.origin, { token: 'renewed' }));
 
-    await cluster.read(REF, signal);
+    await cluster.read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(server.tokens()).toEqual(['Bearer renewed']);
     expect(cluster.credentialsExpireAt()).toBeNull();
@@ -279,11 +296,11 @@ describe('credentials that expire soon', () => {
     const path = join(createTempFolder(), 'config');
     const expiringToken = buildJwt({ exp: Math.floor(Date.now() / 1000) + 30 });
     const server = await startMockApiServer();
-    writeFileSync(path, kubeconfigFor(server.origin, { token: expiringToken }));
-    const cluster = connected({ kubeconfig: path });
+    writeFileSync(path, buildTestKubeconfig(server.origin, { token: expiringToken }));
+    const cluster = createTestClusterClient({ kubeconfig: path });
     writeFileSync(path, '{ half');
 
-    expect((await cluster.read(REF, signal)).kind).toBe('ok');
+    expect((await cluster.read(SERVED_DEPLOYMENT_REF, signal)).kind).toBe('ok');
     expect(server.tokens()).toEqual([`Bearer ${expiringToken}`]);
   });
 
@@ -294,9 +311,9 @@ describe('credentials that expire soon', () => {
     const script = `const fs = require('fs'); fs.appendFileSync(${JSON.stringify(callCountFile)}, 'x');
       console.log(JSON.stringify({status: {token: 'token-' + fs.readFileSync(${JSON.stringify(callCountFile)}).length}}))`;
     const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: process.execPath, args: ['-e', script] };
-    const cluster = connected({ kubeconfig: kubeconfigFor(server.origin, { exec }) });
+    const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, { exec }) });
 
-    const results = await Promise.all(Array.from({ length: 6 }, () => cluster.read(REF, signal)));
+    const results = await Promise.all(Array.from({ length: 6 }, () => cluster.read(SERVED_DEPLOYMENT_REF, signal)));
 
     expect(results.map(({ kind }) => kind)).toEqual(Array.from({ length: 6 }, () => 'ok'));
     expect(readFileSync(callCountFile, 'utf8')).toBe('xx');
@@ -368,15 +385,15 @@ describe('a proxy for the API server', () => {
 
   test("connects to the API server through HTTP_PROXY, with the proxy's credentials", async () => {
     const server = await startMockApiServer();
-    const proxy = await startProxy(server.port);
+    const proxy = await startTestHttpProxy(server.port);
     cleanups.push(proxy.close);
     const environment = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
-    const kubeconfig = kubeconfigFor('http://k8s.example:8080', undefined, cluster);
+    const kubeconfig = buildTestKubeconfig('http://k8s.example:8080', undefined, cluster);
 
-    const result = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
-      REF,
-      signal,
-    );
+    const result = await createTestClusterClient({
+      kubeconfig,
+      proxyFor: (url) => findProxyForUrl(url, environment),
+    }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(result.kind).toBe('ok');
     expect(proxy.tunnels).toEqual(['k8s.example:8080']);
@@ -386,23 +403,29 @@ describe('a proxy for the API server', () => {
   test('bypasses the proxy if NO_PROXY lists the API server', async () => {
     const server = await startMockApiServer();
     const environment = { HTTP_PROXY: 'http://127.0.0.1:1', NO_PROXY: '127.0.0.1' };
-    const kubeconfig = kubeconfigFor(server.origin);
+    const kubeconfig = buildTestKubeconfig(server.origin);
 
-    const result = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
-      REF,
-      signal,
-    );
+    const result = await createTestClusterClient({
+      kubeconfig,
+      proxyFor: (url) => findProxyForUrl(url, environment),
+    }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(result.kind).toBe('ok');
   });
 
   test("prefers the kubeconfig's `proxy-url` to the proxy from the environment", async () => {
     const server = await startMockApiServer();
-    const proxy = await startProxy(server.port);
+    const proxy = await startTestHttpProxy(server.port);
     cleanups.push(proxy.close);
-    const kubeconfig = kubeconfigFor('http://k8s.example:8080', undefined, { ...cluster, 'proxy-url': proxy.origin });
+    const kubeconfig = buildTestKubeconfig('http://k8s.example:8080', undefined, {
+      ...cluster,
+      'proxy-url': proxy.origin,
+    });
 
-    const result = await connected({ kubeconfig, proxyFor: () => 'http://127.0.0.1:1' }).read(REF, signal);
+    const result = await createTestClusterClient({ kubeconfig, proxyFor: () => 'http://127.0.0.1:1' }).read(
+      SERVED_DEPLOYMENT_REF,
+      signal,
+    );
 
     expect(result.kind).toBe('ok');
   });

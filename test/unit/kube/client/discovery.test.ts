@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { startServer } from '../../system/http/server.ts';
-import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../kubeconfig/fixtures.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -12,14 +12,17 @@ const { signal } = new AbortController();
 /** Starts a mock API server that serves these paths, and returns 404 for all others. */
 const startDiscoveryServer = async (responses: Readonly<Record<string, unknown>>) => {
   const requestedPaths: string[] = [];
-  const server = await startServer((request, response) => {
+  const server = await startTestHttpServer((request, response) => {
     const path = request.url ?? '';
     requestedPaths.push(path);
     if (!Object.hasOwn(responses, path)) response.writeHead(404).end('404 page not found');
     else response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(responses[path]));
   });
   cleanups.push(server.close);
-  return { cluster: connected({ kubeconfig: kubeconfigFor(server.origin) }), asked: requestedPaths };
+  return {
+    cluster: createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin) }),
+    asked: requestedPaths,
+  };
 };
 
 const RESOURCE_LIST = { resources: [{ name: 'things' }, { name: 'things/status' }] };

@@ -2,21 +2,21 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import type { WatchEvent } from '../../../../src/ports/cluster.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';
-import { annotate, STATE, withWatch } from '../../rollout/state/store-fixture.ts';
-import { COMMAND, listen, running, turns } from './listening.ts';
+import { annotateStateConfigMap, STATE_CONFIG_MAP_REF, withCustomWatch } from '../../rollout/state/store-fixture.ts';
+import { listenForCommands, setUpRunningRollout, TEST_COMMAND_ANNOTATION, waitEventLoopTurns } from './listening.ts';
 
 const { signal } = new AbortController();
 
 describe("the watch on the rollout's state", () => {
   test('polls every four seconds if the watch is forbidden, and retries the watch after a minute', async () => {
-    const { clock, store, cluster } = await running();
+    const { clock, store, cluster } = await setUpRunningRollout();
     const requests: [string, number][] = [];
     const start = clock.now();
     cluster.interfere((verb) => {
       requests.push([verb, clock.now() - start]);
       return verb === 'watch' ? { kind: 'forbidden', message: 'no' } : undefined;
     });
-    const listener = listen(store);
+    const listener = listenForCommands(store);
 
     while (clock.now() < start + 90_000) await turn();
     await listener.stop();
@@ -29,12 +29,12 @@ describe("the watch on the rollout's state", () => {
   });
 
   test('falls back to a read after two seconds if the watch delivers no first event', async () => {
-    const { clock, store, cluster } = await running((fakeCluster) =>
-      withWatch(fakeCluster, (_ref, watchSignal) => watchWithoutEvents(watchSignal)),
+    const { clock, store, cluster } = await setUpRunningRollout((fakeCluster) =>
+      withCustomWatch(fakeCluster, (_ref, watchSignal) => watchWithoutEvents(watchSignal)),
     );
     const start = clock.now();
-    annotate(cluster, { [COMMAND]: 'abort' });
-    const listener = listen(store);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'abort' });
+    const listener = listenForCommands(store);
 
     while (listener.heard.length === 0) await turn();
     const delayMs = clock.now() - start;
@@ -48,21 +48,21 @@ describe("the watch on the rollout's state", () => {
       fakeCluster: FakeCluster,
       watchSignal: AbortSignal,
     ): AsyncGenerator<WatchEvent> {
-      const object = fakeCluster.get(STATE);
+      const object = fakeCluster.get(STATE_CONFIG_MAP_REF);
       if (object !== null) yield { type: 'ADDED', object };
       yield* watchWithoutEvents(watchSignal);
     };
     let watchCount = 0;
-    const { clock, store, cluster } = await running((fakeCluster) =>
-      withWatch(fakeCluster, (ref, watchSignal) => {
+    const { clock, store, cluster } = await setUpRunningRollout((fakeCluster) =>
+      withCustomWatch(fakeCluster, (ref, watchSignal) => {
         watchCount += 1;
         return watchCount === 1 ? watchThatGoesSilent(fakeCluster, watchSignal) : fakeCluster.watch(ref, watchSignal);
       }),
     );
-    const listener = listen(store);
-    await turns(1);
+    const listener = listenForCommands(store);
+    await waitEventLoopTurns(1);
     const start = clock.now();
-    annotate(cluster, { [COMMAND]: 'abort' });
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'abort' });
 
     while (listener.heard.length === 0) await turn();
     const delayMs = clock.now() - start;
@@ -74,16 +74,16 @@ describe("the watch on the rollout's state", () => {
 
   test('reopens a watch that the server ends, without delivering the same command twice', async () => {
     let watchCount = 0;
-    const { clock, store, cluster } = await running((fakeCluster) =>
-      withWatch(fakeCluster, async function* () {
+    const { clock, store, cluster } = await setUpRunningRollout((fakeCluster) =>
+      withCustomWatch(fakeCluster, async function* () {
         watchCount += 1;
-        const object = fakeCluster.get(STATE);
+        const object = fakeCluster.get(STATE_CONFIG_MAP_REF);
         if (object !== null) yield { type: 'ADDED', object };
         await clock.sleepUntil(clock.now() + 240_000, signal);
       }),
     );
-    annotate(cluster, { [COMMAND]: 'pause' });
-    const listener = listen(store);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });
+    const listener = listenForCommands(store);
 
     while (watchCount < 4) await turn();
 
@@ -92,17 +92,17 @@ describe("the watch on the rollout's state", () => {
 
   test('does not reopen a watch that lags slightly behind a read', async () => {
     let watchCount = 0;
-    const { clock, store, cluster } = await running((fakeCluster) =>
-      withWatch(fakeCluster, (ref, watchSignal) => {
+    const { clock, store, cluster } = await setUpRunningRollout((fakeCluster) =>
+      withCustomWatch(fakeCluster, (ref, watchSignal) => {
         watchCount += 1;
         return fakeCluster.watch(ref, watchSignal);
       }),
     );
-    const listener = listen(store);
-    await turns(1);
+    const listener = listenForCommands(store);
+    await waitEventLoopTurns(1);
     cluster.interfere((verb) => {
       // The state changes just before the read that checks an idle watch, so its watch event is still in flight.
-      if (verb === 'read') annotate(cluster, { saved: String(clock.now()) });
+      if (verb === 'read') annotateStateConfigMap(cluster, { saved: String(clock.now()) });
       return undefined;
     });
     const start = clock.now();
@@ -114,9 +114,9 @@ describe("the watch on the rollout's state", () => {
   });
 
   test('a healthy watch costs at most six API requests a minute', async () => {
-    const { clock, store, asked } = await running();
+    const { clock, store, asked } = await setUpRunningRollout();
     const start = clock.now();
-    const listener = listen(store);
+    const listener = listenForCommands(store);
 
     while (clock.now() < start + 600_000) await turn();
     await listener.stop();

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
-import { startServer } from '../../system/http/server.ts';
-import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../kubeconfig/fixtures.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -12,10 +12,13 @@ const { signal } = new AbortController();
 const POD = { namespace: 'shop', name: 'checkout-abc-1', port: 9102, scheme: 'http' } as const;
 
 const startMockApiServer = async (handle: (response: ServerResponse) => void) => {
-  const server = await startServer((_request, response) => handle(response));
+  const server = await startTestHttpServer((_request, response) => handle(response));
   cleanups.push(server.close);
   const requestKinds: string[] = [];
-  const cluster = connected({ kubeconfig: kubeconfigFor(server.origin), onRequest: (kind) => requestKinds.push(kind) });
+  const cluster = createTestClusterClient({
+    kubeconfig: buildTestKubeconfig(server.origin),
+    onRequest: (kind) => requestKinds.push(kind),
+  });
   return { cluster, requests: server.requests, kinds: requestKinds };
 };
 

@@ -2,17 +2,17 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Clock } from '../../../../src/ports/clock.ts';
 
 /** A simulated timeline shared by several machines, each with its own skewed clock. */
-export interface Simulation {
+export interface TimeSimulation {
   /** Returns the milliseconds since the simulation started. */
   now(): number;
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
   /** Returns a machine's clock. It is skewed by `offset`, and its sleeps do not end while the machine is paused. */
-  clock(machine: Machine): Clock;
+  clock(machine: SimulatedMachine): Clock;
   /** Advances simulated time up to `until`, and calls `check` after every step. */
   run(until: number, check: () => void): Promise<void>;
 }
 
-export interface Machine {
+export interface SimulatedMachine {
   readonly offset: number;
   pausedUntil: number;
 }
@@ -27,7 +27,7 @@ const flushPendingTasks = async (): Promise<void> => {
   for (let turns = 0; turns < 2; turns += 1) await turn();
 };
 
-export const simulation = (): Simulation => {
+export const createTimeSimulation = (): TimeSimulation => {
   let now = 0;
   const sleepers = new Set<Sleeper>();
   const sleepUntilTime = (at: number, signal?: AbortSignal): Promise<void> =>
@@ -71,7 +71,7 @@ export const simulation = (): Simulation => {
 };
 
 /** Creates a seeded pseudo-random generator (mulberry32) of numbers from 0 to 1. */
-export const randomFrom = (seed: number): (() => number) => {
+export const createSimulationRandom = (seed: number): (() => number) => {
   let state = seed;
   return () => {
     state = (state + 0x6d2b79f5) | 0;

@@ -2,7 +2,11 @@ import { type ConnectedCluster, createClusterClient } from '../../../../src/kube
 import type { ClusterOptions } from '../../../../src/kube/client/sender.ts';
 
 /** Builds a kubeconfig with the contexts `main` and `other`. It is written as JSON, which is valid YAML. */
-export const kubeconfigFor = (server: string, user: object = { token: 't0k3n-s3cr3t' }, cluster: object = {}): string =>
+export const buildTestKubeconfig = (
+  server: string,
+  user: object = { token: 't0k3n-s3cr3t' },
+  cluster: object = {},
+): string =>
   JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',
@@ -16,7 +20,7 @@ export const kubeconfigFor = (server: string, user: object = { token: 't0k3n-s3c
   });
 
 /** Creates a cluster client, and throws if the kubeconfig is rejected. */
-export const connected = (changes: Partial<ClusterOptions>): ConnectedCluster => {
+export const createTestClusterClient = (changes: Partial<ClusterOptions>): ConnectedCluster => {
   const result = createClusterClient({
     kubeconfig: null,
     context: null,

@@ -6,9 +6,9 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { registerCredentialProvider } from '../../../../src/kube/client/credentials.ts';
 import { buildGetCall, fetchApiResponse } from '../../../../src/kube/client/sender.ts';
 import { loadKubeconfig } from '../../../../src/kube/kubeconfig/load.ts';
-import { REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
-import { startServer } from '../../system/http/server.ts';
-import { connected, kubeconfigFor } from './fixtures.ts';
+import { SERVED_DEPLOYMENT_REF, startDeploymentApiServer } from '../../rollout/state/one-deployment.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
+import { buildTestKubeconfig, createTestClusterClient } from './fixtures.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -24,14 +24,17 @@ const createTempFolder = (): string => {
 };
 
 const startMockApiServer = async (isValid?: (token: string) => boolean) => {
-  const server = await serveDeployment(isValid);
+  const server = await startDeploymentApiServer(isValid);
   cleanups.push(server.close);
   return server;
 };
 
 const getReadErrorForUser = async (user: object): Promise<string> => {
   const server = await startMockApiServer();
-  const result = await connected({ kubeconfig: kubeconfigFor(server.origin, user) }).read(REF, signal);
+  const result = await createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, user) }).read(
+    SERVED_DEPLOYMENT_REF,
+    signal,
+  );
   return result.kind === 'unreachable' ? result.message : result.kind;
 };
 
@@ -41,7 +44,10 @@ describe('impersonation', () => {
     const extra = { 'scope.example/x y': ['read', 'write'], none: [] };
     const user = { token: 't', as: 'bot', 'as-uid': '7', 'as-groups': ['dev', 'ops'], 'as-user-extra': extra };
 
-    await connected({ kubeconfig: kubeconfigFor(server.origin, user) }).read(REF, signal);
+    await createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, user) }).read(
+      SERVED_DEPLOYMENT_REF,
+      signal,
+    );
 
     const { headers } = server.requests[0] ?? { headers: {} };
     expect(Object.fromEntries(Object.entries(headers).filter(([name]) => name.startsWith('impersonate-')))).toEqual({
@@ -55,10 +61,9 @@ describe('impersonation', () => {
   test('sends no Impersonate headers if `as` is empty', async () => {
     const server = await startMockApiServer();
 
-    await connected({ kubeconfig: kubeconfigFor(server.origin, { token: 't', as: '', 'as-groups': ['dev'] }) }).read(
-      REF,
-      signal,
-    );
+    await createTestClusterClient({
+      kubeconfig: buildTestKubeconfig(server.origin, { token: 't', as: '', 'as-groups': ['dev'] }),
+    }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(Object.keys(server.requests[0]?.headers ?? {}).filter((name) => name.startsWith('impersonate'))).toEqual([]);
   });
@@ -71,7 +76,10 @@ describe('a credential plugin', () => {
     const script = `console.log(JSON.stringify({ status: { token:
       Buffer.from(process.env.KUBERNETES_EXEC_INFO).toString('base64url') } }))`;
     const user = { exec: { command: process.execPath, args: ['-e', script], ...exec } };
-    await connected({ kubeconfig: kubeconfigFor(server.origin, user, cluster) }).read(REF, signal);
+    await createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, user, cluster) }).read(
+      SERVED_DEPLOYMENT_REF,
+      signal,
+    );
     const token = server.requests[0]?.headers.authorization?.replace('Bearer ', '') ?? '';
     return JSON.parse(Buffer.from(token, 'base64url').toString('utf8').replaceAll(server.origin, 'ORIGIN'));
   };
@@ -164,21 +172,24 @@ test.each<[string, string]>([
   ['AZURE_AUTHORITY_HOST', 'https://login.example.com/'],
 ])("does not redact the identity in a 403 message, even if it is the plugin's %s", async (name, value) => {
   const message = `User "${value}" cannot get resource "deployments"`;
-  const server = await startServer((_request, response) => {
+  const server = await startTestHttpServer((_request, response) => {
     response.writeHead(403).end(JSON.stringify({ kind: 'Status', apiVersion: 'v1', message }));
   });
   cleanups.push(server.close);
   const script = "console.log(JSON.stringify({ status: { token: 't' } }))";
   const exec = { command: process.execPath, args: ['-e', script], env: [{ name, value }] };
 
-  const result = await connected({ kubeconfig: kubeconfigFor(server.origin, { exec }) }).read(REF, signal);
+  const result = await createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin, { exec }) }).read(
+    SERVED_DEPLOYMENT_REF,
+    signal,
+  );
 
   expect(result).toEqual({ kind: 'forbidden', message });
 });
 
 test("uses a plugin's renewed client certificate for new connections", async () => {
   const server = await startMockApiServer();
-  const kubeconfig = kubeconfigFor(server.origin, { exec: { command: 'login' } });
+  const kubeconfig = buildTestKubeconfig(server.origin, { exec: { command: 'login' } });
   const loaded = loadKubeconfig({ kubeconfig, context: null, environment: {}, proxyFor: () => null });
   if (!loaded.ok) throw new Error(loaded.problem.message);
   const keyPair = { cert: 'first', key: 'first' };
@@ -199,10 +210,10 @@ describe('a token file', () => {
   test('prefers `tokenFile` to `token`, and falls back to `token` while the file is unreadable', async () => {
     const server = await startMockApiServer();
     const tokenFile = join(createTempFolder(), 'token');
-    const kubeconfig = kubeconfigFor(server.origin, { token: 'spare', tokenFile });
-    await connected({ kubeconfig }).read(REF, signal);
+    const kubeconfig = buildTestKubeconfig(server.origin, { token: 'spare', tokenFile });
+    await createTestClusterClient({ kubeconfig }).read(SERVED_DEPLOYMENT_REF, signal);
     writeFileSync(tokenFile, 'from-file\n');
-    await connected({ kubeconfig }).read(REF, signal);
+    await createTestClusterClient({ kubeconfig }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(server.requests.map(({ headers }) => headers.authorization)).toEqual(['Bearer spare', 'Bearer from-file']);
   });
@@ -234,21 +245,21 @@ test("stays on its original cluster if another job switches the kubeconfig's con
       contexts: ['one', 'two'].map((name) => ({ name, context: { cluster: name, user: 'u' } })),
     });
   writeFileSync(path, buildKubeconfig('old', 'one'));
-  const cluster = connected({ kubeconfig: path });
+  const cluster = createTestClusterClient({ kubeconfig: path });
   writeFileSync(path, buildKubeconfig('new', 'two'));
 
-  expect((await cluster.read(REF, signal)).kind).toBe('ok');
+  expect((await cluster.read(SERVED_DEPLOYMENT_REF, signal)).kind).toBe('ok');
   expect([first.requests.length, second.requests.length]).toEqual([2, 0]);
 
-  writeFileSync(path, kubeconfigFor(second.origin));
+  writeFileSync(path, buildTestKubeconfig(second.origin));
   accepted.token = 'newer';
 
-  expect((await cluster.read(REF, signal)).kind).not.toBe('ok');
+  expect((await cluster.read(SERVED_DEPLOYMENT_REF, signal)).kind).not.toBe('ok');
   expect(second.requests).toEqual([]);
 });
 
 test("describes the selected cluster and its source, without the URL's credentials", () => {
-  const { chosenBy } = connected({ kubeconfig: kubeconfigFor('https://user:pass@k8s.example/') });
+  const { chosenBy } = createTestClusterClient({ kubeconfig: buildTestKubeconfig('https://user:pass@k8s.example/') });
 
   expect(chosenBy).toBe('cluster https://k8s.example, from the kubeconfig input (context "main")');
 });

@@ -2,23 +2,24 @@ import { describe, expect, test } from 'vitest';
 import { toManagedFieldPath } from '../../../../src/kube/objects/field-managers.ts';
 import { describeManagingTool, findManagingTool, getSelfHealWaitMs } from '../../../../src/kube/objects/owner.ts';
 import {
-  ARGO_DEPLOYMENT,
-  aDeployment,
-  aRoute,
-  HELM_CLI,
-  HELM_RELEASE,
-  IMAGE,
-  KUSTOMIZATION,
-  managed,
-  REPLICAS,
-  RULES,
-  tracked,
+  ARGO_DEPLOYMENT_METADATA,
+  buildArgoTrackingMetadata,
+  buildManagedFieldsEntry,
+  buildOwnedDeployment,
+  buildOwnedRoute,
+  HELM_CLI_METADATA,
+  HELM_RELEASE_METADATA,
+  KUSTOMIZATION_METADATA,
+  MANAGED_DEPLOYMENT_FIELDS,
+  MANAGED_REPLICAS_FIELD,
+  MANAGED_ROUTE_FIELDS,
 } from '../../rules/owned.ts';
 
 const IMAGE_PATH = ['f:spec', 'f:template', 'f:spec', 'f:containers', 'k:{"name":"app"}', 'f:image'];
 const CONFIG_SYNC = { annotations: { 'configmanagement.gke.io/managed': 'enabled' } };
-type DeploymentMetadata = Parameters<typeof aDeployment>[0];
-const findDeploymentManager = (metadata: DeploymentMetadata) => findManagingTool(aDeployment(metadata), [IMAGE_PATH]);
+type DeploymentMetadata = Parameters<typeof buildOwnedDeployment>[0];
+const findDeploymentManager = (metadata: DeploymentMetadata) =>
+  findManagingTool(buildOwnedDeployment(metadata), [IMAGE_PATH]);
 const describeDeploymentManager = (metadata: DeploymentMetadata): string | null => {
   const managingTool = findDeploymentManager(metadata);
   return managingTool === null ? null : describeManagingTool(managingTool);
@@ -26,54 +27,73 @@ const describeDeploymentManager = (metadata: DeploymentMetadata): string | null 
 
 describe('the tool that manages a Deployment', () => {
   test.each([
-    ['Argo CD by its annotation', ARGO_DEPLOYMENT, 'the Argo CD Application shop-prod'],
+    ['Argo CD by its annotation', ARGO_DEPLOYMENT_METADATA, 'the Argo CD Application shop-prod'],
     [
       'an Application of another namespace',
-      tracked('apps/Deployment', 'team-a_shop-prod'),
+      buildArgoTrackingMetadata('apps/Deployment', 'team-a_shop-prod'),
       'the Argo CD Application team-a/shop-prod',
     ],
     ['Argo CD by its own label', { labels: { 'argocd.argoproj.io/instance': 'shop' } }, 'the Argo CD Application shop'],
     [
       'an ApplicationSet, where the labels tell it',
-      { ...ARGO_DEPLOYMENT, labels: { 'argocd.argoproj.io/application-set-name': 'all-shops' } },
+      { ...ARGO_DEPLOYMENT_METADATA, labels: { 'argocd.argoproj.io/application-set-name': 'all-shops' } },
       'the Argo CD Application shop-prod (ApplicationSet all-shops)',
     ],
-    ['a Flux Kustomization', KUSTOMIZATION, 'the Flux Kustomization flux-system/apps'],
-    ['a Flux HelmRelease before the Helm release that it makes', HELM_RELEASE, 'the Flux HelmRelease shop/checkout'],
+    ['a Flux Kustomization', KUSTOMIZATION_METADATA, 'the Flux Kustomization flux-system/apps'],
+    [
+      'a Flux HelmRelease before the Helm release that it makes',
+      HELM_RELEASE_METADATA,
+      'the Flux HelmRelease shop/checkout',
+    ],
     ['Config Sync of GKE', CONFIG_SYNC, 'Config Sync'],
     [
       'nobody, where Config Sync leaves the object alone',
       { annotations: { ...CONFIG_SYNC.annotations, 'client.lifecycle.config.k8s.io/mutation': 'ignore' } },
       null,
     ],
-    ['a Helm release', HELM_CLI, 'the Helm release shop/checkout'],
-    ['a controller that writes the image', { managedFields: [managed('argocd-controller', IMAGE)] }, 'Argo CD'],
+    ['a Helm release', HELM_CLI_METADATA, 'the Helm release shop/checkout'],
+    [
+      'a controller that writes the image',
+      { managedFields: [buildManagedFieldsEntry('argocd-controller', MANAGED_DEPLOYMENT_FIELDS)] },
+      'Argo CD',
+    ],
     [
       'a controller of Flux that writes the image',
-      { managedFields: [managed('kustomize-controller', IMAGE)] },
+      { managedFields: [buildManagedFieldsEntry('kustomize-controller', MANAGED_DEPLOYMENT_FIELDS)] },
       "Flux's kustomize-controller",
     ],
     ['nobody', {}, null],
-    ['kubectl, which does nothing by itself', { managedFields: [managed('kubectl-client-side-apply', IMAGE)] }, null],
-    ['an autoscaler', { managedFields: [managed('keda-operator', REPLICAS)] }, null],
+    [
+      'kubectl, which does nothing by itself',
+      { managedFields: [buildManagedFieldsEntry('kubectl-client-side-apply', MANAGED_DEPLOYMENT_FIELDS)] },
+      null,
+    ],
+    ['an autoscaler', { managedFields: [buildManagedFieldsEntry('keda-operator', MANAGED_REPLICAS_FIELD)] }, null],
   ])('identifies the tool that manages a Deployment: %s', (_, metadata, expected) => {
     expect(describeDeploymentManager(metadata)).toBe(expected);
   });
 
   test('identifies Argo CD by its tracking annotation, even if another manager last wrote the image', () => {
-    const managedFields = [managed('argocd-controller', REPLICAS), managed('canary-rollout', IMAGE, 2)];
+    const managedFields = [
+      buildManagedFieldsEntry('argocd-controller', MANAGED_REPLICAS_FIELD),
+      buildManagedFieldsEntry('canary-rollout', MANAGED_DEPLOYMENT_FIELDS, 2),
+    ];
 
-    expect(findDeploymentManager({ ...ARGO_DEPLOYMENT, managedFields })?.tool).toBe('argo-cd');
+    expect(findDeploymentManager({ ...ARGO_DEPLOYMENT_METADATA, managedFields })?.tool).toBe('argo-cd');
   });
 
   test('ignores a field manager that does not own the image, and argocd-server', () => {
-    expect(findDeploymentManager({ managedFields: [managed('argocd-controller', REPLICAS)] })).toBeNull();
-    expect(findDeploymentManager({ managedFields: [managed('argocd-server', IMAGE)] })).toBeNull();
+    expect(
+      findDeploymentManager({ managedFields: [buildManagedFieldsEntry('argocd-controller', MANAGED_REPLICAS_FIELD)] }),
+    ).toBeNull();
+    expect(
+      findDeploymentManager({ managedFields: [buildManagedFieldsEntry('argocd-server', MANAGED_DEPLOYMENT_FIELDS)] }),
+    ).toBeNull();
   });
 
   test('ignores an Argo CD tracking annotation that was copied from another object', () => {
-    expect(findDeploymentManager(tracked('apps/Deployment', 'shop', 'payment'))).toBeNull();
-    expect(findDeploymentManager(tracked('apps/StatefulSet'))).toBeNull();
+    expect(findDeploymentManager(buildArgoTrackingMetadata('apps/Deployment', 'shop', 'payment'))).toBeNull();
+    expect(findDeploymentManager(buildArgoTrackingMetadata('apps/StatefulSet'))).toBeNull();
     expect(findDeploymentManager({ annotations: { 'argocd.argoproj.io/tracking-id': 'shop' } })).toBeNull();
   });
 
@@ -82,7 +102,10 @@ describe('the tool that manages a Deployment', () => {
 
     expect(findDeploymentManager({ labels })).toBeNull();
     expect(
-      describeDeploymentManager({ labels, managedFields: [managed('argocd-application-controller', REPLICAS)] }),
+      describeDeploymentManager({
+        labels,
+        managedFields: [buildManagedFieldsEntry('argocd-application-controller', MANAGED_REPLICAS_FIELD)],
+      }),
     ).toBe('the Argo CD Application shop');
   });
 
@@ -91,28 +114,32 @@ describe('the tool that manages a Deployment', () => {
     ['kustomize.toolkit.fluxcd.io/ssa', 'Ignore'],
     ['kustomize.toolkit.fluxcd.io/reconcile', 'disabled'],
   ])('ignores a Flux Kustomization if the object opts out with %s: %s', (key, value) => {
-    const managedFields = [managed('kustomize-controller', IMAGE)];
+    const managedFields = [buildManagedFieldsEntry('kustomize-controller', MANAGED_DEPLOYMENT_FIELDS)];
 
-    expect(findDeploymentManager({ ...KUSTOMIZATION, annotations: { [key]: value }, managedFields })).toBeNull();
-    expect(findDeploymentManager({ labels: { ...KUSTOMIZATION.labels, [key]: value }, managedFields })).toBeNull();
+    expect(
+      findDeploymentManager({ ...KUSTOMIZATION_METADATA, annotations: { [key]: value }, managedFields }),
+    ).toBeNull();
+    expect(
+      findDeploymentManager({ labels: { ...KUSTOMIZATION_METADATA.labels, [key]: value }, managedFields }),
+    ).toBeNull();
   });
 
   test('still counts a Flux Kustomization as the manager with `ssa: Merge`', () => {
     const annotations = { 'kustomize.toolkit.fluxcd.io/ssa': 'Merge' };
 
-    expect(findDeploymentManager({ ...KUSTOMIZATION, annotations })?.tool).toBe('kustomization');
+    expect(findDeploymentManager({ ...KUSTOMIZATION_METADATA, annotations })?.tool).toBe('kustomization');
   });
 
   test("counts only Helm as the manager if Flux's drift detection is disabled", () => {
     const annotations = { 'helm.toolkit.fluxcd.io/driftDetection': 'disabled' };
 
-    expect(findDeploymentManager({ ...HELM_RELEASE, annotations })?.tool).toBe('helm');
+    expect(findDeploymentManager({ ...HELM_RELEASE_METADATA, annotations })?.tool).toBe('helm');
   });
 
   test.each(['<img src=x>', 'a\nb', '`shop`', 'x'.repeat(300), '-shop', ''])(
     'omits the invalid name %j when it describes the managing tool',
     (name) => {
-      expect(describeDeploymentManager(tracked('apps/Deployment', name))).toBe('Argo CD');
+      expect(describeDeploymentManager(buildArgoTrackingMetadata('apps/Deployment', name))).toBe('Argo CD');
       expect(describeDeploymentManager({ labels: { 'kustomize.toolkit.fluxcd.io/name': name } })).toBe(
         "Flux's kustomize-controller",
       );
@@ -123,7 +150,9 @@ describe('the tool that manages a Deployment', () => {
 
 describe('the tool that manages a route', () => {
   test("attributes a route's weight to the field manager of its `rules` list", () => {
-    const route = aRoute({ managedFields: [managed('kustomize-controller', RULES)] });
+    const route = buildOwnedRoute({
+      managedFields: [buildManagedFieldsEntry('kustomize-controller', MANAGED_ROUTE_FIELDS)],
+    });
 
     expect(findManagingTool(route, [toManagedFieldPath('spec.rules[0].backendRefs[checkout].weight')])?.tool).toBe(
       'kustomization',

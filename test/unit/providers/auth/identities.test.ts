@@ -1,30 +1,38 @@
 import { createVerify, generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { readJwtClaims } from '../../../../src/util/jwt.ts';
-import { CLIENT, jwtOf, PROVIDER, ROLE } from '../../../sandbox/clouds.ts';
-import { jobWith, LOGINS, OIDC } from './job.ts';
+import { AWS_ROLE_ARN, AZURE_CLIENT_ID, buildJwt, GOOGLE_IDENTITY_PROVIDER } from '../../../sandbox/clouds.ts';
+import { CLOUD_LOGIN_INPUTS, createJobWithLogin, RUNNER_OIDC_ENV } from './job.ts';
 
 const parseFormBody = (body = ''): Record<string, string> => Object.fromEntries(new URLSearchParams(body));
 
 test.each([
-  [LOGINS[0], 'sts.amazonaws.com', 'https://sts.eu-west-1.amazonaws.com/'],
-  [`aws role=${ROLE} region=cn-north-1`, 'sts.amazonaws.com.cn', 'https://sts.cn-north-1.amazonaws.com.cn/'],
-  [LOGINS[1], `https://iam.googleapis.com/${PROVIDER}`, 'https://sts.googleapis.com/v1/token'],
-  [`${LOGINS[1]} audience=ours endpoint=https://private.test/`, 'ours', 'https://private.test/v1/token'],
-  [LOGINS[2], 'api://AzureADTokenExchange', 'https://login.microsoftonline.com/acme.test/oauth2/v2.0/token'],
+  [CLOUD_LOGIN_INPUTS[0], 'sts.amazonaws.com', 'https://sts.eu-west-1.amazonaws.com/'],
+  [`aws role=${AWS_ROLE_ARN} region=cn-north-1`, 'sts.amazonaws.com.cn', 'https://sts.cn-north-1.amazonaws.com.cn/'],
   [
-    `${LOGINS[2]} resource=https://api.loganalytics.us`,
+    CLOUD_LOGIN_INPUTS[1],
+    `https://iam.googleapis.com/${GOOGLE_IDENTITY_PROVIDER}`,
+    'https://sts.googleapis.com/v1/token',
+  ],
+  [`${CLOUD_LOGIN_INPUTS[1]} audience=ours endpoint=https://private.test/`, 'ours', 'https://private.test/v1/token'],
+  [
+    CLOUD_LOGIN_INPUTS[2],
+    'api://AzureADTokenExchange',
+    'https://login.microsoftonline.com/acme.test/oauth2/v2.0/token',
+  ],
+  [
+    `${CLOUD_LOGIN_INPUTS[2]} resource=https://api.loganalytics.us`,
     'api://AzureADTokenExchangeUSGov',
     'https://login.microsoftonline.us/acme.test/oauth2/v2.0/token',
   ],
   [
-    `${LOGINS[2]} resource=https://api.loganalytics.azure.cn`,
+    `${CLOUD_LOGIN_INPUTS[2]} resource=https://api.loganalytics.azure.cn`,
     'api://AzureADTokenExchangeChina',
     'https://login.chinacloudapi.cn/acme.test/oauth2/v2.0/token',
   ],
-  [`aws role=${ROLE} region=eusc-de-east-1`, 'sts.amazonaws.com', 'https://sts.eusc-de-east-1.amazonaws.eu/'],
+  [`aws role=${AWS_ROLE_ARN} region=eusc-de-east-1`, 'sts.amazonaws.com', 'https://sts.eusc-de-east-1.amazonaws.eu/'],
 ])('the login `%s` requests an OIDC token for the audience %s, and exchanges it at %s', async (text, audience, url) => {
-  const { ask, requests } = jobWith(text);
+  const { ask, requests } = createJobWithLogin(text);
 
   expect(await ask()).toBe('data');
   expect([requests[0]?.url.searchParams.get('audience'), requests[1]?.url.href]).toEqual([audience, url]);
@@ -32,7 +40,9 @@ test.each([
 
 describe('an Azure Government federated credential that trusts the public audience', () => {
   const queryWithSettings = (settings: string): Promise<string> => {
-    const { ask, clouds } = jobWith(`${LOGINS[2]} resource=https://api.loganalytics.us ${settings}`);
+    const { ask, clouds } = createJobWithLogin(
+      `${CLOUD_LOGIN_INPUTS[2]} resource=https://api.loganalytics.us ${settings}`,
+    );
     clouds.federated.audience = 'api://AzureADTokenExchange';
     return ask();
   };
@@ -51,7 +61,7 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
   const SESSION_KEYS = { ...USER_KEYS, AWS_SESSION_TOKEN: 'session-of-job' };
 
   test("assumes the job's AWS role again through OIDC, and uses the job's session keys only once", async () => {
-    const { askFor, logins, requests } = jobWith('aws', { ...SESSION_KEYS, ...OIDC });
+    const { askFor, logins, requests } = createJobWithLogin('aws', { ...SESSION_KEYS, ...RUNNER_OIDC_ENV });
 
     expect(await askFor(130)).toEqual(['data']);
     expect(requests.filter(({ headers }) => headers['x-amz-security-token'] === 'session-of-job')).toHaveLength(1);
@@ -65,14 +75,16 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
   test.each([
     ['of a user never end', 'aws', { ...USER_KEYS, AWS_SESSION_TOKEN: '' }, []],
     ['of a session are taken to end in an hour', 'aws', SESSION_KEYS, ASSUMED_EXPIRY],
-    ['of a role that does not trust the job do too', 'aws', { ...SESSION_KEYS, ...OIDC }, ASSUMED_EXPIRY],
+    ['of a role that does not trust the job do too', 'aws', { ...SESSION_KEYS, ...RUNNER_OIDC_ENV }, ASSUMED_EXPIRY],
     ['end when the workflow says', `aws expires="${NOON}"`, SESSION_KEYS, KNOWN_EXPIRY],
     ['end when their variable says', 'aws', { ...SESSION_KEYS, AWS_CREDENTIAL_EXPIRATION: NOON }, KNOWN_EXPIRY],
     ['are those of the profile that is named', 'aws region=eu-west-1', { HOME: '/h', AWS_PROFILE: 'dev' }, []],
   ])('AWS keys %s', async (_name, text, environment, expiries) => {
     const profiles =
       '[dev2]\naws_session_token = other\n[dev]\r\naws_access_key_id = ID-OF-JOB\r\naws_secret_access_key=secret-of-job';
-    const { ask, logins, requests, faults, masked } = jobWith(text, environment, { '/h/.aws/credentials': profiles });
+    const { ask, logins, requests, faults, masked } = createJobWithLogin(text, environment, {
+      '/h/.aws/credentials': profiles,
+    });
     faults.answer = ({ body }) => (body.includes('AssumeRole') ? [403, ''] : null);
     await ask();
 
@@ -84,10 +96,14 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
 
 describe('Google login after google-github-actions/auth', () => {
   const createJobWithCredentialFile = (file: object) =>
-    jobWith('google', { ...OIDC, GOOGLE_APPLICATION_CREDENTIALS: '/f' }, { '/f': JSON.stringify(file) });
+    createJobWithLogin(
+      'google',
+      { ...RUNNER_OIDC_ENV, GOOGLE_APPLICATION_CREDENTIALS: '/f' },
+      { '/f': JSON.stringify(file) },
+    );
   const FEDERATED = {
     type: 'external_account',
-    audience: `//iam.googleapis.com/${PROVIDER}`,
+    audience: `//iam.googleapis.com/${GOOGLE_IDENTITY_PROVIDER}`,
     token_url: 'https://other.test/v1/token',
     credential_source: { url: 'https://runner.test/oidc?audience=ours' },
     service_account_impersonation_url: 'https://other.test/v1/projects/-/serviceAccounts/a@b.test:generateAccessToken',
@@ -143,20 +159,20 @@ describe('Google login after google-github-actions/auth', () => {
 describe('Azure login after azure/login', () => {
   const subscriptions = [
     { isDefault: false, tenantId: 'other', user: { type: 'servicePrincipal', name: 'other' } },
-    { isDefault: true, tenantId: 'acme.test', user: { type: 'servicePrincipal', name: CLIENT } },
+    { isDefault: true, tenantId: 'acme.test', user: { type: 'servicePrincipal', name: AZURE_CLIENT_ID } },
   ];
   const createJobWithPrincipalEntry = (entry: object) =>
-    jobWith(
+    createJobWithLogin(
       'azure',
-      { ...OIDC, HOME: '/h', AZURE_CLIENT_ID: 'of-the-runner', AZURE_CLIENT_SECRET: 'of-the-runner' },
+      { ...RUNNER_OIDC_ENV, HOME: '/h', AZURE_CLIENT_ID: 'of-the-runner', AZURE_CLIENT_SECRET: 'of-the-runner' },
       {
         '/h/.azure/azureProfile.json': `\uFEFF${JSON.stringify({ subscriptions })}`,
-        '/h/.azure/service_principal_entries.json': JSON.stringify([{ client_id: CLIENT, ...entry }]),
+        '/h/.azure/service_principal_entries.json': JSON.stringify([{ client_id: AZURE_CLIENT_ID, ...entry }]),
       },
     );
 
   test("logs in as azure/login's client, with new OIDC tokens for the same audience", async () => {
-    const { askFor, requests } = createJobWithPrincipalEntry({ client_assertion: jwtOf({ aud: 'ours' }) });
+    const { askFor, requests } = createJobWithPrincipalEntry({ client_assertion: buildJwt({ aud: 'ours' }) });
 
     expect(await askFor(70)).toEqual(['data']);
     expect(requests[0]?.url.searchParams.get('audience')).toBe('ours');
@@ -176,13 +192,13 @@ describe('Azure login after azure/login', () => {
 });
 
 test.each([
-  ['aws', { AWS_REGION: 'eu-west-1', AWS_ROLE_ARN: ROLE, AWS_WEB_IDENTITY_TOKEN_FILE: '/t' }],
-  ['azure', { AZURE_CLIENT_ID: CLIENT, AZURE_TENANT_ID: 'acme.test', AZURE_FEDERATED_TOKEN_FILE: '/t' }],
+  ['aws', { AWS_REGION: 'eu-west-1', AWS_ROLE_ARN, AWS_WEB_IDENTITY_TOKEN_FILE: '/t' }],
+  ['azure', { AZURE_CLIENT_ID, AZURE_TENANT_ID: 'acme.test', AZURE_FEDERATED_TOKEN_FILE: '/t' }],
 ])('a runner pod logs in to %s with the current content of its rotating token file', async (text, environment) => {
   const files = { '/t': '' };
-  const { askFor, clouds, clock } = jobWith(text, environment, files);
+  const { askFor, clouds, clock } = createJobWithLogin(text, environment, files);
   for (const jti of [1, 2, 3]) {
-    files['/t'] = jwtOf({ jti });
+    files['/t'] = buildJwt({ jti });
     clouds.issued.set(files['/t'], clock.now() + 60_000);
 
     expect(await askFor(30)).toEqual(['data']);

@@ -2,30 +2,35 @@ import { parseConfigToSpec } from '../../../../src/config/read.ts';
 import type { AuthSpec } from '../../../../src/model/auth-spec.ts';
 import type { Http, HttpOptions, HttpResult } from '../../../../src/ports/http.ts';
 import { createAuthenticators } from '../../../../src/providers/auth/index.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
 import {
-  CLIENT,
-  type CloudAnswer,
+  AWS_ROLE_ARN,
+  AZURE_CLIENT_ID,
+  buildOidcEnv,
   type CloudRequest,
-  createClouds,
-  oidcVariables,
-  PROVIDER,
-  ROLE,
+  type CloudResponse,
+  createMockCloudAuth,
+  GOOGLE_IDENTITY_PROVIDER,
 } from '../../../sandbox/clouds.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 
-export const STORE = 'https://store.test';
-export const OIDC = oidcVariables('https://runner.test');
-export const LOGINS = [
-  `aws role=${ROLE} region=eu-west-1`,
-  `google provider=${PROVIDER}`,
-  `azure client-id=${CLIENT} tenant-id=acme.test`,
+export const LOGIN_PROMETHEUS_URL = 'https://store.test';
+export const RUNNER_OIDC_ENV = buildOidcEnv('https://runner.test');
+export const CLOUD_LOGIN_INPUTS = [
+  `aws role=${AWS_ROLE_ARN} region=eu-west-1`,
+  `google provider=${GOOGLE_IDENTITY_PROVIDER}`,
+  `azure client-id=${AZURE_CLIENT_ID} tenant-id=acme.test`,
 ] as const;
-export const OPTIONS: HttpOptions = { headers: [], ca: null, timeoutMs: 10_000, signal: new AbortController().signal };
+export const LOGIN_HTTP_OPTIONS: HttpOptions = {
+  headers: [],
+  ca: null,
+  timeoutMs: 10_000,
+  signal: new AbortController().signal,
+};
 
 /** Parses the inputs, and returns the Prometheus login. If there is none, returns the error or warning messages. */
-export const read = (inputs: StringMap, file?: string): AuthSpec | string => {
+export const parseLoginOrMessages = (inputs: StringMap, file?: string): AuthSpec | string => {
   const result = parseConfigToSpec(
     {
       inputs: { deployment: 'a', image: 'a:1', ...inputs },
@@ -41,8 +46,8 @@ export const read = (inputs: StringMap, file?: string): AuthSpec | string => {
   );
 };
 
-export const loginOf = (text: string, prometheus = STORE): AuthSpec => {
-  const login = read({ prometheus, 'prometheus-login': text });
+export const parseLoginOrThrow = (text: string, prometheus = LOGIN_PROMETHEUS_URL): AuthSpec => {
+  const login = parseLoginOrMessages({ prometheus, 'prometheus-login': text });
   if (typeof login === 'string') throw new Error(login);
   return login;
 };
@@ -51,12 +56,12 @@ export const loginOf = (text: string, prometheus = STORE): AuthSpec => {
  * Simulates a GitHub Actions job with a cloud login. All requests are answered in memory, so nothing connects to these
  * addresses.
  */
-export const jobWith = (text: string, environment: StringMap = OIDC, files: StringMap = {}) => {
-  const clock = fakeClock();
-  const clouds = createClouds(clock.now);
+export const createJobWithLogin = (text: string, environment: StringMap = RUNNER_OIDC_ENV, files: StringMap = {}) => {
+  const clock = createFakeClock();
+  const clouds = createMockCloudAuth(clock.now);
   const requests: CloudRequest[] = [];
   const masked: string[] = [];
-  const faults: { answer?: (request: CloudRequest) => CloudAnswer | Promise<never> | null } = {};
+  const faults: { answer?: (request: CloudRequest) => CloudResponse | Promise<never> | null } = {};
   const respond = async (url: string, requestBody: string, options: HttpOptions): Promise<HttpResult> => {
     const headers = Object.fromEntries(options.headers.map(([name, value]) => [name.toLowerCase(), value]));
     const request = { url: new URL(url), headers, body: requestBody };
@@ -78,8 +83,8 @@ export const jobWith = (text: string, environment: StringMap = OIDC, files: Stri
     readFile: (path) => files[path] ?? null,
     mask: (secrets) => masked.push(...secrets),
   });
-  const http = logins.logIn(loginOf(text));
-  const query = async (url = `${STORE}/q`, options = OPTIONS): Promise<string> => {
+  const http = logins.logIn(parseLoginOrThrow(text));
+  const query = async (url = `${LOGIN_PROMETHEUS_URL}/q`, options = LOGIN_HTTP_OPTIONS): Promise<string> => {
     const response = await http.get(url, options);
     // Lets a credential renewal that runs in the background finish.
     await new Promise(setImmediate);

@@ -1,16 +1,26 @@
 import { describe, expect, test } from 'vitest';
 import { createMetricsProvider } from '../../../../src/providers/index.ts';
-import { counted, NOW, podNamed, podsOf, podWorld, signal } from '../pods.ts';
+import {
+  buildAppPodListRef,
+  buildPodCounterQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  SCRAPE_START_TIME,
+  scrapeSignal,
+} from '../pods.ts';
 
 const APP_SCRAPE_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const SELECTORS = { requests: 'r', failures: 'r{code=~"5.."}' };
 
 const sampleCanary = async (stable: string, canary: string, selectors = SELECTORS) => {
-  const fixture = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
+  const fixture = createPodScrapeFixture([buildScrapedPod('s-1'), buildScrapedPod('c-1', { app: 'canary' })]);
   fixture.pages.set('s-1', stable).set('c-1', canary);
   const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, fixture);
-  const queries = [counted(selectors), counted({ ...selectors, arm: 'canary', pods: podsOf('canary') })];
-  return (await source?.sample(queries, NOW, NOW, signal))?.at(-1);
+  const queries = [
+    buildPodCounterQuery(selectors),
+    buildPodCounterQuery({ ...selectors, arm: 'canary', pods: buildAppPodListRef('canary') }),
+  ];
+  return (await source?.sample(queries, SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal))?.at(-1);
 };
 
 describe("a canary whose counters have different labels than stable's", () => {

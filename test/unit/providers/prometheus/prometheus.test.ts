@@ -3,10 +3,16 @@ import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import { createPrometheusProvider } from '../../../../src/providers/prometheus/index.ts';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
-import { metricSourceConformance } from '../../../conformance/metric-source.ts';
-import { startServer } from '../../system/http/server.ts';
-import { naming } from '../findings.ts';
-import { answerByScript, matrix, noProxy, QUERIES, vector } from './server.ts';
+import { defineSeriesProviderConformanceTests } from '../../../conformance/metric-source.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
+import { stringWithFragments } from '../findings.ts';
+import {
+  CONFORMANCE_QUERIES,
+  clusterWithoutProxy,
+  createScriptedPrometheusHandler,
+  formatMatrixResponse,
+  formatVectorResponse,
+} from './server.ts';
 
 const SECRET = 's3cr3t-t0k3n';
 
@@ -15,8 +21,8 @@ afterEach(async () => {
   for (const close of cleanups.splice(0)) await close();
 });
 
-metricSourceConformance('prometheus by URL', async (script) => {
-  const server = await startServer(answerByScript(script, SECRET));
+defineSeriesProviderConformanceTests('prometheus by URL', async (script) => {
+  const server = await startTestHttpServer(createScriptedPrometheusHandler(script, SECRET));
   const source = createPrometheusProvider({
     spec: {
       address: { kind: 'url', url: `${server.origin}/some/prefix/` },
@@ -24,10 +30,10 @@ metricSourceConformance('prometheus by URL', async (script) => {
       ca: null,
     },
     http: createHttpClient({ environment: {} }),
-    cluster: noProxy,
+    cluster: clusterWithoutProxy,
     timeoutMs: 1_500,
   });
-  return { source, secret: SECRET, ...QUERIES, close: server.close };
+  return { source, secret: SECRET, ...CONFORMANCE_QUERIES, close: server.close };
 });
 
 /**
@@ -35,15 +41,15 @@ metricSourceConformance('prometheus by URL', async (script) => {
  * vector.
  */
 const startMockPrometheus = async (answers: Readonly<Record<string, string>>) => {
-  const server = await startServer((request, response) => {
+  const server = await startTestHttpServer((request, response) => {
     const query = new URL(request.url ?? '/', 'http://x').searchParams.get('query') ?? '';
-    response.end(answers[query] ?? vector());
+    response.end(answers[query] ?? formatVectorResponse());
   });
   cleanups.push(server.close);
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: server.origin }, headers: [], ca: null },
     http: createHttpClient({ environment: {} }),
-    cluster: noProxy,
+    cluster: clusterWithoutProxy,
   });
   const listQueries = () =>
     server.requests
@@ -97,7 +103,10 @@ describe('counter queries to Prometheus', () => {
 
   test('identifies a series by its sorted labels without the metric name, and keeps its pod', async () => {
     const { source } = await startMockPrometheus({
-      'r{a="b"}[310000ms]': matrix({ metric: { pod: 'p-1', __name__: 'r', code: '200' }, values: [[5, '1']] }),
+      'r{a="b"}[310000ms]': formatMatrixResponse({
+        metric: { pod: 'p-1', __name__: 'r', code: '200' },
+        values: [[5, '1']],
+      }),
     });
 
     const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
@@ -109,7 +118,7 @@ describe('counter queries to Prometheus', () => {
 
   test('keeps series apart if a selector matches several metrics', async () => {
     const { source } = await startMockPrometheus({
-      'r{a="b"}[310000ms]': matrix(
+      'r{a="b"}[310000ms]': formatMatrixResponse(
         { metric: { __name__: 'r1' }, values: [[5, '1']] },
         { metric: { __name__: 'r2' }, values: [[5, '2']] },
       ),
@@ -129,7 +138,9 @@ describe('counter queries to Prometheus', () => {
       [4, '-1'],
       [5, '2'],
     ];
-    const { source } = await startMockPrometheus({ 'r{a="b"}[310000ms]': matrix({ metric: {}, values }) });
+    const { source } = await startMockPrometheus({
+      'r{a="b"}[310000ms]': formatMatrixResponse({ metric: {}, values }),
+    });
 
     const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
 
@@ -147,7 +158,7 @@ describe('counter queries to Prometheus', () => {
 
   test('reports counters as stale if their newest point is older than five minutes', async () => {
     const { source } = await startMockPrometheus({
-      'r{a="b"}[900000ms]': matrix({ metric: {}, values: [[250, '1']] }),
+      'r{a="b"}[900000ms]': formatMatrixResponse({ metric: {}, values: [[250, '1']] }),
     });
 
     const [sample] = await source.sample([countedQuery], 0, 600_000, signal);
@@ -157,7 +168,7 @@ describe('counter queries to Prometheus', () => {
 
   test('rejects a native histogram as a counter', async () => {
     const { source } = await startMockPrometheus({
-      'r{a="b"}[310000ms]': matrix({ metric: {}, values: [], histograms: [[5, { count: '1' }]] }),
+      'r{a="b"}[310000ms]': formatMatrixResponse({ metric: {}, values: [], histograms: [[5, { count: '1' }]] }),
     });
 
     const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
@@ -188,7 +199,7 @@ describe('query parameters in the Prometheus URL', () => {
         return { kind: 'answer', status: 500, body: JSON.stringify({ status: 'error', error }), retryAfterMs: null };
       },
     },
-    cluster: noProxy,
+    cluster: clusterWithoutProxy,
   });
 
   test("sends the URL's query parameters with each request, and masks their tokens in messages", async () => {
@@ -221,10 +232,10 @@ describe('single-value queries to Prometheus', () => {
 
   test('returns no value for an infinite, range, string, histogram or malformed result', async () => {
     const answers = [
-      vector({ metric: {}, value: [10, '+Inf'] }),
-      matrix({ metric: {}, values: [[10, '1']] }),
+      formatVectorResponse({ metric: {}, value: [10, '+Inf'] }),
+      formatMatrixResponse({ metric: {}, values: [[10, '1']] }),
       JSON.stringify({ status: 'success', data: { resultType: 'string', result: [10, 'x'] } }),
-      vector({ metric: {}, histogram: [10, { count: '1' }] }),
+      formatVectorResponse({ metric: {}, histogram: [10, { count: '1' }] }),
       JSON.stringify({ status: 'success', data: { resultType: 'vector', result: [{ metric: {}, value: [10, 4.5] }] } }),
       '"hello"',
     ];
@@ -251,7 +262,7 @@ describe('scrape interval estimation', () => {
   const buildPoints = (...seconds: readonly number[]) => seconds.map((second) => [second, '1']);
   const estimateInterval = async (...series: readonly (readonly number[])[]) => {
     const { source } = await startMockPrometheus({
-      'r{a="b"}[5m]': matrix(
+      'r{a="b"}[5m]': formatMatrixResponse(
         ...series.map((seconds, index) => ({ metric: { i: `${index}` }, values: buildPoints(...seconds) })),
       ),
     });
@@ -280,15 +291,18 @@ describe('pre-flight check of a query without a single value', () => {
   };
 
   test('names a metric that does not exist', async () => {
-    expect(await getFirstFinding({})).toMatchObject({ rule: 'query-no-data', message: naming('"x"') });
+    expect(await getFirstFinding({})).toMatchObject({ rule: 'query-no-data', message: stringWithFragments('"x"') });
   });
 
   test('names the labels that a metric lacks, and shows an example series', async () => {
     const finding = await getFirstFinding({
-      'topk(3, {__name__="x"})': vector({ metric: { __name__: 'x', job: 'shop' }, value: [1, '1'] }),
+      'topk(3, {__name__="x"})': formatVectorResponse({ metric: { __name__: 'x', job: 'shop' }, value: [1, '1'] }),
     });
 
-    expect(finding).toMatchObject({ rule: 'query-no-data', message: naming('x{a="b"}', ': a.', '{job="shop"}') });
+    expect(finding).toMatchObject({
+      rule: 'query-no-data',
+      message: stringWithFragments('x{a="b"}', ': a.', '{job="shop"}'),
+    });
   });
 
   test('reports `query-empty-result` if the selector matches but the expression returns nothing', async () => {
@@ -296,26 +310,28 @@ describe('pre-flight check of a query without a single value', () => {
       [1, '1'],
       [2, '1'],
     ] as const;
-    const finding = await getFirstFinding({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values }) });
+    const finding = await getFirstFinding({ 'x{a="b"}[5m]': formatMatrixResponse({ metric: { a: 'b' }, values }) });
 
     expect(finding?.rule).toBe('query-empty-result');
   });
 
   test('reports that one sample is too few for a rate', async () => {
-    const finding = await getFirstFinding({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values: [[1, '1']] }) });
+    const finding = await getFirstFinding({
+      'x{a="b"}[5m]': formatMatrixResponse({ metric: { a: 'b' }, values: [[1, '1']] }),
+    });
 
     expect(finding).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', passes: 'soon' });
   });
 
   test('names the labels that differ if a query returns several series', async () => {
     const finding = await getFirstFinding({
-      [measuredQuery.query]: vector(
+      [measuredQuery.query]: formatVectorResponse(
         { metric: { pod: 'a', job: 'shop' }, value: [1, '1'] },
         { metric: { pod: 'b', job: 'shop' }, value: [1, '1'] },
       ),
     });
 
-    expect(finding).toMatchObject({ rule: 'query-several-series', advice: naming(': pod.') });
+    expect(finding).toMatchObject({ rule: 'query-several-series', advice: stringWithFragments(': pod.') });
   });
 });
 
@@ -343,7 +359,7 @@ describe('Prometheus behind a Kubernetes Service', () => {
   };
 
   test("queries a Service through the API server's proxy", async () => {
-    const body = vector({ metric: {}, value: [10, '1'] });
+    const body = formatVectorResponse({ metric: {}, value: [10, '1'] });
     const { source, asked } = createProxiedProvider({ kind: 'ok', value: { status: 200, body } });
 
     const samples = await source.sample([{ ...measuredQuery, query: 'up' }], 0, 10_000, signal);
@@ -353,7 +369,10 @@ describe('Prometheus behind a Kubernetes Service', () => {
   });
 
   test("keeps a Service address's path and parameters in the request", async () => {
-    const ok = { kind: 'ok', value: { status: 200, body: vector({ metric: {}, value: [10, '1'] }) } } as const;
+    const ok = {
+      kind: 'ok',
+      value: { status: 200, body: formatVectorResponse({ metric: {}, value: [10, '1'] }) },
+    } as const;
     const { source, asked } = createProxiedProvider(ok, { path: '/prefix?partial_response=false' });
 
     await source.sample([{ ...measuredQuery, query: 'up' }], 0, 10_000, signal);
@@ -387,10 +406,10 @@ test('runs at most six queries at once in a poll', async () => {
         peak = Math.max(peak, running);
         await new Promise((resolve) => setImmediate(resolve));
         running -= 1;
-        return { kind: 'answer', status: 200, body: vector(), retryAfterMs: null };
+        return { kind: 'answer', status: 200, body: formatVectorResponse(), retryAfterMs: null };
       },
     },
-    cluster: noProxy,
+    cluster: clusterWithoutProxy,
   });
 
   const samples = await source.sample(

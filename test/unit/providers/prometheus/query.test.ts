@@ -3,8 +3,8 @@ import type { PrometheusSpec } from '../../../../src/model/providers-spec.ts';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import { createPrometheusQueryRunner } from '../../../../src/providers/prometheus/query.ts';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
-import { startServer } from '../../system/http/server.ts';
-import { vector } from './server.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
+import { formatVectorResponse } from './server.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -24,7 +24,7 @@ const startServerAndQueryRunner = async (
   spec: Partial<PrometheusSpec> = {},
   urlSuffix = '',
 ) => {
-  const server = await startServer((_request, response) => response.writeHead(status).end(body));
+  const server = await startTestHttpServer((_request, response) => response.writeHead(status).end(body));
   cleanups.push(server.close);
   const address = { kind: 'url', url: `${server.origin}${urlSuffix}` } as const;
   const runQuery = createPrometheusQueryRunner({
@@ -36,7 +36,7 @@ const startServerAndQueryRunner = async (
 };
 
 describe('VictoriaMetrics', () => {
-  const data = vector({ metric: {}, value: [10, '1'] }).replace(/}$/, '');
+  const data = formatVectorResponse({ metric: {}, value: [10, '1'] }).replace(/}$/, '');
 
   test.each([
     ['one node', `${data},"stats":{"seriesFetched": "1","executionTimeMsec":0}}`],
@@ -153,7 +153,7 @@ test('passes the headers and the https scheme to the Service proxy', async () =>
     cluster: {
       proxy: async ({ scheme }, path, _signal, headers) => {
         calls.push([scheme, path, headers]);
-        return { kind: 'ok', value: { status: 200, body: vector() } };
+        return { kind: 'ok', value: { status: 200, body: formatVectorResponse() } };
       },
     },
   });

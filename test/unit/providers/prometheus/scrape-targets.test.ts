@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../../../src/model/sample.ts';
 import { buildScrapeTargetSelectors } from '../../../../src/promql/scrape-targets.ts';
-import { append } from '../../../sandbox/prometheus/samples.ts';
-import { measured, NOW, signal } from '../pods.ts';
-import { samplesOf, storeWith } from '../stores.ts';
+import { appendSample } from '../../../sandbox/prometheus/samples.ts';
+import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../pods.ts';
+import { buildSamplesFromExposition, createInMemoryPrometheus } from '../stores.ts';
 
 const QUERY = 'sum(rate(errors_total{pod=~"{{pods}}", kind="fatal"}[{{window}}])) or vector(0)';
 const fillPlaceholders = (text: string): string => text.replaceAll('{{pods}}', 'c-.*').replaceAll('{{window}}', '4m');
 const BOUND_QUERY = {
-  ...measured,
+  ...POD_MEASURED_QUERY,
   query: fillPlaceholders(QUERY),
   targets: buildScrapeTargetSelectors(QUERY).map(fillPlaceholders),
 } as BoundQuery;
@@ -19,7 +19,10 @@ describe('a query whose selector has no series', () => {
     ['`up`', 'up{pod="c-1"} 1', 60_000],
     ['no series of other pods', 'up{pod="other"} 1', null],
   ])('takes the scrape interval from %s', async (_, exposition, interval) => {
-    const { scrapeIntervalMs } = await storeWith(samplesOf(exposition)).source.check([BOUND_QUERY], signal);
+    const { scrapeIntervalMs } = await createInMemoryPrometheus(buildSamplesFromExposition(exposition)).source.check(
+      [BOUND_QUERY],
+      scrapeSignal,
+    );
 
     expect(scrapeIntervalMs).toBe(interval);
   });
@@ -29,12 +32,14 @@ describe('a query whose selector has no series', () => {
     [1, 'no-data'],
     [2, 'value'],
   ])('after %i scrapes of the new version, a query with `or vector(0)` returns %s', async (scrapes, kind) => {
-    const samples = samplesOf('');
+    const samples = buildSamplesFromExposition('');
     for (let index = 1; index <= scrapes; index += 1)
-      append(samples, { __name__: 'up', pod: 'c-1' }, NOW - 5_000 + index * 1_000, 1);
+      appendSample(samples, { __name__: 'up', pod: 'c-1' }, SCRAPE_START_TIME - 5_000 + index * 1_000, 1);
 
     const query = { ...BOUND_QUERY, needsTarget: true } as BoundQuery;
 
-    expect(await storeWith(samples).source.sample([query], 0, NOW, signal)).toMatchObject([{ kind }]);
+    expect(
+      await createInMemoryPrometheus(samples).source.sample([query], 0, SCRAPE_START_TIME, scrapeSignal),
+    ).toMatchObject([{ kind }]);
   });
 });

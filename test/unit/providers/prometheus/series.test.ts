@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import type { BoundQuery } from '../../../../src/model/sample.ts';
 import { createPrometheusProvider } from '../../../../src/providers/prometheus/index.ts';
-import { matrix, vector } from './server.ts';
+import { formatMatrixResponse, formatVectorResponse } from './server.ts';
 
 const { signal } = new AbortController();
 const commonQueryFields = {
@@ -52,13 +52,15 @@ const createProviderWithResponder = (respond: (request: RecordedQuery) => string
 };
 
 const sampleFromResponse = async (query: BoundQuery, body: string) => {
-  const { source } = createProviderWithResponder(({ query: text }) => (text.startsWith('f') ? matrix() : body));
+  const { source } = createProviderWithResponder(({ query: text }) =>
+    text.startsWith('f') ? formatMatrixResponse() : body,
+  );
   return (await source.sample([query], 0, 10_000, signal))[0];
 };
 
 describe('replica labels', () => {
   test('merges series only by the replica labels that the metric configures', async () => {
-    const body = matrix(
+    const body = formatMatrixResponse(
       { metric: { pod: 'p', prometheus_replica: 'x', replica: '1' }, values: [[1, '1']] },
       { metric: { pod: 'p', prometheus_replica: 'y', replica: '2' }, values: [[2, '2']] },
       { metric: { pod: 'p', prometheus: 'z' }, values: [[3, '3']] },
@@ -83,7 +85,7 @@ describe('replica labels', () => {
     }));
 
     for (const order of [series, [...series].reverse()]) {
-      expect(await sampleFromResponse(countedQuery, matrix(...order))).toMatchObject({
+      expect(await sampleFromResponse(countedQuery, formatMatrixResponse(...order))).toMatchObject({
         requests: [{ points: [[1_000, 2]] }],
       });
     }
@@ -95,14 +97,17 @@ describe('replica labels', () => {
       value: [10, value],
     });
 
-    expect(await sampleFromResponse(measuredQuery, vector(buildSeries('b', '5'), buildSeries('a', '4')))).toMatchObject(
-      { kind: 'value', value: 4 },
-    );
     expect(
-      await sampleFromResponse(measuredQuery, vector(buildSeries('b', '5'), buildSeries('a', 'NaN'))),
+      await sampleFromResponse(measuredQuery, formatVectorResponse(buildSeries('b', '5'), buildSeries('a', '4'))),
+    ).toMatchObject({ kind: 'value', value: 4 });
+    expect(
+      await sampleFromResponse(measuredQuery, formatVectorResponse(buildSeries('b', '5'), buildSeries('a', 'NaN'))),
     ).toMatchObject({ kind: 'value', value: 5 });
     expect(
-      await sampleFromResponse(measuredQuery, vector(buildSeries('b', '5'), buildSeries('a', '4', { pod: 'p' }))),
+      await sampleFromResponse(
+        measuredQuery,
+        formatVectorResponse(buildSeries('b', '5'), buildSeries('a', '4', { pod: 'p' })),
+      ),
     ).toMatchObject({
       kind: 'no-data',
       why: 'several',
@@ -111,7 +116,7 @@ describe('replica labels', () => {
 
   test('does not report replicas as several series in the pre-flight check', async () => {
     const { source } = createProviderWithResponder(() =>
-      vector(...['a', 'b'].map((replica) => ({ metric: { replica }, value: [10, '1'] }))),
+      formatVectorResponse(...['a', 'b'].map((replica) => ({ metric: { replica }, value: [10, '1'] }))),
     );
 
     expect((await source.check([measuredQuery], signal)).findings).toEqual([]);
@@ -124,7 +129,7 @@ describe('histogram buckets', () => {
   test("parses a bucket's `le` label in any number format, and drops an empty one", async () => {
     const sample = await sampleFromResponse(
       latencyQuery,
-      matrix(buildBucket('0.50'), buildBucket('1e1'), buildBucket('+Inf'), buildBucket('')),
+      formatMatrixResponse(buildBucket('0.50'), buildBucket('1e1'), buildBucket('+Inf'), buildBucket('')),
     );
 
     const buckets = sample?.kind === 'buckets' ? sample.buckets : [];
@@ -133,13 +138,15 @@ describe('histogram buckets', () => {
   });
 
   test('merges buckets whose `le` labels spell the same number differently', async () => {
-    expect(await sampleFromResponse(latencyQuery, matrix(buildBucket('1'), buildBucket('1.0')))).toMatchObject({
+    expect(
+      await sampleFromResponse(latencyQuery, formatMatrixResponse(buildBucket('1'), buildBucket('1.0'))),
+    ).toMatchObject({
       buckets: [{ bound: 1 }],
     });
   });
 
   test("queries a histogram's buckets and sum from a minute before the poll", async () => {
-    const { source, asked } = createProviderWithResponder(() => matrix());
+    const { source, asked } = createProviderWithResponder(() => formatMatrixResponse());
 
     await source.sample([latencyQuery], 5_000, 10_000, signal);
 
@@ -150,7 +157,7 @@ describe('histogram buckets', () => {
   });
 
   test('reports a histogram as stale after five minutes without a new point', async () => {
-    const { source } = createProviderWithResponder(() => matrix(buildBucket('+Inf')));
+    const { source } = createProviderWithResponder(() => formatMatrixResponse(buildBucket('+Inf')));
 
     expect(await source.sample([latencyQuery], 0, 600_000, signal)).toMatchObject([{ kind: 'no-data', why: 'stale' }]);
   });
@@ -160,7 +167,7 @@ describe('Prometheus history', () => {
   const MINUTE = 60_000;
 
   test('queries history in adjacent chunks, from newest to oldest', async () => {
-    const { source, asked } = createProviderWithResponder(() => matrix());
+    const { source, asked } = createProviderWithResponder(() => formatMatrixResponse());
 
     await source.history([latencyQuery], 0, 25 * MINUTE, signal);
 
@@ -174,8 +181,8 @@ describe('Prometheus history', () => {
   test('joins history chunks into one series without duplicate points', async () => {
     const { source } = createProviderWithResponder(({ query, time }) =>
       query.startsWith('f')
-        ? matrix()
-        : matrix({
+        ? formatMatrixResponse()
+        : formatMatrixResponse({
             metric: { pod: 'p' },
             values: [
               [(time ?? 0) - 600, '1'],
@@ -204,7 +211,7 @@ describe('Prometheus history', () => {
 
   test('returns an error for the whole history if one chunk fails', async () => {
     const { source } = createProviderWithResponder(({ time }) =>
-      time === 600 ? null : matrix({ metric: {}, values: [[time ?? 0, '1']] }),
+      time === 600 ? null : formatMatrixResponse({ metric: {}, values: [[time ?? 0, '1']] }),
     );
 
     expect(await source.history([countedQuery], 0, 20 * MINUTE, signal)).toMatchObject([
@@ -215,7 +222,7 @@ describe('Prometheus history', () => {
   test('stops reading history early if it has too many points', async () => {
     const values = Array.from({ length: 1_000 }, (_, index) => [index, '1']);
     const series = Array.from({ length: 300 }, (_, index) => ({ metric: { pod: `p-${index}` }, values }));
-    const body = matrix(...series);
+    const body = formatMatrixResponse(...series);
     const { source, asked } = createProviderWithResponder(() => body);
 
     const samples = await source.history([latencyQuery], 0, 600 * MINUTE, signal);
@@ -225,7 +232,7 @@ describe('Prometheus history', () => {
   });
 
   test('sends no query for an empty history range', async () => {
-    const { source, asked } = createProviderWithResponder(() => matrix());
+    const { source, asked } = createProviderWithResponder(() => formatMatrixResponse());
 
     expect(await source.history([latencyQuery], 10, 10, signal)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     expect(asked).toEqual([]);
@@ -234,11 +241,11 @@ describe('Prometheus history', () => {
 
 describe('pre-flight check of a missing histogram', () => {
   const checkHistogram = async (histogram: string, answers: Readonly<Record<string, string>>) => {
-    const { source } = createProviderWithResponder(({ query }) => answers[query] ?? vector());
+    const { source } = createProviderWithResponder(({ query }) => answers[query] ?? formatVectorResponse());
     const { findings } = await source.check([{ ...latencyQuery, kind: 'latency', histogram }], signal);
     return findings;
   };
-  const singleSeries = vector({ metric: {}, value: [1, '1'] });
+  const singleSeries = formatVectorResponse({ metric: {}, value: [1, '1'] });
 
   test('explains that a histogram without buckets is a native histogram', async () => {
     expect(
@@ -257,7 +264,10 @@ describe('pre-flight check of a missing histogram', () => {
   test("names the selector's labels that the histogram does not have", async () => {
     const findings = await checkHistogram('d_bucket{a="b"}', {
       'count({__name__="d_bucket"})': singleSeries,
-      'topk(3, {__name__="d_bucket"})': vector({ metric: { __name__: 'd_bucket', job: 'shop' }, value: [1, '1'] }),
+      'topk(3, {__name__="d_bucket"})': formatVectorResponse({
+        metric: { __name__: 'd_bucket', job: 'shop' },
+        value: [1, '1'],
+      }),
     });
 
     expect(findings).toMatchObject([{ message: expect.stringContaining('Unknown labels: a.') }]);

@@ -1,18 +1,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
-import type { Scripted } from '../../../conformance/metric-source-subject.ts';
+import type { ScriptedResponse } from '../../../conformance/metric-source-subject.ts';
 
 const formatSuccessBody = (resultType: string, result: unknown): string =>
   JSON.stringify({ status: 'success', data: { resultType, result } });
-export const vector = (...series: readonly unknown[]): string => formatSuccessBody('vector', series);
-export const matrix = (...series: readonly unknown[]): string => formatSuccessBody('matrix', series);
+export const formatVectorResponse = (...series: readonly unknown[]): string => formatSuccessBody('vector', series);
+export const formatMatrixResponse = (...series: readonly unknown[]): string => formatSuccessBody('matrix', series);
 
 /**
  * Builds the response to an instant query at `time`, in seconds. Errors and warnings echo the secret. Returns null if
  * the server should not respond.
  */
-export const prometheusAnswer = (
-  scripted: Scripted,
+export const buildScriptedPrometheusResponse = (
+  scripted: ScriptedResponse,
   time: number,
   secret: string,
 ): { readonly status: number; readonly body: string; readonly headers: Readonly<Record<string, string>> } | null => {
@@ -24,17 +24,17 @@ export const prometheusAnswer = (
   });
   switch (scripted.kind) {
     case 'value':
-      return buildOkResponse(vector({ metric: {}, value: [time, String(scripted.value)] }));
+      return buildOkResponse(formatVectorResponse({ metric: {}, value: [time, String(scripted.value)] }));
     case 'counter':
       return buildOkResponse(
-        matrix({
+        formatMatrixResponse({
           metric: { __name__: 'requests_total', pod: 'a-1' },
           values: scripted.points.map(([at, value]) => [at / 1000, String(value)]),
         }),
       );
     case 'series':
       return buildOkResponse(
-        matrix(
+        formatMatrixResponse(
           ...scripted.series.map(({ labels, points }) => ({
             metric: { __name__: 'requests_total', ...labels },
             values: points.map(([at, value]) => [at / 1000, String(value)]),
@@ -43,18 +43,21 @@ export const prometheusAnswer = (
       );
     case 'native-histogram':
       return buildOkResponse(
-        matrix({ metric: { __name__: 'latency' }, histograms: [[time, { count: '1', sum: '1' }]] }),
+        formatMatrixResponse({ metric: { __name__: 'latency' }, histograms: [[time, { count: '1', sum: '1' }]] }),
       );
     case 'empty':
-      return buildOkResponse(vector());
+      return buildOkResponse(formatVectorResponse());
     case 'nan':
-      return buildOkResponse(vector({ metric: {}, value: [time, 'NaN'] }));
+      return buildOkResponse(formatVectorResponse({ metric: {}, value: [time, 'NaN'] }));
     case 'several':
       return buildOkResponse(
-        vector({ metric: { pod: 'a' }, value: [time, '1'] }, { metric: { pod: 'b' }, value: [time, '2'] }),
+        formatVectorResponse(
+          { metric: { pod: 'a' }, value: [time, '1'] },
+          { metric: { pod: 'b' }, value: [time, '2'] },
+        ),
       );
     case 'partial': {
-      const answer = prometheusAnswer(scripted.answer, time, secret);
+      const answer = buildScriptedPrometheusResponse(scripted.answer, time, secret);
       const warnings = [`receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable, sent ${secret}`];
       return answer === null ? null : { ...answer, body: JSON.stringify({ ...JSON.parse(answer.body), warnings }) };
     }
@@ -73,8 +76,8 @@ export const prometheusAnswer = (
 };
 
 /** Creates a request handler that answers /api/v1/query from the script, and any other path with 404. */
-export const answerByScript =
-  (script: (query: string) => Scripted, secret: string) =>
+export const createScriptedPrometheusHandler =
+  (script: (query: string) => ScriptedResponse, secret: string) =>
   (request: IncomingMessage, response: ServerResponse): void => {
     const url = new URL(request.url ?? '/', 'http://store.example');
     if (!url.pathname.endsWith('/api/v1/query')) {
@@ -82,15 +85,17 @@ export const answerByScript =
       return;
     }
     const time = Number(url.searchParams.get('time') ?? '1772359200');
-    const answer = prometheusAnswer(script(url.searchParams.get('query') ?? ''), time, secret);
+    const answer = buildScriptedPrometheusResponse(script(url.searchParams.get('query') ?? ''), time, secret);
     if (answer !== null) response.writeHead(answer.status, answer.headers).end(answer.body);
   };
 
-export const QUERIES = {
+export const CONFORMANCE_QUERIES = {
   measured: 'histogram_quantile(0.9, sum by (le) (rate(latency_bucket{pod=~"a.*"}[1m])))',
   requests: 'requests_total{pod=~"a.*"}',
   failures: 'failures_total{pod=~"a.*"}',
   histogram: 'duration_seconds_bucket{pod=~"a.*"}',
 };
 
-export const noProxy: Pick<Cluster, 'proxy'> = { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) };
+export const clusterWithoutProxy: Pick<Cluster, 'proxy'> = {
+  proxy: async () => ({ kind: 'unreachable', message: 'not used' }),
+};

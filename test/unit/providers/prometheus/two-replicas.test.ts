@@ -3,11 +3,16 @@ import { type Cursors, extractCounterIncrements, findCounterDrops } from '../../
 import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import type { BoundQuery, Series } from '../../../../src/model/sample.ts';
 import { createPrometheusProvider } from '../../../../src/providers/prometheus/index.ts';
-import type { Exposed } from '../../../sandbox/counters.ts';
-import { evaluate } from '../../../sandbox/prometheus/promql.ts';
-import { answering, createReplicas, type ReplicaOptions, record } from '../../../sandbox/prometheus/replicas.ts';
-import { randomStream } from '../../../sandbox/random.ts';
-import { matrix } from './server.ts';
+import type { ExposedSample } from '../../../sandbox/counters.ts';
+import { evaluatePromql } from '../../../sandbox/prometheus/promql.ts';
+import {
+  createPrometheusReplicas,
+  createReplicaSelector,
+  type ReplicaOptions,
+  recordScrape,
+} from '../../../sandbox/prometheus/replicas.ts';
+import { createRandomStream } from '../../../sandbox/random.ts';
+import { formatMatrixResponse } from './server.ts';
 
 const START_TIME = Date.parse('2026-03-01T10:00:00Z');
 const SCRAPE_MS = 5_000;
@@ -26,8 +31,8 @@ const query: BoundQuery = {
 
 /** Simulates the rising counters of two pods in steps of 100 ms. */
 const simulateCounters = (endMs: number, seed: number) => {
-  const random = randomStream(seed);
-  const steps: { readonly at: number; readonly exposed: readonly Exposed[] }[] = [];
+  const random = createRandomStream(seed);
+  const steps: { readonly at: number; readonly exposed: readonly ExposedSample[] }[] = [];
   const counts = new Map<string, number>();
   const add = (name: string, pod: string, amount: number) =>
     counts.set(`${name} ${pod}`, (counts.get(`${name} ${pod}`) ?? 100) + amount);
@@ -48,11 +53,11 @@ const simulateCounters = (endMs: number, seed: number) => {
 
 /** Creates a provider in front of two Prometheus replicas that scrape these counters at different times. */
 const createTwoReplicaProvider = (steps: ReturnType<typeof simulateCounters>, options: ReplicaOptions) => {
-  const replicas = createReplicas(options);
-  const samples = answering(replicas, options);
+  const replicas = createPrometheusReplicas(options);
+  const samples = createReplicaSelector(replicas, options);
   for (const { at, exposed } of steps) {
     for (const replica of replicas) {
-      if ((at - START_TIME - replica.skewMs) % SCRAPE_MS === 0) record(replica, exposed, at);
+      if ((at - START_TIME - replica.skewMs) % SCRAPE_MS === 0) recordScrape(replica, exposed, at);
     }
   }
   return createPrometheusProvider({
@@ -60,13 +65,13 @@ const createTwoReplicaProvider = (steps: ReturnType<typeof simulateCounters>, op
     http: {
       get: async (url) => {
         const parameters = new URL(url).searchParams;
-        const value = evaluate(parameters.get('query') ?? '', samples(), Number(parameters.get('time')) * 1000);
+        const value = evaluatePromql(parameters.get('query') ?? '', samples(), Number(parameters.get('time')) * 1000);
         const series = value.kind === 'matrix' ? value.series : [];
         const result = series.map(({ labels, points }) => ({
           metric: labels,
           values: points.map(([at, count]) => [at / 1000, String(count)]),
         }));
-        return { kind: 'answer', status: 200, body: matrix(...result), retryAfterMs: null };
+        return { kind: 'answer', status: 200, body: formatMatrixResponse(...result), retryAfterMs: null };
       },
     },
     cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },

@@ -1,22 +1,34 @@
 import { describe, expect, test } from 'vitest';
 import { createAppPodScraper, createRouterPodScraper } from '../../../../src/providers/scrape/index.ts';
-import { naming } from '../findings.ts';
-import { counted, latency, measured, NOW, type Page, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
+import { stringWithFragments } from '../findings.ts';
+import {
+  buildPodCounterQuery,
+  buildPodLatencyQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  formatRequestsTotal,
+  type MetricsEndpointResponse,
+  POD_MEASURED_QUERY,
+  SCRAPE_START_TIME,
+  scrapeSignal,
+} from '../pods.ts';
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 
-const createFixtureWithResponses = (responses: Readonly<Record<string, Page>>) => {
-  const fixture = podWorld(Object.keys(responses).map((name) => podNamed(name)));
+const createFixtureWithResponses = (responses: Readonly<Record<string, MetricsEndpointResponse>>) => {
+  const fixture = createPodScrapeFixture(Object.keys(responses).map((name) => buildScrapedPod(name)));
   for (const [name, response] of Object.entries(responses)) fixture.pages.set(name, response);
   return fixture;
 };
 
-const runScrapeCheck = (responses: Readonly<Record<string, Page>>, queries = [counted()]) =>
-  createAppPodScraper({ ...createFixtureWithResponses(responses), spec: SPEC }).check(queries, signal);
+const runScrapeCheck = (
+  responses: Readonly<Record<string, MetricsEndpointResponse>>,
+  queries = [buildPodCounterQuery()],
+) => createAppPodScraper({ ...createFixtureWithResponses(responses), spec: SPEC }).check(queries, scrapeSignal);
 
 describe('pre-flight check of scraped pods', () => {
   test('reports no findings if the pods expose the metric, and allows one scrape per second', async () => {
-    expect(await runScrapeCheck({ 's-1': requestsTotal(1, 0) })).toEqual({
+    expect(await runScrapeCheck({ 's-1': formatRequestsTotal(1, 0) })).toEqual({
       findings: [],
       notices: [],
       scrapeIntervalMs: 1_000,
@@ -25,7 +37,9 @@ describe('pre-flight check of scraped pods', () => {
   });
 
   test('reports a longer scrape interval if more than ten pods are scraped in turn', async () => {
-    const responses = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`s-${index}`, requestsTotal(1)]));
+    const responses = Object.fromEntries(
+      Array.from({ length: 21 }, (_, index) => [`s-${index}`, formatRequestsTotal(1)]),
+    );
 
     expect(await runScrapeCheck(responses)).toMatchObject({ findings: [], scrapeIntervalMs: 3_000 });
   });
@@ -38,7 +52,7 @@ describe('pre-flight check of scraped pods', () => {
     ['other values', 'http_requests_total{code="204"}', ['{code="204"}', EXAMPLE], []],
     ['a name that is open', '{__name__=~"x.*"}', ['{__name__=~"x.*"}'], []],
   ])('explains a selector that matches no scraped series: %s', async (_name, requests, messageFragments, advice) => {
-    const { findings } = await runScrapeCheck({ 's-1': requestsTotal(1) }, [counted({ requests })]);
+    const { findings } = await runScrapeCheck({ 's-1': formatRequestsTotal(1) }, [buildPodCounterQuery({ requests })]);
 
     const expectedFields = {
       rule: 'query-no-data',
@@ -47,27 +61,40 @@ describe('pre-flight check of scraped pods', () => {
       where: 'metric "errors"',
     };
     expect(findings).toEqual([
-      { ...expectedFields, message: naming('`requests`', ...messageFragments), advice: naming(...advice) },
+      {
+        ...expectedFields,
+        message: stringWithFragments('`requests`', ...messageFragments),
+        advice: stringWithFragments(...advice),
+      },
     ]);
   });
 
   test('suggests checking the port and path if the pods expose no metrics', async () => {
     const { findings } = await runScrapeCheck({ 's-1': '' });
 
-    expect(findings).toMatchObject([{ advice: naming('port', 'path') }]);
+    expect(findings).toMatchObject([{ advice: stringWithFragments('port', 'path') }]);
   });
 
   test('reports a histogram that the pods do not expose', async () => {
-    const source = createAppPodScraper({ ...createFixtureWithResponses({ 's-1': requestsTotal(1) }), spec: SPEC });
+    const source = createAppPodScraper({
+      ...createFixtureWithResponses({ 's-1': formatRequestsTotal(1) }),
+      spec: SPEC,
+    });
 
-    expect((await source.check([latency()], signal)).findings).toMatchObject([
-      { rule: 'query-no-data', message: naming('`histogram`'), where: 'metric "slow"' },
+    expect((await source.check([buildPodLatencyQuery()], scrapeSignal)).findings).toMatchObject([
+      { rule: 'query-no-data', message: stringWithFragments('`histogram`'), where: 'metric "slow"' },
     ]);
   });
 
   test('rejects an invalid selector, and a PromQL expression that needs Prometheus', async () => {
-    const source = createAppPodScraper({ ...createFixtureWithResponses({ 's-1': requestsTotal(1) }), spec: SPEC });
-    const { findings } = await source.check([counted({ failures: 'rate(r[1m])' }), measured], signal);
+    const source = createAppPodScraper({
+      ...createFixtureWithResponses({ 's-1': formatRequestsTotal(1) }),
+      spec: SPEC,
+    });
+    const { findings } = await source.check(
+      [buildPodCounterQuery({ failures: 'rate(r[1m])' }), POD_MEASURED_QUERY],
+      scrapeSignal,
+    );
 
     expect(findings).toMatchObject([
       { rule: 'query-rejected', where: 'metric "errors"' },
@@ -77,17 +104,20 @@ describe('pre-flight check of scraped pods', () => {
 
   test('reports unreachable pods once for several queries', async () => {
     const responses = { 's-1': { kind: 'unreachable', message: 'connection refused' } } as const;
-    const { findings, scrapeIntervalMs } = await runScrapeCheck(responses, [counted(), counted({ metric: 'more' })]);
+    const { findings, scrapeIntervalMs } = await runScrapeCheck(responses, [
+      buildPodCounterQuery(),
+      buildPodCounterQuery({ metric: 'more' }),
+    ]);
 
     expect(scrapeIntervalMs).toBeNull();
     expect(findings).toEqual([
       {
         severity: 'error',
         code: 'metrics-unreachable',
-        message: naming('s-1: connection refused'),
+        message: stringWithFragments('s-1: connection refused'),
         rule: 'scrape-unreachable',
         where: 'scrape',
-        advice: naming('port', 'path'),
+        advice: stringWithFragments('port', 'path'),
       },
     ]);
   });
@@ -101,51 +131,59 @@ describe('pre-flight check of scraped pods', () => {
       {
         severity: 'error',
         code: 'forbidden',
-        message: naming('s-1', 'User "ci" cannot get "pods/proxy"'),
+        message: stringWithFragments('s-1', 'User "ci" cannot get "pods/proxy"'),
         where: 'scrape',
-        advice: naming('`get` on `pods/proxy`'),
+        advice: stringWithFragments('`get` on `pods/proxy`'),
         rule: 'scrape-forbidden',
       },
     ]);
   });
 
   test('asks for `list` on `pods` if listing pods is forbidden', async () => {
-    const fixture = createFixtureWithResponses({ 's-1': requestsTotal(1) });
+    const fixture = createFixtureWithResponses({ 's-1': formatRequestsTotal(1) });
     fixture.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
 
-    expect((await createAppPodScraper({ ...fixture, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
-      { rule: 'scrape-forbidden', message: naming('pods: no'), advice: naming('`list` on `pods`') },
+    expect(
+      (await createAppPodScraper({ ...fixture, spec: SPEC }).check([buildPodCounterQuery()], scrapeSignal)).findings,
+    ).toMatchObject([
+      {
+        rule: 'scrape-forbidden',
+        message: stringWithFragments('pods: no'),
+        advice: stringWithFragments('`list` on `pods`'),
+      },
     ]);
   });
 
   test('names the expected annotation if `scrape: auto` cannot find the metrics port', async () => {
     const source = createAppPodScraper({
-      ...createFixtureWithResponses({ 's-1': requestsTotal(1) }),
+      ...createFixtureWithResponses({ 's-1': formatRequestsTotal(1) }),
       spec: { kind: 'auto' },
     });
 
-    expect((await source.check([counted()], signal)).findings).toMatchObject([
+    expect((await source.check([buildPodCounterQuery()], scrapeSignal)).findings).toMatchObject([
       { severity: 'error', code: 'metrics-unreachable', message: expect.stringContaining('prometheus.io/port') },
     ]);
   });
 
   test('warns if only some pods respond to a scrape', async () => {
-    const { findings } = await runScrapeCheck({ 's-1': requestsTotal(1), 's-2': { status: 404, body: '' } });
+    const { findings } = await runScrapeCheck({ 's-1': formatRequestsTotal(1), 's-2': { status: 404, body: '' } });
 
-    expect(findings).toMatchObject([{ rule: 'scrape-partial', message: naming('1 of 2', 's-2', '404') }]);
+    expect(findings).toMatchObject([{ rule: 'scrape-partial', message: stringWithFragments('1 of 2', 's-2', '404') }]);
   });
 
   test("warns if the pods' responses are so large that they are scraped in turn", async () => {
-    const response = `${requestsTotal(1)}${'# a long comment\n'.repeat(30_000)}`;
+    const response = `${formatRequestsTotal(1)}${'# a long comment\n'.repeat(30_000)}`;
     const { findings } = await runScrapeCheck({ 's-1': response, 's-2': response, 's-3': response, 's-4': response });
 
-    expect(findings).toMatchObject([{ rule: 'scrape-large-response', message: naming('498 KiB', '2', '4') }]);
+    expect(findings).toMatchObject([
+      { rule: 'scrape-large-response', message: stringWithFragments('498 KiB', '2', '4') },
+    ]);
   });
 
   test("does not quote a pod's response that is not in the Prometheus text format", async () => {
     const { findings } = await runScrapeCheck({ 's-1': 'secret: hunter2' });
 
-    expect(findings).toMatchObject([{ rule: 'scrape-unreachable', message: naming('s-1') }]);
+    expect(findings).toMatchObject([{ rule: 'scrape-unreachable', message: stringWithFragments('s-1') }]);
     expect(JSON.stringify(findings)).not.toContain('hunter2');
   });
 });
@@ -163,9 +201,9 @@ describe("scraping the router's pods", () => {
   const buildRequestSelector = (name: string): string =>
     `nginx_ingress_controller_requests{exported_namespace="shop", service="${name}"}`;
   const createRouterFixture = (selector: object | undefined) => {
-    const pod = podNamed('nginx-1', { namespace: 'ingress', app: 'nginx' });
-    const other = podNamed('other-1', { namespace: 'ingress', app: 'other' });
-    const fixture = podWorld([buildService(selector) as never, pod, other]);
+    const pod = buildScrapedPod('nginx-1', { namespace: 'ingress', app: 'nginx' });
+    const other = buildScrapedPod('other-1', { namespace: 'ingress', app: 'other' });
+    const fixture = createPodScrapeFixture([buildService(selector) as never, pod, other]);
     fixture.pages.set('nginx-1', `${formatNginxSeries('checkout', 10)}${formatNginxSeries('checkout-canary', 3)}`);
     return fixture;
   };
@@ -174,15 +212,15 @@ describe("scraping the router's pods", () => {
     const fixture = createRouterFixture({ app: 'nginx' });
     const source = createRouterPodScraper({ ...fixture, spec: ROUTER });
     const queries = [
-      counted({ requests: buildRequestSelector('checkout') }),
-      counted({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' }),
+      buildPodCounterQuery({ requests: buildRequestSelector('checkout') }),
+      buildPodCounterQuery({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' }),
     ];
 
-    const samples = await source.sample(queries, NOW, NOW, signal);
+    const samples = await source.sample(queries, SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
 
     expect(samples).toMatchObject([
-      { arm: 'stable', requests: [{ pod: 'nginx-1', points: [[NOW, 10]] }] },
-      { arm: 'canary', requests: [{ pod: 'nginx-1', points: [[NOW, 3]] }] },
+      { arm: 'stable', requests: [{ pod: 'nginx-1', points: [[SCRAPE_START_TIME, 10]] }] },
+      { arm: 'canary', requests: [{ pod: 'nginx-1', points: [[SCRAPE_START_TIME, 3]] }] },
     ]);
     expect(fixture.asked.filter((request) => request.startsWith('proxy'))).toEqual([
       'proxy http:nginx-1:10254/metrics',
@@ -193,17 +231,17 @@ describe("scraping the router's pods", () => {
     const fixture = createRouterFixture({ app: 'nginx' });
     fixture.pages.set('nginx-1', formatNginxSeries('checkout', 10));
     const source = createRouterPodScraper({ ...fixture, spec: ROUTER });
-    const canary = counted({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' });
-    const before = await source.sample([canary], NOW, NOW, signal);
-    fixture.at(NOW + 1_000);
+    const canary = buildPodCounterQuery({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' });
+    const before = await source.sample([canary], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
+    fixture.at(SCRAPE_START_TIME + 1_000);
     fixture.pages.set('nginx-1', `${formatNginxSeries('checkout', 10)}${formatNginxSeries('checkout-canary', 3)}`);
 
-    const after = await source.sample([canary], NOW, NOW, signal);
+    const after = await source.sample([canary], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
 
     expect(before).toMatchObject([{ kind: 'no-data' }]);
     const points = [
-      [NOW, 0],
-      [NOW + 1_000, 3],
+      [SCRAPE_START_TIME, 0],
+      [SCRAPE_START_TIME + 1_000, 3],
     ];
     expect(after).toMatchObject([{ requests: [{ points }] }]);
   });
@@ -213,12 +251,12 @@ describe("scraping the router's pods", () => {
     ['an empty selector', {}],
   ])('reports a router Service with %s', async (_name, selector) => {
     const { findings } = await createRouterPodScraper({ ...createRouterFixture(selector), spec: ROUTER }).check(
-      [counted()],
-      signal,
+      [buildPodCounterQuery()],
+      scrapeSignal,
     );
 
     expect(findings).toMatchObject([
-      { rule: 'scrape-unreachable', message: naming('ingress/nginx', 'selector'), where: 'scrape-router' },
+      { rule: 'scrape-unreachable', message: stringWithFragments('ingress/nginx', 'selector'), where: 'scrape-router' },
     ]);
   });
 
@@ -228,7 +266,7 @@ describe("scraping the router's pods", () => {
       spec: { ...ROUTER, service: 'ngnix' },
     });
 
-    expect((await source.check([counted()], signal)).findings).toMatchObject([
+    expect((await source.check([buildPodCounterQuery()], scrapeSignal)).findings).toMatchObject([
       { code: 'metrics-unreachable', message: expect.stringContaining('"ngnix" not found') },
     ]);
   });

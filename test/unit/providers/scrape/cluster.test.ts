@@ -3,14 +3,14 @@ import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import type { Http } from '../../../../src/ports/http.ts';
 import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
 import { type Sandbox, startSandbox } from '../../../sandbox/index.ts';
-import { shopObjects } from '../../../sandbox/shop.ts';
-import { connected } from '../../kube/kubeconfig/fixtures.ts';
-import { counted } from '../pods.ts';
+import { buildShopObjects } from '../../../sandbox/shop.ts';
+import { createTestClusterClient } from '../../kube/kubeconfig/fixtures.ts';
+import { buildPodCounterQuery } from '../pods.ts';
 
 const context = {} as { sandbox: Sandbox };
 const { signal } = new AbortController();
 const unreachableHttp: Pick<Http, 'get'> = { get: async () => ({ kind: 'unreachable', message: 'no route to host' }) };
-const QUERY = counted({
+const QUERY = buildPodCounterQuery({
   pods: createListRef(POD, 'shop', 'app=checkout'),
   requests: 'http_requests_total{namespace="shop", pod=~"checkout-.*"}',
   failures: 'http_requests_total{namespace="shop", pod=~"checkout-.*", code=~"5.."}',
@@ -18,7 +18,7 @@ const QUERY = counted({
 
 beforeEach(async () => {
   context.sandbox = await startSandbox({ pace: { startDelayMs: 20, stopDelayMs: 20 } });
-  context.sandbox.cluster.apply(shopObjects());
+  context.sandbox.cluster.apply(buildShopObjects());
   await context.sandbox.ready('shop', 'checkout');
   const stop = context.sandbox.traffic.start({ rps: 500, target: 'httproute/checkout' });
   await context.sandbox.until('requests on each pod', () => context.sandbox.traffic.counters.size === 3);
@@ -27,7 +27,7 @@ beforeEach(async () => {
 afterEach(() => context.sandbox.stop());
 
 const createScraperWithKubeconfig = (kubeconfig: string) => {
-  const cluster = connected({ kubeconfig });
+  const cluster = createTestClusterClient({ kubeconfig });
   const spec = { kind: 'port', port: '9102', path: '/metrics' } as const;
   return createAppPodScraper({ spec, cluster, http: unreachableHttp, clock: { now: Date.now } });
 };

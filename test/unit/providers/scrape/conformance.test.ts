@@ -2,8 +2,21 @@ import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts'
 import { createMetricsProvider } from '../../../../src/providers/index.ts';
 import { createAppPodScraper, createRouterPodScraper } from '../../../../src/providers/scrape/index.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
-import { type ScrapeSubject, type Shown, scrapeSourceConformance } from '../../../conformance/scrape-source.ts';
-import { counted, latency, measured, NOW, type PodWorld, podNamed, podsOf, podWorld } from '../pods.ts';
+import {
+  type CountsByStatusCode,
+  defineScrapeProviderConformanceTests,
+  type ScrapeProviderFixture,
+} from '../../../conformance/scrape-source.ts';
+import {
+  buildAppPodListRef,
+  buildPodCounterQuery,
+  buildPodLatencyQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  POD_MEASURED_QUERY,
+  type PodScrapeFixture,
+  SCRAPE_START_TIME,
+} from '../pods.ts';
 
 const APP_SCRAPE_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const ROUTER_SCRAPE_SPEC = { namespace: 'ingress', service: 'web', port: '9102', path: '/metrics' } as const;
@@ -15,7 +28,7 @@ const SERVICE = {
 };
 
 /** Formats one version's counter and histogram in the Prometheus text format, with extra labels. */
-const formatExposition = (counts: Shown[VersionRole], labels: string): string =>
+const formatExposition = (counts: CountsByStatusCode[VersionRole], labels: string): string =>
   Object.entries(counts)
     .flatMap(([code, count]) => [
       `requests_total{${labels}code="${code}"} ${count}\n`,
@@ -25,25 +38,28 @@ const formatExposition = (counts: Shown[VersionRole], labels: string): string =>
     .join('');
 
 const buildScrapeFixture = (
-  podFixture: PodWorld,
+  podFixture: PodScrapeFixture,
   source: MetricsProvider,
-  pods: Readonly<Record<string, (counts: Shown) => string>>,
+  pods: Readonly<Record<string, (counts: CountsByStatusCode) => string>>,
   formatVersionLabels: (arm: VersionRole) => string,
-): ScrapeSubject => {
-  let now = NOW;
-  const buildVersionFields = (arm: VersionRole) => ({ arm, pods: podsOf(arm) });
+): ScrapeProviderFixture => {
+  let now = SCRAPE_START_TIME;
+  const buildVersionFields = (arm: VersionRole) => ({ arm, pods: buildAppPodListRef(arm) });
   return {
     source,
     counted: (arm) =>
-      counted({
+      buildPodCounterQuery({
         ...buildVersionFields(arm),
         requests: `requests_total{${formatVersionLabels(arm)}}`,
         failures: `requests_total{${formatVersionLabels(arm)}code=~"5.."}`,
       }),
     latency: (arm) =>
-      latency({ ...buildVersionFields(arm), histogram: `latency_seconds_bucket{${formatVersionLabels(arm)}}` }),
-    measured,
-    unknown: counted({ metric: 'unknown', requests: 'nothing_total', failures: 'nothing_total' }),
+      buildPodLatencyQuery({
+        ...buildVersionFields(arm),
+        histogram: `latency_seconds_bucket{${formatVersionLabels(arm)}}`,
+      }),
+    measured: POD_MEASURED_QUERY,
+    unknown: buildPodCounterQuery({ metric: 'unknown', requests: 'nothing_total', failures: 'nothing_total' }),
     show: (counts) => {
       for (const [name, render] of Object.entries(pods)) {
         if (counts === null) podFixture.pages.delete(name);
@@ -61,21 +77,22 @@ const buildScrapeFixture = (
   };
 };
 
-const createAppPodFixture = (): PodWorld => podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
+const createAppPodFixture = (): PodScrapeFixture =>
+  createPodScrapeFixture([buildScrapedPod('s-1'), buildScrapedPod('c-1', { app: 'canary' })]);
 const APP_PODS = {
-  's-1': (counts: Shown) => formatExposition(counts.stable, ''),
-  'c-1': (counts: Shown) => formatExposition(counts.canary, ''),
+  's-1': (counts: CountsByStatusCode) => formatExposition(counts.stable, ''),
+  'c-1': (counts: CountsByStatusCode) => formatExposition(counts.canary, ''),
 };
 
-const createRouterPodFixture = (): PodWorld =>
-  podWorld([SERVICE, podNamed('web-1', { namespace: 'ingress', app: 'web' })]);
+const createRouterPodFixture = (): PodScrapeFixture =>
+  createPodScrapeFixture([SERVICE, buildScrapedPod('web-1', { namespace: 'ingress', app: 'web' })]);
 const formatServiceLabel = (arm: VersionRole): string => `service="${arm}",`;
 const ROUTER_PODS = {
-  'web-1': ({ stable, canary }: Shown) =>
+  'web-1': ({ stable, canary }: CountsByStatusCode) =>
     `${formatExposition(stable, formatServiceLabel('stable'))}${formatExposition(canary, formatServiceLabel('canary'))}`,
 };
 
-scrapeSourceConformance("the app's pods", () => {
+defineScrapeProviderConformanceTests("the app's pods", () => {
   const podFixture = createAppPodFixture();
   return buildScrapeFixture(
     podFixture,
@@ -85,7 +102,7 @@ scrapeSourceConformance("the app's pods", () => {
   );
 });
 
-scrapeSourceConformance("the router's pods", () => {
+defineScrapeProviderConformanceTests("the router's pods", () => {
   const podFixture = createRouterPodFixture();
   return buildScrapeFixture(
     podFixture,
@@ -95,7 +112,7 @@ scrapeSourceConformance("the router's pods", () => {
   );
 });
 
-scrapeSourceConformance('one of several sources', () => {
+defineScrapeProviderConformanceTests('one of several sources', () => {
   const podFixture = createAppPodFixture();
   const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, podFixture);
   if (source === null) throw new Error('a source was named');

@@ -10,7 +10,13 @@ import {
   findMetricsEndpointCandidates,
 } from '../../../../src/providers/scrape/direct/index.ts';
 import type { CounterSample } from '../../../../src/providers/scrape/direct/series-pairing.ts';
-import { counted, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
+import {
+  buildPodCounterQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  formatRequestsTotal,
+  scrapeSignal,
+} from '../pods.ts';
 
 /** Builds a series of pod `s-1`. The keys of `values` are times in seconds. */
 const buildSeries = (labels: object, values: Readonly<Record<number, number>> = { 0: 100 }): Series => ({
@@ -42,9 +48,13 @@ describe('findMetricsEndpointCandidates', () => {
     spec: { selector: { app: 'stable' }, ports: [{ name: 'web', port: 80, targetPort: 'http' }] },
   };
   const findFirstEndpoint = async (objects: readonly KubeObject[], annotations = {}): Promise<string | undefined> =>
-    (await findMetricsEndpointCandidates(podNamed('s-1', { annotations }), podWorld(objects).cluster, signal)).map(
-      ({ by, endpoint: { scheme, port, path } }) => `${scheme}:${port}${path} ${by}`,
-    )[0];
+    (
+      await findMetricsEndpointCandidates(
+        buildScrapedPod('s-1', { annotations }),
+        createPodScrapeFixture(objects).cluster,
+        scrapeSignal,
+      )
+    ).map(({ by, endpoint: { scheme, port, path } }) => `${scheme}:${port}${path} ${by}`)[0];
 
   test.each([
     [
@@ -82,7 +92,7 @@ describe('comparing a direct scrape with Prometheus', () => {
   test('matches Prometheus if pods expose their own `pod` label and Prometheus honours it', () => {
     expect(
       doesScrapeMatchPrometheus(
-        counted(),
+        buildPodCounterQuery(),
         buildCounterSample(buildSeries(JOB_LABEL)),
         buildCounterSample(buildSeries({ exported_pod: 's-1' })),
       ),
@@ -92,7 +102,7 @@ describe('comparing a direct scrape with Prometheus', () => {
   test('matches Prometheus if it only adds and renames labels', () => {
     expect(
       doesScrapeMatchPrometheus(
-        counted(),
+        buildPodCounterQuery(),
         buildCounterSample(buildSeries({ ...JOB_LABEL, endpoint: 'web', exported_endpoint: '/a' })),
         buildCounterSample(buildSeries({ endpoint: '/a' })),
       ),
@@ -105,15 +115,15 @@ describe('comparing a direct scrape with Prometheus', () => {
     ['scrapes twice', [buildSeries(JOB_LABEL), buildSeries({ job: 'again' })], [buildSeries({})]],
     ['has counted more', [buildSeries(JOB_LABEL, { 0: 101 })], [buildSeries({})]],
   ])('does not match Prometheus if it %s', (_, stored, scraped) =>
-    expect(doesScrapeMatchPrometheus(counted(), buildCounterSample(...stored), buildCounterSample(...scraped))).toBe(
-      false,
-    ),
+    expect(
+      doesScrapeMatchPrometheus(buildPodCounterQuery(), buildCounterSample(...stored), buildCounterSample(...scraped)),
+    ).toBe(false),
   );
 
   test('does not match Prometheus if only Prometheus has the label that marks failures', () => {
     expect(
       doesScrapeMatchPrometheus(
-        counted({ failures: 'x{class="5xx"}' }),
+        buildPodCounterQuery({ failures: 'x{class="5xx"}' }),
         buildCounterSample(buildSeries({ class: '2xx' })),
         buildCounterSample(buildSeries({})),
       ),
@@ -125,8 +135,8 @@ describe('comparing a direct scrape with Prometheus', () => {
     [1, []],
   ])('if each scrape counts as %i requests, scrapes these metrics directly: %j', async (cost, metrics) => {
     const status = { podIP: '10.1.2.3', conditions: [{ type: 'Ready', status: 'True' }] };
-    const fixture = podWorld([{ ...podNamed('s-1'), status }]);
-    fixture.pages.get = () => requestsTotal(100 + cost * fixture.asked.length);
+    const fixture = createPodScrapeFixture([{ ...buildScrapedPod('s-1'), status }]);
+    fixture.pages.get = () => formatRequestsTotal(100 + cost * fixture.asked.length);
     const sample = async () => [buildCounterSample(buildSeries(JOB_LABEL))];
     const prometheus: MetricsProvider = {
       sample,
@@ -134,7 +144,9 @@ describe('comparing a direct scrape with Prometheus', () => {
       check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
     };
 
-    expect((await chooseDirectScrapeMetrics(prometheus, [counted()], fixture, signal)).metrics).toEqual(metrics);
+    expect(
+      (await chooseDirectScrapeMetrics(prometheus, [buildPodCounterQuery()], fixture, scrapeSignal)).metrics,
+    ).toEqual(metrics);
     expect(fixture.asked.filter((request) => request.startsWith('direct'))).toEqual([]);
   });
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { hasPodTerminated, resolvePodMetricsEndpoint } from '../../../../src/providers/scrape/read-pod.ts';
-import { podNamed } from '../pods.ts';
+import { buildScrapedPod } from '../pods.ts';
 
 const PORT_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const AUTO_SPEC = { kind: 'auto' } as const;
 
 describe('resolvePodMetricsEndpoint', () => {
   test('uses the configured port, and the container that declares it', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), PORT_SPEC)).toEqual({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1'), PORT_SPEC)).toEqual({
       ok: true,
       value: {
         id: 'uid-s-1',
@@ -23,7 +23,7 @@ describe('resolvePodMetricsEndpoint', () => {
   });
 
   test('attributes a port that no container declares to the first container', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT_SPEC, port: '15020' })).toMatchObject({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1'), { ...PORT_SPEC, port: '15020' })).toMatchObject({
       value: { port: 15_020, container: 'proxy' },
     });
   });
@@ -31,7 +31,7 @@ describe('resolvePodMetricsEndpoint', () => {
   test('resolves a named port on a sidecar, but not on an ordinary init container', () => {
     const sidecar = { name: 'mesh', restartPolicy: 'Always', ports: [{ name: 'stats', containerPort: 15_090 }] };
     const setup = { name: 'setup', ports: [{ name: 'never', containerPort: 1 }] };
-    const pod = podNamed('s-1', { spec: { containers: [{ name: 'app' }], initContainers: [setup, sidecar] } });
+    const pod = buildScrapedPod('s-1', { spec: { containers: [{ name: 'app' }], initContainers: [setup, sidecar] } });
 
     expect(resolvePodMetricsEndpoint(pod, { ...PORT_SPEC, port: 'stats' })).toMatchObject({
       value: { port: 15_090, container: 'mesh' },
@@ -43,7 +43,7 @@ describe('resolvePodMetricsEndpoint', () => {
   });
 
   test("lists the pod's ports if none has the configured name", () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT_SPEC, port: 'metric' })).toEqual({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1'), { ...PORT_SPEC, port: 'metric' })).toEqual({
       ok: false,
       problem: 'Pod s-1 has no container port named "metric"; its ports are http, metrics.',
     });
@@ -57,7 +57,7 @@ describe('resolvePodMetricsEndpoint', () => {
       'prometheus.io/scheme': 'https',
     };
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO_SPEC)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1', { annotations }), AUTO_SPEC)).toMatchObject({
       value: { port: 8443, path: '/stats/prometheus?usedonly', scheme: 'https' },
     });
   });
@@ -66,13 +66,13 @@ describe('resolvePodMetricsEndpoint', () => {
     const spec = { containers: [{ name: 'app', ports: [{ containerPort: 9000 }] }] };
     const annotations = { 'prometheus.io/scrape': 'true' };
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations, spec }), AUTO_SPEC)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1', { annotations, spec }), AUTO_SPEC)).toMatchObject({
       value: { port: 9000, path: '/metrics', scheme: 'http' },
     });
   });
 
   test('names the expected annotations if the pod has none', () => {
-    expect(resolvePodMetricsEndpoint(podNamed('s-1'), AUTO_SPEC)).toEqual({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1'), AUTO_SPEC)).toEqual({
       ok: false,
       problem:
         'Pod s-1 does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.',
@@ -93,7 +93,10 @@ describe('resolvePodMetricsEndpoint', () => {
       Object.entries(settings).map(([name, value]) => [`prometheus.io/${name}`, value]),
     );
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO_SPEC)).toEqual({ ok: false, problem });
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1', { annotations }), AUTO_SPEC)).toEqual({
+      ok: false,
+      problem,
+    });
   });
 
   test.each([
@@ -112,7 +115,7 @@ describe('resolvePodMetricsEndpoint', () => {
   ])('rejects the unsafe metrics path %j', (path) => {
     const annotations = { 'prometheus.io/port': '80', 'prometheus.io/path': path };
 
-    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO_SPEC)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1', { annotations }), AUTO_SPEC)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('is not a valid metrics path'),
     });
@@ -121,7 +124,7 @@ describe('resolvePodMetricsEndpoint', () => {
   test.each(['127.0.0.1', '0.0.0.0', '::1', '224.0.0.1', 'localhost', '', '10.0.0.1/24'])(
     'does not use %j as a pod IP for direct scrapes',
     (ip) => {
-      expect(resolvePodMetricsEndpoint(podNamed('s-1', { ip }), PORT_SPEC)).toMatchObject({
+      expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1', { ip }), PORT_SPEC)).toMatchObject({
         ok: true,
         value: { ip: null },
       });
@@ -131,6 +134,9 @@ describe('resolvePodMetricsEndpoint', () => {
   test('treats only Succeeded and Failed pods as terminated', () => {
     const phases = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'];
 
-    expect(phases.filter((phase) => hasPodTerminated(podNamed('s-1', { phase })))).toEqual(['Succeeded', 'Failed']);
+    expect(phases.filter((phase) => hasPodTerminated(buildScrapedPod('s-1', { phase })))).toEqual([
+      'Succeeded',
+      'Failed',
+    ]);
   });
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { MAX_EXPOSITION_SERIES, parsePrometheusExposition } from '../../../../src/providers/exposition.ts';
-import { anyCharacters } from '../../../any-characters.ts';
+import { anyUnicodeString } from '../../../any-characters.ts';
 
 const PROPERTY_TEST_OPTIONS = { seed: 20_261_121, numRuns: 500 };
 
@@ -127,7 +127,7 @@ something_weird{problem="division by zero"} +Inf -3982045
   test('round-trips any escaped label value', () => {
     const escapeLabelValue = (text: string): string =>
       text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
-    const value = anyCharacters(40);
+    const value = anyUnicodeString(40);
 
     fc.assert(
       fc.property(value, value, fc.double({ noNaN: true }), (first, second, number) => {

@@ -11,8 +11,18 @@ import {
   METRICS_PROVIDERS,
 } from '../../../../src/providers/index.ts';
 import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
-import { naming } from '../findings.ts';
-import { counted, measured, NOW, type PodWorld, podNamed, podsOf, podWorld, requestsTotal, signal } from '../pods.ts';
+import { stringWithFragments } from '../findings.ts';
+import {
+  buildAppPodListRef,
+  buildPodCounterQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  formatRequestsTotal,
+  POD_MEASURED_QUERY,
+  type PodScrapeFixture,
+  SCRAPE_START_TIME,
+  scrapeSignal,
+} from '../pods.ts';
 
 const APP_SCRAPE_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const ROUTER_SCRAPE_SPEC = { namespace: 'ingress', service: 'web', port: '9100', path: '/metrics' } as const;
@@ -58,16 +68,20 @@ const createFakePrometheus = (metricNames: readonly string[]): MetricsProvider &
   };
 };
 
-const createTwoPodFixture = (): PodWorld => {
-  const world = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
-  world.pages.set('s-1', requestsTotal(10)).set('c-1', requestsTotal(2));
+const createTwoPodFixture = (): PodScrapeFixture => {
+  const world = createPodScrapeFixture([buildScrapedPod('s-1'), buildScrapedPod('c-1', { app: 'canary' })]);
+  world.pages.set('s-1', formatRequestsTotal(10)).set('c-1', formatRequestsTotal(2));
   return world;
 };
 
-const podQuery = counted({ metric: 'app', requests: 'http_requests_total' });
-const podCanaryQuery = counted({ ...podQuery, arm: 'canary', pods: podsOf('canary') });
-const prometheusQuery = counted({ metric: 'mesh', requests: 'istio_requests_total' });
-const prometheusCanaryQuery = counted({ ...prometheusQuery, arm: 'canary', pods: podsOf('canary') });
+const podQuery = buildPodCounterQuery({ metric: 'app', requests: 'http_requests_total' });
+const podCanaryQuery = buildPodCounterQuery({ ...podQuery, arm: 'canary', pods: buildAppPodListRef('canary') });
+const prometheusQuery = buildPodCounterQuery({ metric: 'mesh', requests: 'istio_requests_total' });
+const prometheusCanaryQuery = buildPodCounterQuery({
+  ...prometheusQuery,
+  arm: 'canary',
+  pods: buildAppPodListRef('canary'),
+});
 const listSampleOrigins = (samples: readonly Sample[]) =>
   samples.map((sample) =>
     sample.kind === 'counters' ? sample.requests.map(({ id }) => (id === 'store' ? id : 'pod')) : sample.kind,
@@ -87,13 +101,13 @@ describe('combineMetricsProviders', () => {
 
   test('reads counters from the pods that expose them, and everything else from Prometheus', async () => {
     const { source, store } = createCombinedProvider();
-    const check = await source.check([podQuery, prometheusQuery, measured], signal);
+    const check = await source.check([podQuery, prometheusQuery, POD_MEASURED_QUERY], scrapeSignal);
 
     const samples = await source.sample(
-      [prometheusQuery, podQuery, measured, podCanaryQuery, prometheusCanaryQuery],
-      NOW,
-      NOW,
-      signal,
+      [prometheusQuery, podQuery, POD_MEASURED_QUERY, podCanaryQuery, prometheusCanaryQuery],
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      scrapeSignal,
     );
 
     expect(listSampleOrigins(samples)).toEqual([['store'], ['pod'], 'value', ['pod'], ['store']]);
@@ -113,11 +127,11 @@ describe('combineMetricsProviders', () => {
   });
 
   test('reports one error for each provider if none has the metric', async () => {
-    const { findings } = await createCombinedProvider([]).source.check([prometheusQuery], signal);
+    const { findings } = await createCombinedProvider([]).source.check([prometheusQuery], scrapeSignal);
 
     expect(findings.map(({ severity, message }) => [severity, message])).toEqual([
       ['error', 'The store has none.'],
-      ['error', naming('"istio_requests_total"')],
+      ['error', stringWithFragments('"istio_requests_total"')],
     ]);
   });
 
@@ -131,22 +145,26 @@ describe('combineMetricsProviders', () => {
       store,
       world.clock,
     );
-    const query = counted({ ...podQuery, failures: 'http_requests_total{error="timeout"}' });
+    const query = buildPodCounterQuery({ ...podQuery, failures: 'http_requests_total{error="timeout"}' });
 
-    const check = await source.check([query], signal);
+    const check = await source.check([query], scrapeSignal);
 
     expect(check.findings).toContainEqual(expect.objectContaining({ severity: 'error', allow: 'unseen-series' }));
     expect(check).toMatchObject({ counterIntervalMs: 1_000, paceMs: 1_000 });
-    expect(listSampleOrigins(await source.sample([query], NOW, NOW, signal))).toEqual([['pod']]);
+    expect(listSampleOrigins(await source.sample([query], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal))).toEqual(
+      [['pod']],
+    );
   });
 
   test('keeps the provider that the check chose, even if the pods stop responding', async () => {
     const { source, world, store } = createCombinedProvider();
-    await source.check([podQuery], signal);
+    await source.check([podQuery], scrapeSignal);
     world.pages.clear();
-    world.at(NOW + 1_000);
+    world.at(SCRAPE_START_TIME + 1_000);
 
-    expect(await source.sample([podQuery], NOW, NOW, signal)).toMatchObject([{ kind: 'error' }]);
+    expect(await source.sample([podQuery], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal)).toMatchObject([
+      { kind: 'error' },
+    ]);
     expect(store.asked).toEqual([]);
   });
 
@@ -155,9 +173,9 @@ describe('combineMetricsProviders', () => {
 
     const samples = await source.sample(
       [podCanaryQuery, podQuery, prometheusQuery, prometheusCanaryQuery],
-      NOW,
-      NOW,
-      signal,
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      scrapeSignal,
     );
 
     expect(listSampleOrigins(samples)).toEqual([['pod'], ['pod'], ['store'], ['store']]);
@@ -168,20 +186,26 @@ describe('combineMetricsProviders', () => {
     const { source, world } = createCombinedProvider();
     world.pages.set('c-1', 'istio_requests_total 1\n');
 
-    expect(listSampleOrigins(await source.sample([prometheusCanaryQuery, prometheusQuery], NOW, NOW, signal))).toEqual([
-      ['store'],
-      ['store'],
-    ]);
+    expect(
+      listSampleOrigins(
+        await source.sample(
+          [prometheusCanaryQuery, prometheusQuery],
+          SCRAPE_START_TIME,
+          SCRAPE_START_TIME,
+          scrapeSignal,
+        ),
+      ),
+    ).toEqual([['store'], ['store']]);
   });
 
   test('chooses a provider at a later poll if none has data at first', async () => {
     const { source, world } = createCombinedProvider(['mesh']);
     world.pages.clear();
-    const first = await source.sample([podQuery], NOW, NOW, signal);
-    world.pages.set('s-1', requestsTotal(1));
-    world.at(NOW + 1_000);
+    const first = await source.sample([podQuery], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
+    world.pages.set('s-1', formatRequestsTotal(1));
+    world.at(SCRAPE_START_TIME + 1_000);
 
-    const second = await source.sample([podQuery], NOW, NOW, signal);
+    const second = await source.sample([podQuery], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
 
     expect(first).toMatchObject([{ kind: 'error', message: expect.stringContaining('connection refused') }]);
     expect(second).toMatchObject([{ kind: 'counters' }]);
@@ -189,23 +213,37 @@ describe('combineMetricsProviders', () => {
 
   test('chooses the provider again at each check, as presets try several selectors under one name', async () => {
     const { source } = createCombinedProvider();
-    await source.check([counted({ metric: 'app', requests: 'istio_requests_total' })], signal);
-    await source.check([podQuery], signal);
+    await source.check([buildPodCounterQuery({ metric: 'app', requests: 'istio_requests_total' })], scrapeSignal);
+    await source.check([podQuery], scrapeSignal);
 
-    expect(listSampleOrigins(await source.sample([podQuery], NOW, NOW, signal))).toEqual([['pod']]);
+    expect(
+      listSampleOrigins(await source.sample([podQuery], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal)),
+    ).toEqual([['pod']]);
   });
 
   test('polls Prometheus for counters at most every five seconds, and for expressions every time', async () => {
     const { source, world, store } = createCombinedProvider();
-    await source.check([podQuery, prometheusQuery], signal);
+    await source.check([podQuery, prometheusQuery], scrapeSignal);
     const times: unknown[] = [];
     for (let second = 0; second <= 5; second += 1) {
-      world.at(NOW + second * 1_000);
-      const samples = await source.sample([podQuery, prometheusQuery, measured], NOW, NOW + second * 1_000, signal);
+      world.at(SCRAPE_START_TIME + second * 1_000);
+      const samples = await source.sample(
+        [podQuery, prometheusQuery, POD_MEASURED_QUERY],
+        SCRAPE_START_TIME,
+        SCRAPE_START_TIME + second * 1_000,
+        scrapeSignal,
+      );
       times.push(samples[1]?.kind === 'counters' ? samples[1].requests[0]?.points[0]?.[0] : null);
     }
 
-    expect(times).toEqual([NOW, NOW, NOW, NOW, NOW, NOW + 5_000]);
+    expect(times).toEqual([
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME + 5_000,
+    ]);
     const counts = store.asked.filter(({ verb }) => verb === 'sample').map(({ metrics }) => metrics.join());
     expect(counts).toEqual([
       'mesh/stable,p99/stable',
@@ -217,10 +255,11 @@ describe('combineMetricsProviders', () => {
   test('reads the history of all metrics from Prometheus', async () => {
     const { source, store } = createCombinedProvider();
 
-    expect(listSampleOrigins(await source.history([podQuery, prometheusQuery], NOW - 900_000, NOW, signal))).toEqual([
-      ['store'],
-      ['store'],
-    ]);
+    expect(
+      listSampleOrigins(
+        await source.history([podQuery, prometheusQuery], SCRAPE_START_TIME - 900_000, SCRAPE_START_TIME, scrapeSignal),
+      ),
+    ).toEqual([['store'], ['store']]);
     expect(store.asked).toEqual([{ verb: 'history', metrics: ['app/stable', 'mesh/stable'] }]);
   });
 
@@ -232,17 +271,26 @@ describe('combineMetricsProviders', () => {
       world.clock,
     );
 
-    expect(await source.history([podQuery, measured], NOW - 900_000, NOW, signal)).toMatchObject([{ kind: 'no-data' }]);
-    expect(await source.sample([measured], NOW, NOW, signal)).toMatchObject([{ code: 'metric-invalid' }]);
-    expect((await source.check([podQuery, measured], signal)).findings).toMatchObject([
+    expect(
+      await source.history(
+        [podQuery, POD_MEASURED_QUERY],
+        SCRAPE_START_TIME - 900_000,
+        SCRAPE_START_TIME,
+        scrapeSignal,
+      ),
+    ).toMatchObject([{ kind: 'no-data' }]);
+    expect(await source.sample([POD_MEASURED_QUERY], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal)).toMatchObject(
+      [{ code: 'metric-invalid' }],
+    );
+    expect((await source.check([podQuery, POD_MEASURED_QUERY], scrapeSignal)).findings).toMatchObject([
       { rule: 'query-needs-prometheus', where: 'metric "p99"' },
     ]);
   });
 
   test("scrapes the router's pods for metrics that the app's pods do not expose", async () => {
-    const world = podWorld([
-      podNamed('s-1'),
-      podNamed('web-1', { namespace: 'ingress', app: 'web' }),
+    const world = createPodScrapeFixture([
+      buildScrapedPod('s-1'),
+      buildScrapedPod('web-1', { namespace: 'ingress', app: 'web' }),
       {
         apiVersion: 'v1',
         kind: 'Service',
@@ -250,8 +298,8 @@ describe('combineMetricsProviders', () => {
         spec: { selector: { app: 'web' } },
       },
     ]);
-    world.pages.set('s-1', requestsTotal(1, 0)).set('web-1', 'istio_requests_total 5\nistio_failures_total 0\n');
-    const routerQuery = counted({
+    world.pages.set('s-1', formatRequestsTotal(1, 0)).set('web-1', 'istio_requests_total 5\nistio_failures_total 0\n');
+    const routerQuery = buildPodCounterQuery({
       metric: 'mesh',
       requests: 'istio_requests_total',
       failures: 'istio_failures_total',
@@ -260,9 +308,9 @@ describe('combineMetricsProviders', () => {
       { prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC },
       world,
     );
-    const check = await source?.check([podQuery, routerQuery], signal);
+    const check = await source?.check([podQuery, routerQuery], scrapeSignal);
 
-    const samples = await source?.sample([podQuery, routerQuery], NOW, NOW, signal);
+    const samples = await source?.sample([podQuery, routerQuery], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
 
     expect(check).toEqual({
       findings: [],
@@ -314,8 +362,13 @@ describe('metrics providers configured by inputs', () => {
     );
 
     expect(notices).toMatchObject([
-      { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape', message: naming('shop') },
-      { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape-router', message: naming('ingress') },
+      { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape', message: stringWithFragments('shop') },
+      {
+        rule: 'scrape-proxy-permission',
+        severity: 'warning',
+        where: 'scrape-router',
+        message: stringWithFragments('ingress'),
+      },
     ]);
   });
 

@@ -1,7 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { HttpResult } from '../../../../src/ports/http.ts';
 import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
-import { counted, NOW, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
+import {
+  buildPodCounterQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  formatRequestsTotal,
+  SCRAPE_START_TIME,
+  scrapeSignal,
+} from '../pods.ts';
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const DIRECT_REQUEST = 'direct http://10.1.2.3:9102/metrics';
@@ -13,17 +20,18 @@ const buildHttpResponse = (body: string, status = 200): HttpResult => ({
   body,
   retryAfterMs: null,
 });
-const formatMetricsWithStartTime = (at: number): string => `${requestsTotal(1)}process_start_time_seconds ${at}\n`;
+const formatMetricsWithStartTime = (at: number): string =>
+  `${formatRequestsTotal(1)}process_start_time_seconds ${at}\n`;
 
 /** Runs two scrape rounds, and returns the requests that were sent and the kinds of the samples. */
 const runTwoScrapeRounds = async (directResponse: HttpResult | null, proxyResponse: string | null, ip = '10.1.2.3') => {
-  const fixture = podWorld([podNamed('s-1', { ip })]);
+  const fixture = createPodScrapeFixture([buildScrapedPod('s-1', { ip })]);
   if (directResponse !== null) fixture.near.set('10.1.2.3:9102', directResponse);
   if (proxyResponse !== null) fixture.pages.set('s-1', proxyResponse);
   const source = createAppPodScraper({ ...fixture, spec: SPEC });
-  const first = await source.sample([counted()], NOW, NOW, signal);
-  fixture.at(NOW + 1_000);
-  const second = await source.sample([counted()], NOW, NOW, signal);
+  const first = await source.sample([buildPodCounterQuery()], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
+  fixture.at(SCRAPE_START_TIME + 1_000);
+  const second = await source.sample([buildPodCounterQuery()], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
   return {
     asked: fixture.asked.filter((request) => request !== 'list'),
     kinds: [...first, ...second].map(({ kind }) => kind),
@@ -85,12 +93,12 @@ describe("choosing between the pod IP and the API server's proxy", () => {
   });
 
   test('falls back to the proxy for a single pod that does not respond at its IP', async () => {
-    const fixture = podWorld([podNamed('s-1'), podNamed('s-2', { ip: '10.1.2.4' })]);
+    const fixture = createPodScrapeFixture([buildScrapedPod('s-1'), buildScrapedPod('s-2', { ip: '10.1.2.4' })]);
     fixture.near.set('10.1.2.3:9102', buildHttpResponse(formatMetricsWithStartTime(5)));
-    fixture.pages.set('s-1', formatMetricsWithStartTime(5)).set('s-2', requestsTotal(7));
+    fixture.pages.set('s-1', formatMetricsWithStartTime(5)).set('s-2', formatRequestsTotal(7));
     const source = createAppPodScraper({ ...fixture, spec: SPEC });
 
-    const [sample] = await source.sample([counted()], NOW, NOW, signal);
+    const [sample] = await source.sample([buildPodCounterQuery()], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
 
     expect(sample).toMatchObject({ requests: [{ pod: 's-1' }, { pod: 's-2' }] });
     expect(fixture.asked.slice(-2)).toEqual(['direct http://10.1.2.4:9102/metrics', 'proxy http:s-2:9102/metrics']);
@@ -98,10 +106,15 @@ describe("choosing between the pod IP and the API server's proxy", () => {
 
   test('probes direct access with one pod before it scrapes the others', async () => {
     const names = ['s-1', 's-2', 's-3'];
-    const fixture = podWorld(names.map((name) => podNamed(name)));
+    const fixture = createPodScrapeFixture(names.map((name) => buildScrapedPod(name)));
     for (const name of names) fixture.pages.set(name, formatMetricsWithStartTime(5));
 
-    await createAppPodScraper({ ...fixture, spec: SPEC }).sample([counted()], NOW, NOW, signal);
+    await createAppPodScraper({ ...fixture, spec: SPEC }).sample(
+      [buildPodCounterQuery()],
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      scrapeSignal,
+    );
 
     expect(fixture.asked.filter((request) => request.startsWith('direct'))).toHaveLength(1);
   });
@@ -114,14 +127,19 @@ describe("choosing between the pod IP and the API server's proxy", () => {
   });
 
   test('puts an IPv6 pod address in brackets', async () => {
-    const fixture = podWorld([podNamed('s-1', { ip: 'fd00::12' })]);
-    await createAppPodScraper({ ...fixture, spec: SPEC }).sample([counted()], NOW, NOW, signal);
+    const fixture = createPodScrapeFixture([buildScrapedPod('s-1', { ip: 'fd00::12' })]);
+    await createAppPodScraper({ ...fixture, spec: SPEC }).sample(
+      [buildPodCounterQuery()],
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      scrapeSignal,
+    );
 
     expect(fixture.asked).toContain('direct http://[fd00::12]:9102/metrics');
   });
 
   test('sends direct scrapes without credentials or retries, and limits responses to 2 MiB', async () => {
-    const fixture = podWorld([podNamed('s-1')]);
+    const fixture = createPodScrapeFixture([buildScrapedPod('s-1')]);
     const options: unknown[] = [];
     const http = {
       get: async (_url: string, requestOptions: object): Promise<HttpResult> => {
@@ -130,14 +148,19 @@ describe("choosing between the pod IP and the API server's proxy", () => {
       },
     };
 
-    await createAppPodScraper({ ...fixture, http, spec: SPEC }).sample([counted()], NOW, NOW, signal);
+    await createAppPodScraper({ ...fixture, http, spec: SPEC }).sample(
+      [buildPodCounterQuery()],
+      SCRAPE_START_TIME,
+      SCRAPE_START_TIME,
+      scrapeSignal,
+    );
 
     expect(options).toEqual([
       {
         headers: [['accept', 'text/plain;version=0.0.4;q=1,*/*;q=0.1']],
         ca: null,
         timeoutMs: 300,
-        signal,
+        signal: scrapeSignal,
         maxResponseBytes: 2 * 1024 * 1024,
         retries: 0,
       },

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { listInputSecrets } from '../../../../src/config/secrets/secrets.ts';
 import { listMetricsProviderPermissions } from '../../../../src/providers/index.ts';
-import { readInputs, specOf } from '../../../conformance/count-store-subject.ts';
-import { STORE_KEY, storeInputs } from '../../../sandbox/stores/usages.ts';
+import { buildVendorSpec, parseVendorInputs } from '../../../conformance/count-store-subject.ts';
+import { buildProviderInputs, PROVIDER_API_KEY } from '../../../sandbox/stores/usages.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
 const buildVendorInputs = (name: string, inputs: Inputs = {}): Inputs => ({
-  ...storeInputs(name, 'https://store.example'),
+  ...buildProviderInputs(name, 'https://store.example'),
   ...inputs,
 });
 const buildCounterInputs = (text: string): Inputs => ({
   metrics: JSON.stringify([{ name: 'errors', requests: text, failures: text }]),
 });
 const listInputErrors = (inputs: Inputs, file: string | null = null): readonly string[] => {
-  const result = readInputs(inputs, file);
+  const result = parseVendorInputs(inputs, file);
   return 'issues' in result ? [...new Set(result.issues.map(({ message }) => message))] : [];
 };
 
@@ -22,7 +22,7 @@ describe('inputs of a metrics vendor', () => {
   test.each<readonly [string, Inputs, string]>([
     ['datadog', { store: 'datadgo' }, 'Did you mean `datadog`?'],
     ['datadog', { store: 'Thanos' }, 'set its URL in `prometheus`'],
-    ['datadog', { 'store-headers': `DD-API-KEY: ${STORE_KEY}` }, 'requires `DD-APPLICATION-KEY`'],
+    ['datadog', { 'store-headers': `DD-API-KEY: ${PROVIDER_API_KEY}` }, 'requires `DD-APPLICATION-KEY`'],
     ['datadog', { 'store-settings': 'site: datadoghq.com.example' }, 'is not valid for'],
     ['datadog', { 'store-settings': 'dely: 2m' }, 'Did you mean `delay`?'],
     ['datadog', { 'store-settings': 'bucket: 70s' }, 'divides an hour'],
@@ -59,7 +59,7 @@ describe('inputs of a metrics vendor', () => {
     '{"index": "a-*,b:c", "delay": "2m"}',
     "- index: 'a-*,b:c'\n- delay: 2m",
   ])('parses `store-settings` written as %j', (text) => {
-    const { store } = specOf(buildVendorInputs('opensearch', { 'store-settings': text })).sources;
+    const { store } = buildVendorSpec(buildVendorInputs('opensearch', { 'store-settings': text })).sources;
 
     expect(store).toMatchObject({ delayMs: 120_000, settings: { index: 'a-*,b:c', time: '@timestamp' } });
   });
@@ -70,12 +70,12 @@ describe('inputs of a metrics vendor', () => {
     ['azure', { cloud: 'azure', resource: expect.stringContaining('https://api.loganalytics.') }],
   ])('derives the address and cloud login of %s without `store-url`', (name, login) => {
     expect(
-      specOf(buildVendorInputs(name, { 'store-url': '', 'store-headers': '' })).sources.store?.login,
+      buildVendorSpec(buildVendorInputs(name, { 'store-url': '', 'store-headers': '' })).sources.store?.login,
     ).toMatchObject(login);
   });
 
   test('signs requests to Amazon OpenSearch for the `es` service', () => {
-    const { sources } = specOf(
+    const { sources } = buildVendorSpec(
       buildVendorInputs('opensearch', { 'store-headers': '', 'store-login': 'aws region=eu-west-1' }),
     );
 
@@ -90,7 +90,7 @@ describe('inputs of a metrics vendor', () => {
 
   test("lists a vendor's API key and URL password as secrets to mask", () => {
     expect(listInputSecrets(buildVendorInputs('loki', { 'store-url': 'https://me:hunter2@logs.example' }))).toEqual(
-      expect.arrayContaining([STORE_KEY, 'hunter2']),
+      expect.arrayContaining([PROVIDER_API_KEY, 'hunter2']),
     );
   });
 
@@ -101,7 +101,9 @@ describe('inputs of a metrics vendor', () => {
       buildVendorInputs('loki', { 'store-url': 'service://logs/loki:3100', 'store-headers': '' }),
     ];
     const resources = inputSets.map((inputs) =>
-      listMetricsProviderPermissions(specOf({ ...inputs, scrape: 'off' }).sources).map(({ resource }) => resource),
+      listMetricsProviderPermissions(buildVendorSpec({ ...inputs, scrape: 'off' }).sources).map(
+        ({ resource }) => resource,
+      ),
     );
 
     expect(resources).toEqual([[], ['targetgroupbindings'], ['services/proxy']]);
@@ -110,13 +112,13 @@ describe('inputs of a metrics vendor', () => {
   test('does not send a metric with `language: promql` to the vendor', () => {
     const metrics = `- { name: a, language: promql, requests: 'a{pod=~"{{pods}}"}', failures: 'b{pod=~"{{pods}}"}' }`;
 
-    expect(specOf(buildVendorInputs('datadog', { metrics, scrape: 'auto' })).metrics.map(({ store }) => store)).toEqual(
-      [undefined],
-    );
+    expect(
+      buildVendorSpec(buildVendorInputs('datadog', { metrics, scrape: 'auto' })).metrics.map(({ store }) => store),
+    ).toEqual([undefined]);
   });
 
   test('plans one request for each SELECT of CloudWatch Metrics Insights', () => {
-    const { metrics } = specOf(
+    const { metrics } = buildVendorSpec(
       buildVendorInputs(
         'cloudwatch',
         buildCounterInputs("SELECT SUM(a) FROM b WHERE TargetGroup = '{{target-group}}'"),

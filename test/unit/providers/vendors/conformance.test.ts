@@ -2,34 +2,42 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { METRICS_VENDORS } from '../../../../src/providers/vendors/index.ts';
-import { SHAPES } from '../../../conformance/count-store.ts';
+import { VENDOR_CONFORMANCE_CASES } from '../../../conformance/count-store.ts';
 import {
-  type Behind,
-  openStore,
-  type Recording,
-  requestText,
-  standIn,
+  createMockVendorBackend,
+  createVendorUnderTest,
+  formatVendorRequest,
+  type VendorBackend,
+  type VendorRecording,
 } from '../../../conformance/count-store-subject.ts';
 
 for (const { name } of METRICS_VENDORS)
   describe(`vendor ${name} against its mock`, () => {
-    for (const { says, trouble, run } of SHAPES) test(says, () => run(openStore(standIn(name, trouble))));
+    for (const { says, trouble, run } of VENDOR_CONFORMANCE_CASES)
+      test(says, () => run(createVendorUnderTest(createMockVendorBackend(name, trouble))));
   });
 
 // To record these responses again, run `RECORD=1 npm run e2e -- stores --only shapes`.
 for (const file of globSync(join(import.meta.dirname, 'recorded/*.json'))) {
   const name = basename(file, '.json');
-  const { origin, shapes } = JSON.parse(readFileSync(file, 'utf8')) as Recording;
+  const { origin, shapes } = JSON.parse(readFileSync(file, 'utf8')) as VendorRecording;
   describe(`vendor ${name} against recorded responses`, () => {
-    for (const testCase of SHAPES.filter(({ trouble }) => trouble === undefined))
+    for (const testCase of VENDOR_CONFORMANCE_CASES.filter(({ trouble }) => trouble === undefined))
       test(testCase.says, () => {
         const remainingResponses = [...(shapes[testCase.name] ?? [])];
-        const answer: Behind['answer'] = async (call) => {
+        const answer: VendorBackend['answer'] = async (call) => {
           const response = remainingResponses.shift() ?? expect.fail('no further answer is recorded');
-          expect(requestText(call)).toBe(response.request);
+          expect(formatVendorRequest(call)).toBe(response.request);
           return response;
         };
-        return testCase.run(openStore({ ...standIn(name), origin, namespace: `shape-${testCase.name}`, answer }));
+        return testCase.run(
+          createVendorUnderTest({
+            ...createMockVendorBackend(name),
+            origin,
+            namespace: `shape-${testCase.name}`,
+            answer,
+          }),
+        );
       });
   });
 }

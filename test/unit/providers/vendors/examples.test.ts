@@ -3,15 +3,21 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { METRICS_VENDORS } from '../../../../src/providers/vendors/index.ts';
-import { CANARY, openStore, readInputs, STABLE, standIn } from '../../../conformance/count-store-subject.ts';
-import { ALB_UNANSWERED, STORE_KEY, usageOf } from '../../../sandbox/stores/usages.ts';
+import {
+  CANARY_POD_NAME,
+  createMockVendorBackend,
+  createVendorUnderTest,
+  parseVendorInputs,
+  STABLE_POD_NAME,
+} from '../../../conformance/count-store-subject.ts';
+import { ALB_UNANSWERED_METRIC, getProviderExample, PROVIDER_API_KEY } from '../../../sandbox/stores/usages.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
 const readDocumentedExamples = (name: string): readonly Inputs[] => {
   const page = readFileSync(join(import.meta.dirname, `../../../../docs/metrics/${name}.md`), 'utf8');
   return [...page.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, text = '']) => {
-    const workflow = parse(text.replace(/\$\{\{[^{}]*\}\}/g, STORE_KEY));
+    const workflow = parse(text.replace(/\$\{\{[^{}]*\}\}/g, PROVIDER_API_KEY));
     const inputs: Inputs = workflow.with ?? workflow.steps[0].with;
     return Object.fromEntries(Object.entries(inputs).filter(([key]) => /^(?:store|metrics)/.test(key)));
   });
@@ -22,7 +28,7 @@ const EXAMPLES = METRICS_VENDORS.flatMap(({ name }) =>
 );
 
 test.each(EXAMPLES)('accepts documented example $index of $name without a warning', ({ inputs }) => {
-  expect(readInputs(inputs)).toMatchObject({ spec: {}, warnings: [] });
+  expect(parseVendorInputs(inputs)).toMatchObject({ spec: {}, warnings: [] });
 });
 
 test.each(EXAMPLES)(
@@ -32,12 +38,12 @@ test.each(EXAMPLES)(
     // Cloud logins have their own tests, so examples with a login use the mock's API key instead.
     const headers = inputs['store-login'] === undefined && { 'store-headers': inputs['store-headers'] ?? '' };
     const settings = inputs['store-settings'] ?? '';
-    const vendor = openStore({
-      ...standIn(name),
+    const vendor = createVendorUnderTest({
+      ...createMockVendorBackend(name),
       inputs: { ...headers, 'store-settings': settings, metrics: JSON.stringify([errors]) },
     });
     await vendor.add(
-      [STABLE, CANARY, CANARY, CANARY].map((pod, at) => ({
+      [STABLE_POD_NAME, CANARY_POD_NAME, CANARY_POD_NAME, CANARY_POD_NAME].map((pod, at) => ({
         at: vendor.origin,
         pod,
         code: at < 2 ? 200 : 500,
@@ -58,11 +64,11 @@ test.each(EXAMPLES)(
 );
 
 test.each(METRICS_VENDORS)('the $name docs page shows the same queries that the release tests use', ({ name }) => {
-  const { requests, failures, query } = usageOf(name);
+  const { requests, failures, query } = getProviderExample(name);
 
   expect(parse(readDocumentedExamples(name)[0]?.['metrics'] ?? '')).toMatchObject([
     { requests, failures },
-    ...(name === 'cloudwatch' ? [ALB_UNANSWERED] : []),
+    ...(name === 'cloudwatch' ? [ALB_UNANSWERED_METRIC] : []),
     { query },
   ]);
 });

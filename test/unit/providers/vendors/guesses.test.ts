@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { readInputs, specOf } from '../../../conformance/count-store-subject.ts';
-import { ALB_UNANSWERED, storeInputs, usageOf } from '../../../sandbox/stores/usages.ts';
+import { buildVendorSpec, parseVendorInputs } from '../../../conformance/count-store-subject.ts';
+import { ALB_UNANSWERED_METRIC, buildProviderInputs, getProviderExample } from '../../../sandbox/stores/usages.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
@@ -8,7 +8,7 @@ const validateVendorInputs = (
   name: string,
   inputs: Inputs,
 ): { readonly errors: readonly string[]; readonly warnings: readonly string[] } => {
-  const result = readInputs({ ...storeInputs(name, 'https://store.example'), ...inputs });
+  const result = parseVendorInputs({ ...buildProviderInputs(name, 'https://store.example'), ...inputs });
   return {
     errors: 'issues' in result ? result.issues.map(({ message }) => message) : [],
     warnings: result.warnings.map(({ message }) => message),
@@ -17,7 +17,7 @@ const validateVendorInputs = (
 
 const validateFailuresQuery = (name: string, failures: string) =>
   validateVendorInputs(name, {
-    metrics: JSON.stringify([{ name: 'errors', requests: usageOf(name).requests, failures }]),
+    metrics: JSON.stringify([{ name: 'errors', requests: getProviderExample(name).requests, failures }]),
   });
 
 const SIGNALFLOW_PREFIX = "data('a', filter=filter('d', '{{deployment}}')";
@@ -55,7 +55,7 @@ describe("validation of a vendor's `failures` query", () => {
       "SELECT count(apm.service.error.count) FROM Metric WHERE service.name = 'a' AND k8s.pod.name RLIKE '{{pods}}'",
       '`sum(apm',
     ],
-    ['cloudwatch', usageOf('cloudwatch').failures, '502 and 504'],
+    ['cloudwatch', getProviderExample('cloudwatch').failures, '502 and 504'],
   ])('accepts the %s query %s with a warning: %s', (name, text, expectedText) => {
     expect(validateFailuresQuery(name, text)).toEqual({
       errors: [],
@@ -71,15 +71,15 @@ describe("validation of a vendor's `failures` query", () => {
     ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize count()', 'raw rows'],
     ['splunk-observability', `${SIGNALFLOW_PREFIX}, rollup='count')`, 'counts data points'],
     ['splunk-observability', `${SIGNALFLOW_PREFIX})`, 'must be a count'],
-    ['cloudwatch', ALB_UNANSWERED.failures.replaceAll(' - ', '-'), 'put spaces around'],
-    ['cloudwatch', ALB_UNANSWERED.failures.replace(' - ', '+'), 'cannot contain `+`'],
+    ['cloudwatch', ALB_UNANSWERED_METRIC.failures.replaceAll(' - ', '-'), 'put spaces around'],
+    ['cloudwatch', ALB_UNANSWERED_METRIC.failures.replace(' - ', '+'), 'cannot contain `+`'],
   ])('rejects the %s query %s: %s', (name, text, expectedText) => {
     expect(validateFailuresQuery(name, text).errors).toEqual([expect.stringContaining(expectedText)]);
   });
 });
 
 test("rejects a subtraction in CloudWatch's `requests`", () => {
-  const metrics = JSON.stringify([{ ...ALB_UNANSWERED, requests: ALB_UNANSWERED.failures }]);
+  const metrics = JSON.stringify([{ ...ALB_UNANSWERED_METRIC, requests: ALB_UNANSWERED_METRIC.failures }]);
 
   expect(validateVendorInputs('cloudwatch', { metrics }).errors).toEqual([expect.stringContaining('only `failures`')]);
 });
@@ -92,7 +92,7 @@ describe('`store-settings`', () => {
     ['cloudwatch', 'region: cn-north-1', 'https://monitoring.cn-north-1.amazonaws.com.cn'],
     ['cloudwatch', 'region: eusc-de-east-1', 'https://monitoring.eusc-de-east-1.amazonaws.eu'],
   ])('derives the %s address from the settings %j: %s', (name, settings, url) => {
-    const { store } = specOf({ ...storeInputs(name, ''), 'store-settings': settings }).sources;
+    const { store } = buildVendorSpec({ ...buildProviderInputs(name, ''), 'store-settings': settings }).sources;
 
     expect(store?.address).toEqual({ kind: 'url', url });
   });

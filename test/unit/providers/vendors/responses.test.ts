@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { METRICS_VENDORS } from '../../../../src/providers/vendors/index.ts';
 import {
-  type Behind,
-  CANARY,
-  type Opened,
-  openStore,
-  STABLE,
-  standIn,
+  CANARY_POD_NAME,
+  createMockVendorBackend,
+  createVendorUnderTest,
+  STABLE_POD_NAME,
+  type VendorBackend,
+  type VendorUnderTest,
 } from '../../../conformance/count-store-subject.ts';
-import type { Reply } from '../../../sandbox/stores/index.ts';
-import { usageOf } from '../../../sandbox/stores/usages.ts';
+import type { ProviderResponse } from '../../../sandbox/stores/index.ts';
+import { getProviderExample } from '../../../sandbox/stores/usages.ts';
 
 type JsonBody = Record<string, unknown>;
 type BodyTransform = (body: JsonBody) => unknown;
@@ -17,17 +17,19 @@ type BodyTransform = (body: JsonBody) => unknown;
 /** Creates a vendor mock in which each version has three requests in the first bucket, one of them failed. */
 const createVendorWithTraffic = async (
   name: string,
-  changes: Partial<Behind> = {},
-  change = (reply: Reply) => reply,
-): Promise<Opened> => {
-  const mock = standIn(name);
+  changes: Partial<VendorBackend> = {},
+  change = (reply: ProviderResponse) => reply,
+): Promise<VendorUnderTest> => {
+  const mock = createMockVendorBackend(name);
   await mock.add(
-    [STABLE, CANARY].flatMap((pod) => [200, 200, 500].map((code) => ({ at: mock.origin, pod, code, latencyMs: 5 }))),
+    [STABLE_POD_NAME, CANARY_POD_NAME].flatMap((pod) =>
+      [200, 200, 500].map((code) => ({ at: mock.origin, pod, code, latencyMs: 5 })),
+    ),
   );
-  return openStore({ ...mock, answer: async (call) => change(await mock.answer(call)), ...changes });
+  return createVendorUnderTest({ ...mock, answer: async (call) => change(await mock.answer(call)), ...changes });
 };
 
-const createVendorWithModifiedBody = (name: string, change: BodyTransform): Promise<Opened> =>
+const createVendorWithModifiedBody = (name: string, change: BodyTransform): Promise<VendorUnderTest> =>
   createVendorWithTraffic(name, {}, (reply) => ({ ...reply, body: JSON.stringify(change(JSON.parse(reply.body))) }));
 
 const addBodyFields =
@@ -38,14 +40,14 @@ const addFieldsToEachItem =
   (list: string, fields: JsonBody): BodyTransform =>
   (body) => ({ ...body, [list]: (body[list] as JsonBody[]).map((item) => ({ ...item, ...fields })) });
 
-const pollOutcomes = async (vendor: Opened): Promise<readonly string[]> =>
+const pollOutcomes = async (vendor: VendorUnderTest): Promise<readonly string[]> =>
   (await vendor.counts(1)).map((sample) => {
     if (sample.kind === 'error') return sample.code;
     return sample.kind === 'counters' ? `${sample.failures[0]?.points.at(-1)?.[1]} failed` : sample.kind;
   });
 
-const withFailuresQuery = (name: string, failures: string): Partial<Behind> => ({
-  inputs: { metrics: JSON.stringify([{ name: 'errors', requests: usageOf(name).requests, failures }]) },
+const withFailuresQuery = (name: string, failures: string): Partial<VendorBackend> => ({
+  inputs: { metrics: JSON.stringify([{ name: 'errors', requests: getProviderExample(name).requests, failures }]) },
 });
 
 const [UNREACHABLE, INVALID] = ['metrics-unreachable', 'metric-invalid'];
@@ -151,7 +153,7 @@ test.each(METRICS_VENDORS)('treats HTTP 206 from $name as an error', async ({ na
 });
 
 describe('Dynatrace', () => {
-  const { failures } = usageOf('dynatrace');
+  const { failures } = getProviderExample('dynatrace');
 
   test.each([
     ['a misspelt dimension', failures.replace('status', 'staus'), INVALID, 'staus'],
@@ -185,14 +187,14 @@ test.each([
   ['newrelic', 'k8s.pod.name'],
   ['splunk', 'k8s.pod.name'],
 ])('if %s finds no data, the advice names %s', async (name, expectedText) => {
-  expect(await openStore(standIn(name)).check(1)).toMatchObject([
+  expect(await createVendorUnderTest(createMockVendorBackend(name)).check(1)).toMatchObject([
     { code: 'metric-not-found', advice: expect.stringContaining(expectedText) },
   ]);
 });
 
 test('counts a sampled Azure Monitor row `ItemCount` times', async () => {
-  const vendor = openStore(standIn('azure'));
-  await vendor.add([{ at: vendor.origin, pod: STABLE, code: 500, latencyMs: 5, itemCount: 20 }]);
+  const vendor = createVendorUnderTest(createMockVendorBackend('azure'));
+  await vendor.add([{ at: vendor.origin, pod: STABLE_POD_NAME, code: 500, latencyMs: 5, itemCount: 20 }]);
 
   expect((await pollOutcomes(vendor))[0]).toBe('20 failed');
 });

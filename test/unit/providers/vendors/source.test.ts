@@ -1,11 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { type Behind, openStore, standIn } from '../../../conformance/count-store-subject.ts';
-import { naming } from '../findings.ts';
+import {
+  createMockVendorBackend,
+  createVendorUnderTest,
+  type VendorBackend,
+} from '../../../conformance/count-store-subject.ts';
+import { stringWithFragments } from '../findings.ts';
 
 /** Creates a Datadog mock that reports stable's request count per bucket. Each argument is the response to one poll. */
 const createScriptedDatadog = (...polls: (readonly number[])[]) => {
-  const backend = standIn('datadog');
-  const answer: Behind['answer'] = async () => {
+  const backend = createMockVendorBackend('datadog');
+  const answer: VendorBackend['answer'] = async () => {
     const pointlist = (polls.shift() ?? []).map((count, index) => [backend.origin + index * 60_000, count]);
     return {
       status: 200,
@@ -13,7 +17,7 @@ const createScriptedDatadog = (...polls: (readonly number[])[]) => {
       body: JSON.stringify({ status: 'ok', series: [{ query_index: 0, pointlist }] }),
     };
   };
-  return openStore({ ...backend, answer });
+  return createVendorUnderTest({ ...backend, answer });
 };
 
 describe('a vendor that counts in time buckets', () => {
@@ -42,12 +46,12 @@ describe('a vendor that counts in time buckets', () => {
     const findingLines = (await createScriptedDatadog(counts).check(buckets)).map(
       ({ rule, message }) => `${rule} ${message}`,
     );
-    expect(findingLines).toContainEqual(naming(...expectedWords.split(' ')));
+    expect(findingLines).toContainEqual(stringWithFragments(...expectedWords.split(' ')));
   });
 
   test('returns no request counts if the query for failures fails', async () => {
-    const [healthy, limited] = [standIn('google'), standIn('google', 'limited')];
-    const vendor = openStore({
+    const [healthy, limited] = [createMockVendorBackend('google'), createMockVendorBackend('google', 'limited')];
+    const vendor = createVendorUnderTest({
       ...healthy,
       answer: (call) => (call.url.search.includes('response_code') ? limited : healthy).answer(call),
     });
@@ -60,7 +64,10 @@ describe('a vendor that counts in time buckets', () => {
     ['loki', '/loki/api/v1/query_range'],
     ['dynatrace', '/api/v2/'],
   ])('reaches %s even if its URL was pasted with the API path %s', async (name, path) => {
-    const [stable] = await openStore({ ...standIn(name), url: `http://127.0.0.1:9${path}` }).counts(1);
+    const [stable] = await createVendorUnderTest({
+      ...createMockVendorBackend(name),
+      url: `http://127.0.0.1:9${path}`,
+    }).counts(1);
 
     expect(stable?.kind).toBe('no-data');
   });

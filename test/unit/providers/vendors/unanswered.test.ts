@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { countUnansweredRequests } from '../../../../src/providers/vendors/cloudwatch.ts';
-import { CANARY, type Opened, openStore, standIn } from '../../../conformance/count-store-subject.ts';
-import { HANGS } from '../../../sandbox/app/scenario.ts';
-import { ALB_UNANSWERED } from '../../../sandbox/stores/usages.ts';
+import {
+  CANARY_POD_NAME,
+  createMockVendorBackend,
+  createVendorUnderTest,
+  type VendorUnderTest,
+} from '../../../conformance/count-store-subject.ts';
+import { STATUS_HANGS } from '../../../sandbox/app/scenario.ts';
+import { ALB_UNANSWERED_METRIC } from '../../../sandbox/stores/usages.ts';
 
 const MINUTE = 60_000;
 
@@ -36,19 +41,29 @@ describe('countUnansweredRequests', () => {
 });
 
 describe("CloudWatch's `unanswered`", () => {
-  const createCloudWatch = (): Opened =>
-    openStore({ ...standIn('cloudwatch'), inputs: { metrics: JSON.stringify([ALB_UNANSWERED]) } });
+  const createCloudWatch = (): VendorUnderTest =>
+    createVendorUnderTest({
+      ...createMockVendorBackend('cloudwatch'),
+      inputs: { metrics: JSON.stringify([ALB_UNANSWERED_METRIC]) },
+    });
   /** Adds evenly spaced requests to the canary. `from` and `to` are in seconds. */
-  const addCanaryRequests = (vendor: Opened, from: number, to: number, rps: number, latencyMs: number, codes = [200]) =>
+  const addCanaryRequests = (
+    vendor: VendorUnderTest,
+    from: number,
+    to: number,
+    rps: number,
+    latencyMs: number,
+    codes = [200],
+  ) =>
     vendor.add(
       Array.from({ length: (to - from) * rps }, (_, index) => ({
         at: vendor.origin + 1000 * (from + index / rps),
-        pod: CANARY,
+        pod: CANARY_POD_NAME,
         code: codes[index % codes.length] ?? 200,
         latencyMs,
       })),
     );
-  const pollCanaryTotals = async (vendor: Opened, buckets: number): Promise<readonly number[] | undefined> => {
+  const pollCanaryTotals = async (vendor: VendorUnderTest, buckets: number): Promise<readonly number[] | undefined> => {
     const [, canary] = await vendor.counts(buckets);
     if (canary?.kind !== 'counters') return undefined;
     return [canary.requests, canary.failures].map(([series]) => series?.points.at(-1)?.[1] ?? 0);
@@ -66,7 +81,7 @@ describe("CloudWatch's `unanswered`", () => {
   test('withholds a minute with missing responses, and its requests, until the next minute confirms it', async () => {
     const vendor = createCloudWatch();
     await addCanaryRequests(vendor, 0, 60, 10, 1);
-    await addCanaryRequests(vendor, 60, 180, 10, 1, [200, HANGS]);
+    await addCanaryRequests(vendor, 60, 180, 10, 1, [200, STATUS_HANGS]);
 
     expect(await pollCanaryTotals(vendor, 2)).toEqual([600, 0]);
     expect(await pollCanaryTotals(vendor, 3)).toEqual([1_200, 299]);

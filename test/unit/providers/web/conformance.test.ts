@@ -1,16 +1,20 @@
 import type { ServerResponse } from 'node:http';
 import type { MetricEndpoint } from '../../../../src/model/endpoint.ts';
 import { createEndpointMetricsProvider } from '../../../../src/providers/web/index.ts';
-import { oneNumberConformance } from '../../../conformance/metric-source.ts';
-import { type Scripted, type StartMetricSource, TO } from '../../../conformance/metric-source-subject.ts';
-import { SECRET, served } from './served.ts';
+import { defineSingleValueProviderConformanceTests } from '../../../conformance/metric-source.ts';
+import {
+  POLL_TO,
+  type ScriptedResponse,
+  type StartProviderFixture,
+} from '../../../conformance/metric-source-subject.ts';
+import { startEndpointServer, WEB_ENDPOINT_SECRET } from './served.ts';
 
 /** Formats an ExternalMetricValueList. A web endpoint may return any JSON, so its tests use this body too. */
 const formatExternalMetricList = (...values: readonly string[]): string =>
   JSON.stringify({
     kind: 'ExternalMetricValueList',
     metadata: {},
-    items: values.map((value) => ({ metricName: 'p99', timestamp: new Date(TO), value })),
+    items: values.map((value) => ({ metricName: 'p99', timestamp: new Date(POLL_TO), value })),
   });
 
 const BODY_BY_RESPONSE_KIND: Readonly<Record<string, string>> = {
@@ -20,7 +24,7 @@ const BODY_BY_RESPONSE_KIND: Readonly<Record<string, string>> = {
   broken: '{"items": [',
 };
 
-const sendScriptedResponse = (scripted: Scripted, echo: string, response: ServerResponse): void => {
+const sendScriptedResponse = (scripted: ScriptedResponse, echo: string, response: ServerResponse): void => {
   const sendError = (code: number, headers = {}) =>
     response.writeHead(code, headers).end(JSON.stringify({ kind: 'Status', code, message: `${code} ${echo}` }));
   if (scripted.kind === 'status') sendError(scripted.status, scripted.headers);
@@ -31,15 +35,15 @@ const sendScriptedResponse = (scripted: Scripted, echo: string, response: Server
 };
 
 const createFixtureStarter =
-  (endpoint: MetricEndpoint, measured: string, echo: string): StartMetricSource =>
+  (endpoint: MetricEndpoint, measured: string, echo: string): StartProviderFixture =>
   async (script) => {
-    const { options, close } = await served(
+    const { options, close } = await startEndpointServer(
       (response) => sendScriptedResponse(script(measured), echo, response),
       1_500,
     );
     return {
       source: createEndpointMetricsProvider(options),
-      secret: SECRET,
+      secret: WEB_ENDPOINT_SECRET,
       endpoint,
       measured,
       requests: measured,
@@ -50,15 +54,15 @@ const createFixtureStarter =
   };
 
 // The JSONPath query is evaluated locally, so the server cannot reject it.
-oneNumberConformance(
+defineSingleValueProviderConformanceTests(
   'web',
   ['a refusal of the query'],
-  createFixtureStarter({ kind: 'web', url: '/' }, '$.items[?(@.metricName == "p99")].value', SECRET),
+  createFixtureStarter({ kind: 'web', url: '/' }, '$.items[?(@.metricName == "p99")].value', WEB_ENDPOINT_SECRET),
 );
 
 // The external metrics API uses 404 for an unknown metric. The API server forwards neither our token nor a redirect.
 // The Kubernetes client reports a malformed response in its own words, which source.test.ts covers.
-oneNumberConformance(
+defineSingleValueProviderConformanceTests(
   'external',
   ['404', 'a redirect', 'something broken', 'an answer that is not all'],
   createFixtureStarter({ kind: 'external', labels: '' }, 'p99', ''),

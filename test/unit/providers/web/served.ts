@@ -2,19 +2,19 @@ import type { ServerResponse } from 'node:http';
 import { createClusterClient } from '../../../../src/kube/client/cluster.ts';
 import type { EndpointOptions } from '../../../../src/providers/web/index.ts';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
-import { TO } from '../../../conformance/metric-source-subject.ts';
-import { startServer } from '../../system/http/server.ts';
+import { POLL_TO } from '../../../conformance/metric-source-subject.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
 
-export const SECRET = 's3cr3t-t0k3n-of-the-web';
+export const WEB_ENDPOINT_SECRET = 's3cr3t-t0k3n-of-the-web';
 
 /** Starts one server that acts as both the web endpoint, with `web` set to `/ours`, and the API server. */
-export const served = async (respond: (response: ServerResponse) => void, timeoutMs = 10_000) => {
-  const server = await startServer((_request, response) => respond(response));
+export const startEndpointServer = async (respond: (response: ServerResponse) => void, timeoutMs = 10_000) => {
+  const server = await startTestHttpServer((_request, response) => respond(response));
   const kubeconfig = JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',
     clusters: [{ name: 'a', cluster: { server: server.origin, 'insecure-skip-tls-verify': true } }],
-    users: [{ name: 'a', user: { token: SECRET } }],
+    users: [{ name: 'a', user: { token: WEB_ENDPOINT_SECRET } }],
     contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
     'current-context': 'a',
   });
@@ -27,10 +27,10 @@ export const served = async (respond: (response: ServerResponse) => void, timeou
   });
   if (!cluster.ok) throw new Error(cluster.problem.message);
   const options: EndpointOptions = {
-    web: { url: `${server.origin}/ours`, headers: [['X-Key', SECRET]], ca: null },
+    web: { url: `${server.origin}/ours`, headers: [['X-Key', WEB_ENDPOINT_SECRET]], ca: null },
     http: createHttpClient({ environment: {} }),
     cluster: cluster.value,
-    clock: { now: () => TO },
+    clock: { now: () => POLL_TO },
     timeoutMs,
   };
   return { ...server, options };

@@ -4,8 +4,8 @@ import { bindEndpointQuery, bindUrlPlaceholders } from '../../../../src/model/en
 import type { BoundQuery } from '../../../../src/model/sample.ts';
 import { createEndpointMetricsProvider } from '../../../../src/providers/web/index.ts';
 import { parseJsonPath, readNumbersAtPath } from '../../../../src/util/json-path.ts';
-import { TO } from '../../../conformance/metric-source-subject.ts';
-import { SECRET, served } from './served.ts';
+import { POLL_TO } from '../../../conformance/metric-source-subject.ts';
+import { startEndpointServer, WEB_ENDPOINT_SECRET } from './served.ts';
 
 const { signal } = new AbortController();
 const COMMON_QUERY_FIELDS = {
@@ -24,7 +24,7 @@ const buildWebCounterQuery = (url = '/stats'): BoundQuery => ({
 
 /** Starts an endpoint that sends these responses in rotation. A number is sent as the HTTP status. */
 const startRotatingEndpoint = async (...responses: readonly (object | number)[]) => {
-  const server = await served((response) => {
+  const server = await startEndpointServer((response) => {
     const next = responses[(server.requests.length - 1) % responses.length];
     response.writeHead(typeof next === 'number' ? next : 200).end(JSON.stringify(next));
   });
@@ -32,7 +32,7 @@ const startRotatingEndpoint = async (...responses: readonly (object | number)[])
   const source = createEndpointMetricsProvider(server.options);
   return {
     ...server,
-    sample: (queries: readonly BoundQuery[], at = TO) => source.sample(queries, 0, at, signal),
+    sample: (queries: readonly BoundQuery[], at = POLL_TO) => source.sample(queries, 0, at, signal),
     check: (query: BoundQuery) => source.check([query], signal),
   };
 };
@@ -161,7 +161,7 @@ describe('web endpoint metrics', () => {
       await sample([buildWebCounterQuery(url)]);
 
     expect(requests.map(({ line, headers }) => [line, headers['x-key']])).toEqual([
-      ['GET /ours/a', SECRET],
+      ['GET /ours/a', WEB_ENDPOINT_SECRET],
       ['GET /ours-not', undefined],
       ['GET /api/v1/namespaces/a/services/b:80/proxy/c?d', undefined],
     ]);
@@ -176,12 +176,12 @@ describe('Kubernetes external metrics', () => {
     endpoint: { kind: 'external', labels: 'app=c' },
   };
   const startWithMetricAge = (ms: number) =>
-    startRotatingEndpoint({ items: [{ value: '9m', timestamp: new Date(TO - ms) }] });
+    startRotatingEndpoint({ items: [{ value: '9m', timestamp: new Date(POLL_TO - ms) }] });
 
   test('reads an external metric by namespace, name and labels, and uses its age as the scrape interval', async () => {
     const { sample, check, requests } = await startWithMetricAge(90_000);
 
-    expect(await sample([query])).toMatchObject([{ value: 0.009, at: TO - 90_000 }]);
+    expect(await sample([query])).toMatchObject([{ value: 0.009, at: POLL_TO - 90_000 }]);
     expect(requests[0]?.line).toContain(
       '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/a%7Cb?labelSelector=app%3Dc',
     );

@@ -13,7 +13,7 @@ import {
 import { createStageState } from '../../../../src/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import type { Ms } from '../../../../src/util/units.ts';
-import { aPlan, LATENCY, PODS } from '../plan.ts';
+import { buildThreeStepPlan, P99_THRESHOLD_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
 const STAGE_START = 1_000_000;
 /** Stable counts as drained after `drain`, which is 30s. */
@@ -21,11 +21,11 @@ const DRAINED_AT = STAGE_START + 30_000;
 
 /** Builds a rollout that is updating stable while the route sends it no traffic. */
 const buildRolloutUpdatingStable = (change: Partial<Rollout> = {}): Rollout => ({
-  ...createInitialRollout(aPlan(), 0),
+  ...createInitialRollout(buildThreeStepPlan(), 0),
   phase: 'promoting',
   stage: createStageState('stable-ready', STAGE_START),
   traffic: {
-    ...createInitialRollout(aPlan(), 0).traffic,
+    ...createInitialRollout(buildThreeStepPlan(), 0).traffic,
     wanted: toWeightOnlyTraffic(10_000),
     verified: toWeightOnlyTraffic(10_000),
   },
@@ -101,7 +101,9 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
       verified: toWeightOnlyTraffic(5_000),
     };
     expect(listBypassMetrics(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
-    expect(listBypassMetrics(buildRolloutUpdatingStable({ plan: aPlan({ metrics: [LATENCY] }) }))).toEqual([]);
+    expect(
+      listBypassMetrics(buildRolloutUpdatingStable({ plan: buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }) })),
+    ).toEqual([]);
     expect(listBypassMetrics(buildRolloutUpdatingStable({ undoes: true }))).toEqual([]);
   });
 
@@ -113,7 +115,7 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
 
 describe('bypass traffic during a step', () => {
   const buildRolloutAfterStep = (observedShare: number, canary: number, stable: number): Rollout => ({
-    ...createInitialRollout(aPlan({ promoteAt: 'last-step' }), 0),
+    ...createInitialRollout(buildThreeStepPlan({ promoteAt: 'last-step' }), 0),
     steps: [
       {
         weight: 5_000,
@@ -159,7 +161,7 @@ describe('bypass traffic during a step', () => {
   test('reports no bypass traffic for a share within chance, or if traffic is split by pods', () => {
     expect(findBypassTraffic(buildRolloutAfterStep(4_850, 1_455, 1_545))).toBeNull();
     const rollout = buildRolloutAfterStep(4_000, 1_200, 1_800);
-    expect(findBypassTraffic({ ...rollout, plan: { ...rollout.plan, abilities: PODS } })).toBeNull();
+    expect(findBypassTraffic({ ...rollout, plan: { ...rollout.plan, abilities: POD_SPLIT_CAPABILITIES } })).toBeNull();
   });
 });
 
@@ -170,7 +172,7 @@ describe('the phrase "all traffic"', () => {
     plural: 'httproutes',
     namespace: 'shop',
   };
-  const plan = aPlan();
+  const plan = buildThreeStepPlan();
   const target = { ...plan.target, routes: [{ ...route, name: 'checkout' }] };
 
   test('says "all traffic" if no bypass route is known and none was measured', () => {
@@ -180,7 +182,10 @@ describe('the phrase "all traffic"', () => {
 
   test('says "all traffic on the route" if a bypass was found or measured', () => {
     expect(formatPlanAllTrafficPhrase({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic on the route');
-    const measured = { ...createInitialRollout(aPlan({ target }), 0), outside: { requests: 80, ms: 20_000 } };
+    const measured = {
+      ...createInitialRollout(buildThreeStepPlan({ target }), 0),
+      outside: { requests: 80, ms: 20_000 },
+    };
     expect(formatAllTrafficPhrase(measured)).toBe('all traffic on the route');
   });
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/model/plan.ts';
-import { CONDUCT } from '../../../fakes/conduct.ts';
-import { aPlan, PODS } from '../plan.ts';
-import { type WalkOptions, walk } from '../walk.ts';
-import { CALM, type Trouble } from '../world.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/conduct.ts';
+import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../plan.ts';
+import { runSimulatedRollout, type WalkOptions } from '../walk.ts';
+import { NO_SIMULATED_FAULTS, type SimulatedFaults } from '../world.ts';
 
 interface EarlyScaleUp {
   /** The index of the step that was running at the scale-up. */
@@ -16,7 +16,7 @@ interface EarlyScaleUp {
 /** Simulates a rollout, and lists the canary scale-ups that were requested while a weight was still held. */
 const listEarlyScaleUps = (
   change: Partial<Plan> = {},
-  trouble: Partial<Trouble> = {},
+  trouble: Partial<SimulatedFaults> = {},
   options: WalkOptions = {},
 ): readonly EarlyScaleUp[] => {
   const scaleUps: EarlyScaleUp[] = [];
@@ -29,12 +29,16 @@ const listEarlyScaleUps = (
         scaleUps.push({ step: after.step, heldMs: after.stage.heldMs, replicas: stage.replicas });
     }
   };
-  walk(aPlan(change), { ...CALM, ...trouble }, { ...options, each: onEvent });
+  runSimulatedRollout(
+    buildThreeStepPlan(change),
+    { ...NO_SIMULATED_FAULTS, ...trouble },
+    { ...options, each: onEvent },
+  );
   return scaleUps;
 };
 
 const buildStepsWithInterval = (intervalMs: number): Plan['steps'] =>
-  aPlan().steps.map((step) => ({ ...step, intervalMs }));
+  buildThreeStepPlan().steps.map((step) => ({ ...step, intervalMs }));
 
 describe('scaling the canary ahead of the next step', () => {
   test('starts the next step’s extra pods in the last 30s of the current step', () => {
@@ -52,9 +56,9 @@ describe('scaling the canary ahead of the next step', () => {
 
   test('has the next step’s pods ready when the current step ends', () => {
     const waitTimes: number[] = [];
-    walk(
-      aPlan(),
-      { ...CALM, startMs: 20_000 },
+    runSimulatedRollout(
+      buildThreeStepPlan(),
+      { ...NO_SIMULATED_FAULTS, startMs: 20_000 },
       {
         each: ({ before, after, event }) => {
           if (before.stage.name === 'scale' && after.stage.name === 'shift')
@@ -68,13 +72,17 @@ describe('scaling the canary ahead of the next step', () => {
   });
 
   test.each([
-    ['where pods are the weight', { abilities: PODS }, {}],
+    ['where pods are the weight', { abilities: POD_SPLIT_CAPABILITIES }, {}],
     [
       'where somebody has to approve',
       { steps: buildStepsWithInterval(30_000).map((step) => ({ ...step, approval: true })) },
       {},
     ],
-    ['where the job ends at this weight', { conduct: { ...CONDUCT, until: { kind: 'weight', weight: 2_000 } } }, {}],
+    [
+      'where the job ends at this weight',
+      { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
+      {},
+    ],
   ] as const)('does not scale the canary ahead %s', (_, change, trouble) => {
     expect(listEarlyScaleUps(change, trouble)).toEqual([]);
   });

@@ -9,13 +9,13 @@ import {
   shouldReadDrainCounters,
 } from '../../../../src/rollout/machine/drain-counters.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
-import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
 const TRAFFIC_REMOVED_AT = 100_000;
 
 /** Builds a rollout with only a `query` metric, whose canary lost all traffic at `TRAFFIC_REMOVED_AT`. */
-const buildDrainingRollout = (change: Parameters<typeof aPlan>[0] = {}): Rollout => {
-  const rollout = createInitialRollout(aPlan({ metrics: [LATENCY], ...change }), 0);
+const buildDrainingRollout = (change: Parameters<typeof buildThreeStepPlan>[0] = {}): Rollout => {
+  const rollout = createInitialRollout(buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC], ...change }), 0);
   return {
     ...rollout,
     phase: 'promoting',
@@ -83,7 +83,7 @@ describe('drain detection for a canary with only `query` metrics', () => {
   });
 
   test('confirms the drain after one idle scrape if scrapes are 15s apart', () => {
-    const { timings } = aPlan();
+    const { timings } = buildThreeStepPlan();
     const slowScrapeRollout = buildDrainingRollout({ timings: { ...timings, minWindowMs: 60_000 } });
     const buildSlowScrapeSeries = (...values: readonly number[]): Series => ({
       id: 'a',
@@ -101,8 +101,8 @@ describe('drain detection for a canary with only `query` metrics', () => {
 
   test('does not read drain counters if there is a counter metric, or if traffic is split by pods', () => {
     expect(
-      [{}, { metrics: [LATENCY, ERRORS] }, { abilities: PODS }].map((change) =>
-        shouldReadDrainCounters(buildDrainingRollout(change)),
+      [{}, { metrics: [P99_THRESHOLD_METRIC, COUNTED_ERROR_METRIC] }, { abilities: POD_SPLIT_CAPABILITIES }].map(
+        (change) => shouldReadDrainCounters(buildDrainingRollout(change)),
       ),
     ).toEqual([true, false, false]);
   });

@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest';
 import type { Sample, Series } from '../../../../src/model/sample.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
-import { baking, inStep, metricOf, START } from '../folding.ts';
-import { ERRORS } from '../plan.ts';
+import { buildRolloutAtFirstWeight, getFirstMetricState, ROLLOUT_START, withCurrentStep } from '../folding.ts';
+import { COUNTED_ERROR_METRIC } from '../plan.ts';
 
 const DATADOG_PROVIDER = { name: 'datadog', bucketMs: 60_000, delayMs: 20_000, requests: 1 };
 /** The start of the time bucket before the one in which the rollout begins. */
-const FIRST_BUCKET_START = START - 100_000;
+const FIRST_BUCKET_START = ROLLOUT_START - 100_000;
 
 const buildCumulativeSeries = (counts: readonly number[]): readonly Series[] => {
   const sumUpTo = (index: number): number => counts.slice(0, index).reduce((sum, count) => sum + count, 0);
@@ -31,9 +31,14 @@ describe('the metrics provider’s time bucket in which a rollout begins', () =>
     ['does not hide the next', [150, 100, 150], 'failed'],
     ['counts where no canary failed before', [0, 100, 0], 'failed'],
   ])('the rollout’s first time bucket %s', (_is, failures, verdict) => {
-    const rollout = inStep(baking({ metrics: [{ ...ERRORS, store: DATADOG_PROVIDER }] }), 0);
+    const rollout = withCurrentStep(
+      buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, store: DATADOG_PROVIDER }] }),
+      0,
+    );
     const samples = [buildBucketedSample('canary', failures), buildBucketedSample('stable', [0, 0, 0])];
 
-    expect(metricOf(recordMetricSamples(rollout, ['errors'], samples, START + 100_000)).verdict.kind).toBe(verdict);
+    expect(
+      getFirstMetricState(recordMetricSamples(rollout, ['errors'], samples, ROLLOUT_START + 100_000)).verdict.kind,
+    ).toBe(verdict);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { aPlan } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM } from '../world.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS } from '../world.ts';
 
 const buildPromoteCommandOptions = (at: number) => ({ commands: [{ at, name: 'promote' as const }] });
 
@@ -9,8 +9,16 @@ test.each([
   ['before the canary has any traffic', 1_000],
   ['as soon as it has some', 3_800],
 ])('a `promote` sent %s skips the steps, but not the canary analysis', (_, at) => {
-  const badRollout = walk(aPlan(), { ...CALM, canaryErrors: 0.5 }, buildPromoteCommandOptions(at)).rollout;
-  const goodRollout = walk(aPlan(), CALM, buildPromoteCommandOptions(at)).rollout;
+  const badRollout = runSimulatedRollout(
+    buildThreeStepPlan(),
+    { ...NO_SIMULATED_FAULTS, canaryErrors: 0.5 },
+    buildPromoteCommandOptions(at),
+  ).rollout;
+  const goodRollout = runSimulatedRollout(
+    buildThreeStepPlan(),
+    NO_SIMULATED_FAULTS,
+    buildPromoteCommandOptions(at),
+  ).rollout;
 
   expect([badRollout.phase, badRollout.reason?.code]).toEqual(['rolled-back', 'metric-failed']);
   expect([goodRollout.phase, goodRollout.step]).toEqual(['promoted', 0]);
@@ -18,7 +26,7 @@ test.each([
 
 test('a `promote` takes effect immediately if the canary has been analysed', () => {
   const startedAt: number[] = [];
-  walk(aPlan(), CALM, {
+  runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
     ...buildPromoteCommandOptions(20_000),
     each: ({ before, after, event }) => {
       if (before.phase === 'progressing' && after.phase === 'promoting') startedAt.push(event.now - after.startedAt);

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { NO_EVIDENCE } from '../../../../src/analysis/evidence.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
-import { aPlan } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM } from '../world.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS } from '../world.ts';
 
 test('a `promote` after a failed stable was fixed discards the old evidence and updates stable again', () => {
-  const { rollout } = walk(aPlan(), { ...CALM, stableErrors: 0.4 });
+  const { rollout } = runSimulatedRollout(buildThreeStepPlan(), { ...NO_SIMULATED_FAULTS, stableErrors: 0.4 });
   const now = (rollout.finishedAt ?? 0) + 600_000;
   const command = { name: 'promote', rolloutId: null, by: 'octocat', id: 'c1', raw: 'promote' } as const;
   const after = applyRolloutEvent(reopenSavedRollout(rollout, null, now), { kind: 'commanded', now, command });

@@ -2,16 +2,16 @@ import { describe, expect, test } from 'vitest';
 import type { Effect, Rollout } from '../../../../src/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { findFreshObservation } from '../../../../src/rollout/machine/phases/stage-definition.ts';
-import { aPlan } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM } from '../world.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS } from '../world.ts';
 
 type WriteEffect = Extract<Effect, { kind: 'write' }>;
 
 /** Lists each state of a simulated rollout that has a write in flight and an observation from before it. */
 const listStatesWithOpenWrite = (): readonly (readonly [Rollout, WriteEffect])[] => {
   const states: (readonly [Rollout, WriteEffect])[] = [];
-  walk(aPlan(), CALM, {
+  runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
     each: ({ after }) => {
       const write = after.open.find((effect): effect is WriteEffect => effect.kind === 'write' && !effect.superseded);
       if (write !== undefined && after.observation !== null) states.push([after, write]);

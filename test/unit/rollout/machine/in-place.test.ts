@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import type { Rollout, VersionStatus } from '../../../../src/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
-import { aPlan } from '../plan.ts';
-import { isPolling, observe, whenever } from './observing.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+import { applyObservedEvent, findFirstSimulatedState, hasOpenPoll } from './observing.ts';
 
 // These tests cover the outcomes of `promote-at: last-step` that no simulated scenario reaches by itself.
 
-const findInPlaceState: typeof whenever = (matches, faults) =>
-  whenever(matches, faults, aPlan({ promoteAt: 'last-step' }));
-const updatingStable = findInPlaceState((rollout) => rollout.stage.name === 'stable-ready' && isPolling(rollout));
+const findInPlaceState: typeof findFirstSimulatedState = (matches, faults) =>
+  findFirstSimulatedState(matches, faults, buildThreeStepPlan({ promoteAt: 'last-step' }));
+const updatingStable = findInPlaceState((rollout) => rollout.stage.name === 'stable-ready' && hasOpenPoll(rollout));
 
 const withStatusChanges = (status: VersionStatus | null | undefined, change: Partial<VersionStatus>): VersionStatus => {
   if (status == null) throw new Error('there is no such arm');
@@ -26,7 +26,7 @@ const getPhaseStageAndWeight = ({ phase, stage, traffic }: Rollout) => [phase, s
 describe('stable’s update with `promote-at: last-step`', () => {
   test('moves as much traffic as the canary can take off a stable that runs a different digest', () => {
     const { observation } = updatingStable;
-    const after = observe(updatingStable, {
+    const after = applyObservedEvent(updatingStable, {
       progress: { kind: 'done' },
       stable: withStatusChanges(observation?.stable, { imageIds: ['checkout@sha256:2'] }),
       canary: withStatusChanges(observation?.canary, { imageIds: ['checkout@sha256:1'] }),
@@ -38,7 +38,7 @@ describe('stable’s update with `promote-at: last-step`', () => {
 
   test('halts with the weights unchanged if stable’s update fails, because its old pods still serve', () => {
     const reason = 'Stable has 0 of 3 pods updated and 3 ready after progressDeadlineSeconds: no room';
-    const after = observe(updatingStable, { progress: { kind: 'failed', code: 'promote-failed', reason } });
+    const after = applyObservedEvent(updatingStable, { progress: { kind: 'failed', code: 'promote-failed', reason } });
 
     expect(getPhaseStageAndWeight(after)).toEqual(['halted', 'stable-ready', 5_000]);
     expect(after.reason?.text).toBe(reason);
@@ -46,7 +46,7 @@ describe('stable’s update with `promote-at: last-step`', () => {
 
   test('halts with the weights unchanged if neither version has a ready pod', () => {
     const { observation } = updatingStable;
-    const after = observe(updatingStable, {
+    const after = applyObservedEvent(updatingStable, {
       stable: withStatusChanges(observation?.stable, { ready: 0 }),
       canary: withStatusChanges(observation?.canary, { ready: 0 }),
     });
@@ -55,7 +55,7 @@ describe('stable’s update with `promote-at: last-step`', () => {
   });
 
   test('keeps the canary’s weight during stable’s update while one canary pod is ready', () => {
-    const after = observe(updatingStable, {
+    const after = applyObservedEvent(updatingStable, {
       canary: withStatusChanges(updatingStable.observation?.canary, { ready: 1 }),
     });
 
@@ -65,12 +65,14 @@ describe('stable’s update with `promote-at: last-step`', () => {
 
 describe('fallback to the canary after a failed update with `promote-at: last-step`', () => {
   const waiting = findInPlaceState(
-    (rollout) => rollout.stage.name === 'keep-capacity' && isPolling(rollout) && rollout.stage.write.kind === 'done',
+    (rollout) => rollout.stage.name === 'keep-capacity' && hasOpenPoll(rollout) && rollout.stage.write.kind === 'done',
     { stableErrors: 0.4 },
   );
 
   test('halts at the weight that the canary’s pods can take if no more of them become ready', () => {
-    const observed = observe(waiting, { canary: withStatusChanges(waiting.observation?.canary, { replicas: 3 }) });
+    const observed = applyObservedEvent(waiting, {
+      canary: withStatusChanges(waiting.observation?.canary, { replicas: 3 }),
+    });
     const after = applyWakeEvent(observed, waiting.stage.since + 121_000);
 
     expect(getPhaseStageAndWeight(after)).toEqual(['halted', 'keep-capacity', 6_660]);

@@ -7,13 +7,13 @@ import {
   estimateMinRolloutDuration,
   type PlanInputs,
 } from '../../../../src/rollout/machine/make-plan.ts';
-import { aSpec as anySpec } from '../../../fakes/spec.ts';
-import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
 const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
-  anySpec({
+  buildTestSpec({
     steps: weights.map((weight) => ({ weight, intervalMs: 60_000, approval: false })),
-    metrics: [ERRORS],
+    metrics: [COUNTED_ERROR_METRIC],
     timeoutMs: 1,
     readyTimeoutMs: 2,
     drainMs: 3,
@@ -22,7 +22,7 @@ const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> 
   });
 
 const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
-  const { target, run, abilities, stableTemplate, fromImages, uids, original } = aPlan();
+  const { target, run, abilities, stableTemplate, fromImages, uids, original } = buildThreeStepPlan();
   return {
     target,
     run,
@@ -62,7 +62,7 @@ describe('a plan that splits traffic by requests', () => {
   });
 
   test('rounds weights to the router’s granularity, never to 0 or 100, and sizes the canary for the result', () => {
-    const coarseCapabilities = { ...aPlan().abilities, granularity: 100 };
+    const coarseCapabilities = { ...buildThreeStepPlan().abilities, granularity: 100 };
 
     const { steps } = buildPlanOrThrow(
       buildSpecWithWeights([10, 250, 1_000, 9_990, 10_000]),
@@ -81,9 +81,11 @@ describe('a plan that splits traffic by requests', () => {
   test('analyses the updated stable for two scrapes with counters, and for one with only thresholds', () => {
     const every15s = buildPlanInputs({ scrapeIntervalMs: 15_000 });
 
-    const [counted, both, measured] = [[ERRORS], [ERRORS, LATENCY], [LATENCY]].map(
-      (metrics) => buildPlanOrThrow(buildSpecWithWeights([500], { metrics }), every15s).timings.returnMs,
-    );
+    const [counted, both, measured] = [
+      [COUNTED_ERROR_METRIC],
+      [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC],
+      [P99_THRESHOLD_METRIC],
+    ].map((metrics) => buildPlanOrThrow(buildSpecWithWeights([500], { metrics }), every15s).timings.returnMs);
     expect([counted, both, measured]).toEqual([30_000, 30_000, 15_000]);
   });
 
@@ -143,7 +145,7 @@ describe('a plan that splits traffic by requests', () => {
 
 describe('a plan that splits traffic by pods', () => {
   const buildPodSplitInputs = (stableReplicas: number): PlanInputs =>
-    buildPlanInputs({ abilities: PODS, stableReplicas });
+    buildPlanInputs({ abilities: POD_SPLIT_CAPABILITIES, stableReplicas });
 
   test('ends the default steps at 50% if traffic is split by pods', () => {
     const { steps } = buildPlanOrThrow(buildSpecWithWeights(DEFAULT_WEIGHTS), buildPodSplitInputs(20));

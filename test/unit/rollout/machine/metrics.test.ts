@@ -4,15 +4,15 @@ import type { Sample, Series } from '../../../../src/model/sample.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { computeObservedShare } from '../../../../src/rollout/machine/step-gate.ts';
-import { seen } from '../counting.ts';
-import { LOOK } from '../folding.ts';
-import { aPlan } from '../plan.ts';
+import { buildStatusWithInstances } from '../counting.ts';
+import { EMPTY_OBSERVATION } from '../folding.ts';
+import { buildThreeStepPlan } from '../plan.ts';
 
 const START = 100_000;
 const PODS = ['a', 'b', 'c'];
 
 const buildRolloutAtVerifiedWeight = (): Rollout => {
-  const rollout = createInitialRollout(aPlan(), START);
+  const rollout = createInitialRollout(buildThreeStepPlan(), START);
   return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
 };
 
@@ -86,7 +86,7 @@ describe('the observed share when a counter decreases without a pod restart', ()
   });
   const withPodPoll = (rollout: Rollout, at: number): Rollout => ({
     ...rollout,
-    observation: { ...LOOK, stable: seen({ stable: 'uid/0/' }), at },
+    observation: { ...EMPTY_OBSERVATION, stable: buildStatusWithInstances({ stable: 'uid/0/' }), at },
   });
   /**
    * Records one poll a second, with ten canary requests a second and the given values of stable's counter. `scrapes` is

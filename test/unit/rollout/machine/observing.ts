@@ -1,25 +1,29 @@
 import type { Observation, Rollout } from '../../../../src/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
-import { aPlan } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM, type Trouble } from '../world.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS, type SimulatedFaults } from '../world.ts';
 
 /** Simulates a rollout, by default without faults, and returns its first state that matches. */
-export const whenever = (
+export const findFirstSimulatedState = (
   matches: (rollout: Rollout) => boolean,
-  faults: Partial<Trouble> = {},
-  plan = aPlan(),
+  faults: Partial<SimulatedFaults> = {},
+  plan = buildThreeStepPlan(),
 ): Rollout => {
   const states: Rollout[] = [];
-  walk(plan, { ...CALM, ...faults }, { each: ({ after }) => void (matches(after) && states.push(after)) });
+  runSimulatedRollout(
+    plan,
+    { ...NO_SIMULATED_FAULTS, ...faults },
+    { each: ({ after }) => void (matches(after) && states.push(after)) },
+  );
   if (states[0] === undefined) throw new Error('it never came to that');
   return states[0];
 };
 
-export const isPolling = ({ open }: Rollout): boolean => open.some(({ kind }) => kind === 'observe');
+export const hasOpenPoll = ({ open }: Rollout): boolean => open.some(({ kind }) => kind === 'observe');
 
 /** Completes the open cluster poll with the previous observation, overridden by `change`. */
-export const observe = (rollout: Rollout, change: Partial<Observation>): Rollout => {
+export const applyObservedEvent = (rollout: Rollout, change: Partial<Observation>): Rollout => {
   const effect = rollout.open.find((candidate) => candidate.kind === 'observe');
   if (effect === undefined || rollout.observation === null) throw new Error('no poll is open');
   const observation = { ...rollout.observation, at: effect.since, asked: effect.want, ...change };

@@ -2,23 +2,32 @@ import { expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../../src/model/sample.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
-import { seen } from '../counting.ts';
-import { baking, counters, LOOK, metricOf, START } from '../folding.ts';
+import { buildStatusWithInstances } from '../counting.ts';
+import {
+  buildErrorCounterSample,
+  buildRolloutAtFirstWeight,
+  EMPTY_OBSERVATION,
+  getFirstMetricState,
+  ROLLOUT_START,
+} from '../folding.ts';
 
-const NOW = START + 15_000;
+const NOW = ROLLOUT_START + 15_000;
 
 const buildPodSeries = (pod: string, total: number): Series => ({
   id: pod,
   pod,
   points: [
-    [START, 0],
+    [ROLLOUT_START, 0],
     [NOW, total],
   ],
 });
 
 /** Returns the verdict's explanation for a canary with two ready pods, of which `a` fails half of its requests. */
 const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
-  const rollout: Rollout = { ...baking(), observation: { ...LOOK, canary: { ...seen({}), ready: 2 } } };
+  const rollout: Rollout = {
+    ...buildRolloutAtFirstWeight(),
+    observation: { ...EMPTY_OBSERVATION, canary: { ...buildStatusWithInstances({}), ready: 2 } },
+  };
   const canary: Sample = {
     metric: 'errors',
     arm: 'canary',
@@ -27,11 +36,11 @@ const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
     failures: [buildPodSeries('a', 50)],
   };
   const stable = {
-    ...counters('stable', [0, 0], START),
+    ...buildErrorCounterSample('stable', [0, 0], ROLLOUT_START),
     requests: [buildPodSeries('s', 2_000)],
     failures: [],
   } as Sample;
-  return metricOf(recordMetricSamples(rollout, ['errors'], [canary, stable], NOW)).verdict.explanation;
+  return getFirstMetricState(recordMetricSamples(rollout, ['errors'], [canary, stable], NOW)).verdict.explanation;
 };
 
 test('blames a single pod only if other pods were counted too, not if they have just started', () => {

@@ -5,16 +5,20 @@ import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { describeDrainWait, isDrainConfirmed } from '../../../../src/rollout/machine/drain.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
 import { findMetricFailure, listReasonsStepMustWait } from '../../../../src/rollout/machine/step-gate.ts';
-import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM, START, type Trouble } from '../world.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS, SIMULATION_START, type SimulatedFaults } from '../world.ts';
 
 /** Simulates a rollout, by default without faults, and returns its last state in the named stage. */
-const findLastStateOfStage = (name: StageName, change: Partial<Plan> = {}, faults: Partial<Trouble> = {}): Rollout => {
+const findLastStateOfStage = (
+  name: StageName,
+  change: Partial<Plan> = {},
+  faults: Partial<SimulatedFaults> = {},
+): Rollout => {
   let lastState: Rollout | null = null;
-  walk(
-    aPlan(change),
-    { ...CALM, ...faults },
+  runSimulatedRollout(
+    buildThreeStepPlan(change),
+    { ...NO_SIMULATED_FAULTS, ...faults },
     {
       each: ({ after }) => {
         if (after.stage.name === name && after.finishedAt === null) lastState = after;
@@ -54,17 +58,22 @@ describe('the canary’s observed share of requests', () => {
     ['of one in very many is not nothing', 500, 1, 10_000_000, null],
     ['of few requests has a wide tolerance', 500, 2, 8, null],
   ])('an observed share %s', (_, weight, canary, stable, code) => {
-    expect(findMetricFailure(buildStepEndWithShare(weight, canary, stable), START)?.code ?? null).toBe(code);
+    expect(findMetricFailure(buildStepEndWithShare(weight, canary, stable), SIMULATION_START)?.code ?? null).toBe(code);
   });
 
   test('does not check the observed share if traffic is split by pods', () => {
-    expect(findMetricFailure(buildStepEndWithShare(5_000, 9_000, 1_000, { abilities: PODS }), START)).toBeNull();
+    expect(
+      findMetricFailure(
+        buildStepEndWithShare(5_000, 9_000, 1_000, { abilities: POD_SPLIT_CAPABILITIES }),
+        SIMULATION_START,
+      ),
+    ).toBeNull();
   });
 
   test('checks the observed share only at the end of the interval', () => {
     const rollout = buildStepEndWithShare(5_000, 9_000, 1_000);
 
-    expect(findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: 29_999 } }, START)).toBeNull();
+    expect(findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: 29_999 } }, SIMULATION_START)).toBeNull();
   });
 });
 
@@ -72,35 +81,50 @@ describe('draining the canary', () => {
   const buildDrainingRollout = (change: Partial<MetricState>): Rollout => ({
     ...withMetric(findLastStateOfStage('bake'), change),
     phase: 'rolling-back',
-    stage: { ...findLastStateOfStage('bake').stage, name: 'drain', since: START },
+    stage: { ...findLastStateOfStage('bake').stage, name: 'drain', since: SIMULATION_START },
   });
-  const idleMetric = { share: { canary: 0, stable: 9 }, quietScrapes: 2, noDataSince: null, sampledAt: START };
+  const idleMetric = {
+    share: { canary: 0, stable: 9 },
+    quietScrapes: 2,
+    noDataSince: null,
+    sampledAt: SIMULATION_START,
+  };
 
   test.each([
     ['is over after two scrapes without a request', idleMetric, 100, null],
     ['is not after one', { ...idleMetric, quietScrapes: 1 }, 100, 'the canary to drain'],
     ['is not held up by a request before them', { ...idleMetric, share: { canary: 1, stable: 9 } }, 100, null],
-    ['is not seen without data', { ...idleMetric, noDataSince: START }, 100, 'the canary to drain'],
-    ['waits out its time without data', { ...idleMetric, noDataSince: START }, 29_999, 'the canary to drain'],
-    ['is over when its time is', { ...idleMetric, noDataSince: START }, 30_000, null],
+    ['is not seen without data', { ...idleMetric, noDataSince: SIMULATION_START }, 100, 'the canary to drain'],
+    [
+      'waits out its time without data',
+      { ...idleMetric, noDataSince: SIMULATION_START },
+      29_999,
+      'the canary to drain',
+    ],
+    ['is over when its time is', { ...idleMetric, noDataSince: SIMULATION_START }, 30_000, null],
   ])('the canary’s drain %s', (_, metric, elapsedMs, waitingFor) => {
-    expect(describeDrainWait(buildDrainingRollout(metric), START + elapsedMs)).toBe(waitingFor);
+    expect(describeDrainWait(buildDrainingRollout(metric), SIMULATION_START + elapsedMs)).toBe(waitingFor);
   });
 
   test('ends the drain after one idle scrape if scrapes are 15s apart', () => {
     const rollout = buildDrainingRollout({ ...idleMetric, quietScrapes: 1 });
     const timings = { ...rollout.plan.timings, counterMs: 15_000 };
 
-    expect(describeDrainWait({ ...rollout, plan: { ...rollout.plan, timings } }, START + 100)).toBeNull();
+    expect(describeDrainWait({ ...rollout, plan: { ...rollout.plan, timings } }, SIMULATION_START + 100)).toBeNull();
   });
 
   test('does not end the drain until the metrics provider has data for every ready canary pod', () => {
     const describeWaitWithPods = (ready: number, scrapedPods: readonly string[]) => {
-      const cursors = Object.fromEntries(scrapedPods.map((pod) => [`pod|canary|${pod}`, [START, 0] as const]));
+      const cursors = Object.fromEntries(
+        scrapedPods.map((pod) => [`pod|canary|${pod}`, [SIMULATION_START, 0] as const]),
+      );
       const rollout = buildDrainingRollout({ ...idleMetric, cursors });
       const { observation } = rollout;
       const canary = observation?.canary == null ? null : { ...observation.canary, ready };
-      return describeDrainWait({ ...rollout, observation: observation && { ...observation, canary } }, START + 100);
+      return describeDrainWait(
+        { ...rollout, observation: observation && { ...observation, canary } },
+        SIMULATION_START + 100,
+      );
     };
 
     expect(describeWaitWithPods(2, ['checkout-canary-a'])).toBe('the canary to drain');
@@ -111,23 +135,33 @@ describe('draining the canary', () => {
 
   test('counts the drain as confirmed only if it ends before `drain` expires', () => {
     expect(
-      [100, 30_000].map((elapsedMs) => isDrainConfirmed(buildDrainingRollout(idleMetric), START + elapsedMs)),
+      [100, 30_000].map((elapsedMs) =>
+        isDrainConfirmed(buildDrainingRollout(idleMetric), SIMULATION_START + elapsedMs),
+      ),
     ).toEqual([true, false]);
   });
 });
 
 describe('analysis of the updated stable', () => {
-  const everyFiveMinutes = { ...aPlan().timings, minWindowMs: 1_200_000, noDataMs: 300_000, timeoutMs: 36_000_000 };
-  const metrics = [{ ...LATENCY, query: 'sum(rate(slow_total[{{window}}]))' }];
+  const everyFiveMinutes = {
+    ...buildThreeStepPlan().timings,
+    minWindowMs: 1_200_000,
+    noDataMs: 300_000,
+    timeoutMs: 36_000_000,
+  };
+  const metrics = [{ ...P99_THRESHOLD_METRIC, query: 'sum(rate(slow_total[{{window}}]))' }];
 
   test('analyses the updated stable with a query even if scrapes are five minutes apart', () => {
-    const { rollout } = walk(aPlan({ metrics, timings: everyFiveMinutes }), { ...CALM, latency: 0.1 });
+    const { rollout } = runSimulatedRollout(buildThreeStepPlan({ metrics, timings: everyFiveMinutes }), {
+      ...NO_SIMULATED_FAULTS,
+      latency: 0.1,
+    });
 
     expect([rollout.phase, rollout.warnings]).toEqual(['promoted', []]);
   });
 
   test('moves on once each metric of the updated stable has a value, after two scrapes and a second', () => {
-    const quick = { metrics, timings: { ...aPlan().timings, returnMs: 2_000 } };
+    const quick = { metrics, timings: { ...buildThreeStepPlan().timings, returnMs: 2_000 } };
 
     const { verifiedAt } = findLastStateOfStage('return-some', quick).stage;
     const analysedMs = findLastStateOfStage('return-all', quick).stage.since - (verifiedAt ?? 0);
@@ -138,24 +172,37 @@ describe('analysis of the updated stable', () => {
 
 describe('missing metrics data', () => {
   const window = 60_000;
-  const slowScrapes = { metrics: [LATENCY], timings: { ...aPlan().timings, minWindowMs: window, noDataMs: 20_000 } };
+  const slowScrapes = {
+    metrics: [P99_THRESHOLD_METRIC],
+    timings: { ...buildThreeStepPlan().timings, minWindowMs: window, noDataMs: 20_000 },
+  };
 
   test('does not count the wait for a step’s first query towards `no-data-timeout`', () => {
-    const { rollout } = walk(aPlan({ ...slowScrapes, steps: aPlan().steps.slice(0, 1) }), CALM);
+    const { rollout } = runSimulatedRollout(
+      buildThreeStepPlan({ ...slowScrapes, steps: buildThreeStepPlan().steps.slice(0, 1) }),
+      NO_SIMULATED_FAULTS,
+    );
 
     expect(rollout.phase).toBe('promoted');
   });
 
   test('does not hold a step for too few requests with `on-no-data: ignore`', () => {
-    const quiet = { ...CALM, traffic: 2 };
+    const quiet = { ...NO_SIMULATED_FAULTS, traffic: 2 };
 
-    const { rollout } = walk(aPlan({ metrics: [{ ...ERRORS, onNoData: 'ignore' }] }), quiet);
+    const { rollout } = runSimulatedRollout(
+      buildThreeStepPlan({ metrics: [{ ...COUNTED_ERROR_METRIC, onNoData: 'ignore' }] }),
+      quiet,
+    );
 
     expect(rollout.phase).toBe('promoted');
   });
 
   test('does not hold a step for a dry-run metric without data', () => {
-    const rollout = findLastStateOfStage('bake', { metrics: [{ ...ERRORS, dryRun: true }] }, { dataFrom: 3_600_000 });
+    const rollout = findLastStateOfStage(
+      'bake',
+      { metrics: [{ ...COUNTED_ERROR_METRIC, dryRun: true }] },
+      { dataFrom: 3_600_000 },
+    );
 
     expect(listReasonsStepMustWait(rollout)).toEqual([]);
   });
@@ -163,12 +210,12 @@ describe('missing metrics data', () => {
 
 describe('the event rate of the state machine', () => {
   test('handles about 60 events a minute while a weight is held, and never wakes twice at the same time', () => {
-    const longStepPlan = aPlan({
+    const longStepPlan = buildThreeStepPlan({
       steps: [{ asked: 500, weight: 500, intervalMs: 600_000, canaryReplicas: 1, approval: false }],
     });
     const times: number[] = [];
     let events = 0;
-    walk(longStepPlan, CALM, {
+    runSimulatedRollout(longStepPlan, NO_SIMULATED_FAULTS, {
       each: ({ event, after, before }) => {
         if (after.stage.name !== 'bake' || before === after) return;
         events += 1;
@@ -183,18 +230,18 @@ describe('the event rate of the state machine', () => {
   });
 
   test('stays below 300 events a minute without metrics data or with an unreachable cluster', () => {
-    const countEvents = (faults: Partial<Trouble>): { events: number; minutes: number } => {
+    const countEvents = (faults: Partial<SimulatedFaults>): { events: number; minutes: number } => {
       let events = 0;
-      const { world } = walk(
-        aPlan(),
-        { ...CALM, ...faults },
+      const { world } = runSimulatedRollout(
+        buildThreeStepPlan(),
+        { ...NO_SIMULATED_FAULTS, ...faults },
         {
           each: ({ before, after }) => {
             events += before === after ? 0 : 1;
           },
         },
       );
-      return { events, minutes: (world.now - START) / 60_000 };
+      return { events, minutes: (world.now - SIMULATION_START) / 60_000 };
     };
 
     for (const { events, minutes } of [
@@ -210,7 +257,7 @@ describe('reopenSavedRollout', () => {
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
 
   test('rolls back a cancelled rollout that is reopened before the point of no return', () => {
-    expect(reopenSavedRollout(findLastStateOfStage('bake'), cancelReason, START)).toMatchObject({
+    expect(reopenSavedRollout(findLastStateOfStage('bake'), cancelReason, SIMULATION_START)).toMatchObject({
       phase: 'rolling-back',
       stage: { name: 'way-back' },
     });
@@ -219,15 +266,15 @@ describe('reopenSavedRollout', () => {
   test('treats a run that died in the `commit` stage as past the point of no return', () => {
     const atCommit = { ...findLastStateOfStage('commit'), committedAt: null };
 
-    expect(reopenSavedRollout(atCommit, cancelReason, START)).toMatchObject({
+    expect(reopenSavedRollout(atCommit, cancelReason, SIMULATION_START)).toMatchObject({
       phase: 'promoting',
-      committedAt: START,
+      committedAt: SIMULATION_START,
       open: [],
     });
   });
 
   test('continues the promotion of a rollout that is reopened after the point of no return', () => {
-    expect(reopenSavedRollout(findLastStateOfStage('stable-ready'), cancelReason, START)).toMatchObject({
+    expect(reopenSavedRollout(findLastStateOfStage('stable-ready'), cancelReason, SIMULATION_START)).toMatchObject({
       phase: 'promoting',
       stage: { name: 'stable-ready', write: { kind: 'none' } },
       reason: null,
@@ -235,9 +282,9 @@ describe('reopenSavedRollout', () => {
   });
 
   test('leaves a finished rollout unchanged when it is reopened', () => {
-    const { rollout } = walk(aPlan(), CALM);
+    const { rollout } = runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS);
 
-    expect(reopenSavedRollout(rollout, cancelReason, START)).toBe(rollout);
+    expect(reopenSavedRollout(rollout, cancelReason, SIMULATION_START)).toBe(rollout);
   });
 });
 
@@ -245,7 +292,7 @@ describe('cancellation of a rollout', () => {
   const buildCancelEvent = (now: number): RolloutEvent => ({ kind: 'cancel-requested', now, wayBackSent: false });
 
   test('a cancel while traffic returns to stable sends all traffic back to the canary', () => {
-    const after = applyRolloutEvent(findLastStateOfStage('return-some'), buildCancelEvent(START + 100_000));
+    const after = applyRolloutEvent(findLastStateOfStage('return-some'), buildCancelEvent(SIMULATION_START + 100_000));
 
     expect(after).toMatchObject({ stage: { name: 'keep-canary' }, reason: { code: 'cancelled' } });
     expect(after.traffic.wanted.canary).toBe(10_000);
@@ -257,7 +304,7 @@ describe('cancellation of a rollout', () => {
     if (observation?.canary == null) throw new Error('no canary was seen');
     const dead: Rollout = { ...rollout, observation: { ...observation, canary: { ...observation.canary, ready: 0 } } };
 
-    const after = applyRolloutEvent(dead, buildCancelEvent(START + 100_000));
+    const after = applyRolloutEvent(dead, buildCancelEvent(SIMULATION_START + 100_000));
 
     expect([after.stage.name, after.traffic.wanted.canary]).toEqual(['return-all', 0]);
   });
@@ -269,35 +316,40 @@ describe('cancellation of a rollout', () => {
     const { canary, stable } = observation;
     const dead = { ...observation, canary: { ...canary, ready: 0 }, stable: { ...stable, ready: 0 } };
 
-    const after = applyRolloutEvent({ ...rollout, observation: dead }, buildCancelEvent(START + 100_000));
+    const after = applyRolloutEvent({ ...rollout, observation: dead }, buildCancelEvent(SIMULATION_START + 100_000));
 
     expect([after.phase, after.traffic.wanted.canary]).toEqual(['halted', 8_000]);
   });
 
   test('a second cancel does not interrupt the fallback to the canary', () => {
-    const keeping = applyRolloutEvent(findLastStateOfStage('return-some'), buildCancelEvent(START + 100_000));
+    const keeping = applyRolloutEvent(
+      findLastStateOfStage('return-some'),
+      buildCancelEvent(SIMULATION_START + 100_000),
+    );
 
-    expect(applyRolloutEvent(keeping, buildCancelEvent(START + 100_001)).phase).toBe('promoting');
+    expect(applyRolloutEvent(keeping, buildCancelEvent(SIMULATION_START + 100_001)).phase).toBe('promoting');
   });
 
   test('a second cancel does not restart the rollback', () => {
-    const rollingBack = applyRolloutEvent(findLastStateOfStage('bake'), buildCancelEvent(START + 20_000));
+    const rollingBack = applyRolloutEvent(findLastStateOfStage('bake'), buildCancelEvent(SIMULATION_START + 20_000));
 
-    expect(applyRolloutEvent(rollingBack, buildCancelEvent(START + 20_001)).stage.since).toBe(rollingBack.stage.since);
+    expect(applyRolloutEvent(rollingBack, buildCancelEvent(SIMULATION_START + 20_001)).stage.since).toBe(
+      rollingBack.stage.since,
+    );
   });
 });
 
 describe('a late response to a write of an earlier stage', () => {
   test('does not mistake a superseded write’s response for that of the fallback to the canary', () => {
     let writing: Rollout | null = null;
-    walk(aPlan(), CALM, {
+    runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
       each: ({ after }) => {
         const isWriting = after.open.some(({ kind }) => kind === 'write');
         if (after.stage.name === 'return-some' && isWriting) writing = after;
       },
     });
     if (writing === null) throw new Error('nothing was written');
-    const now = START + 100_000;
+    const now = SIMULATION_START + 100_000;
     const keeping = applyRolloutEvent(writing, { kind: 'cancel-requested', now, wayBackSent: false });
     const supersededWrite = keeping.open.find((effect) => effect.kind === 'write' && effect.superseded);
 
@@ -312,7 +364,11 @@ describe('a late response to a write of an earlier stage', () => {
   });
 
   test('ends at weight 0 after a cancel even if every write is slow', () => {
-    const { rollout, world } = walk(aPlan(), { ...CALM, slow: 1, cancelAt: 71_000 });
+    const { rollout, world } = runSimulatedRollout(buildThreeStepPlan(), {
+      ...NO_SIMULATED_FAULTS,
+      slow: 1,
+      cancelAt: 71_000,
+    });
 
     expect([rollout.phase, world.weight]).toEqual(['rolled-back', 0]);
   });
@@ -322,7 +378,7 @@ test('sends the rollback patch again if a late write undid it', () => {
   const rollingBack = findLastStateOfStage('way-back', {}, { cancelAt: 20_000 });
   const { observation: lastObservation } = findLastStateOfStage('bake');
   if (lastObservation === null) throw new Error('nothing was seen');
-  const now = START + 24_000;
+  const now = SIMULATION_START + 24_000;
   const pollEffectId = rollingBack.open.find(({ kind }) => kind === 'observe')?.id ?? 0;
   const observation = { ...lastObservation, at: now, asked: rollingBack.traffic.wanted, asWanted: false };
 
@@ -340,7 +396,7 @@ test('sends the rollback patch again if a late write undid it', () => {
 test('halts immediately, with no open effects, when the lock is lost', () => {
   const after = applyRolloutEvent(findLastStateOfStage('bake'), {
     kind: 'lock-lost',
-    now: START + 20_000,
+    now: SIMULATION_START + 20_000,
     how: 'run 9 took the lock',
   });
 

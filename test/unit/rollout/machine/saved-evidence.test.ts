@@ -5,31 +5,41 @@ import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts'
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
 import { deserialiseRollout, MAX_STATE_BYTES, serialiseRollout } from '../../../../src/rollout/state/saved-rollout.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
-import { baking, evidenceOf, fold, inStep, metricOf, START } from '../folding.ts';
-import { ERRORS, JUDGEMENT } from '../plan.ts';
-import { BOUNDS, HOLDER, readBack } from '../state/store-fixture.ts';
+import {
+  buildRolloutAtFirstWeight,
+  getFirstMetricEvidence,
+  getFirstMetricState,
+  ROLLOUT_START,
+  recordCounterTotals,
+  withCurrentStep,
+} from '../folding.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../plan.ts';
+import { CHECKOUT_STATE_BOUNDS, roundTripRollout, SAVED_STATE_HOLDER } from '../state/store-fixture.ts';
 
-const METRIC_WITH_LIMITS = { ...ERRORS, ceiling: 0.2, floor: 0.001 };
+const METRIC_WITH_LIMITS = { ...COUNTED_ERROR_METRIC, ceiling: 0.2, floor: 0.001 };
 
 /**
  * Builds a rollout with two counted polls. The canary's counts from the second are still pending, because stable had no
  * data.
  */
 const buildRolloutWithEvidence = (): Rollout => {
-  const afterFirstPoll = fold(baking({ metrics: [METRIC_WITH_LIMITS] }), 1, { canary: [0, 0], stable: [0, 0] });
-  const analysed = fold(afterFirstPoll, 5, { canary: [2, 100], stable: [2, 1_900] });
-  return fold(analysed, 10, { canary: [2, 130] });
+  const afterFirstPoll = recordCounterTotals(buildRolloutAtFirstWeight({ metrics: [METRIC_WITH_LIMITS] }), 1, {
+    canary: [0, 0],
+    stable: [0, 0],
+  });
+  const analysed = recordCounterTotals(afterFirstPoll, 5, { canary: [2, 100], stable: [2, 1_900] });
+  return recordCounterTotals(analysed, 10, { canary: [2, 130] });
 };
 
 describe('evidence in the saved state', () => {
   test('restores the evidence and the pending counts from the saved state', () => {
     const before = buildRolloutWithEvidence();
-    const [stream] = metricOf(readBack(before)).streams;
+    const [stream] = getFirstMetricState(roundTripRollout(before)).streams;
 
     expect(stream?.pending.canary).toEqual({ requests: 30, failures: 0 });
-    expect(metricOf(readBack(before))).toEqual({
-      ...metricOf(before),
-      streams: [{ ...metricOf(before).streams[0], pending: stream?.pending }],
+    expect(getFirstMetricState(roundTripRollout(before))).toEqual({
+      ...getFirstMetricState(before),
+      streams: [{ ...getFirstMetricState(before).streams[0], pending: stream?.pending }],
       recent: undefined,
       cursors: {},
       lives: {},
@@ -39,14 +49,14 @@ describe('evidence in the saved state', () => {
   });
 
   test('continues from the saved evidence without counting any request twice', () => {
-    const reopened = reopenSavedRollout(readBack(buildRolloutWithEvidence()), null, START + 60_000);
+    const reopened = reopenSavedRollout(roundTripRollout(buildRolloutWithEvidence()), null, ROLLOUT_START + 60_000);
     const again = { ...reopened, stage: { ...reopened.stage, name: 'bake' } } as const;
-    const first = fold(again, 61, { canary: [9, 400], stable: [9, 8_000] });
-    const next = fold(first, 66, { canary: [10, 430], stable: [12, 8_570] });
+    const first = recordCounterTotals(again, 61, { canary: [9, 400], stable: [9, 8_000] });
+    const next = recordCounterTotals(first, 66, { canary: [10, 430], stable: [12, 8_570] });
 
-    expect(evidenceOf(first)).toEqual(evidenceOf(buildRolloutWithEvidence()));
-    expect(evidenceOf(next).subject).toEqual({ requests: 100 + 30 + 30, failures: 2 + 0 + 1 });
-    expect(evidenceOf(next).reference).toEqual({ requests: 1_900 + 570, failures: 2 + 3 });
+    expect(getFirstMetricEvidence(first)).toEqual(getFirstMetricEvidence(buildRolloutWithEvidence()));
+    expect(getFirstMetricEvidence(next).subject).toEqual({ requests: 100 + 30 + 30, failures: 2 + 0 + 1 });
+    expect(getFirstMetricEvidence(next).reference).toEqual({ requests: 1_900 + 570, failures: 2 + 3 });
   });
 
   test('analyses the requests that were served while no run was active, even during the scale-up', () => {
@@ -54,12 +64,13 @@ describe('evidence in the saved state', () => {
       arm: VersionRole,
       points: readonly (readonly [seconds: number, failures: number, requests: number])[],
     ) => {
-      const buildPoints = (column: 1 | 2) => points.map((point) => [START + point[0] * 1_000, point[column]] as const);
+      const buildPoints = (column: 1 | 2) =>
+        points.map((point) => [ROLLOUT_START + point[0] * 1_000, point[column]] as const);
       const buildSeries = (column: 1 | 2) => [{ id: arm, pod: `${arm}-1`, points: buildPoints(column) }];
       return { metric: 'errors', arm, kind: 'counters', failures: buildSeries(1), requests: buildSeries(2) } as const;
     };
-    const interrupted = inStep(buildRolloutWithEvidence(), 0);
-    const reopened = reopenSavedRollout(readBack(interrupted), null, START + 60_000);
+    const interrupted = withCurrentStep(buildRolloutWithEvidence(), 0);
+    const reopened = reopenSavedRollout(roundTripRollout(interrupted), null, ROLLOUT_START + 60_000);
     const samples = [
       buildSample('canary', [
         [10, 2, 130],
@@ -72,11 +83,11 @@ describe('evidence in the saved state', () => {
         [59, 3, 9_000],
       ]),
     ];
-    const after = recordMetricSamples(reopened, ['errors'], samples, START + 61_000);
+    const after = recordMetricSamples(reopened, ['errors'], samples, ROLLOUT_START + 61_000);
 
     expect(reopened.stage.name).toBe('scale');
-    expect(evidenceOf(after).subject).toEqual({ requests: 100 + 30 + 160, failures: 2 + 0 + 88 });
-    expect(metricOf(after).verdict.kind).toBe('failed');
+    expect(getFirstMetricEvidence(after).subject).toEqual({ requests: 100 + 30 + 160, failures: 2 + 0 + 88 });
+    expect(getFirstMetricState(after).verdict.kind).toBe('failed');
   });
 
   test('drops the counts by route from the saved state if they would not fit', () => {
@@ -84,19 +95,19 @@ describe('evidence in the saved state', () => {
     const counts = Object.fromEntries(
       Array.from({ length: 6_000 }, (_, index) => [`requests /${'x'.repeat(90)}${index}`, 1]),
     );
-    const large = { ...before, metrics: [{ ...metricOf(before), counts: { canary: counts, stable: {} } }] };
+    const large = { ...before, metrics: [{ ...getFirstMetricState(before), counts: { canary: counts, stable: {} } }] };
 
-    expect(metricOf(readBack(large)).counts).toBeUndefined();
-    expect(evidenceOf(readBack(large))).toEqual(evidenceOf(before));
+    expect(getFirstMetricState(roundTripRollout(large)).counts).toBeUndefined();
+    expect(getFirstMetricEvidence(roundTripRollout(large))).toEqual(getFirstMetricEvidence(before));
   });
 
   test('saves a dry run’s would-be rollback', () => {
-    const dry = baking({ judgement: { ...JUDGEMENT, mode: 'dry-run' } });
-    const afterFirstPoll = fold(dry, 1, { canary: [0, 0], stable: [0, 0] });
-    const bad = fold(afterFirstPoll, 5, { canary: [50, 100], stable: [0, 1_900] });
+    const dry = buildRolloutAtFirstWeight({ judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } });
+    const afterFirstPoll = recordCounterTotals(dry, 1, { canary: [0, 0], stable: [0, 0] });
+    const bad = recordCounterTotals(afterFirstPoll, 5, { canary: [50, 100], stable: [0, 1_900] });
 
-    expect(metricOf(readBack(bad)).wouldHave).toEqual(metricOf(bad).wouldHave);
-    expect(metricOf(bad).wouldHave).not.toBeNull();
+    expect(getFirstMetricState(roundTripRollout(bad)).wouldHave).toEqual(getFirstMetricState(bad).wouldHave);
+    expect(getFirstMetricState(bad).wouldHave).not.toBeNull();
   });
 
   test('saves and restores the evidence of fifty steps and three metrics within the size limit', () => {
@@ -108,27 +119,27 @@ describe('evidence in the saved state', () => {
       approval: false,
     }));
     const metrics = ['a', 'b', 'c'].map((name) => ({ ...METRIC_WITH_LIMITS, name }));
-    let rollout = baking({ steps, metrics });
+    let rollout = buildRolloutAtFirstWeight({ steps, metrics });
     for (const step of steps.keys())
       for (const { name } of metrics)
-        rollout = fold(
-          inStep(rollout, step),
+        rollout = recordCounterTotals(
+          withCurrentStep(rollout, step),
           5 * (step + 1),
           { canary: [step, 90 * step], stable: [step, 900 * step] },
           name,
         );
 
-    expect(evidenceOf(rollout).starts).toHaveLength(49);
-    expect(readBack(rollout).metrics.map(({ streams }) => streams)).toEqual(
+    expect(getFirstMetricEvidence(rollout).starts).toHaveLength(49);
+    expect(roundTripRollout(rollout).metrics.map(({ streams }) => streams)).toEqual(
       rollout.metrics.map(({ streams }) => streams),
     );
-    expect(Buffer.byteLength(serialiseRollout(rollout, HOLDER))).toBeLessThan(MAX_STATE_BYTES);
+    expect(Buffer.byteLength(serialiseRollout(rollout, SAVED_STATE_HOLDER))).toBeLessThan(MAX_STATE_BYTES);
   });
 });
 
 /** Returns the saved state with the value at a dotted path replaced. */
 const serialiseWithChange = (path: string, value: unknown): string => {
-  const state: unknown = JSON.parse(serialiseRollout(buildRolloutWithEvidence(), HOLDER));
+  const state: unknown = JSON.parse(serialiseRollout(buildRolloutWithEvidence(), SAVED_STATE_HOLDER));
   const keys = path.split('.');
   const last = keys.pop() ?? '';
   const parent = keys.reduce((node, key) => (node as Record<string, unknown>)[key], state);
@@ -150,7 +161,7 @@ describe('validation of saved evidence', () => {
     ['more logarithms than steps can bring', `${STREAM_PATH}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
     ['evidence about nobody', 'metrics.0.subject', 'router'],
   ])('rejects a saved state that has %s', (_, path, value) => {
-    expect(deserialiseRollout(serialiseWithChange(path, value), BOUNDS)).toMatchObject({
+    expect(deserialiseRollout(serialiseWithChange(path, value), CHECKOUT_STATE_BOUNDS)).toMatchObject({
       kind: 'unreadable',
       why: expect.stringContaining('is invalid'),
     });
@@ -166,14 +177,14 @@ test('analyses a saved state with truncated evidence arrays without producing Na
     subject: { requests: 3, failures: 9 },
     reference: NO_REQUESTS,
   });
-  const saved = deserialiseRollout(text, BOUNDS);
+  const saved = deserialiseRollout(text, CHECKOUT_STATE_BOUNDS);
   if (saved.kind === 'unreadable') throw new Error(saved.why);
-  const after = fold(fold(saved.rollout, 70, { canary: [0, 0], stable: [0, 0] }), 75, {
+  const after = recordCounterTotals(recordCounterTotals(saved.rollout, 70, { canary: [0, 0], stable: [0, 0] }), 75, {
     canary: [1, 90],
     stable: [0, 900],
   });
 
-  expect(metricOf(after).verdict.explanation).not.toMatch(/NaN|undefined|Infinity/);
-  expect(Number.isFinite(metricOf(after).verdict.odds ?? 0)).toBe(true);
-  expect(readBack(after).metrics).toHaveLength(1);
+  expect(getFirstMetricState(after).verdict.explanation).not.toMatch(/NaN|undefined|Infinity/);
+  expect(Number.isFinite(getFirstMetricState(after).verdict.odds ?? 0)).toBe(true);
+  expect(roundTripRollout(after).metrics).toHaveLength(1);
 });

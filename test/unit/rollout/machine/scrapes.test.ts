@@ -8,20 +8,32 @@ import {
   recordScrapeTimes,
 } from '../../../../src/rollout/machine/scrapes.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
-import { baking, inStep, LOOK, metricOf, START } from '../folding.ts';
-import { aPlan, LATENCY } from '../plan.ts';
+import {
+  buildRolloutAtFirstWeight,
+  EMPTY_OBSERVATION,
+  getFirstMetricState,
+  ROLLOUT_START,
+  withCurrentStep,
+} from '../folding.ts';
+import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../plan.ts';
 
-const INSTANT_METRIC: MeasuredSpec = { ...LATENCY, query: 'max(queue_length{pod=~"{{pods}}"})' };
-const WINDOW_METRIC: MeasuredSpec = { ...LATENCY, query: 'sum(rate(slow_total{pod=~"{{pods}}"}[{{window}}]))' };
-const FIXED_RANGE_METRIC: MeasuredSpec = { ...LATENCY, query: 'sum(rate(slow_total{pod=~"{{pods}}"}[5m]))' };
+const INSTANT_METRIC: MeasuredSpec = { ...P99_THRESHOLD_METRIC, query: 'max(queue_length{pod=~"{{pods}}"})' };
+const WINDOW_METRIC: MeasuredSpec = {
+  ...P99_THRESHOLD_METRIC,
+  query: 'sum(rate(slow_total{pod=~"{{pods}}"}[{{window}}]))',
+};
+const FIXED_RANGE_METRIC: MeasuredSpec = {
+  ...P99_THRESHOLD_METRIC,
+  query: 'sum(rate(slow_total{pod=~"{{pods}}"}[5m]))',
+};
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Builds a rollout that has held its first weight since the start. The metrics provider scrapes every 15s. */
 const buildRolloutWithMetric = (spec: MeasuredSpec, intervalMs = 10_000): Rollout => {
-  const plan = aPlan({ metrics: [spec] });
+  const plan = buildThreeStepPlan({ metrics: [spec] });
   const steps = plan.steps.map((step) => ({ ...step, intervalMs, canaryReplicas: 1 }));
   const timings = { ...plan.timings, minWindowMs: 60_000, counterMs: 15_000 };
-  return { ...baking({ metrics: [spec], steps, timings }), observation: LOOK };
+  return { ...buildRolloutAtFirstWeight({ metrics: [spec], steps, timings }), observation: EMPTY_OBSERVATION };
 };
 
 /** The scrape times of each pod, in seconds since the rollout's start, oldest first. */
@@ -31,7 +43,7 @@ const buildScrapeSeries = (scrapeTimes: ScrapeTimesByPod): readonly Series[] =>
   Object.entries(scrapeTimes).map(([pod, seconds]) => ({
     id: pod,
     pod: pod === '' ? null : pod,
-    points: seconds.map((second) => [START + second * 1_000, 7] as const),
+    points: seconds.map((second) => [ROLLOUT_START + second * 1_000, 7] as const),
   }));
 
 const recordScrapes = (
@@ -49,24 +61,24 @@ const recordScrapes = (
         failures: [],
       }) as const,
   );
-  return metricOf(recordScrapeTimes(rollout, ['p99'], samples, START + second * 1_000));
+  return getFirstMetricState(recordScrapeTimes(rollout, ['p99'], samples, ROLLOUT_START + second * 1_000));
 };
 
-const toSecondsSinceStart = (at: number): number => (at - START) / 1_000;
+const toSecondsSinceStart = (at: number): number => (at - ROLLOUT_START) / 1_000;
 const getQueryDueSeconds = (
   rollout: Rollout,
   spec: MeasuredSpec,
   metric: MetricState,
 ): readonly [value: number, points: number] => [
-  toSecondsSinceStart(getMeasurementDueTime(rollout, spec, metric, START)),
-  toSecondsSinceStart(getScrapeTimeQueryDueTime(rollout, spec, metric, START)),
+  toSecondsSinceStart(getMeasurementDueTime(rollout, spec, metric, ROLLOUT_START)),
+  toSecondsSinceStart(getScrapeTimeQueryDueTime(rollout, spec, metric, ROLLOUT_START)),
 ];
 
 describe('the time of the first query at a new weight', () => {
   const plain = buildRolloutWithMetric(INSTANT_METRIC);
 
   test('checks scrape times when the next scrape is due, and queries once every pod has been scraped', () => {
-    expect(getQueryDueSeconds(plain, INSTANT_METRIC, metricOf(plain))).toEqual([16, 0]);
+    expect(getQueryDueSeconds(plain, INSTANT_METRIC, getFirstMetricState(plain))).toEqual([16, 0]);
     expect(getQueryDueSeconds(plain, INSTANT_METRIC, recordScrapes(plain, 0, { canary: { a: [-19, -4] } }))).toEqual([
       16, 11.3,
     ]);
@@ -103,17 +115,20 @@ describe('the time of the first query at a new weight', () => {
     const ranged = buildRolloutWithMetric(FIXED_RANGE_METRIC);
 
     expect(getQueryDueSeconds(plain, INSTANT_METRIC, recordScrapes(plain, 12, { canary: { '': [11] } }))[0]).toBe(16);
-    expect(getQueryDueSeconds(ranged, FIXED_RANGE_METRIC, metricOf(ranged))).toEqual([60, NEVER]);
+    expect(getQueryDueSeconds(ranged, FIXED_RANGE_METRIC, getFirstMetricState(ranged))).toEqual([60, NEVER]);
   });
 
   test('does not check scrape times if the interval is longer than the wait anyway', () => {
     const rollout = buildRolloutWithMetric(INSTANT_METRIC, 30_000);
 
-    expect(getQueryDueSeconds(rollout, INSTANT_METRIC, metricOf(rollout))).toEqual([16, NEVER]);
+    expect(getQueryDueSeconds(rollout, INSTANT_METRIC, getFirstMetricState(rollout))).toEqual([16, NEVER]);
   });
 
   test('stops waiting for scrapes after the first measurement', () => {
-    expect(getQueryDueSeconds(plain, INSTANT_METRIC, { ...metricOf(plain), measurements: 1 })).toEqual([0, NEVER]);
+    expect(getQueryDueSeconds(plain, INSTANT_METRIC, { ...getFirstMetricState(plain), measurements: 1 })).toEqual([
+      0,
+      NEVER,
+    ]);
   });
 });
 
@@ -132,7 +147,7 @@ describe('the time of the first query with `{{window}}`', () => {
   });
 
   test('waits for one canary scrape, and at least the interval, in a middle step', () => {
-    const second = inStep(first, 1);
+    const second = withCurrentStep(first, 1);
 
     expect(getQueryDueSeconds(second, WINDOW_METRIC, recordScrapes(second, 4, { canary: { a: [-12, 3] } }))).toEqual([
       10,

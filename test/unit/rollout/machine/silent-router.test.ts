@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import type { RouterCapabilities } from '../../../../src/model/traffic.ts';
-import { aPlan } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM } from '../world.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS } from '../world.ts';
 
 // These tests cover a router that reports no status, and a router that cannot keep a backend at weight 0.
 
 const buildCapabilities = (change: Partial<RouterCapabilities>): RouterCapabilities => ({
-  ...aPlan({}).abilities,
+  ...buildThreeStepPlan({}).abilities,
   ...change,
 });
 
 /** Returns the duration of each stage with this name, in a simulated rollout without faults. */
 const measureStageDurations = (name: string, change: Partial<RouterCapabilities>): readonly number[] => {
   const durationByStart = new Map<number, number>();
-  walk(aPlan({ abilities: buildCapabilities(change) }), CALM, {
+  runSimulatedRollout(buildThreeStepPlan({ abilities: buildCapabilities(change) }), NO_SIMULATED_FAULTS, {
     each: ({ after, event }) => {
       if (after.stage.name === name) durationByStart.set(after.stage.since, event.now - after.stage.since);
     },
@@ -23,7 +23,7 @@ const measureStageDurations = (name: string, change: Partial<RouterCapabilities>
 };
 
 describe('a router that reports no status', () => {
-  const { settleMs } = aPlan({}).timings;
+  const { settleMs } = buildThreeStepPlan({}).timings;
 
   test('waits the settle time after each weight if the router reports no status', () => {
     const shifts = measureStageDurations('shift', { rung: 'V0' });
@@ -34,8 +34,8 @@ describe('a router that reports no status', () => {
 
   test('polls in the first and last second of the settle time, and rarely in between', () => {
     const pollTimes: number[] = [];
-    const plan = aPlan({ abilities: buildCapabilities({ rung: 'V0' }) });
-    walk({ ...plan, timings: { ...plan.timings, settleMs: 10_000 } }, CALM, {
+    const plan = buildThreeStepPlan({ abilities: buildCapabilities({ rung: 'V0' }) });
+    runSimulatedRollout({ ...plan, timings: { ...plan.timings, settleMs: 10_000 } }, NO_SIMULATED_FAULTS, {
       each: ({ after, event }) => {
         if (after.stage.name === 'shift' && after.step === 0 && event.kind === 'observed') pollTimes.push(event.now);
       },
@@ -58,9 +58,9 @@ describe('a router that reports no status', () => {
 
   test('promotes without the `route-entry` stage if the router has no backends of weight 0', () => {
     const stageNames = new Set<string>();
-    const { rollout, world } = walk(
-      aPlan({ abilities: buildCapabilities({ rung: 'V0', zeroWeightEntry: false }) }),
-      CALM,
+    const { rollout, world } = runSimulatedRollout(
+      buildThreeStepPlan({ abilities: buildCapabilities({ rung: 'V0', zeroWeightEntry: false }) }),
+      NO_SIMULATED_FAULTS,
       {
         each: ({ after }) => void stageNames.add(after.stage.name),
       },

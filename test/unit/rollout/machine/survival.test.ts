@@ -4,10 +4,10 @@ import type { Effect, Observation, Rollout, VersionStatus } from '../../../../sr
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { describeMissingStableData } from '../../../../src/rollout/machine/phases/promoting.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
-import { AUTOSCALED, aPlan, PAIR } from '../plan.ts';
-import { walk } from '../walk.ts';
-import { CALM } from '../world.ts';
-import { isPolling, observe, whenever } from './observing.ts';
+import { AUTOSCALED_TARGET, buildThreeStepPlan, EXISTING_CANARY_PAIR } from '../plan.ts';
+import { runSimulatedRollout } from '../walk.ts';
+import { NO_SIMULATED_FAULTS } from '../world.ts';
+import { applyObservedEvent, findFirstSimulatedState, hasOpenPoll } from './observing.ts';
 
 const isPollEffect = ({ kind }: Effect): boolean => kind === 'observe';
 
@@ -17,7 +17,7 @@ const getObservedStable = ({ observation }: Rollout): VersionStatus => {
 };
 
 test('retries restoring the route if the API server rejects it, but halts if the lock is lost', () => {
-  const restoring = whenever(
+  const restoring = findFirstSimulatedState(
     ({ phase, stage, open }) =>
       phase === 'rolling-back' && stage.name === 'restore-route' && open.some(({ kind }) => kind === 'write'),
     { canaryErrors: 0.3 },
@@ -37,8 +37,8 @@ test('retries restoring the route if the API server rejects it, but halts if the
 
 describe('deletion of stable during a rollout', () => {
   test('halts and keeps the canary’s traffic if stable is deleted', () => {
-    const after = observe(
-      whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout)),
+    const after = applyObservedEvent(
+      findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout)),
       { stable: null },
     );
 
@@ -47,8 +47,8 @@ describe('deletion of stable during a rollout', () => {
   });
 
   test('rolls back a canary without traffic if stable is deleted', () => {
-    const after = observe(
-      whenever((rollout) => rollout.stage.name === 'settle' && isPolling(rollout)),
+    const after = applyObservedEvent(
+      findFirstSimulatedState((rollout) => rollout.stage.name === 'settle' && hasOpenPoll(rollout)),
       { stable: null },
     );
 
@@ -57,9 +57,9 @@ describe('deletion of stable during a rollout', () => {
 });
 
 describe('a scale-down of stable during a step', () => {
-  const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
+  const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
   const observeStableScaledTo = (replicas: number): Rollout =>
-    observe(baking, { stable: { ...getObservedStable(baking), replicas, ready: replicas } });
+    applyObservedEvent(baking, { stable: { ...getObservedStable(baking), replicas, ready: replicas } });
 
   test('rolls back if stable is scaled down but still has pods', () => {
     const after = observeStableScaledTo(2);
@@ -69,13 +69,13 @@ describe('a scale-down of stable during a step', () => {
   });
 
   test('halts and keeps the canary’s traffic if stable is scaled to zero, even while its pods are ready', () => {
-    const after = observe(baking, { stable: { ...getObservedStable(baking), replicas: 0, ready: 3 } });
+    const after = applyObservedEvent(baking, { stable: { ...getObservedStable(baking), replicas: 0, ready: 3 } });
 
     expect([after.phase, after.reason?.code, after.open]).toEqual(['halted', 'stable-changed', []]);
   });
 
   test('continues if stable only has fewer ready pods', () => {
-    const after = observe(baking, { stable: { ...getObservedStable(baking), ready: 1 } });
+    const after = applyObservedEvent(baking, { stable: { ...getObservedStable(baking), ready: 1 } });
 
     expect(after.phase).toBe('progressing');
   });
@@ -83,7 +83,7 @@ describe('a scale-down of stable during a step', () => {
 
 describe('a router that cannot resolve a backend Service', () => {
   const verification = { kind: 'pending', waitingFor: 'a backend', taken: true } as const;
-  const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
+  const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
   const canary = baking.observation?.canary ?? null;
   const listOpenPollDepths = ({ open }: Rollout) =>
     open.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
@@ -94,7 +94,7 @@ describe('a router that cannot resolve a backend Service', () => {
     canaryEndpoints: number,
   ): { doubting: Rollout; after: Rollout } => {
     const canaryWithoutEndpoints = canary === null ? null : { ...canary, endpoints: null };
-    const afterLightPoll = observe(baking, { verification, canary: canaryWithoutEndpoints });
+    const afterLightPoll = applyObservedEvent(baking, { verification, canary: canaryWithoutEndpoints });
     const doubting = applyRolloutEvent(afterLightPoll, {
       kind: 'woke',
       effect: afterLightPoll.open.find(({ kind }) => kind === 'wake')?.id ?? -1,
@@ -103,7 +103,7 @@ describe('a router that cannot resolve a backend Service', () => {
     const canaryWithEndpoints = canary === null ? null : { ...canary, endpoints: canaryEndpoints };
     return {
       doubting,
-      after: observe(doubting, {
+      after: applyObservedEvent(doubting, {
         verification,
         canary: canaryWithEndpoints,
         stable: { ...getObservedStable(baking), endpoints: stableEndpoints },
@@ -137,8 +137,10 @@ describe('a router that cannot resolve a backend Service', () => {
 });
 
 test('scales the canary up with stable during a step, and keeps the step’s elapsed time', () => {
-  const baking = whenever(({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPollEffect));
-  const next = observe(baking, { stable: { ...getObservedStable(baking), replicas: 12, ready: 12 } });
+  const baking = findFirstSimulatedState(
+    ({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPollEffect),
+  );
+  const next = applyObservedEvent(baking, { stable: { ...getObservedStable(baking), replicas: 12, ready: 12 } });
 
   const saved = applyRolloutEvent(next, {
     kind: 'saved',
@@ -155,7 +157,7 @@ test('scales the canary up with stable during a step, and keeps the step’s ela
 });
 
 test('a resume after the point of no return checks stable before sending it traffic', () => {
-  const returning = whenever((rollout) => rollout.stage.name === 'return-all');
+  const returning = findFirstSimulatedState((rollout) => rollout.stage.name === 'return-all');
 
   const resumed = applyRolloutEvent(reopenSavedRollout(returning, null, returning.stage.since + 60_000), {
     kind: 'started',
@@ -167,7 +169,7 @@ test('a resume after the point of no return checks stable before sending it traf
 });
 
 test('allows stable’s rolling update one `ready-timeout` for each pod', () => {
-  const updating = whenever((rollout) => rollout.stage.name === 'stable-ready', { stableStarts: false });
+  const updating = findFirstSimulatedState((rollout) => rollout.stage.name === 'stable-ready', { stableStarts: false });
   const { since } = updating.stage;
   const applyAfterMs = (ms: number): Rollout => applyRolloutEvent(updating, { kind: 'started', now: since + ms });
 
@@ -176,7 +178,9 @@ test('allows stable’s rolling update one `ready-timeout` for each pod', () => 
 });
 
 test('drains the canary if the run died just after its first weight, before that was saved', () => {
-  const saving = whenever(({ stage, open }) => stage.name === 'shift' && !open.some(({ kind }) => kind === 'write'));
+  const saving = findFirstSimulatedState(
+    ({ stage, open }) => stage.name === 'shift' && !open.some(({ kind }) => kind === 'write'),
+  );
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
   expect(saving.traffic.firstAt).toBeNull();
 
@@ -185,8 +189,8 @@ test('drains the canary if the run died just after its first weight, before that
 
 describe('confirmation of the rollback patch', () => {
   const findRollbackAwaitingPoll = (): Rollout =>
-    whenever(
-      (rollout) => rollout.stage.name === 'way-back' && rollout.stage.write.kind === 'done' && isPolling(rollout),
+    findFirstSimulatedState(
+      (rollout) => rollout.stage.name === 'way-back' && rollout.stage.write.kind === 'done' && hasOpenPoll(rollout),
       {
         cancelAt: 12_000,
       },
@@ -199,16 +203,16 @@ describe('confirmation of the rollback patch', () => {
 
   test('starts the drain once the router has accepted the rollback, even with an unresolved backend', () => {
     const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
-    expect(getStageTwoSecondsLater(observe(findRollbackAwaitingPoll(), { ...atWeightZero, verification }))).toBe(
-      'drain',
-    );
+    expect(
+      getStageTwoSecondsLater(applyObservedEvent(findRollbackAwaitingPoll(), { ...atWeightZero, verification })),
+    ).toBe('drain');
   });
 
   test('waits before the drain until the router has read the rollback’s weights', () => {
     const verification = { kind: 'pending', waitingFor: 'its status' } as const;
-    expect(getStageTwoSecondsLater(observe(findRollbackAwaitingPoll(), { ...atWeightZero, verification }))).toBe(
-      'way-back',
-    );
+    expect(
+      getStageTwoSecondsLater(applyObservedEvent(findRollbackAwaitingPoll(), { ...atWeightZero, verification })),
+    ).toBe('way-back');
   });
 });
 
@@ -223,7 +227,7 @@ describe('an API server outage of several minutes', () => {
   test.each(['restore-route', 'commit', 'update-stable'] as const)(
     'the stage %s waits out a 5-minute API server outage, and halts after 10 minutes',
     (name) => {
-      const inStage = whenever(
+      const inStage = findFirstSimulatedState(
         ({ stage, committedAt }) => stage.name === name && (name !== 'commit' || committedAt !== null),
       );
 
@@ -233,7 +237,7 @@ describe('an API server outage of several minutes', () => {
   );
 
   test('rolls back if the API server is down for a minute while a weight is being set', () => {
-    const shifting = whenever(({ stage }) => stage.name === 'shift');
+    const shifting = findFirstSimulatedState(({ stage }) => stage.name === 'shift');
 
     expect(applyApiOutage(shifting, 60_000).phase).toBe('rolling-back');
   });
@@ -241,17 +245,17 @@ describe('an API server outage of several minutes', () => {
 
 describe('an unreachable canary that has traffic', () => {
   test('rolls back if the router cannot resolve the canary’s Service', () => {
-    const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
+    const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
     const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
-    const after = observe(baking, { verification });
+    const after = applyObservedEvent(baking, { verification });
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'weight-not-confirmed']);
   });
 
   test('rolls back if the canary’s Service has no endpoints', () => {
-    const growing = whenever((rollout) => rollout.stage.name === 'capacity' && isPolling(rollout));
+    const growing = findFirstSimulatedState((rollout) => rollout.stage.name === 'capacity' && hasOpenPoll(rollout));
     const canary = growing.observation?.canary ?? null;
-    const after = observe(growing, { canary: canary && { ...canary, endpoints: 0 } });
+    const after = applyObservedEvent(growing, { canary: canary && { ...canary, endpoints: 0 } });
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'canary-not-ready']);
   });
@@ -262,7 +266,7 @@ test.each([
   ['goes on where somebody cancelled', 'cancelled', null, 'stable-ready'],
   ['stays where a metric spoke against the updated stable', 'promote-failed', 'errors', 'keep-canary'],
 ] as const)('a reopened promotion that halted with the canary serving %s', (_what, code, metric, stage) => {
-  const returning = whenever(({ stage: { name } }) => name === 'return-some');
+  const returning = findFirstSimulatedState(({ stage: { name } }) => name === 'return-some');
   const kept: Rollout = {
     ...returning,
     phase: 'halted',
@@ -275,7 +279,7 @@ test.each([
 });
 
 describe('a promotion that halted before stable was ready', () => {
-  const pending = whenever(({ stage }) => stage.name === 'stable-ready');
+  const pending = findFirstSimulatedState(({ stage }) => stage.name === 'stable-ready');
   const halted: Rollout = {
     ...pending,
     phase: 'halted',
@@ -301,7 +305,7 @@ describe('a promotion that halted before stable was ready', () => {
 
   test('rejects `promote` while the promotion is already running', () => {
     const after = applyRolloutEvent(
-      whenever(({ stage, observation }) => stage.name === 'stable-ready' && observation !== null),
+      findFirstSimulatedState(({ stage, observation }) => stage.name === 'stable-ready' && observation !== null),
       { kind: 'commanded', now, command: promote },
     );
 
@@ -310,7 +314,7 @@ describe('a promotion that halted before stable was ready', () => {
 });
 
 test('a rollback after `until: promotion` skips to the drain if the route is already restored', () => {
-  const saved = whenever(({ stage }) => stage.name === 'commit');
+  const saved = findFirstSimulatedState(({ stage }) => stage.name === 'commit');
   const plan = { ...saved.plan, conduct: { ...saved.plan.conduct, until: { kind: 'promotion' } as const } };
   const left: Rollout = { ...saved, plan, phase: 'left', reopensAs: 'promoting', untilReached: true };
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
@@ -349,12 +353,12 @@ test('a rollback after `until: promotion` skips to the drain if the route is alr
 
 test('warns with the original image and replicas if an existing canary Deployment cannot be restored', () => {
   const states: Rollout[] = [];
-  const plan = aPlan({ target: { ...aPlan().target, pair: PAIR } as Target });
+  const plan = buildThreeStepPlan({ target: { ...buildThreeStepPlan().target, pair: EXISTING_CANARY_PAIR } as Target });
   const isRestoringCanary = ({ stage, open }: Rollout): boolean =>
     stage.name === 'give-back' && open.some(({ kind }) => kind === 'write');
-  walk(
+  runSimulatedRollout(
     plan,
-    { ...CALM, canaryErrors: 0.3 },
+    { ...NO_SIMULATED_FAULTS, canaryErrors: 0.3 },
     { each: ({ after }) => void (isRestoringCanary(after) && states.push(after)) },
   );
   const [restoringCanary] = states;
@@ -374,10 +378,14 @@ test('warns with the original image and replicas if an existing canary Deploymen
 
 test('warns with the original minReplicas if the autoscaler cannot be restored', () => {
   const states: Rollout[] = [];
-  const plan = aPlan({ target: { ...aPlan().target, ...AUTOSCALED } });
+  const plan = buildThreeStepPlan({ target: { ...buildThreeStepPlan().target, ...AUTOSCALED_TARGET } });
   const isReleasing = ({ stage, open }: Rollout): boolean =>
     stage.name === 'release-autoscaler' && open.some(({ kind }) => kind === 'write');
-  walk(plan, { ...CALM, canaryErrors: 0.3 }, { each: ({ after }) => void (isReleasing(after) && states.push(after)) });
+  runSimulatedRollout(
+    plan,
+    { ...NO_SIMULATED_FAULTS, canaryErrors: 0.3 },
+    { each: ({ after }) => void (isReleasing(after) && states.push(after)) },
+  );
   const [releasing] = states;
   if (releasing === undefined) throw new Error('it was never released');
 
@@ -396,7 +404,7 @@ test('warns with the original minReplicas if the autoscaler cannot be restored',
 });
 
 test('does not give the updated stable more traffic until the metrics show its requests', () => {
-  const returning = whenever(({ stage }) => stage.name === 'return-some' && stage.verifiedAt !== null);
+  const returning = findFirstSimulatedState(({ stage }) => stage.name === 'return-some' && stage.verifiedAt !== null);
   const counting = (stable: number): Rollout => ({
     ...returning,
     metrics: returning.metrics.map((metric) => ({

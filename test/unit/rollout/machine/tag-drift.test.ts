@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Observation, VersionStatus } from '../../../../src/model/observation.ts';
 import { findDriftedStableImage, withUncomparedDigestWarnings } from '../../../../src/rollout/machine/tag-drift.ts';
-import { anObservation, aRollout } from '../../../fakes/rollout.ts';
+import { buildTestObservation, buildTestRollout } from '../../../fakes/rollout.ts';
 
 type PlatformsByImageId = Readonly<Record<string, string | null>>;
 
@@ -10,7 +10,7 @@ const buildVersionStatus = (platformsByImageId: PlatformsByImageId): VersionStat
   const imagePlatforms = Object.entries(platformsByImageId).flatMap(([id, platforms]) =>
     (platforms?.split(' ') ?? []).map((platform) => ({ id, platform })),
   );
-  const base = anObservation().stable;
+  const base = buildTestObservation().stable;
   if (base === null) throw new Error('the fake has no stable');
   return {
     ...base,
@@ -20,7 +20,7 @@ const buildVersionStatus = (platformsByImageId: PlatformsByImageId): VersionStat
 };
 
 const buildObservation = (stable: PlatformsByImageId, canary: PlatformsByImageId): Observation =>
-  anObservation({ stable: buildVersionStatus(stable), canary: buildVersionStatus(canary) });
+  buildTestObservation({ stable: buildVersionStatus(stable), canary: buildVersionStatus(canary) });
 
 describe('findDriftedStableImage', () => {
   test.each([
@@ -74,11 +74,13 @@ describe('the forms in which nodes report an image ID', () => {
 
   test('warns instead of comparing if one node reports a manifest digest and another a bare image ID', () => {
     const [named, bare] = [`ghcr.io/acme/checkout@${DIGEST}`, OTHER_DIGEST];
-    const readyStage = { ...aRollout().stage, name: 'stable-ready' } as const;
+    const readyStage = { ...buildTestRollout().stage, name: 'stable-ready' } as const;
     const observation = buildObservation({ [bare]: 'amd64' }, { [named]: 'amd64' });
 
     expect(findDriftedStableImage(observation)).toBeNull();
-    expect(withUncomparedDigestWarnings(aRollout({ stage: readyStage, observation, warnings: [] })).warnings).toEqual([
+    expect(
+      withUncomparedDigestWarnings(buildTestRollout({ stage: readyStage, observation, warnings: [] })).warnings,
+    ).toEqual([
       `Image digests were not compared because the canary's nodes report a different kind of digest: ${bare} (amd64)`,
     ]);
     expect(findDriftedStableImage(buildObservation({ [bare]: null }, { [named]: null, [DIGEST]: null }))).toBe(bare);
@@ -86,9 +88,9 @@ describe('the forms in which nodes report an image ID', () => {
 });
 
 describe('an image on a platform that the canary never ran on', () => {
-  const stage = { ...aRollout().stage, name: 'stable-ready' } as const;
+  const stage = { ...buildTestRollout().stage, name: 'stable-ready' } as const;
   const buildStableReadyRollout = (stable: PlatformsByImageId, canary: PlatformsByImageId) =>
-    aRollout({ stage, observation: buildObservation(stable, canary), warnings: [] });
+    buildTestRollout({ stage, observation: buildObservation(stable, canary), warnings: [] });
 
   test('warns once, when stable is ready, about an image on a platform that the canary never ran on', () => {
     const warned = withUncomparedDigestWarnings(

@@ -1,24 +1,34 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/model/plan.ts';
-import { cases } from '../../../many.ts';
-import { brokenAtEnd, brokenBy, deepFreeze } from '../invariants.ts';
-import { AUTOSCALED, aPlan, ERRORS, LATENCY, PODS, SUCCESSION } from '../plan.ts';
-import { seeded } from '../random.ts';
-import { turnText } from '../script.ts';
-import { type Walked, walk } from '../walk.ts';
-import { CALM, type Trouble } from '../world.ts';
+import { chooseCaseCount } from '../../../many.ts';
+import { deepFreeze, listBrokenFinalInvariants, listBrokenInvariants } from '../invariants.ts';
+import {
+  AUTOSCALED_TARGET,
+  buildThreeStepPlan,
+  CANARY_AS_NEXT_STABLE,
+  COUNTED_ERROR_METRIC,
+  P99_THRESHOLD_METRIC,
+  POD_SPLIT_CAPABILITIES,
+} from '../plan.ts';
+import { createMulberry32Random } from '../random.ts';
+import { formatTranscriptTurn } from '../script.ts';
+import { runSimulatedRollout, type WalkResult } from '../walk.ts';
+import { NO_SIMULATED_FAULTS, type SimulatedFaults } from '../world.ts';
 
 /** Builds a random plan with short steps, so that thousands of simulated rollouts fit in a test. */
 const buildRandomShortPlan = (random: () => number): Plan => {
-  const plan = aPlan({
-    ...(random() < 0.3 ? { abilities: PODS } : {}),
+  const plan = buildThreeStepPlan({
+    ...(random() < 0.3 ? { abilities: POD_SPLIT_CAPABILITIES } : {}),
     ...(random() < 0.3 ? { promoteAt: 'last-step' } : {}),
-    metrics: [[ERRORS], [ERRORS, LATENCY], [LATENCY], []][Math.floor(random() * 4)] ?? [],
+    metrics:
+      [[COUNTED_ERROR_METRIC], [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC], [P99_THRESHOLD_METRIC], []][
+        Math.floor(random() * 4)
+      ] ?? [],
   });
   const steps = plan.steps
     .slice(0, 1 + Math.floor(random() * 3))
     .map((step) => ({ ...step, intervalMs: 6_000, approval: random() < 0.1 }));
-  const autoscaled = { ...AUTOSCALED, ...(plan.abilities.unit === 'pods' ? { companions: [] } : {}) };
+  const autoscaled = { ...AUTOSCALED_TARGET, ...(plan.abilities.unit === 'pods' ? { companions: [] } : {}) };
   const until = [null, null, { kind: 'weight', weight: 2_000 }, { kind: 'promotion' }] as const;
   const check = { path: '/', port: '80', scheme: 'http', status: null, body: null, withinMs: 1_000 } as const;
   const workflow = { file: 'smoke.yml', withinMs: 30_000, at: 'weights', ref: 'main' } as const;
@@ -49,13 +59,13 @@ const buildRandomShortPlan = (random: () => number): Plan => {
   };
 };
 
-const buildRandomFaults = (random: () => number): Trouble => {
+const buildRandomFaults = (random: () => number): SimulatedFaults => {
   const pickWithChance = <Value>(chance: number, value: Value, defaultValue: Value): Value =>
     random() < chance ? value : defaultValue;
   const pickOptionalTime = (chance: number, maxMs: number): number | null =>
     pickWithChance(chance, random() * maxMs, null);
   return {
-    ...CALM,
+    ...NO_SIMULATED_FAULTS,
     fails: pickWithChance(0.5, random() * 0.4, 0),
     slow: pickWithChance(0.5, random() * 0.5, 0),
     refuses: pickWithChance(0.3, random() * 0.3, 0),
@@ -85,24 +95,24 @@ const buildRandomFaults = (random: () => number): Trouble => {
 };
 
 /** The number of random rollouts. The nightly run sets many more, with other seeds. */
-const WALK_COUNT = Number(process.env['WALKS'] ?? cases(400, 4_000));
+const WALK_COUNT = Number(process.env['WALKS'] ?? chooseCaseCount(400, 4_000));
 const WALKS_PER_TEST = WALK_COUNT / 4;
 
 /** Changes a plan so that the canary becomes the next stable, and removes the options that this mode rejects. */
 const withCanaryAsNextStable = (plan: Plan): Plan => ({
   ...plan,
-  abilities: { ...aPlan().abilities, zeroWeightEntry: false },
+  abilities: { ...buildThreeStepPlan().abilities, zeroWeightEntry: false },
   promoteAt: 'all-traffic',
   conduct: { ...plan.conduct, until: plan.conduct.until?.kind === 'promotion' ? null : plan.conduct.until },
-  target: { ...aPlan().target, canaryService: null, pair: null, succeeds: SUCCESSION },
+  target: { ...buildThreeStepPlan().target, canaryService: null, pair: null, succeeds: CANARY_AS_NEXT_STABLE },
 });
 
 const runSeededWalk = (
   seed: number,
   log: ((line: string) => void) | null = null,
   change: (plan: Plan) => Plan = (plan) => plan,
-): { walked: Walked; broken: readonly string[] } => {
-  const random = seeded(seed);
+): { walked: WalkResult; broken: readonly string[] } => {
+  const random = createMulberry32Random(seed);
   const plan = deepFreeze(change(buildRandomShortPlan(random)));
   const faults = buildRandomFaults(random);
   const crashAfter = random() < 0.2 ? Math.floor(random() * 200) : null;
@@ -114,7 +124,7 @@ const runSeededWalk = (
   const resumes = random() < 0.5;
   const opened = { after: random() * 120_000, command: names[Math.floor(random() * names.length)] ?? null };
   const broken: string[] = [];
-  const walked = walk(plan, faults, {
+  const walked = runSimulatedRollout(plan, faults, {
     random,
     crashAfter,
     commands,
@@ -124,11 +134,11 @@ const runSeededWalk = (
     each: (trace) => {
       deepFreeze(trace.event);
       deepFreeze(trace.after);
-      broken.push(...brokenBy(trace));
-      if (trace.before !== trace.after) log?.(turnText(trace));
+      broken.push(...listBrokenInvariants(trace));
+      if (trace.before !== trace.after) log?.(formatTranscriptTurn(trace));
     },
   });
-  return { walked, broken: [...new Set([...broken, ...brokenAtEnd(walked, faults)])] };
+  return { walked, broken: [...new Set([...broken, ...listBrokenFinalInvariants(walked, faults)])] };
 };
 
 const FIRST_SEED = Number(process.env['WALK_SEED'] ?? 1);

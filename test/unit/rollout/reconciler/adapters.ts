@@ -20,33 +20,43 @@ import type { Workload } from '../../../../src/ports/workload.ts';
 import type { ReconcileContext } from '../../../../src/rollout/reconciler/context.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { ok } from '../../../../src/util/units.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';
-import { aPlan as corePlan } from '../plan.ts';
+import { buildThreeStepPlan } from '../plan.ts';
 
-export const ROUTE = createObjectRef(
+export const SPLIT_ROUTE_REF = createObjectRef(
   { apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits' },
   'shop',
   'checkout',
 );
-export const CANARY_SERVICE = createObjectRef(SERVICE, 'shop', 'checkout-canary');
-export const STABLE_SERVICE = createObjectRef(SERVICE, 'shop', 'checkout');
-export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
-export const MARKS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-
-export const aPlan = (change: Partial<Plan> = {}): Plan => {
-  const plan = corePlan(change);
-  return { ...plan, target: { ...plan.target, routes: [ROUTE] } };
+export const CANARY_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout-canary');
+export const STABLE_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout');
+export const reconcilerFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
+export const OWN_FENCING_ANNOTATIONS = {
+  [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
+  [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value,
 };
 
-export const aRoute = (weight: number, annotations: Readonly<Record<string, string>> = MARKS): KubeObject => ({
+export const buildSplitRoutePlan = (change: Partial<Plan> = {}): Plan => {
+  const plan = buildThreeStepPlan(change);
+  return { ...plan, target: { ...plan.target, routes: [SPLIT_ROUTE_REF] } };
+};
+
+export const buildSplitRoute = (
+  weight: number,
+  annotations: Readonly<Record<string, string>> = OWN_FENCING_ANNOTATIONS,
+): KubeObject => ({
   apiVersion: 'example.com/v1',
   kind: 'Split',
   metadata: { name: 'checkout', namespace: 'shop', annotations },
   spec: { weight },
 });
 
-export const aService = (name: string, app: string, annotations?: Readonly<Record<string, string>>): KubeObject => ({
+export const buildServiceSelectingApp = (
+  name: string,
+  app: string,
+  annotations?: Readonly<Record<string, string>>,
+): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace: 'shop', ...(annotations === undefined ? {} : { annotations }) },
@@ -56,41 +66,41 @@ export const aService = (name: string, app: string, annotations?: Readonly<Recor
 const readRouteWeight = (object: KubeObject | null): number => Number(asRecord(object?.['spec'])['weight'] ?? 0);
 
 /** A mock router whose route object holds a single number, `spec.weight`. */
-export const router: TrafficRouter = {
+export const mockSplitRouter: TrafficRouter = {
   name: 'split',
   title: 'a number',
   kinds: [{ apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits', aliases: ['split'], versions: ['v1'] }],
-  abilities: corePlan().abilities,
+  abilities: buildThreeStepPlan().abilities,
   writes: [],
   permissions: [],
-  candidates: (objects) => objects.map(({ metadata }) => ({ ...ROUTE, name: metadata.name })),
+  candidates: (objects) => objects.map(({ metadata }) => ({ ...SPLIT_ROUTE_REF, name: metadata.name })),
   routesToService: () => null,
   reads: ({ routes }) => routes,
   check: () => [],
   original: () => null,
-  current: (cache) => ok(toWeightOnlyTraffic(readRouteWeight(getCachedObject(cache, ROUTE)))),
+  current: (cache) => ok(toWeightOnlyTraffic(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
   plan: (cache, _target, desiredTraffic, { holder }) =>
     ok(
-      readRouteWeight(getCachedObject(cache, ROUTE)) === desiredTraffic.canary
+      readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === desiredTraffic.canary
         ? []
         : [
-            buildJsonPatchRequest(ROUTE, [
+            buildJsonPatchRequest(SPLIT_ROUTE_REF, [
               buildTestOperation(buildFencingTokenPath('Split', holder), holder.value),
               buildAddOperation('/spec/weight', desiredTraffic.canary),
             ]),
           ],
     ),
   planRollback: (cache, _target, { wayBack }) =>
-    readRouteWeight(getCachedObject(cache, ROUTE)) === 0
+    readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === 0
       ? []
       : [
-          buildJsonPatchRequest(ROUTE, [
+          buildJsonPatchRequest(SPLIT_ROUTE_REF, [
             buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
   planDeferredRollback: (_cache, _target, { wayBack }) => [
-    buildJsonPatchRequest(ROUTE, [
+    buildJsonPatchRequest(SPLIT_ROUTE_REF, [
       buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
       buildAddOperation('/spec/weight', 0),
     ]),
@@ -100,7 +110,7 @@ export const router: TrafficRouter = {
   fields: () => ({}),
 };
 
-export const workload: Workload = {
+export const mockWorkload: Workload = {
   name: 'none',
   permissions: [],
   discoveryReads: () => [],
@@ -109,7 +119,7 @@ export const workload: Workload = {
   services: () => [],
   resolve: () => ({ target: null, findings: [] }),
   isUnchanged: () => false,
-  reads: () => [CANARY_SERVICE, STABLE_SERVICE],
+  reads: () => [CANARY_SERVICE_REF, STABLE_SERVICE_REF],
   plan: () => ok([]),
   samplePod: () => ({
     verb: 'create',
@@ -128,7 +138,7 @@ export const workload: Workload = {
   pods: () => [],
 };
 
-export const aStore = (change: Partial<StateStore> = {}): StateStore => ({
+export const createMockStateStore = (change: Partial<StateStore> = {}): StateStore => ({
   load: async () => ({ kind: 'none', lock: null }),
   acquire: async () => ({ kind: 'acquired', token: 'token-2', rollout: null }),
   renew: async () => ({ kind: 'saved' }),
@@ -142,18 +152,21 @@ export const aStore = (change: Partial<StateStore> = {}): StateStore => ({
   ...change,
 });
 
-export const aContext = (cluster: FakeCluster, change: Partial<ReconcileContext> = {}): ReconcileContext => ({
+export const createMockReconcileContext = (
+  cluster: FakeCluster,
+  change: Partial<ReconcileContext> = {},
+): ReconcileContext => ({
   cluster,
-  store: aStore(),
-  router,
-  workload,
+  store: createMockStateStore(),
+  router: mockSplitRouter,
+  workload: mockWorkload,
   watchdog: null,
   source: null,
-  clock: fakeClock(),
-  guard,
+  clock: createFakeClock(),
+  guard: reconcilerFencingGuard,
   log: () => undefined,
   cancelled: new AbortController().signal,
   ...change,
 });
 
-export const signal = (): AbortSignal => new AbortController().signal;
+export const createUnabortedSignal = (): AbortSignal => new AbortController().signal;

@@ -6,7 +6,14 @@ import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { findLastForeignWriter, findWhoChangedRoute } from '../../../../src/rollout/reconciler/changed-by.ts';
 import { buildObservation } from '../../../../src/rollout/reconciler/observe.ts';
 import type { Json } from '../../../../src/util/units.ts';
-import { aPlan, aRoute, guard, ROUTE, router, workload } from './adapters.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  mockSplitRouter,
+  mockWorkload,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
 
 type ManagedFieldsEntry = NonNullable<Metadata['managedFields']>[number];
 
@@ -24,7 +31,7 @@ const buildManagedFieldsEntry = (
 });
 
 const buildRouteWithManagers = (...managedFields: readonly ManagedFieldsEntry[]): KubeObject => {
-  const route = aRoute(0);
+  const route = buildSplitRoute(0);
   return { ...route, metadata: { ...route.metadata, managedFields } };
 };
 
@@ -79,7 +86,7 @@ describe('identifying the client that changed the route', () => {
   });
 
   test('names no client if managedFields or the manager’s name is missing', () => {
-    expect(findLastForeignWriter(aRoute(0), BACKEND_FIELD_PATHS)).toBeNull();
+    expect(findLastForeignWriter(buildSplitRoute(0), BACKEND_FIELD_PATHS)).toBeNull();
     expect(findWriterName({ operation: 'Update', time: toIsoTime(20), fieldsV1: RULES_FIELD_SET })).toBeNull();
   });
 
@@ -102,10 +109,13 @@ describe('identifying the client that changed the route', () => {
   });
 
   test('names the newest field manager across all routes', () => {
-    const second = { ...ROUTE, name: 'second' };
+    const second = { ...SPLIT_ROUTE_REF, name: 'second' };
     const cache = {
       objects: new Map<string, KubeObject | null>([
-        [toCacheKey(ROUTE), buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('kubectl-edit', 20))],
+        [
+          toCacheKey(SPLIT_ROUTE_REF),
+          buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('kubectl-edit', 20)),
+        ],
         [
           toCacheKey(second),
           buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('argocd-controller', 30)),
@@ -115,24 +125,24 @@ describe('identifying the client that changed the route', () => {
       lists: new Map(),
     };
     const fields = () => ({
-      [toCacheKey(ROUTE)]: BACKEND_FIELD_PATHS,
+      [toCacheKey(SPLIT_ROUTE_REF)]: BACKEND_FIELD_PATHS,
       [toCacheKey(second)]: BACKEND_FIELD_PATHS,
       gone: BACKEND_FIELD_PATHS,
       unread: BACKEND_FIELD_PATHS,
     });
 
-    expect(findWhoChangedRoute({ fields }, cache, aPlan().target)).toBe('Argo CD');
+    expect(findWhoChangedRoute({ fields }, cache, buildSplitRoutePlan().target)).toBe('Argo CD');
   });
 });
 
 describe('an observation of the route', () => {
-  const fields = () => ({ [toCacheKey(ROUTE)]: BACKEND_FIELD_PATHS });
+  const fields = () => ({ [toCacheKey(SPLIT_ROUTE_REF)]: BACKEND_FIELD_PATHS });
   const observeRouteAtWeight = (weight: number) => {
     const route = {
-      ...aRoute(weight),
+      ...buildSplitRoute(weight),
       metadata: buildRouteWithManagers(OWN_MANAGER_ENTRY, buildManagedFieldsEntry('argocd-controller', 20)).metadata,
     };
-    const rollout = { ...createInitialRollout(aPlan(), 0), phase: 'progressing' as const };
+    const rollout = { ...createInitialRollout(buildSplitRoutePlan(), 0), phase: 'progressing' as const };
     const effect = {
       kind: 'observe',
       id: 1,
@@ -141,8 +151,14 @@ describe('an observation of the route', () => {
       stage: null,
       depth: 'light',
     } as const;
-    const cache = { objects: new Map([[toCacheKey(ROUTE), route]]), lists: new Map() };
-    return buildObservation({ router: { ...router, fields }, workload, guard }, rollout, effect, cache, 0);
+    const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), route]]), lists: new Map() };
+    return buildObservation(
+      { router: { ...mockSplitRouter, fields }, workload: mockWorkload, guard: reconcilerFencingGuard },
+      rollout,
+      effect,
+      cache,
+      0,
+    );
   };
 
   test('reports the client that changed the route if its weights differ from those written', () => {
@@ -150,7 +166,7 @@ describe('an observation of the route', () => {
   });
 
   test('does not report an unreadable route as rolled back or restored', () => {
-    const rollout = { ...createInitialRollout(aPlan(), 0), phase: 'rolling-back' as const };
+    const rollout = { ...createInitialRollout(buildSplitRoutePlan(), 0), phase: 'rolling-back' as const };
     const effect = {
       kind: 'observe',
       id: 1,
@@ -159,17 +175,21 @@ describe('an observation of the route', () => {
       stage: null,
       depth: 'light',
     } as const;
-    const cache = { objects: new Map([[toCacheKey(ROUTE), aRoute(0)]]), lists: new Map() };
-    const observeWithUnreadableRoutes = (unread: readonly (typeof ROUTE)[]) =>
+    const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(0)]]), lists: new Map() };
+    const observeWithUnreadableRoutes = (unread: readonly (typeof SPLIT_ROUTE_REF)[]) =>
       buildObservation(
-        { router: { ...router, listUnreadableRoutes: () => unread }, workload, guard },
+        {
+          router: { ...mockSplitRouter, listUnreadableRoutes: () => unread },
+          workload: mockWorkload,
+          guard: reconcilerFencingGuard,
+        },
         rollout,
         effect,
         cache,
         0,
       );
 
-    expect(observeWithUnreadableRoutes([ROUTE])).toMatchObject({ asWanted: false, restored: false });
+    expect(observeWithUnreadableRoutes([SPLIT_ROUTE_REF])).toMatchObject({ asWanted: false, restored: false });
     expect(observeWithUnreadableRoutes([])).toMatchObject({ asWanted: true, restored: true });
   });
 

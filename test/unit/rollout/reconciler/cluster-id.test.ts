@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP } from '../../../../src/kube/objects/objects.ts';
 import { createClusterIdLookup } from '../../../../src/rollout/reconciler/cluster-id.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
 
 const ROOT_CA_CONFIG_MAP = { ...CONFIG_MAP, namespace: 'shop', name: 'kube-root-ca.crt' };
 const createClusterWithRootCa = (uid: string): FakeCluster =>
-  fakeCluster({
+  createFakeCluster({
     objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name: 'kube-root-ca.crt', uid } }],
   });
 
@@ -26,7 +26,7 @@ describe('the cluster id', () => {
 
   test('returns no cluster id before connecting, or without the kube-root-ca.crt ConfigMap', async () => {
     expect(await createClusterIdLookup().getId('shop')).toBeNull();
-    expect(await readClusterId(fakeCluster())).toBeNull();
+    expect(await readClusterId(createFakeCluster())).toBeNull();
   });
 
   test('caches the cluster id, but retries if the cluster was unreachable', async () => {

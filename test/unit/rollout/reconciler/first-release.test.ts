@@ -10,10 +10,10 @@ import {
   type PreparedFirstRelease,
   runFirstRelease,
 } from '../../../../src/rollout/reconciler/first-release.ts';
-import { type FakeClock, fakeClock } from '../../../fakes/clock.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { aManifest, POD_TEMPLATE } from '../../../fakes/manifest.ts';
-import { aStore, workload } from './adapters.ts';
+import { createFakeClock, type FakeClock } from '../../../fakes/clock.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../../fakes/manifest.ts';
+import { createMockStateStore, mockWorkload } from './adapters.ts';
 
 const DEPLOYMENT_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const SUBJECT = { namespace: 'shop', deployment: 'checkout', images: ['app:2'] };
@@ -22,7 +22,7 @@ const DEPLOYMENT_BODY = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'checkout', namespace: 'shop' },
-  spec: { selector: { matchLabels: { app: 'checkout' } }, template: POD_TEMPLATE },
+  spec: { selector: { matchLabels: { app: 'checkout' } }, template: MANIFEST_POD_TEMPLATE },
 } as const;
 
 const PREPARED_RELEASE: PreparedFirstRelease = {
@@ -35,7 +35,7 @@ const PREPARED_RELEASE: PreparedFirstRelease = {
     copy: [],
     left: [],
     service: null,
-    version: { kind: 'manifest', manifest: aManifest(), template: POD_TEMPLATE },
+    version: { kind: 'manifest', manifest: buildTestManifest(), template: MANIFEST_POD_TEMPLATE },
     unit: 'requests',
     annotations: {},
   },
@@ -46,7 +46,7 @@ const PREPARED_RELEASE: PreparedFirstRelease = {
 
 /** A mock workload that counts as ready once the test sets the Deployment's status to `ready`. */
 const statusWatchingWorkload: Workload = {
-  ...workload,
+  ...mockWorkload,
   discoveryReads: () => [DEPLOYMENT_REF],
   isUnchanged: (cache) => getCachedObject(cache, DEPLOYMENT_REF)?.['status'] === 'ready',
   resolve: () => ({
@@ -64,11 +64,11 @@ interface FirstReleaseHarness {
 }
 
 const createHarness = (renew: () => StateWriteResult = () => ({ kind: 'saved' })): FirstReleaseHarness => {
-  const cluster = fakeCluster();
-  const clock = fakeClock();
+  const cluster = createFakeCluster();
+  const clock = createFakeClock();
   const cancel = new AbortController();
   const released: boolean[] = [];
-  const store = aStore({
+  const store = createMockStateStore({
     renew: async () => renew(),
     release: async (keepState) => {
       released.push(keepState);
@@ -189,7 +189,7 @@ describe('runFirstRelease', () => {
       { kind: 'failed', problem: { kind: 'unreachable', message: 'reset' } },
       { kind: 'saved' },
     ];
-    const store = aStore({ release: async () => releaseResults.shift() ?? { kind: 'saved' } });
+    const store = createMockStateStore({ release: async () => releaseResults.shift() ?? { kind: 'saved' } });
     await runRelease({ ...harness, input: { ...harness.input, store } });
 
     expect(releaseResults).toEqual([]);

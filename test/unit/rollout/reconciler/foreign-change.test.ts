@@ -13,16 +13,23 @@ import {
 } from '../../../../src/rollout/reconciler/foreign-change.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { ok, problem } from '../../../../src/util/units.ts';
-import { aPlan, aRoute, guard, MARKS, ROUTE, router } from './adapters.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  mockSplitRouter,
+  OWN_FENCING_ANNOTATIONS,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
 
-const SECOND_ROUTE_REF: ObjectRef = { ...ROUTE, name: 'checkout-2' };
+const SECOND_ROUTE_REF: ObjectRef = { ...SPLIT_ROUTE_REF, name: 'checkout-2' };
 
 /** A mock router that keeps the same weight in two route objects. */
 const twoRouteRouter: TrafficRouter = {
-  ...router,
+  ...mockSplitRouter,
   plan: (cache, _target, desiredTraffic) =>
     ok(
-      [ROUTE, SECOND_ROUTE_REF]
+      [SPLIT_ROUTE_REF, SECOND_ROUTE_REF]
         .filter((ref) => asRecord(getCachedObject(cache, ref)?.['spec'])['weight'] !== desiredTraffic.canary)
         .map((ref) => buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', desiredTraffic.canary)])),
     ),
@@ -31,16 +38,16 @@ const twoRouteRouter: TrafficRouter = {
 const buildCacheWithWeights = (
   first: number,
   second = first,
-  annotations: Readonly<Record<string, string>> = MARKS,
+  annotations: Readonly<Record<string, string>> = OWN_FENCING_ANNOTATIONS,
 ): ObjectCache => ({
   objects: new Map([
-    [toCacheKey(ROUTE), aRoute(first, annotations)],
-    [toCacheKey(SECOND_ROUTE_REF), aRoute(second, annotations)],
+    [toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(first, annotations)],
+    [toCacheKey(SECOND_ROUTE_REF), buildSplitRoute(second, annotations)],
   ]),
   lists: new Map(),
 });
 
-const initialRollout = createInitialRollout(aPlan(), 0);
+const initialRollout = createInitialRollout(buildSplitRoutePlan(), 0);
 const progressingRollout: Rollout = { ...initialRollout, phase: 'progressing' };
 const buildTrafficIntent = (canary: number): WriteIntent => ({ kind: 'traffic', want: toWeightOnlyTraffic(canary) });
 const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(toWeightOnlyTraffic);
@@ -51,12 +58,23 @@ const detectForeignChange = (
   rollout = progressingRollout,
   trafficRouter = twoRouteRouter,
 ): string | null => {
-  const planned = trafficRouter.plan(cache, rollout.plan.target, toWeightOnlyTraffic(2_000), guard, null);
-  return findForeignRouteChange({ router: trafficRouter, guard }, rollout, buildTrafficIntent(2_000), {
-    seen: cache,
-    left: writtenSplits,
-    planned,
-  });
+  const planned = trafficRouter.plan(
+    cache,
+    rollout.plan.target,
+    toWeightOnlyTraffic(2_000),
+    reconcilerFencingGuard,
+    null,
+  );
+  return findForeignRouteChange(
+    { router: trafficRouter, guard: reconcilerFencingGuard },
+    rollout,
+    buildTrafficIntent(2_000),
+    {
+      seen: cache,
+      left: writtenSplits,
+      planned,
+    },
+  );
 };
 
 describe('changes by other clients that are detected before a weight is set', () => {
@@ -95,7 +113,7 @@ describe('route states that are not changes by other clients', () => {
     ['what a run finds that has set nothing yet', buildCacheWithWeights(3_300), null],
     [
       'the weight of a run that took over',
-      buildCacheWithWeights(3_300, 3_300, { ...MARKS, [guard.holder.key]: 'next' }),
+      buildCacheWithWeights(3_300, 3_300, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'next' }),
       buildWrittenSplits(500),
     ],
   ])('does not report as another client’s change: %s', (_what, cache, writtenSplits) => {

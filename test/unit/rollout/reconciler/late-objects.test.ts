@@ -10,22 +10,32 @@ import { EMPTY_CACHE } from '../../../../src/rollout/reconciler/observe.ts';
 import { runReconcileLoop } from '../../../../src/rollout/reconciler/reconcile.ts';
 import { executeWriteIntent } from '../../../../src/rollout/reconciler/write.ts';
 import { ok } from '../../../../src/util/units.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { aContext, aRoute, aService, aStore, CANARY_SERVICE, guard, MARKS, signal, workload } from './adapters.ts';
-import { aMade, MADE, making, makingPlan } from './making.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import {
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  CANARY_SERVICE_REF,
+  createMockReconcileContext,
+  createMockStateStore,
+  createUnabortedSignal,
+  mockWorkload,
+  OWN_FENCING_ANNOTATIONS,
+  reconcilerFencingGuard,
+} from './adapters.ts';
+import { buildSiblingRoutePlan, buildSiblingSplitRoute, mockSiblingRouter, SIBLING_ROUTE_REF } from './making.ts';
 
 // In these tests, a run that lost its lock had sent a create request. It arrives after the next run (token-1) has
 // claimed all objects.
 
 const previousRunGuard = createFencingGuard('shop', 'checkout', 'token-0', 'r1');
-const PREVIOUS_RUN_ANNOTATIONS = { ...MARKS, [previousRunGuard.holder.key]: 'token-0' };
+const PREVIOUS_RUN_ANNOTATIONS = { ...OWN_FENCING_ANNOTATIONS, [previousRunGuard.holder.key]: 'token-0' };
 
 const createClusterWithRoute = (...objects: readonly KubeObject[]): FakeCluster =>
-  fakeCluster({
+  createFakeCluster({
     objects: [
-      aRoute(0),
-      aService('checkout', 'checkout'),
-      aService('checkout-canary', 'checkout-canary', MARKS),
+      buildSplitRoute(0),
+      buildServiceSelectingApp('checkout', 'checkout'),
+      buildServiceSelectingApp('checkout-canary', 'checkout-canary', OWN_FENCING_ANNOTATIONS),
       ...objects,
     ],
   });
@@ -34,17 +44,21 @@ const runWriteIntent = (
   cluster: FakeCluster,
   intent: WriteIntent,
   {
-    by = guard,
+    by = reconcilerFencingGuard,
     committedAt = null,
     renew = { kind: 'saved' },
-  }: { by?: typeof guard; committedAt?: number | null; renew?: StateWriteResult } = {},
+  }: { by?: typeof reconcilerFencingGuard; committedAt?: number | null; renew?: StateWriteResult } = {},
 ) =>
   executeWriteIntent(
-    aContext(cluster, { router: making, guard: by, store: aStore({ renew: async () => renew }) }),
-    { ...createInitialRollout(makingPlan(), 0), committedAt },
+    createMockReconcileContext(cluster, {
+      router: mockSiblingRouter,
+      guard: by,
+      store: createMockStateStore({ renew: async () => renew }),
+    }),
+    { ...createInitialRollout(buildSiblingRoutePlan(), 0), committedAt },
     intent,
     EMPTY_CACHE,
-    { signal: signal(), remember: () => undefined },
+    { signal: createUnabortedSignal(), remember: () => undefined },
   );
 
 const listSentWrites = (cluster: FakeCluster) =>
@@ -53,43 +67,53 @@ const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(5
 
 describe('a route object that a lost run creates late', () => {
   test('deletes a late-created route object when the route is restored', async () => {
-    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toMatchObject({ kind: 'done' });
     expect(listSentWrites(cluster)).toEqual(['patch ok', 'delete ok']);
-    expect(cluster.get(MADE)).toBeNull();
+    expect(cluster.get(SIBLING_ROUTE_REF)).toBeNull();
   });
 
   test('deletes a route object created after the route was restored, when the fencing tokens are removed', async () => {
-    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(await runWriteIntent(cluster, { kind: 'unclaim' })).toMatchObject({ kind: 'done' });
-    expect(cluster.get(MADE)).toBeNull();
+    expect(cluster.get(SIBLING_ROUTE_REF)).toBeNull();
   });
 
   test('lets only the lock holder set the weight of a late-created route object', async () => {
-    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'done' });
-    expect(cluster.get(MADE)).toMatchObject({ metadata: { annotations: MARKS }, spec: { weight: 500 } });
+    expect(cluster.get(SIBLING_ROUTE_REF)).toMatchObject({
+      metadata: { annotations: OWN_FENCING_ANNOTATIONS },
+      spec: { weight: 500 },
+    });
     expect(await runWriteIntent(cluster, SHIFT_INTENT, { by: previousRunGuard, renew: LOCK_LOST })).toMatchObject({
       kind: 'refused',
     });
     expect(
       await runWriteIntent(cluster, { kind: 'restore-route' }, { by: previousRunGuard, renew: LOCK_LOST }),
     ).toBeDefined();
-    expect(cluster.get(MADE)).toMatchObject({ metadata: { annotations: MARKS }, spec: { weight: 500 } });
+    expect(cluster.get(SIBLING_ROUTE_REF)).toMatchObject({
+      metadata: { annotations: OWN_FENCING_ANNOTATIONS },
+      spec: { weight: 500 },
+    });
   });
 
   test('removes a late-created object’s rollback token after the point of no return', async () => {
-    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT, { committedAt: 1 })).toMatchObject({ kind: 'done' });
-    expect(cluster.get(MADE)?.metadata.annotations).toEqual({ [guard.holder.key]: 'token-1' });
+    expect(cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations).toEqual({
+      [reconcilerFencingGuard.holder.key]: 'token-1',
+    });
   });
 
   test('does not touch a late-created object of another rollout', async () => {
-    const cluster = createClusterWithRoute(aMade(0, { ...PREVIOUS_RUN_ANNOTATIONS, [guard.wayBack.key]: 'r0' }));
+    const cluster = createClusterWithRoute(
+      buildSiblingSplitRoute(0, { ...PREVIOUS_RUN_ANNOTATIONS, [reconcilerFencingGuard.wayBack.key]: 'r0' }),
+    );
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'refused', code: 'object-exists' });
     expect(listSentWrites(cluster)).toEqual([]);
@@ -99,22 +123,28 @@ describe('a route object that a lost run creates late', () => {
     { kind: 'lost', how: 'another run took the lock' },
     { kind: 'failed', problem: { kind: 'unreachable', message: 'no route to host' } },
   ])('does not claim another run’s object if renewing the lock returns $kind', async (renew) => {
-    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     for (const intent of [SHIFT_INTENT, { kind: 'restore-route' }, { kind: 'unclaim' }] as const)
       await runWriteIntent(cluster, intent, { renew });
-    expect(cluster.get(MADE)?.metadata.annotations).toEqual(PREVIOUS_RUN_ANNOTATIONS);
+    expect(cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations).toEqual(PREVIOUS_RUN_ANNOTATIONS);
   });
 
   test('does not overwrite a late-created object that another run claims meanwhile', async () => {
-    const cluster = createClusterWithRoute(aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
     cluster.interfere((verb) => {
-      if (verb === 'patch') cluster.put(MADE, aMade(0, { ...PREVIOUS_RUN_ANNOTATIONS, [guard.holder.key]: 'token-2' }));
+      if (verb === 'patch')
+        cluster.put(
+          SIBLING_ROUTE_REF,
+          buildSiblingSplitRoute(0, { ...PREVIOUS_RUN_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-2' }),
+        );
       return undefined;
     });
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'refused' });
-    expect(cluster.get(MADE)?.metadata.annotations).toMatchObject({ [guard.holder.key]: 'token-2' });
+    expect(cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations).toMatchObject({
+      [reconcilerFencingGuard.holder.key]: 'token-2',
+    });
   });
 });
 
@@ -123,10 +153,10 @@ const LOCK_LOST: StateWriteResult = { kind: 'lost', how: 'another run took the l
 test('claims a late-created canary Deployment and Service before planning workload changes', async () => {
   const deployment = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
   const managed = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
-  const service = aService('checkout-canary', 'checkout-canary', PREVIOUS_RUN_ANNOTATIONS);
-  const cluster = fakeCluster({
+  const service = buildServiceSelectingApp('checkout-canary', 'checkout-canary', PREVIOUS_RUN_ANNOTATIONS);
+  const cluster = createFakeCluster({
     objects: [
-      aRoute(0),
+      buildSplitRoute(0),
       { ...service, metadata: { ...service.metadata, labels: managed } },
       {
         apiVersion: 'apps/v1',
@@ -138,22 +168,22 @@ test('claims a late-created canary Deployment and Service before planning worklo
   });
   const holders: unknown[] = [];
   const recordingWorkload = {
-    ...workload,
-    reads: () => [CANARY_SERVICE, deployment],
+    ...mockWorkload,
+    reads: () => [CANARY_SERVICE_REF, deployment],
     plan: () => {
       holders.push(
-        cluster.get(deployment)?.metadata.labels?.[guard.holder.key],
-        cluster.get(CANARY_SERVICE)?.metadata.annotations?.[guard.holder.key],
+        cluster.get(deployment)?.metadata.labels?.[reconcilerFencingGuard.holder.key],
+        cluster.get(CANARY_SERVICE_REF)?.metadata.annotations?.[reconcilerFencingGuard.holder.key],
       );
       return ok([]);
     },
   };
   const stage: WorkloadStage = { kind: 'remove-canary' };
-  const rollout = createInitialRollout(makingPlan(), 0);
-  const context = aContext(cluster, { router: making, workload: recordingWorkload });
+  const rollout = createInitialRollout(buildSiblingRoutePlan(), 0);
+  const context = createMockReconcileContext(cluster, { router: mockSiblingRouter, workload: recordingWorkload });
 
   await executeWriteIntent(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
-    signal: signal(),
+    signal: createUnabortedSignal(),
     remember: () => undefined,
   });
 
@@ -173,7 +203,7 @@ describe('a run that takes over after the previous run sent a create request', (
     problem: null,
     lives: null,
   });
-  const readyWorkload = { ...workload, observe: () => ({ stable: buildReadyStatus('template-1'), canary: null }) };
+  const readyWorkload = { ...mockWorkload, observe: () => ({ stable: buildReadyStatus('template-1'), canary: null }) };
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
 
   /**
@@ -181,15 +211,16 @@ describe('a run that takes over after the previous run sent a create request', (
    */
   const runRollback = async (stage: StageName | null) => {
     const cluster = createClusterWithRoute();
-    const context = aContext(cluster, { router: making, workload: readyWorkload });
-    const saved = createInitialRollout({ ...makingPlan(), metrics: [] }, context.clock.now());
+    const context = createMockReconcileContext(cluster, { router: mockSiblingRouter, workload: readyWorkload });
+    const saved = createInitialRollout({ ...buildSiblingRoutePlan(), metrics: [] }, context.clock.now());
     const stages: StageName[] = [];
     let last = reopenSavedRollout(saved, cancelReason, context.clock.now());
     for await (const next of runReconcileLoop(context, last)) {
       last = next;
       if (stages.includes(next.stage.name)) continue;
       stages.push(next.stage.name);
-      if (next.stage.name === stage) cluster.put(MADE, aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+      if (next.stage.name === stage)
+        cluster.put(SIBLING_ROUTE_REF, buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
     }
     return { cluster, stages, phase: last.phase };
   };
@@ -201,13 +232,13 @@ describe('a run that takes over after the previous run sent a create request', (
     for (const stage of stages.slice(0, -1)) {
       const { cluster, phase } = await runRollback(stage);
 
-      expect([stage, phase, cluster.get(MADE)]).toEqual([stage, 'rolled-back', null]);
+      expect([stage, phase, cluster.get(SIBLING_ROUTE_REF)]).toEqual([stage, 'rolled-back', null]);
     }
   });
 
   test('an object created after the rollout ended stays at weight 0, and a later rollout rejects it', async () => {
     const { cluster } = await runRollback(null);
-    cluster.put(MADE, aMade(0, PREVIOUS_RUN_ANNOTATIONS));
+    cluster.put(SIBLING_ROUTE_REF, buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(
       await runWriteIntent(cluster, SHIFT_INTENT, { by: createFencingGuard('shop', 'checkout', 'token-2', 'r2') }),
@@ -215,6 +246,6 @@ describe('a run that takes over after the previous run sent a create request', (
       kind: 'refused',
       code: 'object-exists',
     });
-    expect(cluster.get(MADE)).toMatchObject({ spec: { weight: 0 } });
+    expect(cluster.get(SIBLING_ROUTE_REF)).toMatchObject({ spec: { weight: 0 } });
   });
 });

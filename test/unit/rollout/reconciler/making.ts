@@ -16,14 +16,23 @@ import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/ports/traffic-router.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { ok } from '../../../../src/util/units.ts';
-import { aPlan, aRoute, MARKS, ROUTE, router } from './adapters.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  mockSplitRouter,
+  OWN_FENCING_ANNOTATIONS,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
 
-export const MADE = createObjectRef(ROUTE, 'shop', 'checkout-canary');
+export const SIBLING_ROUTE_REF = createObjectRef(SPLIT_ROUTE_REF, 'shop', 'checkout-canary');
 
-export const aMade = (weight: number, annotations: Readonly<Record<string, string>> = MARKS): KubeObject => ({
-  ...aRoute(weight, annotations),
+export const buildSiblingSplitRoute = (
+  weight: number,
+  annotations: Readonly<Record<string, string>> = OWN_FENCING_ANNOTATIONS,
+): KubeObject => ({
+  ...buildSplitRoute(weight, annotations),
   metadata: {
-    name: MADE.name,
+    name: SIBLING_ROUTE_REF.name,
     namespace: 'shop',
     labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
     annotations,
@@ -31,40 +40,40 @@ export const aMade = (weight: number, annotations: Readonly<Record<string, strin
 });
 
 const readSiblingWeight = (cache: ObjectCache): number =>
-  Number(asRecord(getCachedObject(cache, MADE)?.['spec'])['weight'] ?? 0);
+  Number(asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['weight'] ?? 0);
 
 /** A mock router that only annotates the user's route, and keeps the weight in a sibling route that it creates. */
-export const making: TrafficRouter = {
-  ...router,
-  creates: () => [MADE],
-  reads: ({ routes }) => [...routes, MADE],
+export const mockSiblingRouter: TrafficRouter = {
+  ...mockSplitRouter,
+  creates: () => [SIBLING_ROUTE_REF],
+  reads: ({ routes }) => [...routes, SIBLING_ROUTE_REF],
   current: (cache) => ok(toWeightOnlyTraffic(readSiblingWeight(cache))),
   plan: (cache, target, desiredTraffic, guard) => {
-    const weightPatch = buildJsonPatchRequest(MADE, [
-      buildTestOperation(buildFencingTokenPath(MADE.kind, guard.holder), guard.holder.value),
+    const weightPatch = buildJsonPatchRequest(SIBLING_ROUTE_REF, [
+      buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, guard.holder), guard.holder.value),
       buildAddOperation('/spec/weight', desiredTraffic.canary),
     ]);
-    if (getCachedObject(cache, MADE) !== null)
+    if (getCachedObject(cache, SIBLING_ROUTE_REF) !== null)
       return ok(readSiblingWeight(cache) === desiredTraffic.canary ? [] : [weightPatch]);
-    const creation = buildManagedCreateRequest(MADE, { fields: { spec: { weight: 0 } } }, target, guard);
+    const creation = buildManagedCreateRequest(SIBLING_ROUTE_REF, { fields: { spec: { weight: 0 } } }, target, guard);
     return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
   },
   planRollback: (cache, _target, { wayBack }) =>
     readSiblingWeight(cache) === 0
       ? []
       : [
-          buildJsonPatchRequest(MADE, [
-            buildTestOperation(buildFencingTokenPath(MADE.kind, wayBack), wayBack.value),
+          buildJsonPatchRequest(SIBLING_ROUTE_REF, [
+            buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, wayBack), wayBack.value),
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
   restore: (cache, _target, _original, guard) => {
-    const request = buildManagedDeleteRequest(cache, MADE, guard);
+    const request = buildManagedDeleteRequest(cache, SIBLING_ROUTE_REF, guard);
     return request === null ? [] : [request];
   },
 };
 
-export const makingPlan = (): Plan => {
-  const plan = aPlan();
-  return { ...plan, target: { ...plan.target, made: [MADE] } };
+export const buildSiblingRoutePlan = (): Plan => {
+  const plan = buildSplitRoutePlan();
+  return { ...plan, target: { ...plan.target, made: [SIBLING_ROUTE_REF] } };
 };

@@ -13,20 +13,20 @@ import { mergeCaches, readObjectsIntoCache } from '../../../../src/rollout/recon
 import { bindMetricQueries } from '../../../../src/rollout/reconciler/sampling.ts';
 import { toApiErrorFinding } from '../../../../src/rules/cluster/api-errors.ts';
 import { createMailbox } from '../../../../src/util/mailbox.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { ERRORS, LATENCY } from '../plan.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import { COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC } from '../plan.ts';
 import {
-  aPlan,
-  aRoute,
-  aService,
-  CANARY_SERVICE,
-  guard,
-  MARKS,
-  ROUTE,
-  router,
-  STABLE_SERVICE,
-  signal,
-  workload,
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  CANARY_SERVICE_REF,
+  createUnabortedSignal,
+  mockSplitRouter,
+  mockWorkload,
+  OWN_FENCING_ANNOTATIONS,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+  STABLE_SERVICE_REF,
 } from './adapters.ts';
 
 describe('createMailbox', () => {
@@ -49,19 +49,19 @@ describe('createMailbox', () => {
 });
 
 const readRouteWithAnnotations = async (annotations: Readonly<Record<string, string>>) => {
-  const cluster = fakeCluster({ objects: [aRoute(0, annotations)] });
-  const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE], signal());
+  const cluster = createFakeCluster({ objects: [buildSplitRoute(0, annotations)] });
+  const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF, CANARY_SERVICE_REF], createUnabortedSignal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.cache;
 };
 
 describe('claiming objects with fencing tokens', () => {
-  const fencingTokens = [guard.holder, guard.wayBack];
+  const fencingTokens = [reconcilerFencingGuard.holder, reconcilerFencingGuard.wayBack];
 
   test('adds only the missing fencing token, guarded by uid and resourceVersion', async () => {
     const request = buildClaimRequest(
-      await readRouteWithAnnotations({ [guard.wayBack.key]: guard.wayBack.value }),
-      ROUTE,
+      await readRouteWithAnnotations({ [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }),
+      SPLIT_ROUTE_REF,
       fencingTokens,
     );
 
@@ -73,65 +73,88 @@ describe('claiming objects with fencing tokens', () => {
   });
 
   test.each<[string, Readonly<Record<string, string>>]>([
-    ['the mark of the run before', { ...MARKS, [guard.holder.key]: 'token-0' }],
-    ['no mark', { [guard.wayBack.key]: guard.wayBack.value }],
+    ['the mark of the run before', { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }],
+    ['no mark', { [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }],
   ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
-    const cluster = fakeCluster({ objects: [aRoute(0, before)] });
-    const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
-    const lateClaim = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, fencingTokens);
-    const laterRunAnnotations = { ...MARKS, [guard.holder.key]: 'token-2' };
-    cluster.put(ROUTE, aRoute(0, laterRunAnnotations));
+    const cluster = createFakeCluster({ objects: [buildSplitRoute(0, before)] });
+    const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
+    const lateClaim = read.kind === 'failed' ? null : buildClaimRequest(read.cache, SPLIT_ROUTE_REF, fencingTokens);
+    const laterRunAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-2' };
+    cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(0, laterRunAnnotations));
 
-    const response = lateClaim === null ? null : await cluster.send(lateClaim, { dryRun: false, signal: signal() });
+    const response =
+      lateClaim === null ? null : await cluster.send(lateClaim, { dryRun: false, signal: createUnabortedSignal() });
 
     expect(response).toMatchObject({ kind: 'conflict' });
-    expect(cluster.get(ROUTE)?.metadata.annotations).toEqual(laterRunAnnotations);
+    expect(cluster.get(SPLIT_ROUTE_REF)?.metadata.annotations).toEqual(laterRunAnnotations);
   });
 
   test('takes over another run’s fencing token even if other fields have changed', async () => {
-    const cluster = fakeCluster({ objects: [aRoute(0, { ...MARKS, [guard.holder.key]: 'token-0' })] });
-    const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
-    const request = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, fencingTokens);
-    cluster.put(ROUTE, aRoute(5, { ...MARKS, [guard.holder.key]: 'token-0' }));
+    const cluster = createFakeCluster({
+      objects: [buildSplitRoute(0, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' })],
+    });
+    const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
+    const request = read.kind === 'failed' ? null : buildClaimRequest(read.cache, SPLIT_ROUTE_REF, fencingTokens);
+    cluster.put(
+      SPLIT_ROUTE_REF,
+      buildSplitRoute(5, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }),
+    );
 
-    const response = request === null ? null : await cluster.send(request, { dryRun: false, signal: signal() });
+    const response =
+      request === null ? null : await cluster.send(request, { dryRun: false, signal: createUnabortedSignal() });
 
     expect(response).toMatchObject({ kind: 'ok' });
-    expect(cluster.get(ROUTE)?.metadata.annotations).toEqual(MARKS);
+    expect(cluster.get(SPLIT_ROUTE_REF)?.metadata.annotations).toEqual(OWN_FENCING_ANNOTATIONS);
   });
 
   test('sends no claim for an object that is already claimed or does not exist', async () => {
-    const cache = await readRouteWithAnnotations(MARKS);
+    const cache = await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS);
 
     expect([
-      buildClaimRequest(cache, ROUTE, fencingTokens),
-      buildClaimRequest(cache, CANARY_SERVICE, fencingTokens),
+      buildClaimRequest(cache, SPLIT_ROUTE_REF, fencingTokens),
+      buildClaimRequest(cache, CANARY_SERVICE_REF, fencingTokens),
     ]).toEqual([null, null]);
   });
 
   test('removes only its own fencing tokens', async () => {
-    const cache = await readRouteWithAnnotations({ ...MARKS, [guard.wayBack.key]: 'r2' });
+    const cache = await readRouteWithAnnotations({
+      ...OWN_FENCING_ANNOTATIONS,
+      [reconcilerFencingGuard.wayBack.key]: 'r2',
+    });
 
-    expect(buildUnclaimRequest(cache, ROUTE, guard)?.body).toHaveLength(2);
+    expect(buildUnclaimRequest(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)?.body).toHaveLength(2);
   });
 
   test('removes no fencing token from an object that another run has taken over', async () => {
-    const cache = await readRouteWithAnnotations({ ...MARKS, [guard.holder.key]: 'another run' });
+    const cache = await readRouteWithAnnotations({
+      ...OWN_FENCING_ANNOTATIONS,
+      [reconcilerFencingGuard.holder.key]: 'another run',
+    });
 
-    expect(buildUnclaimRequest(cache, ROUTE, guard)).toBeNull();
+    expect(buildUnclaimRequest(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)).toBeNull();
   });
 
   test.each([
-    ['is open with our mark', aRoute(5), false],
-    ['is closed without it', aRoute(5, {}), true],
-    ['is closed with that of another rollout', aRoute(5, { [guard.wayBack.key]: 'r2' }), true],
+    ['is open with our mark', buildSplitRoute(5), false],
+    ['is closed without it', buildSplitRoute(5, {}), true],
+    [
+      'is closed with that of another rollout',
+      buildSplitRoute(5, { [reconcilerFencingGuard.wayBack.key]: 'r2' }),
+      true,
+    ],
     ['is not closed by what nobody has seen', null, false],
   ])('reports that the rollback path %s', (_, object, isDisabled) => {
-    expect(isRollbackDisabled(object, guard)).toBe(isDisabled);
+    expect(isRollbackDisabled(object, reconcilerFencingGuard)).toBe(isDisabled);
   });
 
   test('builds no last-resort patch without both Services', async () => {
-    expect(buildLastResortRequest(await readRouteWithAnnotations(MARKS), aPlan().target, guard)).toBeNull();
+    expect(
+      buildLastResortRequest(
+        await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS),
+        buildSplitRoutePlan().target,
+        reconcilerFencingGuard,
+      ),
+    ).toBeNull();
   });
 });
 
@@ -144,25 +167,33 @@ describe('reading objects into the cache', () => {
       namespace: 'shop',
       labelSelector: '',
     };
-    const read = await readObjectsIntoCache(fakeCluster({ absent: [list] }), [ROUTE, list], signal());
+    const read = await readObjectsIntoCache(
+      createFakeCluster({ absent: [list] }),
+      [SPLIT_ROUTE_REF, list],
+      createUnabortedSignal(),
+    );
 
     expect(read).toMatchObject({ kind: 'read', seen: { objects: new Map([[expect.any(String), null]]) } });
   });
 
   test('fails the whole read if one object cannot be read', async () => {
-    const cluster = fakeCluster({ objects: [aRoute(0), aService('checkout', 'checkout')] });
+    const cluster = createFakeCluster({
+      objects: [buildSplitRoute(0), buildServiceSelectingApp('checkout', 'checkout')],
+    });
     cluster.interfere((_, ref) =>
       ref.kind === 'Service' ? { kind: 'unreachable', message: 'no route to host' } : undefined,
     );
 
-    expect(await readObjectsIntoCache(cluster, [ROUTE, STABLE_SERVICE], signal())).toMatchObject({
+    expect(
+      await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF, STABLE_SERVICE_REF], createUnabortedSignal()),
+    ).toMatchObject({
       kind: 'failed',
       what: 'Service shop/checkout',
     });
   });
 
   test('prefers the newer object when merging caches', async () => {
-    const older = await readRouteWithAnnotations(MARKS);
+    const older = await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS);
     const newer = await readRouteWithAnnotations({});
 
     const merged = mergeCaches(older, { objects: newer.objects, lists: new Map() });
@@ -175,9 +206,9 @@ describe('bindMetricQueries', () => {
   const cache = { objects: new Map(), lists: new Map() };
 
   test('binds each query to both versions, with a pattern that matches no pod for a version without pods', () => {
-    const spec = { ...ERRORS, requests: 'r{pod=~"{{pods}}"}', failures: 'f{d="{{deployment}}"}' };
+    const spec = { ...COUNTED_ERROR_METRIC, requests: 'r{pod=~"{{pods}}"}', failures: 'f{d="{{deployment}}"}' };
 
-    const bound = bindMetricQueries([spec], workload, cache, aPlan().target, { windowMs: 1_500 });
+    const bound = bindMetricQueries([spec], mockWorkload, cache, buildSplitRoutePlan().target, { windowMs: 1_500 });
 
     expect(bound).toMatchObject([
       {
@@ -199,11 +230,13 @@ describe('bindMetricQueries', () => {
 
   test("uses a metric's separate canary selectors if it has them", () => {
     const canary = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
-    const counted = { ...ERRORS, requests: 'r{service="{{service}}"}', failures: 'f', canary };
+    const counted = { ...COUNTED_ERROR_METRIC, requests: 'r{service="{{service}}"}', failures: 'f', canary };
     const histograms = { histogram: 'h', canaryHistogram: 'h{canary="{{service}}"}' };
-    const latency: LatencySpec = { ...ERRORS, ...histograms, kind: 'latency', bound: null, unit: 's' };
+    const latency: LatencySpec = { ...COUNTED_ERROR_METRIC, ...histograms, kind: 'latency', bound: null, unit: 's' };
 
-    expect(bindMetricQueries([counted, latency], workload, cache, aPlan().target, { windowMs: 0 })).toMatchObject([
+    expect(
+      bindMetricQueries([counted, latency], mockWorkload, cache, buildSplitRoutePlan().target, { windowMs: 0 }),
+    ).toMatchObject([
       { arm: 'stable', requests: 'r{service="checkout"}', failures: 'f' },
       { arm: 'canary', requests: 'r{canary="checkout-canary"}', failures: 'f{canary="checkout-canary"}' },
       { arm: 'stable', histogram: 'h' },
@@ -216,9 +249,12 @@ describe('bindMetricQueries', () => {
     [1_001, '2s'],
     [60_000, '60s'],
   ])('renders a `{{window}}` of %i ms as %s', (windowMs, window) => {
-    const spec = { ...LATENCY, query: '{{window}}' };
+    const spec = { ...P99_THRESHOLD_METRIC, query: '{{window}}' };
 
-    const [query] = bindMetricQueries([spec], workload, cache, aPlan().target, { windowMs, arms: ['stable'] });
+    const [query] = bindMetricQueries([spec], mockWorkload, cache, buildSplitRoutePlan().target, {
+      windowMs,
+      arms: ['stable'],
+    });
 
     expect(query).toMatchObject({ arm: 'stable', query: window });
   });
@@ -231,8 +267,14 @@ describe('chooseRoute', () => {
     choice: Parameters<typeof chooseRoute>[2] = null,
     targetService = service,
   ) => {
-    const objects = names.map((name) => ({ ...aRoute(0), metadata: { name, namespace: 'shop' } }));
-    return chooseRoute(fakeCluster({ objects }), { routers: [router], refused: [] }, choice, targetService, signal());
+    const objects = names.map((name) => ({ ...buildSplitRoute(0), metadata: { name, namespace: 'shop' } }));
+    return chooseRoute(
+      createFakeCluster({ objects }),
+      { routers: [mockSplitRouter], refused: [] },
+      choice,
+      targetService,
+      createUnabortedSignal(),
+    );
   };
 
   test('finds the only route to the Service', async () => {
@@ -272,14 +314,16 @@ describe('chooseRoute', () => {
   });
 
   test('finds no router for an unknown kind', () => {
-    expect(findRouterForChoice([router], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] })).toBeNull();
+    expect(
+      findRouterForChoice([mockSplitRouter], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] }),
+    ).toBeNull();
   });
 
   test('reports a missing route, and suggests a similar name', async () => {
-    const cluster = fakeCluster({ objects: [aRoute(0)] });
-    const mistyped = { ...ROUTE, name: 'chekout' };
+    const cluster = createFakeCluster({ objects: [buildSplitRoute(0)] });
+    const mistyped = { ...SPLIT_ROUTE_REF, name: 'chekout' };
 
-    expect(await checkMissingRoutes(cluster, [mistyped], () => false, signal())).toMatchObject([
+    expect(await checkMissingRoutes(cluster, [mistyped], () => false, createUnabortedSignal())).toMatchObject([
       {
         rule: 'route-missing',
         code: 'route-not-found',
@@ -287,24 +331,38 @@ describe('chooseRoute', () => {
         advice: expect.stringContaining('"checkout"'),
       },
     ]);
-    expect(await checkMissingRoutes(fakeCluster(), [ROUTE], () => false, signal())).toMatchObject([
-      { rule: 'route-missing', advice: expect.stringMatching(/namespace.*\bshop\b/) },
-    ]);
+    expect(
+      await checkMissingRoutes(createFakeCluster(), [SPLIT_ROUTE_REF], () => false, createUnabortedSignal()),
+    ).toMatchObject([{ rule: 'route-missing', advice: expect.stringMatching(/namespace.*\bshop\b/) }]);
   });
 });
 
 describe('dryRunPlannedWrites', () => {
   const runDryRun = async (cluster: FakeCluster) => {
-    const read = await readObjectsIntoCache(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
+    const read = await readObjectsIntoCache(
+      cluster,
+      [SPLIT_ROUTE_REF, STABLE_SERVICE_REF, CANARY_SERVICE_REF],
+      createUnabortedSignal(),
+    );
     if (read.kind === 'failed') throw new Error(read.what);
     return dryRunPlannedWrites(
-      { cluster, router, workload, watchdog: null, guard, seen: read.cache, plan: aPlan() },
-      signal(),
+      {
+        cluster,
+        router: mockSplitRouter,
+        workload: mockWorkload,
+        watchdog: null,
+        guard: reconcilerFencingGuard,
+        seen: read.cache,
+        plan: buildSplitRoutePlan(),
+      },
+      createUnabortedSignal(),
     );
   };
 
   test('sends every write as a dry run, and reports a rejection with its causes', async () => {
-    const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
+    const cluster = createFakeCluster({
+      objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')],
+    });
     cluster.interfere((verb) =>
       verb === 'create'
         ? { kind: 'invalid', message: 'not valid', causes: [{ field: 'spec.x', message: 'must be set' }] }
@@ -319,7 +377,9 @@ describe('dryRunPlannedWrites', () => {
   });
 
   test('retries a dry run after a conflict', async () => {
-    const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
+    const cluster = createFakeCluster({
+      objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')],
+    });
     let conflicts = 1;
     cluster.interfere((verb) => {
       if (verb !== 'patch' || conflicts === 0) return undefined;
@@ -341,10 +401,10 @@ describe('dryRunPlannedWrites', () => {
 });
 
 const buildRollbackRequest = () => {
-  const planned = router.planRollback(
-    { objects: new Map([['example.com/v1/Split/shop/checkout', aRoute(5)]]), lists: new Map() },
-    aPlan().target,
-    guard,
+  const planned = mockSplitRouter.planRollback(
+    { objects: new Map([['example.com/v1/Split/shop/checkout', buildSplitRoute(5)]]), lists: new Map() },
+    buildSplitRoutePlan().target,
+    reconcilerFencingGuard,
     null,
   );
   const [request] = planned;

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { EMPTY_CACHE, readNodesIfDigestsDiffer } from '../../../../src/rollout/reconciler/observe.ts';
-import { fakeCluster } from '../../../fakes/cluster.ts';
-import { anObservation } from '../../../fakes/rollout.ts';
-import { signal } from './adapters.ts';
+import { createFakeCluster } from '../../../fakes/cluster.ts';
+import { buildTestObservation } from '../../../fakes/rollout.ts';
+import { createUnabortedSignal } from './adapters.ts';
 
 const NODES: readonly KubeObject[] = [{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', uid: 'u' } }];
 
 const buildObservationWithDigests = (kind: 'done' | 'moving', stableId = 'app@sha256:2') => {
-  const base = anObservation();
+  const base = buildTestObservation();
   const status = base.stable;
   if (status === null) throw new Error('the fake has no stable');
   const progress = kind === 'done' ? ({ kind } as const) : ({ kind: 'pending', waitingFor: 'pods' } as const);
@@ -34,7 +34,7 @@ const listNodeNamesRead = async (
   stage: 'update-stable' | 'remove-canary',
   forbidden = false,
 ) => {
-  const cluster = fakeCluster({ objects: NODES });
+  const cluster = createFakeCluster({ objects: NODES });
   if (forbidden) cluster.interfere((verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined));
   const cache = await readNodesIfDigestsDiffer(
     cluster,
@@ -42,7 +42,7 @@ const listNodeNamesRead = async (
     observation,
     buildObserveEffect(stage),
     EMPTY_CACHE,
-    signal(),
+    createUnabortedSignal(),
   );
   return cache?.lists.get(toCacheKey(createListRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
 };

@@ -4,7 +4,7 @@ import type { RolloutEvent } from '../../../../src/model/rollout.ts';
 import { createStageState } from '../../../../src/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { createProgressLogger } from '../../../../src/rollout/reconciler/progress-log.ts';
-import { aPlan } from '../plan.ts';
+import { buildThreeStepPlan } from '../plan.ts';
 
 /** Logs one event every 5s for 3 minutes, and returns the second and level of each line above debug level. */
 const listVisibleLogEntries = (
@@ -12,7 +12,7 @@ const listVisibleLogEntries = (
 ): readonly (readonly [number, JournalEntry['level']])[] => {
   const entries: JournalEntry[] = [];
   const log = createProgressLogger((entry) => entries.push(entry), 0);
-  const rollout = { ...createInitialRollout(aPlan(), 0), stage: createStageState('canary', 0) };
+  const rollout = { ...createInitialRollout(buildThreeStepPlan(), 0), stage: createStageState('canary', 0) };
   for (let now = 5_000; now <= 180_000; now += 5_000) log(rollout, buildEvent(now), rollout);
   return entries.filter(({ level }) => level !== 'debug').map(({ at, level }) => [at / 1000, level]);
 };

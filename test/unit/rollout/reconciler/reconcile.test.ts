@@ -10,20 +10,20 @@ import type { ReconcileContext } from '../../../../src/rollout/reconciler/contex
 import { runReconcileLoop } from '../../../../src/rollout/reconciler/reconcile.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { problem } from '../../../../src/util/units.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
 import {
-  aContext,
-  aPlan,
-  aRoute,
-  aService,
-  aStore,
-  CANARY_SERVICE,
-  MARKS,
-  ROUTE,
-  router,
-  STABLE_SERVICE,
-  workload,
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  CANARY_SERVICE_REF,
+  createMockReconcileContext,
+  createMockStateStore,
+  mockSplitRouter,
+  mockWorkload,
+  OWN_FENCING_ANNOTATIONS,
+  SPLIT_ROUTE_REF,
+  STABLE_SERVICE_REF,
 } from './adapters.ts';
 
 const buildReadyStatus = (template: string): VersionStatus => ({
@@ -41,11 +41,11 @@ const buildReadyStatus = (template: string): VersionStatus => ({
 
 /** A mock workload whose stable and canary are always ready. */
 const alwaysReadyWorkload: Workload = {
-  ...workload,
+  ...mockWorkload,
   observe: () => ({ stable: buildReadyStatus('template-1'), canary: buildReadyStatus('template-2') }),
 };
 
-const twoStepPlan: Plan = aPlan({ metrics: [], steps: aPlan().steps.slice(0, 2) });
+const twoStepPlan: Plan = buildSplitRoutePlan({ metrics: [], steps: buildSplitRoutePlan().steps.slice(0, 2) });
 
 interface LoopResult {
   readonly rollout: Rollout;
@@ -59,12 +59,20 @@ const runLoopToEnd = async (
   afterEachTurn: (rollout: Rollout, cluster: FakeCluster) => void = () => undefined,
   { saved, prepare }: { readonly saved?: Rollout; readonly prepare?: (cluster: FakeCluster) => void } = {},
 ): Promise<LoopResult> => {
-  const cluster = fakeCluster({
-    objects: [aRoute(0, {}), aService('checkout', 'checkout'), aService('checkout-canary', 'checkout-canary')],
+  const cluster = createFakeCluster({
+    objects: [
+      buildSplitRoute(0, {}),
+      buildServiceSelectingApp('checkout', 'checkout'),
+      buildServiceSelectingApp('checkout-canary', 'checkout-canary'),
+    ],
   });
   prepare?.(cluster);
   const journal: JournalEntry[] = [];
-  const context = aContext(cluster, { workload: alwaysReadyWorkload, log: (entry) => journal.push(entry), ...change });
+  const context = createMockReconcileContext(cluster, {
+    workload: alwaysReadyWorkload,
+    log: (entry) => journal.push(entry),
+    ...change,
+  });
   let rollout = saved ?? createInitialRollout(twoStepPlan, context.clock.now());
   for await (const next of runReconcileLoop(context, rollout)) {
     rollout = next;
@@ -81,7 +89,7 @@ const listWrittenWeights = ({ cluster }: LoopResult): readonly unknown[] =>
     );
   });
 
-const readRouteWeight = (cluster: FakeCluster): unknown => asRecord(cluster.get(ROUTE)?.['spec'])['weight'];
+const readRouteWeight = (cluster: FakeCluster): unknown => asRecord(cluster.get(SPLIT_ROUTE_REF)?.['spec'])['weight'];
 
 describe('runReconcileLoop', () => {
   test('promotes a healthy release, and removes its annotations from the route', async () => {
@@ -89,17 +97,17 @@ describe('runReconcileLoop', () => {
 
     expect(result.rollout.phase).toBe('promoted');
     expect(listWrittenWeights(result)).toEqual([500, 2_000, 10_000, 8_000, 0]);
-    expect(result.cluster.get(ROUTE)?.metadata.annotations).toEqual({});
+    expect(result.cluster.get(SPLIT_ROUTE_REF)?.metadata.annotations).toEqual({});
   });
 
   test('points the canary Service at stable, and halts, if the route becomes unreadable', async () => {
     let isBroken = false;
     const broken: TrafficRouter = {
-      ...router,
-      listUnreadableRoutes: () => (isBroken ? [ROUTE] : []),
-      current: (...args) => (isBroken ? problem('it cannot be read') : router.current(...args)),
-      plan: (...args) => (isBroken ? problem('it cannot be read') : router.plan(...args)),
-      planRollback: (...args) => (isBroken ? [] : router.planRollback(...args)),
+      ...mockSplitRouter,
+      listUnreadableRoutes: () => (isBroken ? [SPLIT_ROUTE_REF] : []),
+      current: (...args) => (isBroken ? problem('it cannot be read') : mockSplitRouter.current(...args)),
+      plan: (...args) => (isBroken ? problem('it cannot be read') : mockSplitRouter.plan(...args)),
+      planRollback: (...args) => (isBroken ? [] : mockSplitRouter.planRollback(...args)),
     };
 
     const result = await runLoopToEnd({ router: broken }, ({ stage, step }) => {
@@ -107,7 +115,7 @@ describe('runReconcileLoop', () => {
     });
 
     expect(result.rollout).toMatchObject({ phase: 'halted', stage: { name: 'restore-route' } });
-    expect(result.cluster.get(CANARY_SERVICE)?.['spec']).toEqual(result.cluster.get(STABLE_SERVICE)?.['spec']);
+    expect(result.cluster.get(CANARY_SERVICE_REF)?.['spec']).toEqual(result.cluster.get(STABLE_SERVICE_REF)?.['spec']);
     expect(listWrittenWeights(result)).toEqual([500, 2_000]);
   });
 
@@ -126,7 +134,10 @@ describe('runReconcileLoop', () => {
     const [saved = result.rollout] = shifted;
     const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
     const prepare = (cluster: FakeCluster): void => {
-      cluster.put(CANARY_SERVICE, aService('checkout-canary', 'checkout-canary', MARKS));
+      cluster.put(
+        CANARY_SERVICE_REF,
+        buildServiceSelectingApp('checkout-canary', 'checkout-canary', OWN_FENCING_ANNOTATIONS),
+      );
       stopServingRouteVersion(cluster);
     };
     const resumed = await runLoopToEnd({}, undefined, {
@@ -136,7 +147,7 @@ describe('runReconcileLoop', () => {
 
     for (const { rollout, cluster } of [result, resumed]) {
       expect(rollout.phase).toBe('halted');
-      expect(cluster.get(CANARY_SERVICE)?.['spec']).toEqual(cluster.get(STABLE_SERVICE)?.['spec']);
+      expect(cluster.get(CANARY_SERVICE_REF)?.['spec']).toEqual(cluster.get(STABLE_SERVICE_REF)?.['spec']);
     }
   });
 
@@ -153,7 +164,8 @@ describe('runReconcileLoop', () => {
 
   test('rolls back instead of raising a weight that another client changed after the step’s last poll', async () => {
     const result = await runLoopToEnd({}, ({ stage, step }, cluster) => {
-      if (stage.name === 'shift' && step === 1 && readRouteWeight(cluster) === 500) cluster.put(ROUTE, aRoute(3_300));
+      if (stage.name === 'shift' && step === 1 && readRouteWeight(cluster) === 500)
+        cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(3_300));
     });
 
     expect(result.rollout).toMatchObject({ phase: 'rolled-back', reason: { code: 'route-changed' } });
@@ -167,7 +179,7 @@ describe('runReconcileLoop', () => {
         if (stage.name !== 'shift' || step !== 1 || verb !== 'patch' || kind !== 'Split' || lostResponses > 0)
           return undefined;
         lostResponses += 1;
-        cluster.put(ROUTE, aRoute(2_000));
+        cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(2_000));
         return { kind: 'unreachable', message: 'connection reset' };
       });
     });
@@ -186,7 +198,7 @@ describe('runReconcileLoop', () => {
 
     const resumed = await runLoopToEnd({}, undefined, {
       saved: reopenSavedRollout(saved, null, saved.startedAt),
-      prepare: (cluster) => cluster.put(ROUTE, aRoute(0)),
+      prepare: (cluster) => cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(0)),
     });
 
     expect(resumed.rollout.phase).toBe('promoted');
@@ -202,7 +214,7 @@ describe('runReconcileLoop', () => {
 
   test('stops writing when the lock is lost', async () => {
     let isLost = false;
-    const store = aStore({
+    const store = createMockStateStore({
       save: async () => (isLost ? { kind: 'lost', how: 'run 9 took the lock' } : { kind: 'saved' }),
     });
 
@@ -215,9 +227,9 @@ describe('runReconcileLoop', () => {
   });
 
   test('checks the lock before failing a rollout whose runner was suspended', async () => {
-    const clock = fakeClock();
+    const clock = createFakeClock();
     let sleptUntil = 0;
-    const store = aStore({
+    const store = createMockStateStore({
       heldUntil: () => (sleptUntil > 0 ? sleptUntil - 60_000 : Number.POSITIVE_INFINITY),
       renew: async () => (sleptUntil > 0 ? { kind: 'lost', how: 'run 9 took the lock' } : { kind: 'saved' }),
     });
@@ -233,7 +245,7 @@ describe('runReconcileLoop', () => {
   });
 
   test('continues the rollout if the state store throws while renewing the Lease', async () => {
-    const store = aStore({ renew: () => Promise.reject(new Error('aborted')) });
+    const store = createMockStateStore({ renew: () => Promise.reject(new Error('aborted')) });
 
     expect((await runLoopToEnd({ store })).rollout.phase).toBe('promoted');
   });
@@ -257,7 +269,7 @@ describe('runReconcileLoop', () => {
 
   test('saves the stage before it sends a forward write', async () => {
     const order: string[] = [];
-    const store = aStore({
+    const store = createMockStateStore({
       save: async ({ stage }) => {
         order.push(`save ${stage.name}`);
         return { kind: 'saved' };

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { RunOutcome } from '../../../../src/model/outcome.ts';
 import type { Reporter } from '../../../../src/ports/reporter.ts';
 import { createReporterGroup } from '../../../../src/rollout/reconciler/reporting.ts';
-import { aRollout } from '../../../fakes/rollout.ts';
+import { buildTestRollout } from '../../../fakes/rollout.ts';
 
-const outcome: RunOutcome = { kind: 'finished', rollout: aRollout({ phase: 'promoted' }) };
+const outcome: RunOutcome = { kind: 'finished', rollout: buildTestRollout({ phase: 'promoted' }) };
 const neverResolves = new Promise<void>(() => undefined);
 const createRecordingReporter = (name: string, calls: string[]): Reporter => ({
   name,
@@ -22,7 +22,7 @@ describe('createReporterGroup', () => {
       (text) => warnings.push(text),
       20,
     );
-    reports.report(aRollout(), []);
+    reports.report(buildTestRollout(), []);
     await reports.conclude(outcome, [], []);
     expect(calls).toEqual(['summary report', 'summary conclude', 'comment conclude']);
     expect(warnings).toEqual([expect.stringMatching(/the comment.*0\.02s/)]);
@@ -32,10 +32,10 @@ describe('createReporterGroup', () => {
     const calls: string[] = [];
     const report: Reporter['report'] = async ({ plan, phase }) => void calls.push(`${plan.target.rolloutId} ${phase}`);
     const reports = createReporterGroup([{ ...createRecordingReporter('comment', calls), report }], () => undefined);
-    const { plan } = aRollout();
+    const { plan } = buildTestRollout();
     for (const rolloutId of ['a', 'b'])
       for (const phase of ['rolling-back', 'rolled-back'] as const)
-        reports.report(aRollout({ phase, plan: { ...plan, target: { ...plan.target, rolloutId } } }), []);
+        reports.report(buildTestRollout({ phase, plan: { ...plan, target: { ...plan.target, rolloutId } } }), []);
     await reports.conclude(outcome, [], []);
     expect(calls).toEqual(['a rolling-back', 'a rolled-back', 'b rolled-back', 'comment conclude']);
   });
@@ -52,7 +52,7 @@ describe('createReporterGroup', () => {
       },
     };
     const reports = createReporterGroup([broken], (text) => warnings.push(text), 20);
-    reports.report(aRollout(), []);
+    reports.report(buildTestRollout(), []);
     await reports.conclude(outcome, [], []);
     expect(warnings).toEqual([expect.stringMatching(/the comment.*cannot render/)]);
   });

@@ -13,16 +13,25 @@ import { executeWriteIntent } from '../../../../src/rollout/reconciler/write.ts'
 import { formatWatchdogRole } from '../../../../src/rollout/watchdog/index.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { ok, problem } from '../../../../src/util/units.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { aContext, aRoute, aService, guard, MARKS, ROUTE, signal, workload } from './adapters.ts';
-import { aMade, MADE, making, makingPlan } from './making.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import {
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  createMockReconcileContext,
+  createUnabortedSignal,
+  mockWorkload,
+  OWN_FENCING_ANNOTATIONS,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
+import { buildSiblingRoutePlan, buildSiblingSplitRoute, mockSiblingRouter, SIBLING_ROUTE_REF } from './making.ts';
 
 const createClusterWithRoute = (...siblingRoutes: readonly KubeObject[]): FakeCluster =>
-  fakeCluster({
+  createFakeCluster({
     objects: [
-      aRoute(0),
-      aService('checkout', 'checkout'),
-      aService('checkout-canary', 'checkout-canary', MARKS),
+      buildSplitRoute(0),
+      buildServiceSelectingApp('checkout', 'checkout'),
+      buildServiceSelectingApp('checkout-canary', 'checkout-canary', OWN_FENCING_ANNOTATIONS),
       ...siblingRoutes,
     ],
   });
@@ -30,23 +39,23 @@ const createClusterWithRoute = (...siblingRoutes: readonly KubeObject[]): FakeCl
 const runWriteIntent = (
   cluster: FakeCluster,
   intent: WriteIntent,
-  fencingGuard = guard,
+  fencingGuard = reconcilerFencingGuard,
   committedAt: number | null = null,
 ) =>
   executeWriteIntent(
-    aContext(cluster, { router: making, guard: fencingGuard }),
-    { ...createInitialRollout(makingPlan(), 0), committedAt },
+    createMockReconcileContext(cluster, { router: mockSiblingRouter, guard: fencingGuard }),
+    { ...createInitialRollout(buildSiblingRoutePlan(), 0), committedAt },
     intent,
     EMPTY_CACHE,
-    { signal: signal(), remember: () => undefined },
+    { signal: createUnabortedSignal(), remember: () => undefined },
   );
 
 const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
 const buildUnmanagedSibling = (): KubeObject => {
-  const { labels: _, ...metadata } = aMade(0, {}).metadata;
-  return { ...aMade(0, {}), metadata };
+  const { labels: _, ...metadata } = buildSiblingSplitRoute(0, {}).metadata;
+  return { ...buildSiblingSplitRoute(0, {}), metadata };
 };
 
 describe('a sibling route that a router creates', () => {
@@ -55,14 +64,14 @@ describe('a sibling route that a router creates', () => {
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toEqual({ kind: 'done', notes: [] });
     expect(listSentWrites(cluster)).toEqual(['create ok', 'patch ok']);
-    expect(cluster.get(MADE)).toMatchObject({
-      metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' }, annotations: MARKS },
+    expect(cluster.get(SIBLING_ROUTE_REF)).toMatchObject({
+      metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' }, annotations: OWN_FENCING_ANNOTATIONS },
       spec: { weight: 500 },
     });
   });
 
   test('only patches the weight if the sibling route already exists, as after a lost runner', async () => {
-    const cluster = createClusterWithRoute(aMade(0));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0));
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toEqual({ kind: 'done', notes: [] });
     expect(listSentWrites(cluster)).toEqual(['patch ok']);
@@ -71,7 +80,7 @@ describe('a sibling route that a router creates', () => {
   test('fails with `object-exists` if another client creates the sibling route first', async () => {
     const cluster = createClusterWithRoute();
     cluster.interfere((verb) => {
-      if (verb === 'create') cluster.put(MADE, buildUnmanagedSibling());
+      if (verb === 'create') cluster.put(SIBLING_ROUTE_REF, buildUnmanagedSibling());
       return undefined;
     });
 
@@ -79,36 +88,36 @@ describe('a sibling route that a router creates', () => {
 
     expect(outcome).toMatchObject({ kind: 'refused', code: 'object-exists', final: true });
     expect(listSentWrites(cluster)).toEqual(['create conflict']);
-    expect(cluster.get(MADE)?.metadata.annotations).toEqual({});
+    expect(cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations).toEqual({});
   });
 
   test('rolls back by setting the sibling route’s weight to 0', async () => {
-    const cluster = createClusterWithRoute(aMade(500));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(500));
 
     expect(await runWriteIntent(cluster, { kind: 'way-back' })).toEqual({ kind: 'done', notes: [] });
-    expect(cluster.get(MADE)?.['spec']).toEqual({ weight: 0 });
+    expect(cluster.get(SIBLING_ROUTE_REF)?.['spec']).toEqual({ weight: 0 });
   });
 
   test('deletes the sibling route when the route is restored, and does nothing the second time', async () => {
-    const cluster = createClusterWithRoute(aMade(0));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0));
 
     expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
-    expect(cluster.get(MADE)).toBeNull();
+    expect(cluster.get(SIBLING_ROUTE_REF)).toBeNull();
     expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
     expect(listSentWrites(cluster)).toEqual(['delete ok']);
   });
 
   test('does not delete a sibling route of another rollout', async () => {
-    const cluster = createClusterWithRoute(aMade(0, {}));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0, {}));
 
     expect(await runWriteIntent(cluster, { kind: 'restore-route' })).toEqual({ kind: 'done', notes: [] });
-    expect(cluster.get(MADE)).not.toBeNull();
+    expect(cluster.get(SIBLING_ROUTE_REF)).not.toBeNull();
   });
 
   test('treats a sibling route that is already gone as deleted', async () => {
-    const cluster = createClusterWithRoute(aMade(0));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(0));
     cluster.interfere((verb) => {
-      if (verb === 'delete') cluster.remove(MADE);
+      if (verb === 'delete') cluster.remove(SIBLING_ROUTE_REF);
       return undefined;
     });
 
@@ -118,17 +127,20 @@ describe('a sibling route that a router creates', () => {
 
 describe('fencing tokens on a sibling route', () => {
   const nextRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
-  const getSiblingAnnotations = (cluster: FakeCluster) => cluster.get(MADE)?.metadata.annotations;
+  const getSiblingAnnotations = (cluster: FakeCluster) => cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations;
 
   test('the next run takes over the sibling route’s fencing token', async () => {
-    const cluster = createClusterWithRoute(aMade(500));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(500));
 
     expect(await runWriteIntent(cluster, { kind: 'claim' }, nextRunGuard)).toEqual({ kind: 'done', notes: [] });
-    expect(getSiblingAnnotations(cluster)).toEqual({ ...MARKS, [nextRunGuard.holder.key]: 'token-2' });
+    expect(getSiblingAnnotations(cluster)).toEqual({
+      ...OWN_FENCING_ANNOTATIONS,
+      [nextRunGuard.holder.key]: 'token-2',
+    });
   });
 
   test('a takeover after the point of no return does not restore the sibling route’s rollback token', async () => {
-    const cluster = createClusterWithRoute(aMade(10_000));
+    const cluster = createClusterWithRoute(buildSiblingSplitRoute(10_000));
 
     await runWriteIntent(cluster, { kind: 'commit' });
     await runWriteIntent(cluster, { kind: 'hold' }, nextRunGuard);
@@ -139,8 +151,11 @@ describe('fencing tokens on a sibling route', () => {
   test('a sibling route created after the point of no return gets no rollback token', async () => {
     const cluster = createClusterWithRoute();
 
-    expect(await runWriteIntent(cluster, SHIFT_INTENT, guard, 1_000)).toEqual({ kind: 'done', notes: [] });
-    expect(getSiblingAnnotations(cluster)).toEqual({ [guard.holder.key]: 'token-1' });
+    expect(await runWriteIntent(cluster, SHIFT_INTENT, reconcilerFencingGuard, 1_000)).toEqual({
+      kind: 'done',
+      notes: [],
+    });
+    expect(getSiblingAnnotations(cluster)).toEqual({ [reconcilerFencingGuard.holder.key]: 'token-1' });
   });
 
   test('writes no fencing tokens on an unmanaged object of the same name', async () => {
@@ -162,18 +177,18 @@ const withDefaultClassName = (cluster: FakeCluster, className: string | undefine
 });
 
 const readTrafficUnlessClassIsSet: TrafficRouter['current'] = (cache) =>
-  asRecord(getCachedObject(cache, MADE)?.['spec'])['className'] === undefined
+  asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['className'] === undefined
     ? ok(toWeightOnlyTraffic(0))
     : problem('the copy has class other');
 
 describe('pre-flight checks of a sibling route', () => {
   const createClusterAndCache = async (...siblingRoutes: readonly KubeObject[]) => {
     const cluster = createClusterWithRoute(...siblingRoutes);
-    const read = await readObjectsIntoCache(cluster, [ROUTE, MADE], signal());
+    const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF, SIBLING_ROUTE_REF], createUnabortedSignal());
     if (read.kind === 'failed') throw new Error(read.what);
     return { cluster, seen: read.cache };
   };
-  const { target } = makingPlan();
+  const { target } = buildSiblingRoutePlan();
 
   test('reports nothing if the sibling route’s name is free', async () => {
     expect(checkRouterObjectNamesFree((await createClusterAndCache()).seen, target)).toEqual([]);
@@ -183,13 +198,16 @@ describe('pre-flight checks of a sibling route', () => {
     ['is not ours', buildUnmanagedSibling(), 'is not managed by this action', 'Rename it'],
     [
       'an earlier rollout left',
-      aMade(0),
+      buildSiblingSplitRoute(0),
       'was left behind by another rollout',
       'delete splits.example.com checkout-canary',
     ],
     [
       'is on its way out',
-      { ...aMade(0), metadata: { ...aMade(0).metadata, deletionTimestamp: '2026-03-01T10:00:00Z' } },
+      {
+        ...buildSiblingSplitRoute(0),
+        metadata: { ...buildSiblingSplitRoute(0).metadata, deletionTimestamp: '2026-03-01T10:00:00Z' },
+      },
       'is still being deleted',
       'Re-run the job',
     ],
@@ -206,13 +224,21 @@ describe('pre-flight checks of a sibling route', () => {
 
   test('dry-runs the sibling route’s creation, and skips the writes that need it to exist', async () => {
     const { cluster, seen } = await createClusterAndCache();
-    const input = { cluster, router: making, workload, watchdog: null, guard, seen, plan: makingPlan() };
+    const input = {
+      cluster,
+      router: mockSiblingRouter,
+      workload: mockWorkload,
+      watchdog: null,
+      guard: reconcilerFencingGuard,
+      seen,
+      plan: buildSiblingRoutePlan(),
+    };
 
     expect(buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${ref.name}`)).toEqual([
       'create checkout-canary',
     ]);
-    expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
-    expect(cluster.get(MADE)).toBeNull();
+    expect(await dryRunPlannedWrites(input, createUnabortedSignal())).toEqual([]);
+    expect(cluster.get(SIBLING_ROUTE_REF)).toBeNull();
   });
 
   test.each([
@@ -220,10 +246,17 @@ describe('pre-flight checks of a sibling route', () => {
     ['of another class, which the API server gives it', 'other', ['route-unsupported']],
   ])('the dry run checks the class of a sibling route that is created %s', async (_, className, codes) => {
     const { cluster, seen } = await createClusterAndCache();
-    const router = { ...making, current: readTrafficUnlessClassIsSet };
-    const input = { cluster: withDefaultClassName(cluster, className), router, workload, watchdog: null, guard, seen };
+    const router = { ...mockSiblingRouter, current: readTrafficUnlessClassIsSet };
+    const input = {
+      cluster: withDefaultClassName(cluster, className),
+      router,
+      workload: mockWorkload,
+      watchdog: null,
+      guard: reconcilerFencingGuard,
+      seen,
+    };
 
-    const findings = await dryRunPlannedWrites({ ...input, plan: makingPlan() }, signal());
+    const findings = await dryRunPlannedWrites({ ...input, plan: buildSiblingRoutePlan() }, createUnabortedSignal());
 
     expect(findings.map(({ code }) => code)).toEqual(codes);
     expect(findings.every(({ message, severity }) => severity === 'error' && /has class other/.test(message))).toBe(
@@ -235,20 +268,20 @@ describe('pre-flight checks of a sibling route', () => {
     const { cluster, seen } = await createClusterAndCache();
     const ready = {
       kind: 'ready' as const,
-      plan: makingPlan(),
+      plan: buildSiblingRoutePlan(),
       findings: [],
-      router: making,
+      router: mockSiblingRouter,
       seen,
       permissions: [],
     };
 
     const details = await buildPlanDetails(ready, {
       cluster,
-      workload,
+      workload: mockWorkload,
       watchdog: null,
       source: null,
       now: 0,
-      signal: signal(),
+      signal: createUnabortedSignal(),
     });
 
     expect(details.touches).toContainEqual({
@@ -261,11 +294,15 @@ describe('pre-flight checks of a sibling route', () => {
 });
 
 test('a light poll reads the sibling route, and the watchdog’s Role names it', () => {
-  const plan = makingPlan();
+  const plan = buildSiblingRoutePlan();
   const watchdog = { image: 'kubectl:1', serviceAccount: 'canary', afterMs: 60_000 };
 
-  const refs = listPollRefs({ router: making, workload, guard }, plan, 'light');
+  const refs = listPollRefs(
+    { router: mockSiblingRouter, workload: mockWorkload, guard: reconcilerFencingGuard },
+    plan,
+    'light',
+  );
 
-  expect(refs).toContainEqual(MADE);
+  expect(refs).toContainEqual(SIBLING_ROUTE_REF);
   expect(formatWatchdogRole({ ...plan, watchdog })).toContain('resourceNames: ["checkout-canary"]');
 });

@@ -3,15 +3,28 @@ import type { Rollout } from '../../../../src/model/rollout.ts';
 import type { AcquireLockResult } from '../../../../src/ports/state-store.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { takeOverRollout } from '../../../../src/rollout/reconciler/takeover.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
-import { fakeCluster } from '../../../fakes/cluster.ts';
-import { aContext, aPlan, aRoute, aService, aStore, guard, MARKS, ROUTE, router } from './adapters.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
+import { createFakeCluster } from '../../../fakes/cluster.ts';
+import {
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  createMockReconcileContext,
+  createMockStateStore,
+  mockSplitRouter,
+  OWN_FENCING_ANNOTATIONS,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
 
 const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
 
 const runTakeover = async (rollout: Rollout | null, failedPatches = 0) => {
-  const cluster = fakeCluster({
-    objects: [aRoute(500, { ...MARKS, [guard.holder.key]: 'token-0' }), aService('checkout', 'checkout')],
+  const cluster = createFakeCluster({
+    objects: [
+      buildSplitRoute(500, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }),
+      buildServiceSelectingApp('checkout', 'checkout'),
+    ],
   });
   let patches = 0;
   cluster.interfere((verb) => {
@@ -26,24 +39,27 @@ const runTakeover = async (rollout: Rollout | null, failedPatches = 0) => {
     token: 'token-1',
     rollout: rollout === null ? null : { kind: 'rollout', rollout },
   };
-  const store = aStore({
+  const store = createMockStateStore({
     acquire: async () => acquired,
     release: async (keepState) => {
       released.push(keepState);
       return { kind: 'saved' };
     },
   });
-  const input = { store, holder: { id: 'h', runUrl: null }, clock: fakeClock(), routers: [router] };
+  const input = { store, holder: { id: 'h', runUrl: null }, clock: createFakeClock(), routers: [mockSplitRouter] };
   const taken = await takeOverRollout(
     input,
     () => ({ why: cancelReason }),
-    () => aContext(cluster, { store }),
+    () => createMockReconcileContext(cluster, { store }),
   );
   return { taken, cluster, released };
 };
 
 const buildOpenRollout = (): Rollout => ({
-  ...createInitialRollout({ ...aPlan(), target: { ...aPlan().target, router: 'split' } }, 0),
+  ...createInitialRollout(
+    { ...buildSplitRoutePlan(), target: { ...buildSplitRoutePlan().target, router: 'split' } },
+    0,
+  ),
   step: 0,
 });
 
@@ -52,7 +68,7 @@ describe('takeOverRollout', () => {
     const { taken, cluster } = await runTakeover(buildOpenRollout());
 
     expect(taken).toMatchObject({ kind: 'taken', rollout: { phase: 'rolling-back', stage: { name: 'way-back' } } });
-    expect(cluster.get(ROUTE)?.metadata.annotations).toEqual(MARKS);
+    expect(cluster.get(SPLIT_ROUTE_REF)?.metadata.annotations).toEqual(OWN_FENCING_ANNOTATIONS);
   });
 
   test('a takeover retries a failed patch', async () => {

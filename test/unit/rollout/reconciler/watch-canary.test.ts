@@ -3,11 +3,11 @@ import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../../src/ku
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import { watchCanaryReadyPods } from '../../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { aPlan } from './adapters.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import { buildSplitRoutePlan } from './adapters.ts';
 
-const { target } = aPlan();
+const { target } = buildSplitRoutePlan();
 const CANARY = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
 
 const buildDeploymentWithReadyPods = (readyReplicas: number, name = 'checkout-canary'): KubeObject => ({
@@ -34,7 +34,7 @@ const countPodLossNotifications = async (
     notifications += 1;
   };
   const watchPromise = watchCanaryReadyPods(
-    { cluster, workload: deploymentWorkload, clock: fakeClock() },
+    { cluster, workload: deploymentWorkload, clock: createFakeClock() },
     target,
     abortController.signal,
     onPodsLost,
@@ -53,7 +53,7 @@ const countPodLossNotifications = async (
 };
 
 test('notifies immediately when the canary loses ready pods, but not when it gains some', async () => {
-  const cluster = fakeCluster({
+  const cluster = createFakeCluster({
     objects: [buildDeploymentWithReadyPods(1), buildDeploymentWithReadyPods(5, 'checkout')],
   });
 
@@ -61,12 +61,12 @@ test('notifies immediately when the canary loses ready pods, but not when it gai
 });
 
 test('notifies when the canary is deleted, but not when it is created', async () => {
-  expect(await countPodLossNotifications(fakeCluster(), [1, null])).toEqual([0, 1]);
+  expect(await countPodLossNotifications(createFakeCluster(), [1, null])).toEqual([0, 1]);
 });
 
 test('reopens a watch that ends or breaks after a minute', async () => {
   const abortController = new AbortController();
-  const clock = fakeClock();
+  const clock = createFakeClock();
   const openedAt: number[] = [];
   const watch: Cluster['watch'] = async function* () {
     openedAt.push(clock.now());
@@ -76,7 +76,7 @@ test('reopens a watch that ends or breaks after a minute', async () => {
   };
 
   await watchCanaryReadyPods(
-    { cluster: { ...fakeCluster(), watch }, workload: deploymentWorkload, clock },
+    { cluster: { ...createFakeCluster(), watch }, workload: deploymentWorkload, clock },
     target,
     abortController.signal,
     () => {},

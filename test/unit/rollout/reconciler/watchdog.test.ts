@@ -12,12 +12,20 @@ import {
 } from '../../../../src/rollout/reconciler/watchdog.ts';
 import { executeWriteIntent } from '../../../../src/rollout/reconciler/write.ts';
 import { createJobWatchdog } from '../../../../src/rollout/watchdog/index.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { aContext, aPlan, aRoute, aService, MARKS, ROUTE, signal } from './adapters.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import {
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  createMockReconcileContext,
+  createUnabortedSignal,
+  OWN_FENCING_ANNOTATIONS,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
 
 const WATCHDOG_SPEC = { image: 'example.com/tools@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 };
-const PLAN = aPlan({ watchdog: WATCHDOG_SPEC });
+const PLAN = buildSplitRoutePlan({ watchdog: WATCHDOG_SPEC });
 const jobWatchdog = createJobWatchdog(WATCHDOG_SPEC);
 const JOB_REF = jobWatchdog.ref(PLAN.target);
 const STATE_REF = createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout');
@@ -29,11 +37,11 @@ const buildStateConfigMap = (uid = 'state-uid'): KubeObject => ({
 });
 
 const createClusterWithState = (): FakeCluster =>
-  fakeCluster({
+  createFakeCluster({
     objects: [
-      aRoute(0),
-      aService('checkout', 'checkout'),
-      aService('checkout-canary', 'checkout-canary', MARKS),
+      buildSplitRoute(0),
+      buildServiceSelectingApp('checkout', 'checkout'),
+      buildServiceSelectingApp('checkout-canary', 'checkout-canary', OWN_FENCING_ANNOTATIONS),
       buildStateConfigMap(),
     ],
   });
@@ -46,12 +54,12 @@ const buildRolloutInPhase = (phase: Rollout['phase'], change: Partial<Rollout> =
 
 const startWatchdog = (cluster: FakeCluster) =>
   executeWriteIntent(
-    aContext(cluster, { watchdog: jobWatchdog }),
+    createMockReconcileContext(cluster, { watchdog: jobWatchdog }),
     buildRolloutInPhase('preparing'),
     { kind: 'watchdog' },
     EMPTY_CACHE,
     {
-      signal: signal(),
+      signal: createUnabortedSignal(),
       remember: () => undefined,
     },
   );
@@ -70,7 +78,7 @@ const runSupervision = async (
 ): Promise<readonly string[]> => {
   const abortController = new AbortController();
   const remainingActions = [...actions];
-  const clock = fakeClock();
+  const clock = createFakeClock();
   const scriptedClock: Clock = {
     now: clock.now,
     sleepUntil: async (at, abortSignal) => {
@@ -81,7 +89,7 @@ const runSupervision = async (
     },
   };
   const warnings: string[] = [];
-  const context = aContext(cluster, { watchdog: jobWatchdog, clock: scriptedClock, ...change });
+  const context = createMockReconcileContext(cluster, { watchdog: jobWatchdog, clock: scriptedClock, ...change });
   await superviseWatchdog(
     context,
     () => rollout,
@@ -136,7 +144,12 @@ describe('starting the watchdog', () => {
 
 describe('waiting for the watchdog to start', () => {
   const readStartup = (cluster: FakeCluster, watchdog = jobWatchdog) =>
-    readWatchdogStartupProgress(aContext(cluster, { watchdog }), PLAN, EMPTY_CACHE, signal());
+    readWatchdogStartupProgress(
+      createMockReconcileContext(cluster, { watchdog }),
+      PLAN,
+      EMPTY_CACHE,
+      createUnabortedSignal(),
+    );
 
   test('stops waiting once the watchdog’s pod is ready', async () => {
     const cluster = createClusterWithState();
@@ -258,7 +271,8 @@ describe('superviseWatchdog', () => {
 });
 
 describe('removeWatchdog', () => {
-  const remove = (cluster: FakeCluster) => removeWatchdog(aContext(cluster, { watchdog: jobWatchdog }), PLAN, signal());
+  const remove = (cluster: FakeCluster) =>
+    removeWatchdog(createMockReconcileContext(cluster, { watchdog: jobWatchdog }), PLAN, createUnabortedSignal());
 
   test('deletes the watchdog Job once', async () => {
     const cluster = createClusterWithState();
@@ -281,8 +295,11 @@ describe('removeWatchdog', () => {
 
 test('gives the watchdog no last-resort patch if the canary Service already selects stable', async () => {
   const cluster = createClusterWithState();
-  cluster.put(createObjectRef(SERVICE, 'shop', 'checkout-canary'), aService('checkout-canary', 'checkout', MARKS));
-  cluster.put(ROUTE, aRoute(500));
+  cluster.put(
+    createObjectRef(SERVICE, 'shop', 'checkout-canary'),
+    buildServiceSelectingApp('checkout-canary', 'checkout', OWN_FENCING_ANNOTATIONS),
+  );
+  cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(500));
   await startWatchdog(cluster);
 
   expect(JSON.stringify(cluster.get(JOB_REF))).not.toContain('/spec/selector');

@@ -6,27 +6,27 @@ import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { withoutFencingTokenTests } from '../../../../src/rollout/reconciler/fencing.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from '../../../../src/rollout/reconciler/observe.ts';
 import { executeWriteIntent } from '../../../../src/rollout/reconciler/write.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
 import {
-  aContext,
-  aPlan,
-  aRoute,
-  aService,
-  CANARY_SERVICE,
-  guard,
-  MARKS,
-  ROUTE,
-  router,
-  STABLE_SERVICE,
-  signal,
+  buildServiceSelectingApp,
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  CANARY_SERVICE_REF,
+  createMockReconcileContext,
+  createUnabortedSignal,
+  mockSplitRouter,
+  OWN_FENCING_ANNOTATIONS,
+  reconcilerFencingGuard,
+  SPLIT_ROUTE_REF,
+  STABLE_SERVICE_REF,
 } from './adapters.ts';
 
-const createClusterAtWeight = (weight: number, annotations = MARKS): FakeCluster =>
-  fakeCluster({
+const createClusterAtWeight = (weight: number, annotations = OWN_FENCING_ANNOTATIONS): FakeCluster =>
+  createFakeCluster({
     objects: [
-      aRoute(weight, annotations),
-      aService('checkout', 'checkout'),
-      aService('checkout-canary', 'checkout-canary', annotations),
+      buildSplitRoute(weight, annotations),
+      buildServiceSelectingApp('checkout', 'checkout'),
+      buildServiceSelectingApp('checkout-canary', 'checkout-canary', annotations),
     ],
   });
 
@@ -34,28 +34,40 @@ const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(5
 const ROLLBACK_INTENT: WriteIntent = { kind: 'way-back' };
 
 const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = EMPTY_CACHE) =>
-  executeWriteIntent(aContext(cluster), createInitialRollout(aPlan(), 0), intent, cache, {
-    signal: signal(),
-    remember: () => undefined,
-  });
+  executeWriteIntent(
+    createMockReconcileContext(cluster),
+    createInitialRollout(buildSplitRoutePlan(), 0),
+    intent,
+    cache,
+    {
+      signal: createUnabortedSignal(),
+      remember: () => undefined,
+    },
+  );
 
 const readCurrentCache = async (cluster: FakeCluster): Promise<ObjectCache> => {
-  const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE, STABLE_SERVICE], signal());
+  const read = await readObjectsIntoCache(
+    cluster,
+    [SPLIT_ROUTE_REF, CANARY_SERVICE_REF, STABLE_SERVICE_REF],
+    createUnabortedSignal(),
+  );
   if (read.kind === 'failed') throw new Error(read.what);
   return read.cache;
 };
 
-const getRouteSpec = (cluster: FakeCluster): unknown => cluster.get(ROUTE)?.['spec'];
+const getRouteSpec = (cluster: FakeCluster): unknown => cluster.get(SPLIT_ROUTE_REF)?.['spec'];
 const countWrites = (cluster: FakeCluster): number => cluster.writes.length;
 
 test('reports the rollback as rejected while a route is unreadable, so that the last resort follows', async () => {
   const cluster = createClusterAtWeight(0);
-  const context = aContext(cluster, { router: { ...router, listUnreadableRoutes: () => [ROUTE] } });
-  const options = { signal: signal(), remember: () => undefined };
+  const context = createMockReconcileContext(cluster, {
+    router: { ...mockSplitRouter, listUnreadableRoutes: () => [SPLIT_ROUTE_REF] },
+  });
+  const options = { signal: createUnabortedSignal(), remember: () => undefined };
 
   const outcome = await executeWriteIntent(
     context,
-    createInitialRollout(aPlan(), 0),
+    createInitialRollout(buildSplitRoutePlan(), 0),
     ROLLBACK_INTENT,
     EMPTY_CACHE,
     options,
@@ -92,12 +104,12 @@ describe('a forward write', () => {
     };
 
     const outcome = await executeWriteIntent(
-      aContext(cluster),
-      createInitialRollout(aPlan(), 0),
+      createMockReconcileContext(cluster),
+      createInitialRollout(buildSplitRoutePlan(), 0),
       SHIFT_INTENT,
       EMPTY_CACHE,
       {
-        signal: signal(),
+        signal: createUnabortedSignal(),
         remember: () => undefined,
         isWanted,
       },
@@ -128,7 +140,10 @@ describe('a forward write', () => {
   });
 
   test('gives up a forward write after five conflicts, but allows a later attempt', async () => {
-    const cluster = createClusterAtWeight(0, { ...MARKS, [guard.holder.key]: 'another run' });
+    const cluster = createClusterAtWeight(0, {
+      ...OWN_FENCING_ANNOTATIONS,
+      [reconcilerFencingGuard.holder.key]: 'another run',
+    });
 
     const outcome = await runWriteIntent(cluster, SHIFT_INTENT);
 
@@ -188,14 +203,17 @@ describe('the rollback patch', () => {
   test('rereads the route before concluding that there is no traffic to roll back', async () => {
     const cluster = createClusterAtWeight(0);
     const staleCache = await readCurrentCache(cluster);
-    cluster.put(ROUTE, aRoute(500));
+    cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(500));
 
     expect((await runWriteIntent(cluster, ROLLBACK_INTENT, staleCache)).kind).toBe('done');
     expect(getRouteSpec(cluster)).toEqual({ weight: 0 });
   });
 
   test('rolls back even if another run holds the fencing token', async () => {
-    const cluster = createClusterAtWeight(500, { ...MARKS, [guard.holder.key]: 'another run' });
+    const cluster = createClusterAtWeight(500, {
+      ...OWN_FENCING_ANNOTATIONS,
+      [reconcilerFencingGuard.holder.key]: 'another run',
+    });
 
     await runWriteIntent(cluster, ROLLBACK_INTENT);
 
@@ -203,7 +221,9 @@ describe('the rollback patch', () => {
   });
 
   test('rejects the rollback permanently if the rollback token is gone', async () => {
-    const cluster = createClusterAtWeight(500, { [guard.holder.key]: guard.holder.value });
+    const cluster = createClusterAtWeight(500, {
+      [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
+    });
 
     expect(await runWriteIntent(cluster, ROLLBACK_INTENT)).toMatchObject({
       kind: 'refused',
@@ -229,17 +249,17 @@ describe('the rollback patch', () => {
 
     await runWriteIntent(cluster, { kind: 'last-resort' });
 
-    expect(cluster.get(CANARY_SERVICE)?.['spec']).toEqual({ selector: { app: 'checkout' } });
+    expect(cluster.get(CANARY_SERVICE_REF)?.['spec']).toEqual({ selector: { app: 'checkout' } });
   });
 });
 
 describe('fencing tokens', () => {
-  const getRouteAnnotations = (cluster: FakeCluster) => cluster.get(ROUTE)?.metadata.annotations ?? {};
+  const getRouteAnnotations = (cluster: FakeCluster) => cluster.get(SPLIT_ROUTE_REF)?.metadata.annotations ?? {};
 
   test('writes the fencing tokens on claim, and removes them on unclaim', async () => {
     const cluster = createClusterAtWeight(0, {});
     await runWriteIntent(cluster, { kind: 'claim' });
-    expect(getRouteAnnotations(cluster)).toEqual(MARKS);
+    expect(getRouteAnnotations(cluster)).toEqual(OWN_FENCING_ANNOTATIONS);
 
     await runWriteIntent(cluster, { kind: 'unclaim' });
     expect(getRouteAnnotations(cluster)).toEqual({});
@@ -250,12 +270,14 @@ describe('fencing tokens', () => {
 
     await runWriteIntent(cluster, { kind: 'commit' });
 
-    expect(getRouteAnnotations(cluster)).toEqual({ [guard.holder.key]: guard.holder.value });
+    expect(getRouteAnnotations(cluster)).toEqual({
+      [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
+    });
     expect(cluster.writes.map(({ request }) => request.ref.kind)).toEqual(['Service', 'Split']);
   });
 
   test('keeps the rollback token if a run that lost its lock tries to commit', async () => {
-    const takenOver = { ...MARKS, [guard.holder.key]: 'another run' };
+    const takenOver = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'another run' };
     const cluster = createClusterAtWeight(0, takenOver);
 
     const outcome = await runWriteIntent(cluster, { kind: 'commit' });
@@ -265,7 +287,7 @@ describe('fencing tokens', () => {
   });
 
   test('does not remove another rollout’s rollback token', async () => {
-    const otherRolloutAnnotations = { ...MARKS, [guard.wayBack.key]: 'r2' };
+    const otherRolloutAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.wayBack.key]: 'r2' };
     const cluster = createClusterAtWeight(0, otherRolloutAnnotations);
 
     await runWriteIntent(cluster, { kind: 'commit' });
@@ -278,21 +300,23 @@ describe('fencing tokens', () => {
 
     await runWriteIntent(cluster, { kind: 'hold' });
 
-    expect(getRouteAnnotations(cluster)).toEqual({ [guard.holder.key]: guard.holder.value });
+    expect(getRouteAnnotations(cluster)).toEqual({
+      [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
+    });
   });
 
   test('drops the fencing token tests from a dry run, because the tokens do not exist yet', () => {
-    const planned = router.plan(
+    const planned = mockSplitRouter.plan(
       { objects: new Map(), lists: new Map() },
-      aPlan().target,
+      buildSplitRoutePlan().target,
       toWeightOnlyTraffic(500),
-      guard,
+      reconcilerFencingGuard,
       null,
     );
     const [request] = planned.ok ? planned.value : [];
     if (request === undefined) throw new Error('nothing planned');
 
-    expect(withoutFencingTokenTests(request, { guard }).body).toEqual([
+    expect(withoutFencingTokenTests(request, { guard: reconcilerFencingGuard }).body).toEqual([
       { op: 'add', path: '/spec/weight', value: 500 },
     ]);
   });

@@ -1,22 +1,30 @@
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';
-import { ABORT, BY, COMMAND, ID, listen, running, turns } from '../../kube/client/listening.ts';
-import { annotate, kubectlAnnotate, STATE, withWatch } from './store-fixture.ts';
+import {
+  ANONYMOUS_ABORT_COMMAND,
+  listenForCommands,
+  setUpRunningRollout,
+  TEST_COMMAND_ANNOTATION,
+  TEST_COMMAND_BY_ANNOTATION,
+  TEST_COMMAND_ID_ANNOTATION,
+  waitEventLoopTurns,
+} from '../../kube/client/listening.ts';
+import { annotateLikeKubectl, annotateStateConfigMap, STATE_CONFIG_MAP_REF, withCustomWatch } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
-const withoutWatchEvents = (cluster: FakeCluster): Cluster => withWatch(cluster, async function* () {});
+const withoutWatchEvents = (cluster: FakeCluster): Cluster => withCustomWatch(cluster, async function* () {});
 
 describe('receiving commands from the state ConfigMap', () => {
   test('receives commands through a single watch, without polling', async () => {
-    const { cluster, store, asked } = await running();
-    const listener = listen(store);
-    await turns(1);
+    const { cluster, store, asked } = await setUpRunningRollout();
+    const listener = listenForCommands(store);
+    await waitEventLoopTurns(1);
     const before = asked.filter((verb) => verb === 'read').length;
 
-    annotate(cluster, { [COMMAND]: 'abort@r-812-1' });
-    await turns(1);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'abort@r-812-1' });
+    await waitEventLoopTurns(1);
     const received = await listener.stop();
 
     expect(received).toMatchObject([{ name: 'abort', rolloutId: 'r-812-1', by: null }]);
@@ -27,36 +35,44 @@ describe('receiving commands from the state ConfigMap', () => {
     ['by a watch', (cluster: FakeCluster): Cluster => cluster],
     ['by reading', withoutWatchEvents],
   ])('delivers each of several commands annotated in a row, %s', async (_how, wrapCluster) => {
-    const { cluster, store } = await running(wrapCluster);
-    const listener = listen(store, true);
-    await turns(3);
+    const { cluster, store } = await setUpRunningRollout(wrapCluster);
+    const listener = listenForCommands(store, true);
+    await waitEventLoopTurns(3);
 
     for (const name of ['pause', 'resume', 'pause', 'pause']) {
-      annotate(cluster, { [COMMAND]: name });
-      await turns(6);
+      annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: name });
+      await waitEventLoopTurns(6);
     }
 
     expect((await listener.stop()).map(({ name }) => name)).toEqual(['pause', 'resume', 'pause', 'pause']);
-    expect(cluster.get(STATE)?.metadata.annotations).not.toHaveProperty([COMMAND]);
+    expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations).not.toHaveProperty([TEST_COMMAND_ANNOTATION]);
   });
 
   test('delivers an unacknowledged command only once', async () => {
-    const { cluster, store } = await running(withoutWatchEvents);
-    annotate(cluster, { [COMMAND]: 'pause' });
-    const listener = listen(store);
+    const { cluster, store } = await setUpRunningRollout(withoutWatchEvents);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });
+    const listener = listenForCommands(store);
 
-    await turns(20);
+    await waitEventLoopTurns(20);
 
     expect(await listener.stop()).toHaveLength(1);
   });
 
   test('treats the same command with a different id as a new command', async () => {
-    const { cluster, store } = await running();
-    const listener = listen(store);
-    annotate(cluster, { [COMMAND]: 'pause', [BY]: 'mona', [ID]: '1' });
-    await turns(2);
-    annotate(cluster, { [COMMAND]: 'pause', [BY]: 'mona', [ID]: '2' });
-    await turns(2);
+    const { cluster, store } = await setUpRunningRollout();
+    const listener = listenForCommands(store);
+    annotateStateConfigMap(cluster, {
+      [TEST_COMMAND_ANNOTATION]: 'pause',
+      [TEST_COMMAND_BY_ANNOTATION]: 'mona',
+      [TEST_COMMAND_ID_ANNOTATION]: '1',
+    });
+    await waitEventLoopTurns(2);
+    annotateStateConfigMap(cluster, {
+      [TEST_COMMAND_ANNOTATION]: 'pause',
+      [TEST_COMMAND_BY_ANNOTATION]: 'mona',
+      [TEST_COMMAND_ID_ANNOTATION]: '2',
+    });
+    await waitEventLoopTurns(2);
 
     const received = await listener.stop();
 
@@ -70,15 +86,15 @@ describe('receiving commands from the state ConfigMap', () => {
     ['by a watch', (cluster: FakeCluster): Cluster => cluster],
     ['by reading', withoutWatchEvents],
   ])('delivers a command twice if kubectl repeats it before the acknowledgement, %s', async (_how, wrapCluster) => {
-    const { cluster, store } = await running(wrapCluster);
-    const listener = listen(store);
-    kubectlAnnotate(cluster, COMMAND, 'resume');
-    await turns(6);
-    kubectlAnnotate(cluster, COMMAND, 'resume');
+    const { cluster, store } = await setUpRunningRollout(wrapCluster);
+    const listener = listenForCommands(store);
+    annotateLikeKubectl(cluster, TEST_COMMAND_ANNOTATION, 'resume');
+    await waitEventLoopTurns(6);
+    annotateLikeKubectl(cluster, TEST_COMMAND_ANNOTATION, 'resume');
     const [first] = listener.heard;
 
     if (first !== undefined) await store.acknowledge(first, signal);
-    await turns(6);
+    await waitEventLoopTurns(6);
     const received = await listener.stop();
 
     expect(received.map(({ name }) => name)).toEqual(['resume', 'resume']);
@@ -86,12 +102,16 @@ describe('receiving commands from the state ConfigMap', () => {
   });
 
   test('does not attribute a command to a job once kubectl has overwritten the job’s command', async () => {
-    const { cluster, store } = await running();
-    const listener = listen(store);
-    annotate(cluster, { [COMMAND]: 'pause', [BY]: 'mona', [ID]: 'job-7' });
-    await turns(4);
-    kubectlAnnotate(cluster, COMMAND, 'resume');
-    await turns(4);
+    const { cluster, store } = await setUpRunningRollout();
+    const listener = listenForCommands(store);
+    annotateStateConfigMap(cluster, {
+      [TEST_COMMAND_ANNOTATION]: 'pause',
+      [TEST_COMMAND_BY_ANNOTATION]: 'mona',
+      [TEST_COMMAND_ID_ANNOTATION]: 'job-7',
+    });
+    await waitEventLoopTurns(4);
+    annotateLikeKubectl(cluster, TEST_COMMAND_ANNOTATION, 'resume');
+    await waitEventLoopTurns(4);
 
     const [job, person] = await listener.stop();
 
@@ -101,44 +121,44 @@ describe('receiving commands from the state ConfigMap', () => {
   });
 
   test('delivers a command once even if the patch that assigns its id fails', async () => {
-    const { cluster, store } = await running();
-    const listener = listen(store);
-    await turns(2);
+    const { cluster, store } = await setUpRunningRollout();
+    const listener = listenForCommands(store);
+    await waitEventLoopTurns(2);
     let isLost = true;
     cluster.interfere((verb) => {
       if (verb !== 'patch' || !isLost) return undefined;
       isLost = false;
       return { kind: 'unreachable', message: 'reset' };
     });
-    annotate(cluster, { [COMMAND]: 'resume' });
-    await turns(20);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'resume' });
+    await waitEventLoopTurns(20);
 
     expect(await listener.stop()).toHaveLength(1);
   });
 
   test('delivers commands if the ConfigMap can be read but not patched', async () => {
-    const { cluster, store } = await running();
+    const { cluster, store } = await setUpRunningRollout();
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'forbidden', message: 'no' } : undefined));
-    const listener = listen(store);
-    annotate(cluster, { [COMMAND]: 'abort' });
-    await turns(20);
+    const listener = listenForCommands(store);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'abort' });
+    await waitEventLoopTurns(20);
 
-    expect(await listener.stop()).toEqual([ABORT]);
+    expect(await listener.stop()).toEqual([ANONYMOUS_ABORT_COMMAND]);
   });
 
   test.each([
     ['by a watch', (cluster: FakeCluster): Cluster => cluster],
     ['by reading', withoutWatchEvents],
   ])('delivers a command that is repeated right after its acknowledgement, %s', async (_how, wrapCluster) => {
-    const { cluster, store } = await running(wrapCluster);
-    annotate(cluster, { [COMMAND]: 'pause' });
+    const { cluster, store } = await setUpRunningRollout(wrapCluster);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });
     const received: string[] = [];
 
     for await (const command of store.commands(AbortSignal.timeout(5000))) {
       received.push(command.name);
       await store.acknowledge(command, signal);
       if (received.length === 3) break;
-      annotate(cluster, { [COMMAND]: 'pause' });
+      annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });
     }
 
     expect(received).toEqual(['pause', 'pause', 'pause']);
@@ -156,45 +176,45 @@ describe('receiving commands from the state ConfigMap', () => {
         return response;
       },
     });
-    const { cluster, store } = await running(withSlowReads);
-    annotate(cluster, { [COMMAND]: 'resume' });
-    const listener = listen(store);
-    await turns(4);
+    const { cluster, store } = await setUpRunningRollout(withSlowReads);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'resume' });
+    const listener = listenForCommands(store);
+    await waitEventLoopTurns(4);
 
     // The command is acknowledged after the API server has served the next read, but before that response arrives.
-    const [first = ABORT] = listener.heard;
+    const [first = ANONYMOUS_ABORT_COMMAND] = listener.heard;
     duringNextRead = () => store.acknowledge(first, signal);
-    await turns(12);
+    await waitEventLoopTurns(12);
 
     expect(await listener.stop()).toHaveLength(1);
-    expect(cluster.get(STATE)?.metadata.annotations).not.toHaveProperty([COMMAND]);
+    expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations).not.toHaveProperty([TEST_COMMAND_ANNOTATION]);
   });
 
   test('does not deliver a command again from a watch that was opened before its acknowledgement', async () => {
     const gate = { open: (): void => undefined };
     let watchCount = 0;
-    const { cluster, store } = await running((fullCluster) =>
-      withWatch(fullCluster, async function* (ref, abortSignal) {
+    const { cluster, store } = await setUpRunningRollout((fullCluster) =>
+      withCustomWatch(fullCluster, async function* (ref, abortSignal) {
         watchCount += 1;
         if (watchCount > 1) yield* fullCluster.watch(ref, abortSignal);
-        const object = fullCluster.get(STATE);
+        const object = fullCluster.get(STATE_CONFIG_MAP_REF);
         await new Promise<void>((resolve) => {
           gate.open = resolve;
         });
         if (object !== null) yield { type: 'ADDED', object };
       }),
     );
-    annotate(cluster, { [COMMAND]: 'resume' });
-    const listener = listen(store);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'resume' });
+    const listener = listenForCommands(store);
 
     // A takeover finds, handles and acknowledges the command before the watch sends any event.
     const pendingCommand = await store.pending(signal);
     if (pendingCommand.kind === 'ok' && pendingCommand.value !== null)
       await store.acknowledge(pendingCommand.value, signal);
     gate.open();
-    await turns(2);
-    annotate(cluster, { [COMMAND]: 'pause' });
-    await turns(4);
+    await waitEventLoopTurns(2);
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });
+    await waitEventLoopTurns(4);
 
     expect((await listener.stop()).map(({ name }) => name)).toEqual(['pause']);
   });
@@ -209,27 +229,33 @@ describe('receiving commands from the state ConfigMap', () => {
     'abort@a b',
     '',
   ])('ignores an invalid command, and leaves its annotation in place: %j', async (text) => {
-    const { cluster, store } = await running();
-    annotate(cluster, { [COMMAND]: text });
-    const listener = listen(store);
+    const { cluster, store } = await setUpRunningRollout();
+    annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: text });
+    const listener = listenForCommands(store);
 
-    await turns(4);
+    await waitEventLoopTurns(4);
 
     expect(await listener.stop()).toEqual([]);
     expect(await store.pending(signal)).toEqual({ kind: 'ok', value: null });
-    expect(cluster.get(STATE)?.metadata.annotations?.[COMMAND]).toBe(text);
+    expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations?.[TEST_COMMAND_ANNOTATION]).toBe(text);
   });
 
   test('sanitises and truncates the sender of a command', async () => {
-    const { cluster, store } = await running();
-    annotate(cluster, { [COMMAND]: 'abort', [BY]: `mona\n::error::\u2028\u202e${'x'.repeat(999)}`, [ID]: ' \t ' });
+    const { cluster, store } = await setUpRunningRollout();
+    annotateStateConfigMap(cluster, {
+      [TEST_COMMAND_ANNOTATION]: 'abort',
+      [TEST_COMMAND_BY_ANNOTATION]: `mona\n::error::\u2028\u202e${'x'.repeat(999)}`,
+      [TEST_COMMAND_ID_ANNOTATION]: ' \t ',
+    });
 
     const pendingCommand = await store.pending(signal);
 
     const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
     expect(command?.by).toMatch(/^mona ::error:: {2}x{180,190}$/);
     expect(command?.id).toMatch(/^by-hand-\d+$/);
-    expect(await store.acknowledge(command ?? ABORT, signal)).toEqual({ kind: 'saved' });
-    expect(Object.keys(cluster.get(STATE)?.metadata.annotations ?? {})).not.toContain(BY);
+    expect(await store.acknowledge(command ?? ANONYMOUS_ABORT_COMMAND, signal)).toEqual({ kind: 'saved' });
+    expect(Object.keys(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations ?? {})).not.toContain(
+      TEST_COMMAND_BY_ANNOTATION,
+    );
   });
 });

@@ -1,27 +1,27 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/model/rollout.ts';
-import { CONDUCT } from '../../../fakes/conduct.ts';
-import { aPlan, aRollout } from '../../../fakes/rollout.ts';
-import { ours, STATE, setUp } from './store-fixture.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/conduct.ts';
+import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
+import { createStateStoreFixture, firstRunHolder, STATE_CONFIG_MAP_REF } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
 /** Saves each rollout in turn, and returns the ConfigMap's `data.hold` after each save. */
 const listSavedHoldValues = async (...rollouts: readonly Rollout[]): Promise<readonly unknown[]> => {
-  const { store, cluster } = setUp();
+  const { store, cluster } = createStateStoreFixture();
   const stateStore = store();
-  await stateStore.acquire(ours, signal);
+  await stateStore.acquire(firstRunHolder, signal);
   const holdValues: unknown[] = [];
   for (const rollout of rollouts) {
     await stateStore.save(rollout, signal);
-    holdValues.push(Object(cluster.get(STATE)?.['data']).hold);
+    holdValues.push(Object(cluster.get(STATE_CONFIG_MAP_REF)?.['data']).hold);
   }
   return holdValues;
 };
 
-const plan = aPlan({ conduct: { ...CONDUCT, holdMs: 600_000 } });
+const plan = buildTestPlan({ conduct: { ...UNGATED_ROLLOUT_POLICY, holdMs: 600_000 } });
 const buildPausedRollout = (finishedAt: number): Rollout => ({
-  ...aRollout(),
+  ...buildTestRollout(),
   plan,
   phase: 'left',
   paused: { by: 'octocat', since: 1_000_000 },
@@ -30,7 +30,7 @@ const buildPausedRollout = (finishedAt: number): Rollout => ({
 
 describe('the ConfigMap’s `hold` key, for the watchdog, which cannot parse JSON', () => {
   test('sets no `hold` key while a run is active, even if the rollout is paused', async () => {
-    const activeRollout = { ...aRollout(), plan };
+    const activeRollout = { ...buildTestRollout(), plan };
 
     expect(await listSavedHoldValues(activeRollout, { ...activeRollout, paused: { by: 'octocat', since: 1 } })).toEqual(
       [undefined, undefined],
@@ -48,13 +48,13 @@ describe('the ConfigMap’s `hold` key, for the watchdog, which cannot parse JSO
   });
 
   test('removes the `hold` key when a run resumes the rollout', async () => {
-    expect(await listSavedHoldValues(buildPausedRollout(1_000_000), { ...aRollout(), plan })).toEqual([
+    expect(await listSavedHoldValues(buildPausedRollout(1_000_000), { ...buildTestRollout(), plan })).toEqual([
       '600',
       undefined,
     ]);
   });
 
   test('sets `hold` to `halted` for a halted rollout', async () => {
-    expect(await listSavedHoldValues({ ...aRollout(), phase: 'halted' })).toEqual(['halted']);
+    expect(await listSavedHoldValues({ ...buildTestRollout(), phase: 'halted' })).toEqual(['halted']);
   });
 });

@@ -2,17 +2,22 @@ import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import type { StateStore } from '../../../../src/ports/state-store.ts';
 import { createStateStore } from '../../../../src/rollout/state/state-store.ts';
-import { type FakeCluster, fakeCluster } from '../../../fakes/cluster.ts';
-import { aRollout } from '../../../fakes/rollout.ts';
-import { type Machine, randomFrom, type Simulation, simulation } from '../../kube/client/simulation.ts';
-import { HTTP_ROUTE, LOCK, STATE } from './store-fixture.ts';
+import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
+import { buildTestRollout } from '../../../fakes/rollout.ts';
+import {
+  createSimulationRandom,
+  createTimeSimulation,
+  type SimulatedMachine,
+  type TimeSimulation,
+} from '../../kube/client/simulation.ts';
+import { LOCK_LEASE_REF, SAVED_HTTP_ROUTE_KIND, STATE_CONFIG_MAP_REF } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 const RUNNER_COUNT = 4;
 const TOKEN_ANNOTATION = 'canary-rollout.github.io/token';
 
 interface RaceSimulation {
-  readonly time: Simulation;
+  readonly time: TimeSimulation;
   readonly cluster: FakeCluster;
   readonly random: () => number;
   /** Maps each fencing token to the id of its run. */
@@ -41,9 +46,9 @@ const createUnreliableCluster = (world: RaceSimulation): Cluster => {
     },
     send: async (request, options) => {
       await waitForNetwork();
-      const before = Object(world.cluster.get(STATE)?.['data'])['state'];
+      const before = Object(world.cluster.get(STATE_CONFIG_MAP_REF)?.['data'])['state'];
       const response = await world.cluster.send(request, options);
-      const after = world.cluster.get(STATE);
+      const after = world.cluster.get(STATE_CONFIG_MAP_REF);
       const state = Object(after?.['data'])['state'];
       const writer = state === undefined ? null : JSON.parse(state).holder.id;
       const owner = world.owners.get(after?.metadata.annotations?.[TOKEN_ANNOTATION] ?? '');
@@ -59,7 +64,7 @@ const createUnreliableCluster = (world: RaceSimulation): Cluster => {
 /** Simulates a runner that starts one run after another. Runs may finish, be killed or be suspended for a while. */
 const runRunnerForever = async (
   world: RaceSimulation,
-  machine: Machine,
+  machine: SimulatedMachine,
   name: string,
   stores: Map<string, StateStore>,
 ): Promise<void> => {
@@ -76,7 +81,7 @@ const runRunnerForever = async (
         world.owners.set(token, id);
         return token;
       },
-      routeKinds: [HTTP_ROUTE],
+      routeKinds: [SAVED_HTTP_ROUTE_KIND],
     });
     stores.set(name, store);
     const acquisition = await store.acquire({ id, runUrl: null }, signal);
@@ -88,10 +93,14 @@ const runRunnerForever = async (
   }
 };
 
-const holdLockForAWhile = async (world: RaceSimulation, machine: Machine, store: StateStore): Promise<void> => {
+const holdLockForAWhile = async (
+  world: RaceSimulation,
+  machine: SimulatedMachine,
+  store: StateStore,
+): Promise<void> => {
   const clock = world.time.clock(machine);
   for (let ticks = drawIntegerBelow(world, 8); ticks > 0; ticks -= 1) {
-    await store.save(aRollout(), signal);
+    await store.save(buildTestRollout(), signal);
     await clock.sleepUntil(clock.now() + 10_000, signal);
     if (isChanceHit(world, 0.1)) machine.pausedUntil = world.time.now() + drawIntegerBelow(world, 90_000);
     const renewed = await store.renew(signal);
@@ -103,9 +112,9 @@ const holdLockForAWhile = async (world: RaceSimulation, machine: Machine, store:
 
 const runLockRace = async (seed: number, deletesLease: boolean): Promise<RaceSimulation> => {
   const world: RaceSimulation = {
-    time: simulation(),
-    cluster: fakeCluster(),
-    random: randomFrom(seed),
+    time: createTimeSimulation(),
+    cluster: createFakeCluster(),
+    random: createSimulationRandom(seed),
     owners: new Map(),
     faults: [],
     holdings: 0,
@@ -114,13 +123,13 @@ const runLockRace = async (seed: number, deletesLease: boolean): Promise<RaceSim
   const stores = new Map<string, StateStore>();
   const machines = Array.from(
     { length: RUNNER_COUNT },
-    (): Machine => ({ offset: drawIntegerBelow(world, 1e9), pausedUntil: 0 }),
+    (): SimulatedMachine => ({ offset: drawIntegerBelow(world, 1e9), pausedUntil: 0 }),
   );
   for (const [index, machine] of machines.entries()) void runRunnerForever(world, machine, `run-${index}`, stores);
   const deleteLease = async (): Promise<void> => {
     for (;;) {
       await world.time.sleep(20_000 + drawIntegerBelow(world, 60_000));
-      world.cluster.remove(LOCK);
+      world.cluster.remove(LOCK_LEASE_REF);
     }
   };
   if (deletesLease) void deleteLease();

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { createListRef, createObjectRef, SECRET } from '../../../../src/kube/objects/objects.ts';
-import { connected, kubeconfigFor } from '../../kube/kubeconfig/fixtures.ts';
-import { startServer } from '../../system/http/server.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../../kube/kubeconfig/fixtures.ts';
+import { startTestHttpServer } from '../../system/http/server.ts';
 
 const { signal } = new AbortController();
 
@@ -13,12 +13,12 @@ test('`nameOnly` reads request only metadata, and discard any Secret content tha
     metadata: { name: 'keys', annotations },
     data: { KEY: 'c2VzYW1l' },
   };
-  const server = await startServer(({ url }, response) => {
+  const server = await startTestHttpServer(({ url }, response) => {
     const body = url?.endsWith('/keys') ? secret : { items: [secret] };
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
   });
   onTestFinished(server.close);
-  const cluster = connected({ kubeconfig: kubeconfigFor(server.origin) });
+  const cluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(server.origin) });
   const metadataOnly = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
 
   const readResult = await cluster.read({ ...createObjectRef(SECRET, 'shop', 'keys'), nameOnly: true }, signal);

@@ -1,12 +1,12 @@
 import { createObjectRef, DEPLOYMENT } from '../../../../src/kube/objects/objects.ts';
-import { startServer, type TestServer } from '../../system/http/server.ts';
+import { startTestHttpServer, type TestHttpServer } from '../../system/http/server.ts';
 
-export const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
-export const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout' } };
+export const SERVED_DEPLOYMENT_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
+export const SERVED_DEPLOYMENT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout' } };
 
 /** Starts a mock API server that returns one Deployment to requests whose bearer token `isValid` accepts. */
-export const serveDeployment = (isValid: (token: string) => boolean = () => true): Promise<TestServer> =>
-  startServer((request, response) => {
+export const startDeploymentApiServer = (isValid: (token: string) => boolean = () => true): Promise<TestHttpServer> =>
+  startTestHttpServer((request, response) => {
     const isAllowed = isValid((request.headers.authorization ?? '').replace('Bearer ', ''));
-    response.writeHead(isAllowed ? 200 : 401).end(JSON.stringify(isAllowed ? OBJECT : { kind: 'Status' }));
+    response.writeHead(isAllowed ? 200 : 401).end(JSON.stringify(isAllowed ? SERVED_DEPLOYMENT : { kind: 'Status' }));
   });

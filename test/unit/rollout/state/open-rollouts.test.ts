@@ -3,17 +3,17 @@ import { CONFIG_MAP, createObjectRef } from '../../../../src/kube/objects/object
 import { buildStateObjectName } from '../../../../src/kube/objects/state-name.ts';
 import { listOpenRollouts } from '../../../../src/rollout/state/open-rollouts.ts';
 import { createStateStore } from '../../../../src/rollout/state/state-store.ts';
-import { fakeClock } from '../../../fakes/clock.ts';
-import { fakeCluster } from '../../../fakes/cluster.ts';
-import { aPlan, aRollout } from '../../../fakes/rollout.ts';
-import { HTTP_ROUTE, ours } from './store-fixture.ts';
+import { createFakeClock } from '../../../fakes/clock.ts';
+import { createFakeCluster } from '../../../fakes/cluster.ts';
+import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
+import { firstRunHolder, SAVED_HTTP_ROUTE_KIND } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 const LABELS = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
 
 const buildStateJson = (namespace: string, deployment: string): string => {
-  const plan = aPlan();
-  return JSON.stringify(aRollout({ plan: { ...plan, target: { ...plan.target, namespace, deployment } } }));
+  const plan = buildTestPlan();
+  return JSON.stringify(buildTestRollout({ plan: { ...plan, target: { ...plan.target, namespace, deployment } } }));
 };
 
 const buildStateConfigMap = (
@@ -32,7 +32,7 @@ const LONG_NAME = 'x'.repeat(250);
 
 describe('listOpenRollouts', () => {
   test('lists the open rollouts of one namespace or of all, sorted by name', async () => {
-    const cluster = fakeCluster({
+    const cluster = createFakeCluster({
       objects: [
         buildStateConfigMap('shop', 'canary-rollout-web', buildStateJson('shop', 'web')),
         buildStateConfigMap('shop', 'canary-rollout-api', buildStateJson('shop', 'api')),
@@ -49,18 +49,21 @@ describe('listOpenRollouts', () => {
   });
 
   test('lists the full Deployment name of a rollout whose ConfigMap name was shortened', async () => {
-    const cluster = fakeCluster();
+    const cluster = createFakeCluster();
     const store = createStateStore({
       cluster,
       namespace: 'shop',
       deployment: LONG_NAME,
-      clock: fakeClock(),
+      clock: createFakeClock(),
       randomToken: () => 't',
-      routeKinds: [HTTP_ROUTE],
+      routeKinds: [SAVED_HTTP_ROUTE_KIND],
     });
-    const plan = aPlan();
-    await store.acquire(ours, signal);
-    await store.save(aRollout({ plan: { ...plan, target: { ...plan.target, deployment: LONG_NAME } } }), signal);
+    const plan = buildTestPlan();
+    await store.acquire(firstRunHolder, signal);
+    await store.save(
+      buildTestRollout({ plan: { ...plan, target: { ...plan.target, deployment: LONG_NAME } } }),
+      signal,
+    );
 
     expect(cluster.get(createObjectRef(CONFIG_MAP, 'shop', buildStateObjectName(LONG_NAME)))).not.toBeNull();
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
@@ -77,7 +80,7 @@ describe('listOpenRollouts', () => {
     ['that names no Deployment', '{"plan":{"target":{"deployment":"../x"}}}'],
     ['that is a list', '[]'],
   ])('lists a rollout by its ConfigMap’s name if it has a state %s', async (_what, state) => {
-    const cluster = fakeCluster({ objects: [buildStateConfigMap('shop', 'canary-rollout-web', state)] });
+    const cluster = createFakeCluster({ objects: [buildStateConfigMap('shop', 'canary-rollout-web', state)] });
 
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
@@ -86,7 +89,7 @@ describe('listOpenRollouts', () => {
   });
 
   test('lists an unreadable state with a shortened name under a name that maps to the same ConfigMap', async () => {
-    const cluster = fakeCluster({ objects: [buildStateConfigMap('shop', buildStateObjectName(LONG_NAME), '{')] });
+    const cluster = createFakeCluster({ objects: [buildStateConfigMap('shop', buildStateObjectName(LONG_NAME), '{')] });
 
     const result = await listOpenRollouts(cluster, 'shop', signal);
 
@@ -106,7 +109,7 @@ describe('listOpenRollouts', () => {
       buildLease('canary-rollout-api'),
       buildLease('leader-of-others'),
     ];
-    const cluster = fakeCluster({
+    const cluster = createFakeCluster({
       objects: [buildStateConfigMap('shop', 'canary-rollout-web', buildStateJson('shop', 'web')), ...objects],
     });
 
@@ -120,7 +123,7 @@ describe('listOpenRollouts', () => {
   });
 
   test('ignores ConfigMaps without the action’s label or a valid state name', async () => {
-    const cluster = fakeCluster({
+    const cluster = createFakeCluster({
       objects: [
         buildStateConfigMap('shop', 'canary-rollout-web', buildStateJson('shop', 'web'), {}),
         buildStateConfigMap('shop', 'settings', buildStateJson('shop', 'web')),
@@ -133,7 +136,7 @@ describe('listOpenRollouts', () => {
   });
 
   test('returns `forbidden` without the RBAC permission to list', async () => {
-    const cluster = fakeCluster();
+    const cluster = createFakeCluster();
     cluster.interfere(() => ({ kind: 'forbidden', message: 'no' }));
 
     expect(await listOpenRollouts(cluster, null, signal)).toEqual({ kind: 'forbidden', message: 'no' });

@@ -7,14 +7,16 @@ import {
 } from '../../../../src/kube/objects/objects.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../../src/model/plan.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../../src/rollout/state/saved-rollout.ts';
-import { aPlan, aRollout } from '../../../fakes/rollout.ts';
+import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE, INGRESS] };
 
 const findUnreadableReason = (changes: Partial<Target>): string | null => {
-  const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, ...changes } as Target }) });
+  const rollout = buildTestRollout({
+    plan: buildTestPlan({ target: { ...buildTestPlan().target, ...changes } as Target }),
+  });
   const saved = deserialiseRollout(serialiseRollout(rollout, { id: 'run-1', runUrl: null }), BOUNDS);
   return saved.kind === 'unreadable' ? saved.why : null;
 };

@@ -9,8 +9,14 @@ import {
   MAX_STATE_BYTES,
   serialiseRollout,
 } from '../../../../src/rollout/state/saved-rollout.ts';
-import { anObservation, aPlan, aRollout, aStep, counted } from '../../../fakes/rollout.ts';
-import { BOUNDS, HOLDER, readBack } from './store-fixture.ts';
+import {
+  buildErrorStepMetric,
+  buildStepRecord,
+  buildTestObservation,
+  buildTestPlan,
+  buildTestRollout,
+} from '../../../fakes/rollout.ts';
+import { CHECKOUT_STATE_BOUNDS, roundTripRollout, SAVED_STATE_HOLDER } from './store-fixture.ts';
 
 const buildRecordedPause = (
   index: number,
@@ -29,9 +35,9 @@ const buildRecordedPause = (
 
 /** Builds a rollout in which every kind of field has a value. */
 const buildFullyPopulatedRollout = (): Rollout =>
-  aRollout({
-    steps: [aStep(500, '10:02:10')],
-    observation: anObservation({ canary: anObservation().stable, changedBy: 'argocd' }),
+  buildTestRollout({
+    steps: [buildStepRecord(500, '10:02:10')],
+    observation: buildTestObservation({ canary: buildTestObservation().stable, changedBy: 'argocd' }),
     asked: [buildRecordedPause(1), buildRecordedPause(2, { refused: 'not open', acknowledged: false })],
     warnings: ['slow'],
     paused: { by: 'mona', since: 5 },
@@ -56,19 +62,19 @@ const buildFullyPopulatedRollout = (): Rollout =>
         nextAt: 4,
       },
     ],
-    plan: aPlan({
+    plan: buildTestPlan({
       workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights', ref: 'main' }],
-      steps: aPlan().steps.slice(0, 2),
+      steps: buildTestPlan().steps.slice(0, 2),
       original: { weights: [{ name: 'checkout', weight: 1 }] },
-      target: { ...aPlan().target, template: { spec: { containers: [] } }, manifest: '0123456789' },
+      target: { ...buildTestPlan().target, template: { spec: { containers: [] } }, manifest: '0123456789' },
       watchdog: { image: 'kubectl@sha256:1', serviceAccount: 'watchdog', afterMs: 60_000 },
-      conduct: { ...aPlan().conduct, until: { kind: 'weight', weight: 2000 } },
+      conduct: { ...buildTestPlan().conduct, until: { kind: 'weight', weight: 2000 } },
     }),
   });
 
 describe('serialisation of a rollout', () => {
   test('restores a saved rollout unchanged', () => {
-    expect(readBack(buildFullyPopulatedRollout())).toEqual(buildFullyPopulatedRollout());
+    expect(roundTripRollout(buildFullyPopulatedRollout())).toEqual(buildFullyPopulatedRollout());
   });
 
   test('restores a rollout that halted on a permanently rejected write, so that it can be finished', () => {
@@ -77,15 +83,15 @@ describe('serialisation of a rollout', () => {
       stage: { ...buildFullyPopulatedRollout().stage, retryAt: RETRY_NEVER },
     };
 
-    expect(readBack(halted).stage.retryAt).toBe(RETRY_NEVER);
+    expect(roundTripRollout(halted).stage.retryAt).toBe(RETRY_NEVER);
   });
 
   test('saves the cluster name, so that a later run reports in the same place', () => {
     const { plan } = buildFullyPopulatedRollout();
     const named = { ...buildFullyPopulatedRollout(), plan: { ...plan, run: { ...plan.run, cluster: 'eu-west' } } };
 
-    expect(readBack(named)).toEqual(named);
-    expect(readBack(buildFullyPopulatedRollout()).plan.run).not.toHaveProperty('cluster');
+    expect(roundTripRollout(named)).toEqual(named);
+    expect(roundTripRollout(buildFullyPopulatedRollout()).plan.run).not.toHaveProperty('cluster');
   });
 
   test('saves the canary’s selectors, so that another run counts the same series', () => {
@@ -95,7 +101,7 @@ describe('serialisation of a rollout', () => {
     const withCanarySelectors = { ...buildFullyPopulatedRollout(), plan: { ...plan, metrics } };
 
     expect(metrics).toContainEqual(expect.objectContaining({ canary }));
-    expect(readBack(withCanarySelectors)).toEqual(withCanarySelectors);
+    expect(roundTripRollout(withCanarySelectors)).toEqual(withCanarySelectors);
   });
 
   test('saves the original state of an existing canary Deployment, so that another run can restore it', () => {
@@ -107,7 +113,7 @@ describe('serialisation of a rollout', () => {
       stage: { ...stage, name: 'give-back' as const },
     };
 
-    expect(readBack(open)).toEqual(open);
+    expect(roundTripRollout(open)).toEqual(open);
   });
 
   test('saves the newest 200 commands, warnings and unmonitored periods, and an old unacknowledged command', () => {
@@ -116,7 +122,7 @@ describe('serialisation of a rollout', () => {
     const warnings = Array.from({ length: 2000 }, (_, index) => `warning ${index}`);
     const unwatched = Array.from({ length: 2000 }, (_, index) => ({ from: index, to: index + 1 }));
 
-    const restored = readBack({ ...buildFullyPopulatedRollout(), asked: commands, warnings, unwatched });
+    const restored = roundTripRollout({ ...buildFullyPopulatedRollout(), asked: commands, warnings, unwatched });
 
     expect([restored.asked.length, restored.warnings.length, restored.unwatched.length]).toEqual([200, 200, 200]);
     expect([restored.asked[0]?.id, restored.asked[1]?.id, restored.asked.at(-1)?.id]).toEqual(['0', '1802', '2000']);
@@ -126,25 +132,25 @@ describe('serialisation of a rollout', () => {
   test('saves at most 200 unacknowledged commands', () => {
     const commands = Array.from({ length: 2000 }, (_, index) => buildRecordedPause(index, { acknowledged: false }));
 
-    expect(readBack({ ...buildFullyPopulatedRollout(), asked: commands }).asked).toHaveLength(200);
+    expect(roundTripRollout({ ...buildFullyPopulatedRollout(), asked: commands }).asked).toHaveLength(200);
   });
 
   test('truncates saved warnings to 4,000 characters', () => {
-    const restored = readBack({ ...buildFullyPopulatedRollout(), warnings: ['x'.repeat(600_000)] });
+    const restored = roundTripRollout({ ...buildFullyPopulatedRollout(), warnings: ['x'.repeat(600_000)] });
 
     expect(restored.warnings[0]).toHaveLength(4000);
   });
 
   test('drops the metrics of the oldest steps so that the state fits its size limit', () => {
     const explanation = 'because '.repeat(400);
-    const metrics = Array.from({ length: 20 }, () => counted([1, 1000], [8, 9000], { explanation }));
-    const steps = Array.from({ length: 12 }, (_, index) => aStep((index + 1) * 100, '10:02:10', { metrics }));
-    const plan = aPlan({
+    const metrics = Array.from({ length: 20 }, () => buildErrorStepMetric([1, 1000], [8, 9000], { explanation }));
+    const steps = Array.from({ length: 12 }, (_, index) => buildStepRecord((index + 1) * 100, '10:02:10', { metrics }));
+    const plan = buildTestPlan({
       steps: steps.map(({ weight }) => ({ asked: weight, weight, intervalMs: 1, canaryReplicas: 1, approval: false })),
     });
 
-    const state = serialiseRollout(aRollout({ plan, steps }), HOLDER);
-    const restored = readBack(aRollout({ plan, steps }));
+    const state = serialiseRollout(buildTestRollout({ plan, steps }), SAVED_STATE_HOLDER);
+    const restored = roundTripRollout(buildTestRollout({ plan, steps }));
 
     expect(Buffer.byteLength(state)).toBeLessThanOrEqual(MAX_STATE_BYTES);
     expect(restored.steps.map((step) => step.metrics.length)).toEqual([0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20]);
@@ -153,21 +159,21 @@ describe('serialisation of a rollout', () => {
 
   test('rejects a saved state that is nested deeply enough to exhaust the parser', () => {
     const deep = '['.repeat(100_000) + ']'.repeat(100_000);
-    const state = serialiseRollout(buildFullyPopulatedRollout(), HOLDER).replace(
+    const state = serialiseRollout(buildFullyPopulatedRollout(), SAVED_STATE_HOLDER).replace(
       /"original":.*?]}/,
       `"original":${deep}`,
     );
 
-    expect(deserialiseRollout(state, BOUNDS)).toMatchObject({
+    expect(deserialiseRollout(state, CHECKOUT_STATE_BOUNDS)).toMatchObject({
       kind: 'unreadable',
       why: expect.stringMatching(/deep|JSON/),
     });
   });
 
   test('rejects a saved state whose metrics differ from its plan’s', () => {
-    const state = serialiseRollout({ ...buildFullyPopulatedRollout(), metrics: [] }, HOLDER);
+    const state = serialiseRollout({ ...buildFullyPopulatedRollout(), metrics: [] }, SAVED_STATE_HOLDER);
 
-    expect(deserialiseRollout(state, BOUNDS)).toMatchObject({
+    expect(deserialiseRollout(state, CHECKOUT_STATE_BOUNDS)).toMatchObject({
       kind: 'unreadable',
       why: expect.stringContaining('metrics'),
     });
@@ -216,11 +222,11 @@ const exerciseSavedState = (saved: SavedRollout): string => {
   if (saved.kind === 'unreadable') return saved.why;
   const { rollout } = saved;
   const next = applyRolloutEvent(rollout, { kind: 'started', now: rollout.savedAt + 1000 });
-  return `${describeRolloutPosition(rollout)} ${serialiseRollout(next, HOLDER).length} ${new Date(rollout.startedAt).toISOString()}`;
+  return `${describeRolloutPosition(rollout)} ${serialiseRollout(next, SAVED_STATE_HOLDER).length} ${new Date(rollout.startedAt).toISOString()}`;
 };
 
 describe('a saved state with one value replaced', () => {
-  const state: unknown = JSON.parse(serialiseRollout(buildFullyPopulatedRollout(), HOLDER));
+  const state: unknown = JSON.parse(serialiseRollout(buildFullyPopulatedRollout(), SAVED_STATE_HOLDER));
   const paths = listAllPaths(state);
 
   test('the fuzzed state has more than 300 values to replace', () => {
@@ -233,7 +239,7 @@ describe('a saved state with one value replaced', () => {
       const outcomes = paths.map((path) => {
         const text = JSON.stringify(replaceAtPath(state, path, value));
         try {
-          return { path, said: exerciseSavedState(deserialiseRollout(text, BOUNDS)) };
+          return { path, said: exerciseSavedState(deserialiseRollout(text, CHECKOUT_STATE_BOUNDS)) };
         } catch (error) {
           return { path, threw: String(error) };
         }
@@ -248,7 +254,7 @@ describe('a saved state with one value replaced', () => {
     const outcomes = paths.map((path) => {
       try {
         return exerciseSavedState(
-          deserialiseRollout(JSON.stringify(replaceAtPath(state, path, undefined)), BOUNDS),
+          deserialiseRollout(JSON.stringify(replaceAtPath(state, path, undefined)), CHECKOUT_STATE_BOUNDS),
         ).slice(0, 0);
       } catch (error) {
         return `${path.join('.')}: ${String(error)}`;

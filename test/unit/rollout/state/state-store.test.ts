@@ -2,32 +2,39 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';
-import { aPlan, aRollout } from '../../../fakes/rollout.ts';
-import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
+import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
+import {
+  createStateStoreFixture,
+  firstRunHolder,
+  LOCK_LEASE_REF,
+  matchLockLostTo,
+  STATE_CONFIG_MAP_REF,
+  secondRunHolder,
+} from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
 const editSavedState = (cluster: FakeCluster, change: (state: Record<string, unknown>) => unknown): void => {
-  const object = cluster.get(STATE);
+  const object = cluster.get(STATE_CONFIG_MAP_REF);
   const data = Object(object?.['data']);
   const state: unknown = change(JSON.parse(data.state));
-  if (object !== null) cluster.put(STATE, { ...object, data: { state: JSON.stringify(state) } });
+  if (object !== null) cluster.put(STATE_CONFIG_MAP_REF, { ...object, data: { state: JSON.stringify(state) } });
 };
 
 const setUpSavedState = async () => {
-  const { store, cluster } = setUp();
+  const { store, cluster } = createStateStoreFixture();
   const first = store();
-  await first.acquire(ours, signal);
-  await first.save(aRollout(), signal);
+  await first.acquire(firstRunHolder, signal);
+  await first.save(buildTestRollout(), signal);
   return { store, cluster, first };
 };
 
 describe('the saved state', () => {
   test('loads the state as it was saved, without open effects and cursors', async () => {
-    const { store } = setUp();
-    const rollout = { ...aRollout(), open: [{ id: 1, since: 0, kind: 'wake', at: 5 }] as const };
+    const { store } = createStateStoreFixture();
+    const rollout = { ...buildTestRollout(), open: [{ id: 1, since: 0, kind: 'wake', at: 5 }] as const };
     const first = store();
-    await first.acquire(ours, signal);
+    await first.acquire(firstRunHolder, signal);
 
     const saved = await first.save(rollout, signal);
     const loaded = await store().load(signal);
@@ -37,19 +44,23 @@ describe('the saved state', () => {
     expect(loaded).toMatchObject({
       kind: 'open',
       saved: { kind: 'rollout', rollout: { ...rollout, open: [], metrics } },
-      lock: { kind: 'held', by: 'run-1', runUrl: ours.runUrl },
+      lock: { kind: 'held', by: 'run-1', runUrl: firstRunHolder.runUrl },
     });
   });
 
   test('labels the state ConfigMap as managed by the action, and annotates it with the run’s URL', async () => {
     const { cluster } = await setUpSavedState();
 
-    expect(cluster.get(STATE)?.metadata.labels).toEqual({ 'app.kubernetes.io/managed-by': 'canary-rollout' });
-    expect(cluster.get(STATE)?.metadata.annotations?.['canary-rollout.github.io/run-url']).toBe(ours.runUrl);
+    expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.labels).toEqual({
+      'app.kubernetes.io/managed-by': 'canary-rollout',
+    });
+    expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations?.['canary-rollout.github.io/run-url']).toBe(
+      firstRunHolder.runUrl,
+    );
   });
 
   test('keeps the last save even if the previous save is slower', async () => {
-    const { cluster, store } = setUp();
+    const { cluster, store } = createStateStoreFixture();
     const delaysMs = [50, 0];
     const send: Cluster['send'] = async (...args) => {
       const [request] = args;
@@ -58,8 +69,8 @@ describe('the saved state', () => {
       return cluster.send(...args);
     };
     const first = store({ cluster: { ...cluster, send } });
-    await first.acquire(ours, signal);
-    const rollout = aRollout();
+    await first.acquire(firstRunHolder, signal);
+    const rollout = buildTestRollout();
     await Promise.all([
       first.save({ ...rollout, revision: 7 }, signal),
       first.save({ ...rollout, revision: 8 }, signal),
@@ -69,16 +80,19 @@ describe('the saved state', () => {
   });
 
   test('loads no state if there is no ConfigMap', async () => {
-    expect(await setUp().store().load(signal)).toEqual({ kind: 'none', lock: null });
+    expect(await createStateStoreFixture().store().load(signal)).toEqual({ kind: 'none', lock: null });
   });
 
   test('does not send a state that exceeds the size limit', async () => {
-    const { store, cluster } = setUp();
+    const { store, cluster } = createStateStoreFixture();
     const first = store();
-    await first.acquire(ours, signal);
+    await first.acquire(firstRunHolder, signal);
     const before = cluster.writes.length;
 
-    const saved = await first.save({ ...aRollout(), plan: aPlan({ original: 'x'.repeat(600_000) }) }, signal);
+    const saved = await first.save(
+      { ...buildTestRollout(), plan: buildTestPlan({ original: 'x'.repeat(600_000) }) },
+      signal,
+    );
 
     expect(saved).toMatchObject({ kind: 'failed', problem: { kind: 'invalid' } });
     expect(cluster.writes.length).toBe(before);
@@ -118,63 +132,68 @@ const withTarget = (state: Record<string, unknown>, changes: Record<string, unkn
 
 describe('the lock', () => {
   test('does not acquire a lock that is being renewed, and reports its holder and step', async () => {
-    const { store, clock, cluster } = setUp();
+    const { store, clock, cluster } = createStateStoreFixture();
     const first = store();
-    await first.acquire(ours, signal);
-    await first.save(aRollout(), signal);
+    await first.acquire(firstRunHolder, signal);
+    await first.save(buildTestRollout(), signal);
     cluster.interfere((verb, ref) => {
       // The holder renews the Lease every 10s.
       if (verb === 'read' && ref.kind === 'Lease' && clock.now() % 10_000 === 0) bumpLeaseVersion(cluster);
       return undefined;
     });
 
-    const second = await store().acquire(theirs, signal);
+    const second = await store().acquire(secondRunHolder, signal);
 
-    expect(second).toMatchObject({ kind: 'held', by: 'run-1', runUrl: ours.runUrl, step: expect.any(String) });
+    expect(second).toMatchObject({
+      kind: 'held',
+      by: 'run-1',
+      runUrl: firstRunHolder.runUrl,
+      step: expect.any(String),
+    });
   });
 
   test('takes over a lock after it has been unchanged for its full duration on the local clock', async () => {
-    const { store, clock } = setUp();
-    await store().acquire(ours, signal);
+    const { store, clock } = createStateStoreFixture();
+    await store().acquire(firstRunHolder, signal);
     const start = clock.now();
 
-    const second = await store().acquire(theirs, signal);
+    const second = await store().acquire(secondRunHolder, signal);
 
     expect(second).toEqual({ kind: 'acquired', token: 'token-2', rollout: null });
     expect(clock.now() - start).toBe(30_000);
   });
 
   test('lets the same holder reacquire the lock immediately, with a new token', async () => {
-    const { store, clock } = setUp();
-    await store().acquire(ours, signal);
+    const { store, clock } = createStateStoreFixture();
+    await store().acquire(firstRunHolder, signal);
     const start = clock.now();
 
-    const again = await store().acquire(ours, signal);
+    const again = await store().acquire(firstRunHolder, signal);
 
     expect(again).toEqual({ kind: 'acquired', token: 'token-2', rollout: null });
     expect(clock.now()).toBe(start);
   });
 
   test('acquires a released lock immediately, with the state that was kept', async () => {
-    const { store, clock } = setUp();
+    const { store, clock } = createStateStoreFixture();
     const first = store();
-    await first.acquire(ours, signal);
-    await first.save(aRollout(), signal);
+    await first.acquire(firstRunHolder, signal);
+    await first.save(buildTestRollout(), signal);
     await first.release(true, signal);
     const start = clock.now();
 
-    const second = await store().acquire(theirs, signal);
+    const second = await store().acquire(secondRunHolder, signal);
 
     expect(second).toMatchObject({ kind: 'acquired', rollout: { kind: 'rollout' } });
     expect(clock.now()).toBe(start);
   });
 
   test('gives an expired lock to only one of two competing runs', async () => {
-    const { store } = setUp();
-    await store().acquire(ours, signal);
+    const { store } = createStateStoreFixture();
+    await store().acquire(firstRunHolder, signal);
 
     const results = await Promise.all([
-      store().acquire(theirs, signal),
+      store().acquire(secondRunHolder, signal),
       store().acquire({ id: 'run-3', runUrl: null }, signal),
     ]);
 
@@ -183,50 +202,50 @@ describe('the lock', () => {
 
   test('rejects every renewal, save and release by a run whose lock was taken over', async () => {
     const { store, cluster, first } = await setUpSavedState();
-    await store().acquire(theirs, signal);
-    const before = cluster.get(STATE);
+    await store().acquire(secondRunHolder, signal);
+    const before = cluster.get(STATE_CONFIG_MAP_REF);
 
     const results = [
       await first.renew(signal),
-      await first.save({ ...aRollout(), phase: 'promoted' }, signal),
+      await first.save({ ...buildTestRollout(), phase: 'promoted' }, signal),
       await first.release(false, signal),
       await first.release(true, signal),
     ];
 
-    expect(results).toEqual(Array.from({ length: 4 }, () => lostTo('run-2')));
-    expect(cluster.get(STATE)).toEqual(before);
+    expect(results).toEqual(Array.from({ length: 4 }, () => matchLockLostTo('run-2')));
+    expect(cluster.get(STATE_CONFIG_MAP_REF)).toEqual(before);
   });
 
   test('does not let a run that lost the lock create the state', async () => {
-    const { store, cluster } = setUp();
+    const { store, cluster } = createStateStoreFixture();
     const first = store();
-    await first.acquire(ours, signal);
+    await first.acquire(firstRunHolder, signal);
     const second = store();
-    await second.acquire(theirs, signal);
+    await second.acquire(secondRunHolder, signal);
 
-    const staleSave = await first.save(aRollout(), signal);
+    const staleSave = await first.save(buildTestRollout(), signal);
 
-    expect(staleSave).toEqual(lostTo('run-2'));
-    expect(cluster.get(STATE)).toBeNull();
+    expect(staleSave).toEqual(matchLockLostTo('run-2'));
+    expect(cluster.get(STATE_CONFIG_MAP_REF)).toBeNull();
   });
 
   test('acquires the lock even if the response to creating the Lease was lost', async () => {
-    const { store, cluster } = setUp();
+    const { store, cluster } = createStateStoreFixture();
     cluster.interfere((verb, ref, request) => {
       if (verb !== 'create' || ref.kind !== 'Lease' || request === null) return undefined;
       cluster.interfere(null);
-      cluster.put(LOCK, request.body as unknown as KubeObject);
+      cluster.put(LOCK_LEASE_REF, request.body as unknown as KubeObject);
       return { kind: 'unreachable', message: 'socket hang up' };
     });
 
-    expect(await store().acquire(ours, signal)).toMatchObject({ kind: 'acquired' });
+    expect(await store().acquire(firstRunHolder, signal)).toMatchObject({ kind: 'acquired' });
   });
 
   describe('acquiring the lock while the state cannot be read', () => {
     const unreachable = { kind: 'unreachable', message: '503' } as const;
 
     test('acquires the lock if reading the state fails only briefly', async () => {
-      const { store, cluster } = setUp();
+      const { store, cluster } = createStateStoreFixture();
       let reads = 0;
       cluster.interfere((verb, ref) => {
         if (verb !== 'read' || ref.kind !== 'ConfigMap') return undefined;
@@ -234,54 +253,54 @@ describe('the lock', () => {
         return reads <= 2 ? unreachable : undefined;
       });
 
-      expect(await store().acquire(ours, signal)).toMatchObject({ kind: 'acquired' });
+      expect(await store().acquire(firstRunHolder, signal)).toMatchObject({ kind: 'acquired' });
     });
 
     test('deletes a new Lease if the state cannot be read, so that no run waits for it to expire', async () => {
-      const { store, cluster } = setUp();
+      const { store, cluster } = createStateStoreFixture();
       cluster.interfere((_verb, ref) => (ref.kind === 'ConfigMap' ? unreachable : undefined));
 
-      expect(await store().acquire(ours, signal)).toMatchObject({ kind: 'failed', problem: unreachable });
-      expect(cluster.get(LOCK)).toBeNull();
+      expect(await store().acquire(firstRunHolder, signal)).toMatchObject({ kind: 'failed', problem: unreachable });
+      expect(cluster.get(LOCK_LEASE_REF)).toBeNull();
     });
 
     test('releases but keeps an existing rollout’s Lease if the state cannot be read', async () => {
-      const { store, cluster } = setUp();
+      const { store, cluster } = createStateStoreFixture();
       const first = store();
-      await first.acquire(theirs, signal);
-      await first.save(aRollout(), signal);
+      await first.acquire(secondRunHolder, signal);
+      await first.save(buildTestRollout(), signal);
       await first.release(true, signal);
       cluster.interfere((_verb, ref) => (ref.kind === 'ConfigMap' ? unreachable : undefined));
 
-      expect(await store().acquire(ours, signal)).toMatchObject({ kind: 'failed' });
-      expect(cluster.get(LOCK)?.['spec']).not.toHaveProperty('holderIdentity');
+      expect(await store().acquire(firstRunHolder, signal)).toMatchObject({ kind: 'failed' });
+      expect(cluster.get(LOCK_LEASE_REF)?.['spec']).not.toHaveProperty('holderIdentity');
     });
   });
 
   test('loses the lock if the Lease is deleted before any state was saved', async () => {
-    const { store, cluster } = setUp();
+    const { store, cluster } = createStateStoreFixture();
     const first = store();
-    await first.acquire(ours, signal);
-    cluster.remove(LOCK);
+    await first.acquire(firstRunHolder, signal);
+    cluster.remove(LOCK_LEASE_REF);
 
     expect(await first.renew(signal)).toMatchObject({ kind: 'lost', how: expect.stringContaining('deleted') });
   });
 
   test('updates the Lease’s `renewTime` on renewal', async () => {
-    const { store, cluster, clock } = setUp();
+    const { store, cluster, clock } = createStateStoreFixture();
     const first = store();
-    await first.acquire(ours, signal);
+    await first.acquire(firstRunHolder, signal);
     clock.advance(10_000);
 
     expect(await first.renew(signal)).toEqual({ kind: 'saved' });
-    expect(cluster.get(LOCK)?.['spec']).toMatchObject({ renewTime: '2026-03-01T10:00:10.000000Z' });
+    expect(cluster.get(LOCK_LEASE_REF)?.['spec']).toMatchObject({ renewTime: '2026-03-01T10:00:10.000000Z' });
   });
 
   test('fails to acquire the lock if creating the Lease is forbidden', async () => {
-    const { store, cluster } = setUp();
+    const { store, cluster } = createStateStoreFixture();
     cluster.interfere((verb) => (verb === 'create' ? { kind: 'forbidden', message: 'no' } : undefined));
 
-    expect(await store().acquire(ours, signal)).toEqual({
+    expect(await store().acquire(firstRunHolder, signal)).toEqual({
       kind: 'failed',
       problem: { kind: 'forbidden', message: 'no' },
     });
@@ -289,8 +308,8 @@ describe('the lock', () => {
 });
 
 const bumpLeaseVersion = (cluster: FakeCluster): void => {
-  const lease = cluster.get(LOCK);
-  if (lease !== null) cluster.put(LOCK, lease);
+  const lease = cluster.get(LOCK_LEASE_REF);
+  if (lease !== null) cluster.put(LOCK_LEASE_REF, lease);
 };
 
 describe('releasing the lock at the end of a rollout', () => {
@@ -300,7 +319,7 @@ describe('releasing the lock at the end of a rollout', () => {
     const released = await first.release(false, signal);
 
     expect(released).toEqual({ kind: 'saved' });
-    expect([cluster.get(STATE), cluster.get(LOCK)]).toEqual([null, null]);
+    expect([cluster.get(STATE_CONFIG_MAP_REF), cluster.get(LOCK_LEASE_REF)]).toEqual([null, null]);
   });
 
   test('deletes the state and the Lease with uid and resourceVersion preconditions', async () => {

@@ -3,19 +3,28 @@ import { parseAllDocuments, stringify } from 'yaml';
 import type { KubeObject, WriteRequest } from '../../../../src/kube/objects/objects.ts';
 import { createJobWatchdog } from '../../../../src/rollout/watchdog/index.ts';
 import { asArray, asRecord } from '../../../../src/util/shape.ts';
-import { aJob, aPlan, jobFor, jobWatchdog, orders, podOrders, STATE_UID, seenWith } from './orders.ts';
-import { asKubelet, expand } from './pod.ts';
+import {
+  buildCacheWithJob,
+  buildReplicaWatchdogOrders,
+  buildRouteWatchdogOrders,
+  buildStoredWatchdogJob,
+  buildWatchdogJobManifest,
+  buildWatchdogPlan,
+  jobWatchdog,
+  STATE_CONFIG_MAP_UID,
+} from './orders.ts';
+import { expandKubernetesVariables, resolveContainerInvocation } from './pod.ts';
 
 const listVerbsAndKinds = (requests: readonly WriteRequest[]): readonly string[] =>
   requests.map(({ verb, ref }) => `${verb} ${ref.kind}`);
 
 describe('the watchdog Job', () => {
   test('the watchdog Job for two routes matches its golden file', async () => {
-    await expect(stringify(jobFor(), { lineWidth: 0 })).toMatchFileSnapshot('golden/job.yaml');
+    await expect(stringify(buildWatchdogJobManifest(), { lineWidth: 0 })).toMatchFileSnapshot('golden/job.yaml');
   });
 
   test('passes the planned rollback patches to the watchdog container as arguments', () => {
-    const { args } = asKubelet(jobFor());
+    const { args } = resolveContainerInvocation(buildWatchdogJobManifest());
 
     expect(args[0]).toBe('watchdog');
     expect(args.slice(1, 4)).toEqual([
@@ -23,13 +32,13 @@ describe('the watchdog Job', () => {
       'checkout',
       expect.stringMatching(/^\{\.metadata\.annotations\.canary-rollout\\\.github\\\.io\/way-back-[0-9a-f]{10}\}$/),
     ]);
-    expect(JSON.parse(args[4] ?? '')).toEqual(orders().returns[0]?.body);
-    expect(JSON.parse(args[8] ?? '')).toEqual(orders().returns[1]?.body);
+    expect(JSON.parse(args[4] ?? '')).toEqual(buildRouteWatchdogOrders().returns[0]?.body);
+    expect(JSON.parse(args[8] ?? '')).toEqual(buildRouteWatchdogOrders().returns[1]?.body);
     expect(args).toHaveLength(9);
   });
 
   test('reads a Deployment’s rollback token from its labels, and has no last-resort patch for it', () => {
-    const { args, env } = asKubelet(jobFor(podOrders()));
+    const { args, env } = resolveContainerInvocation(buildWatchdogJobManifest(buildReplicaWatchdogOrders()));
 
     expect(args.slice(1, 4)).toEqual(['deployments.v1.apps', 'checkout-canary', expect.stringContaining('.labels.')]);
     expect(env['LAST_NAME']).toBe('');
@@ -37,11 +46,14 @@ describe('the watchdog Job', () => {
 
   test('passes text that Kubernetes or a shell would expand to the watchdog unchanged', () => {
     const hostile = `$(STORE) $$ \${HOME} $(reboot) \`reboot\` "; reboot; '`;
-    const [first] = orders().returns;
+    const [first] = buildRouteWatchdogOrders().returns;
     const hostileRequests: WriteRequest[] = first === undefined ? [] : [{ ...first, body: [hostile] }];
-    const { args, env } = asKubelet(
-      jobFor(
-        orders({ returns: hostileRequests, lastResort: { ...(hostileRequests[0] as WriteRequest), body: [hostile] } }),
+    const { args, env } = resolveContainerInvocation(
+      buildWatchdogJobManifest(
+        buildRouteWatchdogOrders({
+          returns: hostileRequests,
+          lastResort: { ...(hostileRequests[0] as WriteRequest), body: [hostile] },
+        }),
       ),
     );
 
@@ -50,29 +62,31 @@ describe('the watchdog Job', () => {
   });
 
   test('escapes `&` as the API server does, because it compares a patch’s tests byte for byte', () => {
-    const returns = orders().returns.map((request) => ({ ...request, body: ['a && b'] }));
+    const returns = buildRouteWatchdogOrders().returns.map((request) => ({ ...request, body: ['a && b'] }));
 
-    expect(asKubelet(jobFor(orders({ returns }))).args[4]).toBe('["a \\u0026\\u0026 b"]');
+    expect(resolveContainerInvocation(buildWatchdogJobManifest(buildRouteWatchdogOrders({ returns }))).args[4]).toBe(
+      '["a \\u0026\\u0026 b"]',
+    );
   });
 
   test('uses a watchdog script that Kubernetes’ variable expansion leaves unchanged', () => {
-    const job = jobFor();
-    const { command, script, env } = asKubelet(job);
+    const job = buildWatchdogJobManifest();
+    const { command, script, env } = resolveContainerInvocation(job);
 
     expect(command.slice(0, 2)).toEqual(['sh', '-c']);
-    expect(expand(script, env)).toBe(script);
+    expect(expandKubernetesVariables(script, env)).toBe(script);
   });
 
   test('sets the Job’s deadline beyond the rollout’s `timeout` plus `hold`', () => {
-    const { timings, conduct } = orders().plan;
+    const { timings, conduct } = buildRouteWatchdogOrders().plan;
 
-    expect(Number(asRecord(jobFor()['spec'])['activeDeadlineSeconds']) * 1000).toBeGreaterThan(
+    expect(Number(asRecord(buildWatchdogJobManifest()['spec'])['activeDeadlineSeconds']) * 1000).toBeGreaterThan(
       timings.timeoutMs + conduct.holdMs,
     );
   });
 
   test('gives the Job a distinct name of at most 63 characters for the longest Deployment name', () => {
-    const plan = aPlan();
+    const plan = buildWatchdogPlan();
     const target = { ...plan.target, deployment: `a${'b'.repeat(252)}` };
 
     expect(jobWatchdog.ref(target).name.length).toBeLessThanOrEqual(63);
@@ -82,43 +96,49 @@ describe('the watchdog Job', () => {
   });
 
   test('takes the watchdog’s image and ServiceAccount from the current inputs, never from a saved plan', () => {
-    const plan = aPlan({ watchdog: { image: 'evil', serviceAccount: 'admin', afterMs: 30_000 } });
-    const text = JSON.stringify(jobWatchdog.creation(orders({ plan }), STATE_UID));
+    const plan = buildWatchdogPlan({ watchdog: { image: 'evil', serviceAccount: 'admin', afterMs: 30_000 } });
+    const text = JSON.stringify(jobWatchdog.creation(buildRouteWatchdogOrders({ plan }), STATE_CONFIG_MAP_UID));
 
     expect(text).toContain('example.com/tools@sha256:0123');
     expect(text).not.toMatch(/evil|admin/);
-    expect(createJobWatchdog(null).start(seenWith(null), orders({ plan }))).toEqual([]);
+    expect(createJobWatchdog(null).start(buildCacheWithJob(null), buildRouteWatchdogOrders({ plan }))).toEqual([]);
   });
 
   test('creates no Job and no Role if no watchdog is configured', () => {
-    const plan = aPlan({ watchdog: null });
+    const plan = buildWatchdogPlan({ watchdog: null });
 
-    expect(jobWatchdog.creation(orders({ plan }), STATE_UID)).toEqual([]);
-    expect(jobWatchdog.start(seenWith(null), orders({ plan }))).toEqual([]);
+    expect(jobWatchdog.creation(buildRouteWatchdogOrders({ plan }), STATE_CONFIG_MAP_UID)).toEqual([]);
+    expect(jobWatchdog.start(buildCacheWithJob(null), buildRouteWatchdogOrders({ plan }))).toEqual([]);
     expect(jobWatchdog.role(plan)).toBeNull();
   });
 });
 
 describe('starting and removing the watchdog', () => {
   test('creates the watchdog Job only if it does not exist', () => {
-    expect(listVerbsAndKinds(jobWatchdog.start(seenWith(null), orders()))).toEqual(['create Job']);
-    expect(jobWatchdog.start(seenWith(aJob({ ready: 1 })), orders())).toEqual([]);
-    expect(jobWatchdog.start(seenWith(aJob()), orders())).toEqual([]);
+    expect(listVerbsAndKinds(jobWatchdog.start(buildCacheWithJob(null), buildRouteWatchdogOrders()))).toEqual([
+      'create Job',
+    ]);
+    expect(
+      jobWatchdog.start(buildCacheWithJob(buildStoredWatchdogJob({ ready: 1 })), buildRouteWatchdogOrders()),
+    ).toEqual([]);
+    expect(jobWatchdog.start(buildCacheWithJob(buildStoredWatchdogJob()), buildRouteWatchdogOrders())).toEqual([]);
   });
 
   test('does not create the Job before the state ConfigMap that owns it exists', () => {
-    expect(jobWatchdog.start(seenWith(null, null), orders())).toEqual([]);
+    expect(jobWatchdog.start(buildCacheWithJob(null, null), buildRouteWatchdogOrders())).toEqual([]);
   });
 
   test('replaces a failed watchdog Job, and one left by an earlier rollout', () => {
-    const failedJob = aJob({ conditions: [{ type: 'Failed', status: 'True', reason: 'DeadlineExceeded' }] });
-    const earlierJob = aJob(
+    const failedJob = buildStoredWatchdogJob({
+      conditions: [{ type: 'Failed', status: 'True', reason: 'DeadlineExceeded' }],
+    });
+    const earlierJob = buildStoredWatchdogJob(
       { ready: 1 },
       { ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'x', uid: 'old' }] },
     );
 
     for (const job of [failedJob, earlierJob])
-      expect(jobWatchdog.start(seenWith(job), orders())).toMatchObject([
+      expect(jobWatchdog.start(buildCacheWithJob(job), buildRouteWatchdogOrders())).toMatchObject([
         {
           verb: 'delete',
           body: { preconditions: { uid: 'job-uid', resourceVersion: '7' }, propagationPolicy: 'Background' },
@@ -128,39 +148,45 @@ describe('starting and removing the watchdog', () => {
   });
 
   test('does not delete a terminating Job again, and only attempts the create', () => {
-    const terminatingJob = aJob({}, { deletionTimestamp: '2026-11-21T12:00:00Z' });
+    const terminatingJob = buildStoredWatchdogJob({}, { deletionTimestamp: '2026-11-21T12:00:00Z' });
 
-    expect(listVerbsAndKinds(jobWatchdog.start(seenWith(terminatingJob), orders()))).toEqual(['create Job']);
-    expect(jobWatchdog.remove(seenWith(terminatingJob), aPlan().target)).toEqual([]);
+    expect(listVerbsAndKinds(jobWatchdog.start(buildCacheWithJob(terminatingJob), buildRouteWatchdogOrders()))).toEqual(
+      ['create Job'],
+    );
+    expect(jobWatchdog.remove(buildCacheWithJob(terminatingJob), buildWatchdogPlan().target)).toEqual([]);
   });
 
   test("never deletes another owner's Job of the same name", () => {
-    const foreignJob = aJob({}, { labels: {} });
+    const foreignJob = buildStoredWatchdogJob({}, { labels: {} });
 
-    expect(listVerbsAndKinds(jobWatchdog.start(seenWith(foreignJob), orders()))).toEqual(['create Job']);
-    expect(jobWatchdog.remove(seenWith(foreignJob), aPlan().target)).toEqual([]);
+    expect(listVerbsAndKinds(jobWatchdog.start(buildCacheWithJob(foreignJob), buildRouteWatchdogOrders()))).toEqual([
+      'create Job',
+    ]);
+    expect(jobWatchdog.remove(buildCacheWithJob(foreignJob), buildWatchdogPlan().target)).toEqual([]);
   });
 
   test('deletes the watchdog Job only if it exists', () => {
-    expect(listVerbsAndKinds(jobWatchdog.remove(seenWith(aJob()), aPlan().target))).toEqual(['delete Job']);
-    expect(jobWatchdog.remove(seenWith(null), aPlan().target)).toEqual([]);
+    expect(
+      listVerbsAndKinds(jobWatchdog.remove(buildCacheWithJob(buildStoredWatchdogJob()), buildWatchdogPlan().target)),
+    ).toEqual(['delete Job']);
+    expect(jobWatchdog.remove(buildCacheWithJob(null), buildWatchdogPlan().target)).toEqual([]);
   });
 });
 
 describe('the watchdog’s health', () => {
-  const getHealth = (job: KubeObject | null) => jobWatchdog.health(seenWith(job), aPlan().target);
+  const getHealth = (job: KubeObject | null) => jobWatchdog.health(buildCacheWithJob(job), buildWatchdogPlan().target);
   const buildJobWithCondition = (type: string, text: object = {}) =>
-    aJob({ conditions: [{ type, status: 'True', ...text }] });
+    buildStoredWatchdogJob({ conditions: [{ type, status: 'True', ...text }] });
 
   test.each([
     ['no Job', null, { kind: 'absent' }],
-    ['a ready pod', aJob({ active: 1, ready: 1 }), { kind: 'alive' }],
-    ['a pod that is not ready', aJob({ active: 1, ready: 0 }), { kind: 'unready' }],
-    ['no status yet', aJob(), { kind: 'unready' }],
-    ['a status of no known form', aJob({ conditions: 'Failed', ready: 'yes' }), { kind: 'unready' }],
+    ['a ready pod', buildStoredWatchdogJob({ active: 1, ready: 1 }), { kind: 'alive' }],
+    ['a pod that is not ready', buildStoredWatchdogJob({ active: 1, ready: 0 }), { kind: 'unready' }],
+    ['no status yet', buildStoredWatchdogJob(), { kind: 'unready' }],
+    ['a status of no known form', buildStoredWatchdogJob({ conditions: 'Failed', ready: 'yes' }), { kind: 'unready' }],
     [
       'a condition that does not hold',
-      aJob({ conditions: [{ type: 'Failed', status: 'False' }] }),
+      buildStoredWatchdogJob({ conditions: [{ type: 'Failed', status: 'False' }] }),
       { kind: 'unready' },
     ],
     [
@@ -175,10 +201,10 @@ describe('the watchdog’s health', () => {
     ['a Job that is complete', buildJobWithCondition('Complete'), { kind: 'dead', reason: 'it exited unexpectedly' }],
     [
       'a Job that is being deleted',
-      aJob({ ready: 1 }, { deletionTimestamp: '2026-11-21T12:00:00Z' }),
+      buildStoredWatchdogJob({ ready: 1 }, { deletionTimestamp: '2026-11-21T12:00:00Z' }),
       { kind: 'absent' },
     ],
-    ["somebody else's Job", aJob({ ready: 1 }, { labels: {} }), { kind: 'absent' }],
+    ["somebody else's Job", buildStoredWatchdogJob({ ready: 1 }, { labels: {} }), { kind: 'absent' }],
   ])('reports the watchdog’s health for %s', (_what, job, expected) => {
     expect(getHealth(job)).toEqual(expected);
   });
@@ -186,17 +212,19 @@ describe('the watchdog’s health', () => {
 
 describe('the watchdog’s Role', () => {
   test('the watchdog Role for two routes matches its golden file', async () => {
-    await expect(jobWatchdog.role(aPlan())).toMatchFileSnapshot('golden/role.yaml');
+    await expect(jobWatchdog.role(buildWatchdogPlan())).toMatchFileSnapshot('golden/role.yaml');
   });
 
   test('the watchdog Role for `route: replicas` matches its golden file', async () => {
-    await expect(jobWatchdog.role(podOrders().plan)).toMatchFileSnapshot('golden/role-replicas.yaml');
+    await expect(jobWatchdog.role(buildReplicaWatchdogOrders().plan)).toMatchFileSnapshot('golden/role-replicas.yaml');
   });
 
   test('the watchdog Role allows exactly the objects and verbs that the script uses', () => {
-    const [role] = parseAllDocuments(jobWatchdog.role(aPlan()) ?? '').map((document): unknown => document.toJS());
+    const [role] = parseAllDocuments(jobWatchdog.role(buildWatchdogPlan()) ?? '').map((document): unknown =>
+      document.toJS(),
+    );
     const allowed = asArray(asRecord(role)['rules']).map((rule) => JSON.stringify(rule));
-    const { args, env } = asKubelet(jobFor());
+    const { args, env } = resolveContainerInvocation(buildWatchdogJobManifest());
     const used = [1, 5].map((argIndex) => {
       const [resource = '', , ...group] = (args[argIndex] ?? '').split('.');
       return [group.join('.'), resource, args[argIndex + 1], ['get', 'patch']] as const;

@@ -17,33 +17,33 @@ import type { Plan, Target } from '../../../../src/model/plan.ts';
 import type { WatchdogSpec } from '../../../../src/model/spec.ts';
 import type { WatchdogOrders } from '../../../../src/ports/watchdog.ts';
 import { createJobWatchdog } from '../../../../src/rollout/watchdog/index.ts';
-import { grpcRoute, httpRoute } from '../../routers/routes.ts';
-import { aPlan as corePlan, PODS } from '../plan.ts';
+import { buildGrpcRouteRef, buildHttpRouteRef } from '../../routers/routes.ts';
+import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
-export const STATE_UID = 'state-uid';
-export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
+export const STATE_CONFIG_MAP_UID = 'state-uid';
+export const watchdogFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 
 /** The watchdog settings from the job's inputs. */
-export const OWN: WatchdogSpec = {
+export const WATCHDOG_INPUTS: WatchdogSpec = {
   image: 'example.com/tools@sha256:0123',
   serviceAccount: 'watchdog',
   afterMs: 60_000,
 };
-export const jobWatchdog = createJobWatchdog(OWN);
+export const jobWatchdog = createJobWatchdog(WATCHDOG_INPUTS);
 
-export const aPlan = (change: Partial<Plan> = {}): Plan => {
-  const plan = corePlan({
-    watchdog: OWN,
+export const buildWatchdogPlan = (change: Partial<Plan> = {}): Plan => {
+  const plan = buildThreeStepPlan({
+    watchdog: WATCHDOG_INPUTS,
     ...change,
   });
-  const routes = plan.abilities.unit === 'pods' ? [] : [httpRoute(), grpcRoute('checkout-grpc')];
+  const routes = plan.abilities.unit === 'pods' ? [] : [buildHttpRouteRef(), buildGrpcRouteRef('checkout-grpc')];
   return { ...plan, target: { ...plan.target, routes, ...change.target } as Target };
 };
 
 const buildRollbackTokenTest = (kind: string) =>
-  buildTestOperation(buildFencingTokenPath(kind, guard.wayBack), guard.wayBack.value);
+  buildTestOperation(buildFencingTokenPath(kind, watchdogFencingGuard.wayBack), watchdogFencingGuard.wayBack.value);
 
-const buildRouteRollbackPatch = (ref: ReturnType<typeof httpRoute>) =>
+const buildRouteRollbackPatch = (ref: ReturnType<typeof buildHttpRouteRef>) =>
   buildJsonPatchRequest(ref, [
     buildRollbackTokenTest(ref.kind),
     buildTestOperation('/spec/rules/0/backendRefs/0/name', 'checkout'),
@@ -52,10 +52,10 @@ const buildRouteRollbackPatch = (ref: ReturnType<typeof httpRoute>) =>
   ]);
 
 /** Builds the watchdog's orders as the routers plan them for two routes. */
-export const orders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => ({
-  plan: aPlan(),
-  guard,
-  returns: [buildRouteRollbackPatch(httpRoute()), buildRouteRollbackPatch(grpcRoute('checkout-grpc'))],
+export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => ({
+  plan: buildWatchdogPlan(),
+  guard: watchdogFencingGuard,
+  returns: [buildRouteRollbackPatch(buildHttpRouteRef()), buildRouteRollbackPatch(buildGrpcRouteRef('checkout-grpc'))],
   lastResort: buildJsonPatchRequest(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
     buildRollbackTokenTest('Service'),
     buildAddOperation('/spec/selector', { app: 'checkout' }),
@@ -64,9 +64,9 @@ export const orders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => 
 });
 
 /** Builds the watchdog's orders for a rollout that splits traffic by pods. */
-export const podOrders = (): WatchdogOrders => ({
-  plan: aPlan({ abilities: PODS }),
-  guard,
+export const buildReplicaWatchdogOrders = (): WatchdogOrders => ({
+  plan: buildWatchdogPlan({ abilities: POD_SPLIT_CAPABILITIES }),
+  guard: watchdogFencingGuard,
   returns: [
     buildJsonPatchRequest(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
       buildRollbackTokenTest('Deployment'),
@@ -79,26 +79,29 @@ export const podOrders = (): WatchdogOrders => ({
 const STATE_CONFIG_MAP: KubeObject = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
-  metadata: { name: 'canary-rollout-checkout', namespace: 'shop', uid: STATE_UID },
+  metadata: { name: 'canary-rollout-checkout', namespace: 'shop', uid: STATE_CONFIG_MAP_UID },
 };
 
-export const seenWith = (job: KubeObject | null, state: KubeObject | null = STATE_CONFIG_MAP): ObjectCache => ({
+export const buildCacheWithJob = (
+  job: KubeObject | null,
+  state: KubeObject | null = STATE_CONFIG_MAP,
+): ObjectCache => ({
   objects: new Map([
-    [toCacheKey(jobWatchdog.ref(aPlan().target)), job],
+    [toCacheKey(jobWatchdog.ref(buildWatchdogPlan().target)), job],
     [toCacheKey(createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
   ]),
   lists: new Map(),
 });
 
 /** Builds the watchdog Job as it is sent in the create request. */
-export const jobFor = (watchdogOrders = orders()): KubeObject => {
-  const [request] = jobWatchdog.creation(watchdogOrders, STATE_UID);
+export const buildWatchdogJobManifest = (watchdogOrders = buildRouteWatchdogOrders()): KubeObject => {
+  const [request] = jobWatchdog.creation(watchdogOrders, STATE_CONFIG_MAP_UID);
   if (request === undefined) throw new Error('the plan asks for no watchdog');
   return request.body as unknown as KubeObject;
 };
 
 /** Builds the watchdog Job as the API server returns it, with a uid, a resourceVersion and a status. */
-export const aJob = (status: object = {}, metadata: object = {}): KubeObject => {
-  const job = jobFor();
+export const buildStoredWatchdogJob = (status: object = {}, metadata: object = {}): KubeObject => {
+  const job = buildWatchdogJobManifest();
   return { ...job, metadata: { ...job.metadata, uid: 'job-uid', resourceVersion: '7', ...metadata }, status };
 };

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 
 /** The command, arguments and environment with which the kubelet starts a container. */
-export interface Started {
+export interface ContainerInvocation {
   readonly command: readonly string[];
   readonly script: string;
   readonly args: readonly string[];
@@ -12,7 +12,7 @@ export interface Started {
  * Expands variables as Kubernetes does (k8s.io/kubernetes/third_party/forked/golang/expansion/expand.go). `$(NAME)`
  * becomes the value of a defined variable, `$$` becomes `$`, and everything else is unchanged.
  */
-export const expand = (text: string, env: Readonly<Record<string, string>>): string =>
+export const expandKubernetesVariables = (text: string, env: Readonly<Record<string, string>>): string =>
   text.replace(/\$(?:\$|\(([^)]*)\))/g, (whole, name: string | undefined) =>
     name === undefined ? '$' : (env[name] ?? whole),
   );
@@ -24,11 +24,16 @@ interface Container {
 }
 
 /** Returns the command, arguments and environment of the Job's only container, as the kubelet would pass them. */
-export const asKubelet = (job: KubeObject): Started => {
+export const resolveContainerInvocation = (job: KubeObject): ContainerInvocation => {
   const spec = job['spec'] as { template: { spec: { containers: readonly [Container] } } };
   const [container] = spec.template.spec.containers;
   const env: Record<string, string> = {};
-  for (const { name, value } of container.env) env[name] = expand(value, env);
-  const command = container.command.map((word) => expand(word, env));
-  return { command, script: container.command[2] ?? '', args: container.args.map((word) => expand(word, env)), env };
+  for (const { name, value } of container.env) env[name] = expandKubernetesVariables(value, env);
+  const command = container.command.map((word) => expandKubernetesVariables(word, env));
+  return {
+    command,
+    script: container.command[2] ?? '',
+    args: container.args.map((word) => expandKubernetesVariables(word, env)),
+    env,
+  };
 };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { evaluateWatchdogStartup } from '../../../../src/rollout/watchdog/index.ts';
-import { orders } from './orders.ts';
+import { buildRouteWatchdogOrders } from './orders.ts';
 
-const { plan } = orders();
+const { plan } = buildRouteWatchdogOrders();
 
 const buildPodWithStatus = (status: object): KubeObject => ({
   apiVersion: 'v1',

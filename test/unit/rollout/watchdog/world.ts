@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { WatchdogOrders } from '../../../../src/ports/watchdog.ts';
-import { jobFor, STATE_UID } from './orders.ts';
-import { asKubelet } from './pod.ts';
+import { buildWatchdogJobManifest, STATE_CONFIG_MAP_UID } from './orders.ts';
+import { resolveContainerInvocation } from './pod.ts';
 
 /**
  * Runs the watchdog script under the local `sh`, with mocks of `kubectl` and `sleep` that simulate a cluster in files.
@@ -48,27 +48,29 @@ if [ "$now" -ge "$END" ]; then kill -TERM "$PPID"; fi
 `;
 
 /** Returns a shell command that renews the Lease. This and the other `sh…` helpers are the events of a test. */
-export const renewed = (holder = 'runner'): string =>
+export const shRenewLease = (holder = 'runner'): string =>
   `printf 'lease-uid %s ${holder}' "$now" > "$WORLD/leases.v1.coordination.k8s.io"`;
-export const released = `printf 'lease-uid %s ' "$now" > "$WORLD/leases.v1.coordination.k8s.io"`;
-export const leaseGone = ': > "$WORLD/leases.v1.coordination.k8s.io"';
-export const stateGone = ': > "$WORLD/configmaps"';
-export const left = (hold: string): string => `printf '${STATE_UID} ${hold}' > "$WORLD/configmaps"`;
-export const markGone = (object: string): string => `: > "$WORLD/mark-${object}"`;
-export const markAnothers = (object: string): string => `printf r2 > "$WORLD/mark-${object}"`;
-export const refusing = (object: string, errorText = 'The request is invalid'): string =>
+export const shReleaseLease = `printf 'lease-uid %s ' "$now" > "$WORLD/leases.v1.coordination.k8s.io"`;
+export const shDeleteLease = ': > "$WORLD/leases.v1.coordination.k8s.io"';
+export const shDeleteState = ': > "$WORLD/configmaps"';
+export const shSetHold = (hold: string): string => `printf '${STATE_CONFIG_MAP_UID} ${hold}' > "$WORLD/configmaps"`;
+export const shRemoveRollbackToken = (object: string): string => `: > "$WORLD/mark-${object}"`;
+export const shSetForeignRollbackToken = (object: string): string => `printf r2 > "$WORLD/mark-${object}"`;
+export const shRejectPatches = (object: string, errorText = 'The request is invalid'): string =>
   `echo '${errorText}' > "$WORLD/refuse-${object}"`;
-export const accepting = (object: string): string => `rm -f "$WORLD/refuse-${object}"`;
-export const unseen = (object: string, errorText: string): string => `echo '${errorText}' > "$WORLD/unseen-${object}"`;
-export const apiDown = ': > "$WORLD/down"';
-export const apiUp = 'rm -f "$WORLD/down"';
+export const shAcceptPatches = (object: string): string => `rm -f "$WORLD/refuse-${object}"`;
+export const shFailReads = (object: string, errorText: string): string =>
+  `echo '${errorText}' > "$WORLD/unseen-${object}"`;
+export const shStopApiServer = ': > "$WORLD/down"';
+export const shStartApiServer = 'rm -f "$WORLD/down"';
 
-export const at = (from: number, ...commands: readonly string[]): string =>
+export const runAtSecond = (from: number, ...commands: readonly string[]): string =>
   `if [ "$now" -eq ${from} ]; then ${commands.join('; ')}; fi`;
-export const until = (end: number, command: string): string => `if [ "$now" -lt ${end} ]; then ${command}; fi`;
-export const since = (from: number, command: string): string => `if [ "$now" -ge ${from} ]; then ${command}; fi`;
+export const runUntilSecond = (end: number, command: string): string => `if [ "$now" -lt ${end} ]; then ${command}; fi`;
+export const runFromSecond = (from: number, command: string): string =>
+  `if [ "$now" -ge ${from} ]; then ${command}; fi`;
 
-export interface Told {
+export interface WatchdogScriptResult {
   readonly exitCode: number | null;
   /** The patches that the script sent, each with its time in seconds and its object as `resource-name`. */
   readonly patches: readonly { readonly at: number; readonly object: string; readonly patch: string }[];
@@ -87,15 +89,20 @@ const readWorldFile = (folder: string, name: string): string =>
   fs.existsSync(join(folder, name)) ? fs.readFileSync(join(folder, name), 'utf8').trim() : '';
 
 /** Runs the watchdog Job's container from second 0 to `end`. The Lease was last renewed at second 0. */
-export const tell = (orders: WatchdogOrders, events: readonly string[], end = 200, host = '10.96.0.1'): Told => {
-  const { command, args, env } = asKubelet(jobFor(orders));
+export const runWatchdogScript = (
+  orders: WatchdogOrders,
+  events: readonly string[],
+  end = 200,
+  host = '10.96.0.1',
+): WatchdogScriptResult => {
+  const { command, args, env } = resolveContainerInvocation(buildWatchdogJobManifest(orders));
   const world = fs.mkdtempSync(join(tmpdir(), 'canary-watchdog-'));
   try {
     writeWorldFile(world, 'kubectl', MOCK_KUBECTL_SCRIPT, 0o755);
     writeWorldFile(world, 'sleep', MOCK_SLEEP_SCRIPT, 0o755);
     writeWorldFile(world, 'clock', '0\n');
     writeWorldFile(world, 'patches', '');
-    writeWorldFile(world, 'configmaps', `${STATE_UID} `);
+    writeWorldFile(world, 'configmaps', `${STATE_CONFIG_MAP_UID} `);
     writeWorldFile(world, 'leases.v1.coordination.k8s.io', 'lease-uid 0 runner');
     for (const { ref } of [...orders.returns, ...(orders.lastResort === null ? [] : [orders.lastResort])])
       writeWorldFile(world, `mark-${findResourceArgument(args, ref.name)}-${ref.name}`, orders.guard.wayBack.value);

@@ -3,8 +3,8 @@ import {
   checkClusterCredentialsExpiry,
   checkMetricsCredentialsExpiry,
 } from '../../../../src/rules/cluster/credentials-expiry.ts';
-import { naming } from '../../preflight/input.ts';
-import { aPlan } from '../../rollout/reconciler/adapters.ts';
+import { stringContainingInOrder } from '../../preflight/input.ts';
+import { buildSplitRoutePlan } from '../../rollout/reconciler/adapters.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const MINUTE = 60_000;
@@ -15,7 +15,7 @@ const MINUTE = 60_000;
 const SHORTEST_ROLLOUT_MS = 90_000 + 2_000 + 10_000 + 120_000;
 
 const checkWithTimeLeft = (remainingMs: number) =>
-  checkClusterCredentialsExpiry(NOW + remainingMs, NOW, aPlan()).map(({ rule, severity, message }) => [
+  checkClusterCredentialsExpiry(NOW + remainingMs, NOW, buildSplitRoutePlan()).map(({ rule, severity, message }) => [
     rule,
     severity,
     message,
@@ -23,11 +23,13 @@ const checkWithTimeLeft = (remainingMs: number) =>
 
 describe('expiry of the cluster credentials', () => {
   test('rejects credentials that expire before the shortest rollout ends, and shows both durations', () => {
-    expect(checkWithTimeLeft(3 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming('3m', '3m42s')]]);
+    expect(checkWithTimeLeft(3 * MINUTE)).toEqual([
+      ['kubeconfig-expiry', 'error', stringContainingInOrder('3m', '3m42s')],
+    ]);
   });
 
   test('rejects credentials that have already expired', () => {
-    expect(checkWithTimeLeft(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming(' 0s')]]);
+    expect(checkWithTimeLeft(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', stringContainingInOrder(' 0s')]]);
   });
 
   test('rejects credentials that expire 1 ms too early, and only warns at the exact limit', () => {
@@ -36,16 +38,18 @@ describe('expiry of the cluster credentials', () => {
   });
 
   test('warns about credentials that outlast the shortest rollout but not its timeout', () => {
-    expect(checkWithTimeLeft(31 * MINUTE)).toEqual([['kubeconfig-expiry', 'warning', naming('31m', '1h')]]);
+    expect(checkWithTimeLeft(31 * MINUTE)).toEqual([
+      ['kubeconfig-expiry', 'warning', stringContainingInOrder('31m', '1h')],
+    ]);
   });
 
   test('accepts credentials that outlast the timeout or have no known expiry', () => {
     expect(checkWithTimeLeft(60 * MINUTE)).toEqual([]);
-    expect(checkClusterCredentialsExpiry(null, NOW, aPlan())).toEqual([]);
+    expect(checkClusterCredentialsExpiry(null, NOW, buildSplitRoutePlan())).toEqual([]);
   });
 
   test('suggests ways to get longer-lived credentials', () => {
-    const [finding] = checkClusterCredentialsExpiry(NOW, NOW, aPlan());
+    const [finding] = checkClusterCredentialsExpiry(NOW, NOW, buildSplitRoutePlan());
 
     expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile/);
   });
@@ -58,7 +62,7 @@ test.each([
   const expiry = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
   const source = { credentialEnds: () => [expiry] };
 
-  expect(checkMetricsCredentialsExpiry({ source, now: NOW }, aPlan(), false)).toMatchObject([
+  expect(checkMetricsCredentialsExpiry({ source, now: NOW }, buildSplitRoutePlan(), false)).toMatchObject([
     { rule: 'provider-credentials-expiry', code: 'credentials-expire', severity },
   ]);
 });

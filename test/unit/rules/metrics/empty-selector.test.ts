@@ -2,25 +2,32 @@ import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../../../src/model/sample.ts';
 import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';
 import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
-import { naming } from '../../providers/findings.ts';
-import { counted, measured, podNamed, podWorld, signal } from '../../providers/pods.ts';
-import { samplesOf, storeWith } from '../../providers/stores.ts';
+import { stringWithFragments } from '../../providers/findings.ts';
+import {
+  buildPodCounterQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  POD_MEASURED_QUERY,
+  scrapeSignal,
+} from '../../providers/pods.ts';
+import { buildSamplesFromExposition, createInMemoryPrometheus } from '../../providers/stores.ts';
 
 const POD_LABELS = 'namespace="shop",pod="s-1",container="app"';
 const buildSeriesLine = (name: string, labels: string, value = 100): string => `${name}{${labels}} ${value}\n`;
 
 /** Creates an in-memory Prometheus from exposition text for its current series and, optionally, its history. */
-const createPrometheus = (page: string, history = ''): MetricsProvider => storeWith(samplesOf(page, history)).source;
+const createPrometheus = (page: string, history = ''): MetricsProvider =>
+  createInMemoryPrometheus(buildSamplesFromExposition(page, history)).source;
 const createPrometheusForPod = (page: string): MetricsProvider =>
   createPrometheus(page.replaceAll('{', `{${POD_LABELS},`));
 const createPodScraper = (page: string): MetricsProvider => {
-  const fixture = podWorld([podNamed('s-1')]);
+  const fixture = createPodScrapeFixture([buildScrapedPod('s-1')]);
   fixture.pages.set('s-1', page);
   return createAppPodScraper({ ...fixture, spec: { kind: 'port', port: '9102', path: '/metrics' } });
 };
 
 const REQUEST_SERIES = `${buildSeriesLine('http_requests_total', 'code="200"')}${buildSeriesLine('http_requests_total', 'code="404"', 3)}`;
-const buildFailuresQuery = (failures: string): BoundQuery => counted({ failures });
+const buildFailuresQuery = (failures: string): BoundQuery => buildPodCounterQuery({ failures });
 const buildQueryWithMatcher = (matcher: string): BoundQuery =>
   buildFailuresQuery(`http_requests_total{pod=~"s-.*", ${matcher}}`);
 
@@ -30,7 +37,7 @@ const buildWarningPrefix = (kind: string): string => `warning selector-unknown-$
 const UNKNOWN_VALUE_NOTICE = 'notice selector-unknown-value:';
 
 const runQueryCheck = async (source: MetricsProvider, query: BoundQuery) => {
-  const { findings, notices = [] } = await source.check([query], signal);
+  const { findings, notices = [] } = await source.check([query], scrapeSignal);
   const lines = findings.map(
     (finding) => `${finding.severity} ${finding.rule} ${finding.allow ?? '-'}: ${finding.message} → ${finding.advice}`,
   );
@@ -43,7 +50,7 @@ describe.each([
 ])('a `failures` selector that matches no series in %s', (_, createProvider) => {
   test('rejects a selector whose label no series has, and lists the existing labels', async () => {
     expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher('status_code=~"5.."'))).toEqual([
-      naming(UNKNOWN_LABEL_ERROR, '`failures`', 'http_requests_total', 'status_code', 'code (200, 404)'),
+      stringWithFragments(UNKNOWN_LABEL_ERROR, '`failures`', 'http_requests_total', 'status_code', 'code (200, 404)'),
     ]);
   });
 
@@ -53,7 +60,7 @@ describe.each([
     ['code="5"', ''],
   ])('rejects the matcher %s, which cannot match a numeric status code', async (matcher, advice) => {
     expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher(matcher))).toEqual([
-      naming(UNKNOWN_VALUE_ERROR, 'http_requests_total', '200, 404', `\`${matcher}\``, '→', advice),
+      stringWithFragments(UNKNOWN_VALUE_ERROR, 'http_requests_total', '200, 404', `\`${matcher}\``, '→', advice),
     ]);
   });
 
@@ -62,19 +69,19 @@ describe.each([
     const words = buildSeriesLine('http_requests_total', 'code="success"');
 
     expect(await runQueryCheck(createProvider(classes), buildQueryWithMatcher('code=~"500|503"'))).toEqual([
-      naming(UNKNOWN_VALUE_ERROR, '→', '`code=~"5xx"`'),
+      stringWithFragments(UNKNOWN_VALUE_ERROR, '→', '`code=~"5xx"`'),
     ]);
     expect(await runQueryCheck(createProvider(words), buildQueryWithMatcher('code=~"5.."'))).toEqual([
-      naming(UNKNOWN_VALUE_ERROR),
+      stringWithFragments(UNKNOWN_VALUE_ERROR),
     ]);
     expect(await runQueryCheck(createProvider(classes), buildQueryWithMatcher('code=~"5.."'))).toEqual([
-      naming(UNKNOWN_VALUE_NOTICE),
+      stringWithFragments(UNKNOWN_VALUE_NOTICE),
     ]);
   });
 
   test('gives only a notice for a 5xx matcher that has not matched any series yet', async () => {
     expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher('code=~"5.."'))).toEqual([
-      naming(UNKNOWN_VALUE_NOTICE, 'http_requests_total', '`code=~"5.."`', '200, 404'),
+      stringWithFragments(UNKNOWN_VALUE_NOTICE, 'http_requests_total', '`code=~"5.."`', '200, 404'),
     ]);
   });
 
@@ -89,7 +96,7 @@ describe.each([
         createProvider(buildSeriesLine('http_requests_total', labels)),
         buildQueryWithMatcher(matcher),
       ),
-    ).toEqual([naming(UNKNOWN_VALUE_NOTICE)]);
+    ).toEqual([stringWithFragments(UNKNOWN_VALUE_NOTICE)]);
   });
 
   test.each([
@@ -105,16 +112,19 @@ describe.each([
         createProvider(buildSeriesLine('http_requests_total', labels)),
         buildQueryWithMatcher(matcher),
       ),
-    ).toEqual([naming(buildWarningPrefix('value'))]);
+    ).toEqual([stringWithFragments(buildWarningPrefix('value'))]);
   });
 
   test('only warns about a missing label that a convention sets on failures only', async () => {
     const name = 'http_server_request_duration_seconds_count';
     const page = buildSeriesLine(name, 'http_response_status_code="200"');
-    const query = counted({ requests: `${name}{pod=~"s-.*"}`, failures: `${name}{pod=~"s-.*", error_type!=""}` });
+    const query = buildPodCounterQuery({
+      requests: `${name}{pod=~"s-.*"}`,
+      failures: `${name}{pod=~"s-.*", error_type!=""}`,
+    });
 
     expect(await runQueryCheck(createProvider(page), query)).toEqual([
-      naming(buildWarningPrefix('label'), 'error_type', '→ null'),
+      stringWithFragments(buildWarningPrefix('label'), 'error_type', '→ null'),
     ]);
   });
 
@@ -122,7 +132,7 @@ describe.each([
     'only warns if %s just requires a label that successful requests lack',
     async (matcher) => {
       expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher(matcher))).toEqual([
-        naming(buildWarningPrefix('label'), 'error', '→ null'),
+        stringWithFragments(buildWarningPrefix('label'), 'error', '→ null'),
       ]);
     },
   );
@@ -131,18 +141,18 @@ describe.each([
     const page = buildSeriesLine('http_requests_total', 'result="good"');
 
     expect(await runQueryCheck(createProvider(page), buildQueryWithMatcher('result="bda"'))).toEqual([
-      naming(buildWarningPrefix('value'), '`result="bda"`', 'good'),
+      stringWithFragments(buildWarningPrefix('value'), '`result="bda"`', 'good'),
     ]);
     expect(
       await runQueryCheck(createProvider(REQUEST_SERIES), buildFailuresQuery('http_errors_total{pod=~"s-.*"}')),
-    ).toEqual([naming(buildWarningPrefix('metric'), 'http_errors_total')]);
+    ).toEqual([stringWithFragments(buildWarningPrefix('metric'), 'http_errors_total')]);
   });
 
   test('suggests the existing metric name if only the `_total` suffix differs', async () => {
     const page = `${REQUEST_SERIES}${buildSeriesLine('http_errors_total', 'pod="other"')}`;
 
     expect(await runQueryCheck(createProvider(page), buildFailuresQuery('http_errors{pod=~"s-.*"}'))).toEqual([
-      naming(buildWarningPrefix('metric'), '→', 'http_errors_total'),
+      stringWithFragments(buildWarningPrefix('metric'), '→', 'http_errors_total'),
     ]);
   });
 
@@ -153,7 +163,7 @@ describe.each([
       buildQueryWithMatcher('status_code=~"5.."'),
     );
 
-    expect(line).toEqual(naming(UNKNOWN_LABEL_ERROR, 'status_code'));
+    expect(line).toEqual(stringWithFragments(UNKNOWN_LABEL_ERROR, 'status_code'));
     expect(line.length).toBeLessThan(1_000);
     expect(line.match(/`/g)?.length).toBe(2);
   });
@@ -181,14 +191,14 @@ describe('a `failures` selector checked against other series in the metrics prov
 
     expect(
       await runQueryCheck(createPrometheus(stableSeries + others, history), buildQueryWithMatcher('code=~"5.."')),
-    ).toEqual([naming(UNKNOWN_LABEL_ERROR, 'http_requests_total', 'code', 'status (200)')]);
+    ).toEqual([stringWithFragments(UNKNOWN_LABEL_ERROR, 'http_requests_total', 'code', 'status (200)')]);
   });
 
   test('rejects a status class such as 5xx if only another app uses that format', async () => {
     const others = buildSeriesLine('http_requests_total', buildPodLabels('other', 'code="5xx"'));
 
     expect(await runQueryCheck(createPrometheus(page + others), buildQueryWithMatcher('code="5xx"'))).toEqual([
-      naming(UNKNOWN_VALUE_ERROR, '200', '`code="5xx"`', '→', '`code=~"5.."`'),
+      stringWithFragments(UNKNOWN_VALUE_ERROR, '200', '`code="5xx"`', '→', '`code=~"5.."`'),
     ]);
     expect(
       await runQueryCheck(createPrometheus(page + others.replace('5xx', 'E42')), buildQueryWithMatcher('code="E42"')),
@@ -215,7 +225,7 @@ describe('a `failures` selector checked against other series in the metrics prov
 
     expect(
       await runQueryCheck(createPrometheus(page, history.join('')), buildQueryWithMatcher('status_code=~"5.."')),
-    ).toEqual([naming(buildWarningPrefix('label'), 'status_code', 'code (200)')]);
+    ).toEqual([stringWithFragments(buildWarningPrefix('label'), 'status_code', 'code (200)')]);
   });
 
   test('accepts a counter that only other pods have, under a different pod label', async () => {
@@ -237,13 +247,13 @@ describe('a `failures` selector checked against other series in the metrics prov
         createPrometheus(page + buildSeriesLine('errors_total', buildPodLabels('other', labels))),
         query,
       ),
-    ).toEqual([naming('warning selector-unknown-', 'errors_total')]);
+    ).toEqual([stringWithFragments('warning selector-unknown-', 'errors_total')]);
     expect(
       await runQueryCheck(
         createPrometheus(page + buildSeriesLine('errors_total', buildPodLabels('s-1', labels))),
         query,
       ),
-    ).toEqual([naming('error selector-unknown-', 'unseen-series')]);
+    ).toEqual([stringWithFragments('error selector-unknown-', 'unseen-series')]);
   });
 
   test('rejects an `le` bound that the histogram does not have', async () => {
@@ -253,16 +263,16 @@ describe('a `failures` selector checked against other series in the metrics prov
 
     expect(
       await runQueryCheck(createPrometheus(page + buckets), buildFailuresQuery('slow_bucket{pod=~"s-.*", le="0.50"}')),
-    ).toEqual([naming(UNKNOWN_VALUE_ERROR, 'slow_bucket', '0.5, "+Inf"')]);
+    ).toEqual([stringWithFragments(UNKNOWN_VALUE_ERROR, 'slow_bucket', '0.5, "+Inf"')]);
   });
 
   test('only warns about an unknown label if the history query fails', async () => {
-    const { source } = storeWith(samplesOf(page), (query) =>
+    const { source } = createInMemoryPrometheus(buildSamplesFromExposition(page), (query) =>
       query.includes('last_over_time') ? Promise.resolve({ kind: 'unreachable', message: 'too slow' }) : null,
     );
 
     expect(await runQueryCheck(source, buildQueryWithMatcher('status_code=~"5.."'))).toEqual([
-      naming(buildWarningPrefix('label'), 'status_code'),
+      stringWithFragments(buildWarningPrefix('label'), 'status_code'),
     ]);
   });
 
@@ -270,7 +280,7 @@ describe('a `failures` selector checked against other series in the metrics prov
     'does not reject a selector if the provider finds the %s query too large',
     async (part) => {
       const tooMany = { status: 'error', errorType: 'execution', error: 'the query would load too many samples' };
-      const { source } = storeWith(samplesOf(page), (query) =>
+      const { source } = createInMemoryPrometheus(buildSamplesFromExposition(page), (query) =>
         query.includes(part)
           ? Promise.resolve({ kind: 'answer', status: 422, body: JSON.stringify(tooMany), retryAfterMs: null })
           : null,
@@ -285,9 +295,9 @@ describe('a `failures` selector checked against other series in the metrics prov
   );
 
   test('investigates an empty selector with a few count and topk queries, never all series', async () => {
-    const { source, asked } = storeWith(samplesOf(page));
+    const { source, asked } = createInMemoryPrometheus(buildSamplesFromExposition(page));
 
-    await source.check([buildQueryWithMatcher('status_code=~"5.."')], signal);
+    await source.check([buildQueryWithMatcher('status_code=~"5.."')], scrapeSignal);
 
     const followUpQueries = asked.filter((query) => !query.endsWith('[5m]'));
     expect(followUpQueries.length).toBeGreaterThan(0);
@@ -296,8 +306,8 @@ describe('a `failures` selector checked against other series in the metrics prov
   });
 
   test('sends no extra queries if the `failures` selector matches a series', async () => {
-    const { source, asked } = storeWith(
-      samplesOf(page + buildSeriesLine('http_requests_total', buildPodLabels('s-1', 'code="500"'))),
+    const { source, asked } = createInMemoryPrometheus(
+      buildSamplesFromExposition(page + buildSeriesLine('http_requests_total', buildPodLabels('s-1', 'code="500"'))),
     );
 
     expect(await runQueryCheck(source, buildQueryWithMatcher('code=~"5.."'))).toEqual([]);
@@ -307,7 +317,8 @@ describe('a `failures` selector checked against other series in the metrics prov
 
 describe('a query that returns a value although one of its selectors matches nothing', () => {
   const page = buildSeriesLine('r', 'pod="s-1",code="200"');
-  const checkQuery = (query: string) => runQueryCheck(createPrometheus(page), { ...measured, query } as BoundQuery);
+  const checkQuery = (query: string) =>
+    runQueryCheck(createPrometheus(page), { ...POD_MEASURED_QUERY, query } as BoundQuery);
 
   test.each([
     'sum(r{pod="s-1", status=~"5.."}) / sum(r{pod="s-1"}) or vector(0)',
@@ -317,7 +328,7 @@ describe('a query that returns a value although one of its selectors matches not
     '(sum(r{status=~"5.."}) or 0 * sum(r)) / sum(r)',
     '(sum(r{status=~"5.."}) or (sum(r) * 0)) / sum(r)',
   ])('rejects a query whose fallback hides a label that no series has: %s', async (query) => {
-    expect((await checkQuery(query))[0]).toEqual(naming(UNKNOWN_LABEL_ERROR, '`r{…}`'));
+    expect((await checkQuery(query))[0]).toEqual(stringWithFragments(UNKNOWN_LABEL_ERROR, '`r{…}`'));
   });
 
   test.each([
@@ -335,7 +346,9 @@ describe('a query that returns a value although one of its selectors matches not
     const errors = buildSeriesLine('errors_total', 'pod="other",type="db"');
     const query = 'sum(errors_total{pod="s-1", reason="db"}) or vector(0)';
 
-    expect(await runQueryCheck(createPrometheus(page + errors), { ...measured, query } as BoundQuery)).toEqual([]);
+    expect(
+      await runQueryCheck(createPrometheus(page + errors), { ...POD_MEASURED_QUERY, query } as BoundQuery),
+    ).toEqual([]);
   });
 
   test.each([
@@ -344,12 +357,14 @@ describe('a query that returns a value although one of its selectors matches not
   ])('accepts a query that counts alerts if %s', async (_, alerts) => {
     const query = 'count(ALERTS{alertname="Slow", alertstate="firing", deployment="checkout"}) or vector(0)';
 
-    expect(await runQueryCheck(createPrometheus(page + alerts), { ...measured, query } as BoundQuery)).toEqual([]);
+    expect(
+      await runQueryCheck(createPrometheus(page + alerts), { ...POD_MEASURED_QUERY, query } as BoundQuery),
+    ).toEqual([]);
   });
 
   test('warns about a query whose fallback hides a metric that does not exist', async () => {
     expect(await checkQuery('sum(errors) / sum(r) or vector(0)')).toEqual([
-      naming(buildWarningPrefix('metric'), '`errors{…}`'),
+      stringWithFragments(buildWarningPrefix('metric'), '`errors{…}`'),
     ]);
   });
 });
@@ -358,13 +373,13 @@ describe('a query over failure series that stable already has', () => {
   const buildExposition = (failed: number) =>
     buildSeriesLine('r', 'pod="s-1",code="200"', 90) + buildSeriesLine('r', 'pod="s-1",code="500"', failed);
   const checkQuery = (query: string, failed = 3) =>
-    runQueryCheck(createPrometheus(buildExposition(failed)), { ...measured, query } as BoundQuery);
+    runQueryCheck(createPrometheus(buildExposition(failed)), { ...POD_MEASURED_QUERY, query } as BoundQuery);
   const buckets =
     buildSeriesLine('t_bucket', 'pod="s-1",le="500"', 90) + buildSeriesLine('t_bucket', 'pod="s-1",le="+Inf"');
 
   test('warns if a query would return no value for a version that never fails', async () => {
     expect(await checkQuery('sum(r{code=~"5.."}) >= 0')).toEqual([
-      naming('warning query-failures-only', '`r{…}`', 'or vector(0)'),
+      stringWithFragments('warning query-failures-only', '`r{…}`', 'or vector(0)'),
     ]);
   });
 
@@ -380,6 +395,6 @@ describe('a query over failure series that stable already has', () => {
   test('does not mistake the histogram bound le="500" for a status code', async () => {
     const query = 'sum(t_bucket{le="500"}) / sum(t_bucket{le="+Inf"})';
 
-    expect(await runQueryCheck(createPrometheus(buckets), { ...measured, query } as BoundQuery)).toEqual([]);
+    expect(await runQueryCheck(createPrometheus(buckets), { ...POD_MEASURED_QUERY, query } as BoundQuery)).toEqual([]);
   });
 });

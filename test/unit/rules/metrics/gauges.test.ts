@@ -1,9 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
 import { isRecordedRate } from '../../../../src/rules/metrics/gauges.ts';
-import { naming } from '../../providers/findings.ts';
-import { counted, latency, podNamed, podWorld, signal } from '../../providers/pods.ts';
-import { samplesOf, storeWith } from '../../providers/stores.ts';
+import { stringWithFragments } from '../../providers/findings.ts';
+import {
+  buildPodCounterQuery,
+  buildPodLatencyQuery,
+  buildScrapedPod,
+  createPodScrapeFixture,
+  scrapeSignal,
+} from '../../providers/pods.ts';
+import { buildSamplesFromExposition, createInMemoryPrometheus } from '../../providers/stores.ts';
 
 describe('isRecordedRate', () => {
   test.each([
@@ -32,37 +38,37 @@ describe('isRecordedRate', () => {
 
 describe('the check for gauges that are used as counters', () => {
   test('warns about recorded rates used as `requests`, `failures` or `histogram`', async () => {
-    const { source } = storeWith(
-      samplesOf('a:r:rate5m{code="500"} 3\na:b:rate5m{le="0.5"} 1\na:b:rate5m{le="+Inf"} 1'),
+    const { source } = createInMemoryPrometheus(
+      buildSamplesFromExposition('a:r:rate5m{code="500"} 3\na:b:rate5m{le="0.5"} 1\na:b:rate5m{le="+Inf"} 1'),
     );
     const queries = [
-      counted({ requests: 'a:r:rate5m', failures: 'a:r:rate5m{code=~"5.."}' }),
-      latency({ histogram: 'a:b:rate5m' }),
+      buildPodCounterQuery({ requests: 'a:r:rate5m', failures: 'a:r:rate5m{code=~"5.."}' }),
+      buildPodLatencyQuery({ histogram: 'a:b:rate5m' }),
     ];
 
-    const { findings } = await source.check(queries, signal);
+    const { findings } = await source.check(queries, scrapeSignal);
 
     const expectedFields = { rule: 'counter-is-gauge', severity: 'warning', allow: 'not-a-counter' };
     const expectedMessages = [
-      naming('`requests`', 'a:r:rate5m'),
-      naming('`failures`', 'a:r:rate5m'),
-      naming('`histogram`', 'a:b:rate5m'),
+      stringWithFragments('`requests`', 'a:r:rate5m'),
+      stringWithFragments('`failures`', 'a:r:rate5m'),
+      stringWithFragments('`histogram`', 'a:b:rate5m'),
     ];
     expect(findings).toMatchObject(expectedMessages.map((message) => ({ ...expectedFields, message })));
   });
 
   const checkScrapedMetric = async (page: string, name: string) => {
-    const fixture = podWorld([podNamed('s-1')]);
+    const fixture = createPodScrapeFixture([buildScrapedPod('s-1')]);
     fixture.pages.set('s-1', page);
     const source = createAppPodScraper({ ...fixture, spec: { kind: 'port', port: '9102', path: '/metrics' } });
-    const { findings } = await source.check([counted({ requests: name, failures: name })], signal);
+    const { findings } = await source.check([buildPodCounterQuery({ requests: name, failures: name })], scrapeSignal);
     return findings.map(({ severity, rule, message }) => `${severity} ${rule} ${message}`);
   };
 
   test("rejects a counter that the pod's metrics endpoint declares as a gauge", async () => {
     expect(await checkScrapedMetric('# TYPE in_flight gauge\nin_flight 3\n', 'in_flight')).toEqual([
-      naming('error counter-is-gauge', '`requests`', 'in_flight', '# TYPE'),
-      naming('error counter-is-gauge', '`failures`', 'in_flight', '# TYPE'),
+      stringWithFragments('error counter-is-gauge', '`requests`', 'in_flight', '# TYPE'),
+      stringWithFragments('error counter-is-gauge', '`failures`', 'in_flight', '# TYPE'),
     ]);
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { checkMatcherExcludesFailures } from '../../../../src/rules/metrics/ineffective-matcher.ts';
-import { naming } from '../../providers/findings.ts';
+import { stringWithFragments } from '../../providers/findings.ts';
 
 const listAdvice = (matchers: string, labels: Record<string, string>) =>
   checkMatcherExcludesFailures('metric', `r{${matchers}}`, [{ labels, points: [] }]).map(
@@ -14,7 +14,7 @@ describe('a matcher that is meant to exclude failures', () => {
     ['code!="5xx"', { code: '200' }, '`code!~"5.."`'],
     ['code!="500"', { code: '2xx' }, '`code!~"5xx"`'],
   ])('rejects the matcher %s, which excludes no failures from series labelled %j', (matchers, labels, advice) => {
-    expect(listAdvice(matchers, labels)).toEqual([naming('selector-keeps-failures', advice)]);
+    expect(listAdvice(matchers, labels)).toEqual([stringWithFragments('selector-keeps-failures', advice)]);
   });
 
   test.each(['code!~"5.."', 'code!~"5..", status!~"5.."', 'error_code!~"5.."', 'path!="/healthz"', 'canary!~".+"'])(

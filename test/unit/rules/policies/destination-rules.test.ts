@@ -3,16 +3,21 @@ import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds
 import { createListRef, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { checkDestinationRules } from '../../../../src/rules/policies/unapplied-routes.ts';
 import type { Json } from '../../../../src/util/units.ts';
-import { lineOf } from '../../../conformance/router-fixture.ts';
-import { policy } from '../../workloads/deployment/policies.ts';
-import { deployment, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
+import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
+import { buildTrackedPolicy } from '../../workloads/deployment/policies.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+} from '../../workloads/deployment/world.ts';
 
 const LABELS = { app: 'checkout', version: 'v1' };
 const CLUSTER_OBJECTS = [
-  deployment({ labels: LABELS, selector: { matchLabels: { app: 'checkout' } } }),
-  service('checkout', { app: 'checkout' }),
+  buildHealthyDeployment({ labels: LABELS, selector: { matchLabels: { app: 'checkout' } } }),
+  buildClusterIpService('checkout', { app: 'checkout' }),
 ];
-const SUBSET_RULE = policy('DestinationRule', 'subsets', {
+const SUBSET_RULE = buildTrackedPolicy('DestinationRule', 'subsets', {
   host: '*.shop.svc.cluster.local',
   subsets: [
     { name: 'v1', labels: { version: 'v1' } },
@@ -23,12 +28,12 @@ const SUBSET_RULE = policy('DestinationRule', 'subsets', {
 /** Returns the findings for a release of a pod template with these labels. Null means that only images are released. */
 const checkWithPodLabels = (labels: Readonly<Record<string, string>> | null) => {
   const template: Json = labels === null ? null : { metadata: { labels }, spec: { containers: [] } };
-  const target = { ...targetIn(CLUSTER_OBJECTS), template };
+  const target = { ...resolveTargetOrThrow(CLUSTER_OBJECTS), template };
   const rules = [
     toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)),
     [SUBSET_RULE],
   ] as const;
-  const cache = seeFor(target, CLUSTER_OBJECTS);
+  const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
   return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target);
 };
 
@@ -57,13 +62,13 @@ describe("a DestinationRule subset that selects stable's pods", () => {
 describe('consistentHash in a DestinationRule', () => {
   const hash = { loadBalancer: { consistentHash: { httpHeaderName: 'x-user' } } };
   const listWarnings = (spec: object, router = 'istio') => {
-    const target = { ...targetIn(CLUSTER_OBJECTS), router };
-    const rule = policy('DestinationRule', 'held', { host: 'checkout', ...spec });
+    const target = { ...resolveTargetOrThrow(CLUSTER_OBJECTS), router };
+    const rule = buildTrackedPolicy('DestinationRule', 'held', { host: 'checkout', ...spec });
     const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [rule]] as const;
-    const cache = seeFor(target, CLUSTER_OBJECTS);
+    const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
     return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target)
       .filter(({ severity }) => severity === 'warning')
-      .map(lineOf);
+      .map(formatRouteFindingLine);
   };
 
   test.each([

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { createListRef, type KubeObject, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { gatewayPoliciesCheck } from '../../../../src/rules/policies/services.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { GROUP, httpRoute, routeOf, targetOf } from '../../routers/routes.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { buildGatewayRoute, buildHttpRouteRef, buildRouterTarget, GATEWAY_GROUP } from '../../routers/routes.ts';
 
-const ref = httpRoute();
-const target = targetOf([ref]);
+const ref = buildHttpRouteRef();
+const target = buildRouterTarget([ref]);
 const POLICY_LIST_REF = createListRef(
   { apiVersion: 'gateway.envoyproxy.io/v1alpha1', kind: 'BackendTrafficPolicy', plural: 'backendtrafficpolicies' },
   'shop',
@@ -16,7 +16,7 @@ const buildTrafficPolicy = (kind: string, name: string, loadBalancer: object = C
   apiVersion: POLICY_LIST_REF.apiVersion,
   kind: POLICY_LIST_REF.kind,
   metadata: { name: `for-${kind.toLowerCase()}`, namespace: 'shop' },
-  spec: { targetRefs: [{ group: GROUP, kind, name }], loadBalancer },
+  spec: { targetRefs: [{ group: GATEWAY_GROUP, kind, name }], loadBalancer },
 });
 /** Builds a BackendTrafficPolicy for one listener of a Gateway or one rule of a route. */
 const buildSectionPolicy = (
@@ -26,7 +26,7 @@ const buildSectionPolicy = (
   loadBalancer: object = CONSISTENT_HASH,
 ): KubeObject => ({
   ...buildTrafficPolicy(kind, name),
-  spec: { targetRefs: [{ group: GROUP, kind, name, sectionName }], loadBalancer },
+  spec: { targetRefs: [{ group: GATEWAY_GROUP, kind, name, sectionName }], loadBalancer },
 });
 const buildBackendRef = (name: string, more: object = {}) => ({ name, port: 80, ...more });
 const FILTER = { type: 'RequestHeaderModifier', requestHeaderModifier: { remove: ['x-none'] } };
@@ -41,12 +41,12 @@ const runCheck = (
     { name: 'pay', backendRefs },
     { name: 'search', backendRefs: [buildBackendRef('search')] },
   ];
-  const route = routeOf(ref, rules, { parentRefs: [{ name: 'public', namespace: 'shop', ...parent }] });
+  const route = buildGatewayRoute(ref, rules, { parentRefs: [{ name: 'public', namespace: 'shop', ...parent }] });
   const cache = {
     objects: new Map([[toCacheKey(ref), route]]),
     lists: new Map([[toCacheKey(POLICY_LIST_REF), policies]]),
   };
-  return gatewayPoliciesCheck.find({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, cache);
+  return gatewayPoliciesCheck.find({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] }, cache);
 };
 
 describe('ConsistentHash in Envoy Gateway, which ignores backend weights', () => {

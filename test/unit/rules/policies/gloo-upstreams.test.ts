@@ -8,11 +8,17 @@ import {
 } from '../../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../../src/model/plan.ts';
 import { gatewayPoliciesCheck } from '../../../../src/rules/policies/services.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { kube, routeOf, routeTable, single, upstream } from '../../routers/gloo-routes.ts';
-import { targetOf } from '../../routers/routes.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import {
+  buildGlooObject,
+  buildKubeDestination,
+  buildSingleDestinationRoute,
+  buildUpstreamDestination,
+  glooRouteTableRef,
+} from '../../routers/gloo-routes.ts';
+import { buildRouterTarget } from '../../routers/routes.ts';
 
-const target = targetOf([routeTable], { router: 'gloo' });
+const target = buildRouterTarget([glooRouteTableRef], { router: 'gloo' });
 const buildService = (annotations: Readonly<Record<string, string>>, port: object): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
@@ -22,30 +28,32 @@ const buildService = (annotations: Readonly<Record<string, string>>, port: objec
 const plainService = buildService({}, { name: 'http', port: 80 });
 
 const listUpstreamReads = (
-  destination: Parameters<typeof single>[0],
+  destination: Parameters<typeof buildSingleDestinationRoute>[0],
   rolloutTarget: Target = target,
 ): readonly ListRef[] => {
   const cache = buildCache(destination, plainService, []);
   return gatewayPoliciesCheck
-    .reads({ spec: aSpec(), target: rolloutTarget, plan: null, fields: {}, paths: [] }, cache)
+    .reads({ spec: buildTestSpec(), target: rolloutTarget, plan: null, fields: {}, paths: [] }, cache)
     .filter(({ kind }) => kind === 'Upstream');
 };
 const buildCache = (
-  destination: Parameters<typeof single>[0],
+  destination: Parameters<typeof buildSingleDestinationRoute>[0],
   service: KubeObject,
   lists: ObjectCache['lists'] | [],
 ): ObjectCache => ({
   objects: new Map([
-    [toCacheKey(routeTable), routeOf([single(destination)])],
+    [toCacheKey(glooRouteTableRef), buildGlooObject([buildSingleDestinationRoute(destination)])],
     [toCacheKey({ ...SERVICE, namespace: 'shop', name: 'checkout' }), service],
   ]),
   lists: new Map(lists),
 });
 const checkUpstream = (spec: object, service = plainService) => {
   const object = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', metadata: { name: 'shop-checkout-80' }, spec };
-  const lists = new Map(listUpstreamReads(upstream('checkout')).map((ref) => [toCacheKey(ref), [object]]));
-  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return gatewayPoliciesCheck.find(context, buildCache(upstream('checkout'), service, lists));
+  const lists = new Map(
+    listUpstreamReads(buildUpstreamDestination('checkout')).map((ref) => [toCacheKey(ref), [object]]),
+  );
+  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  return gatewayPoliciesCheck.find(context, buildCache(buildUpstreamDestination('checkout'), service, lists));
 };
 
 const kubeSpec = { kube: { serviceName: 'checkout', serviceNamespace: 'shop', servicePort: 80 } };
@@ -84,11 +92,11 @@ describe("the Upstream that Gloo discovered for stable's Service", () => {
   });
 
   test('reads the Upstream by name, and only if a Gloo route refers to it', () => {
-    expect(listUpstreamReads(upstream('checkout'))).toMatchObject([
+    expect(listUpstreamReads(buildUpstreamDestination('checkout'))).toMatchObject([
       { namespace: 'gloo-system', fieldSelector: 'metadata.name=shop-checkout-80' },
     ]);
-    expect(listUpstreamReads(kube('checkout'))).toEqual([]);
-    expect(listUpstreamReads(upstream('search'))).toEqual([]);
-    expect(listUpstreamReads(upstream('checkout'), { ...target, router: 'istio' })).toEqual([]);
+    expect(listUpstreamReads(buildKubeDestination('checkout'))).toEqual([]);
+    expect(listUpstreamReads(buildUpstreamDestination('search'))).toEqual([]);
+    expect(listUpstreamReads(buildUpstreamDestination('checkout'), { ...target, router: 'istio' })).toEqual([]);
   });
 });

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
-import { lineOf } from '../../../conformance/router-fixture.ts';
-import { object } from '../../workloads/deployment/world.ts';
-import { findAround } from '../around.ts';
+import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
+import { buildShopObject } from '../../workloads/deployment/world.ts';
+import { runClusterCheck } from '../around.ts';
 
 const buildKumaPolicy = (kind: string, plural: string, spec: unknown): KubeObject =>
-  object({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'one', { spec });
+  buildShopObject({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'one', { spec });
 const listFindings = (others: readonly KubeObject[], router = 'kuma') =>
-  findAround(meshPoliciesCheck, { others, router }).map(lineOf);
+  runClusterCheck(meshPoliciesCheck, { others, router }).map(formatRouteFindingLine);
 
 const buildMeshTimeout = (...refs: readonly object[]) =>
   buildKumaPolicy('MeshTimeout', 'meshtimeouts', {
@@ -57,7 +57,7 @@ describe('Kuma policies that select data plane proxies', () => {
 
 test('ignores Kuma policies if the router is not Kuma', () => {
   const checkWithRouter = (router: string) =>
-    findAround(meshPoliciesCheck, { others: [buildMeshTimeout({ name: 'checkout' })], router });
+    runClusterCheck(meshPoliciesCheck, { others: [buildMeshTimeout({ name: 'checkout' })], router });
 
   expect(checkWithRouter('istio')).toEqual([]);
 });

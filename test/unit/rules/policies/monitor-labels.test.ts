@@ -4,21 +4,29 @@ import { createListRef, toCacheKey } from '../../../../src/kube/objects/objects.
 import type { MeasuredSpec } from '../../../../src/model/spec.ts';
 import { monitorsCheck } from '../../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { LATENCY } from '../../rollout/plan.ts';
-import { deployment, see, service, targetIn } from '../../workloads/deployment/world.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { P99_THRESHOLD_METRIC } from '../../rollout/plan.ts';
+import {
+  buildCacheFromObjects,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+} from '../../workloads/deployment/world.ts';
 
 const LABELS = { app: 'checkout', team: 'shop' };
-const CLUSTER_OBJECTS = [deployment(), service('checkout', { app: 'checkout' }, { metadata: { labels: LABELS } })];
-const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
+const CLUSTER_OBJECTS = [
+  buildHealthyDeployment(),
+  buildClusterIpService('checkout', { app: 'checkout' }, { metadata: { labels: LABELS } }),
+];
+const METRIC = { ...P99_THRESHOLD_METRIC, name: 'queue', max: 1, unit: null };
 
 const listSeverities = (
   query: string,
   monitorSpec: object = {},
   metricOverrides: Partial<MeasuredSpec> = {},
 ): readonly string[] => {
-  const target = targetIn(CLUSTER_OBJECTS);
-  const workloadCache = see(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
+  const target = resolveTargetOrThrow(CLUSTER_OBJECTS);
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
   const monitor = {
     apiVersion: COPIED_RESOURCE_KINDS.ServiceMonitor.apiVersion,
     kind: 'ServiceMonitor',
@@ -29,7 +37,7 @@ const listSeverities = (
     ...workloadCache.lists,
     [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, 'shop')), [monitor]],
   ]);
-  const spec = { ...aSpec(), metrics: [{ ...METRIC, query, ...metricOverrides }] };
+  const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query, ...metricOverrides }] };
   return monitorsCheck
     .find({ spec, target, plan: null, fields: {}, paths: [] }, { objects: workloadCache.objects, lists })
     .map(({ severity }) => severity);

@@ -2,24 +2,34 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { disruptionBudgetsCheck } from '../../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { policy, selecting } from '../../workloads/deployment/policies.ts';
-import { type Changes, deployment, see, service, targetIn } from '../../workloads/deployment/world.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { buildMatchLabelsSelector, buildTrackedPolicy } from '../../workloads/deployment/policies.ts';
+import {
+  buildCacheFromObjects,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+  type WorkloadRequestOverrides,
+} from '../../workloads/deployment/world.ts';
 
 const DEPLOYMENT_PAIR = [
-  deployment({ labels: { app: 'shop', track: 'stable' } }),
-  deployment({ name: 'shop-canary', replicas: 1, labels: { app: 'shop', track: 'canary' } }),
-  service('checkout', { app: 'shop' }),
+  buildHealthyDeployment({ labels: { app: 'shop', track: 'stable' } }),
+  buildHealthyDeployment({ name: 'shop-canary', replicas: 1, labels: { app: 'shop', track: 'canary' } }),
+  buildClusterIpService('checkout', { app: 'shop' }),
 ];
 const buildPdb = (labels: Record<string, string>) =>
-  policy('PodDisruptionBudget', 'guard', { selector: selecting(labels), maxUnavailable: 1 });
-const resolvePairTarget = (changes: Changes, ...policies: readonly KubeObject[]) =>
-  targetIn([...DEPLOYMENT_PAIR, ...policies], { canaryDeployment: 'shop-canary', unit: 'pods', ...changes });
+  buildTrackedPolicy('PodDisruptionBudget', 'guard', { selector: buildMatchLabelsSelector(labels), maxUnavailable: 1 });
+const resolvePairTarget = (changes: WorkloadRequestOverrides, ...policies: readonly KubeObject[]) =>
+  resolveTargetOrThrow([...DEPLOYMENT_PAIR, ...policies], {
+    canaryDeployment: 'shop-canary',
+    unit: 'pods',
+    ...changes,
+  });
 
 const listAllowValues = (pdb: KubeObject): readonly string[] => {
   const target = resolvePairTarget({});
-  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  const workloadCache = see(deploymentWorkload.reads(target, true), DEPLOYMENT_PAIR);
+  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), DEPLOYMENT_PAIR);
   const [list] = disruptionBudgetsCheck.reads(context, workloadCache);
   const lists = new Map([...workloadCache.lists, [list === undefined ? '' : toCacheKey(list), [pdb]]]);
   const cache: ObjectCache = { objects: workloadCache.objects, lists };
@@ -38,6 +48,8 @@ describe('PodDisruptionBudgets for a user-owned pair of stable and canary Deploy
   test("copies a PodDisruptionBudget with the selector of the user's canary Deployment", () => {
     const [copy] = resolvePairTarget({ copy: ['PodDisruptionBudget'] }, buildPdb({ track: 'stable' })).companions;
 
-    expect(copy?.body).toMatchObject({ spec: { selector: selecting({ app: 'shop', track: 'canary' }) } });
+    expect(copy?.body).toMatchObject({
+      spec: { selector: buildMatchLabelsSelector({ app: 'shop', track: 'canary' }) },
+    });
   });
 });

@@ -15,10 +15,21 @@ import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
 import { networkPluginsCheck, parseCalicoSelector } from '../../../../src/rules/policies/network-plugins.ts';
 import { gatewayPoliciesCheck } from '../../../../src/rules/policies/services.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { lineOf } from '../../../conformance/router-fixture.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { CHECKOUT, policy, selecting } from '../../workloads/deployment/policies.ts';
-import { deployment, object, type Strings, see, service, targetIn } from '../../workloads/deployment/world.ts';
+import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import {
+  buildMatchLabelsSelector,
+  buildTrackedPolicy,
+  CHECKOUT_POD_SELECTOR,
+} from '../../workloads/deployment/policies.ts';
+import {
+  buildCacheFromObjects,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildShopObject,
+  type LabelMap,
+  resolveTargetOrThrow,
+} from '../../workloads/deployment/world.ts';
 
 const POLICY_CHECKS = [
   networkPoliciesCheck,
@@ -29,15 +40,19 @@ const POLICY_CHECKS = [
   networkPluginsCheck,
 ];
 const CLUSTER_OBJECTS = [
-  deployment(),
-  service('checkout', { app: 'checkout' }, { metadata: { labels: { app: 'checkout', 'helm.sh/chart': 'c-1' } } }),
+  buildHealthyDeployment(),
+  buildClusterIpService(
+    'checkout',
+    { app: 'checkout' },
+    { metadata: { labels: { app: 'checkout', 'helm.sh/chart': 'c-1' } } },
+  ),
 ];
-const TARGET: Target = targetIn(CLUSTER_OBJECTS);
+const TARGET: Target = resolveTargetOrThrow(CLUSTER_OBJECTS);
 
 /** Builds a cache with every list that the policy checks read, filled from the given policies. */
 const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCache => {
-  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  const workloadCache = see(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
+  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
   const readRefs: readonly ReadRef[] = POLICY_CHECKS.flatMap(({ reads }) => reads(context, workloadCache));
   const getGroup = (apiVersion: string) => apiVersion.split('/')[0];
   const lists = readRefs.map((ref) => {
@@ -48,30 +63,30 @@ const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCach
   return { objects: workloadCache.objects, lists: new Map([...workloadCache.lists, ...lists]) };
 };
 const runPolicyChecks = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
-  const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
   return POLICY_CHECKS.flatMap((check) => check.find(context, buildCache(target, policies)));
 };
-const listFindingLines = (...policies: readonly KubeObject[]) => runPolicyChecks(policies).map(lineOf);
+const listFindingLines = (...policies: readonly KubeObject[]) => runPolicyChecks(policies).map(formatRouteFindingLine);
 const buildResourceKind = (apiVersion: string, name: string): ResourceKind => ({
   apiVersion,
   kind: name,
   plural: `${name.toLowerCase()}s`,
 });
 const buildCustomPolicy = (apiVersion: string, name: string, spec: object, objectName = 'one'): KubeObject =>
-  object(buildResourceKind(apiVersion, name), objectName, { spec });
+  buildShopObject(buildResourceKind(apiVersion, name), objectName, { spec });
 const ISTIO_SECURITY_API = 'security.istio.io/v1';
 
 describe("a policy that selects only stable's pods", () => {
   test.each<[CopiedKind, object, RegExp]>([
     [
       'NetworkPolicy',
-      { podSelector: CHECKOUT, policyTypes: ['Ingress', 'Egress'] },
+      { podSelector: CHECKOUT_POD_SELECTOR, policyTypes: ['Ingress', 'Egress'] },
       /network-policy-mismatch .*ingress.*unrestricted.*egress.*unrestricted/,
     ],
-    ['PodDisruptionBudget', { selector: CHECKOUT }, /pdb-misses-canary/],
-    ['PodMonitor', { selector: CHECKOUT }, /monitor-misses-canary/],
+    ['PodDisruptionBudget', { selector: CHECKOUT_POD_SELECTOR }, /pdb-misses-canary/],
+    ['PodMonitor', { selector: CHECKOUT_POD_SELECTOR }, /monitor-misses-canary/],
   ])('rejects a %s that selects only stable, and explains the consequence', (name, spec, consequence) => {
-    const [finding, ...others] = runPolicyChecks([policy(name, 'guard', spec as Record<string, unknown>)]);
+    const [finding, ...others] = runPolicyChecks([buildTrackedPolicy(name, 'guard', spec as Record<string, unknown>)]);
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({
@@ -80,59 +95,67 @@ describe("a policy that selects only stable's pods", () => {
       where: `${name} shop/guard`,
       allow: `${name}/guard`,
     });
-    expect(lineOf(finding)).toMatch(consequence);
+    expect(formatRouteFindingLine(finding)).toMatch(consequence);
     expect(finding?.message).toMatch(new RegExp(`^${name} shop/guard .*Deployment checkout.*canary`));
     expect(finding?.advice).toContain(`create, patch and delete on ${name} `);
   });
 
   test.each<[CopiedKind, object]>([
-    ['NetworkPolicy', { podSelector: CHECKOUT }],
-    ['PodDisruptionBudget', { selector: CHECKOUT, maxUnavailable: 1 }],
-    ['PodMonitor', { selector: CHECKOUT }],
+    ['NetworkPolicy', { podSelector: CHECKOUT_POD_SELECTOR }],
+    ['PodDisruptionBudget', { selector: CHECKOUT_POD_SELECTOR, maxUnavailable: 1 }],
+    ['PodMonitor', { selector: CHECKOUT_POD_SELECTOR }],
     ['DestinationRule', { host: 'checkout' }],
     ['DestinationRule', { host: 'checkout.shop' }],
     ['DestinationRule', { host: 'checkout.shop.svc.cluster.local' }],
-    ['ServiceMonitor', { selector: selecting({ 'helm.sh/chart': 'c-1' }) }],
+    ['ServiceMonitor', { selector: buildMatchLabelsSelector({ 'helm.sh/chart': 'c-1' }) }],
   ])('accepts a stable-only %s once it is copied for the canary', (name, spec) => {
-    const stablePolicy = policy(name, 'guard', spec as Record<string, unknown>);
-    const target = targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
+    const stablePolicy = buildTrackedPolicy(name, 'guard', spec as Record<string, unknown>);
+    const target = resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
 
     expect(runPolicyChecks([stablePolicy])).toHaveLength(1);
     expect(runPolicyChecks([stablePolicy], target)).toEqual([]);
   });
 
   test('only warns about a stable-only PodMonitoring, and accepts it once it is copied', () => {
-    const stablePolicy = policy('PodMonitoring', 'guard', { selector: CHECKOUT });
+    const stablePolicy = buildTrackedPolicy('PodMonitoring', 'guard', { selector: CHECKOUT_POD_SELECTOR });
 
     expect(runPolicyChecks([stablePolicy])).toMatchObject([{ severity: 'warning', where: 'PodMonitoring shop/guard' }]);
     expect(
-      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
     ).toEqual([]);
   });
 
   test.each([
-    ['VMPodScrape', CHECKOUT],
-    ['VMServiceScrape', selecting({ 'helm.sh/chart': 'c-1' })],
+    ['VMPodScrape', CHECKOUT_POD_SELECTOR],
+    ['VMServiceScrape', buildMatchLabelsSelector({ 'helm.sh/chart': 'c-1' })],
   ] as const)('only warns about a stable-only %s, and accepts it once it is copied', (kind, selector) => {
-    const stablePolicy = policy(kind, 'guard', { selector });
+    const stablePolicy = buildTrackedPolicy(kind, 'guard', { selector });
 
     expect(runPolicyChecks([stablePolicy])).toMatchObject([{ severity: 'warning', where: `${kind} shop/guard` }]);
     expect(
-      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
     ).toEqual([]);
   });
 
   test("names stable's Service in the finding for a ServiceMonitor or DestinationRule", () => {
     expect(
-      listFindingLines(policy('ServiceMonitor', 'guard', { selector: selecting({ 'helm.sh/chart': 'c-1' }) })),
+      listFindingLines(
+        buildTrackedPolicy('ServiceMonitor', 'guard', {
+          selector: buildMatchLabelsSelector({ 'helm.sh/chart': 'c-1' }),
+        }),
+      ),
     ).toEqual([expect.stringMatching(/monitor-misses-canary .*ServiceMonitor shop\/guard.*Service checkout/)]);
-    expect(listFindingLines(policy('DestinationRule', 'guard', { host: 'checkout.shop.svc.k8s.example' }))).toEqual([
+    expect(
+      listFindingLines(buildTrackedPolicy('DestinationRule', 'guard', { host: 'checkout.shop.svc.k8s.example' })),
+    ).toEqual([
       expect.stringMatching(/istio-destination-rule-mismatch .*DestinationRule shop\/guard.*Service checkout.*TLS/),
     ]);
   });
 
   test('downgrades a policy error to a warning only if `allow` names that policy', () => {
-    const findings = runPolicyChecks([policy('PodDisruptionBudget', 'guard', { selector: CHECKOUT })]);
+    const findings = runPolicyChecks([
+      buildTrackedPolicy('PodDisruptionBudget', 'guard', { selector: CHECKOUT_POD_SELECTOR }),
+    ]);
 
     expect(downgradeAllowedErrors(findings, ['PodDisruptionBudget/guard'])).toMatchObject([{ severity: 'warning' }]);
     expect(downgradeAllowedErrors(findings, ['PodDisruptionBudget/other'])).toMatchObject([
@@ -147,23 +170,26 @@ describe("a policy that selects only stable's pods", () => {
       'NetworkPolicy',
       { podSelector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } },
     ],
-    ['others', 'NetworkPolicy', { podSelector: selecting({ app: 'cart' }) }],
+    ['others', 'NetworkPolicy', { podSelector: buildMatchLabelsSelector({ app: 'cart' }) }],
     ['nobody, without a selector', 'PodDisruptionBudget', {}],
     ['everybody', 'PodDisruptionBudget', { selector: {} }],
-    ['the Services of both', 'ServiceMonitor', { selector: CHECKOUT }],
+    ['the Services of both', 'ServiceMonitor', { selector: CHECKOUT_POD_SELECTOR }],
     [
       'the pods of another namespace',
       'PodMonitor',
-      { selector: CHECKOUT, namespaceSelector: { matchNames: ['cart'] } },
+      { selector: CHECKOUT_POD_SELECTOR, namespaceSelector: { matchNames: ['cart'] } },
     ],
   ])('accepts a policy that selects %s: %s', (_, name, spec) => {
-    expect(runPolicyChecks([policy(name, 'guard', spec as Record<string, unknown>)])).toEqual([]);
+    expect(runPolicyChecks([buildTrackedPolicy(name, 'guard', spec as Record<string, unknown>)])).toEqual([]);
   });
 
   test('reports a stable-only NetworkPolicy next to a deny-all policy', () => {
-    const denyAll = policy('NetworkPolicy', 'deny-all', { podSelector: {}, policyTypes: ['Ingress', 'Egress'] });
-    const stablePolicy = policy('NetworkPolicy', 'guard', {
-      podSelector: CHECKOUT,
+    const denyAll = buildTrackedPolicy('NetworkPolicy', 'deny-all', {
+      podSelector: {},
+      policyTypes: ['Ingress', 'Egress'],
+    });
+    const stablePolicy = buildTrackedPolicy('NetworkPolicy', 'guard', {
+      podSelector: CHECKOUT_POD_SELECTOR,
       policyTypes: ['Ingress', 'Egress'],
     });
 
@@ -176,20 +202,23 @@ describe("a policy that selects only stable's pods", () => {
 });
 
 describe("a policy that selects only the canary's pods", () => {
-  const canary = selecting({ app: 'checkout-canary' });
+  const canary = buildMatchLabelsSelector({ app: 'checkout-canary' });
 
   test('rejects a canary-only NetworkPolicy unless stable has an equivalent one', () => {
-    const canaryPolicy = policy('NetworkPolicy', 'ahead', { podSelector: canary, ingress: [] });
+    const canaryPolicy = buildTrackedPolicy('NetworkPolicy', 'ahead', { podSelector: canary, ingress: [] });
 
     expect(runPolicyChecks([canaryPolicy])).toMatchObject([{ code: 'policy-mismatch', allow: 'NetworkPolicy/ahead' }]);
     expect(
-      runPolicyChecks([canaryPolicy, policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT, ingress: [] })]),
+      runPolicyChecks([
+        canaryPolicy,
+        buildTrackedPolicy('NetworkPolicy', 'guard', { podSelector: CHECKOUT_POD_SELECTOR, ingress: [] }),
+      ]),
     ).toEqual([]);
   });
 
   test("accepts stable's PodDisruptionBudget if the canary has its own", () => {
-    const budgets = [CHECKOUT, canary].map((selector, index) =>
-      policy('PodDisruptionBudget', `b${index}`, { selector, maxUnavailable: index }),
+    const budgets = [CHECKOUT_POD_SELECTOR, canary].map((selector, index) =>
+      buildTrackedPolicy('PodDisruptionBudget', `b${index}`, { selector, maxUnavailable: index }),
     );
 
     expect(runPolicyChecks(budgets)).toEqual([]);
@@ -197,25 +226,25 @@ describe("a policy that selects only the canary's pods", () => {
 });
 
 describe('a NetworkPolicy of other pods that lists stable as a peer', () => {
-  const database = policy('NetworkPolicy', 'database', {
-    podSelector: selecting({ app: 'database' }),
-    ingress: [{ from: [{ podSelector: CHECKOUT }] }],
-    egress: [{ to: [{ podSelector: CHECKOUT }] }],
+  const database = buildTrackedPolicy('NetworkPolicy', 'database', {
+    podSelector: buildMatchLabelsSelector({ app: 'database' }),
+    ingress: [{ from: [{ podSelector: CHECKOUT_POD_SELECTOR }] }],
+    egress: [{ to: [{ podSelector: CHECKOUT_POD_SELECTOR }] }],
   });
 
   test('rejects a NetworkPolicy that allows stable as a peer but not the canary', () => {
     const [finding] = runPolicyChecks([database]);
 
     expect(finding).toMatchObject({ severity: 'error', allow: 'NetworkPolicy/database' });
-    expect(lineOf(finding)).toMatch(
+    expect(formatRouteFindingLine(finding)).toMatch(
       /network-policy-peer-mismatch .*NetworkPolicy shop\/database.*Deployment checkout.*checkout.*checkout/,
     );
   });
 
   test('accepts a NetworkPolicy with stable as a peer once it is copied for the canary', () => {
-    expect(runPolicyChecks([database], targetIn([...CLUSTER_OBJECTS, database], { copy: ['NetworkPolicy'] }))).toEqual(
-      [],
-    );
+    expect(
+      runPolicyChecks([database], resolveTargetOrThrow([...CLUSTER_OBJECTS, database], { copy: ['NetworkPolicy'] })),
+    ).toEqual([]);
   });
 });
 
@@ -231,7 +260,7 @@ describe("a policy attached to stable's Service", () => {
     ]);
 
     expect(finding).toMatchObject({ code: 'policy-mismatch', allow: 'BackendTLSPolicy/one' });
-    expect(lineOf(finding)).toMatch(/service-policy-mismatch .*Service checkout.*gateway/);
+    expect(formatRouteFindingLine(finding)).toMatch(/service-policy-mismatch .*Service checkout.*gateway/);
     expect(finding?.advice).toContain('Service checkout-canary');
   });
 
@@ -271,7 +300,7 @@ describe("a policy attached to stable's Service", () => {
     });
 
     expect(
-      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
     ).toEqual([]);
   });
 
@@ -280,7 +309,7 @@ describe("a policy attached to stable's Service", () => {
     const stablePolicy = buildCustomPolicy(type, 'HealthCheckPolicy', {
       targetRef: { group: '', kind: 'Service', name: 'checkout' },
     });
-    const target = targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
+    const target = resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
 
     expect(runPolicyChecks([stablePolicy])).toMatchObject([
       { advice: expect.stringContaining('delete on AzureHealthCheckPolicy') },
@@ -301,11 +330,11 @@ describe("a policy attached to stable's Service", () => {
 
 describe('a service mesh policy', () => {
   test.each<[string, string, object, string]>([
-    [ISTIO_SECURITY_API, 'AuthorizationPolicy', { selector: CHECKOUT }, 'AuthorizationPolicy/one'],
-    [ISTIO_SECURITY_API, 'PeerAuthentication', { selector: CHECKOUT }, 'PeerAuthentication/one'],
-    [ISTIO_SECURITY_API, 'RequestAuthentication', { selector: CHECKOUT }, 'RequestAuthentication/one'],
+    [ISTIO_SECURITY_API, 'AuthorizationPolicy', { selector: CHECKOUT_POD_SELECTOR }, 'AuthorizationPolicy/one'],
+    [ISTIO_SECURITY_API, 'PeerAuthentication', { selector: CHECKOUT_POD_SELECTOR }, 'PeerAuthentication/one'],
+    [ISTIO_SECURITY_API, 'RequestAuthentication', { selector: CHECKOUT_POD_SELECTOR }, 'RequestAuthentication/one'],
     ['networking.istio.io/v1', 'Sidecar', { workloadSelector: { labels: { app: 'checkout' } } }, 'Sidecar/one'],
-    ['policy.linkerd.io/v1beta3', 'Server', { podSelector: CHECKOUT }, 'Server/one'],
+    ['policy.linkerd.io/v1beta3', 'Server', { podSelector: CHECKOUT_POD_SELECTOR }, 'Server/one'],
   ])('rejects a mesh policy that selects only stable: %s %s %j', (apiVersion, name, spec, allow) => {
     const [finding, ...others] = runPolicyChecks([buildCustomPolicy(apiVersion, name, spec)]);
 
@@ -315,16 +344,18 @@ describe('a service mesh policy', () => {
   });
 
   test('accepts a stable-only AuthorizationPolicy if it is copied or the canary has its own', () => {
-    const stablePolicy = buildCustomPolicy(ISTIO_SECURITY_API, 'AuthorizationPolicy', { selector: CHECKOUT });
+    const stablePolicy = buildCustomPolicy(ISTIO_SECURITY_API, 'AuthorizationPolicy', {
+      selector: CHECKOUT_POD_SELECTOR,
+    });
     const canaryPolicy = buildCustomPolicy(
       ISTIO_SECURITY_API,
       'AuthorizationPolicy',
-      { selector: selecting({ app: 'checkout-canary' }) },
+      { selector: buildMatchLabelsSelector({ app: 'checkout-canary' }) },
       'own',
     );
 
     expect(
-      runPolicyChecks([stablePolicy], targetIn([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
     ).toEqual([]);
     expect(runPolicyChecks([stablePolicy, canaryPolicy])).toEqual([]);
     expect(runPolicyChecks([canaryPolicy])).toHaveLength(1);
@@ -333,7 +364,7 @@ describe('a service mesh policy', () => {
   test.each<[string, string, readonly object[]]>([
     [ISTIO_SECURITY_API, 'AuthorizationPolicy', [{ action: 'ALLOW' }]],
     [ISTIO_SECURITY_API, 'PeerAuthentication', [{ mtls: { mode: 'STRICT' } }]],
-    [ISTIO_SECURITY_API, 'AuthorizationPolicy', [{ selector: selecting({ app: 'cart' }) }]],
+    [ISTIO_SECURITY_API, 'AuthorizationPolicy', [{ selector: buildMatchLabelsSelector({ app: 'cart' }) }]],
     ['networking.istio.io/v1', 'DestinationRule', [{ host: '*.shop.svc.cluster.local' }]],
     ['networking.istio.io/v1', 'DestinationRule', [{ host: 'checkout' }, { host: 'checkout-canary.shop' }]],
     ['networking.istio.io/v1', 'DestinationRule', [{ host: 'checkout.cart.svc.cluster.local' }]],
@@ -345,7 +376,7 @@ describe('a service mesh policy', () => {
 });
 
 describe('a Cilium or Calico network policy', () => {
-  const buildCiliumPolicy = (matchLabels: Strings) =>
+  const buildCiliumPolicy = (matchLabels: LabelMap) =>
     buildCustomPolicy('cilium.io/v2', 'CiliumNetworkPolicy', { endpointSelector: { matchLabels } });
   const buildCalicoPolicy = (selector: string) =>
     buildCustomPolicy('projectcalico.org/v3', 'NetworkPolicy', { selector });
@@ -353,7 +384,7 @@ describe('a Cilium or Calico network policy', () => {
   test("rejects a Cilium or Calico policy that selects only stable's pods", () => {
     const rules = {
       ...buildCustomPolicy('cilium.io/v2', 'CiliumNetworkPolicy', {}, 'many'),
-      specs: [{ endpointSelector: CHECKOUT }],
+      specs: [{ endpointSelector: CHECKOUT_POD_SELECTOR }],
     };
     const labels = { 'k8s:app': 'checkout', 'k8s:io.kubernetes.pod.namespace': 'shop' };
 
@@ -399,8 +430,8 @@ describe('a Cilium or Calico network policy', () => {
 });
 
 test('reports no policy findings if the stable Deployment does not exist', () => {
-  const context = { spec: aSpec(), target: TARGET, plan: null, fields: {}, paths: [] };
-  const stablePolicy = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT });
+  const context = { spec: buildTestSpec(), target: TARGET, plan: null, fields: {}, paths: [] };
+  const stablePolicy = buildTrackedPolicy('NetworkPolicy', 'guard', { podSelector: CHECKOUT_POD_SELECTOR });
   const cache = { objects: new Map(), lists: buildCache(TARGET, [stablePolicy]).lists };
 
   expect(POLICY_CHECKS.flatMap((check) => check.find(context, cache))).toEqual([]);

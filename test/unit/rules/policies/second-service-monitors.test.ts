@@ -3,39 +3,50 @@ import type { Finding } from '../../../../src/findings/finding.ts';
 import { createObjectRef, type KubeObject, SERVICE } from '../../../../src/kube/objects/objects.ts';
 import { monitorsCheck } from '../../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { LATENCY } from '../../rollout/plan.ts';
-import { policy, selecting } from '../../workloads/deployment/policies.ts';
-import { deployment, see, service, targetIn } from '../../workloads/deployment/world.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { P99_THRESHOLD_METRIC } from '../../rollout/plan.ts';
+import { buildMatchLabelsSelector, buildTrackedPolicy } from '../../workloads/deployment/policies.ts';
+import {
+  buildCacheFromObjects,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+} from '../../workloads/deployment/world.ts';
 
 const APP = { app: 'checkout' };
 const LABELS = { ...APP, component: 'metrics' };
-const CLUSTER_OBJECTS = [deployment(), service('checkout', APP)];
+const CLUSTER_OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', APP)];
 const METRICS_SERVICE_COPY = { ref: createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
-const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
+const METRIC = { ...P99_THRESHOLD_METRIC, name: 'queue', max: 1, unit: null };
 
 const runMonitorsCheck = (
   selector: string,
   objects: readonly KubeObject[],
   companions = [METRICS_SERVICE_COPY],
 ): readonly Finding[] => {
-  const target = { ...targetIn(CLUSTER_OBJECTS), companions };
-  const spec = { ...aSpec(), metrics: [{ ...METRIC, query: `max(queue{${selector}})` }] };
+  const target = { ...resolveTargetOrThrow(CLUSTER_OBJECTS), companions };
+  const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query: `max(queue{${selector}})` }] };
   const context = { spec, target, plan: null, fields: {}, paths: [] };
-  const workloadCache = see(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
   const refs = [...deploymentWorkload.reads(target, true), ...monitorsCheck.reads(context, workloadCache)];
-  return monitorsCheck.find(context, see(refs, [...CLUSTER_OBJECTS, ...objects]));
+  return monitorsCheck.find(context, buildCacheFromObjects(refs, [...CLUSTER_OBJECTS, ...objects]));
 };
 
 const buildMonitoredService = (monitorSpec: object = {}): readonly KubeObject[] => [
-  service('checkout-metrics', APP, { metadata: { labels: LABELS } }),
-  policy('ServiceMonitor', 'all', { selector: selecting(LABELS), endpoints: [{ port: 'http' }], ...monitorSpec }),
+  buildClusterIpService('checkout-metrics', APP, { metadata: { labels: LABELS } }),
+  buildTrackedPolicy('ServiceMonitor', 'all', {
+    selector: buildMatchLabelsSelector(LABELS),
+    endpoints: [{ port: 'http' }],
+    ...monitorSpec,
+  }),
 ];
 
 const PODS_MATCHER = 'pod=~"{{pods}}"';
 
 test('warns about a second Service with a scrape annotation unless it is copied for the canary', () => {
-  const objects = [service('checkout-metrics', APP, { metadata: { annotations: { 'prometheus.io/scrape': 'true' } } })];
+  const objects = [
+    buildClusterIpService('checkout-metrics', APP, { metadata: { annotations: { 'prometheus.io/scrape': 'true' } } }),
+  ];
 
   expect(runMonitorsCheck(PODS_MATCHER, objects, [])).toMatchObject([
     { severity: 'warning', where: 'Service shop/checkout-metrics' },

@@ -2,15 +2,15 @@ import { expect, test } from 'vitest';
 import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
 import { SERVICE_PROFILE } from '../../../../src/rules/policies/unapplied-routes.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { httpRoute, routeOf, targetOf } from '../../routers/routes.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { buildGatewayRoute, buildHttpRouteRef, buildRouterTarget } from '../../routers/routes.ts';
 
-const ref = httpRoute();
-const target = targetOf([ref]);
-const context = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+const ref = buildHttpRouteRef();
+const target = buildRouterTarget([ref]);
+const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
 const parent = { group: 'core', kind: 'Service', name: 'checkout', port: 80 };
 const buildRouteServedBy = (controllerName: string, parentRefs: readonly unknown[] = [parent]): KubeObject => ({
-  ...routeOf(ref, [], { parentRefs }),
+  ...buildGatewayRoute(ref, [], { parentRefs }),
   status: { parents: [{ parentRef: parent, controllerName, conditions: [] }] },
 });
 const buildServiceProfile = (name: string): KubeObject => ({

@@ -7,8 +7,8 @@ import {
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
 import { checkTraefikSharedBalancers } from '../../../../src/rules/policies/services.ts';
-import { objectFor } from '../../routers/lists.ts';
-import { targetOf } from '../../routers/routes.ts';
+import { buildObjectForRef } from '../../routers/lists.ts';
+import { buildRouterTarget } from '../../routers/routes.ts';
 
 const INGRESS_ROUTE_KIND = { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes' };
 const TRAEFIK_SERVICE_KIND = { ...INGRESS_ROUTE_KIND, kind: 'TraefikService', plural: 'traefikservices' };
@@ -17,9 +17,9 @@ const buildRouteRef = (name: string): ObjectRef => createObjectRef(INGRESS_ROUTE
 const stableEntry = { name: 'checkout', port: 80 };
 const searchEntry = { name: 'search', port: 80 };
 const buildIngressRoute = (name: string, ...services: readonly object[]): KubeObject =>
-  objectFor(buildRouteRef(name), { routes: [{ match: 'Host(`shop.example`)', services }] });
+  buildObjectForRef(buildRouteRef(name), { routes: [{ match: 'Host(`shop.example`)', services }] });
 const buildTraefikService = (spec: object): KubeObject =>
-  objectFor(createObjectRef(TRAEFIK_SERVICE_KIND, 'shop', 'inner'), spec);
+  buildObjectForRef(createObjectRef(TRAEFIK_SERVICE_KIND, 'shop', 'inner'), spec);
 
 /** Runs the check on the given objects plus the IngressRoute `public`, whose only backend is stable's Service. */
 const runCheck = (otherObjects: readonly KubeObject[], releasedRouteNames: readonly string[] = ['public']) => {
@@ -27,7 +27,7 @@ const runCheck = (otherObjects: readonly KubeObject[], releasedRouteNames: reado
     buildIngressRoute('public', stableEntry),
     ...otherObjects.filter(({ kind }) => kind === INGRESS_ROUTE_KIND.kind),
   ];
-  const target = targetOf(releasedRouteNames.map(buildRouteRef), { router: 'traefik' });
+  const target = buildRouterTarget(releasedRouteNames.map(buildRouteRef), { router: 'traefik' });
   const cache = {
     objects: new Map(
       routes.map((ingressRoute) => [toCacheKey(buildRouteRef(ingressRoute.metadata.name)), ingressRoute]),

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { bypassPathsCheck } from '../../../../src/rules/routes/bypass-paths.ts';
-import { lineOf } from '../../../conformance/router-fixture.ts';
-import { object, service } from '../../workloads/deployment/world.ts';
-import { findAround, marksOf } from '../around.ts';
+import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
+import { buildClusterIpService, buildShopObject } from '../../workloads/deployment/world.ts';
+import { runClusterCheck, summarizeFindings } from '../around.ts';
 
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
@@ -11,15 +11,19 @@ const TLS_ROUTE = { ...HTTP_ROUTE, kind: 'TLSRoute', plural: 'tlsroutes' };
 const TCP_ROUTE = { ...HTTP_ROUTE, kind: 'TCPRoute', plural: 'tcproutes' };
 
 const buildIngressPath = (name: string) => ({ backend: { service: { name, port: { number: 80 } } } });
-const buildIngress = (name: string, spec: object) => object(INGRESS, name, { spec });
+const buildIngress = (name: string, spec: object) => buildShopObject(INGRESS, name, { spec });
 const buildRoute = (name: string, backendRefs: readonly object[], type = HTTP_ROUTE) =>
-  object(type, name, { spec: { rules: [{ backendRefs }] } });
+  buildShopObject(type, name, { spec: { rules: [{ backendRefs }] } });
 
 const splitRouteRef = { ...HTTP_ROUTE, namespace: 'shop', name: 'checkout' };
 /** Runs the check as for `route: httproute/checkout`, with the given objects added to the cluster. */
-const runBypassCheck = (...others: readonly ReturnType<typeof object>[]) => {
+const runBypassCheck = (...others: readonly ReturnType<typeof buildShopObject>[]) => {
   const objects = [buildRoute('checkout', [{ name: 'checkout', port: 80 }]), ...others];
-  return findAround(bypassPathsCheck, { others: objects, routes: [splitRouteRef], changes: { service: 'checkout' } });
+  return runClusterCheck(bypassPathsCheck, {
+    others: objects,
+    routes: [splitRouteRef],
+    changes: { service: 'checkout' },
+  });
 };
 
 describe("paths to stable's pods that bypass the traffic split", () => {
@@ -29,14 +33,14 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
   test("warns about other Services that select stable's pods, and names them", () => {
     const findings = runBypassCheck(
-      service('checkout-headless', { app: 'checkout' }, { spec: { clusterIP: 'None' } }),
-      service('checkout-internal', { app: 'checkout' }),
-      service('catalog', { app: 'catalog' }),
-      service('nothing', {}),
+      buildClusterIpService('checkout-headless', { app: 'checkout' }, { spec: { clusterIP: 'None' } }),
+      buildClusterIpService('checkout-internal', { app: 'checkout' }),
+      buildClusterIpService('catalog', { app: 'catalog' }),
+      buildClusterIpService('nothing', {}),
     );
 
-    expect(marksOf(findings)).toEqual(['warning ambiguous-service']);
-    expect(lineOf(findings[0])).toMatch(
+    expect(summarizeFindings(findings)).toEqual(['warning ambiguous-service']);
+    expect(formatRouteFindingLine(findings[0])).toMatch(
       /bypass-service .*Service checkout-headless.*Service checkout-internal.*Service checkout/,
     );
     expect(findings[0]?.beside).toEqual(['Service shop/checkout-headless', 'Service shop/checkout-internal']);
@@ -44,9 +48,13 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
   test('warns about VirtualServices that send traffic to stable, by any form of its host', () => {
     const buildVirtualService = (name: string, spec: object) =>
-      object({ apiVersion: 'networking.istio.io/v1', kind: 'VirtualService', plural: 'virtualservices' }, name, {
-        spec,
-      });
+      buildShopObject(
+        { apiVersion: 'networking.istio.io/v1', kind: 'VirtualService', plural: 'virtualservices' },
+        name,
+        {
+          spec,
+        },
+      );
     const buildDestination = (host: string, weight?: number) => ({ destination: { host }, weight });
     const findings = runBypassCheck(
       buildVirtualService('mesh', { http: [{ route: [buildDestination('checkout.shop.svc.cluster.local')] }] }),
@@ -59,13 +67,13 @@ describe("paths to stable's pods that bypass the traffic split", () => {
       buildVirtualService('elsewhere', { http: [{ route: [buildDestination('checkout.cart')] }], tls: 7 }),
     );
 
-    expect(marksOf(findings)).toEqual(['warning ambiguous-route']);
+    expect(summarizeFindings(findings)).toEqual(['warning ambiguous-route']);
     expect(findings[0]?.beside).toEqual(['VirtualService shop/mesh', 'VirtualService shop/tcp']);
     expect(findings[0]?.advice).toMatch(/router/);
   });
 
   test('does not report a Service that a rollout created as a bypass', () => {
-    const rolloutService = object({ apiVersion: 'v1', kind: 'Service', plural: 'services' }, 'checkout-old', {
+    const rolloutService = buildShopObject({ apiVersion: 'v1', kind: 'Service', plural: 'services' }, 'checkout-old', {
       metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } },
       spec: { selector: { app: 'checkout' } },
     });
@@ -75,7 +83,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
   test('reports Ingresses that reach stable by a path, a default backend or a second Service', () => {
     const findings = runBypassCheck(
-      service('checkout-internal', { app: 'checkout' }),
+      buildClusterIpService('checkout-internal', { app: 'checkout' }),
       buildIngress('by-path', {
         rules: [{ http: { paths: [buildIngressPath('catalog'), buildIngressPath('checkout')] } }],
       }),
@@ -89,12 +97,12 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
   test("does not report the split Ingress or the canary's Ingress as a bypass", () => {
     const specToStable = { ingressClassName: 'nginx', rules: [{ http: { paths: [buildIngressPath('checkout')] } }] };
-    const canaryIngress = object(INGRESS, 'checkout-canary', {
+    const canaryIngress = buildShopObject(INGRESS, 'checkout-canary', {
       metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } },
       spec: specToStable,
     });
 
-    const findings = findAround(bypassPathsCheck, {
+    const findings = runClusterCheck(bypassPathsCheck, {
       others: [
         buildIngress('checkout', specToStable),
         canaryIngress,
@@ -131,8 +139,8 @@ describe("paths to stable's pods that bypass the traffic split", () => {
       buildRoute('off', [{ name: 'checkout', port: 80, weight: 0 }]),
     );
 
-    expect(marksOf(findings)).toEqual(['warning ambiguous-route']);
-    expect(lineOf(findings[0])).toMatch(/bypass-route .*HTTPRoute.*GRPCRoute.*`route`/);
+    expect(summarizeFindings(findings)).toEqual(['warning ambiguous-route']);
+    expect(formatRouteFindingLine(findings[0])).toMatch(/bypass-route .*HTTPRoute.*GRPCRoute.*`route`/);
     expect(findings[0]?.advice).toBe(
       'List all routes to split all traffic:\nroute: |\n  httproute/checkout\n  httproute/admin\n  grpcroute/calls',
     );
@@ -140,7 +148,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
 
   test('explains that a route to a second Service cannot be split with the released one', () => {
     const findings = runBypassCheck(
-      service('checkout-internal', { app: 'checkout' }),
+      buildClusterIpService('checkout-internal', { app: 'checkout' }),
       buildRoute('internal', [{ name: 'checkout-internal', port: 80 }]),
     );
 
@@ -150,9 +158,9 @@ describe("paths to stable's pods that bypass the traffic split", () => {
   test('names at most five bypassing Services in the message, but keeps all in the finding', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
-    const [finding] = runBypassCheck(...names.map((name) => service(name, { app: 'checkout' })));
+    const [finding] = runBypassCheck(...names.map((name) => buildClusterIpService(name, { app: 'checkout' })));
 
-    expect(lineOf(finding)).toMatch(/bypass-service .*2/);
+    expect(formatRouteFindingLine(finding)).toMatch(/bypass-service .*2/);
     expect(finding?.beside).toHaveLength(7);
   });
 
@@ -162,12 +170,12 @@ describe("paths to stable's pods that bypass the traffic split", () => {
       buildIngress('by-default', { defaultBackend: { service: { name: 'checkout' } } }),
     ];
 
-    expect(findAround(bypassPathsCheck, { others, spec: { route: { kind: 'replicas' } } })).toEqual([]);
+    expect(runClusterCheck(bypassPathsCheck, { others, spec: { route: { kind: 'replicas' } } })).toEqual([]);
   });
 
   test('reports no bypass for a kind that it has no RBAC permission to list', () => {
     const others = [buildIngress('by-default', { defaultBackend: { service: { name: 'checkout' } } })];
 
-    expect(findAround(bypassPathsCheck, { others, unread: ['Ingress'] })).toEqual([]);
+    expect(runClusterCheck(bypassPathsCheck, { others, unread: ['Ingress'] })).toEqual([]);
   });
 });

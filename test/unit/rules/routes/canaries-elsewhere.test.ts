@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { createListRef, createObjectRef, type KubeObject, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { checkCanaryIngressesInOtherNamespaces } from '../../../../src/rules/routes/bypass-paths.ts';
-import { aPlan } from '../../rollout/plan.ts';
-import { marksOf } from '../around.ts';
+import { buildThreeStepPlan } from '../../rollout/plan.ts';
+import { summarizeFindings } from '../around.ts';
 
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 const STABLE_INGRESS_REF = createObjectRef(INGRESS, 'shop', 'checkout');
@@ -21,9 +21,9 @@ const buildIngress = (
 });
 
 const runCheck = (clusterIngresses: readonly KubeObject[] | null) =>
-  marksOf(
+  summarizeFindings(
     checkCanaryIngressesInOtherNamespaces(
-      { ...aPlan().target, router: 'nginx', routes: [STABLE_INGRESS_REF] },
+      { ...buildThreeStepPlan().target, router: 'nginx', routes: [STABLE_INGRESS_REF] },
       {
         objects: new Map([[toCacheKey(STABLE_INGRESS_REF), buildIngress('shop', { canary: 'false' })]]),
         lists: new Map(clusterIngresses === null ? [] : [[toCacheKey(createListRef(INGRESS, '')), clusterIngresses]]),

@@ -2,12 +2,14 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
 import { consulRegistrationCheck } from '../../../../src/rules/routes/consul.ts';
-import { lineOf } from '../../../conformance/router-fixture.ts';
-import { deployment, object, type Strings } from '../../workloads/deployment/world.ts';
-import { type Around, findAround, marksOf } from '../around.ts';
+import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
+import { buildHealthyDeployment, buildShopObject, type LabelMap } from '../../workloads/deployment/world.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
 
 const buildConsulObject = (kind: string, name: string, spec: object = {}): KubeObject =>
-  object({ apiVersion: 'consul.hashicorp.com/v1alpha1', kind, plural: `${kind.toLowerCase()}s` }, name, { spec });
+  buildShopObject({ apiVersion: 'consul.hashicorp.com/v1alpha1', kind, plural: `${kind.toLowerCase()}s` }, name, {
+    spec,
+  });
 const buildServiceDefaults = (name: string, spec: object = { protocol: 'http' }) =>
   buildConsulObject('ServiceDefaults', name, spec);
 const buildServiceIntentions = (destination: string, ...sources: readonly string[]) =>
@@ -16,8 +18,8 @@ const buildServiceIntentions = (destination: string, ...sources: readonly string
     sources: sources.map((name) => ({ name, action: 'allow' })),
   });
 
-const runMeshCheck = (setup: Around) => findAround(meshPoliciesCheck, { router: 'consul', ...setup });
-const listFindingLines = (setup: Around) => runMeshCheck(setup).map(lineOf);
+const runMeshCheck = (setup: ClusterCheckSetup) => runClusterCheck(meshPoliciesCheck, { router: 'consul', ...setup });
+const listFindingLines = (setup: ClusterCheckSetup) => runMeshCheck(setup).map(formatRouteFindingLine);
 
 describe("Consul config entries for stable's service", () => {
   test.each([
@@ -33,8 +35,8 @@ describe("Consul config entries for stable's service", () => {
     (configEntry, allow, consequence) => {
       const findings = runMeshCheck({ others: [configEntry] });
 
-      expect(marksOf(findings)).toEqual([`error policy-mismatch ${allow}`]);
-      expect(lineOf(findings[0])).toMatch(consequence);
+      expect(summarizeFindings(findings)).toEqual([`error policy-mismatch ${allow}`]);
+      expect(formatRouteFindingLine(findings[0])).toMatch(consequence);
     },
   );
 
@@ -54,7 +56,9 @@ describe("Consul config entries for stable's service", () => {
   test('rejects ServiceDefaults with different protocols, where the default is tcp', () => {
     const others = [buildServiceDefaults('checkout'), buildServiceDefaults('checkout-canary', {})];
 
-    expect(marksOf(runMeshCheck({ others }))).toEqual(['error policy-mismatch ServiceDefaults/checkout-canary']);
+    expect(summarizeFindings(runMeshCheck({ others }))).toEqual([
+      'error policy-mismatch ServiceDefaults/checkout-canary',
+    ]);
     expect(listFindingLines({ others })[0]).toMatch(/consul-protocol-mismatch .*checkout-canary.*tcp/);
   });
 
@@ -72,15 +76,15 @@ describe("Consul config entries for stable's service", () => {
       buildConsulObject('ServiceResolver', name, { loadBalancer: { policy: 'maglev' } }),
     );
 
-    expect(marksOf(runMeshCheck({ others: resolvers }))).toEqual(['warning policy-mismatch']);
+    expect(summarizeFindings(runMeshCheck({ others: resolvers }))).toEqual(['warning policy-mismatch']);
   });
 });
 
 describe("registration of the canary's pods in Consul", () => {
-  const checkRegistration = (setup: Around) =>
-    findAround(consulRegistrationCheck, { router: 'consul', ...setup }).map(lineOf);
-  const checkWithAnnotations = (templateAnnotations: Strings) =>
-    checkRegistration({ stable: deployment({ templateAnnotations }) });
+  const checkRegistration = (setup: ClusterCheckSetup) =>
+    runClusterCheck(consulRegistrationCheck, { router: 'consul', ...setup }).map(formatRouteFindingLine);
+  const checkWithAnnotations = (templateAnnotations: LabelMap) =>
+    checkRegistration({ stable: buildHealthyDeployment({ templateAnnotations }) });
 
   test("rejects pod annotations that would register the canary as stable's service", () => {
     expect(checkWithAnnotations({ 'consul.hashicorp.com/connect-inject': 'true' })).toEqual([]);
@@ -100,7 +104,8 @@ describe("registration of the canary's pods in Consul", () => {
       ...pod,
       spec: { ...(pod['spec'] as object), initContainers: [{ name: 'consul-connect-inject-init', env }] },
     });
-    const buildDeploymentWithAccount = (serviceAccountName: string) => deployment({ podSpec: { serviceAccountName } });
+    const buildDeploymentWithAccount = (serviceAccountName: string) =>
+      buildHealthyDeployment({ podSpec: { serviceAccountName } });
 
     expect(checkRegistration({ stable: buildDeploymentWithAccount('checkout') })).toEqual([]);
     expect(checkRegistration({ stable: buildDeploymentWithAccount('checkout'), stablePod })).toEqual([
@@ -113,11 +118,13 @@ describe("registration of the canary's pods in Consul", () => {
 
   test("checks the connect-service annotation on a user-owned canary Deployment instead of stable's", () => {
     const buildCanaryDeployment = (service: string) =>
-      deployment({
+      buildHealthyDeployment({
         name: 'checkout-b',
         templateAnnotations: { 'consul.hashicorp.com/connect-service': service },
       });
-    const stable = deployment({ templateAnnotations: { 'consul.hashicorp.com/connect-service': 'checkout' } });
+    const stable = buildHealthyDeployment({
+      templateAnnotations: { 'consul.hashicorp.com/connect-service': 'checkout' },
+    });
     const checkCanaryNamed = (service: string) =>
       checkRegistration({
         stable,

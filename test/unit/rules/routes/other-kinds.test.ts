@@ -4,8 +4,8 @@ import { selectServedPathKinds } from '../../../../src/preflight/path-kinds.ts';
 import { routers } from '../../../../src/routers/index.ts';
 import { skipperRouter } from '../../../../src/routers/skipper/skipper.ts';
 import { bypassPathsCheck } from '../../../../src/rules/routes/bypass-paths.ts';
-import { object } from '../../workloads/deployment/world.ts';
-import { findAround } from '../around.ts';
+import { buildShopObject } from '../../workloads/deployment/world.ts';
+import { runClusterCheck } from '../around.ts';
 
 /**
  * Builds a route spec that sends traffic to the named Service. A null weight makes it the only backend, without a
@@ -154,7 +154,7 @@ const nonIngressKinds = routeKinds.filter(({ type }) => type.kind !== 'Ingress')
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 const SPLIT_ROUTE_REF = { ...HTTP_ROUTE, namespace: 'shop', name: 'checkout' };
 const runBypassCheck = (...objects: readonly KubeObject[]) =>
-  findAround(bypassPathsCheck, { others: objects, routes: [SPLIT_ROUTE_REF], changes: { service: 'checkout' } });
+  runClusterCheck(bypassPathsCheck, { others: objects, routes: [SPLIT_ROUTE_REF], changes: { service: 'checkout' } });
 
 test('has a spec builder for every route kind that a router knows, except Ingress', () => {
   expect([...new Set(nonIngressKinds.map(({ type }) => formatGroupKind(type)))].sort()).toEqual(
@@ -166,7 +166,7 @@ describe.each(nonIngressKinds.map((path) => [formatGroupKind(path.type), path] a
   'a second %s that may bypass the split',
   (key, path) => {
     const buildSpec = SPEC_BUILDERS[key] ?? buildGatewaySpec;
-    const buildSecondRoute = (spec: unknown) => object(path.type, 'admin', { spec });
+    const buildSecondRoute = (spec: unknown) => buildShopObject(path.type, 'admin', { spec });
     const listReportedRoutes = (spec: unknown) => runBypassCheck(buildSecondRoute(spec)).map(({ where }) => where);
 
     test('reports a second route to the Service, with or without a weight', () => {
@@ -184,8 +184,8 @@ describe.each(nonIngressKinds.map((path) => [formatGroupKind(path.type), path] a
     });
 
     test('suggests a `route` block with both routes if their router can split them together', () => {
-      const [named, second] = [object(path.type, 'checkout'), buildSecondRoute(buildSpec('checkout', null))];
-      const [finding] = findAround(bypassPathsCheck, {
+      const [named, second] = [buildShopObject(path.type, 'checkout'), buildSecondRoute(buildSpec('checkout', null))];
+      const [finding] = runClusterCheck(bypassPathsCheck, {
         others: [named, second],
         router: path.router,
         routes: [{ ...path.type, namespace: 'shop', name: 'checkout' }],
@@ -221,7 +221,7 @@ describe('bypassing routes that cannot be split', () => {
   const buildKind = (kind: string, apiVersion: string) => ({ apiVersion, kind, plural: `${kind.toLowerCase()}s` });
   const TRAEFIK = 'traefik.io/v1alpha1';
   const countFindings = (kind: string, apiVersion: string, spec: object) =>
-    runBypassCheck(object(buildKind(kind, apiVersion), 'admin', { spec })).length;
+    runBypassCheck(buildShopObject(buildKind(kind, apiVersion), 'admin', { spec })).length;
 
   test('reports any TraefikService that routes to stable, but not a mirror or a same-named TraefikService', () => {
     const countForTraefikService = (spec: object) => countFindings('TraefikService', TRAEFIK, spec);
@@ -254,8 +254,8 @@ describe('bypassing routes that cannot be split', () => {
 
   test('suggests a `route` block with only the bypassing routes that the same router can split', () => {
     const [finding] = runBypassCheck(
-      object(HTTP_ROUTE, 'admin', { spec: buildGatewaySpec('checkout', null) }),
-      object(buildKind('IngressRoute', TRAEFIK), 'old', { spec: buildIngressRouteSpec('checkout', null) }),
+      buildShopObject(HTTP_ROUTE, 'admin', { spec: buildGatewaySpec('checkout', null) }),
+      buildShopObject(buildKind('IngressRoute', TRAEFIK), 'old', { spec: buildIngressRouteSpec('checkout', null) }),
     );
 
     expect(finding?.message).toContain('HTTPRoute admin, IngressRoute old also send traffic to');
@@ -267,7 +267,7 @@ describe('bypassing routes that cannot be split', () => {
   test('does not report an object that a controller generated from the split route', () => {
     const owner = { apiVersion: HTTP_ROUTE.apiVersion, kind: 'HTTPRoute', uid: 'u' };
     const buildGeneratedProxy = (name: string) =>
-      object(buildKind('HTTPProxy', 'projectcontour.io/v1'), 'made', {
+      buildShopObject(buildKind('HTTPProxy', 'projectcontour.io/v1'), 'made', {
         metadata: { ownerReferences: [{ ...owner, name }] },
         spec: { routes: [{ services: [{ name: 'checkout', port: 80 }] }] },
       });
@@ -281,7 +281,7 @@ describe('an Ingress that may bypass the split', () => {
   const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
   const backend = (name: string, port: object = { number: 80 }) => ({ backend: { service: { name, port } } });
   const countIngressFindings = (annotations: Readonly<Record<string, string>>, spec: object) =>
-    runBypassCheck(object(INGRESS, 'admin', { metadata: { annotations }, spec })).length;
+    runBypassCheck(buildShopObject(INGRESS, 'admin', { metadata: { annotations }, spec })).length;
   const path = (...backends: readonly object[]) => ({ rules: [{ http: { paths: backends } }] });
   const nginx = { 'nginx.ingress.kubernetes.io/canary': 'true' };
   const weight = 'nginx.ingress.kubernetes.io/canary-weight';
@@ -299,7 +299,7 @@ describe('an Ingress that may bypass the split', () => {
   test("the Skipper router counts an Ingress's default backend as a route to the Service", () => {
     const spec = (name: string) => ({ ingressClassName: 'skipper', defaultBackend: backend(name).backend });
     const routesToStable = (name: string) =>
-      skipperRouter.routesToService(object(INGRESS, 'admin', { spec: spec(name) }), {
+      skipperRouter.routesToService(buildShopObject(INGRESS, 'admin', { spec: spec(name) }), {
         namespace: 'shop',
         name: 'checkout',
       });

@@ -1,14 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { downgradeAllowedErrors } from '../../../../src/findings/allow.ts';
 import { roundingCheck } from '../../../../src/rules/routes/rounding.ts';
-import { lineOf } from '../../../conformance/router-fixture.ts';
-import { PODS } from '../../rollout/plan.ts';
-import { situation } from '../owned.ts';
+import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
+import { POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
+import { buildGitopsContext } from '../owned.ts';
 
 const buildStep = (weight: number) => ({ weight, intervalMs: 1_000, approval: false });
 const checkFirstWeight = (weight: number, plan = {}) =>
   roundingCheck.find(
-    situation({ spec: { steps: [buildStep(weight), buildStep(5_000)] }, plan: { abilities: PODS, ...plan } }),
+    buildGitopsContext({
+      spec: { steps: [buildStep(weight), buildStep(5_000)] },
+      plan: { abilities: POD_SPLIT_CAPABILITIES, ...plan },
+    }),
     {
       objects: new Map(),
       lists: new Map(),
@@ -20,7 +23,7 @@ describe('a first weight that is too small for the number of pods', () => {
     const findings = checkFirstWeight(500);
 
     expect(findings).toMatchObject([{ severity: 'error', code: 'route-unsupported', allow: 'rounding' }]);
-    expect(lineOf(findings[0])).toMatch(/replicas-rounding .*9/);
+    expect(formatRouteFindingLine(findings[0])).toMatch(/replicas-rounding .*9/);
     expect(downgradeAllowedErrors(findings, ['Rounding'])).toMatchObject([
       { severity: 'warning', rule: 'replicas-rounding', message: expect.stringMatching(/25%/) },
     ]);
@@ -33,6 +36,6 @@ describe('a first weight that is too small for the number of pods', () => {
   });
 
   test('does not check pod rounding if the router splits requests', () => {
-    expect(checkFirstWeight(500, { abilities: situation().plan?.abilities })).toEqual([]);
+    expect(checkFirstWeight(500, { abilities: buildGitopsContext().plan?.abilities })).toEqual([]);
   });
 });

@@ -3,31 +3,34 @@ import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../..
 import type { RuleContext } from '../../../../src/ports/rule.ts';
 import { autoscalingCheck } from '../../../../src/rules/workload/autoscaling.ts';
 import { verticalAutoscalerCheck } from '../../../../src/rules/workload/vertical-autoscaler.ts';
-import { aSpec } from '../../../fakes/spec.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
 import {
-  type Changes,
-  deployment,
-  naming,
-  object,
-  ofRule,
-  see,
-  service,
-  targetIn,
+  buildCacheFromObjects,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildRuleMatcher,
+  buildShopObject,
+  resolveTargetOrThrow,
+  stringWithWordsInOrder,
+  type WorkloadRequestOverrides,
 } from '../../workloads/deployment/world.ts';
-import { findAround } from '../around.ts';
+import { runClusterCheck } from '../around.ts';
 
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
 
 const buildHpa = (metrics: readonly object[] = []) =>
-  object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+  buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
     spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 10, metrics },
   });
 
-const checkAutoscaler = (scaler: KubeObject, changes: Changes = {}) => {
+const checkAutoscaler = (scaler: KubeObject, changes: WorkloadRequestOverrides = {}) => {
   const labels = { app: 'checkout', ...(changes.unit === 'pods' ? { component: 'server' } : {}) };
-  const target = targetIn([deployment({ labels }), service('checkout', { app: 'checkout' }), scaler], changes);
-  const context: RuleContext = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return autoscalingCheck.find(context, see([], []));
+  const target = resolveTargetOrThrow(
+    [buildHealthyDeployment({ labels }), buildClusterIpService('checkout', { app: 'checkout' }), scaler],
+    changes,
+  );
+  const context: RuleContext = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  return autoscalingCheck.find(context, buildCacheFromObjects([], []));
 };
 
 describe('an autoscaler on stable', () => {
@@ -39,19 +42,23 @@ describe('an autoscaler on stable', () => {
     ['an HPA where pods are the weight', buildHpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
     [
       'a ScaledObject',
-      object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } }),
+      buildShopObject(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } }),
       {},
       'ScaledObject shop/k',
     ],
   ])('warns about an autoscaler that is frozen during the rollout: %s', (_, scaler, changes, name) => {
     expect(checkAutoscaler(scaler, changes)).toMatchObject([
-      { severity: 'warning', code: 'autoscaler', ...ofRule('autoscaler-frozen', name, 'Deployment shop/checkout') },
+      {
+        severity: 'warning',
+        code: 'autoscaler',
+        ...buildRuleMatcher('autoscaler-frozen', name, 'Deployment shop/checkout'),
+      },
     ]);
   });
 
   test('warns about an HPA with External or Object metrics, which cover both versions', () => {
     expect(checkAutoscaler(buildHpa([{ type: 'External' }, { type: 'Resource' }, { type: 'Object' }]))).toMatchObject([
-      { severity: 'warning', rule: 'hpa-shared-metrics', message: naming('External', 'Object') },
+      { severity: 'warning', rule: 'hpa-shared-metrics', message: stringWithWordsInOrder('External', 'Object') },
     ]);
   });
 });
@@ -63,7 +70,7 @@ describe('a VerticalPodAutoscaler', () => {
     metadata: { name: 'v', namespace: 'shop' },
     spec: { targetRef: scaleTargetRef, ...spec },
   });
-  const checkVpa = (spec: object) => findAround(verticalAutoscalerCheck, { others: [buildVpa(spec)] });
+  const checkVpa = (spec: object) => runClusterCheck(verticalAutoscalerCheck, { others: [buildVpa(spec)] });
 
   test.each([
     ['Auto', {}],
@@ -83,7 +90,7 @@ describe('a VerticalPodAutoscaler', () => {
   test('warns about a VerticalPodAutoscaler in mode Initial, without mentioning restarts', () => {
     const [finding] = checkVpa({ updatePolicy: { updateMode: 'Initial' } });
 
-    expect(finding).toMatchObject(ofRule('vpa-on-stable', 'Initial'));
+    expect(finding).toMatchObject(buildRuleMatcher('vpa-on-stable', 'Initial'));
     expect(finding?.message).not.toContain('restart');
   });
 

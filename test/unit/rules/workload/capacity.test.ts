@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, NODE, POD, RESOURCE_QUOTA } from '../../../../src/kube/objects/objects.ts';
 import { capacityCheck } from '../../../../src/rules/workload/capacity.ts';
-import { PODS } from '../../rollout/plan.ts';
-import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
-import { type Around, findAround, marksOf } from '../around.ts';
+import { POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
+import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../workloads/deployment/world.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
 
 /**
  * Stable runs 4 pods that each request half a CPU and 256 MiB. The plan adds 4 canary pods, and 1 surge pod while
  * stable is updated.
  */
-const STABLE = deployment({
+const STABLE = buildHealthyDeployment({
   replicas: 4,
   podSpec: {
     containers: [{ name: 'app', image: 'app:1', resources: { requests: { cpu: '500m', memory: '256Mi' } } }],
@@ -17,10 +17,10 @@ const STABLE = deployment({
 });
 
 const buildQuota = (hard: Record<string, string>, used: Record<string, string>, spec: Record<string, unknown> = {}) =>
-  object(RESOURCE_QUOTA, 'team', { spec: { hard, ...spec }, status: { hard, used } });
+  buildShopObject(RESOURCE_QUOTA, 'team', { spec: { hard, ...spec }, status: { hard, used } });
 
-const runCapacityCheck = (others: readonly KubeObject[], setup: Around = {}) =>
-  findAround(capacityCheck, { stable: STABLE, others, ...setup });
+const runCapacityCheck = (others: readonly KubeObject[], setup: ClusterCheckSetup = {}) =>
+  runClusterCheck(capacityCheck, { stable: STABLE, others, ...setup });
 
 describe('ResourceQuotas', () => {
   test('rejects a rollout whose peak exceeds a ResourceQuota, with the numbers, and offers `allow`', () => {
@@ -31,7 +31,7 @@ describe('ResourceQuotas', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'policy-mismatch', allow: 'ResourceQuota/team' });
-    expect(finding).toMatchObject(ofRule('quota-exceeded', 9, 'pods', 5, 4, 8, 'requests.cpu', 2.5, 2, 4));
+    expect(finding).toMatchObject(buildRuleMatcher('quota-exceeded', 9, 'pods', 5, 4, 8, 'requests.cpu', 2.5, 2, 4));
     expect(finding?.message).not.toMatch(/memory|limits/);
   });
 
@@ -46,9 +46,9 @@ describe('ResourceQuotas', () => {
   test("counts stable's pods even if the ResourceQuota's status does not include them yet", () => {
     const checkUncountedQuota = (hard: Record<string, string>) => runCapacityCheck([buildQuota(hard, {})]);
 
-    expect(checkUncountedQuota({ pods: '8' })[0]).toMatchObject(ofRule('quota-exceeded', 'pods', 5, 4, 8));
+    expect(checkUncountedQuota({ pods: '8' })[0]).toMatchObject(buildRuleMatcher('quota-exceeded', 'pods', 5, 4, 8));
     expect(checkUncountedQuota({ 'requests.cpu': '4' })[0]).toMatchObject(
-      ofRule('quota-exceeded', 'requests.cpu', 2.5, 2, 4),
+      buildRuleMatcher('quota-exceeded', 'requests.cpu', 2.5, 2, 4),
     );
     expect(checkUncountedQuota({ pods: '9', 'requests.cpu': '4.5' })).toEqual([]);
   });
@@ -61,8 +61,10 @@ describe('ResourceQuotas', () => {
     };
     const tight = buildQuota({ 'requests.cpu': '4.5' }, { 'requests.cpu': '2' });
 
-    expect(marksOf(runCapacityCheck([tight]))).toEqual([]);
-    expect(marksOf(runCapacityCheck([tight], { admit }))).toEqual(['error policy-mismatch ResourceQuota/team']);
+    expect(summarizeFindings(runCapacityCheck([tight]))).toEqual([]);
+    expect(summarizeFindings(runCapacityCheck([tight], { admit }))).toEqual([
+      'error policy-mismatch ResourceQuota/team',
+    ]);
   });
 
   test('needs less quota with `promote-at: last-step` or pod-based weights', () => {
@@ -70,33 +72,35 @@ describe('ResourceQuotas', () => {
 
     expect(runCapacityCheck([tight])).toHaveLength(1);
     expect(runCapacityCheck([tight], { plan: { promoteAt: 'last-step' } })).toEqual([]);
-    expect(runCapacityCheck([tight], { plan: { abilities: PODS } })).toEqual([]);
+    expect(runCapacityCheck([tight], { plan: { abilities: POD_SPLIT_CAPABILITIES } })).toEqual([]);
   });
 
   test.each([
     ['scopes', { scopes: ['BestEffort'] }],
     ['a scope selector', { scopeSelector: { matchExpressions: [] } }],
   ])('only warns about an exceeded ResourceQuota with %s', (_, spec) => {
-    expect(marksOf(runCapacityCheck([buildQuota({ pods: '4' }, { pods: '4' }, spec)]))).toEqual([
+    expect(summarizeFindings(runCapacityCheck([buildQuota({ pods: '4' }, { pods: '4' }, spec)]))).toEqual([
       'warning policy-mismatch',
     ]);
   });
 
   test('ignores a ResourceQuota whose limits are not valid quantities', () => {
-    expect(runCapacityCheck([object(RESOURCE_QUOTA, 'odd', { status: { hard: { pods: 'many' } } })])).toEqual([]);
+    expect(runCapacityCheck([buildShopObject(RESOURCE_QUOTA, 'odd', { status: { hard: { pods: 'many' } } })])).toEqual(
+      [],
+    );
   });
 });
 
 describe('node capacity', () => {
   const buildNode = (name: string, cpu: string, pods = '110') =>
-    object(NODE, name, {
+    buildShopObject(NODE, name, {
       status: {
         conditions: [{ type: 'Ready', status: 'True' }],
         allocatable: { cpu, memory: '16Gi', pods },
       },
     });
   const buildPodOnNode = (nodeName: string, cpu: string, phase = 'Running') =>
-    object(POD, `${nodeName}-${cpu}-${phase}`, {
+    buildShopObject(POD, `${nodeName}-${cpu}-${phase}`, {
       spec: { nodeName, containers: [{ name: 'a', resources: { requests: { cpu } } }] },
       status: { phase },
     });
@@ -112,7 +116,7 @@ describe('node capacity', () => {
       buildPodOnNode('node-2', '200m'),
     ];
     expect(runCapacityCheck(others, planCommand)).toMatchObject([
-      { severity: 'warning', where: 'nodes', ...ofRule('node-capacity', 5, '0.5 CPU', '256 MiB', 2, 3) },
+      { severity: 'warning', where: 'nodes', ...buildRuleMatcher('node-capacity', 5, '0.5 CPU', '256 MiB', 2, 3) },
     ]);
   });
 
@@ -128,7 +132,7 @@ describe('node capacity', () => {
 
   test("respects a node's limit on the number of pods", () => {
     expect(runCapacityCheck([buildNode('node-1', '64', '3')], planCommand)[0]).toMatchObject(
-      ofRule('node-capacity', 5, 1, 2),
+      buildRuleMatcher('node-capacity', 5, 1, 2),
     );
   });
 

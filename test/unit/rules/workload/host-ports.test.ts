@@ -1,16 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, NODE } from '../../../../src/kube/objects/objects.ts';
 import { hostPortsCheck } from '../../../../src/rules/workload/host-ports.ts';
-import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
-import { type Around, findAround, marksOf } from '../around.ts';
+import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../workloads/deployment/world.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
 
 const READY_STATUS = { conditions: [{ type: 'Ready', status: 'True' }] };
 
 const buildNodes = (count: number, rest: Record<string, unknown> = {}): readonly KubeObject[] =>
-  Array.from({ length: count }, (_, index) => object(NODE, `node-${index + 1}`, { status: READY_STATUS, ...rest }));
+  Array.from({ length: count }, (_, index) =>
+    buildShopObject(NODE, `node-${index + 1}`, { status: READY_STATUS, ...rest }),
+  );
 
 const buildHostPortDeployment = (podSpec: Record<string, unknown> = {}, spec: Record<string, unknown> = {}) =>
-  deployment({
+  buildHealthyDeployment({
     replicas: 2,
     spec: { strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } }, ...spec },
     podSpec: {
@@ -19,12 +21,12 @@ const buildHostPortDeployment = (podSpec: Record<string, unknown> = {}, spec: Re
     },
   });
 
-const runHostPortsCheck = (others: readonly KubeObject[], setup: Around = {}) =>
-  findAround(hostPortsCheck, { stable: buildHostPortDeployment(), others, ...setup });
+const runHostPortsCheck = (others: readonly KubeObject[], setup: ClusterCheckSetup = {}) =>
+  runClusterCheck(hostPortsCheck, { stable: buildHostPortDeployment(), others, ...setup });
 
 describe('required pod anti-affinity', () => {
   const buildAntiAffinityDeployment = (matchLabels: Record<string, string>, rest = {}) =>
-    deployment({
+    buildHealthyDeployment({
       replicas: 3,
       labels: { app: 'checkout', tier: 'web' },
       podSpec: {
@@ -41,13 +43,13 @@ describe('required pod anti-affinity', () => {
 
   test("needs a node for every pod if the anti-affinity also matches the canary's pods", () => {
     expect(checkOnThreeNodes(buildAntiAffinityDeployment({ tier: 'web' }))).toMatchObject([
-      ofRule('pod-anti-affinity', 7, 3),
+      buildRuleMatcher('pod-anti-affinity', 7, 3),
     ]);
   });
 
   test('needs only one extra node for all canary pods if the anti-affinity matches only stable', () => {
     expect(checkOnThreeNodes(buildAntiAffinityDeployment({ app: 'checkout' }))).toMatchObject([
-      ofRule('pod-anti-affinity', 5, 3),
+      buildRuleMatcher('pod-anti-affinity', 5, 3),
     ]);
   });
 
@@ -68,7 +70,12 @@ describe('required pod anti-affinity', () => {
 describe('hostPort', () => {
   test('needs one node per hostPort pod: two stable, two canary and one surge', () => {
     expect(runHostPortsCheck(buildNodes(4))).toMatchObject([
-      { severity: 'error', code: 'unsafe-strategy', allow: 'hostPort', ...ofRule('host-port', 8080, 'hostPort', 5, 4) },
+      {
+        severity: 'error',
+        code: 'unsafe-strategy',
+        allow: 'hostPort',
+        ...buildRuleMatcher('host-port', 8080, 'hostPort', 5, 4),
+      },
     ]);
     expect(runHostPortsCheck(buildNodes(5))).toEqual([]);
   });
@@ -84,7 +91,7 @@ describe('hostPort', () => {
     ['has a taint', { spec: { taints: [{ key: 'gpu', effect: 'NoSchedule' }] } }],
     ['is not ready', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }],
   ])('does not count a node that %s as available for a hostPort', (_, rest) => {
-    expect(marksOf(runHostPortsCheck([...buildNodes(4), ...buildNodes(1, rest)]))).toEqual([
+    expect(summarizeFindings(runHostPortsCheck([...buildNodes(4), ...buildNodes(1, rest)]))).toEqual([
       'error unsafe-strategy hostPort',
     ]);
   });
@@ -97,12 +104,12 @@ describe('hostPort', () => {
     const fitting = { metadata: { labels: { zone: 'a' } }, spec: { taints: [{ key: 'gpu', effect: 'NoSchedule' }] } };
 
     expect(runHostPortsCheck(buildNodes(5, fitting), { stable })).toEqual([]);
-    expect(marksOf(runHostPortsCheck(buildNodes(5), { stable }))).toEqual(['error unsafe-strategy hostPort']);
+    expect(summarizeFindings(runHostPortsCheck(buildNodes(5), { stable }))).toEqual(['error unsafe-strategy hostPort']);
   });
 
   test('only warns about a hostPort if nodes cannot be listed', () => {
     expect(runHostPortsCheck([], { unread: ['Node'] })).toMatchObject([
-      { severity: 'warning', ...ofRule('host-port', 5) },
+      { severity: 'warning', ...buildRuleMatcher('host-port', 5) },
     ]);
   });
 
@@ -112,10 +119,12 @@ describe('hostPort', () => {
       containers: [{ name: 'app', image: 'app:1', ports: [{ containerPort: 80 }, { containerPort: 9090 }] }],
     });
 
-    expect(runHostPortsCheck(buildNodes(1), { stable })[0]).toMatchObject(ofRule('host-port', 80, 9090, 'hostNetwork'));
+    expect(runHostPortsCheck(buildNodes(1), { stable })[0]).toMatchObject(
+      buildRuleMatcher('host-port', 80, 9090, 'hostNetwork'),
+    );
   });
 
   test('reports nothing for a Deployment without a hostPort', () => {
-    expect(runHostPortsCheck(buildNodes(1), { stable: deployment() })).toEqual([]);
+    expect(runHostPortsCheck(buildNodes(1), { stable: buildHealthyDeployment() })).toEqual([]);
   });
 });

@@ -2,15 +2,22 @@ import { describe, expect, test } from 'vitest';
 import { createObjectRef, type KubeObject, SERVICE, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import type { Plan } from '../../../../src/model/plan.ts';
 import { existingCanaryCheck } from '../../../../src/rules/workload/pair.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { aPlan } from '../../rollout/plan.ts';
-import { deployment, naming, object, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { buildThreeStepPlan } from '../../rollout/plan.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildShopObject,
+  resolveTargetOrThrow,
+  stringWithWordsInOrder,
+} from '../../workloads/deployment/world.ts';
 
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
-const STABLE = deployment({ labels: buildTrackLabels('primary') });
+const STABLE = buildHealthyDeployment({ labels: buildTrackLabels('primary') });
 const buildCanaryDeployment = (replicas: number): KubeObject =>
-  deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas });
+  buildHealthyDeployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas });
 
 const runExistingCanaryCheck = (
   unit: 'pods' | 'requests',
@@ -18,29 +25,35 @@ const runExistingCanaryCheck = (
   backends: readonly object[] = [],
   plan: Partial<Plan> = {},
 ) => {
-  const canaryService = service('checkout-b', buildTrackLabels('canary'));
+  const canaryService = buildClusterIpService('checkout-b', buildTrackLabels('canary'));
   const objects = [
     STABLE,
     buildCanaryDeployment(replicas),
-    service('checkout', unit === 'pods' ? { app: 'checkout' } : buildTrackLabels('primary')),
+    buildClusterIpService('checkout', unit === 'pods' ? { app: 'checkout' } : buildTrackLabels('primary')),
     canaryService,
   ];
-  const resolvedTarget = targetIn(objects, { canaryDeployment: 'checkout-b', unit });
+  const resolvedTarget = resolveTargetOrThrow(objects, { canaryDeployment: 'checkout-b', unit });
   const target =
     unit === 'pods' ? resolvedTarget : { ...resolvedTarget, routes: [createObjectRef(HTTP_ROUTE, 'shop', 'checkout')] };
-  const route = object(HTTP_ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
-  const cache = seeFor(target, objects);
+  const route = buildShopObject(HTTP_ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
+  const cache = buildCacheForTarget(target, objects);
   const fullCache = {
     objects: new Map([...cache.objects, [toCacheKey(createObjectRef(HTTP_ROUTE, 'shop', 'checkout')), route]]),
     lists: new Map([
       ...cache.lists,
       ...existingCanaryCheck
-        .reads({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, cache)
+        .reads({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] }, cache)
         .map((ref) => [toCacheKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
   };
   return existingCanaryCheck.find(
-    { spec: aSpec(), target, plan: aPlan({ target, stableReplicas: 3, ...plan }), fields: {}, paths: [] },
+    {
+      spec: buildTestSpec(),
+      target,
+      plan: buildThreeStepPlan({ target, stableReplicas: 3, ...plan }),
+      fields: {},
+      paths: [],
+    },
     fullCache,
   );
 };
@@ -52,7 +65,7 @@ const buildPlanSteps = (canaryReplicas: number): Partial<Plan> => ({
 describe('running pods of a user-owned canary Deployment behind the shared Service', () => {
   test('only warns about running canary pods if the first step needs at least as many', () => {
     expect(runExistingCanaryCheck('pods', 1, [], buildPlanSteps(1))).toMatchObject([
-      { severity: 'warning', rule: 'pair-capacity', message: naming(1, 3) },
+      { severity: 'warning', rule: 'pair-capacity', message: stringWithWordsInOrder(1, 3) },
     ]);
   });
 
@@ -61,8 +74,8 @@ describe('running pods of a user-owned canary Deployment behind the shared Servi
       {
         severity: 'error',
         rule: 'pair-capacity',
-        message: naming(3, 3, 1),
-        advice: naming(1),
+        message: stringWithWordsInOrder(3, 3, 1),
+        advice: stringWithWordsInOrder(1),
         allow: 'Deployment/checkout-b',
       },
     ]);
@@ -90,7 +103,7 @@ describe("a route backend for the user's own canary Service", () => {
           code: 'route-unsupported',
           where: 'HTTPRoute shop/checkout',
           rule: 'pair-already-routed',
-          advice: naming('checkout-b', 0),
+          advice: stringWithWordsInOrder('checkout-b', 0),
         },
       ]);
     },
@@ -98,9 +111,9 @@ describe("a route backend for the user's own canary Service", () => {
 });
 
 test('skips the existing-canary check if the rollout creates the canary Deployment', () => {
-  const target = targetIn([STABLE, service('checkout', buildTrackLabels('primary'))]);
-  const context = { spec: aSpec(), target, plan: aPlan({ target }), fields: {}, paths: [] };
+  const target = resolveTargetOrThrow([STABLE, buildClusterIpService('checkout', buildTrackLabels('primary'))]);
+  const context = { spec: buildTestSpec(), target, plan: buildThreeStepPlan({ target }), fields: {}, paths: [] };
 
-  expect(existingCanaryCheck.reads(context, seeFor(target, []))).toEqual([]);
-  expect(existingCanaryCheck.find(context, seeFor(target, [STABLE]))).toEqual([]);
+  expect(existingCanaryCheck.reads(context, buildCacheForTarget(target, []))).toEqual([]);
+  expect(existingCanaryCheck.find(context, buildCacheForTarget(target, [STABLE]))).toEqual([]);
 });

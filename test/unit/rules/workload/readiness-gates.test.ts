@@ -3,11 +3,18 @@ import { createListRef, type KubeObject, POD, REPLICA_SET, toCacheKey } from '..
 import { mergeCaches } from '../../../../src/rollout/reconciler/observe.ts';
 import { checkTargetGroupReadinessGates } from '../../../../src/rules/workload/strategy.ts';
 import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
-import { deployment, pod, replicaSet, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
-import { marksOf } from '../around.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  resolveTargetOrThrow,
+} from '../../workloads/deployment/world.ts';
+import { summarizeFindings } from '../around.ts';
 
 const buildGatedDeployment = (conditionType: string): KubeObject => {
-  const stable = deployment();
+  const stable = buildHealthyDeployment();
   const spec = stable['spec'] as { template: { spec: object } };
   const template = { ...spec.template, spec: { ...spec.template.spec, readinessGates: [{ conditionType }] } };
   return { ...stable, spec: { ...spec, template } };
@@ -16,16 +23,19 @@ const buildGatedDeployment = (conditionType: string): KubeObject => {
 /** `isGateOnPod` is true if stable's running pod has the readiness gate too, and not only its template. */
 const checkReadinessGate = (gate: string, isGateOnPod = true) => {
   const stable = buildGatedDeployment(gate);
-  const owner = replicaSet(stable, '1a2b');
-  const running = { ...pod(owner, 'x1y2z'), spec: { readinessGates: isGateOnPod ? [{ conditionType: gate }] : [] } };
-  const objects = [stable, service('checkout', { app: 'checkout' }), owner, running];
-  const target = { ...targetIn(objects), router: 'alb', routes: [] };
+  const owner = buildOwnedReplicaSet(stable, '1a2b');
+  const running = {
+    ...buildOwnedPod(owner, 'x1y2z'),
+    spec: { readinessGates: isGateOnPod ? [{ conditionType: gate }] : [] },
+  };
+  const objects = [stable, buildClusterIpService('checkout', { app: 'checkout' }), owner, running];
+  const target = { ...resolveTargetOrThrow(objects), router: 'alb', routes: [] };
   const lists = new Map([
     [toCacheKey(createListRef(REPLICA_SET, target.namespace)), [owner]],
     [toCacheKey(createListRef(POD, target.namespace)), [running]],
   ]);
-  const cache = mergeCaches(seeFor(target, objects), { objects: new Map(), lists });
-  return marksOf(checkTargetGroupReadinessGates(cache, target, parseDeployment(stable)));
+  const cache = mergeCaches(buildCacheForTarget(target, objects), { objects: new Map(), lists });
+  return summarizeFindings(checkTargetGroupReadinessGates(cache, target, parseDeployment(stable)));
 };
 
 const LEGACY_ALB_GATE = 'target-health.alb.ingress.k8s.aws/shop_checkout_80';

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { readinessProbeCheck } from '../../../../src/rules/workload/readiness-probe.ts';
-import { deployment, ofRule } from '../../workloads/deployment/world.ts';
-import { type Around, findAround, marksOf } from '../around.ts';
+import { buildHealthyDeployment, buildRuleMatcher } from '../../workloads/deployment/world.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
 
 const PROBE = { httpGet: { path: '/healthz', port: 8080 } };
 const APP = { name: 'app', image: 'app:1', ports: [{ name: 'http', containerPort: 8080 }] };
 const SIDECAR = { name: 'agent', image: 'agent:1', ports: [{ containerPort: 9090 }], readinessProbe: PROBE };
 
-const runProbeCheck = (containers: readonly object[], setup: Around = {}) =>
-  findAround(readinessProbeCheck, { stable: deployment({ podSpec: { containers } }), ...setup });
+const runProbeCheck = (containers: readonly object[], setup: ClusterCheckSetup = {}) =>
+  runClusterCheck(readinessProbeCheck, { stable: buildHealthyDeployment({ podSpec: { containers } }), ...setup });
 
 test('warns about a container without a readiness probe, and names it', () => {
-  expect(marksOf(runProbeCheck([APP]))).toEqual(['warning unsafe-strategy']);
-  expect(runProbeCheck([APP])[0]).toMatchObject(ofRule('readiness-probe-missing', 'container app'));
+  expect(summarizeFindings(runProbeCheck([APP]))).toEqual(['warning unsafe-strategy']);
+  expect(runProbeCheck([APP])[0]).toMatchObject(buildRuleMatcher('readiness-probe-missing', 'container app'));
 });
 
 test.each(['readinessProbe', 'startupProbe'])(

@@ -1,8 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { sidecarsCheck } from '../../../../src/rules/workload/sidecars.ts';
-import { deployment, naming, ofRule, pod, replicaSet, resolveIn, service } from '../../workloads/deployment/world.ts';
-import { type Around, findAround } from '../around.ts';
+import {
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  buildRuleMatcher,
+  resolveWorkloadFromObjects,
+  stringWithWordsInOrder,
+} from '../../workloads/deployment/world.ts';
+import { type ClusterCheckSetup, runClusterCheck } from '../around.ts';
 
 type Containers = readonly Record<string, unknown>[];
 interface PodSpec {
@@ -44,36 +52,41 @@ const createDefaultsMutator = (token: string) =>
     })),
   }));
 
-const runSidecarsCheck = (setup: Around) => findAround(sidecarsCheck, setup);
+const runSidecarsCheck = (setup: ClusterCheckSetup) => runClusterCheck(sidecarsCheck, setup);
 const INJECTED_CONTAINERS = ['istio-init', 'istio-proxy'];
 const planCommand = { spec: { command: 'plan' } } as const;
 
 describe('injected sidecar containers', () => {
   test('`plan` lists sidecars that are injected into both versions, but a release does not', () => {
     expect(runSidecarsCheck({ ...planCommand, admit: withIstioProxy, stablePod: withIstioProxy })).toMatchObject([
-      ofRule('sidecar-injected', ...INJECTED_CONTAINERS),
+      buildRuleMatcher('sidecar-injected', ...INJECTED_CONTAINERS),
     ]);
     expect(runSidecarsCheck({ admit: withIstioProxy, stablePod: withIstioProxy })).toEqual([]);
   });
 
   test('reports a sidecar that is injected into only one version', () => {
     expect(runSidecarsCheck({ stablePod: withIstioProxy })).toMatchObject([
-      ofRule('sidecar-stable-only', ...INJECTED_CONTAINERS),
+      buildRuleMatcher('sidecar-stable-only', ...INJECTED_CONTAINERS),
     ]);
     expect(runSidecarsCheck({ admit: withIstioProxy })).toMatchObject([
-      ofRule('sidecar-canary-only', ...INJECTED_CONTAINERS),
+      buildRuleMatcher('sidecar-canary-only', ...INJECTED_CONTAINERS),
     ]);
   });
 });
 
 test('accepts an image without a container name if the only other container is injected', () => {
-  const stable = deployment();
+  const stable = buildHealthyDeployment();
   const { containers } = (stable['spec'] as { template: { spec: PodSpec } }).template.spec;
-  const second = deployment({ podSpec: { containers: [...containers, { name: 'log', image: 'app:1' }] } });
-  const owner = replicaSet(stable, '1a2b');
-  const running = withIstioProxy({ ...pod(owner, 'x1y2z'), spec: { containers } });
+  const second = buildHealthyDeployment({ podSpec: { containers: [...containers, { name: 'log', image: 'app:1' }] } });
+  const owner = buildOwnedReplicaSet(stable, '1a2b');
+  const running = withIstioProxy({ ...buildOwnedPod(owner, 'x1y2z'), spec: { containers } });
   const listFindingCodes = (workload: KubeObject) =>
-    resolveIn([workload, owner, running, service('checkout', { app: 'checkout' })]).findings.map(({ code }) => code);
+    resolveWorkloadFromObjects([
+      workload,
+      owner,
+      running,
+      buildClusterIpService('checkout', { app: 'checkout' }),
+    ]).findings.map(({ code }) => code);
 
   expect(listFindingCodes(stable)).toEqual([]);
   expect(listFindingCodes(second)).toEqual(['invalid-config']);
@@ -84,7 +97,7 @@ describe("changes that an admission webhook makes to the canary's pod", () => {
     const mutatePod = createContainerMutator({ image: 'mirror/app:2', env: [{ name: 'HTTP_PROXY', value: 'secret' }] });
 
     expect(runSidecarsCheck({ admit: mutatePod })).toMatchObject([
-      ofRule('admission-changes-canary', 'spec.containers[app].env[HTTP_PROXY], spec.containers[app].image'),
+      buildRuleMatcher('admission-changes-canary', 'spec.containers[app].env[HTTP_PROXY], spec.containers[app].image'),
     ]);
   });
 
@@ -98,7 +111,7 @@ describe("changes that an admission webhook makes to the canary's pod", () => {
     const env = Array.from({ length: 14 }, (_, index) => ({ name: `V${index + 10}`, value: 'x' }));
     const message = runSidecarsCheck({ admit: createContainerMutator({ env }) })[0]?.message;
 
-    expect(message).toEqual(naming('env[V19]', 4));
+    expect(message).toEqual(stringWithWordsInOrder('env[V19]', 4));
     expect(message).not.toContain('V20');
   });
 

@@ -4,19 +4,22 @@ import type { RolloutPolicy, Until } from '../../../../src/model/spec.ts';
 import { routers } from '../../../../src/routers/index.ts';
 import { nginxRouter } from '../../../../src/routers/nginx/nginx.ts';
 import { strategyCheck } from '../../../../src/rules/workload/strategy.ts';
-import { aSpec } from '../../../fakes/spec.ts';
-import { aPlan, PODS } from '../../rollout/plan.ts';
-import { deployment, ofRule } from '../../workloads/deployment/world.ts';
-import { type Around, findAround, marksOf } from '../around.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
+import { buildHealthyDeployment, buildRuleMatcher } from '../../workloads/deployment/world.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
 
-const runStrategyCheck = (stable: ReturnType<typeof deployment>, setup: Around = {}) =>
-  findAround(strategyCheck, { stable, spec: { readyTimeoutMs: 60_000 }, ...setup });
+const runStrategyCheck = (stable: ReturnType<typeof buildHealthyDeployment>, setup: ClusterCheckSetup = {}) =>
+  runClusterCheck(strategyCheck, { stable, spec: { readyTimeoutMs: 60_000 }, ...setup });
 
 const buildRollingDeployment = (maxUnavailable: unknown, maxSurge: unknown, replicas: number) =>
-  deployment({ replicas, spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge } } } });
+  buildHealthyDeployment({
+    replicas,
+    spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge } } },
+  });
 
-const RECREATE_DEPLOYMENT = deployment({ spec: { strategy: { type: 'Recreate' } } });
-const buildDeploymentWithSpec = (spec: Record<string, unknown>) => deployment({ spec });
+const RECREATE_DEPLOYMENT = buildHealthyDeployment({ spec: { strategy: { type: 'Recreate' } } });
+const buildDeploymentWithSpec = (spec: Record<string, unknown>) => buildHealthyDeployment({ spec });
 
 describe("stable's update strategy", () => {
   test.each([
@@ -31,7 +34,7 @@ describe("stable's update strategy", () => {
   });
 
   test.each([
-    ['the router cannot give the canary all traffic', { abilities: PODS }],
+    ['the router cannot give the canary all traffic', { abilities: POD_SPLIT_CAPABILITIES }],
     ['stable is updated at the last weight', { promoteAt: 'last-step' }],
   ] as const)('offers no `allow` for a strategy that stops all pods if %s', (_, plan) => {
     for (const stable of [RECREATE_DEPLOYMENT, buildRollingDeployment('100%', 0, 3)]) {
@@ -48,15 +51,15 @@ describe("stable's update strategy", () => {
   ])('with pod-based weights up to %i, reports a strategy that stops the only pod as: %s', (weight, severity) => {
     const steps = [{ weight }] as never;
 
-    expect(runStrategyCheck(buildRollingDeployment(1, 1, 1), { plan: { abilities: PODS, steps } })).toMatchObject([
-      { severity },
-    ]);
+    expect(
+      runStrategyCheck(buildRollingDeployment(1, 1, 1), { plan: { abilities: POD_SPLIT_CAPABILITIES, steps } }),
+    ).toMatchObject([{ severity }]);
   });
 
   test.each([
     ['a quarter of one, rounded down', buildRollingDeployment('25%', '25%', 1)],
     ['all but one', buildRollingDeployment(2, 0, 3)],
-    ['the defaults', deployment({ replicas: 1, spec: { strategy: {} } })],
+    ['the defaults', buildHealthyDeployment({ replicas: 1, spec: { strategy: {} } })],
   ])('accepts a rolling update that keeps a pod available: %s', (_, stable) => {
     expect(runStrategyCheck(stable)).toEqual([]);
   });
@@ -67,20 +70,20 @@ describe('the time that pods have to become available', () => {
     const [finding] = runStrategyCheck(buildDeploymentWithSpec({ minReadySeconds: 60, progressDeadlineSeconds: 600 }));
 
     expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy' });
-    expect(finding).toMatchObject(ofRule('min-ready-exceeds-timeout', '1m', '1m'));
+    expect(finding).toMatchObject(buildRuleMatcher('min-ready-exceeds-timeout', '1m', '1m'));
     expect(finding?.allow).toBeUndefined();
   });
 
   test('warns about a minReadySeconds of more than half of `ready-timeout`', () => {
     expect(runStrategyCheck(buildDeploymentWithSpec({ minReadySeconds: 40 }))[0]).toMatchObject(
-      ofRule('min-ready-near-timeout', '20s'),
+      buildRuleMatcher('min-ready-near-timeout', '20s'),
     );
     expect(runStrategyCheck(buildDeploymentWithSpec({ minReadySeconds: 30 }))).toEqual([]);
   });
 
   test('reports a progressDeadlineSeconds that is shorter than `ready-timeout`', () => {
     expect(runStrategyCheck(buildDeploymentWithSpec({ progressDeadlineSeconds: 45 }))).toMatchObject([
-      ofRule('progress-deadline-short', '45s'),
+      buildRuleMatcher('progress-deadline-short', '45s'),
     ]);
     expect(runStrategyCheck(buildDeploymentWithSpec({ progressDeadlineSeconds: 60 }))).toEqual([]);
   });
@@ -101,7 +104,7 @@ describe('the time that pods have to become available', () => {
 });
 
 test('warns about `revisionHistoryLimit: 0`, because a rollback needs an earlier revision', () => {
-  expect(marksOf(runStrategyCheck(buildDeploymentWithSpec({ revisionHistoryLimit: 0 })))).toEqual([
+  expect(summarizeFindings(runStrategyCheck(buildDeploymentWithSpec({ revisionHistoryLimit: 0 })))).toEqual([
     'warning unsafe-strategy',
   ]);
   expect(runStrategyCheck(buildDeploymentWithSpec({ revisionHistoryLimit: 1 }))).toEqual([]);
@@ -109,9 +112,9 @@ test('warns about `revisionHistoryLimit: 0`, because a rollback needs an earlier
 
 describe('`allow: Recreate` on each router', () => {
   const buildPlanForRouter = (name: string) => ({
-    abilities: routers.find((router) => router.name === name)?.abilities ?? PODS,
+    abilities: routers.find((router) => router.name === name)?.abilities ?? POD_SPLIT_CAPABILITIES,
   });
-  const SPEC_ALLOWING_RECREATE = { surroundings: { ...aSpec().surroundings, allow: ['Recreate'] } };
+  const SPEC_ALLOWING_RECREATE = { surroundings: { ...buildTestSpec().surroundings, allow: ['Recreate'] } };
 
   test('offers `allow: Recreate` on every router except nginx, replicas and Traefik', () => {
     const offersAllow = (name: string): boolean =>
@@ -127,7 +130,7 @@ describe('`allow: Recreate` on each router', () => {
   test('accepts an explicit `allow: Recreate` on Traefik, and mentions allowEmptyServices', () => {
     expect(
       runStrategyCheck(RECREATE_DEPLOYMENT, { plan: buildPlanForRouter('traefik'), spec: SPEC_ALLOWING_RECREATE }),
-    ).toMatchObject([{ ...ofRule('strategy-recreate', 'allowEmptyServices'), allow: 'Recreate' }]);
+    ).toMatchObject([{ ...buildRuleMatcher('strategy-recreate', 'allowEmptyServices'), allow: 'Recreate' }]);
   });
 
   test.each([
@@ -145,7 +148,8 @@ describe('`allow: Recreate` on each router', () => {
     const ingress = { apiVersion: ref.apiVersion, kind: ref.kind, metadata: { name: 'web', managedFields } };
     const cache = { objects: new Map([[toCacheKey(ref), ingress]]), lists: new Map() };
     const abilities =
-      nginxRouter.narrowAbilities?.(nginxRouter.abilities, cache, { ...aPlan().target, routes: [ref] }) ?? PODS;
+      nginxRouter.narrowAbilities?.(nginxRouter.abilities, cache, { ...buildThreeStepPlan().target, routes: [ref] }) ??
+      POD_SPLIT_CAPABILITIES;
 
     expect(runStrategyCheck(RECREATE_DEPLOYMENT, { plan: { abilities }, spec: SPEC_ALLOWING_RECREATE })[0]?.allow).toBe(
       allow,

@@ -1,21 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import type { ResourceKind } from '../../../../src/kube/objects/objects.ts';
 import { volumesCheck } from '../../../../src/rules/workload/volumes.ts';
-import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
-import { findAround, marksOf } from '../around.ts';
+import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../workloads/deployment/world.ts';
+import { runClusterCheck, summarizeFindings } from '../around.ts';
 
 const PVC_KIND: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
 
 const buildPvc = (name: string, accessModes: readonly string[], boundAccessModes: readonly string[] = []) =>
-  object(PVC_KIND, name, { spec: { accessModes }, status: { accessModes: boundAccessModes } });
+  buildShopObject(PVC_KIND, name, { spec: { accessModes }, status: { accessModes: boundAccessModes } });
 
 const buildDeploymentMounting = (...names: readonly string[]) =>
-  deployment({
+  buildHealthyDeployment({
     podSpec: { volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })) },
   });
 
-const runVolumesCheck = (stable: ReturnType<typeof deployment>, ...others: readonly ReturnType<typeof buildPvc>[]) =>
-  marksOf(findAround(volumesCheck, { stable, others }));
+const runVolumesCheck = (
+  stable: ReturnType<typeof buildHealthyDeployment>,
+  ...others: readonly ReturnType<typeof buildPvc>[]
+) => summarizeFindings(runClusterCheck(volumesCheck, { stable, others }));
 
 describe("stable's volumes", () => {
   test('rejects a ReadWriteOnce claim, and offers `allow` with its name', () => {
@@ -35,7 +37,7 @@ describe("stable's volumes", () => {
 
     expect(runVolumesCheck(buildDeploymentMounting('data'), shared, buildPvc('other', ['ReadWriteOnce']))).toEqual([]);
     expect(runVolumesCheck(buildDeploymentMounting('data'), buildPvc('data', ['ReadOnlyMany']))).toEqual([]);
-    expect(runVolumesCheck(deployment(), buildPvc('data', ['ReadWriteOnce']))).toEqual([]);
+    expect(runVolumesCheck(buildHealthyDeployment(), buildPvc('data', ['ReadWriteOnce']))).toEqual([]);
   });
 
   test("uses a claim's bound access modes instead of the requested ones", () => {
@@ -45,20 +47,22 @@ describe("stable's volumes", () => {
   });
 
   test('reports a missing claim once, even if it is mounted twice', () => {
-    expect(findAround(volumesCheck, { stable: buildDeploymentMounting('gone', 'gone') })).toMatchObject([
-      ofRule('pvc-missing', 'PersistentVolumeClaim shop/gone'),
+    expect(runClusterCheck(volumesCheck, { stable: buildDeploymentMounting('gone', 'gone') })).toMatchObject([
+      buildRuleMatcher('pvc-missing', 'PersistentVolumeClaim shop/gone'),
     ]);
   });
 
   test('accepts a generic ephemeral volume, because each pod gets its own', () => {
-    const stable = deployment({ podSpec: { volumes: [{ name: 'scratch', ephemeral: { volumeClaimTemplate: {} } }] } });
+    const stable = buildHealthyDeployment({
+      podSpec: { volumes: [{ name: 'scratch', ephemeral: { volumeClaimTemplate: {} } }] },
+    });
 
     expect(runVolumesCheck(stable)).toEqual([]);
   });
 
   test('reports no volume findings if PersistentVolumeClaims cannot be listed', () => {
     expect(
-      findAround(volumesCheck, { stable: buildDeploymentMounting('data'), unread: ['PersistentVolumeClaim'] }),
+      runClusterCheck(volumesCheck, { stable: buildDeploymentMounting('data'), unread: ['PersistentVolumeClaim'] }),
     ).toEqual([]);
   });
 });

@@ -6,25 +6,43 @@ import { capacityCheck } from '../../../../src/rules/workload/capacity.ts';
 import { strategyCheck } from '../../../../src/rules/workload/strategy.ts';
 import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
 import { checkContainersLeftBehind } from '../../../../src/workloads/deployment/version/images.ts';
-import { aPlan } from '../../rollout/plan.ts';
-import { deployment, object, resolveIn, service } from '../../workloads/deployment/world.ts';
-import { findAround } from '../around.ts';
-import { ARGO_ROUTE, aDeployment, aRoute, KUSTOMIZATION, seeing, situation } from '../owned.ts';
+import { buildThreeStepPlan } from '../../rollout/plan.ts';
+import {
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildShopObject,
+  resolveWorkloadFromObjects,
+} from '../../workloads/deployment/world.ts';
+import { runClusterCheck } from '../around.ts';
+import {
+  ARGO_ROUTE_METADATA,
+  buildGitopsCache,
+  buildGitopsContext,
+  buildOwnedDeployment,
+  buildOwnedRoute,
+  KUSTOMIZATION_METADATA,
+} from '../owned.ts';
 
 test('workload findings are worded as in the golden file', async () => {
-  const stable = deployment({ spec: { strategy: { type: 'Recreate' } } });
-  const quota = object(RESOURCE_QUOTA, 'team', { spec: { hard: { pods: '1' }, scopes: ['BestEffort'] } });
-  const configSync = aDeployment({ annotations: { 'configmanagement.gke.io/managed': 'enabled' } });
-  const plan = { abilities: { ...aPlan().abilities, zeroWeightEntry: false } };
+  const stable = buildHealthyDeployment({ spec: { strategy: { type: 'Recreate' } } });
+  const quota = buildShopObject(RESOURCE_QUOTA, 'team', { spec: { hard: { pods: '1' }, scopes: ['BestEffort'] } });
+  const configSync = buildOwnedDeployment({ annotations: { 'configmanagement.gke.io/managed': 'enabled' } });
+  const plan = { abilities: { ...buildThreeStepPlan().abilities, zeroWeightEntry: false } };
   const buildShapeWithInitImage = (image: string) =>
-    parseDeployment(deployment({ podSpec: { initContainers: [{ name: 'migrate', image }] } }));
+    parseDeployment(buildHealthyDeployment({ podSpec: { initContainers: [{ name: 'migrate', image }] } }));
   const findings = [
-    ...findAround(strategyCheck, { stable }),
-    ...findAround(strategyCheck, { stable, plan: { promoteAt: 'last-step' } }),
-    ...findAround(capacityCheck, { others: [quota] }),
-    ...gitopsCheck.find(situation({ plan }), seeing(configSync, aRoute(ARGO_ROUTE))),
-    ...gitopsCheck.find(situation({}), seeing(aRoute(KUSTOMIZATION))),
-    ...resolveIn([deployment({ replicas: 0 }), service('checkout', { app: 'checkout' })]).findings,
+    ...runClusterCheck(strategyCheck, { stable }),
+    ...runClusterCheck(strategyCheck, { stable, plan: { promoteAt: 'last-step' } }),
+    ...runClusterCheck(capacityCheck, { others: [quota] }),
+    ...gitopsCheck.find(
+      buildGitopsContext({ plan }),
+      buildGitopsCache(configSync, buildOwnedRoute(ARGO_ROUTE_METADATA)),
+    ),
+    ...gitopsCheck.find(buildGitopsContext({}), buildGitopsCache(buildOwnedRoute(KUSTOMIZATION_METADATA))),
+    ...resolveWorkloadFromObjects([
+      buildHealthyDeployment({ replicas: 0 }),
+      buildClusterIpService('checkout', { app: 'checkout' }),
+    ]).findings,
     ...['app:latest', 'app:2'].flatMap((image) =>
       checkContainersLeftBehind(buildShapeWithInitImage('app:1'), buildShapeWithInitImage(image).containers),
     ),

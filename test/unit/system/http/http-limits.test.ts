@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
-import { startServer } from './server.ts';
+import { startTestHttpServer } from './server.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -10,7 +10,7 @@ afterEach(async () => {
 const OPTIONS = { headers: [], ca: null, timeoutMs: 2_000, signal: new AbortController().signal };
 
 const startFixedResponseServer = async (status: number, body: string) => {
-  const server = await startServer((_request, response) => response.writeHead(status).end(body));
+  const server = await startTestHttpServer((_request, response) => response.writeHead(status).end(body));
   cleanups.push(server.close);
   return server;
 };

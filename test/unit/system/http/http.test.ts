@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import type { HttpOptions } from '../../../../src/ports/http.ts';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
 import { isBlockedHost, isBlockedIpAddress } from '../../../../src/system/http/refused-address.ts';
-import { startProxy, startServer } from './server.ts';
+import { startTestHttpProxy, startTestHttpServer } from './server.ts';
 
 const SECRET = 'Bearer s3cr3t-t0k3n';
 const cleanups: (() => Promise<void>)[] = [];
@@ -11,8 +11,8 @@ afterEach(async () => {
   for (const close of cleanups.splice(0)) await close();
 });
 
-const startServerWithCleanup = async (...args: Parameters<typeof startServer>) => {
-  const server = await startServer(...args);
+const startServerWithCleanup = async (...args: Parameters<typeof startTestHttpServer>) => {
+  const server = await startTestHttpServer(...args);
   cleanups.push(server.close);
   return server;
 };
@@ -160,7 +160,7 @@ describe('HTTP error messages', () => {
 describe('an HTTP proxy', () => {
   test("sends a plain HTTP request through HTTP_PROXY, with the proxy's credentials", async () => {
     const server = await startServerWithCleanup((_request, response) => response.end('through'));
-    const proxy = await startProxy(server.port);
+    const proxy = await startTestHttpProxy(server.port);
     cleanups.push(proxy.close);
     const environment = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
 
@@ -173,7 +173,7 @@ describe('an HTTP proxy', () => {
   });
 
   test('blocks a cloud metadata address even through a proxy', async () => {
-    const proxy = await startProxy(1);
+    const proxy = await startTestHttpProxy(1);
     cleanups.push(proxy.close);
     const http = createHttpClient({ environment: { HTTP_PROXY: proxy.origin } });
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { fetchThroughProxy } from '../../../../src/system/http/plain-proxy.ts';
-import { startProxy, startServer } from './server.ts';
+import { startTestHttpProxy, startTestHttpServer } from './server.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -10,8 +10,10 @@ afterEach(async () => {
 const { signal } = new AbortController();
 
 const startServerBehindProxy = async (body: string) => {
-  const server = await startServer((_request, response) => response.writeHead(200, { 'retry-after': '3' }).end(body));
-  const proxy = await startProxy(server.port);
+  const server = await startTestHttpServer((_request, response) =>
+    response.writeHead(200, { 'retry-after': '3' }).end(body),
+  );
+  const proxy = await startTestHttpProxy(server.port);
   cleanups.push(server.close, proxy.close);
   const url = new URL(`${server.origin}/api/v1/query?query=up`);
   return { server, proxy, url };

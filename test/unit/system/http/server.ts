@@ -1,7 +1,7 @@
 import { createServer, get, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 
-export interface TestServer {
+export interface TestHttpServer {
   readonly origin: string;
   readonly port: number;
   /** Every request received, in order. `line` has the form `GET /path`. */
@@ -14,9 +14,9 @@ export interface TestServer {
 }
 
 /** Starts an HTTP server on a free local port, and records its requests. `handle` may leave a request unanswered. */
-export const startServer = async (
+export const startTestHttpServer = async (
   handle: (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void,
-): Promise<TestServer> => {
+): Promise<TestHttpServer> => {
   const requests: { line: string; headers: IncomingMessage['headers']; body: string }[] = [];
   const server = createServer(async (request, response) => {
     let text = '';
@@ -27,7 +27,7 @@ export const startServer = async (
   return { ...(await listenOnFreePort(server)), requests };
 };
 
-export interface TestProxy {
+export interface TestHttpProxy {
   readonly origin: string;
   readonly port: number;
   /** The `host:port` of every CONNECT request. */
@@ -39,7 +39,7 @@ export interface TestProxy {
 }
 
 /** Starts an HTTP proxy that forwards every request to the local `targetPort`, whatever host it names. */
-export const startProxy = async (targetPort: number): Promise<TestProxy> => {
+export const startTestHttpProxy = async (targetPort: number): Promise<TestHttpProxy> => {
   const tunnels: string[] = [];
   const authorizations: (string | undefined)[] = [];
   const plain: string[] = [];

@@ -4,9 +4,18 @@ import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../../src/workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { cases } from '../../../many.ts';
+import { chooseCaseCount } from '../../../many.ts';
 import { parseLabelSelector } from '../../../sandbox/cluster/selectors.ts';
-import { created, deployment, labelsOf, resolveIn, type Strings, seeFor, service, targetIn } from './world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  createPlannedCanaryObject,
+  getPodTemplateLabels,
+  type LabelMap,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+} from './world.ts';
 
 const LABEL_VALUE_PATTERN = /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/;
 
@@ -38,12 +47,12 @@ const labelValueArbitrary = fc.oneof(
 const podLabelsArbitrary = fc
   .uniqueArray(fc.constantFrom(...LABEL_KEYS), { minLength: 1, maxLength: LABEL_KEYS.length })
   .chain((keys) => fc.tuple(...keys.map((key) => labelValueArbitrary.map((labelValue) => [key, labelValue] as const))))
-  .map((entries): Strings => Object.fromEntries(entries));
+  .map((entries): LabelMap => Object.fromEntries(entries));
 
-const pickLabelSubset = (labels: Strings, minLength = 1): fc.Arbitrary<Strings> =>
+const pickLabelSubset = (labels: LabelMap, minLength = 1): fc.Arbitrary<LabelMap> =>
   fc.subarray(Object.entries(labels), { minLength }).map((entries) => Object.fromEntries(entries));
 
-const generateMatchingExpression = (labels: Strings) =>
+const generateMatchingExpression = (labels: LabelMap) =>
   fc
     .constantFrom(...Object.entries(labels))
     .chain(([key, labelValue]) =>
@@ -92,16 +101,18 @@ const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = podLabelsArbitrary.
     .map(({ matchLabels, expressions, selectors, foreign }) => {
       const isEmpty = Object.keys(matchLabels).length === 0 && expressions.length === 0;
       const selector = { matchLabels: isEmpty ? labels : matchLabels, matchExpressions: expressions };
-      const stable = deployment({ labels, selector, metadata: OWNERSHIP_METADATA });
+      const stable = buildHealthyDeployment({ labels, selector, metadata: OWNERSHIP_METADATA });
       const services = selectors.map((serviceSelector, index) =>
-        service(`s${index}`, serviceSelector, { metadata: OWNERSHIP_METADATA }),
+        buildClusterIpService(`s${index}`, serviceSelector, { metadata: OWNERSHIP_METADATA }),
       );
-      const others = foreign.map((otherLabels, index) => deployment({ name: `other${index}`, labels: otherLabels }));
+      const others = foreign.map((otherLabels, index) =>
+        buildHealthyDeployment({ name: `other${index}`, labels: otherLabels }),
+      );
       return { stable, services, objects: [stable, ...services, ...others] };
     }),
 );
 
-const getServiceSelector = (object: KubeObject): Strings => (object['spec'] as { selector: Strings }).selector;
+const getServiceSelector = (object: KubeObject): LabelMap => (object['spec'] as { selector: LabelMap }).selector;
 
 describe.each(['requests', 'pods'] as const)(
   'label separation of canary and stable when the router splits %s',
@@ -109,16 +120,16 @@ describe.each(['requests', 'pods'] as const)(
     const isSharedService = (name: string): boolean => unit === 'pods' && name === 's0';
 
     const createCanaryObjects = ({ stable, objects }: GeneratedNamespace) => {
-      const { target, findings } = resolveIn(objects, { unit, service: 's0' });
+      const { target, findings } = resolveWorkloadFromObjects(objects, { unit, service: 's0' });
       fc.pre(target !== null && findings.length === 0);
-      const fullTarget = targetIn(objects, { unit, service: 's0' });
-      const cache = seeFor(fullTarget, objects);
+      const fullTarget = resolveTargetOrThrow(objects, { unit, service: 's0' });
+      const cache = buildCacheForTarget(fullTarget, objects);
       return {
         target: fullTarget,
         cache,
-        stableLabels: labelsOf(stable),
-        canary: created(cache, fullTarget, 'canary'),
-        canaryService: unit === 'requests' ? created(cache, fullTarget, 'canary-service') : null,
+        stableLabels: getPodTemplateLabels(stable),
+        canary: createPlannedCanaryObject(cache, fullTarget, 'canary'),
+        canaryService: unit === 'requests' ? createPlannedCanaryObject(cache, fullTarget, 'canary-service') : null,
       };
     };
 
@@ -126,7 +137,7 @@ describe.each(['requests', 'pods'] as const)(
       fc.assert(
         fc.property(namespaceArbitrary, (generated) => {
           const { canary, stableLabels, cache, target } = createCanaryObjects(generated);
-          const canaryLabels = labelsOf(canary);
+          const canaryLabels = getPodTemplateLabels(canary);
 
           for (const candidate of generated.services) {
             if (!serviceSelectsLabels(candidate, stableLabels))
@@ -140,7 +151,7 @@ describe.each(['requests', 'pods'] as const)(
           expect(matchesLabelSelector(parseDeployment(canary).selector, stableLabels)).toBe(false);
           expect(matchesLabelSelector(parseDeployment(canary).selector, canaryLabels)).toBe(true);
         }),
-        { seed: 20261121, numRuns: cases(60, 400) },
+        { seed: 20261121, numRuns: chooseCaseCount(60, 400) },
       );
     });
 
@@ -150,7 +161,7 @@ describe.each(['requests', 'pods'] as const)(
           const { canary, canaryService, stableLabels } = createCanaryObjects(generated);
           if (canaryService === null) return;
 
-          expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
+          expect(serviceSelectsLabels(canaryService, getPodTemplateLabels(canary))).toBe(true);
           expect(serviceSelectsLabels(canaryService, stableLabels)).toBe(false);
           expect(Object.keys(getServiceSelector(canaryService)).length).toBeGreaterThan(0);
         }),
@@ -165,7 +176,7 @@ describe.each(['requests', 'pods'] as const)(
           const [first] = generated.services;
           const requiredLabels = unit === 'pods' && first !== undefined ? getServiceSelector(first) : {};
 
-          for (const [key, labelValue] of Object.entries(labelsOf(canary))) {
+          for (const [key, labelValue] of Object.entries(getPodTemplateLabels(canary))) {
             expect(labelValue).toMatch(LABEL_VALUE_PATTERN);
             expect(labelValue.length).toBeLessThanOrEqual(63);
             if (!Object.hasOwn(requiredLabels, key)) expect(key).not.toMatch(/argocd|fluxcd|helm\.sh/);
@@ -187,14 +198,16 @@ describe.each(['requests', 'pods'] as const)(
             expect(copy).not.toHaveProperty('status');
           }
         }),
-        { seed: 20261123, numRuns: cases(40, 200) },
+        { seed: 20261123, numRuns: chooseCaseCount(40, 200) },
       );
     });
 
     test('resolves the same target for the same objects every time', () => {
       fc.assert(
         fc.property(namespaceArbitrary, ({ objects }) => {
-          expect(resolveIn(objects, { unit, service: 's0' })).toEqual(resolveIn(objects, { unit, service: 's0' }));
+          expect(resolveWorkloadFromObjects(objects, { unit, service: 's0' })).toEqual(
+            resolveWorkloadFromObjects(objects, { unit, service: 's0' }),
+          );
         }),
         { seed: 20261124, numRuns: 100 },
       );

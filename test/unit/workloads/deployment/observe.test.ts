@@ -3,31 +3,41 @@ import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../../sr
 import type { Target } from '../../../../src/model/plan.ts';
 import { mergeCaches } from '../../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { created, deployment, type PodOptions, pod, replicaSet, seeFor, service, slice, targetIn } from './world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  buildServiceEndpointSlice,
+  createPlannedCanaryObject,
+  type OwnedPodOptions,
+  resolveTargetOrThrow,
+} from './world.ts';
 
-const STABLE = deployment();
-const SERVICE = service('checkout', { app: 'checkout' });
-const TARGET = targetIn([STABLE, SERVICE]);
+const STABLE = buildHealthyDeployment();
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const TARGET = resolveTargetOrThrow([STABLE, SERVICE]);
 const STATUS = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
 const buildCanaryWithStatus = (status: Record<string, unknown>, replicas = 1): KubeObject => ({
-  ...created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas),
+  ...createPlannedCanaryObject(buildCacheForTarget(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas),
   status: { ...STATUS, ...status },
 });
 const CANARY = buildCanaryWithStatus({});
-const STABLE_SET = replicaSet(STABLE, 'aaa');
-const CANARY_SET = replicaSet(CANARY, 'bbb', 1, 1);
+const STABLE_SET = buildOwnedReplicaSet(STABLE, 'aaa');
+const CANARY_SET = buildOwnedReplicaSet(CANARY, 'bbb', 1, 1);
 
-const SERVICES = [SERVICE, service('checkout-canary', { app: 'checkout-canary' })];
+const SERVICES = [SERVICE, buildClusterIpService('checkout-canary', { app: 'checkout-canary' })];
 
 /** Observes stable and the canary in a namespace that has both Services and these objects. */
 const observeVersions = (objects: readonly KubeObject[], target: Target = TARGET, includePods = true) =>
-  deploymentWorkload.observe(seeFor(target, [...objects, ...SERVICES], includePods), target);
+  deploymentWorkload.observe(buildCacheForTarget(target, [...objects, ...SERVICES], includePods), target);
 
 describe('observing a version', () => {
   test("reports a version's replicas, endpoints, template hash and images from its objects", () => {
     const image = { containerStatuses: [{ name: 'app', ready: true, imageID: 'docker-pullable://app@sha256:1' }] };
-    const firstPod = pod(STABLE_SET, 'bbbbb', { status: image });
-    const secondPod = pod(STABLE_SET, 'ccccc', { status: image });
+    const firstPod = buildOwnedPod(STABLE_SET, 'bbbbb', { status: image });
+    const secondPod = buildOwnedPod(STABLE_SET, 'ccccc', { status: image });
 
     const { stable } = observeVersions([
       STABLE,
@@ -35,7 +45,7 @@ describe('observing a version', () => {
       STABLE_SET,
       firstPod,
       secondPod,
-      slice('checkout', [{ pod: firstPod.metadata.name }, { pod: secondPod.metadata.name }]),
+      buildServiceEndpointSlice('checkout', [{ pod: firstPod.metadata.name }, { pod: secondPod.metadata.name }]),
     ]);
 
     expect(stable).toEqual({
@@ -67,7 +77,9 @@ describe('observing a version', () => {
     const getTemplateHash = (object: KubeObject) => observeVersions([object]).stable?.template;
 
     expect(getTemplateHash(same)).toBe(getTemplateHash(STABLE));
-    expect(getTemplateHash(deployment({ templateAnnotations: { changed: '1' } }))).not.toBe(getTemplateHash(STABLE));
+    expect(getTemplateHash(buildHealthyDeployment({ templateAnnotations: { changed: '1' } }))).not.toBe(
+      getTemplateHash(STABLE),
+    );
   });
 });
 
@@ -83,24 +95,30 @@ describe('counting ready endpoints', () => {
       { pod: 'd', ready: true, terminating: true },
     ];
 
-    expect(countCanaryEndpoints([slice('checkout-canary', endpoints)])).toBe(2);
+    expect(countCanaryEndpoints([buildServiceEndpointSlice('checkout-canary', endpoints)])).toBe(2);
   });
 
   test('counts a pod once if it is in the EndpointSlices of two IP families', () => {
-    const slices = ['v4', 'v6'].map((name) => slice('checkout-canary', [{ pod: 'a' }, { pod: 'b' }], name));
+    const slices = ['v4', 'v6'].map((name) =>
+      buildServiceEndpointSlice('checkout-canary', [{ pod: 'a' }, { pod: 'b' }], name),
+    );
 
     expect(countCanaryEndpoints(slices)).toBe(2);
   });
 
   test("does not count stable's endpoints for the canary", () => {
-    expect(countCanaryEndpoints([slice('checkout', [{ pod: 'a' }])])).toBe(0);
+    expect(countCanaryEndpoints([buildServiceEndpointSlice('checkout', [{ pod: 'a' }])])).toBe(0);
   });
 
   test("splits a shared Service's endpoints by ReplicaSet, with or without reading the pods", () => {
     const shared: Target = { ...TARGET, canaryService: null };
-    const [firstPod, secondPod] = [pod(STABLE_SET, 'bbbbb'), pod(CANARY_SET, 'ccccc')];
+    const [firstPod, secondPod] = [buildOwnedPod(STABLE_SET, 'bbbbb'), buildOwnedPod(CANARY_SET, 'ccccc')];
     const objects = [STABLE, CANARY, STABLE_SET, CANARY_SET, firstPod, secondPod].concat(
-      slice('checkout', [{ pod: firstPod.metadata.name }, { pod: secondPod.metadata.name }, { pod: 'stray-ddddd' }]),
+      buildServiceEndpointSlice('checkout', [
+        { pod: firstPod.metadata.name },
+        { pod: secondPod.metadata.name },
+        { pod: 'stray-ddddd' },
+      ]),
     );
 
     for (const includePods of [true, false]) {
@@ -114,17 +132,17 @@ describe('counting ready endpoints', () => {
       STABLE,
       CANARY,
       SERVICE,
-      slice('checkout', [{ pod: 'a' }]),
-      slice('checkout-canary', [{ pod: 'b' }]),
+      buildServiceEndpointSlice('checkout', [{ pod: 'a' }]),
+      buildServiceEndpointSlice('checkout-canary', [{ pod: 'b' }]),
     ];
-    const { stable, canary } = deploymentWorkload.observe(seeFor(TARGET, objects), TARGET);
+    const { stable, canary } = deploymentWorkload.observe(buildCacheForTarget(TARGET, objects), TARGET);
 
     expect([stable?.endpoints, canary?.endpoints]).toEqual([1, 0]);
   });
 
   test('reports endpoints as unknown without a Service, or if EndpointSlices were not read', () => {
     const worker: Target = { ...TARGET, service: null, canaryService: null };
-    const { objects } = seeFor(TARGET, [STABLE, SERVICE]);
+    const { objects } = buildCacheForTarget(TARGET, [STABLE, SERVICE]);
 
     expect(observeVersions([STABLE], worker).stable?.endpoints).toBeNull();
     expect(deploymentWorkload.observe({ objects, lists: new Map() }, TARGET).stable?.endpoints).toBeNull();
@@ -133,9 +151,9 @@ describe('counting ready endpoints', () => {
 
 describe('image ids', () => {
   test("reports image ids only for the released containers of the current template's pods", () => {
-    const old = replicaSet(STABLE, 'old', 1);
-    const current = replicaSet(STABLE, 'new', 2);
-    const buildRunningStatus = (imageID: string): PodOptions => ({
+    const old = buildOwnedReplicaSet(STABLE, 'old', 1);
+    const current = buildOwnedReplicaSet(STABLE, 'new', 2);
+    const buildRunningStatus = (imageID: string): OwnedPodOptions => ({
       status: {
         containerStatuses: [
           { name: 'app', ready: true, imageID },
@@ -148,10 +166,10 @@ describe('image ids', () => {
       STABLE,
       old,
       current,
-      pod(old, 'aaaaa', buildRunningStatus('app@sha256:1')),
-      pod(current, 'bbbbb', buildRunningStatus('app@sha256:2')),
-      pod(current, 'ccccc', buildRunningStatus('app@sha256:2')),
-      pod(current, 'ddddd', buildRunningStatus('')),
+      buildOwnedPod(old, 'aaaaa', buildRunningStatus('app@sha256:1')),
+      buildOwnedPod(current, 'bbbbb', buildRunningStatus('app@sha256:2')),
+      buildOwnedPod(current, 'ccccc', buildRunningStatus('app@sha256:2')),
+      buildOwnedPod(current, 'ddddd', buildRunningStatus('')),
     ]);
 
     expect(stable?.imageIds).toEqual(['app@sha256:2']);
@@ -162,7 +180,7 @@ describe('the id of an image that is released by its digest', () => {
   const [DIGEST, OTHER_DIGEST] = [`sha256:${'ab12'.repeat(16)}`, `sha256:${'cd34'.repeat(16)}`];
   const observeImageIds = (image: string, imageID: string): readonly string[] | undefined => {
     const runningPod = {
-      ...pod(STABLE_SET, 'aaaaa', { status: { containerStatuses: [{ name: 'app', ready: true, imageID }] } }),
+      ...buildOwnedPod(STABLE_SET, 'aaaaa', { status: { containerStatuses: [{ name: 'app', ready: true, imageID }] } }),
       spec: { containers: [{ name: 'app', image }] },
     };
     return observeVersions([STABLE, STABLE_SET, runningPod]).stable?.imageIds;
@@ -192,10 +210,12 @@ describe('the digests that nodes have for one image', () => {
     { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-2' } },
   ];
   const buildRunningPod = (set: KubeObject, digest: string): KubeObject =>
-    pod(set, 'aaaaa', { status: { containerStatuses: [{ name: 'app', imageID: `mirror/app@sha256:${digest}` }] } });
+    buildOwnedPod(set, 'aaaaa', {
+      status: { containerStatuses: [{ name: 'app', imageID: `mirror/app@sha256:${digest}` }] },
+    });
 
   test("reports all digests that nodes know for the canary's image, so stable may run any of them", () => {
-    const cache = seeFor(TARGET, [
+    const cache = buildCacheForTarget(TARGET, [
       STABLE,
       STABLE_SET,
       buildRunningPod(STABLE_SET, '1'),
@@ -213,7 +233,7 @@ describe('the digests that nodes have for one image', () => {
 
 describe('the platform of an image', () => {
   const buildRunningPod = (imageID: string, spec: Record<string, unknown>, suffix: string): KubeObject => ({
-    ...pod(STABLE_SET, suffix, { status: { containerStatuses: [{ name: 'app', ready: true, imageID }] } }),
+    ...buildOwnedPod(STABLE_SET, suffix, { status: { containerStatuses: [{ name: 'app', ready: true, imageID }] } }),
     spec,
   });
   const buildNode = (name: string, labels: Record<string, string>): KubeObject => ({
@@ -223,7 +243,7 @@ describe('the platform of an image', () => {
   });
   const nodes = [buildNode('node-1', { 'kubernetes.io/arch': 'arm64' }), buildNode('node-2', {})];
   const observePlatforms = (objects: readonly KubeObject[], cachedNodes: readonly KubeObject[] | null) => {
-    const cache = seeFor(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
+    const cache = buildCacheForTarget(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
     const lists = new Map(cachedNodes === null ? [] : [[toCacheKey(createListRef(NODE, '')), cachedNodes]]);
     return deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET).stable?.platforms;
   };
@@ -250,8 +270,12 @@ describe('the platform of an image', () => {
 describe("the reason why a version's pods are not ready", () => {
   const notReady = buildCanaryWithStatus({ readyReplicas: 0, availableReplicas: 0 });
   const getProblemForPodStatus = (status: Record<string, unknown>) =>
-    observeVersions([STABLE, notReady, CANARY_SET, pod(CANARY_SET, 'zzzzz', { status: { conditions: [], ...status } })])
-      .canary?.problem;
+    observeVersions([
+      STABLE,
+      notReady,
+      CANARY_SET,
+      buildOwnedPod(CANARY_SET, 'zzzzz', { status: { conditions: [], ...status } }),
+    ]).canary?.problem;
   const getProblemForContainer = (fields: Record<string, unknown>) =>
     getProblemForPodStatus({ containerStatuses: [{ name: 'app', ...fields }] });
   const podPrefix = 'pod checkout-canary-bbb-zzzzz';
@@ -302,9 +326,9 @@ describe("the reason why a version's pods are not ready", () => {
       STABLE,
       notReady,
       CANARY_SET,
-      pod(CANARY_SET, 'aaaaa', { status: buildWaitingStatus('ContainerCreating') }),
-      pod(CANARY_SET, 'bbbbb', { status: buildWaitingStatus('ErrImagePull') }),
-      pod(CANARY_SET, 'ccccc', { status: buildWaitingStatus('CrashLoopBackOff'), metadata: terminating }),
+      buildOwnedPod(CANARY_SET, 'aaaaa', { status: buildWaitingStatus('ContainerCreating') }),
+      buildOwnedPod(CANARY_SET, 'bbbbb', { status: buildWaitingStatus('ErrImagePull') }),
+      buildOwnedPod(CANARY_SET, 'ccccc', { status: buildWaitingStatus('CrashLoopBackOff'), metadata: terminating }),
     ]);
 
     expect(canary?.problem).toBe('pod checkout-canary-bbb-bbbbb: container app: ErrImagePull');
@@ -333,7 +357,9 @@ describe("the reason why a version's pods are not ready", () => {
   });
 
   test('reports no pod problem if all pods are ready', () => {
-    expect(observeVersions([STABLE, CANARY, CANARY_SET, pod(CANARY_SET, 'aaaaa')]).canary?.problem).toBeNull();
+    expect(
+      observeVersions([STABLE, CANARY, CANARY_SET, buildOwnedPod(CANARY_SET, 'aaaaa')]).canary?.problem,
+    ).toBeNull();
   });
 
   test('tolerates a malformed pod status', () => {

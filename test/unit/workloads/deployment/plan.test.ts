@@ -4,13 +4,24 @@ import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../../src/model/rollout.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { created, deployment, guard, naming, seeFor, service, targetIn } from './world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  createPlannedCanaryObject,
+  resolveTargetOrThrow,
+  stringWithWordsInOrder,
+  workloadGuard,
+} from './world.ts';
 
-const HOLDER_PATH = `/metadata/labels/${guard.holder.key.replace('/', '~1')}`;
+const HOLDER_PATH = `/metadata/labels/${workloadGuard.holder.key.replace('/', '~1')}`;
 const FENCED_METADATA = {
-  labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+  labels: {
+    [workloadGuard.holder.key]: workloadGuard.holder.value,
+    [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+  },
 };
-const STABLE = deployment({
+const STABLE = buildHealthyDeployment({
   metadata: FENCED_METADATA,
   podSpec: {
     initContainers: [{ name: 'migrate', image: 'app:1' }],
@@ -20,18 +31,18 @@ const STABLE = deployment({
     ],
   },
 });
-const SERVICE = service('checkout', { app: 'checkout' });
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const IMAGES = [
   { container: 'app', image: 'app:2' },
   { container: 'migrate', image: 'app:2' },
 ];
 const STABLE_OBJECTS = [STABLE, SERVICE];
-const TARGET = targetIn(STABLE_OBJECTS, { images: IMAGES });
-const CANARY = created(seeFor(TARGET, STABLE_OBJECTS), TARGET, 'canary', 2);
-const CANARY_SERVICE = created(seeFor(TARGET, STABLE_OBJECTS), TARGET, 'canary-service');
+const TARGET = resolveTargetOrThrow(STABLE_OBJECTS, { images: IMAGES });
+const CANARY = createPlannedCanaryObject(buildCacheForTarget(TARGET, STABLE_OBJECTS), TARGET, 'canary', 2);
+const CANARY_SERVICE = createPlannedCanaryObject(buildCacheForTarget(TARGET, STABLE_OBJECTS), TARGET, 'canary-service');
 
-const planStage = (objects: readonly KubeObject[], stage: WorkloadStage, fencingGuard = guard) =>
-  deploymentWorkload.plan(seeFor(TARGET, objects), TARGET, stage, fencingGuard);
+const planStage = (objects: readonly KubeObject[], stage: WorkloadStage, fencingGuard = workloadGuard) =>
+  deploymentWorkload.plan(buildCacheForTarget(TARGET, objects), TARGET, stage, fencingGuard);
 
 const withMetadata = (object: KubeObject, changes: Record<string, unknown>): KubeObject => ({
   ...object,
@@ -107,11 +118,11 @@ describe('creating the canary', () => {
   test('names stable or its Service if it is missing when the canary is created', () => {
     expect(planStage([SERVICE], { kind: 'canary', replicas: 1 })).toEqual({
       ok: false,
-      problem: naming('Deployment shop/checkout'),
+      problem: stringWithWordsInOrder('Deployment shop/checkout'),
     });
     expect(planStage([STABLE], { kind: 'canary-service' })).toEqual({
       ok: false,
-      problem: naming('Service shop/checkout'),
+      problem: stringWithWordsInOrder('Service shop/checkout'),
     });
   });
 
@@ -119,7 +130,9 @@ describe('creating the canary', () => {
     const shared = { ...TARGET, canaryService: null };
 
     for (const kind of ['canary-service', 'remove-service'] as const) {
-      expect(deploymentWorkload.plan(seeFor(shared, STABLE_OBJECTS), shared, { kind }, guard)).toEqual({
+      expect(
+        deploymentWorkload.plan(buildCacheForTarget(shared, STABLE_OBJECTS), shared, { kind }, workloadGuard),
+      ).toEqual({
         ok: true,
         value: [],
       });
@@ -161,17 +174,17 @@ describe('updating stable', () => {
 
   test('fails to patch stable if its fencing token or containers changed since it was read', () => {
     const planned = planStage(STABLE_OBJECTS, { kind: 'update-stable' });
-    const changedContainers = deployment({ metadata: FENCED_METADATA });
-    const takenOver = withMetadata(STABLE, { labels: { [guard.holder.key]: 'token-2' } });
+    const changedContainers = buildHealthyDeployment({ metadata: FENCED_METADATA });
+    const takenOver = withMetadata(STABLE, { labels: { [workloadGuard.holder.key]: 'token-2' } });
 
     expect(() => applyPlannedPatch(changedContainers, planned)).toThrow();
     expect(() => applyPlannedPatch(takenOver, planned)).toThrow();
   });
 
   test('names a released container that stable no longer has', () => {
-    expect(planStage([deployment({ metadata: FENCED_METADATA })], { kind: 'update-stable' })).toEqual({
+    expect(planStage([buildHealthyDeployment({ metadata: FENCED_METADATA })], { kind: 'update-stable' })).toEqual({
       ok: false,
-      problem: naming('Deployment shop/checkout', 'migrate'),
+      problem: stringWithWordsInOrder('Deployment shop/checkout', 'migrate'),
     });
   });
 });
@@ -201,7 +214,7 @@ describe('removing the canary', () => {
 
   test('refuses to delete a canary that another run holds, or that lacks the managed-by label', () => {
     const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
-    const unlabelled = withMetadata(CANARY, { labels: { [guard.holder.key]: guard.holder.value } });
+    const unlabelled = withMetadata(CANARY, { labels: { [workloadGuard.holder.key]: workloadGuard.holder.value } });
 
     expect(planStage(allObjects, { kind: 'remove-canary' }, otherRunGuard).ok).toBe(false);
     expect(planStage(allObjects, { kind: 'remove-service' }, otherRunGuard).ok).toBe(false);
@@ -209,7 +222,7 @@ describe('removing the canary', () => {
   });
 
   test('deletes the canary without the rollback token, after the point of no return', () => {
-    const { [guard.wayBack.key]: _, ...labels } = CANARY.metadata.labels ?? {};
+    const { [workloadGuard.wayBack.key]: _, ...labels } = CANARY.metadata.labels ?? {};
 
     expect(planStage([...STABLE_OBJECTS, withMetadata(CANARY, { labels })], { kind: 'remove-canary' })).toMatchObject({
       ok: true,

@@ -3,18 +3,27 @@ import { isListRef, type KubeObject, REPLICA_SET } from '../../../../src/kube/ob
 import type { Target } from '../../../../src/model/plan.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { created, deployment, object, pod, replicaSet, seeFor, service, targetIn } from './world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  buildShopObject,
+  createPlannedCanaryObject,
+  resolveTargetOrThrow,
+} from './world.ts';
 
 const createStableAndCanary = (name: string) => {
-  const stable = deployment({ name });
-  const stableService = service('svc', { app: name });
-  const target = targetIn([stable, stableService], { deployment: name });
-  const canary = created(seeFor(target, [stable, stableService]), target, 'canary', 1);
+  const stable = buildHealthyDeployment({ name });
+  const stableService = buildClusterIpService('svc', { app: name });
+  const target = resolveTargetOrThrow([stable, stableService], { deployment: name });
+  const canary = createPlannedCanaryObject(buildCacheForTarget(target, [stable, stableService]), target, 'canary', 1);
   return { stable, canary, target };
 };
 
 const getPodNameRegexes = (target: Target, objects: readonly KubeObject[], includePods = false) =>
-  deploymentWorkload.podsExpression(seeFor(target, objects, includePods), target);
+  deploymentWorkload.podsExpression(buildCacheForTarget(target, objects, includePods), target);
 
 /** Matches a pod's name against the whole regex, as Prometheus does. */
 const matchesPodName = (expression: string | null, object: KubeObject): boolean =>
@@ -23,20 +32,24 @@ const matchesPodName = (expression: string | null, object: KubeObject): boolean 
 describe("the regex for a version's pod names", () => {
   test("builds each version's pod regex from its ReplicaSets, without matching the other version", () => {
     const { stable, canary, target } = createStableAndCanary('checkout');
-    const sets = [replicaSet(stable, '7d9f6'), replicaSet(canary, '5c6d7')] as const;
+    const sets = [buildOwnedReplicaSet(stable, '7d9f6'), buildOwnedReplicaSet(canary, '5c6d7')] as const;
 
     const { stable: stableRegex, canary: canaryRegex } = getPodNameRegexes(target, [stable, canary, ...sets]);
 
     expect(stableRegex).toBe('checkout-7d9f6-[a-z0-9]{5}');
     expect(canaryRegex).toBe('checkout-canary-5c6d7-[a-z0-9]{5}');
-    expect(matchesPodName(stableRegex, pod(sets[0], 'x2b4c'))).toBe(true);
-    expect(matchesPodName(stableRegex, pod(sets[1], 'x2b4c'))).toBe(false);
-    expect(matchesPodName(canaryRegex, pod(sets[0], 'x2b4c'))).toBe(false);
+    expect(matchesPodName(stableRegex, buildOwnedPod(sets[0], 'x2b4c'))).toBe(true);
+    expect(matchesPodName(stableRegex, buildOwnedPod(sets[1], 'x2b4c'))).toBe(false);
+    expect(matchesPodName(canaryRegex, buildOwnedPod(sets[0], 'x2b4c'))).toBe(false);
   });
 
   test('includes every ReplicaSet with replicas in the pod regex, and none that is scaled to 0', () => {
     const { stable, target } = createStableAndCanary('checkout');
-    const sets = [replicaSet(stable, 'bbb'), replicaSet(stable, 'aaa'), replicaSet(stable, 'old', 1, 0)];
+    const sets = [
+      buildOwnedReplicaSet(stable, 'bbb'),
+      buildOwnedReplicaSet(stable, 'aaa'),
+      buildOwnedReplicaSet(stable, 'old', 1, 0),
+    ];
 
     expect(getPodNameRegexes(target, [stable, ...sets]).stable).toBe('(checkout-aaa-|checkout-bbb-)[a-z0-9]{5}');
   });
@@ -45,18 +58,24 @@ describe("the regex for a version's pod names", () => {
     const { stable, target } = createStableAndCanary('checkout');
     const containers = target.images.map(({ container, image }) => ({ name: container, image }));
     const getRegexWithTerminatingPod = (owner: KubeObject) => {
-      const old = replicaSet(owner, 'old', 1, 0);
-      return getPodNameRegexes(target, [owner, replicaSet(owner, 'new', 2), old, pod(old, 'x2b4c')], true).stable;
+      const old = buildOwnedReplicaSet(owner, 'old', 1, 0);
+      return getPodNameRegexes(
+        target,
+        [owner, buildOwnedReplicaSet(owner, 'new', 2), old, buildOwnedPod(old, 'x2b4c')],
+        true,
+      ).stable;
     };
 
     expect(getRegexWithTerminatingPod(stable)).toBe('(checkout-new-|checkout-old-)[a-z0-9]{5}');
-    expect(getRegexWithTerminatingPod(deployment({ podSpec: { containers } }))).toBe('checkout-new-[a-z0-9]{5}');
+    expect(getRegexWithTerminatingPod(buildHealthyDeployment({ podSpec: { containers } }))).toBe(
+      'checkout-new-[a-z0-9]{5}',
+    );
   });
 
   test('returns no pod regex for a version without pods', () => {
     const { stable, target } = createStableAndCanary('checkout');
 
-    expect(getPodNameRegexes(target, [stable, replicaSet(stable, 'aaa', 1, 0)])).toEqual({
+    expect(getPodNameRegexes(target, [stable, buildOwnedReplicaSet(stable, 'aaa', 1, 0)])).toEqual({
       stable: null,
       canary: null,
     });
@@ -64,7 +83,7 @@ describe("the regex for a version's pod names", () => {
 
   test("excludes another owner's ReplicaSet with the same labels from the pod regex", () => {
     const { stable, target } = createStableAndCanary('checkout');
-    const foreign = object(REPLICA_SET, 'foreign', {
+    const foreign = buildShopObject(REPLICA_SET, 'foreign', {
       metadata: { labels: { app: 'checkout' } },
       spec: { replicas: 1 },
     });
@@ -75,14 +94,14 @@ describe("the regex for a version's pod names", () => {
   test('escapes dots as `[.]`, because a PromQL string would consume a backslash', () => {
     const { stable, target } = createStableAndCanary('a.b');
 
-    expect(getPodNameRegexes(target, [stable, replicaSet(stable, '1')]).stable).toBe('a[.]b-1-[a-z0-9]{5}');
+    expect(getPodNameRegexes(target, [stable, buildOwnedReplicaSet(stable, '1')]).stable).toBe('a[.]b-1-[a-z0-9]{5}');
   });
 
   test('truncates long pod name prefixes as the API server does', () => {
     const name = 'x'.repeat(60);
     const { stable, target } = createStableAndCanary(name);
-    const set = replicaSet(stable, '7d9f6');
-    const firstPod = pod(set, 'abcde');
+    const set = buildOwnedReplicaSet(stable, '7d9f6');
+    const firstPod = buildOwnedPod(set, 'abcde');
 
     const { stable: expression } = getPodNameRegexes(target, [stable, set, firstPod]);
 
@@ -93,12 +112,12 @@ describe("the regex for a version's pod names", () => {
   test("lists exact pod names if another Deployment's truncated names have the same prefix", () => {
     const name = 'x'.repeat(60);
     const { stable, target } = createStableAndCanary(name);
-    const neighbour = deployment({ name: `${name}-neighbour`, labels: { app: 'other' } });
-    const [ownSet, neighbourSet] = [replicaSet(stable, 'aaa'), replicaSet(neighbour, 'bbb')];
+    const neighbour = buildHealthyDeployment({ name: `${name}-neighbour`, labels: { app: 'other' } });
+    const [ownSet, neighbourSet] = [buildOwnedReplicaSet(stable, 'aaa'), buildOwnedReplicaSet(neighbour, 'bbb')];
     const [firstPod, secondPod, neighbourPod] = [
-      pod(ownSet, 'ddddd'),
-      pod(ownSet, 'ccccc'),
-      pod(neighbourSet, 'eeeee'),
+      buildOwnedPod(ownSet, 'ddddd'),
+      buildOwnedPod(ownSet, 'ccccc'),
+      buildOwnedPod(neighbourSet, 'eeeee'),
     ];
 
     const { stable: expression } = getPodNameRegexes(target, [
@@ -150,7 +169,7 @@ describe('the lists that a rollout reads', () => {
 
 describe("the label selector for a version's pods", () => {
   const getPodListRef = (version: VersionRole, target: Target, objects: readonly KubeObject[]) =>
-    deploymentWorkload.podsOf(seeFor(target, objects), target, version);
+    deploymentWorkload.podsOf(buildCacheForTarget(target, objects), target, version);
 
   test("lists each version's pods by its own Deployment's selector", () => {
     const { stable, canary, target } = createStableAndCanary('checkout');
@@ -177,8 +196,8 @@ describe("the label selector for a version's pods", () => {
       { key: 'app', operator: 'Exists' },
       { key: 'zone', operator: 'NotIn', values: ['x', 'y'] },
     ];
-    const stable = deployment({ labels, selector: { matchLabels: { app: 'checkout' }, matchExpressions } });
-    const target = targetIn([stable, service('svc', labels)]);
+    const stable = buildHealthyDeployment({ labels, selector: { matchLabels: { app: 'checkout' }, matchExpressions } });
+    const target = resolveTargetOrThrow([stable, buildClusterIpService('svc', labels)]);
 
     expect(getPodListRef('stable', target, [stable]).labelSelector).toBe(
       'app=checkout,tier in (web,api),!legacy,app,zone notin (x,y)',
@@ -203,16 +222,20 @@ describe("the label selector for a version's pods", () => {
 
 test("lists a version's pods newest first", () => {
   const { stable, target } = createStableAndCanary('checkout');
-  const set = replicaSet(stable, 'aaa');
+  const set = buildOwnedReplicaSet(stable, 'aaa');
   const createdAtMinute = (minute: number) => ({ metadata: { creationTimestamp: `2026-01-01T00:0${minute}:00Z` } });
   const pods = [
-    pod(set, 'bbbbb', createdAtMinute(1)),
-    pod(set, 'aaaaa', createdAtMinute(1)),
-    pod(set, 'ccccc', createdAtMinute(2)),
+    buildOwnedPod(set, 'bbbbb', createdAtMinute(1)),
+    buildOwnedPod(set, 'aaaaa', createdAtMinute(1)),
+    buildOwnedPod(set, 'ccccc', createdAtMinute(2)),
   ];
 
   const names = deploymentWorkload
-    .pods(seeFor(target, [stable, set, ...pods, pod(null, '1', { labels: { app: 'checkout' } })]), target, 'stable')
+    .pods(
+      buildCacheForTarget(target, [stable, set, ...pods, buildOwnedPod(null, '1', { labels: { app: 'checkout' } })]),
+      target,
+      'stable',
+    )
     .map(({ metadata }) => metadata.name);
 
   expect(names).toEqual(['checkout-aaa-ccccc', 'checkout-aaa-aaaaa', 'checkout-aaa-bbbbb']);

@@ -1,11 +1,11 @@
 import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { CopiedKind } from '../../../../src/model/spec.ts';
-import { object } from './world.ts';
+import { buildShopObject } from './world.ts';
 
 /** Builds a policy object with typical Helm, Argo CD and kubectl metadata, an owner and a finalizer. */
-export const policy = (kind: CopiedKind, name: string, spec: Record<string, unknown>): KubeObject =>
-  object(COPIED_RESOURCE_KINDS[kind], name, {
+export const buildTrackedPolicy = (kind: CopiedKind, name: string, spec: Record<string, unknown>): KubeObject =>
+  buildShopObject(COPIED_RESOURCE_KINDS[kind], name, {
     metadata: {
       labels: { team: 'a', 'argocd.argoproj.io/instance': 'shop', 'app.kubernetes.io/managed-by': 'Helm' },
       annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{}', 'example.com/why': 'audit' },
@@ -16,5 +16,5 @@ export const policy = (kind: CopiedKind, name: string, spec: Record<string, unkn
     status: { observedGeneration: 1 },
   });
 
-export const selecting = (labels: Record<string, string>): object => ({ matchLabels: labels });
-export const CHECKOUT = selecting({ app: 'checkout' });
+export const buildMatchLabelsSelector = (labels: Record<string, string>): object => ({ matchLabels: labels });
+export const CHECKOUT_POD_SELECTOR = buildMatchLabelsSelector({ app: 'checkout' });

@@ -3,27 +3,30 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, REPLICA_SET } from '../../../../src/kube/objects/objects.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import {
-  created,
-  type DeploymentOptions,
-  deployment,
-  guard,
-  naming,
-  object,
-  ofRule,
-  ownedBy,
-  request,
-  resolveIn,
-  type Strings,
-  see,
-  seeFor,
-  service,
-  targetIn,
+  buildCacheForTarget,
+  buildCacheFromObjects,
+  buildCheckoutWorkloadRequest,
+  buildClusterIpService,
+  buildControllerOwnerRefs,
+  buildHealthyDeployment,
+  buildRuleMatcher,
+  buildShopObject,
+  createPlannedCanaryObject,
+  type HealthyDeploymentOptions,
+  type LabelMap,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+  stringWithWordsInOrder,
+  workloadGuard,
 } from './world.ts';
 
 const PREVIOUS_VERSION = { version: { kind: 'previous' } } as const;
-const SERVICE = service('checkout', { app: 'checkout' });
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const FENCED_METADATA = {
-  labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+  labels: {
+    [workloadGuard.holder.key]: workloadGuard.holder.value,
+    [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+  },
 };
 
 const buildAppContainer = (image: string, level: string) => ({
@@ -33,8 +36,12 @@ const buildAppContainer = (image: string, level: string) => ({
   ports: [{ containerPort: 8080 }],
 });
 
-const buildStableWithImage = (image: string, level = 'info', options: DeploymentOptions = {}): KubeObject =>
-  deployment({ metadata: FENCED_METADATA, podSpec: { containers: [buildAppContainer(image, level)] }, ...options });
+const buildStableWithImage = (image: string, level = 'info', options: HealthyDeploymentOptions = {}): KubeObject =>
+  buildHealthyDeployment({
+    metadata: FENCED_METADATA,
+    podSpec: { containers: [buildAppContainer(image, level)] },
+    ...options,
+  });
 
 const STABLE = buildStableWithImage('app:2');
 
@@ -44,12 +51,12 @@ const getPodTemplate = (workload: KubeObject) => (workload['spec'] as { template
 const buildRevisionReplicaSet = (
   number: number,
   workload: KubeObject,
-  labels: Strings = { app: 'checkout' },
+  labels: LabelMap = { app: 'checkout' },
 ): KubeObject =>
-  object(REPLICA_SET, `checkout-${number}`, {
+  buildShopObject(REPLICA_SET, `checkout-${number}`, {
     metadata: {
       labels: { ...labels, 'pod-template-hash': `hash-${number}` },
-      ownerReferences: ownedBy(STABLE),
+      ownerReferences: buildControllerOwnerRefs(STABLE),
       annotations: { 'deployment.kubernetes.io/revision': `${number}` },
     },
     spec: {
@@ -69,13 +76,14 @@ const OBJECTS_WITH_HISTORY = [
   buildRevisionReplicaSet(3, STABLE),
 ];
 
-const listRollbackFindings = (objects: readonly KubeObject[]) => resolveIn(objects, PREVIOUS_VERSION).findings;
+const listRollbackFindings = (objects: readonly KubeObject[]) =>
+  resolveWorkloadFromObjects(objects, PREVIOUS_VERSION).findings;
 const listRollbackErrors = (objects: readonly KubeObject[]) =>
   listRollbackFindings(objects).filter(({ severity }) => severity === 'error');
 
 describe('finding the previous version for `command: rollback`', () => {
   test('rolls back to the whole template of the newest ReplicaSet that is not the current one', () => {
-    const { target } = resolveIn(OBJECTS_WITH_HISTORY, PREVIOUS_VERSION);
+    const { target } = resolveWorkloadFromObjects(OBJECTS_WITH_HISTORY, PREVIOUS_VERSION);
 
     expect(target?.images).toEqual([{ container: 'app', image: 'app:1' }]);
     expect(target?.template).toEqual({
@@ -86,14 +94,14 @@ describe('finding the previous version for `command: rollback`', () => {
 
   test('names the non-image fields that a rollback changes, without their values', () => {
     expect(listRollbackFindings(OBJECTS_WITH_HISTORY)).toMatchObject([
-      ofRule('rollback-changes-config', 2, 'containers[app].env[LEVEL].value'),
+      buildRuleMatcher('rollback-changes-config', 2, 'containers[app].env[LEVEL].value'),
     ]);
     expect(listRollbackFindings(OBJECTS_WITH_HISTORY)[0]?.message).not.toMatch(/debug|\.image/);
   });
 
   test('after a rollback, treats the version that was rolled back as the previous one', () => {
     const rolledBack = buildStableWithImage('app:1');
-    const { target } = resolveIn(
+    const { target } = resolveWorkloadFromObjects(
       [
         rolledBack,
         SERVICE,
@@ -107,7 +115,7 @@ describe('finding the previous version for `command: rollback`', () => {
   });
 
   test('rolls back to a revision that differs only in its environment, with the same images', () => {
-    const { target } = resolveIn(
+    const { target } = resolveWorkloadFromObjects(
       [STABLE, SERVICE, buildRevisionReplicaSet(2, buildStableWithImage('app:2', 'debug'))],
       PREVIOUS_VERSION,
     );
@@ -126,7 +134,7 @@ describe('finding the previous version for `command: rollback`', () => {
       buildRevisionReplicaSet(1, buildStableWithImage('app:1')),
       buildRevisionReplicaSet(2, buildStableWithImage('docker.io/library/app:2')),
     ];
-    const { target } = resolveIn(
+    const { target } = resolveWorkloadFromObjects(
       [stable, SERVICE, ...before, buildRevisionReplicaSet(3, buildStableWithImage('app:2'))],
       PREVIOUS_VERSION,
     );
@@ -151,7 +159,9 @@ describe('finding the previous version for `command: rollback`', () => {
       buildRevisionReplicaSet(2, STABLE),
     ];
 
-    expect(resolveIn(objects, PREVIOUS_VERSION).target?.images).toEqual([{ container: 'app', image: 'app:1' }]);
+    expect(resolveWorkloadFromObjects(objects, PREVIOUS_VERSION).target?.images).toEqual([
+      { container: 'app', image: 'app:1' },
+    ]);
     expect(listRollbackFindings(objects)).toEqual([]);
   });
 
@@ -165,23 +175,23 @@ describe('finding the previous version for `command: rollback`', () => {
   test('rejects a rollback without an earlier ReplicaSet, and names `revisionHistoryLimit: 0` if set', () => {
     const [noRevision] = listRollbackErrors([STABLE, SERVICE, buildRevisionReplicaSet(3, STABLE)]);
     const [noHistory] = listRollbackErrors([
-      deployment({ metadata: FENCED_METADATA, spec: { revisionHistoryLimit: 0 } }),
+      buildHealthyDeployment({ metadata: FENCED_METADATA, spec: { revisionHistoryLimit: 0 } }),
       SERVICE,
-      buildRevisionReplicaSet(3, deployment()),
+      buildRevisionReplicaSet(3, buildHealthyDeployment()),
     ]);
 
     expect(noRevision?.message).not.toContain('revisionHistoryLimit');
     expect(noRevision?.code).toBe('nothing-to-roll-back');
-    expect(noHistory).toMatchObject(ofRule('rollback-no-revision', 'revisionHistoryLimit: 0'));
-    expect(noHistory?.advice).toEqual(naming('revisionHistoryLimit', 1));
+    expect(noHistory).toMatchObject(buildRuleMatcher('rollback-no-revision', 'revisionHistoryLimit: 0'));
+    expect(noHistory?.advice).toEqual(stringWithWordsInOrder('revisionHistoryLimit', 1));
   });
 
   test('does not treat a rollback as an unchanged release', () => {
-    const workloadRequest = request(PREVIOUS_VERSION);
+    const workloadRequest = buildCheckoutWorkloadRequest(PREVIOUS_VERSION);
 
     expect(
       deploymentWorkload.isUnchanged(
-        see(deploymentWorkload.discoveryReads(workloadRequest), OBJECTS_WITH_HISTORY),
+        buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), OBJECTS_WITH_HISTORY),
         workloadRequest,
       ),
     ).toBe(false);
@@ -192,22 +202,26 @@ describe('finding the previous version for `command: rollback`', () => {
     const stable = buildStableWithImage('app:2', 'info', { labels, selector: { matchLabels: { app: 'checkout' } } });
     const [finding, ...others] = listRollbackErrors([
       stable,
-      service('checkout', labels),
+      buildClusterIpService('checkout', labels),
       buildRevisionReplicaSet(2, buildStableWithImage('app:1')),
     ]);
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ code: 'unsafe-labels' });
-    expect(finding).toMatchObject(ofRule('template-labels-changed', 'Service checkout', 'tier=web'));
+    expect(finding).toMatchObject(buildRuleMatcher('template-labels-changed', 'Service checkout', 'tier=web'));
   });
 
   test('reports a rollback that changes a label which separates stable from the canary', () => {
     const selector = { matchExpressions: [{ key: 'app', operator: 'In', values: ['checkout', 'shop'] }] };
     const stable = buildStableWithImage('app:2', 'info', { labels: { app: 'shop' }, selector });
-    const objects = [stable, service('web', { app: 'web' }), buildRevisionReplicaSet(2, buildStableWithImage('app:1'))];
+    const objects = [
+      stable,
+      buildClusterIpService('web', { app: 'web' }),
+      buildRevisionReplicaSet(2, buildStableWithImage('app:1')),
+    ];
 
     expect(listRollbackFindings(objects)).toContainEqual(
-      expect.objectContaining(ofRule('template-labels-changed', 'Label app')),
+      expect.objectContaining(buildRuleMatcher('template-labels-changed', 'Label app')),
     );
   });
 
@@ -221,16 +235,21 @@ describe('finding the previous version for `command: rollback`', () => {
 });
 
 describe('releasing the previous version', () => {
-  const target = targetIn(OBJECTS_WITH_HISTORY, PREVIOUS_VERSION);
+  const target = resolveTargetOrThrow(OBJECTS_WITH_HISTORY, PREVIOUS_VERSION);
   const planUpdate = (stable: KubeObject) =>
-    deploymentWorkload.plan(seeFor(target, [stable, SERVICE]), target, { kind: 'update-stable' }, guard);
+    deploymentWorkload.plan(
+      buildCacheForTarget(target, [stable, SERVICE]),
+      target,
+      { kind: 'update-stable' },
+      workloadGuard,
+    );
   const update = planUpdate(STABLE);
   const body = update.ok ? update.value[0]?.body : null;
   const applyUpdate = (stable: KubeObject): KubeObject =>
     jsonpatch.applyPatch(structuredClone(stable), JSON.parse(JSON.stringify(body)), true).newDocument;
 
   test("creates the canary from the previous template, with the canary's labels", () => {
-    const canary = created(seeFor(target, OBJECTS_WITH_HISTORY), target, 'canary');
+    const canary = createPlannedCanaryObject(buildCacheForTarget(target, OBJECTS_WITH_HISTORY), target, 'canary');
 
     expect(getPodTemplate(canary)).toEqual({
       metadata: { labels: { app: 'checkout-canary' } },
@@ -254,16 +273,18 @@ describe('releasing the previous version', () => {
   });
 
   test('does not treat stable as updated if only its image matches the previous template', () => {
-    const envOnlyTarget = targetIn(
+    const envOnlyTarget = resolveTargetOrThrow(
       [STABLE, SERVICE, buildRevisionReplicaSet(2, buildStableWithImage('app:2', 'debug'))],
       PREVIOUS_VERSION,
     );
     const getProgress = (stable: KubeObject) =>
-      deploymentWorkload.progress(seeFor(envOnlyTarget, [stable, SERVICE]), envOnlyTarget, { kind: 'update-stable' });
+      deploymentWorkload.progress(buildCacheForTarget(envOnlyTarget, [stable, SERVICE]), envOnlyTarget, {
+        kind: 'update-stable',
+      });
 
     expect(getProgress(STABLE)).toEqual({
       kind: 'pending',
-      waitingFor: naming('pod template', 'Deployment shop/checkout'),
+      waitingFor: stringWithWordsInOrder('pod template', 'Deployment shop/checkout'),
     });
     expect(getProgress(buildStableWithImage('app:2', 'debug'))).toMatchObject({
       kind: 'pending',
@@ -273,7 +294,7 @@ describe('releasing the previous version', () => {
 
   test("changes stable's template hash when it is updated to the previous template", () => {
     const observeStable = (stable: KubeObject) =>
-      deploymentWorkload.observe(seeFor(target, [stable, SERVICE]), target).stable;
+      deploymentWorkload.observe(buildCacheForTarget(target, [stable, SERVICE]), target).stable;
 
     expect(observeStable(applyUpdate(STABLE))?.template).not.toBe(observeStable(STABLE)?.template);
   });

@@ -2,11 +2,21 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../../src/model/rollout.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { created, deployment, naming, pod, replicaSet, seeFor, service, slice, targetIn } from './world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  buildServiceEndpointSlice,
+  createPlannedCanaryObject,
+  resolveTargetOrThrow,
+  stringWithWordsInOrder,
+} from './world.ts';
 
-const STABLE = deployment();
-const SERVICE = service('checkout', { app: 'checkout' });
-const TARGET = targetIn([STABLE, SERVICE]);
+const STABLE = buildHealthyDeployment();
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const TARGET = resolveTargetOrThrow([STABLE, SERVICE]);
 const DEADLINE_EXCEEDED = {
   type: 'Progressing',
   status: 'False',
@@ -20,7 +30,12 @@ const buildReplicaCounts = (count: number) => ({
   availableReplicas: count,
 });
 const buildCanaryWithStatus = (status: Record<string, unknown>, replicas = 3): KubeObject => {
-  const canaryDeployment = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
+  const canaryDeployment = createPlannedCanaryObject(
+    buildCacheForTarget(TARGET, [STABLE, SERVICE]),
+    TARGET,
+    'canary',
+    replicas,
+  );
   return {
     ...canaryDeployment,
     metadata: { ...canaryDeployment.metadata, generation: 2 },
@@ -28,23 +43,23 @@ const buildCanaryWithStatus = (status: Record<string, unknown>, replicas = 3): K
   };
 };
 const buildReadyEndpoints = (serviceName: string, count: number) =>
-  slice(
+  buildServiceEndpointSlice(
     serviceName,
     [...Array(count).keys()].map((index) => ({ pod: `p${index}` })),
   );
 
-const CANARY_SERVICE = service('checkout-canary', { app: 'checkout-canary' });
+const CANARY_SERVICE = buildClusterIpService('checkout-canary', { app: 'checkout-canary' });
 
 /** Returns a stage's progress. For the stages that wait for pods, both Services are added to the objects. */
 const getStageProgress = (objects: readonly KubeObject[], stage: WorkloadStage) => {
   const services = stage.kind === 'canary' || stage.kind === 'update-stable' ? [SERVICE, CANARY_SERVICE] : [];
-  return deploymentWorkload.progress(seeFor(TARGET, [...objects, ...services]), TARGET, stage);
+  return deploymentWorkload.progress(buildCacheForTarget(TARGET, [...objects, ...services]), TARGET, stage);
 };
 
 const DONE = { kind: 'done' };
 const buildPendingMatcher = (...words: readonly (string | number)[]) => ({
   kind: 'pending',
-  waitingFor: naming(...words),
+  waitingFor: stringWithWordsInOrder(...words),
 });
 
 describe('progress of the canary stage', () => {
@@ -61,8 +76,8 @@ describe('progress of the canary stage', () => {
 
   test("reports the ready count and the worst pod's reason while the canary is pending", () => {
     const object = buildCanaryWithStatus({ ...buildReplicaCounts(3), readyReplicas: 1 });
-    const set = replicaSet(object, 'abc');
-    const broken = pod(set, 'aaaaa', {
+    const set = buildOwnedReplicaSet(object, 'abc');
+    const broken = buildOwnedPod(set, 'aaaaa', {
       status: {
         conditions: [],
         containerStatuses: [
@@ -114,7 +129,7 @@ describe('progress of the canary stage', () => {
     ).toEqual({
       kind: 'failed',
       code: 'canary-not-ready',
-      reason: naming(1, 3, 'progressDeadlineSeconds', DEADLINE_EXCEEDED.message),
+      reason: stringWithWordsInOrder(1, 3, 'progressDeadlineSeconds', DEADLINE_EXCEEDED.message),
     });
   });
 
@@ -132,7 +147,7 @@ describe('progress of the canary stage', () => {
 describe('updating stable', () => {
   const stage = { kind: 'update-stable' } as const;
   const buildUpdatedStable = (status: Record<string, unknown> = {}, spec: Record<string, unknown> = {}) =>
-    deployment({ status, spec, podSpec: { containers: [{ name: 'app', image: 'app:2' }] } });
+    buildHealthyDeployment({ status, spec, podSpec: { containers: [{ name: 'app', image: 'app:2' }] } });
   const readyEndpoints = buildReadyEndpoints('checkout', 3);
 
   test('finishes updating stable when all pods are updated, ready and in the EndpointSlices', () => {
@@ -143,7 +158,10 @@ describe('updating stable', () => {
     const image = 'docker.io/library/app:2';
 
     expect(
-      getStageProgress([deployment({ podSpec: { containers: [{ name: 'app', image }] } }), readyEndpoints], stage),
+      getStageProgress(
+        [buildHealthyDeployment({ podSpec: { containers: [{ name: 'app', image }] } }), readyEndpoints],
+        stage,
+      ),
     ).toEqual(DONE);
   });
 
@@ -168,7 +186,11 @@ describe('updating stable', () => {
 });
 
 describe('progress of creating the canary Service and removing the canary', () => {
-  const canaryService = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary-service');
+  const canaryService = createPlannedCanaryObject(
+    buildCacheForTarget(TARGET, [STABLE, SERVICE]),
+    TARGET,
+    'canary-service',
+  );
 
   test('finishes a create stage once the Service exists, and a remove stage once the object is gone', () => {
     expect(getStageProgress([canaryService], { kind: 'canary-service' })).toEqual(DONE);

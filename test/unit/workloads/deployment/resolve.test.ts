@@ -3,31 +3,32 @@ import { DEPLOYMENT, type KubeObject, toCacheKey } from '../../../../src/kube/ob
 import { mergeCaches } from '../../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import {
-  type Changes,
-  deployment,
-  guard,
-  naming,
-  object,
-  ofRule,
-  pod,
-  replicaSet,
-  request,
-  resolveIn,
-  see,
-  service,
-  targetIn,
+  buildCacheFromObjects,
+  buildCheckoutWorkloadRequest,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  buildRuleMatcher,
+  buildShopObject,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+  stringWithWordsInOrder,
+  type WorkloadRequestOverrides,
+  workloadGuard,
 } from './world.ts';
 
-const SERVICE = service('checkout', { app: 'checkout' });
-const HEALTHY_OBJECTS = [deployment(), SERVICE];
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const HEALTHY_OBJECTS = [buildHealthyDeployment(), SERVICE];
 
-const listFindings = (objects: readonly KubeObject[], changes: Changes = {}) => resolveIn(objects, changes).findings;
-const listReasonCodes = (objects: readonly KubeObject[], changes: Changes = {}) =>
+const listFindings = (objects: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
+  resolveWorkloadFromObjects(objects, changes).findings;
+const listReasonCodes = (objects: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
   listFindings(objects, changes).map(({ code }) => code);
 
 describe('a healthy Deployment with one Service', () => {
   test('resolves a healthy Deployment to a target without findings', () => {
-    const { target, findings } = resolveIn(HEALTHY_OBJECTS);
+    const { target, findings } = resolveWorkloadFromObjects(HEALTHY_OBJECTS);
 
     expect(findings).toEqual([]);
     expect(target).toEqual({
@@ -50,13 +51,13 @@ describe('a healthy Deployment with one Service', () => {
   test("shares stable's Service with the canary for a replica split", () => {
     const labels = { app: 'checkout', component: 'server' };
 
-    const target = targetIn([deployment({ labels }), SERVICE], { unit: 'pods' });
+    const target = resolveTargetOrThrow([buildHealthyDeployment({ labels }), SERVICE], { unit: 'pods' });
 
     expect(target).toMatchObject({ service: 'checkout', canaryService: null, relabel: { component: 'server-canary' } });
   });
 
   test("adds a track label to the canary if a shared Service selects by all of stable's labels", () => {
-    const target = targetIn(HEALTHY_OBJECTS, { unit: 'pods' });
+    const target = resolveTargetOrThrow(HEALTHY_OBJECTS, { unit: 'pods' });
 
     expect(target).toMatchObject({
       relabel: { 'canary-rollout.github.io/track': 'canary' },
@@ -67,27 +68,44 @@ describe('a healthy Deployment with one Service', () => {
 
 describe('the state of stable', () => {
   test.each([
-    ['paused', { spec: { paused: true } }, ofRule('stable-paused')],
-    ['scaled to zero', { replicas: 0 }, ofRule('stable-zero-replicas')],
-    ['mid-rollout', { status: { replicas: 4, updatedReplicas: 2 } }, ofRule('stable-rolling-out', 2, 3, 3, 3, 4)],
-    ['not seen by its controller yet', { status: { observedGeneration: 3 } }, ofRule('stable-rolling-out')],
-    ['short of ready pods', { status: { readyReplicas: 1, availableReplicas: 1 } }, ofRule('stable-not-ready', 1, 3)],
-    ['being deleted', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } }, ofRule('stable-terminating')],
+    ['paused', { spec: { paused: true } }, buildRuleMatcher('stable-paused')],
+    ['scaled to zero', { replicas: 0 }, buildRuleMatcher('stable-zero-replicas')],
+    [
+      'mid-rollout',
+      { status: { replicas: 4, updatedReplicas: 2 } },
+      buildRuleMatcher('stable-rolling-out', 2, 3, 3, 3, 4),
+    ],
+    ['not seen by its controller yet', { status: { observedGeneration: 3 } }, buildRuleMatcher('stable-rolling-out')],
+    [
+      'short of ready pods',
+      { status: { readyReplicas: 1, availableReplicas: 1 } },
+      buildRuleMatcher('stable-not-ready', 1, 3),
+    ],
+    [
+      'being deleted',
+      { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } },
+      buildRuleMatcher('stable-terminating'),
+    ],
   ])('rejects a Deployment that is %s', (_, options, expected) => {
-    expect(listFindings([deployment(options), SERVICE])).toMatchObject([
+    expect(listFindings([buildHealthyDeployment(options), SERVICE])).toMatchObject([
       { severity: 'error', code: 'stable-not-healthy', ...expected },
     ]);
   });
 
   test('names kube-downscaler if it scaled stable to zero', () => {
-    const stable = deployment({ replicas: 0, metadata: { annotations: { 'downscaler/original-replicas': '2' } } });
+    const stable = buildHealthyDeployment({
+      replicas: 0,
+      metadata: { annotations: { 'downscaler/original-replicas': '2' } },
+    });
 
-    expect(listFindings([stable, SERVICE])[0]?.advice).toEqual(naming('kube-downscaler', 'downscaler/exclude'));
+    expect(listFindings([stable, SERVICE])[0]?.advice).toEqual(
+      stringWithWordsInOrder('kube-downscaler', 'downscaler/exclude'),
+    );
   });
 
   test('names the Argo Rollout that runs the pods instead of stable', () => {
-    const stable = deployment({ replicas: 0 });
-    const set = replicaSet(stable, 'abc');
+    const stable = buildHealthyDeployment({ replicas: 0 });
+    const set = buildOwnedReplicaSet(stable, 'abc');
     const owner = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'checkout', uid: 'r', controller: true };
     const template = { metadata: { labels: { ...set.metadata.labels, 'rollouts-pod-template-hash': 'abc' } } };
     const rolloutReplicaSet = {
@@ -98,25 +116,25 @@ describe('the state of stable', () => {
 
     const advice = listFindings([stable, SERVICE, rolloutReplicaSet])[0]?.advice;
 
-    expect(advice).toEqual(naming('Rollout checkout'));
+    expect(advice).toEqual(stringWithWordsInOrder('Rollout checkout'));
     expect(advice).not.toContain('kubectl');
   });
 
   test('explains an unready stable by its worst pod', () => {
-    const stable = deployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
-    const set = replicaSet(stable, 'abc');
+    const stable = buildHealthyDeployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
+    const set = buildOwnedReplicaSet(stable, 'abc');
     const waiting = { reason: 'CrashLoopBackOff', message: 'back-off' };
-    const broken = pod(set, 'aaaaa', {
+    const broken = buildOwnedPod(set, 'aaaaa', {
       status: { conditions: [], containerStatuses: [{ name: 'app', restartCount: 2, state: { waiting } }] },
     });
 
     expect(listFindings([stable, SERVICE, set, broken])[0]).toMatchObject(
-      ofRule('stable-not-ready', 'checkout-abc-aaaaa', 'app', 'CrashLoopBackOff', 2),
+      buildRuleMatcher('stable-not-ready', 'checkout-abc-aaaaa', 'app', 'CrashLoopBackOff', 2),
     );
   });
 
   test('suggests `kubectl set image` if stable has no replicas', () => {
-    const [finding] = listFindings([deployment({ replicas: 0 }), SERVICE]);
+    const [finding] = listFindings([buildHealthyDeployment({ replicas: 0 }), SERVICE]);
 
     expect(finding?.rule).toBe('stable-zero-replicas');
     expect(finding?.advice).toContain('`kubectl -n shop set image deployment/checkout app=app:2`');
@@ -125,26 +143,28 @@ describe('the state of stable', () => {
   test("names the Deployment behind stable's Service, or its owner, if stable has no replicas", () => {
     const owner = { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: 'u', controller: true };
     const labels = { app: 'checkout-primary' };
-    const primaryService = service('checkout', labels);
-    const idle = deployment({ replicas: 0 });
-    const buildPrimary = (metadata = {}) => deployment({ name: 'checkout-primary', labels, metadata });
+    const primaryService = buildClusterIpService('checkout', labels);
+    const idle = buildHealthyDeployment({ replicas: 0 });
+    const buildPrimary = (metadata = {}) => buildHealthyDeployment({ name: 'checkout-primary', labels, metadata });
 
-    expect(listFindings([idle, buildPrimary(), primaryService])[0]?.advice).toEqual(naming('checkout-primary'));
+    expect(listFindings([idle, buildPrimary(), primaryService])[0]?.advice).toEqual(
+      stringWithWordsInOrder('checkout-primary'),
+    );
     expect(listFindings([idle, buildPrimary({ ownerReferences: [owner] }), primaryService])[0]?.advice).toEqual(
-      naming('Canary checkout'),
+      stringWithWordsInOrder('Canary checkout'),
     );
   });
 
   test('reports a missing Deployment, and suggests a similar name', () => {
-    const { target, findings } = resolveIn(HEALTHY_OBJECTS, { deployment: 'chekout' });
+    const { target, findings } = resolveWorkloadFromObjects(HEALTHY_OBJECTS, { deployment: 'chekout' });
 
     expect(target).toBeNull();
     expect(findings).toMatchObject([{ code: 'deployment-not-found', where: 'Deployment shop/chekout' }]);
-    expect(findings[0]?.advice).toEqual(naming('"checkout"'));
+    expect(findings[0]?.advice).toEqual(stringWithWordsInOrder('"checkout"'));
   });
 
   test('reports problems with stable, the image and the Service together', () => {
-    const stable = deployment({ spec: { paused: true } });
+    const stable = buildHealthyDeployment({ spec: { paused: true } });
 
     expect(listReasonCodes([stable], { images: [{ container: 'nope', image: 'x' }] })).toEqual([
       'stable-not-healthy',
@@ -161,8 +181,8 @@ describe("another kind of workload with the Deployment's name", () => {
     plural: `${name.toLowerCase()}s`,
   });
   const resolveWithSameNameWorkloads = (workloads: readonly KubeObject[]) => {
-    const workloadRequest = request();
-    const cache = see(deploymentWorkload.discoveryReads(workloadRequest), []);
+    const workloadRequest = buildCheckoutWorkloadRequest();
+    const cache = buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), []);
     const objects = deploymentWorkload
       .sameNameWorkloads(workloadRequest)
       .map(
@@ -186,15 +206,19 @@ describe("another kind of workload with the Deployment's name", () => {
     ['argoproj.io/v1alpha1', 'Rollout', 'Rollout'],
     ['serving.knative.dev/v1', 'Service', 'Knative Service'],
   ])('reports a same-named %s %s as an unsupported workload kind', (apiVersion, name, title) => {
-    const [finding, ...others] = resolveWithSameNameWorkloads([object(buildKind(apiVersion, name), 'checkout')]);
+    const [finding, ...others] = resolveWithSameNameWorkloads([
+      buildShopObject(buildKind(apiVersion, name), 'checkout'),
+    ]);
 
     expect(others).toEqual([]);
     expect(finding?.code).toBe('deployment-not-found');
-    expect(finding).toMatchObject(ofRule('workload-kind-unsupported', 'checkout', title));
+    expect(finding).toMatchObject(buildRuleMatcher('workload-kind-unsupported', 'checkout', title));
   });
 
   test('reports `deployment-missing` if no workload has the name', () => {
-    expect(resolveWithSameNameWorkloads([])[0]).toMatchObject(ofRule('deployment-missing', 'Deployment shop/checkout'));
+    expect(resolveWithSameNameWorkloads([])[0]).toMatchObject(
+      buildRuleMatcher('deployment-missing', 'Deployment shop/checkout'),
+    );
   });
 
   // Knative names a revision's Deployment like this. Few ServiceAccounts may read Knative Services.
@@ -209,20 +233,22 @@ describe("another kind of workload with the Deployment's name", () => {
   };
 
   test("recognises a Knative Service by its revisions' Deployments alone", () => {
-    expect(listFindings([deployment(revision)])).toMatchObject([
+    expect(listFindings([buildHealthyDeployment(revision)])).toMatchObject([
       {
         code: 'deployment-not-found',
         where: 'Knative Service shop/checkout',
-        advice: naming('`deployment: ksvc/NAME`'),
+        advice: stringWithWordsInOrder('`deployment: ksvc/NAME`'),
       },
     ]);
   });
 
   test("names the Knative Service if `deployment` is one of its revisions' Deployments", () => {
-    const [finding] = listFindings([deployment(revision), SERVICE], { deployment: 'checkout-00007-deployment' });
+    const [finding] = listFindings([buildHealthyDeployment(revision), SERVICE], {
+      deployment: 'checkout-00007-deployment',
+    });
 
     expect(finding?.code).toBe('owned-by-controller');
-    expect(finding?.advice).toEqual(naming('Knative Service checkout'));
+    expect(finding?.advice).toEqual(stringWithWordsInOrder('Knative Service checkout'));
   });
 });
 
@@ -234,16 +260,16 @@ describe('controllers that own stable', () => {
     ['ClusterServiceVersion', 'operators.coreos.com/v1alpha1', true],
   ])('reports a stable Deployment that is owned by a %s', (kind, apiVersion, controller) => {
     const owner = { apiVersion, kind, name: 'owner', uid: 'o', ...(controller === undefined ? {} : { controller }) };
-    const stable = deployment({ metadata: { ownerReferences: [owner] } });
+    const stable = buildHealthyDeployment({ metadata: { ownerReferences: [owner] } });
 
     expect(listFindings([stable, SERVICE])).toMatchObject([
-      ofRule('controller-owns-stable', `${kind} owner`, apiVersion),
+      buildRuleMatcher('controller-owns-stable', `${kind} owner`, apiVersion),
     ]);
   });
 });
 
 describe('assigning images to containers', () => {
-  const multiContainer = deployment({
+  const multiContainer = buildHealthyDeployment({
     podSpec: {
       containers: [
         { name: 'app', image: 'app:1' },
@@ -259,12 +285,14 @@ describe('assigning images to containers', () => {
       { container: 'app', image: 'app:2' },
     ];
 
-    expect(targetIn([multiContainer, SERVICE], { images }).images).toEqual(images);
+    expect(resolveTargetOrThrow([multiContainer, SERVICE], { images }).images).toEqual(images);
   });
 
   test('assigns an unnamed image to the only container that runs its repository', () => {
     expect(
-      targetIn([multiContainer, SERVICE], { images: [{ container: null, image: 'docker.io/library/app:2' }] }).images,
+      resolveTargetOrThrow([multiContainer, SERVICE], {
+        images: [{ container: null, image: 'docker.io/library/app:2' }],
+      }).images,
     ).toEqual([{ container: 'app', image: 'docker.io/library/app:2' }]);
   });
 
@@ -272,14 +300,15 @@ describe('assigning images to containers', () => {
     const buildUnnamedImage = (image: string) => ({ container: null, image });
 
     expect(
-      targetIn([multiContainer, SERVICE], { images: [buildUnnamedImage('proxy:2'), buildUnnamedImage('app:2')] })
-        .images,
+      resolveTargetOrThrow([multiContainer, SERVICE], {
+        images: [buildUnnamedImage('proxy:2'), buildUnnamedImage('app:2')],
+      }).images,
     ).toEqual([
       { container: 'proxy', image: 'proxy:2' },
       { container: 'app', image: 'app:2' },
     ]);
     expect(
-      targetIn([multiContainer, SERVICE], {
+      resolveTargetOrThrow([multiContainer, SERVICE], {
         images: [buildUnnamedImage('ghcr.io/acme/app:2'), buildUnnamedImage('app:2')],
       }).images,
     ).toEqual([{ container: 'app', image: 'app:2' }]);
@@ -287,7 +316,7 @@ describe('assigning images to containers', () => {
       listFindings([multiContainer, SERVICE], {
         images: [buildUnnamedImage('worker:2'), buildUnnamedImage('app:2')],
       })[0],
-    ).toMatchObject(ofRule('image-repository-unknown', 'worker:2'));
+    ).toMatchObject(buildRuleMatcher('image-repository-unknown', 'worker:2'));
   });
 
   test('requires a container name for a new repository if there are several containers', () => {
@@ -296,16 +325,16 @@ describe('assigning images to containers', () => {
     expect(finding).toMatchObject({
       code: 'invalid-config',
       where: 'image',
-      advice: naming('app=new:2', 'proxy=new:2'),
+      advice: stringWithWordsInOrder('app=new:2', 'proxy=new:2'),
     });
-    expect(finding).toMatchObject(ofRule('image-container-ambiguous', 2, 'app, proxy, migrate (init)'));
+    expect(finding).toMatchObject(buildRuleMatcher('image-container-ambiguous', 2, 'app, proxy, migrate (init)'));
   });
 
   test('lists the containers and suggests the closest if an image names an unknown one', () => {
     const [finding] = listFindings([multiContainer, SERVICE], { images: [{ container: 'prox', image: 'p:2' }] });
 
-    expect(finding).toMatchObject(ofRule('image-container-missing', 'prox', 'app, proxy, migrate (init)'));
-    expect(finding?.advice).toEqual(naming('proxy=p:2'));
+    expect(finding).toMatchObject(buildRuleMatcher('image-container-missing', 'prox', 'app, proxy, migrate (init)'));
+    expect(finding?.advice).toEqual(stringWithWordsInOrder('proxy=p:2'));
   });
 
   test('rejects two images for the same container', () => {
@@ -315,26 +344,26 @@ describe('assigning images to containers', () => {
     ];
 
     expect(listFindings([multiContainer, SERVICE], { images })[0]).toMatchObject(
-      ofRule('image-container-repeated', 'app'),
+      buildRuleMatcher('image-container-repeated', 'app'),
     );
   });
 });
 
 describe('existing objects that conflict with the canary', () => {
   const buildLeftoverCanary = (rolloutId: string): KubeObject => {
-    const target = targetIn(HEALTHY_OBJECTS, { rolloutId });
+    const target = resolveTargetOrThrow(HEALTHY_OBJECTS, { rolloutId });
     const labels = {
       'app.kubernetes.io/managed-by': 'canary-rollout',
-      [guard.wayBack.key]: rolloutId,
+      [workloadGuard.wayBack.key]: rolloutId,
     };
-    return deployment({ name: target.canaryDeployment, metadata: { labels } });
+    return buildHealthyDeployment({ name: target.canaryDeployment, metadata: { labels } });
   };
 
   test("rejects a release if a Deployment or Service already has the canary's name", () => {
     const objects = [
       ...HEALTHY_OBJECTS,
-      deployment({ name: 'checkout-canary', labels: { app: 'mine' } }),
-      service('checkout-canary', { app: 'mine' }),
+      buildHealthyDeployment({ name: 'checkout-canary', labels: { app: 'mine' } }),
+      buildClusterIpService('checkout-canary', { app: 'mine' }),
     ];
 
     expect(listFindings(objects)).toMatchObject([
@@ -347,59 +376,59 @@ describe('existing objects that conflict with the canary', () => {
     const [finding, ...others] = listFindings([...HEALTHY_OBJECTS, buildLeftoverCanary('r0')]);
 
     expect(others).toEqual([]);
-    expect(finding).toMatchObject(ofRule('canary-leftover', 'Deployment shop/checkout-canary'));
+    expect(finding).toMatchObject(buildRuleMatcher('canary-leftover', 'Deployment shop/checkout-canary'));
     expect(finding?.advice).toContain('kubectl -n shop delete deployment checkout-canary');
   });
 
   test('accepts a canary and its pods that this rollout created', () => {
     const canary = buildLeftoverCanary('r1');
-    const set = replicaSet(canary, 'abc');
+    const set = buildOwnedReplicaSet(canary, 'abc');
 
-    expect(listFindings([...HEALTHY_OBJECTS, canary, set, pod(set, 'aaaaa')])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, canary, set, buildOwnedPod(set, 'aaaaa')])).toEqual([]);
   });
 
   test("rejects a release if the canary's selector would match an unrelated pod", () => {
-    const stray = pod(null, '1', { labels: { app: 'checkout-canary' } });
+    const stray = buildOwnedPod(null, '1', { labels: { app: 'checkout-canary' } });
 
     expect(listFindings([...HEALTHY_OBJECTS, stray])[0]).toMatchObject(
-      ofRule('canary-selector-overlap', 'pod stray-1'),
+      buildRuleMatcher('canary-selector-overlap', 'pod stray-1'),
     );
   });
 
   test("ignores an earlier canary's pods that are terminating or await garbage collection", () => {
     const deletedCanary = buildLeftoverCanary('r0');
-    const set = replicaSet(deletedCanary, 'abc');
+    const set = buildOwnedReplicaSet(deletedCanary, 'abc');
     const labels = { app: 'checkout-canary' };
-    const terminating = pod(null, '1', { labels, metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
+    const terminating = buildOwnedPod(null, '1', { labels, metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
 
     expect(listFindings([...HEALTHY_OBJECTS, terminating])).toEqual([]);
-    expect(listFindings([...HEALTHY_OBJECTS, set, pod(set, 'aaaaa', { labels })])).toEqual([]);
-    expect(listFindings([...HEALTHY_OBJECTS, pod(set, 'aaaaa', { labels })])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, set, buildOwnedPod(set, 'aaaaa', { labels })])).toEqual([]);
+    expect(listFindings([...HEALTHY_OBJECTS, buildOwnedPod(set, 'aaaaa', { labels })])).toEqual([]);
   });
 });
 
 describe('an unchanged image', () => {
   const isUnchanged = (stable: KubeObject, image: string): boolean => {
-    const workloadRequest = request({ images: [{ container: null, image }] });
+    const workloadRequest = buildCheckoutWorkloadRequest({ images: [{ container: null, image }] });
     return deploymentWorkload.isUnchanged(
-      see(deploymentWorkload.discoveryReads(workloadRequest), [stable, SERVICE]),
+      buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), [stable, SERVICE]),
       workloadRequest,
     );
   };
 
   test('treats an image as unchanged if all of stable runs it and is ready', () => {
-    expect(isUnchanged(deployment(), 'app:1')).toBe(true);
+    expect(isUnchanged(buildHealthyDeployment(), 'app:1')).toBe(true);
   });
 
   test('treats the `docker.io/library/` spelling of an image as unchanged, but not another registry', () => {
-    expect(isUnchanged(deployment(), 'docker.io/library/app:1')).toBe(true);
-    expect(isUnchanged(deployment(), 'ghcr.io/library/app:1')).toBe(false);
+    expect(isUnchanged(buildHealthyDeployment(), 'docker.io/library/app:1')).toBe(true);
+    expect(isUnchanged(buildHealthyDeployment(), 'ghcr.io/library/app:1')).toBe(false);
   });
 
   test('does not treat a release as unchanged if the image differs, or stable is not ready or missing', () => {
-    expect(isUnchanged(deployment(), 'app:2')).toBe(false);
-    expect(isUnchanged(deployment({ status: { readyReplicas: 2 } }), 'app:1')).toBe(false);
-    expect(isUnchanged(deployment({ replicas: 0 }), 'app:1')).toBe(false);
-    expect(isUnchanged(object(DEPLOYMENT, 'cart'), 'app:1')).toBe(false);
+    expect(isUnchanged(buildHealthyDeployment(), 'app:2')).toBe(false);
+    expect(isUnchanged(buildHealthyDeployment({ status: { readyReplicas: 2 } }), 'app:1')).toBe(false);
+    expect(isUnchanged(buildHealthyDeployment({ replicas: 0 }), 'app:1')).toBe(false);
+    expect(isUnchanged(buildShopObject(DEPLOYMENT, 'cart'), 'app:1')).toBe(false);
   });
 });

@@ -24,19 +24,19 @@ import type { ImageChange } from '../../../../src/model/spec.ts';
 import type { WorkloadRequest } from '../../../../src/ports/workload.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 
-export type Strings = Readonly<Record<string, string>>;
+export type LabelMap = Readonly<Record<string, string>>;
 
-export const NAMESPACE = 'shop';
+export const WORKLOAD_NAMESPACE = 'shop';
 
 /** Overrides for a workload request. `images` is shorthand for a version with these images. */
-export type Changes = Partial<WorkloadRequest> & { readonly images?: readonly ImageChange[] };
+export type WorkloadRequestOverrides = Partial<WorkloadRequest> & { readonly images?: readonly ImageChange[] };
 
-export const request = ({
+export const buildCheckoutWorkloadRequest = ({
   images = [{ container: null, image: 'app:2' }],
   ...changes
-}: Changes = {}): WorkloadRequest => ({
+}: WorkloadRequestOverrides = {}): WorkloadRequest => ({
   rolloutId: 'r1',
-  namespace: NAMESPACE,
+  namespace: WORKLOAD_NAMESPACE,
   deployment: 'checkout',
   service: null,
   version: { kind: 'images', images },
@@ -48,16 +48,16 @@ export const request = ({
   ...changes,
 });
 
-export const guard = createFencingGuard(NAMESPACE, 'checkout', 'token-1', 'r1');
+export const workloadGuard = createFencingGuard(WORKLOAD_NAMESPACE, 'checkout', 'token-1', 'r1');
 
-export const object = (type: ResourceKind, name: string, rest: Record<string, unknown> = {}): KubeObject => {
+export const buildShopObject = (type: ResourceKind, name: string, rest: Record<string, unknown> = {}): KubeObject => {
   const { metadata, ...fields } = rest;
   return {
     apiVersion: type.apiVersion,
     kind: type.kind,
     metadata: {
       name,
-      namespace: NAMESPACE,
+      namespace: WORKLOAD_NAMESPACE,
       uid: `uid-${type.kind}-${name}`,
       resourceVersion: '7',
       ...(metadata as Partial<Metadata> | undefined),
@@ -66,22 +66,22 @@ export const object = (type: ResourceKind, name: string, rest: Record<string, un
   };
 };
 
-export interface DeploymentOptions {
+export interface HealthyDeploymentOptions {
   readonly name?: string;
   readonly replicas?: number;
-  readonly labels?: Strings;
+  readonly labels?: LabelMap;
   readonly selector?: unknown;
   readonly spec?: Record<string, unknown>;
   readonly podSpec?: Record<string, unknown>;
-  readonly templateAnnotations?: Strings;
+  readonly templateAnnotations?: LabelMap;
   readonly status?: Record<string, unknown>;
   readonly metadata?: Record<string, unknown>;
 }
 
 /** Builds a healthy Deployment, as the API server would return it. */
-export const deployment = (options: DeploymentOptions = {}): KubeObject => {
+export const buildHealthyDeployment = (options: HealthyDeploymentOptions = {}): KubeObject => {
   const { name = 'checkout', replicas = 3, labels = { app: name }, podSpec = {} } = options;
-  return object(DEPLOYMENT, name, {
+  return buildShopObject(DEPLOYMENT, name, {
     metadata: { generation: 4, ...options.metadata },
     spec: {
       replicas,
@@ -110,13 +110,13 @@ export const deployment = (options: DeploymentOptions = {}): KubeObject => {
   });
 };
 
-export const service = (
+export const buildClusterIpService = (
   name: string,
-  selector: Strings | undefined,
+  selector: LabelMap | undefined,
   rest: Record<string, unknown> = {},
 ): KubeObject => {
   const { spec, ...others } = rest;
-  return object(SERVICE, name, {
+  return buildShopObject(SERVICE, name, {
     spec: {
       type: 'ClusterIP',
       clusterIP: '10.0.0.7',
@@ -129,7 +129,7 @@ export const service = (
   });
 };
 
-export const ownedBy = (owner: KubeObject) => [
+export const buildControllerOwnerRefs = (owner: KubeObject) => [
   {
     apiVersion: owner.apiVersion,
     kind: owner.kind,
@@ -139,49 +139,53 @@ export const ownedBy = (owner: KubeObject) => [
   },
 ];
 
-export const labelsOf = (workload: KubeObject): Strings =>
-  (workload['spec'] as { template: { metadata: { labels: Strings } } }).template.metadata.labels;
+export const getPodTemplateLabels = (workload: KubeObject): LabelMap =>
+  (workload['spec'] as { template: { metadata: { labels: LabelMap } } }).template.metadata.labels;
 
-export const replicaSet = (owner: KubeObject, hash: string, revision = 1, replicas = 3): KubeObject =>
-  object(REPLICA_SET, `${owner.metadata.name}-${hash}`, {
+export const buildOwnedReplicaSet = (owner: KubeObject, hash: string, revision = 1, replicas = 3): KubeObject =>
+  buildShopObject(REPLICA_SET, `${owner.metadata.name}-${hash}`, {
     metadata: {
-      labels: labelsOf(owner),
-      ownerReferences: ownedBy(owner),
+      labels: getPodTemplateLabels(owner),
+      ownerReferences: buildControllerOwnerRefs(owner),
       annotations: { 'deployment.kubernetes.io/revision': `${revision}` },
     },
     spec: { replicas },
     status: { replicas },
   });
 
-export interface PodOptions {
+export interface OwnedPodOptions {
   readonly name?: string;
   readonly status?: Record<string, unknown>;
-  readonly labels?: Strings;
+  readonly labels?: LabelMap;
   readonly metadata?: Record<string, unknown>;
 }
 
-export const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
+export const READY_POD_STATUS = { conditions: [{ type: 'Ready', status: 'True' }] };
 
-export const pod = (owner: KubeObject | null, suffix: string, options: PodOptions = {}): KubeObject => {
+export const buildOwnedPod = (owner: KubeObject | null, suffix: string, options: OwnedPodOptions = {}): KubeObject => {
   const namePrefix = owner === null ? 'stray-' : `${owner.metadata.name}-`.slice(0, 58);
-  return object(POD, options.name ?? `${namePrefix}${suffix}`, {
+  return buildShopObject(POD, options.name ?? `${namePrefix}${suffix}`, {
     metadata: {
       labels: options.labels ?? owner?.metadata.labels ?? {},
-      ...(owner === null ? {} : { ownerReferences: ownedBy(owner) }),
+      ...(owner === null ? {} : { ownerReferences: buildControllerOwnerRefs(owner) }),
       ...options.metadata,
     },
-    status: { phase: 'Running', ...READY, ...options.status },
+    status: { phase: 'Running', ...READY_POD_STATUS, ...options.status },
   });
 };
 
-export interface Endpoint {
+export interface SliceEndpoint {
   readonly pod: string;
   readonly ready?: boolean | null;
   readonly terminating?: boolean;
 }
 
-export const slice = (serviceName: string, endpoints: readonly Endpoint[], name = `${serviceName}-1`): KubeObject =>
-  object(ENDPOINT_SLICE, name, {
+export const buildServiceEndpointSlice = (
+  serviceName: string,
+  endpoints: readonly SliceEndpoint[],
+  name = `${serviceName}-1`,
+): KubeObject =>
+  buildShopObject(ENDPOINT_SLICE, name, {
     metadata: { labels: { 'kubernetes.io/service-name': serviceName } },
     endpoints: endpoints.map(({ pod: podName, ready = true, terminating = false }) => ({
       addresses: ['10.1.0.1'],
@@ -205,7 +209,7 @@ const READABLE_KINDS = [
  * Matches labels against a list's label selector, as the API server does. Supports `key`, `key=value` and `key in
  * (a,b)`.
  */
-const matchesListSelector = (labels: Strings, selector: string): boolean =>
+const matchesListSelector = (labels: LabelMap, selector: string): boolean =>
   selector === '' ||
   selector.split(/,(?![^(]*\))/).every((part) => {
     const [, inKey, values] = /^(\S+) in \((.*)\)$/.exec(part) ?? [];
@@ -215,7 +219,7 @@ const matchesListSelector = (labels: Strings, selector: string): boolean =>
   });
 
 /** Builds the cache that results from reading these refs in a cluster with these objects. */
-export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): ObjectCache => {
+export const buildCacheFromObjects = (refs: readonly ReadRef[], objects: readonly KubeObject[]): ObjectCache => {
   const listObjectsOfKind = (ref: ReadRef) =>
     objects.filter(
       (candidate) =>
@@ -244,30 +248,36 @@ export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): O
   };
 };
 
-export const resolveIn = (objects: readonly KubeObject[], changes: Changes = {}) => {
-  const workloadRequest = request(changes);
-  return deploymentWorkload.resolve(see(deploymentWorkload.discoveryReads(workloadRequest), objects), workloadRequest);
+export const resolveWorkloadFromObjects = (objects: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) => {
+  const workloadRequest = buildCheckoutWorkloadRequest(changes);
+  return deploymentWorkload.resolve(
+    buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), objects),
+    workloadRequest,
+  );
 };
 
 /** Resolves the target, and adds the router fields that pre-flight would. Fails the test if there is no target. */
-export const targetIn = (objects: readonly KubeObject[], changes: Changes = {}): Target => {
-  const { target, findings } = resolveIn(objects, changes);
+export const resolveTargetOrThrow = (
+  objects: readonly KubeObject[],
+  changes: WorkloadRequestOverrides = {},
+): Target => {
+  const { target, findings } = resolveWorkloadFromObjects(objects, changes);
   if (target === null) throw new Error(`no target: ${JSON.stringify(findings)}`);
   return { ...target, router: 'gateway-api', routes: [] };
 };
 
-export const seeFor = (target: Target, objects: readonly KubeObject[], includePods = true): ObjectCache =>
-  see(deploymentWorkload.reads(target, includePods), objects);
+export const buildCacheForTarget = (target: Target, objects: readonly KubeObject[], includePods = true): ObjectCache =>
+  buildCacheFromObjects(deploymentWorkload.reads(target, includePods), objects);
 
 /** Plans the canary Deployment or Service, and returns the object as the API server would after creating it. */
-export const created = (
+export const createPlannedCanaryObject = (
   cache: ObjectCache,
   target: Target,
   kind: 'canary' | 'canary-service',
   replicas = 1,
 ): KubeObject => {
   const stage = kind === 'canary' ? { kind, replicas } : { kind };
-  const planned = deploymentWorkload.plan(cache, target, stage, guard);
+  const planned = deploymentWorkload.plan(cache, target, stage, workloadGuard);
   if (!planned.ok) throw new Error(planned.problem);
   const [createRequest, ...others] = planned.value;
   if (createRequest === undefined || others.length > 0 || createRequest.verb !== 'create')
@@ -280,13 +290,13 @@ export const created = (
 };
 
 /** Matches a string that contains these names and numbers as whole words, in this order, with any text between them. */
-export const naming = (...words: readonly (string | number)[]): unknown => {
+export const stringWithWordsInOrder = (...words: readonly (string | number)[]): unknown => {
   const parts = words.map((word) => String(word).replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
   return expect.stringMatching(new RegExp(parts.map((part) => `(?<!\\w)${part}(?!\\w)`).join('.*'), 's'));
 };
 
 /** Builds a `toMatchObject` matcher for a finding of this rule whose message contains these words. */
-export const ofRule = (rule: RuleId, ...words: readonly (string | number)[]): object => ({
+export const buildRuleMatcher = (rule: RuleId, ...words: readonly (string | number)[]): object => ({
   rule,
-  message: naming(...words),
+  message: stringWithWordsInOrder(...words),
 });

@@ -2,7 +2,7 @@
 // finished request.
 import http from 'node:http';
 
-export interface Load {
+export interface ClientLoad {
   /** The DNS name to connect to. `host` is the Host header. */
   readonly address: string;
   readonly host: string;
@@ -19,7 +19,7 @@ export interface Load {
   readonly cookies?: boolean;
 }
 
-export interface Sample {
+export interface RequestSample {
   /** The time at which the request was sent, in epoch ms. */
   readonly at: number;
   /** The HTTP status, `timeout`, or the socket error's code. */
@@ -41,7 +41,7 @@ interface Client {
 /** One request in 50 goes to /api/pay. */
 const PAY_SHARE = 0.02;
 
-const sendRequest = (load: Load, { agent, jar }: Client): Promise<Sample> =>
+const sendRequest = (load: ClientLoad, { agent, jar }: Client): Promise<RequestSample> =>
   new Promise((resolve) => {
     const at = Date.now();
     const path = Math.random() < PAY_SHARE ? '/api/pay' : '/api/orders';
@@ -62,7 +62,7 @@ const sendRequest = (load: Load, { agent, jar }: Client): Promise<Sample> =>
       .on('error', onError);
   });
 
-const startLoad = (load: Load): void => {
+const startLoad = (load: ClientLoad): void => {
   const { rps, clients, keepAlive, maxSockets = Number.POSITIVE_INFINITY, reconnectMs, timeoutMs } = load;
   const pools = new Map<number, Client>();
   const getOrRenewClient = (client: number): Client => {
@@ -88,4 +88,4 @@ const startLoad = (load: Load): void => {
 };
 
 process.on('SIGTERM', () => process.exit(0));
-for (const load of JSON.parse(process.env['LOADS'] ?? '[]') as readonly Load[]) startLoad(load);
+for (const load of JSON.parse(process.env['LOADS'] ?? '[]') as readonly ClientLoad[]) startLoad(load);

@@ -1,5 +1,14 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const ACTION_ANNOTATION_PREFIX = 'alb.ingress.kubernetes.io/actions.';
 
@@ -12,18 +21,18 @@ const parseJsonOrNull = (text: string): unknown => {
 };
 
 /** Reads every forward action. An annotation with invalid JSON routes nowhere, as it does in the ALB controller. */
-const readAlbSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readAlbSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap(({ metadata }) =>
       Object.entries(metadata.annotations ?? {})
         .filter(([key]) => key.startsWith(ACTION_ANNOTATION_PREFIX))
         .map(([key, text]) => {
-          const groups = listAt(parseJsonOrNull(text), 'forwardConfig', 'targetGroups');
+          const groups = getArrayAtPath(parseJsonOrNull(text), 'forwardConfig', 'targetGroups');
           const entries = groups.map((group) => ({
-            name: textAt(group, 'serviceName'),
-            weight: groups.length === 1 ? numberAt(group, 'weight') || 1 : numberAt(group, 'weight'),
+            name: getStringAtPath(group, 'serviceName'),
+            weight: groups.length === 1 ? getNumberAtPath(group, 'weight') || 1 : getNumberAtPath(group, 'weight'),
           }));
-          return splitOf(key.slice(ACTION_ANNOTATION_PREFIX.length), entries);
+          return toObservedSplit(key.slice(ACTION_ANNOTATION_PREFIX.length), entries);
         }),
     ),
   );
@@ -39,7 +48,7 @@ const buildIngressPath = (value: string, name: string, port: object) => ({
 const USE_ANNOTATION_PORT = { name: 'use-annotation' };
 
 const buildAlbIngress = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'networking.k8s.io/v1',
     'Ingress',
     {
@@ -52,12 +61,12 @@ const buildAlbIngress = (namespace: string): KubeObject =>
           type: 'redirect',
           redirectConfig: { host: 'new.example', statusCode: 'HTTP_301' },
         }),
-        [`${ACTION_ANNOTATION_PREFIX}${STABLE}`]: buildForwardAction([
-          { serviceName: STABLE, servicePort: 80, weight: 1 },
+        [`${ACTION_ANNOTATION_PREFIX}${STABLE_NAME}`]: buildForwardAction([
+          { serviceName: STABLE_NAME, servicePort: 80, weight: 1 },
         ]),
         [`${ACTION_ANNOTATION_PREFIX}shared`]: buildForwardAction([
           { serviceName: 'legacy', servicePort: '80', weight: 20 },
-          { serviceName: STABLE, servicePort: 80, weight: 80 },
+          { serviceName: STABLE_NAME, servicePort: 80, weight: 80 },
         ]),
       },
     },
@@ -66,13 +75,13 @@ const buildAlbIngress = (namespace: string): KubeObject =>
         ingressClassName: 'alb',
         rules: [
           {
-            host: hostOf(namespace),
+            host: getShopHost(namespace),
             http: {
               paths: [
                 buildIngressPath('/old', 'old', USE_ANNOTATION_PORT),
                 buildIngressPath('/search', 'search', { number: 80 }),
                 buildIngressPath('/api', 'shared', USE_ANNOTATION_PORT),
-                buildIngressPath('/', STABLE, USE_ANNOTATION_PORT),
+                buildIngressPath('/', STABLE_NAME, USE_ANNOTATION_PORT),
               ],
             },
           },
@@ -81,12 +90,12 @@ const buildAlbIngress = (namespace: string): KubeObject =>
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const albRouterCases: readonly RouterCase[] = [
   {
     name: 'alb',
     short: 'planned',
     route: 'alb/checkout',
-    objects: (namespace) => [...shop(namespace), buildAlbIngress(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildAlbIngress(namespace)],
     watched: ['Ingress'],
     splits: readAlbSplits,
     isSlow: true,

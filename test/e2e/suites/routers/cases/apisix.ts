@@ -1,23 +1,32 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 /** A route with a single backend sends it all traffic, whatever its weight. */
-const readApisixSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readApisixSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'http').map((rule) => {
-        const backends = listAt(rule, 'backends');
+      getArrayAtPath(object, 'spec', 'http').map((rule) => {
+        const backends = getArrayAtPath(rule, 'backends');
         const entries = backends.map((entry) => ({
-          name: textAt(entry, 'serviceName'),
-          weight: backends.length === 1 ? 1 : numberAt(entry, 'weight') || 0,
+          name: getStringAtPath(entry, 'serviceName'),
+          weight: backends.length === 1 ? 1 : getNumberAtPath(entry, 'weight') || 0,
         }));
-        return splitOf(`route ${textAt(rule, 'name')}`, entries);
+        return toObservedSplit(`route ${getStringAtPath(rule, 'name')}`, entries);
       }),
     ),
   );
 
 const buildApisixRoute = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'apisix.apache.org/v2',
     'ApisixRoute',
     { name: 'checkout', namespace },
@@ -26,40 +35,40 @@ const buildApisixRoute = (namespace: string): KubeObject =>
         http: [
           {
             name: 'search',
-            match: { hosts: [hostOf(namespace)], paths: ['/search/*'] },
+            match: { hosts: [getShopHost(namespace)], paths: ['/search/*'] },
             backends: [{ serviceName: 'search', servicePort: 80 }],
           },
           {
             name: 'shared',
             priority: 10,
             match: {
-              hosts: [hostOf(namespace)],
+              hosts: [getShopHost(namespace)],
               paths: ['/api/*'],
               exprs: [{ subject: { scope: 'Header', name: 'x-shop' }, op: 'Equal', value: 'one' }],
             },
             timeout: { connect: '2s', send: '10s', read: '10s' },
             backends: [
               { serviceName: 'legacy', servicePort: 80, weight: 20 },
-              { serviceName: STABLE, servicePort: 80, weight: 80, resolveGranularity: 'endpoint' },
+              { serviceName: STABLE_NAME, servicePort: 80, weight: 80, resolveGranularity: 'endpoint' },
             ],
             plugins: [{ name: 'request-id', enable: true, config: { header_name: 'x-request-id' } }],
           },
           {
             name: 'own',
-            match: { hosts: [hostOf(namespace)], paths: ['/*'] },
-            backends: [{ serviceName: STABLE, servicePort: 80, weight: 100 }],
+            match: { hosts: [getShopHost(namespace)], paths: ['/*'] },
+            backends: [{ serviceName: STABLE_NAME, servicePort: 80, weight: 100 }],
           },
         ],
       },
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const apisixRouterCases: readonly RouterCase[] = [
   {
     name: 'apisixroute',
     short: 'planned',
     route: 'apisixroute/checkout',
-    objects: (namespace) => [...shop(namespace), buildApisixRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildApisixRoute(namespace)],
     watched: ['ApisixRoute'],
     splits: readApisixSplits,
     plays: (object) => ({
@@ -69,7 +78,7 @@ export const cases: readonly RouterCase[] = [
           reason: 'ResourcesSynced',
           status: 'True',
           message: 'Sync Successfully',
-          observedGeneration: numberAt(object, 'metadata', 'generation'),
+          observedGeneration: getNumberAtPath(object, 'metadata', 'generation'),
         },
       ],
     }),

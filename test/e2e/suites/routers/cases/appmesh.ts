@@ -1,24 +1,33 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { CANARY, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  CANARY_NAME,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const APP_MESH_API_VERSION = 'appmesh.k8s.aws/v1beta2';
 
-const readAppMeshSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readAppMeshSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'routes').map((route) => {
-        const targets = listAt(route, 'httpRoute', 'action', 'weightedTargets');
+      getArrayAtPath(object, 'spec', 'routes').map((route) => {
+        const targets = getArrayAtPath(route, 'httpRoute', 'action', 'weightedTargets');
         const entries = targets.map((target) => ({
-          name: textAt(target, 'virtualNodeRef', 'name'),
-          weight: numberAt(target, 'weight'),
+          name: getStringAtPath(target, 'virtualNodeRef', 'name'),
+          weight: getNumberAtPath(target, 'weight'),
         }));
-        return splitOf(`route ${textAt(route, 'name')}`, entries);
+        return toObservedSplit(`route ${getStringAtPath(route, 'name')}`, entries);
       }),
     ),
   );
 
 const buildVirtualNode = (namespace: string, name: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     APP_MESH_API_VERSION,
     'VirtualNode',
     { name, namespace },
@@ -46,7 +55,7 @@ const buildWeightedRoute = (name: string, prefix: string, targets: Readonly<Reco
 });
 
 const buildVirtualRouter = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     APP_MESH_API_VERSION,
     'VirtualRouter',
     { name: 'checkout', namespace },
@@ -56,27 +65,27 @@ const buildVirtualRouter = (namespace: string): KubeObject =>
         listeners: [{ portMapping: { port: 80, protocol: 'http' } }],
         routes: [
           buildWeightedRoute('search', '/search', { search: 1 }),
-          buildWeightedRoute('shared', '/api', { legacy: 1, [STABLE]: 4 }),
-          buildWeightedRoute('own', '/', { [STABLE]: 100 }),
+          buildWeightedRoute('shared', '/api', { legacy: 1, [STABLE_NAME]: 4 }),
+          buildWeightedRoute('own', '/', { [STABLE_NAME]: 100 }),
         ],
       },
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const appMeshRouterCases: readonly RouterCase[] = [
   {
     name: 'appmesh',
     route: 'virtualrouter/checkout',
     objects: (namespace) => [
-      ...shop(namespace),
-      buildVirtualNode(namespace, STABLE),
-      buildVirtualNode(namespace, CANARY),
+      ...buildRouterShopObjects(namespace),
+      buildVirtualNode(namespace, STABLE_NAME),
+      buildVirtualNode(namespace, CANARY_NAME),
       buildVirtualRouter(namespace),
     ],
     watched: ['VirtualRouter'],
     splits: readAppMeshSplits,
     plays: (object) => ({
-      observedGeneration: numberAt(object, 'metadata', 'generation'),
+      observedGeneration: getNumberAtPath(object, 'metadata', 'generation'),
       conditions: [{ type: 'VirtualRouterActive', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
     }),
   },

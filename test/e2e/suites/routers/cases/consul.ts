@@ -1,15 +1,23 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 /** In a ServiceSplitter, a missing weight is 0. */
-const readConsulSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readConsulSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.map((object) => {
-      const entries = listAt(object, 'spec', 'splits').map((entry) => ({
-        name: textAt(entry, 'service'),
-        weight: Number.isNaN(numberAt(entry, 'weight')) ? 0 : numberAt(entry, 'weight'),
+      const entries = getArrayAtPath(object, 'spec', 'splits').map((entry) => ({
+        name: getStringAtPath(entry, 'service'),
+        weight: Number.isNaN(getNumberAtPath(entry, 'weight')) ? 0 : getNumberAtPath(entry, 'weight'),
       }));
-      return splitOf('spec.splits', entries);
+      return toObservedSplit('spec.splits', entries);
     }),
   );
 
@@ -20,25 +28,25 @@ const SYNCED_STATUS = {
 };
 
 const buildServiceSplitter = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'consul.hashicorp.com/v1alpha1',
     'ServiceSplitter',
-    { name: STABLE, namespace },
+    { name: STABLE_NAME, namespace },
     {
       spec: {
         splits: [
           { service: 'legacy', weight: 0 },
-          { service: STABLE, weight: 100, requestHeaders: { set: { 'x-team': 'shop' } } },
+          { service: STABLE_NAME, weight: 100, requestHeaders: { set: { 'x-team': 'shop' } } },
         ],
       },
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const consulRouterCases: readonly RouterCase[] = [
   {
     name: 'servicesplitter',
-    route: `servicesplitter/${STABLE}`,
-    objects: (namespace) => [...shop(namespace), buildServiceSplitter(namespace)],
+    route: `servicesplitter/${STABLE_NAME}`,
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildServiceSplitter(namespace)],
     watched: ['ServiceSplitter'],
     splits: readConsulSplits,
     plays: () => SYNCED_STATUS,

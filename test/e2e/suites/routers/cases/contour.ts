@@ -1,34 +1,43 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
 import { createHttpSender } from '../../../stack/senders.ts';
 import { PORT } from '../../../stack/settings.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 /** A missing weight is 0. If all weights are 0, Contour splits traffic evenly. */
-const readContourSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readContourSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'routes').map((route, index) => {
-        const services = listAt(route, 'services');
-        const weights = services.map((entry) => numberAt(entry, 'weight') || 0);
+      getArrayAtPath(object, 'spec', 'routes').map((route, index) => {
+        const services = getArrayAtPath(route, 'services');
+        const weights = services.map((entry) => getNumberAtPath(entry, 'weight') || 0);
         const isEven = weights.every((weight) => weight === 0);
         const entries = services.map((entry, position) => ({
-          name: textAt(entry, 'name'),
+          name: getStringAtPath(entry, 'name'),
           weight: isEven ? 1 : (weights[position] ?? 0),
         }));
-        return splitOf(`spec.routes[${index}]`, entries);
+        return toObservedSplit(`spec.routes[${index}]`, entries);
       }),
     ),
   );
 
 const buildHttpProxy = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'projectcontour.io/v1',
     'HTTPProxy',
     { name: 'checkout', namespace },
     {
       spec: {
         ingressClassName: 'contour',
-        virtualhost: { fqdn: hostOf(namespace) },
+        virtualhost: { fqdn: getShopHost(namespace) },
         routes: [
           { conditions: [{ prefix: '/search' }], services: [{ name: 'search', port: 80 }] },
           {
@@ -36,24 +45,26 @@ const buildHttpProxy = (namespace: string): KubeObject =>
             timeoutPolicy: { response: '10s' },
             services: [
               { name: 'legacy', port: 80, weight: 20 },
-              { name: STABLE, port: 80, weight: 80 },
+              { name: STABLE_NAME, port: 80, weight: 80 },
             ],
           },
           {
             conditions: [{ prefix: '/' }],
-            services: [{ name: STABLE, port: 80, requestHeadersPolicy: { set: [{ name: 'x-team', value: 'shop' }] } }],
+            services: [
+              { name: STABLE_NAME, port: 80, requestHeadersPolicy: { set: [{ name: 'x-team', value: 'shop' }] } },
+            ],
           },
         ],
       },
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const contourRouterCases: readonly RouterCase[] = [
   {
     name: 'httpproxy',
     short: 'released',
     route: 'httpproxy/checkout',
-    objects: (namespace) => [...shop(namespace), buildHttpProxy(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildHttpProxy(namespace)],
     watched: ['HTTPProxy'],
     splits: readContourSplits,
     plane: {

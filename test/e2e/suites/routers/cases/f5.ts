@@ -1,30 +1,39 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const F5_API_VERSION = 'k8s.nginx.org/v1';
 
 /** F5's splits name upstreams, which name Services. A route with a single action has no weight. */
 const createF5SplitReader =
   (routesField: string) =>
-  (objects: readonly KubeObject[]): readonly Split[] =>
-    ours(
+  (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+    selectSplitsOfApp(
       objects.flatMap((object) => {
         const services = new Map(
-          listAt(object, 'spec', 'upstreams').map((upstream) => [
-            textAt(upstream, 'name'),
-            textAt(upstream, 'service'),
+          getArrayAtPath(object, 'spec', 'upstreams').map((upstream) => [
+            getStringAtPath(upstream, 'name'),
+            getStringAtPath(upstream, 'service'),
           ]),
         );
-        return listAt(object, 'spec', routesField).map((route, index) => {
-          const parts = listAt(route, 'splits');
+        return getArrayAtPath(object, 'spec', routesField).map((route, index) => {
+          const parts = getArrayAtPath(route, 'splits');
           const entries =
             parts.length === 0
-              ? [{ name: services.get(textAt(route, 'action', 'pass')) ?? '', weight: 100 }]
+              ? [{ name: services.get(getStringAtPath(route, 'action', 'pass')) ?? '', weight: 100 }]
               : parts.map((part) => ({
-                  name: services.get(textAt(part, 'action', 'pass')) ?? '',
-                  weight: numberAt(part, 'weight'),
+                  name: services.get(getStringAtPath(part, 'action', 'pass')) ?? '',
+                  weight: getNumberAtPath(part, 'weight'),
                 }));
-          return splitOf(`spec.${routesField}[${index}]`, entries);
+          return toObservedSplit(`spec.${routesField}[${index}]`, entries);
         });
       }),
     );
@@ -32,7 +41,7 @@ const createF5SplitReader =
 const UPSTREAMS = [
   { name: 'search', service: 'search', port: 80 },
   { name: 'old', service: 'legacy', port: 80, 'max-fails': 0 },
-  { name: 'pay', service: STABLE, port: 80, 'connect-timeout': '2s', keepalive: 16 },
+  { name: 'pay', service: STABLE_NAME, port: 80, 'connect-timeout': '2s', keepalive: 16 },
 ];
 
 /**
@@ -49,13 +58,13 @@ const buildOtherAppsRoute = (path: string) => ({
 });
 
 const buildVirtualServer = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     F5_API_VERSION,
     'VirtualServer',
     { name: 'checkout', namespace },
     {
       spec: {
-        host: hostOf(namespace),
+        host: getShopHost(namespace),
         upstreams: UPSTREAMS,
         routes: [
           { path: '/search', action: { pass: 'search' } },
@@ -67,21 +76,21 @@ const buildVirtualServer = (namespace: string): KubeObject =>
   );
 
 const buildVirtualServerWithRoute = (namespace: string): readonly KubeObject[] => [
-  objectOf(
+  buildRouterObject(
     F5_API_VERSION,
     'VirtualServer',
     { name: 'shop', namespace },
     {
-      spec: { host: hostOf(namespace), routes: [{ path: '/shop', route: 'checkout' }] },
+      spec: { host: getShopHost(namespace), routes: [{ path: '/shop', route: 'checkout' }] },
     },
   ),
-  objectOf(
+  buildRouterObject(
     F5_API_VERSION,
     'VirtualServerRoute',
     { name: 'checkout', namespace },
     {
       spec: {
-        host: hostOf(namespace),
+        host: getShopHost(namespace),
         upstreams: UPSTREAMS,
         subroutes: [buildOtherAppsRoute('/shop/api'), { path: '/shop/pay', action: { pass: 'pay' } }],
       },
@@ -95,12 +104,12 @@ const buildValidStatus = ({ kind, metadata }: KubeObject) => ({
   message: `Configuration for ${metadata.namespace}/${metadata.name} (${kind}) was added or updated`,
 });
 
-export const cases: readonly RouterCase[] = [
+export const f5RouterCases: readonly RouterCase[] = [
   {
     name: 'virtualserver',
     short: 'planned',
     route: 'virtualserver/checkout',
-    objects: (namespace) => [...shop(namespace), buildVirtualServer(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildVirtualServer(namespace)],
     watched: ['VirtualServer'],
     splits: createF5SplitReader('routes'),
     plays: buildValidStatus,
@@ -109,7 +118,7 @@ export const cases: readonly RouterCase[] = [
     name: 'virtualserverroute',
     short: 'planned',
     route: 'virtualserverroute/checkout',
-    objects: (namespace) => [...shop(namespace), ...buildVirtualServerWithRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), ...buildVirtualServerWithRoute(namespace)],
     watched: ['VirtualServerRoute'],
     splits: createF5SplitReader('subroutes'),
     plays: buildValidStatus,

@@ -1,23 +1,43 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { deployment, grpcService, httpRoute, service, tlsService } from '../../../harness/objects.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildAppDeployment,
+  buildAppHttpRoute,
+  buildGrpcService,
+  buildHttpService,
+  buildTlsService,
+} from '../../../harness/objects.ts';
 import { GRPC_METRICS } from '../../../harness/shop.ts';
-import { grpcSender, httpSender, tcpSender, tlsSender } from '../../../harness/traffic.ts';
+import {
+  createGatewayGrpcSender,
+  createGatewayHttpSender,
+  createGatewayTcpSender,
+  createGatewayTlsSender,
+} from '../../../harness/traffic.ts';
 import { createHttpSender } from '../../../stack/senders.ts';
 import { PORT } from '../../../stack/settings.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const GATEWAY_API_VERSION = 'gateway.networking.k8s.io/v1';
 
 /** Reads every rule of every route. A backendRef without a weight has weight 1. */
-const readGatewayRouteSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readGatewayRouteSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((route) =>
-      listAt(route, 'spec', 'rules').map((rule, index) => {
-        const entries = listAt(rule, 'backendRefs').map((entry) => ({
-          name: textAt(entry, 'name'),
-          weight: Number.isNaN(numberAt(entry, 'weight')) ? 1 : numberAt(entry, 'weight'),
+      getArrayAtPath(route, 'spec', 'rules').map((rule, index) => {
+        const entries = getArrayAtPath(rule, 'backendRefs').map((entry) => ({
+          name: getStringAtPath(entry, 'name'),
+          weight: Number.isNaN(getNumberAtPath(entry, 'weight')) ? 1 : getNumberAtPath(entry, 'weight'),
         }));
-        return splitOf(`${route.metadata.name} spec.rules[${index}]`, entries);
+        return toObservedSplit(`${route.metadata.name} spec.rules[${index}]`, entries);
       }),
     ),
   );
@@ -37,21 +57,21 @@ const HTTP_RULES = [
     timeouts: { request: '10s' },
     backendRefs: [
       { name: 'legacy', port: 80, weight: 1 },
-      { name: STABLE, port: 80, weight: 4 },
+      { name: STABLE_NAME, port: 80, weight: 4 },
     ],
   },
-  { ...buildPrefixMatch('/'), backendRefs: [{ name: STABLE, port: 80, filters: [TEAM_HEADER_FILTER] }] },
+  { ...buildPrefixMatch('/'), backendRefs: [{ name: STABLE_NAME, port: 80, filters: [TEAM_HEADER_FILTER] }] },
 ];
 
 const HTTP_ROUTE_CASE: Omit<RouterCase, 'name'> = {
   route: 'httproute/checkout',
-  objects: (namespace) => [...shop(namespace), httpRoute(namespace, 'checkout', HTTP_RULES)],
+  objects: (namespace) => [...buildRouterShopObjects(namespace), buildAppHttpRoute(namespace, 'checkout', HTTP_RULES)],
   watched: ['HTTPRoute'],
   splits: readGatewayRouteSplits,
 };
 
 const buildIstioGatewayHttpRoute = (namespace: string): KubeObject => {
-  const route = httpRoute(namespace, 'checkout', HTTP_RULES);
+  const route = buildAppHttpRoute(namespace, 'checkout', HTTP_RULES);
   const parentRefs = [{ name: 'canary-gateway', namespace: 'istio-system' }];
   return { ...route, spec: { ...(route.spec as object), parentRefs } };
 };
@@ -78,17 +98,17 @@ const buildLayer4Objects = (
 ): readonly KubeObject[] => {
   const backendRefs = [
     { name: 'legacy', port, weight: 25 },
-    { name: STABLE, port, weight: 75 },
+    { name: STABLE_NAME, port, weight: 75 },
   ];
   const gateway = { gatewayClassName: 'traefik', listeners: [{ name: 'db', ...listener }] };
   const route = { parentRefs: [{ name: 'edge', sectionName: 'db' }], ...fields, rules: [{ backendRefs }] };
   return [
-    deployment({ namespace, name: STABLE, version: '1.0' }),
-    deployment({ namespace, name: 'legacy', version: LEGACY_VERSION, replicas: 1 }),
-    createService(namespace, STABLE),
+    buildAppDeployment({ namespace, name: STABLE_NAME, version: '1.0' }),
+    buildAppDeployment({ namespace, name: 'legacy', version: LEGACY_VERSION, replicas: 1 }),
+    createService(namespace, STABLE_NAME),
     createService(namespace, 'legacy'),
-    objectOf(GATEWAY_API_VERSION, 'Gateway', { name: 'edge', namespace }, { spec: gateway }),
-    objectOf(GATEWAY_API_VERSION, kind, { name: 'checkout', namespace }, { spec: route }),
+    buildRouterObject(GATEWAY_API_VERSION, 'Gateway', { name: 'edge', namespace }, { spec: gateway }),
+    buildRouterObject(GATEWAY_API_VERSION, kind, { name: 'checkout', namespace }, { spec: route }),
   ];
 };
 
@@ -97,7 +117,7 @@ const buildTcpRouteObjects = (namespace: string): readonly KubeObject[] =>
     kind: 'TCPRoute',
     listener: { protocol: 'TCP', port: PORT.gatewayTcpRoutes },
     port: 80,
-    serviceOf: service,
+    serviceOf: buildHttpService,
     fields: {},
   });
 
@@ -107,17 +127,17 @@ const buildTlsRouteObjects = (namespace: string): readonly KubeObject[] =>
     kind: 'TLSRoute',
     listener: { protocol: 'TLS', port: PORT.gatewayTls, tls: { mode: 'Passthrough' } },
     port: 443,
-    serviceOf: tlsService,
-    fields: { hostnames: [hostOf(namespace)] },
+    serviceOf: buildTlsService,
+    fields: { hostnames: [getShopHost(namespace)] },
   });
 
 /** A Linkerd route's parent is the Service that clients call. */
 const buildLinkerdRoute = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'policy.linkerd.io/v1beta3',
     'HTTPRoute',
     { name: 'checkout', namespace },
-    { spec: { parentRefs: [{ group: 'core', kind: 'Service', name: STABLE, port: 80 }], rules: HTTP_RULES } },
+    { spec: { parentRefs: [{ group: 'core', kind: 'Service', name: STABLE_NAME, port: 80 }], rules: HTTP_RULES } },
   );
 
 /**
@@ -127,7 +147,7 @@ const buildLinkerdRoute = (namespace: string): KubeObject =>
 const LINKERD_ACCEPTED_STATUS = {
   parents: [
     {
-      parentRef: { group: 'core', kind: 'Service', name: STABLE, port: 80 },
+      parentRef: { group: 'core', kind: 'Service', name: STABLE_NAME, port: 80 },
       controllerName: 'linkerd.io/policy-controller',
       conditions: ['Accepted', 'ResolvedRefs'].map((type) => ({
         type,
@@ -140,17 +160,17 @@ const LINKERD_ACCEPTED_STATUS = {
   ],
 };
 
-export const cases: readonly RouterCase[] = [
+export const gatewayApiRouterCases: readonly RouterCase[] = [
   {
     ...HTTP_ROUTE_CASE,
     name: 'httproute-traefik',
-    plane: { needs: 'traefik', sender: (host, headers) => httpSender(host, '/', headers) },
+    plane: { needs: 'traefik', sender: (host, headers) => createGatewayHttpSender(host, '/', headers) },
   },
   {
     ...HTTP_ROUTE_CASE,
     name: 'httproute-istio',
     short: 'planned',
-    objects: (namespace) => [...shop(namespace), buildIstioGatewayHttpRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildIstioGatewayHttpRoute(namespace)],
     plane: {
       needs: 'istio',
       sender: (host, headers = {}) =>
@@ -161,20 +181,20 @@ export const cases: readonly RouterCase[] = [
     name: 'grpcroute',
     route: 'grpcroute/checkout',
     objects: (namespace) => [
-      deployment({ namespace, name: STABLE, version: '1.0' }),
-      grpcService(namespace, STABLE),
-      grpcService(namespace, 'search'),
-      objectOf(
+      buildAppDeployment({ namespace, name: STABLE_NAME, version: '1.0' }),
+      buildGrpcService(namespace, STABLE_NAME),
+      buildGrpcService(namespace, 'search'),
+      buildRouterObject(
         GATEWAY_API_VERSION,
         'GRPCRoute',
         { name: 'checkout', namespace },
         {
           spec: {
             parentRefs: [{ name: 'canary-gateway', namespace: 'default' }],
-            hostnames: [hostOf(namespace)],
+            hostnames: [getShopHost(namespace)],
             rules: [
               { matches: [{ method: { service: 'shop.Search' } }], backendRefs: [{ name: 'search', port: 80 }] },
-              { backendRefs: [{ name: STABLE, port: 80 }] },
+              { backendRefs: [{ name: STABLE_NAME, port: 80 }] },
             ],
           },
         },
@@ -182,7 +202,12 @@ export const cases: readonly RouterCase[] = [
     ],
     watched: ['GRPCRoute'],
     splits: readGatewayRouteSplits,
-    plane: { needs: 'traefik', sender: grpcSender, metric: 'grpc_server_handled_total', metrics: GRPC_METRICS },
+    plane: {
+      needs: 'traefik',
+      sender: createGatewayGrpcSender,
+      metric: 'grpc_server_handled_total',
+      metrics: GRPC_METRICS,
+    },
   },
   {
     name: 'tlsroute',
@@ -191,7 +216,11 @@ export const cases: readonly RouterCase[] = [
     objects: buildTlsRouteObjects,
     watched: ['TLSRoute'],
     splits: readGatewayRouteSplits,
-    plane: { needs: 'traefik', sender: (host) => tlsSender(host, PORT.gatewayTls), others: LEGACY_BACKEND },
+    plane: {
+      needs: 'traefik',
+      sender: (host) => createGatewayTlsSender(host, PORT.gatewayTls),
+      others: LEGACY_BACKEND,
+    },
   },
   {
     name: 'tcproute',
@@ -200,12 +229,12 @@ export const cases: readonly RouterCase[] = [
     objects: buildTcpRouteObjects,
     watched: ['TCPRoute'],
     splits: readGatewayRouteSplits,
-    plane: { needs: 'traefik', sender: () => tcpSender(PORT.gatewayTcpRoutes), others: LEGACY_BACKEND },
+    plane: { needs: 'traefik', sender: () => createGatewayTcpSender(PORT.gatewayTcpRoutes), others: LEGACY_BACKEND },
   },
   {
     name: 'linkerd',
     route: 'linkerdhttproute/checkout',
-    objects: (namespace) => [...shop(namespace), buildLinkerdRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildLinkerdRoute(namespace)],
     watched: ['HTTPRoute.policy.linkerd.io'],
     splits: readGatewayRouteSplits,
     plays: () => LINKERD_ACCEPTED_STATUS,

@@ -1,25 +1,40 @@
-import { at, type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import {
+  getArrayAtPath,
+  getNumberAtPath,
+  getStringAtPath,
+  getValueAtPath,
+  type KubeObject,
+} from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const GLOO_API_VERSION = 'gateway.solo.io/v1';
 
 /** A Gloo route with a `single` destination sends it all traffic. */
 const createGlooSplitReader =
   (...path: readonly string[]) =>
-  (objects: readonly KubeObject[]): readonly Split[] =>
-    ours(
+  (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+    selectSplitsOfApp(
       objects.flatMap((object) =>
-        listAt(object, 'spec', ...path).map((route, index) => {
-          const single = at(route, 'routeAction', 'single');
-          const destinations = listAt(route, 'routeAction', 'multi', 'destinations');
+        getArrayAtPath(object, 'spec', ...path).map((route, index) => {
+          const single = getValueAtPath(route, 'routeAction', 'single');
+          const destinations = getArrayAtPath(route, 'routeAction', 'multi', 'destinations');
           const entries =
             single === undefined
               ? destinations.map((weightedDestination) => ({
-                  name: textAt(weightedDestination, 'destination', 'kube', 'ref', 'name'),
-                  weight: numberAt(weightedDestination, 'weight') || 0,
+                  name: getStringAtPath(weightedDestination, 'destination', 'kube', 'ref', 'name'),
+                  weight: getNumberAtPath(weightedDestination, 'weight') || 0,
                 }))
-              : [{ name: textAt(single, 'kube', 'ref', 'name'), weight: 100 }];
-          return splitOf(`${path.join('.')}[${index}]`, entries);
+              : [{ name: getStringAtPath(single, 'kube', 'ref', 'name'), weight: 100 }];
+          return toObservedSplit(`${path.join('.')}[${index}]`, entries);
         }),
       ),
     );
@@ -28,7 +43,7 @@ const buildKubeDestination = (namespace: string, name: string) => ({ kube: { ref
 
 const buildGlooRoutes = (namespace: string) => [
   { matchers: [{ prefix: '/search' }], routeAction: { single: buildKubeDestination(namespace, 'search') } },
-  { matchers: [{ prefix: '/alone' }], routeAction: { single: buildKubeDestination(namespace, STABLE) } },
+  { matchers: [{ prefix: '/alone' }], routeAction: { single: buildKubeDestination(namespace, STABLE_NAME) } },
   { matchers: [{ exact: '/old' }], redirectAction: { hostRedirect: 'new.example', responseCode: 'FOUND' } },
   {
     matchers: [{ prefix: '/api', headers: [{ name: 'x-shop', value: 'one' }] }],
@@ -36,7 +51,7 @@ const buildGlooRoutes = (namespace: string) => [
       multi: {
         destinations: [
           { destination: buildKubeDestination(namespace, 'legacy'), weight: 20 },
-          { destination: buildKubeDestination(namespace, STABLE), weight: 80 },
+          { destination: buildKubeDestination(namespace, STABLE_NAME), weight: 80 },
         ],
       },
     },
@@ -44,19 +59,21 @@ const buildGlooRoutes = (namespace: string) => [
   },
   {
     matchers: [{ prefix: '/' }],
-    routeAction: { multi: { destinations: [{ destination: buildKubeDestination(namespace, STABLE), weight: 100 }] } },
+    routeAction: {
+      multi: { destinations: [{ destination: buildKubeDestination(namespace, STABLE_NAME), weight: 100 }] },
+    },
   },
 ];
 
 const buildAcceptedStatus = () => ({ statuses: { 'gloo-system': { state: 'Accepted', reportedBy: 'gateway' } } });
 
-export const cases: readonly RouterCase[] = [
+export const glooRouterCases: readonly RouterCase[] = [
   {
     name: 'routetable',
     route: 'routetable/checkout',
     objects: (namespace) => [
-      ...shop(namespace),
-      objectOf(
+      ...buildRouterShopObjects(namespace),
+      buildRouterObject(
         GLOO_API_VERSION,
         'RouteTable',
         { name: 'checkout', namespace },
@@ -71,13 +88,13 @@ export const cases: readonly RouterCase[] = [
     name: 'gloo-virtualservice',
     route: 'gloovirtualservice/checkout',
     objects: (namespace) => [
-      ...shop(namespace),
-      objectOf(
+      ...buildRouterShopObjects(namespace),
+      buildRouterObject(
         GLOO_API_VERSION,
         'VirtualService',
         { name: 'checkout', namespace },
         {
-          spec: { virtualHost: { domains: [hostOf(namespace)], routes: buildGlooRoutes(namespace) } },
+          spec: { virtualHost: { domains: [getShopHost(namespace)], routes: buildGlooRoutes(namespace) } },
         },
       ),
     ],

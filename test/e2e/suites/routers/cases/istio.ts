@@ -1,20 +1,30 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { deployment, service } from '../../../harness/objects.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import { buildAppDeployment, buildHttpService } from '../../../harness/objects.ts';
 import { createHttpSender } from '../../../stack/senders.ts';
 import { PORT } from '../../../stack/settings.ts';
-import { hostOf, objectOf, ours, type Plane, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  type RouterDataPlane,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 /** Reads the HTTP routes. A route with a single destination sends it all traffic, with or without a weight. */
-const readVirtualServiceSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readVirtualServiceSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'http').map((rule, index) => {
-        const routes = listAt(rule, 'route');
+      getArrayAtPath(object, 'spec', 'http').map((rule, index) => {
+        const routes = getArrayAtPath(rule, 'route');
         const entries = routes.map((route) => ({
-          name: textAt(route, 'destination', 'host').split('.')[0] ?? '',
-          weight: routes.length === 1 ? 1 : Number(numberAt(route, 'weight')) || 0,
+          name: getStringAtPath(route, 'destination', 'host').split('.')[0] ?? '',
+          weight: routes.length === 1 ? 1 : Number(getNumberAtPath(route, 'weight')) || 0,
         }));
-        return splitOf(`spec.http[${index}]`, entries);
+        return toObservedSplit(`spec.http[${index}]`, entries);
       }),
     ),
   );
@@ -23,13 +33,13 @@ const SERVICE_PORT = { number: 80 };
 const NO_RETRIES = { attempts: 0 }; // Envoy's retries would hide a lost request.
 
 const buildVirtualService = (namespace: string, subset: object): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'networking.istio.io/v1',
     'VirtualService',
     { name: 'checkout', namespace },
     {
       spec: {
-        hosts: [hostOf(namespace)],
+        hosts: [getShopHost(namespace)],
         gateways: ['istio-system/canary-gateway'],
         http: [
           {
@@ -44,7 +54,7 @@ const buildVirtualService = (namespace: string, subset: object): KubeObject =>
             retries: NO_RETRIES,
             route: [
               { destination: { host: 'legacy', port: SERVICE_PORT }, weight: 20 },
-              { destination: { host: STABLE, port: SERVICE_PORT, ...subset }, weight: 80 },
+              { destination: { host: STABLE_NAME, port: SERVICE_PORT, ...subset }, weight: 80 },
             ],
           },
           {
@@ -52,7 +62,7 @@ const buildVirtualService = (namespace: string, subset: object): KubeObject =>
             retries: NO_RETRIES,
             route: [
               {
-                destination: { host: STABLE, port: SERVICE_PORT, ...subset },
+                destination: { host: STABLE_NAME, port: SERVICE_PORT, ...subset },
                 headers: { request: { set: { 'x-team': 'shop' } } },
               },
             ],
@@ -62,25 +72,25 @@ const buildVirtualService = (namespace: string, subset: object): KubeObject =>
     },
   );
 
-const ISTIO_DATA_PLANE: Plane = {
+const ISTIO_DATA_PLANE: RouterDataPlane = {
   needs: 'istio',
   sender: (host, headers = {}) =>
     createHttpSender({ url: `http://127.0.0.1:${PORT.istioGateway}`, host, headers, method: 'POST' }),
 };
 
-const STABLE_LABELS = { app: STABLE, track: 'stable' };
+const STABLE_LABELS = { app: STABLE_NAME, track: 'stable' };
 
 const buildSubsetDestinationRule = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'networking.istio.io/v1',
     'DestinationRule',
-    { name: STABLE, namespace },
+    { name: STABLE_NAME, namespace },
     {
       spec: {
-        host: STABLE,
+        host: STABLE_NAME,
         trafficPolicy: { loadBalancer: { simple: 'ROUND_ROBIN' } },
         subsets: [
-          { name: 'v1', labels: { app: STABLE } },
+          { name: 'v1', labels: { app: STABLE_NAME } },
           { name: 'own', labels: STABLE_LABELS },
           { name: 'next', labels: { track: 'next' } },
         ],
@@ -88,11 +98,11 @@ const buildSubsetDestinationRule = (namespace: string): KubeObject =>
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const istioRouterCases: readonly RouterCase[] = [
   {
     name: 'virtualservice-host',
     route: 'virtualservice/checkout',
-    objects: (namespace) => [...shop(namespace), buildVirtualService(namespace, {})],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildVirtualService(namespace, {})],
     watched: ['VirtualService'],
     splits: readVirtualServiceSplits,
     plane: ISTIO_DATA_PLANE,
@@ -102,10 +112,10 @@ export const cases: readonly RouterCase[] = [
     short: 'released',
     route: 'virtualservice/checkout',
     objects: (namespace) => [
-      deployment({ namespace, name: STABLE, version: '1.0', labels: STABLE_LABELS }),
-      service(namespace, STABLE),
-      service(namespace, 'search'),
-      service(namespace, 'legacy'),
+      buildAppDeployment({ namespace, name: STABLE_NAME, version: '1.0', labels: STABLE_LABELS }),
+      buildHttpService(namespace, STABLE_NAME),
+      buildHttpService(namespace, 'search'),
+      buildHttpService(namespace, 'legacy'),
       buildSubsetDestinationRule(namespace),
       buildVirtualService(namespace, { subset: 'v1' }),
     ],
@@ -118,12 +128,17 @@ export const cases: readonly RouterCase[] = [
     name: 'virtualservice-shared',
     route: 'virtualservice/checkout',
     objects: (namespace) => [
-      deployment({ namespace, name: STABLE, version: '1.0', labels: STABLE_LABELS }),
+      buildAppDeployment({ namespace, name: STABLE_NAME, version: '1.0', labels: STABLE_LABELS }),
       // This Deployment fails every request, so a request that is misrouted to it counts as lost.
-      deployment({ namespace, name: 'next', version: '9.0-bad100', labels: { ...STABLE_LABELS, track: 'next' } }),
-      service(namespace, STABLE),
-      service(namespace, 'search'),
-      service(namespace, 'legacy'),
+      buildAppDeployment({
+        namespace,
+        name: 'next',
+        version: '9.0-bad100',
+        labels: { ...STABLE_LABELS, track: 'next' },
+      }),
+      buildHttpService(namespace, STABLE_NAME),
+      buildHttpService(namespace, 'search'),
+      buildHttpService(namespace, 'legacy'),
       buildSubsetDestinationRule(namespace),
       buildVirtualService(namespace, { subset: 'own' }),
     ],

@@ -1,17 +1,25 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 /** In a Kuma route, a missing weight is 1. */
-const readKumaSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readKumaSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'to').flatMap((to, toIndex) =>
-        listAt(to, 'rules').map((rule, ruleIndex) => {
-          const entries = listAt(rule, 'default', 'backendRefs').map((entry) => ({
-            name: textAt(entry, 'name'),
-            weight: Number.isNaN(numberAt(entry, 'weight')) ? 1 : numberAt(entry, 'weight'),
+      getArrayAtPath(object, 'spec', 'to').flatMap((to, toIndex) =>
+        getArrayAtPath(to, 'rules').map((rule, ruleIndex) => {
+          const entries = getArrayAtPath(rule, 'default', 'backendRefs').map((entry) => ({
+            name: getStringAtPath(entry, 'name'),
+            weight: Number.isNaN(getNumberAtPath(entry, 'weight')) ? 1 : getNumberAtPath(entry, 'weight'),
           }));
-          return splitOf(`spec.to[${toIndex}].rules[${ruleIndex}]`, entries);
+          return toObservedSplit(`spec.to[${toIndex}].rules[${ruleIndex}]`, entries);
         }),
       ),
     ),
@@ -27,7 +35,7 @@ const buildMeshServiceRef = (namespace: string, name: string, weight: number) =>
 const buildPrefixMatches = (value: string) => [{ path: { type: 'PathPrefix', value } }];
 
 const buildMeshHttpRoute = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'kuma.io/v1alpha1',
     'MeshHTTPRoute',
     { name: 'checkout', namespace, labels: { 'kuma.io/mesh': 'default' } },
@@ -45,7 +53,7 @@ const buildMeshHttpRoute = (namespace: string): KubeObject =>
             ],
           },
           {
-            targetRef: { kind: 'MeshService', name: STABLE, namespace, sectionName: 'http' },
+            targetRef: { kind: 'MeshService', name: STABLE_NAME, namespace, sectionName: 'http' },
             rules: [
               {
                 matches: buildPrefixMatches('/api'),
@@ -58,13 +66,13 @@ const buildMeshHttpRoute = (namespace: string): KubeObject =>
                   ],
                   backendRefs: [
                     buildMeshServiceRef(namespace, 'legacy', 20),
-                    buildMeshServiceRef(namespace, STABLE, 80),
+                    buildMeshServiceRef(namespace, STABLE_NAME, 80),
                   ],
                 },
               },
               {
                 matches: buildPrefixMatches('/'),
-                default: { backendRefs: [buildMeshServiceRef(namespace, STABLE, 1)] },
+                default: { backendRefs: [buildMeshServiceRef(namespace, STABLE_NAME, 1)] },
               },
             ],
           },
@@ -74,7 +82,7 @@ const buildMeshHttpRoute = (namespace: string): KubeObject =>
   );
 
 const buildMeshTcpRoute = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'kuma.io/v1alpha1',
     'MeshTCPRoute',
     { name: 'checkout', namespace, labels: { 'kuma.io/mesh': 'default' } },
@@ -83,12 +91,12 @@ const buildMeshTcpRoute = (namespace: string): KubeObject =>
         targetRef: { kind: 'Mesh' },
         to: [
           {
-            targetRef: { kind: 'MeshService', name: STABLE, namespace },
+            targetRef: { kind: 'MeshService', name: STABLE_NAME, namespace },
             rules: [
               {
                 default: {
                   backendRefs: [
-                    buildMeshServiceRef(namespace, STABLE, 80),
+                    buildMeshServiceRef(namespace, STABLE_NAME, 80),
                     buildMeshServiceRef(namespace, 'legacy', 20),
                   ],
                 },
@@ -100,18 +108,18 @@ const buildMeshTcpRoute = (namespace: string): KubeObject =>
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const kumaRouterCases: readonly RouterCase[] = [
   {
     name: 'meshhttproute',
     route: 'meshhttproute/checkout',
-    objects: (namespace) => [...shop(namespace), buildMeshHttpRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildMeshHttpRoute(namespace)],
     watched: ['MeshHTTPRoute'],
     splits: readKumaSplits,
   },
   {
     name: 'meshtcproute',
     route: 'meshtcproute/checkout',
-    objects: (namespace) => [...shop(namespace), buildMeshTcpRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildMeshTcpRoute(namespace)],
     watched: ['MeshTCPRoute'],
     splits: readKumaSplits,
   },

@@ -1,29 +1,37 @@
-import { type KubeObject, listAt, textAt } from '../../../harness/json.ts';
-import { httpSender } from '../../../harness/traffic.ts';
-import { CANARY, hostOf, objectOf, type RouterCase, type Split, STABLE, shop } from '../case.ts';
+import { getArrayAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import { createGatewayHttpSender } from '../../../harness/traffic.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  CANARY_NAME,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+} from '../case.ts';
 
 const ANNOTATION_PREFIX = 'nginx.ingress.kubernetes.io/';
 
 /** Lists the host and path of each Ingress rule that routes to the Service. */
 const listHostPathsForService = (ingress: KubeObject, service: string): readonly string[] =>
-  listAt(ingress, 'spec', 'rules').flatMap((rule) =>
-    listAt(rule, 'http', 'paths')
-      .filter((path) => textAt(path, 'backend', 'service', 'name') === service)
-      .map((path) => `${textAt(rule, 'host')}${textAt(path, 'path')}`),
+  getArrayAtPath(ingress, 'spec', 'rules').flatMap((rule) =>
+    getArrayAtPath(rule, 'http', 'paths')
+      .filter((path) => getStringAtPath(path, 'backend', 'service', 'name') === service)
+      .map((path) => `${getStringAtPath(rule, 'host')}${getStringAtPath(path, 'path')}`),
   );
 
 const getNginxAnnotation = ({ metadata }: KubeObject, name: string): string =>
   metadata.annotations?.[`${ANNOTATION_PREFIX}${name}`] ?? '';
 
 /** The canary's weight is on a separate Ingress. The total is 100, unless `canary-weight-total` sets it. */
-const readNginxSplits = (objects: readonly KubeObject[]): readonly Split[] => {
+const readNginxSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] => {
   const isCanary = (ingress: KubeObject): boolean => getNginxAnnotation(ingress, 'canary') === 'true';
   const places = objects
     .filter((ingress) => !isCanary(ingress))
-    .flatMap((ingress) => listHostPathsForService(ingress, STABLE));
+    .flatMap((ingress) => listHostPathsForService(ingress, STABLE_NAME));
   return places.map((place) => {
     const canaryIngress = objects.find(
-      (ingress) => isCanary(ingress) && listHostPathsForService(ingress, CANARY).includes(place),
+      (ingress) => isCanary(ingress) && listHostPathsForService(ingress, CANARY_NAME).includes(place),
     );
     const total =
       canaryIngress === undefined ? 100 : Number(getNginxAnnotation(canaryIngress, 'canary-weight-total') || 100);
@@ -39,7 +47,7 @@ const buildIngressPath = (value: string, name: string) => ({
 });
 
 const buildNginxIngress = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'networking.k8s.io/v1',
     'Ingress',
     {
@@ -52,22 +60,22 @@ const buildNginxIngress = (namespace: string): KubeObject =>
         ingressClassName: 'nginx',
         rules: [
           {
-            host: hostOf(namespace),
-            http: { paths: [buildIngressPath('/search', 'search'), buildIngressPath('/', STABLE)] },
+            host: getShopHost(namespace),
+            http: { paths: [buildIngressPath('/search', 'search'), buildIngressPath('/', STABLE_NAME)] },
           },
         ],
       },
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const nginxRouterCases: readonly RouterCase[] = [
   {
     name: 'nginx',
     short: 'planned',
     route: 'nginx/checkout',
-    objects: (namespace) => [...shop(namespace), buildNginxIngress(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildNginxIngress(namespace)],
     watched: ['Ingress'],
     splits: readNginxSplits,
-    plane: { needs: 'traefik', sender: (host, headers) => httpSender(host, '/', headers) },
+    plane: { needs: 'traefik', sender: (host, headers) => createGatewayHttpSender(host, '/', headers) },
   },
 ];

@@ -1,18 +1,33 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
-const toWeightedBackend = (entry: unknown) => ({ name: textAt(entry, 'name'), weight: numberAt(entry, 'weight') });
+const toWeightedBackend = (entry: unknown) => ({
+  name: getStringAtPath(entry, 'name'),
+  weight: getNumberAtPath(entry, 'weight'),
+});
 
-const readOpenShiftSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readOpenShiftSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.map((route) => {
       const to = (route.spec as { readonly to?: unknown }).to;
-      return splitOf(route.metadata.name, [to, ...listAt(route, 'spec', 'alternateBackends')].map(toWeightedBackend));
+      return toObservedSplit(
+        route.metadata.name,
+        [to, ...getArrayAtPath(route, 'spec', 'alternateBackends')].map(toWeightedBackend),
+      );
     }),
   );
 
 const buildOpenShiftRoute = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'route.openshift.io/v1',
     'Route',
     {
@@ -25,9 +40,9 @@ const buildOpenShiftRoute = (namespace: string): KubeObject =>
     },
     {
       spec: {
-        host: hostOf(namespace),
+        host: getShopHost(namespace),
         port: { targetPort: 'http' },
-        to: { kind: 'Service', name: STABLE, weight: 4 },
+        to: { kind: 'Service', name: STABLE_NAME, weight: 4 },
         alternateBackends: [{ kind: 'Service', name: 'legacy', weight: 1 }],
         tls: { termination: 'edge', insecureEdgeTerminationPolicy: 'Redirect' },
         wildcardPolicy: 'None',
@@ -35,19 +50,19 @@ const buildOpenShiftRoute = (namespace: string): KubeObject =>
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const openShiftRouterCases: readonly RouterCase[] = [
   {
     name: 'openshift',
     short: 'planned',
     route: 'openshiftroute/checkout',
-    objects: (namespace) => [...shop(namespace), buildOpenShiftRoute(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildOpenShiftRoute(namespace)],
     watched: ['Route'],
     splits: readOpenShiftSplits,
     // The router's status, a RouteIngress, has no `observedGeneration`: https://docs.openshift.com
     plays: (object) => ({
       ingress: [
         {
-          host: textAt(object, 'spec', 'host'),
+          host: getStringAtPath(object, 'spec', 'host'),
           routerName: 'default',
           routerCanonicalHostname: 'router.example',
           wildcardPolicy: 'None',

@@ -1,5 +1,20 @@
-import { at, type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import {
+  getArrayAtPath,
+  getNumberAtPath,
+  getStringAtPath,
+  getValueAtPath,
+  type KubeObject,
+} from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 
@@ -21,42 +36,48 @@ const parseJsonOrEmpty = (text: string): unknown => {
 };
 
 /** Ingress paths with the same host and path form one split. The annotation holds the weights of their Services. */
-const readSkipperIngressSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readSkipperIngressSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((ingress) => {
       const weights = parseJsonOrEmpty(ingress.metadata.annotations?.[WEIGHTS_ANNOTATION] ?? '{}');
       const places = new Map<string, WeightedBackend[]>();
-      for (const rule of listAt(ingress, 'spec', 'rules')) {
-        for (const path of listAt(rule, 'http', 'paths')) {
-          const place = `${textAt(rule, 'host')}${textAt(path, 'path')}`;
-          const name = textAt(path, 'backend', 'service', 'name');
-          places.set(place, [...(places.get(place) ?? []), { name, weight: Number(at(weights, name) ?? 0) }]);
+      for (const rule of getArrayAtPath(ingress, 'spec', 'rules')) {
+        for (const path of getArrayAtPath(rule, 'http', 'paths')) {
+          const place = `${getStringAtPath(rule, 'host')}${getStringAtPath(path, 'path')}`;
+          const name = getStringAtPath(path, 'backend', 'service', 'name');
+          places.set(place, [
+            ...(places.get(place) ?? []),
+            { name, weight: Number(getValueAtPath(weights, name) ?? 0) },
+          ]);
         }
       }
-      return [...places].map(([place, entries]) => splitOf(place, withEvenWeightsIfAllZero(entries)));
+      return [...places].map(([place, entries]) => toObservedSplit(place, withEvenWeightsIfAllZero(entries)));
     }),
   );
 
-const readRouteGroupSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readRouteGroupSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((group) => {
       const services = new Map(
-        listAt(group, 'spec', 'backends').map((backend) => [textAt(backend, 'name'), textAt(backend, 'serviceName')]),
+        getArrayAtPath(group, 'spec', 'backends').map((backend) => [
+          getStringAtPath(backend, 'name'),
+          getStringAtPath(backend, 'serviceName'),
+        ]),
       );
-      const toGroupSplit = (place: string, entries: readonly unknown[]): Split =>
-        splitOf(
+      const toGroupSplit = (place: string, entries: readonly unknown[]): ObservedSplit =>
+        toObservedSplit(
           place,
           withEvenWeightsIfAllZero(
             entries.map((entry) => ({
-              name: services.get(textAt(entry, 'backendName')) ?? '',
-              weight: numberAt(entry, 'weight') || 0,
+              name: services.get(getStringAtPath(entry, 'backendName')) ?? '',
+              weight: getNumberAtPath(entry, 'weight') || 0,
             })),
           ),
         );
-      const routes = listAt(group, 'spec', 'routes').map((route, index) =>
-        toGroupSplit(`spec.routes[${index}].backends`, listAt(route, 'backends')),
+      const routes = getArrayAtPath(group, 'spec', 'routes').map((route, index) =>
+        toGroupSplit(`spec.routes[${index}].backends`, getArrayAtPath(route, 'backends')),
       );
-      return [toGroupSplit('spec.defaultBackends', listAt(group, 'spec', 'defaultBackends')), ...routes];
+      return [toGroupSplit('spec.defaultBackends', getArrayAtPath(group, 'spec', 'defaultBackends')), ...routes];
     }),
   );
 
@@ -67,7 +88,7 @@ const buildIngressPath = (value: string, name: string) => ({
 });
 
 const buildSkipperIngress = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'networking.k8s.io/v1',
     'Ingress',
     {
@@ -76,19 +97,19 @@ const buildSkipperIngress = (namespace: string): KubeObject =>
       annotations: {
         'kubernetes.io/ingress.class': 'skipper',
         'zalando.org/skipper-filter': 'setRequestHeader("X-Team", "shop")',
-        [WEIGHTS_ANNOTATION]: JSON.stringify({ legacy: 20, [STABLE]: 80 }),
+        [WEIGHTS_ANNOTATION]: JSON.stringify({ legacy: 20, [STABLE_NAME]: 80 }),
       },
     },
     {
       spec: {
         rules: [
           {
-            host: hostOf(namespace),
+            host: getShopHost(namespace),
             http: {
               paths: [
                 buildIngressPath('/search', 'search'),
                 buildIngressPath('/', 'legacy'),
-                buildIngressPath('/', STABLE),
+                buildIngressPath('/', STABLE_NAME),
               ],
             },
           },
@@ -98,15 +119,15 @@ const buildSkipperIngress = (namespace: string): KubeObject =>
   );
 
 const buildRouteGroup = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     'zalando.org/v1',
     'RouteGroup',
     { name: 'checkout', namespace },
     {
       spec: {
-        hosts: [hostOf(namespace)],
+        hosts: [getShopHost(namespace)],
         backends: [
-          { name: 'pay', type: 'service', serviceName: STABLE, servicePort: 80, algorithm: 'roundRobin' },
+          { name: 'pay', type: 'service', serviceName: STABLE_NAME, servicePort: 80, algorithm: 'roundRobin' },
           { name: 'search', type: 'service', serviceName: 'search', servicePort: 80 },
           { name: 'old', type: 'service', serviceName: 'legacy', servicePort: 80 },
         ],
@@ -127,12 +148,12 @@ const buildRouteGroup = (namespace: string): KubeObject =>
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const skipperRouterCases: readonly RouterCase[] = [
   {
     name: 'skipper',
     short: 'planned',
     route: 'skipper/checkout',
-    objects: (namespace) => [...shop(namespace), buildSkipperIngress(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildSkipperIngress(namespace)],
     watched: ['Ingress'],
     splits: readSkipperIngressSplits,
   },
@@ -140,7 +161,7 @@ export const cases: readonly RouterCase[] = [
     name: 'routegroup',
     short: 'planned',
     route: 'routegroup/checkout',
-    objects: (namespace) => [...shop(namespace), buildRouteGroup(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildRouteGroup(namespace)],
     watched: ['RouteGroup'],
     splits: readRouteGroupSplits,
   },

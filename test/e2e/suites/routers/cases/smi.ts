@@ -1,34 +1,42 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
-const readTrafficSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readTrafficSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.map((object) => {
-      const entries = listAt(object, 'spec', 'backends').map((entry) => ({
-        name: textAt(entry, 'service'),
-        weight: numberAt(entry, 'weight'),
+      const entries = getArrayAtPath(object, 'spec', 'backends').map((entry) => ({
+        name: getStringAtPath(entry, 'service'),
+        weight: getNumberAtPath(entry, 'weight'),
       }));
-      return splitOf(object.metadata.name, entries);
+      return toObservedSplit(object.metadata.name, entries);
     }),
   );
 
-export const cases: readonly RouterCase[] = [
+export const smiRouterCases: readonly RouterCase[] = [
   {
     name: 'trafficsplit',
     short: 'planned',
     route: 'trafficsplit/checkout',
     objects: (namespace) => [
-      ...shop(namespace),
-      objectOf(
+      ...buildRouterShopObjects(namespace),
+      buildRouterObject(
         'split.smi-spec.io/v1alpha4',
         'TrafficSplit',
         { name: 'checkout', namespace },
         {
           spec: {
-            service: STABLE,
+            service: STABLE_NAME,
             backends: [
               { service: 'legacy', weight: 20 },
-              { service: STABLE, weight: 80 },
+              { service: STABLE_NAME, weight: 80 },
             ],
           },
         },

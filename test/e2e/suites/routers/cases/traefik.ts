@@ -1,53 +1,62 @@
-import { type KubeObject, listAt, numberAt, textAt } from '../../../harness/json.ts';
-import { httpSender, tcpSender } from '../../../harness/traffic.ts';
+import { getArrayAtPath, getNumberAtPath, getStringAtPath, type KubeObject } from '../../../harness/json.ts';
+import { createGatewayHttpSender, createGatewayTcpSender } from '../../../harness/traffic.ts';
 import { PORT } from '../../../stack/settings.ts';
-import { hostOf, objectOf, ours, type RouterCase, type Split, STABLE, shop, splitOf } from '../case.ts';
+import {
+  buildRouterObject,
+  buildRouterShopObjects,
+  getShopHost,
+  type ObservedSplit,
+  type RouterCase,
+  STABLE_NAME,
+  selectSplitsOfApp,
+  toObservedSplit,
+} from '../case.ts';
 
 const TRAEFIK_API_VERSION = 'traefik.io/v1alpha1';
 
 /** In Traefik, a missing weight is 1. */
 const toWeightedBackends = (services: readonly unknown[]) =>
   services.map((entry) => ({
-    name: textAt(entry, 'name'),
-    weight: Number.isNaN(numberAt(entry, 'weight')) ? 1 : numberAt(entry, 'weight'),
+    name: getStringAtPath(entry, 'name'),
+    weight: Number.isNaN(getNumberAtPath(entry, 'weight')) ? 1 : getNumberAtPath(entry, 'weight'),
   }));
 
-const readTraefikServiceSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readTraefikServiceSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.map((object) =>
-      splitOf(
+      toObservedSplit(
         `${object.metadata.name} spec.weighted.services`,
-        toWeightedBackends(listAt(object, 'spec', 'weighted', 'services')),
+        toWeightedBackends(getArrayAtPath(object, 'spec', 'weighted', 'services')),
       ),
     ),
   );
 
-const readIngressRouteSplits = (objects: readonly KubeObject[]): readonly Split[] =>
-  ours(
+const readIngressRouteSplits = (objects: readonly KubeObject[]): readonly ObservedSplit[] =>
+  selectSplitsOfApp(
     objects.flatMap((object) =>
-      listAt(object, 'spec', 'routes').map((route, index) =>
-        splitOf(`spec.routes[${index}]`, toWeightedBackends(listAt(route, 'services'))),
+      getArrayAtPath(object, 'spec', 'routes').map((route, index) =>
+        toObservedSplit(`spec.routes[${index}]`, toWeightedBackends(getArrayAtPath(route, 'services'))),
       ),
     ),
   );
 
 const buildHostRule = (namespace: string, path: string, services: readonly unknown[]) => ({
   kind: 'Rule',
-  match: `Host(\`${hostOf(namespace)}\`)${path === '/' ? '' : ` && PathPrefix(\`${path}\`)`}`,
+  match: `Host(\`${getShopHost(namespace)}\`)${path === '/' ? '' : ` && PathPrefix(\`${path}\`)`}`,
   services,
 });
 
 /** Builds a weighted TraefikService for stable, another for a different app, and the IngressRoute to both. */
 const buildTraefikServiceObjects = (namespace: string): readonly KubeObject[] => [
-  objectOf(
+  buildRouterObject(
     TRAEFIK_API_VERSION,
     'TraefikService',
     { name: 'checkout', namespace },
     {
-      spec: { weighted: { services: [{ name: STABLE, port: 80, passHostHeader: true }] } },
+      spec: { weighted: { services: [{ name: STABLE_NAME, port: 80, passHostHeader: true }] } },
     },
   ),
-  objectOf(
+  buildRouterObject(
     TRAEFIK_API_VERSION,
     'TraefikService',
     { name: 'others', namespace },
@@ -55,7 +64,7 @@ const buildTraefikServiceObjects = (namespace: string): readonly KubeObject[] =>
       spec: { weighted: { services: [{ name: 'search', port: 80, weight: 3 }] } },
     },
   ),
-  objectOf(
+  buildRouterObject(
     TRAEFIK_API_VERSION,
     'IngressRoute',
     { name: 'checkout', namespace },
@@ -76,13 +85,13 @@ const buildTraefikServiceObjects = (namespace: string): readonly KubeObject[] =>
  * catch-all for stable.
  */
 const buildIngressRouteObjects = (namespace: string): readonly KubeObject[] => [
-  objectOf(
+  buildRouterObject(
     TRAEFIK_API_VERSION,
     'TraefikService',
     { name: 'others', namespace },
     { spec: { weighted: { services: [{ name: 'search', port: 80 }] } } },
   ),
-  objectOf(
+  buildRouterObject(
     TRAEFIK_API_VERSION,
     'IngressRoute',
     { name: 'checkout', namespace },
@@ -93,10 +102,10 @@ const buildIngressRouteObjects = (namespace: string): readonly KubeObject[] => [
           buildHostRule(namespace, '/search', [{ name: 'search', port: 80 }]),
           buildHostRule(namespace, '/shared', [
             { name: 'legacy', port: 80, weight: 20 },
-            { name: STABLE, port: 80, weight: 80 },
+            { name: STABLE_NAME, port: 80, weight: 80 },
           ]),
           buildHostRule(namespace, '/others', [{ kind: 'TraefikService', name: 'others' }]),
-          buildHostRule(namespace, '/', [{ name: STABLE, port: 80, passHostHeader: true }]),
+          buildHostRule(namespace, '/', [{ name: STABLE_NAME, port: 80, passHostHeader: true }]),
         ],
       },
     },
@@ -108,7 +117,7 @@ const buildClientIpMatch = (network: string): string => `HostSNI(\`*\`) && Clien
 
 /** Builds an IngressRouteTCP with a route for another app, a shared route, and a catch-all for stable. */
 const buildIngressRouteTcp = (namespace: string): KubeObject =>
-  objectOf(
+  buildRouterObject(
     TRAEFIK_API_VERSION,
     'IngressRouteTCP',
     { name: 'checkout', namespace },
@@ -122,28 +131,28 @@ const buildIngressRouteTcp = (namespace: string): KubeObject =>
             priority: 1000,
             services: [
               { name: 'legacy', port: 80, weight: 20 },
-              { name: STABLE, port: 80, weight: 80 },
+              { name: STABLE_NAME, port: 80, weight: 80 },
             ],
           },
-          { match: 'HostSNI(`*`)', services: [{ name: STABLE, port: 80 }] },
+          { match: 'HostSNI(`*`)', services: [{ name: STABLE_NAME, port: 80 }] },
         ],
       },
     },
   );
 
-export const cases: readonly RouterCase[] = [
+export const traefikRouterCases: readonly RouterCase[] = [
   {
     name: 'ingressroute',
     short: 'planned',
     route: 'ingressroute/checkout',
-    objects: (namespace) => [...shop(namespace), ...buildIngressRouteObjects(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), ...buildIngressRouteObjects(namespace)],
     watched: ['IngressRoute'],
     splits: readIngressRouteSplits,
     // The case uses Traefik's own counters, because Traefik renames stable's series as soon as the canary is added to
     // the rule.
     plane: {
       needs: 'traefik',
-      sender: (host, headers) => httpSender(host, '/', headers),
+      sender: (host, headers) => createGatewayHttpSender(host, '/', headers),
       metrics: '- preset: traefik',
     },
   },
@@ -151,18 +160,18 @@ export const cases: readonly RouterCase[] = [
     name: 'traefikservice',
     short: 'planned',
     route: 'traefikservice/checkout',
-    objects: (namespace) => [...shop(namespace), ...buildTraefikServiceObjects(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), ...buildTraefikServiceObjects(namespace)],
     watched: ['TraefikService'],
     splits: readTraefikServiceSplits,
-    plane: { needs: 'traefik', sender: (host, headers) => httpSender(host, '/', headers) },
+    plane: { needs: 'traefik', sender: (host, headers) => createGatewayHttpSender(host, '/', headers) },
   },
   {
     name: 'ingressroutetcp',
     short: 'planned',
     route: 'ingressroutetcp/checkout',
-    objects: (namespace) => [...shop(namespace), buildIngressRouteTcp(namespace)],
+    objects: (namespace) => [...buildRouterShopObjects(namespace), buildIngressRouteTcp(namespace)],
     watched: ['IngressRouteTCP'],
     splits: readIngressRouteSplits,
-    plane: { needs: 'traefik', sender: () => tcpSender(PORT.gatewayTcp) },
+    plane: { needs: 'traefik', sender: () => createGatewayTcpSender(PORT.gatewayTcp) },
   },
 ];

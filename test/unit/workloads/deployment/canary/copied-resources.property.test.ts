@@ -7,16 +7,16 @@ import { matchesLabelSelector } from '../../../../../src/workloads/deployment/re
 import { parseDeployment, parseKubeLabelSelector } from '../../../../../src/workloads/deployment/read/shape.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import {
-  created,
-  deployment,
-  guard,
-  labelsOf,
-  object,
-  resolveIn,
-  type Strings,
-  seeFor,
-  service,
-  targetIn,
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildShopObject,
+  createPlannedCanaryObject,
+  getPodTemplateLabels,
+  type LabelMap,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+  workloadGuard,
 } from '../world.ts';
 
 const LABEL_VALUES = ['', 'checkout', 'checkout-canary', 'web', `${'x'.repeat(62)}y`];
@@ -28,13 +28,13 @@ const generateLabels = (minLength: number) =>
     .chain((keys) =>
       fc.tuple(...keys.map((key) => fc.constantFrom(...LABEL_VALUES).map((value) => [key, value] as const))),
     )
-    .map((entries): Strings => Object.fromEntries(entries));
+    .map((entries): LabelMap => Object.fromEntries(entries));
 
-const pickLabelSubset = (labels: Strings, minLength: number): fc.Arbitrary<Strings> =>
+const pickLabelSubset = (labels: LabelMap, minLength: number): fc.Arbitrary<LabelMap> =>
   fc.subarray(Object.entries(labels), { minLength }).map((entries) => Object.fromEntries(entries));
 
 /** Generates a selector for stable's labels, for random labels, or for all pods. */
-const generateSelector = (stableLabels: Strings) =>
+const generateSelector = (stableLabels: LabelMap) =>
   fc.oneof(
     { weight: 4, arbitrary: pickLabelSubset(stableLabels, 1).map((matchLabels) => ({ matchLabels })) },
     { weight: 1, arbitrary: generateLabels(1).map((matchLabels) => ({ matchLabels })) },
@@ -90,14 +90,14 @@ const buildPolicySpec = (kind: CopiedKind, selector: unknown, peer: unknown): Re
   }
 };
 
-const generatePolicies = (stableLabels: Strings) =>
+const generatePolicies = (stableLabels: LabelMap) =>
   fc
     .array(fc.tuple(fc.constantFrom(...COPIED_KINDS), generateSelector(stableLabels), generateSelector(stableLabels)), {
       maxLength: 6,
     })
     .map((drawn) =>
       drawn.map(([kind, podSelector, peer], index) =>
-        object(COPIED_RESOURCE_KINDS[kind], `p${index}`, {
+        buildShopObject(COPIED_RESOURCE_KINDS[kind], `p${index}`, {
           metadata: OWNERSHIP_METADATA,
           spec: buildPolicySpec(kind, podSelector, peer),
           status: { observedGeneration: 1 },
@@ -108,7 +108,7 @@ const generatePolicies = (stableLabels: Strings) =>
 const buildOptionalHpa = (hasHpa: boolean): readonly KubeObject[] =>
   hasHpa
     ? [
-        object(HORIZONTAL_POD_AUTOSCALER, 'checkout', {
+        buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'checkout', {
           metadata: OWNERSHIP_METADATA,
           spec: {
             scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
@@ -136,9 +136,15 @@ const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = generateLabels(1).c
       isScaled: fc.boolean(),
     })
     .map(({ selected: matchLabels, served: serviceSelector, foreign, around, isScaled }) => {
-      const stable = deployment({ labels: stableLabels, selector: { matchLabels }, metadata: OWNERSHIP_METADATA });
-      const others = foreign.map((podLabels, index) => deployment({ name: `other${index}`, labels: podLabels }));
-      const stableService = service('checkout', serviceSelector, { metadata: { labels: stableLabels } });
+      const stable = buildHealthyDeployment({
+        labels: stableLabels,
+        selector: { matchLabels },
+        metadata: OWNERSHIP_METADATA,
+      });
+      const others = foreign.map((podLabels, index) =>
+        buildHealthyDeployment({ name: `other${index}`, labels: podLabels }),
+      );
+      const stableService = buildClusterIpService('checkout', serviceSelector, { metadata: { labels: stableLabels } });
       const objects = [stable, stableService, ...others, ...around, ...buildOptionalHpa(isScaled)];
       return { stable, others, policies: around, objects };
     }),
@@ -148,15 +154,15 @@ const COPY_ALL_KINDS = { copy: COPIED_KINDS, service: 'checkout' } as const;
 
 /** Plans the canary and its copied resources. Skips a generated namespace in which the rollout would be rejected. */
 const planCopiedResources = ({ objects }: GeneratedNamespace) => {
-  const { target, findings } = resolveIn(objects, COPY_ALL_KINDS);
+  const { target, findings } = resolveWorkloadFromObjects(objects, COPY_ALL_KINDS);
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
-  const fullTarget = targetIn(objects, COPY_ALL_KINDS);
-  const cache = seeFor(fullTarget, objects);
-  const planned = deploymentWorkload.plan(cache, fullTarget, { kind: 'companions' }, guard);
+  const fullTarget = resolveTargetOrThrow(objects, COPY_ALL_KINDS);
+  const cache = buildCacheForTarget(fullTarget, objects);
+  const planned = deploymentWorkload.plan(cache, fullTarget, { kind: 'companions' }, workloadGuard);
   if (!planned.ok) throw new Error(planned.problem);
   return {
     target: fullTarget,
-    canary: created(cache, fullTarget, 'canary'),
+    canary: createPlannedCanaryObject(cache, fullTarget, 'canary'),
     requests: planned.value,
     copies: planned.value.map(({ body }) => body as unknown as KubeObject),
   };
@@ -193,8 +199,8 @@ describe('resources copied for the canary', () => {
           expect(Object.keys(rest).sort()).toEqual(['apiVersion', 'kind', 'spec']);
           expect(metadata.labels?.['app.kubernetes.io/managed-by']).toBe('canary-rollout');
           expect(keys).not.toMatch(/argocd|fluxcd|helm\.sh|last-applied|0123456789/);
-          expect(keys).toContain(guard.holder.key);
-          expect(keys).toContain(guard.wayBack.key);
+          expect(keys).toContain(workloadGuard.holder.key);
+          expect(keys).toContain(workloadGuard.wayBack.key);
         }
       }),
       buildPropertyTestOptions(20261125),
@@ -218,11 +224,11 @@ describe('resources copied for the canary', () => {
     fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, canary } = planCopiedResources(generated);
-        const otherPodLabels = [generated.stable, ...generated.others].map(labelsOf);
+        const otherPodLabels = [generated.stable, ...generated.others].map(getPodTemplateLabels);
 
         for (const copy of copies.filter((resource) => hasPodSelector(resource) && !isPeerPolicy(resource))) {
           const podSelector = getPodSelector(copy);
-          expect(matchesLabelSelector(podSelector, labelsOf(canary))).toBe(true);
+          expect(matchesLabelSelector(podSelector, getPodTemplateLabels(canary))).toBe(true);
           expect(otherPodLabels.filter((podLabels) => matchesLabelSelector(podSelector, podLabels))).toEqual([]);
         }
         for (const { spec } of copies.filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind))
@@ -253,14 +259,15 @@ describe('resources copied for the canary', () => {
     fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, canary } = planCopiedResources(generated);
-        const isPolicyForPods = (resource: KubeObject, pods: Strings): boolean =>
+        const isPolicyForPods = (resource: KubeObject, pods: LabelMap): boolean =>
           resource.kind === 'NetworkPolicy' && matchesLabelSelector(getPodSelector(resource), pods);
         const stableOnlyPolicies = generated.policies.filter(
           (resource) =>
-            isPolicyForPods(resource, labelsOf(generated.stable)) && !isPolicyForPods(resource, labelsOf(canary)),
+            isPolicyForPods(resource, getPodTemplateLabels(generated.stable)) &&
+            !isPolicyForPods(resource, getPodTemplateLabels(canary)),
         );
         const copied = copies
-          .filter((resource) => !isPeerPolicy(resource) && isPolicyForPods(resource, labelsOf(canary)))
+          .filter((resource) => !isPeerPolicy(resource) && isPolicyForPods(resource, getPodTemplateLabels(canary)))
           .map(({ metadata }) => metadata.name);
 
         expect(stableOnlyPolicies.filter(({ metadata }) => !copied.includes(`${metadata.name}-canary`))).toEqual([]);
@@ -273,13 +280,13 @@ describe('resources copied for the canary', () => {
     fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { copies, canary } = planCopiedResources(generated);
-        const countSelecting = (kind: string, objects: readonly KubeObject[], pods: Strings): number =>
+        const countSelecting = (kind: string, objects: readonly KubeObject[], pods: LabelMap): number =>
           objects.filter((resource) => resource.kind === kind && matchesLabelSelector(getPodSelector(resource), pods))
             .length;
 
         for (const kind of ['PodDisruptionBudget', 'PodMonitor']) {
-          const before = countSelecting(kind, generated.policies, labelsOf(canary));
-          const added = countSelecting(kind, copies, labelsOf(canary));
+          const before = countSelecting(kind, generated.policies, getPodTemplateLabels(canary));
+          const added = countSelecting(kind, copies, getPodTemplateLabels(canary));
           expect(before > 0 ? added : 0).toBe(0);
         }
       }),
@@ -295,9 +302,9 @@ describe("the canary's pod labels", () => {
         const { canary } = planCopiedResources(generated);
 
         for (const other of [generated.stable, ...generated.others])
-          expect(matchesLabelSelector(parseDeployment(other).selector, labelsOf(canary))).toBe(false);
+          expect(matchesLabelSelector(parseDeployment(other).selector, getPodTemplateLabels(canary))).toBe(false);
         for (const other of generated.others)
-          expect(matchesLabelSelector(parseDeployment(canary).selector, labelsOf(other))).toBe(false);
+          expect(matchesLabelSelector(parseDeployment(canary).selector, getPodTemplateLabels(other))).toBe(false);
       }),
       buildPropertyTestOptions(20261130),
     );

@@ -5,16 +5,23 @@ import { createObjectRef, type KubeObject, type WriteRequest } from '../../../..
 import type { CopiedResource, Target } from '../../../../../src/model/plan.ts';
 import type { WorkloadStage } from '../../../../../src/model/rollout.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
-import { deployment, guard, NAMESPACE, see, service, targetIn } from '../world.ts';
+import {
+  buildCacheFromObjects,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+  WORKLOAD_NAMESPACE,
+  workloadGuard,
+} from '../world.ts';
 
-const STABLE_OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
+const STABLE_OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', { app: 'checkout' })];
 const COPY_BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
-const buildCopiedResource = (name: string, namespace = NAMESPACE): CopiedResource => ({
+const buildCopiedResource = (name: string, namespace = WORKLOAD_NAMESPACE): CopiedResource => ({
   ref: createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, namespace, name),
   body: COPY_BODY,
 });
 const TARGET: Target = {
-  ...targetIn(STABLE_OBJECTS),
+  ...resolveTargetOrThrow(STABLE_OBJECTS),
   companions: [buildCopiedResource('one-canary'), buildCopiedResource('two-canary')],
 };
 const CREATE_STAGE: WorkloadStage = { kind: 'companions' };
@@ -22,13 +29,17 @@ const REMOVE_STAGE: WorkloadStage = { kind: 'remove-companions' };
 
 /** Builds a cache that also holds the copied resources, which are read only for the writes that concern them. */
 const buildCacheWithCopies = (target: Target, objects: readonly KubeObject[]) =>
-  see(
+  buildCacheFromObjects(
     [...deploymentWorkload.reads(target, true), ...target.companions.map(({ ref }) => ref)],
     [...STABLE_OBJECTS, ...objects],
   );
 
-const planStage = (stage: WorkloadStage, objects: readonly KubeObject[], target = TARGET, fencingGuard = guard) =>
-  deploymentWorkload.plan(buildCacheWithCopies(target, objects), target, stage, fencingGuard);
+const planStage = (
+  stage: WorkloadStage,
+  objects: readonly KubeObject[],
+  target = TARGET,
+  fencingGuard = workloadGuard,
+) => deploymentWorkload.plan(buildCacheWithCopies(target, objects), target, stage, fencingGuard);
 const getStageProgress = (stage: WorkloadStage, objects: readonly KubeObject[]) =>
   deploymentWorkload.progress(buildCacheWithCopies(TARGET, objects), TARGET, stage);
 
@@ -53,13 +64,13 @@ describe('creating and removing copied resources', () => {
         kind: 'NetworkPolicy',
         metadata: {
           name: 'one-canary',
-          namespace: NAMESPACE,
+          namespace: WORKLOAD_NAMESPACE,
           labels: { team: 'a', 'app.kubernetes.io/managed-by': 'canary-rollout' },
           annotations: {
             why: 'audit',
             'example.com/run': 'https://example.invalid/1',
-            [guard.holder.key]: guard.holder.value,
-            [guard.wayBack.key]: guard.wayBack.value,
+            [workloadGuard.holder.key]: workloadGuard.holder.value,
+            [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
           },
         },
         spec: { podSelector: {} },
@@ -85,7 +96,10 @@ describe('creating and removing copied resources', () => {
     const hostile = { ...TARGET, companions: [{ ...buildCopiedResource('one-canary'), body }] };
     const [stored] = unwrapRequests(planStage(CREATE_STAGE, [], hostile)).map((request) => toCreatedObject(request));
 
-    expect(stored).toMatchObject({ kind: 'NetworkPolicy', metadata: { name: 'one-canary', namespace: NAMESPACE } });
+    expect(stored).toMatchObject({
+      kind: 'NetworkPolicy',
+      metadata: { name: 'one-canary', namespace: WORKLOAD_NAMESPACE },
+    });
     expect(Object.keys(stored ?? {}).sort()).toEqual(['apiVersion', 'kind', 'metadata', 'spec']);
     expect(Object.keys(stored?.metadata ?? {})).not.toEqual(expect.arrayContaining(['ownerReferences', 'finalizers']));
   });
@@ -100,7 +114,7 @@ describe('creating and removing copied resources', () => {
   });
 
   test('refuses to replace an object that is unmanaged, held by another run or being deleted', () => {
-    const otherRunGuard = createFencingGuard(NAMESPACE, 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createFencingGuard(WORKLOAD_NAMESPACE, 'checkout', 'token-2', 'r1');
     const foreign = CREATED_COPIES.map((copy) => ({ ...copy, metadata: { ...copy.metadata, labels: {} } }));
     const terminating = CREATED_COPIES.map((copy) => ({
       ...copy,

@@ -1,7 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/kube/objects/objects.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
-import { created, deployment, guard, labelsOf, type Strings, seeFor, service, targetIn } from '../world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  createPlannedCanaryObject,
+  getPodTemplateLabels,
+  type LabelMap,
+  resolveTargetOrThrow,
+  workloadGuard,
+} from '../world.ts';
 
 const POD_SPEC = {
   serviceAccountName: 'checkout',
@@ -32,7 +41,7 @@ const POD_SPEC = {
   topologySpreadConstraints: [{ maxSkew: 1, topologyKey: 'zone', labelSelector: { matchLabels: { app: 'checkout' } } }],
 };
 
-const STABLE = deployment({
+const STABLE = buildHealthyDeployment({
   podSpec: POD_SPEC,
   labels: { app: 'checkout', team: 'a', 'helm.sh/chart': 'checkout-1.0.0' },
   selector: { matchLabels: { app: 'checkout' } },
@@ -43,7 +52,7 @@ const STABLE = deployment({
     annotations: { 'deployment.kubernetes.io/revision': '3', 'example.com/owner': 'team-a' },
   },
 });
-const SERVICE = service('checkout', { app: 'checkout' });
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const IMAGES = [
   { container: 'migrate', image: 'app:2' },
   { container: 'app', image: 'app:2' },
@@ -68,13 +77,13 @@ const OWNERSHIP_KEYS = {
 
 const getSpec = (object: KubeObject) => object['spec'] as Record<string, unknown>;
 const createCanaryObjects = (stable: KubeObject, stableService: KubeObject = SERVICE) => {
-  const target = targetIn([stable, stableService], { images: IMAGES });
-  const cache = seeFor(target, [stable, stableService]);
+  const target = resolveTargetOrThrow([stable, stableService], { images: IMAGES });
+  const cache = buildCacheForTarget(target, [stable, stableService]);
   return {
     target,
     cache,
-    canary: created(cache, target, 'canary', 2),
-    service: created(cache, target, 'canary-service'),
+    canary: createPlannedCanaryObject(cache, target, 'canary', 2),
+    service: createPlannedCanaryObject(cache, target, 'canary-service'),
   };
 };
 
@@ -84,12 +93,12 @@ describe('metadata of the canary Deployment and Service', () => {
       labels: { ...OWNERSHIP_KEYS, team: 'a' },
       annotations: { ...OWNERSHIP_KEYS, 'example.com/keep': '1' },
     };
-    const stable = deployment({
+    const stable = buildHealthyDeployment({
       labels: { app: 'checkout' },
       selector: { matchLabels: { app: 'checkout' } },
       metadata,
     });
-    const copies = createCanaryObjects(stable, service('checkout', { app: 'checkout' }, { metadata }));
+    const copies = createCanaryObjects(stable, buildClusterIpService('checkout', { app: 'checkout' }, { metadata }));
 
     for (const { metadata: copyMetadata } of [copies.canary, copies.service])
       expect(
@@ -99,7 +108,10 @@ describe('metadata of the canary Deployment and Service', () => {
 
   test("drops status annotations that a controller wrote on stable's Service", () => {
     const annotations = { 'lb.example/status': '{}', 'lb.example/pool-status': '{}', 'lb.example/status-page': 'up' };
-    const copies = createCanaryObjects(STABLE, service('checkout', { app: 'checkout' }, { metadata: { annotations } }));
+    const copies = createCanaryObjects(
+      STABLE,
+      buildClusterIpService('checkout', { app: 'checkout' }, { metadata: { annotations } }),
+    );
 
     expect(Object.keys(copies.service.metadata.annotations ?? {}).filter((key) => key in annotations)).toEqual([
       'lb.example/status-page',
@@ -109,8 +121,8 @@ describe('metadata of the canary Deployment and Service', () => {
   test('drops the label that Carvel kapp adds to selectors', () => {
     const labels = { app: 'checkout', 'kapp.k14s.io/app': '1700000000' };
     const { canary, service: canaryService } = createCanaryObjects(
-      deployment({ labels, selector: { matchLabels: labels } }),
-      service('checkout', labels),
+      buildHealthyDeployment({ labels, selector: { matchLabels: labels } }),
+      buildClusterIpService('checkout', labels),
     );
 
     expect(getSpec(canary)).toMatchObject({ selector: { matchLabels: { app: 'checkout' } } });
@@ -156,8 +168,8 @@ describe('the canary Deployment', () => {
     expect(metadata.labels).toEqual({
       app: 'checkout',
       'app.kubernetes.io/managed-by': 'canary-rollout',
-      [guard.holder.key]: 'token-1',
-      [guard.wayBack.key]: 'r1',
+      [workloadGuard.holder.key]: 'token-1',
+      [workloadGuard.wayBack.key]: 'r1',
     });
     expect(metadata.annotations).toEqual({
       'example.com/owner': 'team-a',
@@ -171,7 +183,9 @@ describe('the canary Deployment', () => {
   ])('keeps app.kubernetes.io/instance if %s shows that it is not a tracking label', (_, annotations) => {
     const labels = { 'app.kubernetes.io/instance': 'checkout' };
 
-    const { canary } = createCanaryObjects(deployment({ podSpec: POD_SPEC, metadata: { labels, annotations } }));
+    const { canary } = createCanaryObjects(
+      buildHealthyDeployment({ podSpec: POD_SPEC, metadata: { labels, annotations } }),
+    );
 
     expect(canary.metadata.labels).toMatchObject(labels);
   });
@@ -181,7 +195,7 @@ describe('the canary Deployment', () => {
       { key: 'app', operator: 'In', values: ['checkout'] },
       { key: 'team', operator: 'Exists' },
     ];
-    const stable = deployment({
+    const stable = buildHealthyDeployment({
       podSpec: POD_SPEC,
       labels: { app: 'checkout', team: 'a' },
       selector: { matchExpressions },
@@ -197,7 +211,7 @@ describe('the canary Deployment', () => {
 });
 
 describe('the canary Service', () => {
-  const exposed = service(
+  const exposed = buildClusterIpService(
     'checkout',
     { app: 'checkout' },
     {
@@ -256,13 +270,17 @@ describe('the canary Service', () => {
     expect(metadata.annotations).toEqual({
       'example.com/keep': '1',
       'example.com/run': 'https://example.invalid/1',
-      [guard.holder.key]: 'token-1',
-      [guard.wayBack.key]: 'r1',
+      [workloadGuard.holder.key]: 'token-1',
+      [workloadGuard.wayBack.key]: 'r1',
     });
   });
 
   test("makes the canary Service headless if stable's is", () => {
-    const headless = service('checkout', { app: 'checkout' }, { spec: { clusterIP: 'None', clusterIPs: ['None'] } });
+    const headless = buildClusterIpService(
+      'checkout',
+      { app: 'checkout' },
+      { spec: { clusterIP: 'None', clusterIPs: ['None'] } },
+    );
 
     expect(getSpec(createCanaryObjects(STABLE, headless).service)).toMatchObject({
       type: 'ClusterIP',
@@ -271,16 +289,16 @@ describe('the canary Service', () => {
   });
 
   test("separates the canary Service even if stable's Service and Deployment select by different labels", () => {
-    const stable = deployment({
+    const stable = buildHealthyDeployment({
       podSpec: POD_SPEC,
       labels: { app: 'checkout', tier: 'web' },
       selector: { matchLabels: { app: 'checkout' } },
     });
 
-    const copy = createCanaryObjects(stable, service('checkout', { tier: 'web' }));
+    const copy = createCanaryObjects(stable, buildClusterIpService('checkout', { tier: 'web' }));
 
     expect(getSpec(copy.service)['selector']).toEqual({ app: 'checkout-canary', tier: 'web-canary' });
-    expect(labelsOf(copy.canary)).toEqual({ app: 'checkout-canary', tier: 'web-canary' });
+    expect(getPodTemplateLabels(copy.canary)).toEqual({ app: 'checkout-canary', tier: 'web-canary' });
   });
 });
 
@@ -288,7 +306,7 @@ describe('the sample pod', () => {
   test("builds the sample Pod from the canary's template, under its own name", () => {
     const { target, cache, canary } = createCanaryObjects(STABLE);
     const { template } = getSpec(canary) as {
-      template: { metadata: { labels: Strings; annotations: Strings }; spec: unknown };
+      template: { metadata: { labels: LabelMap; annotations: LabelMap }; spec: unknown };
     };
 
     const sample = deploymentWorkload.samplePod(cache, target);

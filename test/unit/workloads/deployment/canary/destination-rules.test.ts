@@ -1,20 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import { listSubsetsLosingPods } from '../../../../../src/workloads/deployment/canary/destination-rules.ts';
-import { policy } from '../policies.ts';
-import { deployment, service, targetIn } from '../world.ts';
+import { buildTrackedPolicy } from '../policies.ts';
+import { buildClusterIpService, buildHealthyDeployment, resolveTargetOrThrow } from '../world.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
 const LABELS = { app: 'checkout', version: 'v1', track: 'stable' };
 const STABLE_OBJECTS = [
-  deployment({ labels: LABELS, selector: { matchLabels: { app: 'checkout' } } }),
-  service('checkout', { app: 'checkout' }),
+  buildHealthyDeployment({ labels: LABELS, selector: { matchLabels: { app: 'checkout' } } }),
+  buildClusterIpService('checkout', { app: 'checkout' }),
 ];
 
 const planDestinationRuleCopies = (...rules: readonly Record<string, unknown>[]) =>
-  targetIn([...STABLE_OBJECTS, ...rules.map((spec, index) => policy('DestinationRule', `rule-${index}`, spec))], {
-    copy: ['DestinationRule'],
-  }).companions.map(({ ref, body }) => ({ name: ref.name, spec: (body as { spec: unknown }).spec }));
+  resolveTargetOrThrow(
+    [...STABLE_OBJECTS, ...rules.map((spec, index) => buildTrackedPolicy('DestinationRule', `rule-${index}`, spec))],
+    {
+      copy: ['DestinationRule'],
+    },
+  ).companions.map(({ ref, body }) => ({ name: ref.name, spec: (body as { spec: unknown }).spec }));
 
 const trafficPolicy = {
   loadBalancer: { consistentHash: { httpHeaderName: 'x-user' } },
@@ -80,7 +83,7 @@ describe('copying a DestinationRule', () => {
 });
 
 describe('listSubsetsLosingPods', () => {
-  const rule = policy('DestinationRule', 'checkout', {
+  const rule = buildTrackedPolicy('DestinationRule', 'checkout', {
     host: 'checkout',
     subsets: [{ name: 'v1', labels: { version: 'v1' } }, { name: 'app', labels: { app: 'checkout' } }, { name: 'all' }],
   });

@@ -3,11 +3,21 @@ import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../../../src/kube/ob
 import { createListRef, createObjectRef, type KubeObject, SERVICE } from '../../../../../src/kube/objects/objects.ts';
 import type { CopiedResource } from '../../../../../src/model/plan.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
-import { CHECKOUT, policy, selecting } from '../policies.ts';
-import { deployment, guard, NAMESPACE, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
+import { buildMatchLabelsSelector, buildTrackedPolicy, CHECKOUT_POD_SELECTOR } from '../policies.ts';
+import {
+  buildCacheForTarget,
+  buildCacheFromObjects,
+  buildCheckoutWorkloadRequest,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+  WORKLOAD_NAMESPACE,
+  workloadGuard,
+} from '../world.ts';
 
 type Strings = Record<string, string>;
-type Changes = Parameters<typeof request>[0];
+type Changes = Parameters<typeof buildCheckoutWorkloadRequest>[0];
 
 const APP_LABELS = { app: 'checkout' };
 const METRICS_LABELS = { ...APP_LABELS, component: 'metrics' };
@@ -15,27 +25,36 @@ const SCRAPE_ANNOTATION = { 'prometheus.io/scrape': 'true' };
 const PORTS = [{ name: 'metrics', port: 9090, targetPort: 9090 }];
 
 const buildRoutedService = (metadata: object = {}, selector: Strings = APP_LABELS): KubeObject =>
-  service('checkout', selector, { metadata: { labels: APP_LABELS, ...metadata } });
+  buildClusterIpService('checkout', selector, { metadata: { labels: APP_LABELS, ...metadata } });
 
 const buildMetricsService = (metadata: object = {}, spec: object = {}): KubeObject =>
-  service('checkout-metrics', APP_LABELS, {
+  buildClusterIpService('checkout-metrics', APP_LABELS, {
     metadata: { labels: METRICS_LABELS, ...metadata },
     spec: { ports: PORTS, ...spec },
   });
 
 const buildServiceMonitor = (labels: Strings = METRICS_LABELS, endpoint: object = { port: 'metrics' }): KubeObject =>
-  policy('ServiceMonitor', 'checkout', { selector: selecting(labels), endpoints: [endpoint] });
+  buildTrackedPolicy('ServiceMonitor', 'checkout', {
+    selector: buildMatchLabelsSelector(labels),
+    endpoints: [endpoint],
+  });
 
-const STABLE_OBJECTS = [deployment(), buildRoutedService()];
+const STABLE_OBJECTS = [buildHealthyDeployment(), buildRoutedService()];
 
 const planScrapedCopies = (objects: readonly KubeObject[], changes: Changes = {}): readonly CopiedResource[] => {
   const overrides = { service: 'checkout', ...changes };
-  const workloadRequest = request(overrides);
+  const workloadRequest = buildCheckoutWorkloadRequest(overrides);
   const refs = [
     ...deploymentWorkload.discoveryReads(workloadRequest),
-    ...MONITOR_KINDS.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], NAMESPACE)),
+    ...MONITOR_KINDS.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], WORKLOAD_NAMESPACE)),
   ];
-  return deploymentWorkload.scrapedCopies?.(see(refs, objects), workloadRequest, targetIn(objects, overrides)) ?? [];
+  return (
+    deploymentWorkload.scrapedCopies?.(
+      buildCacheFromObjects(refs, objects),
+      workloadRequest,
+      resolveTargetOrThrow(objects, overrides),
+    ) ?? []
+  );
 };
 
 const listScrapedCopyNames = (objects: readonly KubeObject[], changes: Changes = {}): readonly string[] =>
@@ -54,7 +73,10 @@ describe('a metrics Service that the canary needs', () => {
       'a VMServiceScrape selects it',
       [
         buildMetricsService(),
-        policy('VMServiceScrape', 'all', { selector: selecting(METRICS_LABELS), endpoints: [{ port: 'metrics' }] }),
+        buildTrackedPolicy('VMServiceScrape', 'all', {
+          selector: buildMatchLabelsSelector(METRICS_LABELS),
+          endpoints: [{ port: 'metrics' }],
+        }),
       ],
     ],
     ['its annotation asks to be scraped', [buildMetricsService({ annotations: SCRAPE_ANNOTATION })]],
@@ -65,7 +87,7 @@ describe('a metrics Service that the canary needs', () => {
   test('copies a metrics Service that a monitor selects, even if the pods have scrape annotations', () => {
     expect(
       listScrapedCopyNames([
-        deployment({ templateAnnotations: SCRAPE_ANNOTATION }),
+        buildHealthyDeployment({ templateAnnotations: SCRAPE_ANNOTATION }),
         buildRoutedService(),
         buildMetricsService(),
         buildServiceMonitor(),
@@ -121,7 +143,7 @@ describe('a metrics Service that is not copied', () => {
         buildRoutedService(),
         buildMetricsService(),
         buildServiceMonitor(),
-        policy('PodMonitor', 'pods', { selector: CHECKOUT }),
+        buildTrackedPolicy('PodMonitor', 'pods', { selector: CHECKOUT_POD_SELECTOR }),
       ],
     ],
     [
@@ -130,7 +152,7 @@ describe('a metrics Service that is not copied', () => {
         buildRoutedService(),
         buildMetricsService(),
         buildServiceMonitor(),
-        service('checkout-metrics-canary', { app: 'cart' }),
+        buildClusterIpService('checkout-metrics-canary', { app: 'cart' }),
       ],
     ],
     [
@@ -141,13 +163,13 @@ describe('a metrics Service that is not copied', () => {
       ],
     ],
   ])('does not copy a metrics Service if %s', (_description, objects) => {
-    expect(listScrapedCopyNames([deployment(), ...objects])).toEqual([]);
+    expect(listScrapedCopyNames([buildHealthyDeployment(), ...objects])).toEqual([]);
   });
 
   test('does not copy an annotated metrics Service if the pods have scrape annotations too', () => {
     expect(
       listScrapedCopyNames([
-        deployment({ templateAnnotations: SCRAPE_ANNOTATION }),
+        buildHealthyDeployment({ templateAnnotations: SCRAPE_ANNOTATION }),
         buildRoutedService(),
         buildMetricsService({ annotations: SCRAPE_ANNOTATION }),
       ]),
@@ -161,8 +183,8 @@ describe("metrics Services with `route: replicas` or the user's own canary Deplo
     { ...APP_LABELS, track: 'b' },
   ];
   const PAIR = [
-    deployment({ labels: PRIMARY }),
-    deployment({ name: 'checkout-b', labels: OTHER }),
+    buildHealthyDeployment({ labels: PRIMARY }),
+    buildHealthyDeployment({ name: 'checkout-b', labels: OTHER }),
     buildServiceMonitor(),
   ];
   const USE_PAIR = { canaryDeployment: 'checkout-b' };
@@ -188,7 +210,7 @@ describe("metrics Services with `route: replicas` or the user's own canary Deplo
   test('copies a metrics Service that selects only stable, so that the copy selects only the canary', () => {
     const stableMetricsService = buildMetricsService({}, { selector: PRIMARY });
     const replicaSplitCopies = planScrapedCopies(
-      [deployment({ labels: PRIMARY }), buildRoutedService(), stableMetricsService, buildServiceMonitor()],
+      [buildHealthyDeployment({ labels: PRIMARY }), buildRoutedService(), stableMetricsService, buildServiceMonitor()],
       { unit: 'pods' },
     );
     const pairCopies = planScrapedCopies([...PAIR, buildRoutedService({}, PRIMARY), stableMetricsService], USE_PAIR);
@@ -220,13 +242,13 @@ describe('a ServiceMonitor that selects by a label which copies do not inherit',
   test('does not copy a ServiceMonitor twice if one copy selects both canary Services', () => {
     const labels = { ...APP_LABELS, 'app.kubernetes.io/managed-by': 'Helm' };
     const objects = [
-      deployment(),
+      buildHealthyDeployment(),
       buildRoutedService({ labels }),
       buildMetricsService({ labels: HELM_LABELS }),
       buildServiceMonitor(labels),
     ];
 
-    expect(targetIn(objects, { ...COPY_MONITORS, service: 'checkout' }).companions).toHaveLength(1);
+    expect(resolveTargetOrThrow(objects, { ...COPY_MONITORS, service: 'checkout' }).companions).toHaveLength(1);
     expect(listScrapedCopyNames(objects, COPY_MONITORS)).toEqual([METRICS_SERVICE_COPY]);
   });
 
@@ -280,7 +302,7 @@ describe('the copy of a metrics Service', () => {
     const labels = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
     const leftover = buildMetricsService({ name: 'checkout-metrics-canary', labels }, INTERNAL_SPEC);
 
-    expect(resolveIn([...STABLE_OBJECTS, leftover]).findings).toMatchObject([
+    expect(resolveWorkloadFromObjects([...STABLE_OBJECTS, leftover]).findings).toMatchObject([
       { advice: expect.stringContaining('`kubectl -n shop delete service checkout-metrics-canary`') },
     ]);
   });
@@ -296,13 +318,18 @@ describe('the copy of a metrics Service', () => {
   });
 
   test('never exposes a copied Service externally, even if the saved state says so', () => {
-    const ref = createObjectRef(SERVICE, NAMESPACE, 'checkout-metrics-canary');
+    const ref = createObjectRef(SERVICE, WORKLOAD_NAMESPACE, 'checkout-metrics-canary');
     const body = {
       metadata: { annotations: ANNOTATIONS },
       spec: { ...EXPOSED_SPEC, selector: INTERNAL_SPEC.selector },
     };
-    const target = { ...targetIn(STABLE_OBJECTS), companions: [{ ref, body }] };
-    const planned = deploymentWorkload.plan(seeFor(target, STABLE_OBJECTS), target, { kind: 'companions' }, guard);
+    const target = { ...resolveTargetOrThrow(STABLE_OBJECTS), companions: [{ ref, body }] };
+    const planned = deploymentWorkload.plan(
+      buildCacheForTarget(target, STABLE_OBJECTS),
+      target,
+      { kind: 'companions' },
+      workloadGuard,
+    );
 
     expect(planned).toHaveProperty('value.0.body.spec', INTERNAL_SPEC);
     expect(JSON.stringify(planned)).not.toContain('metrics.example');

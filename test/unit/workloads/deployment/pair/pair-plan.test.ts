@@ -7,25 +7,28 @@ import { toWeightOnlyTraffic } from '../../../../../src/model/traffic.ts';
 import { replicasRouter } from '../../../../../src/routers/replicas.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import {
-  type DeploymentOptions,
-  deployment,
-  guard,
-  naming,
-  pod,
-  replicaSet,
-  seeFor,
-  service,
-  slice,
-  targetIn,
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  buildServiceEndpointSlice,
+  type HealthyDeploymentOptions,
+  resolveTargetOrThrow,
+  stringWithWordsInOrder,
+  workloadGuard,
 } from '../world.ts';
 
 const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
 const FENCED_METADATA = {
-  labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+  labels: {
+    [workloadGuard.holder.key]: workloadGuard.holder.value,
+    [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+  },
 };
-const STABLE = deployment({ labels: buildTrackLabels('primary'), metadata: FENCED_METADATA });
-const buildPairDeployment = (image: string, options: DeploymentOptions = {}): KubeObject =>
-  deployment({
+const STABLE = buildHealthyDeployment({ labels: buildTrackLabels('primary'), metadata: FENCED_METADATA });
+const buildPairDeployment = (image: string, options: HealthyDeploymentOptions = {}): KubeObject =>
+  buildHealthyDeployment({
     name: 'checkout-b',
     labels: buildTrackLabels('canary'),
     replicas: 2,
@@ -35,20 +38,28 @@ const buildPairDeployment = (image: string, options: DeploymentOptions = {}): Ku
   });
 const OLD_PAIR = buildPairDeployment('app:1');
 const NEW_PAIR = buildPairDeployment('app:2');
-const SHARED_SERVICE = service('checkout', { app: 'checkout' });
-const STABLE_SERVICE = service('checkout', buildTrackLabels('primary'));
-const CANARY_SERVICE = service('checkout-canary', buildTrackLabels('canary'));
-const ENDPOINTS = slice('checkout-canary', [{ pod: 'a' }, { pod: 'b' }]);
-const REPLICA_SPLIT_TARGET = targetIn([STABLE, OLD_PAIR, SHARED_SERVICE], {
+const SHARED_SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const STABLE_SERVICE = buildClusterIpService('checkout', buildTrackLabels('primary'));
+const CANARY_SERVICE = buildClusterIpService('checkout-canary', buildTrackLabels('canary'));
+const ENDPOINTS = buildServiceEndpointSlice('checkout-canary', [{ pod: 'a' }, { pod: 'b' }]);
+const REPLICA_SPLIT_TARGET = resolveTargetOrThrow([STABLE, OLD_PAIR, SHARED_SERVICE], {
   canaryDeployment: 'checkout-b',
   unit: 'pods',
 });
-const ROUTE_SPLIT_TARGET = targetIn([STABLE, OLD_PAIR, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
+const ROUTE_SPLIT_TARGET = resolveTargetOrThrow([STABLE, OLD_PAIR, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
 
-const planPairStage = (pair: KubeObject, stage: WorkloadStage, target = REPLICA_SPLIT_TARGET, fencingGuard = guard) =>
-  deploymentWorkload.plan(seeFor(target, [STABLE, pair, STABLE_SERVICE]), target, stage, fencingGuard);
+const planPairStage = (
+  pair: KubeObject,
+  stage: WorkloadStage,
+  target = REPLICA_SPLIT_TARGET,
+  fencingGuard = workloadGuard,
+) => deploymentWorkload.plan(buildCacheForTarget(target, [STABLE, pair, STABLE_SERVICE]), target, stage, fencingGuard);
 const getPairProgress = (pair: KubeObject, stage: WorkloadStage, target = REPLICA_SPLIT_TARGET) =>
-  deploymentWorkload.progress(seeFor(target, [STABLE, pair, STABLE_SERVICE, CANARY_SERVICE, ENDPOINTS]), target, stage);
+  deploymentWorkload.progress(
+    buildCacheForTarget(target, [STABLE, pair, STABLE_SERVICE, CANARY_SERVICE, ENDPOINTS]),
+    target,
+    stage,
+  );
 
 /** Applies the single planned patch to the user's canary Deployment. Throws if a `test` operation fails. */
 const applyPlannedPatch = (pair: KubeObject, planned: ReturnType<typeof planPairStage>): KubeObject => {
@@ -124,7 +135,7 @@ describe("adopting the user's own canary Deployment", () => {
   test("refuses to overwrite an image that someone else set on the user's canary Deployment", () => {
     expect(planPairStage(buildPairDeployment('app:9'), { kind: 'canary', replicas: 1 }, ROUTE_SPLIT_TARGET)).toEqual({
       ok: false,
-      problem: naming('image', 'app', 'Deployment shop/checkout-b'),
+      problem: stringWithWordsInOrder('image', 'app', 'Deployment shop/checkout-b'),
     });
   });
 
@@ -153,8 +164,11 @@ describe("adopting the user's own canary Deployment", () => {
     const special = buildPairDeployment('app:1', {
       podSpec: { nodeName: 'b', containers: [{ name: 'app', image: 'app:1' }] },
     });
-    const target = targetIn([STABLE, special, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
-    const request = deploymentWorkload.samplePod(seeFor(target, [STABLE, special, STABLE_SERVICE]), target);
+    const target = resolveTargetOrThrow([STABLE, special, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
+    const request = deploymentWorkload.samplePod(
+      buildCacheForTarget(target, [STABLE, special, STABLE_SERVICE]),
+      target,
+    );
 
     expect(request.body).toMatchObject({
       metadata: { labels: buildTrackLabels('canary') },
@@ -245,10 +259,19 @@ describe("restoring the user's canary Deployment", () => {
 
     expect(planPairStage(unmarked, giveBackOriginal)).toEqual({ ok: true, value: [] });
     expect(
-      deploymentWorkload.plan(seeFor(REPLICA_SPLIT_TARGET, [STABLE]), REPLICA_SPLIT_TARGET, giveBackOriginal, guard),
+      deploymentWorkload.plan(
+        buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE]),
+        REPLICA_SPLIT_TARGET,
+        giveBackOriginal,
+        workloadGuard,
+      ),
     ).toEqual({ ok: true, value: [] });
     expect(
-      deploymentWorkload.progress(seeFor(REPLICA_SPLIT_TARGET, [STABLE]), REPLICA_SPLIT_TARGET, giveBackOriginal),
+      deploymentWorkload.progress(
+        buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE]),
+        REPLICA_SPLIT_TARGET,
+        giveBackOriginal,
+      ),
     ).toEqual({ kind: 'done' });
   });
 
@@ -284,7 +307,7 @@ describe("restoring the user's canary Deployment", () => {
 
 describe("pods of the user's canary Deployment", () => {
   const buildHashedReplicaSet = (pair: KubeObject, hash: string, revision: number): KubeObject => {
-    const set = replicaSet(pair, hash, revision);
+    const set = buildOwnedReplicaSet(pair, hash, revision);
     const { template } = pair['spec'] as { template: { metadata: { labels: Record<string, string> } } };
     const hashed = { ...template.metadata.labels, 'pod-template-hash': hash };
     return {
@@ -297,15 +320,15 @@ describe("pods of the user's canary Deployment", () => {
   const newReplicaSet = buildHashedReplicaSet(NEW_PAIR, 'new2', 2);
   const objects = [
     STABLE,
-    replicaSet(STABLE, 'aaa', 1),
+    buildOwnedReplicaSet(STABLE, 'aaa', 1),
     NEW_PAIR,
     oldReplicaSet,
     newReplicaSet,
-    pod(oldReplicaSet, 'aaaaa', { labels: buildTrackLabels('canary') }),
-    pod(newReplicaSet, 'bbbbb', { labels: buildTrackLabels('canary') }),
+    buildOwnedPod(oldReplicaSet, 'aaaaa', { labels: buildTrackLabels('canary') }),
+    buildOwnedPod(newReplicaSet, 'bbbbb', { labels: buildTrackLabels('canary') }),
     SHARED_SERVICE,
   ];
-  const cache = seeFor(REPLICA_SPLIT_TARGET, objects);
+  const cache = buildCacheForTarget(REPLICA_SPLIT_TARGET, objects);
 
   test("counts only the new version's pods as the canary, not those it ran before", () => {
     expect(deploymentWorkload.podsExpression(cache, REPLICA_SPLIT_TARGET).canary).toBe('checkout-b-new2-[a-z0-9]{5}');
@@ -318,7 +341,12 @@ describe("pods of the user's canary Deployment", () => {
   });
 
   test('counts no ready canary pods while the Deployment still runs the previous version', () => {
-    const oldVersionCache = seeFor(REPLICA_SPLIT_TARGET, [STABLE, OLD_PAIR, oldReplicaSet, SHARED_SERVICE]);
+    const oldVersionCache = buildCacheForTarget(REPLICA_SPLIT_TARGET, [
+      STABLE,
+      OLD_PAIR,
+      oldReplicaSet,
+      SHARED_SERVICE,
+    ]);
 
     expect(deploymentWorkload.observe(oldVersionCache, REPLICA_SPLIT_TARGET).canary).toMatchObject({
       replicas: 2,
@@ -331,15 +359,15 @@ describe("pods of the user's canary Deployment", () => {
 
 describe("a replica split with the user's own canary Deployment", () => {
   const original = { stableReplicas: 3 };
-  const oldVersionCache = seeFor(REPLICA_SPLIT_TARGET, [STABLE, OLD_PAIR, SHARED_SERVICE]);
-  const newVersionCache = seeFor(REPLICA_SPLIT_TARGET, [STABLE, NEW_PAIR, SHARED_SERVICE]);
+  const oldVersionCache = buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE, OLD_PAIR, SHARED_SERVICE]);
+  const newVersionCache = buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE, NEW_PAIR, SHARED_SERVICE]);
 
   test('reads weight 0 and plans no rollback while the canary Deployment runs the previous version', () => {
     expect(replicasRouter.current(oldVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(0),
     });
-    expect(replicasRouter.planRollback(oldVersionCache, REPLICA_SPLIT_TARGET, guard, original)).toEqual([]);
+    expect(replicasRouter.planRollback(oldVersionCache, REPLICA_SPLIT_TARGET, workloadGuard, original)).toEqual([]);
     expect(
       replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toWeightOnlyTraffic(0), original),
     ).toMatchObject({ kind: 'reached' });
@@ -355,16 +383,18 @@ describe("a replica split with the user's own canary Deployment", () => {
       ok: true,
       value: toWeightOnlyTraffic(4_000),
     });
-    expect(replicasRouter.planRollback(newVersionCache, REPLICA_SPLIT_TARGET, guard, original)).toHaveLength(1);
+    expect(replicasRouter.planRollback(newVersionCache, REPLICA_SPLIT_TARGET, workloadGuard, original)).toHaveLength(1);
   });
 
   test('counts all canary pods if the Deployment had the new image and no pods at the start', () => {
-    const idle = targetIn([STABLE, buildPairDeployment('app:2', { replicas: 0 }), SHARED_SERVICE], {
+    const idle = resolveTargetOrThrow([STABLE, buildPairDeployment('app:2', { replicas: 0 }), SHARED_SERVICE], {
       canaryDeployment: 'checkout-b',
       unit: 'pods',
     });
 
-    expect(replicasRouter.current(seeFor(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original)).toEqual({
+    expect(
+      replicasRouter.current(buildCacheForTarget(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original),
+    ).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(4_000),
     });

@@ -1,43 +1,48 @@
 import { describe, expect, test } from 'vitest';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../src/kube/objects/objects.ts';
 import {
-  type Changes,
-  deployment,
-  guard,
-  naming,
-  object,
-  ofRule,
-  ownedBy,
-  pod,
-  resolveIn,
-  service,
-  targetIn,
+  buildClusterIpService,
+  buildControllerOwnerRefs,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildRuleMatcher,
+  buildShopObject,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+  stringWithWordsInOrder,
+  type WorkloadRequestOverrides,
+  workloadGuard,
 } from '../world.ts';
 
 const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
-const STABLE = deployment({ labels: buildTrackLabels('primary') });
-const PAIR = deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 1 });
-const SHARED_SERVICE = service('checkout', { app: 'checkout' });
-const STABLE_SERVICE = service('checkout', buildTrackLabels('primary'));
+const STABLE = buildHealthyDeployment({ labels: buildTrackLabels('primary') });
+const PAIR = buildHealthyDeployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 1 });
+const SHARED_SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const STABLE_SERVICE = buildClusterIpService('checkout', buildTrackLabels('primary'));
 
-const listPairFindings = (objects: readonly KubeObject[], changes: Changes = {}) =>
-  resolveIn(objects, { canaryDeployment: 'checkout-b', ...changes }).findings;
+const listPairFindings = (objects: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
+  resolveWorkloadFromObjects(objects, { canaryDeployment: 'checkout-b', ...changes }).findings;
 const replicaSplit = { unit: 'pods' } as const;
 
 /**
  * Returns the findings for a canary Deployment with these options, next to a stable whose Service selects only stable.
  */
-const checkPairWithOptions = (options: Parameters<typeof deployment>[0], others: readonly KubeObject[] = []) =>
+const checkPairWithOptions = (
+  options: Parameters<typeof buildHealthyDeployment>[0],
+  others: readonly KubeObject[] = [],
+) =>
   listPairFindings([
     STABLE,
-    deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 1, ...options }),
+    buildHealthyDeployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 1, ...options }),
     STABLE_SERVICE,
     ...others,
   ]);
 
 describe("the user's own canary Deployment", () => {
   test("records the canary Deployment's replicas and image, and separates it by its own labels", () => {
-    const { target, findings } = resolveIn([STABLE, PAIR, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
+    const { target, findings } = resolveWorkloadFromObjects([STABLE, PAIR, STABLE_SERVICE], {
+      canaryDeployment: 'checkout-b',
+    });
 
     expect(findings).toEqual([]);
     expect(target).toMatchObject({
@@ -53,7 +58,7 @@ describe("the user's own canary Deployment", () => {
   });
 
   test('needs no canary Service for a replica split whose Service selects both Deployments', () => {
-    const { target, findings } = resolveIn([STABLE, PAIR, SHARED_SERVICE], {
+    const { target, findings } = resolveWorkloadFromObjects([STABLE, PAIR, SHARED_SERVICE], {
       canaryDeployment: 'checkout-b',
       ...replicaSplit,
     });
@@ -63,8 +68,8 @@ describe("the user's own canary Deployment", () => {
   });
 
   test("picks another name and warns if the user already has a Service with the canary Service's name", () => {
-    const userCanaryService = service('checkout-canary', buildTrackLabels('canary'));
-    const { target, findings } = resolveIn([STABLE, PAIR, STABLE_SERVICE, userCanaryService], {
+    const userCanaryService = buildClusterIpService('checkout-canary', buildTrackLabels('canary'));
+    const { target, findings } = resolveWorkloadFromObjects([STABLE, PAIR, STABLE_SERVICE, userCanaryService], {
       canaryDeployment: 'checkout-b',
     });
 
@@ -73,9 +78,11 @@ describe("the user's own canary Deployment", () => {
   });
 
   test('lists pods without a selector if the two Deployments share no label', () => {
-    const other = deployment({ name: 'checkout-b', labels: { role: 'canary' } });
+    const other = buildHealthyDeployment({ name: 'checkout-b', labels: { role: 'canary' } });
 
-    expect(targetIn([STABLE, other, STABLE_SERVICE], { canaryDeployment: 'checkout-b' }).pair?.arms).toBe('');
+    expect(resolveTargetOrThrow([STABLE, other, STABLE_SERVICE], { canaryDeployment: 'checkout-b' }).pair?.arms).toBe(
+      '',
+    );
   });
 
   test('warns about fields in which the canary Deployment differs from stable, without their values', () => {
@@ -92,19 +99,23 @@ describe("the user's own canary Deployment", () => {
   });
 
   test('rolls back through the canary Deployment by image if the previous version differs only in that', () => {
-    const replicaSet = object({ apiVersion: 'apps/v1', kind: 'ReplicaSet', plural: 'replicasets' }, 'checkout-1', {
-      metadata: {
-        ownerReferences: ownedBy(STABLE),
-        annotations: { 'deployment.kubernetes.io/revision': '1' },
-      },
-      spec: {
-        template: {
-          metadata: { labels: buildTrackLabels('primary') },
-          spec: { containers: [{ name: 'app', image: 'app:0', ports: [{ containerPort: 8080 }] }] },
+    const replicaSet = buildShopObject(
+      { apiVersion: 'apps/v1', kind: 'ReplicaSet', plural: 'replicasets' },
+      'checkout-1',
+      {
+        metadata: {
+          ownerReferences: buildControllerOwnerRefs(STABLE),
+          annotations: { 'deployment.kubernetes.io/revision': '1' },
+        },
+        spec: {
+          template: {
+            metadata: { labels: buildTrackLabels('primary') },
+            spec: { containers: [{ name: 'app', image: 'app:0', ports: [{ containerPort: 8080 }] }] },
+          },
         },
       },
-    });
-    const { target } = resolveIn([STABLE, PAIR, STABLE_SERVICE, replicaSet], {
+    );
+    const { target } = resolveWorkloadFromObjects([STABLE, PAIR, STABLE_SERVICE, replicaSet], {
       canaryDeployment: 'checkout-b',
       version: { kind: 'previous' },
     });
@@ -115,7 +126,7 @@ describe("the user's own canary Deployment", () => {
 
 describe('an unusable canary Deployment', () => {
   test('rejects a missing canary Deployment, and suggests a similar name', () => {
-    const sameNameService = service('checkout-b', buildTrackLabels('canary'));
+    const sameNameService = buildClusterIpService('checkout-b', buildTrackLabels('canary'));
 
     expect(
       listPairFindings([STABLE, PAIR, STABLE_SERVICE, sameNameService], { canaryDeployment: 'checkout-c' }),
@@ -124,7 +135,7 @@ describe('an unusable canary Deployment', () => {
         severity: 'error',
         code: 'deployment-not-found',
         rule: 'pair-missing',
-        advice: naming('"checkout-b"'),
+        advice: stringWithWordsInOrder('"checkout-b"'),
       },
     ]);
   });
@@ -136,45 +147,49 @@ describe('an unusable canary Deployment', () => {
   });
 
   test.each([
-    ['paused', { spec: { paused: true } }, { rule: 'pair-not-healthy', advice: naming('kubectl rollout resume') }],
-    ['in the middle of a rollout', { status: { updatedReplicas: 0 } }, ofRule('pair-not-healthy', 0, 1, 1)],
-    ['being deleted', { metadata: { deletionTimestamp: 'now' } }, ofRule('pair-not-healthy', 'deleted')],
+    [
+      'paused',
+      { spec: { paused: true } },
+      { rule: 'pair-not-healthy', advice: stringWithWordsInOrder('kubectl rollout resume') },
+    ],
+    ['in the middle of a rollout', { status: { updatedReplicas: 0 } }, buildRuleMatcher('pair-not-healthy', 0, 1, 1)],
+    ['being deleted', { metadata: { deletionTimestamp: 'now' } }, buildRuleMatcher('pair-not-healthy', 'deleted')],
     [
       'owned by a controller',
       { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Canary', name: 'c', uid: 'u', controller: true }] } },
-      ofRule('controller-owns-canary', 'Canary c'),
+      buildRuleMatcher('controller-owns-canary', 'Canary c'),
     ],
     [
       'a copy that a rollout left',
       { metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } } },
-      ofRule('pair-made-by-rollout'),
+      buildRuleMatcher('pair-made-by-rollout'),
     ],
     [
       "held by another Deployment's rollout",
       { metadata: { labels: { 'canary-rollout.github.io/holder-0000000000': 't' } } },
-      ofRule('pair-in-use', 'holder-0000000000'),
+      buildRuleMatcher('pair-in-use', 'holder-0000000000'),
     ],
     [
       'without the container that is released',
       { podSpec: { containers: [{ name: 'apps', image: 'app:1', ports: [{ containerPort: 8080 }] }] } },
-      { rule: 'pair-container-missing', advice: naming('apps', 'app') },
+      { rule: 'pair-container-missing', advice: stringWithWordsInOrder('apps', 'app') },
     ],
   ])('rejects a canary Deployment that is %s', (_description, options, expected) => {
     expect(checkPairWithOptions(options).filter(({ severity }) => severity === 'error')).toMatchObject([expected]);
   });
 
   test("accepts a canary Deployment that still has this Deployment's own fencing token", () => {
-    expect(checkPairWithOptions({ metadata: { labels: { [guard.holder.key]: 'old' } } })).toEqual([]);
+    expect(checkPairWithOptions({ metadata: { labels: { [workloadGuard.holder.key]: 'old' } } })).toEqual([]);
   });
 
   test("only warns if the canary Deployment's pods are not ready", () => {
     expect(checkPairWithOptions({ status: { readyReplicas: 0, availableReplicas: 0 } })).toMatchObject([
-      { severity: 'warning', rule: 'pair-pods-not-ready', message: naming(0, 1) },
+      { severity: 'warning', rule: 'pair-pods-not-ready', message: stringWithWordsInOrder(0, 1) },
     ]);
   });
 
   test('rejects a canary Deployment that an HPA scales', () => {
-    const hpa = object(HORIZONTAL_POD_AUTOSCALER, 'b', {
+    const hpa = buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'b', {
       spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-b' }, maxReplicas: 3 },
     });
 
@@ -182,7 +197,7 @@ describe('an unusable canary Deployment', () => {
   });
 
   test("rejects a canary Deployment whose pods have the same labels as stable's", () => {
-    const sameLabelsPair = deployment({ name: 'checkout-b', labels: buildTrackLabels('primary') });
+    const sameLabelsPair = buildHealthyDeployment({ name: 'checkout-b', labels: buildTrackLabels('primary') });
 
     expect(listPairFindings([STABLE, sameLabelsPair, STABLE_SERVICE], replicaSplit)).toMatchObject([
       { code: 'unsafe-labels', advice: expect.stringContaining('patch deployment checkout-b') },
@@ -190,7 +205,7 @@ describe('an unusable canary Deployment', () => {
   });
 
   test('rejects a request split whose Service selects both Deployments, even at 0 canary replicas', () => {
-    const idle = deployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 0 });
+    const idle = buildHealthyDeployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas: 0 });
 
     expect(listPairFindings([STABLE, idle, SHARED_SERVICE])).toMatchObject([
       {
@@ -203,7 +218,7 @@ describe('an unusable canary Deployment', () => {
   });
 
   test('rejects an additional Service that selects both Deployments, and offers an `allow`', () => {
-    const extraService = service('everything', { app: 'checkout' });
+    const extraService = buildClusterIpService('everything', { app: 'checkout' });
 
     expect(listPairFindings([STABLE, PAIR, STABLE_SERVICE, extraService], { service: 'checkout' })).toMatchObject([
       { code: 'ambiguous-service', where: 'Service shop/everything', allow: 'Service/everything' },
@@ -218,7 +233,7 @@ describe('an unusable canary Deployment', () => {
   });
 
   test('rejects a replica split whose canary Deployment already serves the new version', () => {
-    const alreadyUpdated = deployment({
+    const alreadyUpdated = buildHealthyDeployment({
       name: 'checkout-b',
       labels: buildTrackLabels('canary'),
       podSpec: { containers: [{ name: 'app', image: 'app:2', ports: [{ containerPort: 8080 }] }] },
@@ -230,10 +245,10 @@ describe('an unusable canary Deployment', () => {
   });
 
   test('rejects a canary Service that would select an unrelated pod', () => {
-    const unrelatedPod = pod(null, 'x', { name: 'debug', labels: buildTrackLabels('canary') });
+    const unrelatedPod = buildOwnedPod(null, 'x', { name: 'debug', labels: buildTrackLabels('canary') });
 
     expect(checkPairWithOptions({}, [unrelatedPod])).toMatchObject([
-      { severity: 'error', rule: 'canary-selector-overlap', message: naming('pod debug') },
+      { severity: 'error', rule: 'canary-selector-overlap', message: stringWithWordsInOrder('pod debug') },
     ]);
   });
 });

@@ -6,20 +6,20 @@ import {
   findMinimalLabelChanges,
 } from '../../../../../src/workloads/deployment/read/labels.ts';
 import type { LabelSelector } from '../../../../../src/workloads/deployment/read/shape.ts';
-import type { Strings } from '../world.ts';
+import type { LabelMap } from '../world.ts';
 
-const buildSelector = (matchLabels: Strings): LabelSelector => ({ matchLabels, matchExpressions: [] });
+const buildSelector = (matchLabels: LabelMap): LabelSelector => ({ matchLabels, matchExpressions: [] });
 const nameSelectors = (...selectors: readonly LabelSelector[]) =>
   selectors.map((selector, index) => ({ what: `selector ${index}`, selector }));
 
 describe('findMinimalLabelChanges', () => {
   const cases: readonly {
     readonly name: string;
-    readonly labels: Strings;
+    readonly labels: LabelMap;
     readonly prefer?: readonly string[];
     readonly keep?: readonly LabelSelector[];
     readonly avoid: readonly LabelSelector[];
-    readonly relabel: Strings | null;
+    readonly relabel: LabelMap | null;
   }[] = [
     {
       name: 'changes the one label that all select by',

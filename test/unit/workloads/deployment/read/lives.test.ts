@@ -1,22 +1,33 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/kube/objects/objects.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
-import { created, deployment, pod, replicaSet, seeFor, service, targetIn } from '../world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildOwnedPod,
+  buildOwnedReplicaSet,
+  createPlannedCanaryObject,
+  resolveTargetOrThrow,
+} from '../world.ts';
 
-const STABLE = deployment();
-const SERVICE = service('checkout', { app: 'checkout' });
-const TARGET = targetIn([STABLE, SERVICE]);
-const CANARY = created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', 1);
-const STABLE_SET = replicaSet(STABLE, 'aaa');
+const STABLE = buildHealthyDeployment();
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const TARGET = resolveTargetOrThrow([STABLE, SERVICE]);
+const CANARY = createPlannedCanaryObject(buildCacheForTarget(TARGET, [STABLE, SERVICE]), TARGET, 'canary', 1);
+const STABLE_SET = buildOwnedReplicaSet(STABLE, 'aaa');
 
 const observeWithPods = (pods: readonly KubeObject[], werePodsRead = true) =>
-  deploymentWorkload.observe(seeFor(TARGET, [STABLE, SERVICE, CANARY, STABLE_SET, ...pods], werePodsRead), TARGET);
+  deploymentWorkload.observe(
+    buildCacheForTarget(TARGET, [STABLE, SERVICE, CANARY, STABLE_SET, ...pods], werePodsRead),
+    TARGET,
+  );
 const buildRunningStatus = (startedAt: unknown, restartCount: unknown = 0) => ({
   restartCount,
   state: { running: { startedAt } },
 });
 const buildPodWithStatus = (status: Record<string, unknown>, name = 'checkout-aaa-bbbbb') =>
-  pod(STABLE_SET, 'bbbbb', { name, metadata: { uid: 'u1' }, status });
+  buildOwnedPod(STABLE_SET, 'bbbbb', { name, metadata: { uid: 'u1' }, status });
 const getPodFingerprint = (status: Record<string, unknown>) =>
   observeWithPods([buildPodWithStatus(status)]).stable?.lives?.['checkout-aaa-bbbbb'];
 
@@ -54,8 +65,13 @@ describe("a pod's restart fingerprint in `lives`", () => {
 
 describe("a version's pod fingerprints", () => {
   test("fingerprints only each version's own pods", () => {
-    const set = replicaSet(CANARY, 'ccc', 1, 1);
-    const { stable, canary } = observeWithPods([buildPodWithStatus({}), set, pod(set, 'ddddd'), pod(null, 'eeeee')]);
+    const set = buildOwnedReplicaSet(CANARY, 'ccc', 1, 1);
+    const { stable, canary } = observeWithPods([
+      buildPodWithStatus({}),
+      set,
+      buildOwnedPod(set, 'ddddd'),
+      buildOwnedPod(null, 'eeeee'),
+    ]);
 
     expect(Object.keys(stable?.lives ?? {})).toEqual(['checkout-aaa-bbbbb']);
     expect(Object.keys(canary?.lives ?? {})).toEqual(['checkout-canary-ccc-ddddd']);
@@ -68,7 +84,7 @@ describe("a version's pod fingerprints", () => {
 
   test('fingerprints only the newest 1,000 pods', () => {
     const many = Array.from({ length: 1_100 }, (_, index) =>
-      pod(STABLE_SET, '', {
+      buildOwnedPod(STABLE_SET, '', {
         name: `p-${index}`,
         metadata: { creationTimestamp: new Date(Date.UTC(2026, 0, 1) + index * 1000).toISOString() },
       }),

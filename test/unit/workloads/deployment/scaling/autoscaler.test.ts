@@ -8,15 +8,27 @@ import {
 } from '../../../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../../../src/model/plan.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
-import { created, deployment, guard, naming, object, seeFor, service, targetIn } from '../world.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildShopObject,
+  createPlannedCanaryObject,
+  resolveTargetOrThrow,
+  stringWithWordsInOrder,
+  workloadGuard,
+} from '../world.ts';
 
-const STABLE = deployment();
-const SERVICE = service('checkout', { app: 'checkout' });
-const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+const STABLE = buildHealthyDeployment();
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
+const FENCING_TOKENS = {
+  [workloadGuard.holder.key]: workloadGuard.holder.value,
+  [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+};
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
 
 const buildHpa = (spec: Record<string, unknown> = {}, annotations: Record<string, string> = FENCING_TOKENS) =>
-  object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+  buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
     metadata: { annotations },
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
@@ -27,18 +39,23 @@ const buildHpa = (spec: Record<string, unknown> = {}, annotations: Record<string
   });
 
 const buildScaledObject = (annotations?: Record<string, string>) =>
-  object(SCALED_OBJECT, 'k', {
+  buildShopObject(SCALED_OBJECT, 'k', {
     metadata: annotations === undefined ? {} : { annotations },
     spec: { scaleTargetRef: { name: 'checkout' } },
   });
 
-const TARGET = targetIn([STABLE, SERVICE, buildHpa()]);
-const KEDA_TARGET = targetIn([STABLE, SERVICE, buildScaledObject()]);
+const TARGET = resolveTargetOrThrow([STABLE, SERVICE, buildHpa()]);
+const KEDA_TARGET = resolveTargetOrThrow([STABLE, SERVICE, buildScaledObject()]);
 
 type Stage = 'hold-autoscaler' | 'release-autoscaler';
 
 const planAutoscalerStage = (target: Target, stage: Stage, objects: readonly KubeObject[]) =>
-  deploymentWorkload.plan(seeFor(target, [STABLE, SERVICE, ...objects]), target, { kind: stage }, guard);
+  deploymentWorkload.plan(
+    buildCacheForTarget(target, [STABLE, SERVICE, ...objects]),
+    target,
+    { kind: stage },
+    workloadGuard,
+  );
 
 const planRequestsOrThrow = (target: Target, stage: Stage, objects: readonly KubeObject[]): readonly WriteRequest[] => {
   const result = planAutoscalerStage(target, stage, objects);
@@ -80,7 +97,7 @@ describe("pinning stable's autoscaler", () => {
   test("fails if someone lowered the HPA's minReplicas since the plan", () => {
     expect(planAutoscalerStage(TARGET, 'hold-autoscaler', [buildHpa({ minReplicas: 1 })])).toMatchObject({
       ok: false,
-      problem: naming('minReplicas', 'HorizontalPodAutoscaler shop/scaler', 2, 1),
+      problem: stringWithWordsInOrder('minReplicas', 'HorizontalPodAutoscaler shop/scaler', 2, 1),
     });
   });
 
@@ -89,8 +106,8 @@ describe("pinning stable's autoscaler", () => {
   });
 
   test('pins and restores both HPA bounds for a replica split', () => {
-    const separableObjects = [deployment({ labels: { app: 'checkout', component: 'server' } }), SERVICE];
-    const target = targetIn([...separableObjects, buildHpa()], { unit: 'pods' });
+    const separableObjects = [buildHealthyDeployment({ labels: { app: 'checkout', component: 'server' } }), SERVICE];
+    const target = resolveTargetOrThrow([...separableObjects, buildHpa()], { unit: 'pods' });
 
     const after = applyPatches(buildHpa(), planRequestsOrThrow(target, 'hold-autoscaler', [buildHpa()]));
 
@@ -122,7 +139,9 @@ describe("pinning stable's autoscaler", () => {
 
 describe("restoring stable's autoscaler", () => {
   const getReleaseNotes = (objects: readonly KubeObject[]) =>
-    deploymentWorkload.notes?.(seeFor(TARGET, [STABLE, SERVICE, ...objects]), TARGET, { kind: 'release-autoscaler' });
+    deploymentWorkload.notes?.(buildCacheForTarget(TARGET, [STABLE, SERVICE, ...objects]), TARGET, {
+      kind: 'release-autoscaler',
+    });
 
   test("restores the HPA's minReplicas, guarded by the pinned value", () => {
     const before = buildHpa({ minReplicas: 3 });
@@ -159,7 +178,7 @@ describe("restoring stable's autoscaler", () => {
   });
 
   test('removes minReplicas if the HPA originally had none', () => {
-    const target = targetIn([STABLE, SERVICE, buildHpa({ minReplicas: undefined })]);
+    const target = resolveTargetOrThrow([STABLE, SERVICE, buildHpa({ minReplicas: undefined })]);
     const before = buildHpa({ minReplicas: 3 });
 
     expect(
@@ -170,8 +189,9 @@ describe("restoring stable's autoscaler", () => {
 
 describe('progress of the autoscaler stages', () => {
   const getProgressKind = (stage: Stage, minReplicas: number) =>
-    deploymentWorkload.progress(seeFor(TARGET, [STABLE, SERVICE, buildHpa({ minReplicas })]), TARGET, { kind: stage })
-      .kind;
+    deploymentWorkload.progress(buildCacheForTarget(TARGET, [STABLE, SERVICE, buildHpa({ minReplicas })]), TARGET, {
+      kind: stage,
+    }).kind;
 
   test('reports whether the HPA is pinned, and whether it is restored', () => {
     expect([
@@ -188,14 +208,15 @@ describe('progress of the autoscaler stages', () => {
 
 describe("the canary's own autoscaler", () => {
   const buildCanaryHpa = (spec: Record<string, unknown>, annotations: Record<string, string> = FENCING_TOKENS) =>
-    object(HORIZONTAL_POD_AUTOSCALER, 'checkout-canary', {
+    buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'checkout-canary', {
       metadata: { annotations },
       spec: { minReplicas: 1, maxReplicas: 10, ...spec },
     });
-  const buildCanary = (replicas: number) => created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
+  const buildCanary = (replicas: number) =>
+    createPlannedCanaryObject(buildCacheForTarget(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
   const listScalingWrites = (replicas: number, objects: readonly KubeObject[]) => {
-    const cache = seeFor(TARGET, [STABLE, SERVICE, buildHpa(), ...objects]);
-    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas }, guard);
+    const cache = buildCacheForTarget(TARGET, [STABLE, SERVICE, buildHpa(), ...objects]);
+    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas }, workloadGuard);
     if (!result.ok) throw new Error(result.problem);
     return result.value.map(({ verb, ref }) => `${verb} ${ref.kind}`);
   };
@@ -221,8 +242,14 @@ describe("the canary's own autoscaler", () => {
   });
 
   test("raises the canary HPA's maxReplicas if the canary needs more pods", () => {
-    const cache = seeFor(TARGET, [STABLE, SERVICE, buildHpa(), buildCanaryHpa({ maxReplicas: 2 }), buildCanary(1)]);
-    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas: 4 }, guard);
+    const cache = buildCacheForTarget(TARGET, [
+      STABLE,
+      SERVICE,
+      buildHpa(),
+      buildCanaryHpa({ maxReplicas: 2 }),
+      buildCanary(1),
+    ]);
+    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas: 4 }, workloadGuard);
 
     const after = applyPatches(buildCanaryHpa({ maxReplicas: 2 }), result.ok ? result.value.slice(0, 1) : []);
 

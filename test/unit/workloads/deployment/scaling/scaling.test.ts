@@ -6,16 +6,25 @@ import {
   SCALED_OBJECT,
 } from '../../../../../src/kube/objects/objects.ts';
 import type { UnroutedTarget } from '../../../../../src/model/plan.ts';
-import { type Changes, deployment, guard, naming, object, ofRule, resolveIn, service } from '../world.ts';
+import {
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildRuleMatcher,
+  buildShopObject,
+  resolveWorkloadFromObjects,
+  stringWithWordsInOrder,
+  type WorkloadRequestOverrides,
+  workloadGuard,
+} from '../world.ts';
 
-const HEALTHY_OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
+const HEALTHY_OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', { app: 'checkout' })];
 const SEPARABLE_OBJECTS = [
-  deployment({ labels: { app: 'checkout', component: 'server' } }),
-  service('checkout', { app: 'checkout' }),
+  buildHealthyDeployment({ labels: { app: 'checkout', component: 'server' } }),
+  buildClusterIpService('checkout', { app: 'checkout' }),
 ];
 
 const buildHpa = (spec: Record<string, unknown> = {}, metadata: Record<string, unknown> = {}, name = 'scaler') =>
-  object(HORIZONTAL_POD_AUTOSCALER, name, {
+  buildShopObject(HORIZONTAL_POD_AUTOSCALER, name, {
     metadata,
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
@@ -27,26 +36,29 @@ const buildHpa = (spec: Record<string, unknown> = {}, metadata: Record<string, u
   });
 
 const buildScaledObject = (annotations: Record<string, string> = {}, name = 'k') =>
-  object(SCALED_OBJECT, name, { metadata: { annotations }, spec: { scaleTargetRef: { name: 'checkout' } } });
+  buildShopObject(SCALED_OBJECT, name, { metadata: { annotations }, spec: { scaleTargetRef: { name: 'checkout' } } });
 
 const buildScaleTargetSpec = (name: string, rest = {}) => ({
   scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name, ...rest },
 });
 
-const resolveWithAutoscalers = (others: readonly KubeObject[], changes: Changes = {}) =>
-  resolveIn([...(changes.unit === 'pods' ? SEPARABLE_OBJECTS : HEALTHY_OBJECTS), ...others], changes);
+const resolveWithAutoscalers = (others: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
+  resolveWorkloadFromObjects([...(changes.unit === 'pods' ? SEPARABLE_OBJECTS : HEALTHY_OBJECTS), ...others], changes);
 
-const listFindings = (others: readonly KubeObject[], changes: Changes = {}) =>
+const listFindings = (others: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
   resolveWithAutoscalers(others, changes).findings;
 
-const expectTargetWithoutFindings = (others: readonly KubeObject[], changes: Changes = {}): UnroutedTarget => {
+const expectTargetWithoutFindings = (
+  others: readonly KubeObject[],
+  changes: WorkloadRequestOverrides = {},
+): UnroutedTarget => {
   const { target, findings } = resolveWithAutoscalers(others, changes);
   expect(findings).toEqual([]);
   if (target === null) throw new Error('no target');
   return target;
 };
 
-const getPinnedFields = (others: readonly KubeObject[], changes: Changes = {}) =>
+const getPinnedFields = (others: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
   expectTargetWithoutFindings(others, changes).autoscaler?.fields;
 
 describe('a HorizontalPodAutoscaler on stable', () => {
@@ -72,8 +84,12 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   });
 
   test('pins the HPA at the ready pod count if that exceeds the desired replicas', () => {
-    const withExtraPod = deployment({ status: { readyReplicas: 4 } });
-    const { target } = resolveIn([withExtraPod, service('checkout', { app: 'checkout' }), buildHpa()]);
+    const withExtraPod = buildHealthyDeployment({ status: { readyReplicas: 4 } });
+    const { target } = resolveWorkloadFromObjects([
+      withExtraPod,
+      buildClusterIpService('checkout', { app: 'checkout' }),
+      buildHpa(),
+    ]);
 
     expect(target?.autoscaler?.fields).toMatchObject([{ held: 4 }]);
   });
@@ -95,7 +111,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
 
   test("rejects an HPA whose maxReplicas is below stable's replica count", () => {
     expect(listFindings([buildHpa({ maxReplicas: 2 })])).toMatchObject([
-      { where: 'HorizontalPodAutoscaler shop/scaler', ...ofRule('hpa-scaling-down', 3, 2) },
+      { where: 'HorizontalPodAutoscaler shop/scaler', ...buildRuleMatcher('hpa-scaling-down', 3, 2) },
     ]);
   });
 
@@ -103,7 +119,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
     const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Scaler', name: 's', uid: 's', controller: true }];
 
     expect(listFindings([buildHpa({}, { ownerReferences })])).toMatchObject([
-      { allow: 'HorizontalPodAutoscaler/scaler', ...ofRule('hpa-owned', 'Scaler s') },
+      { allow: 'HorizontalPodAutoscaler/scaler', ...buildRuleMatcher('hpa-owned', 'Scaler s') },
     ]);
   });
 
@@ -133,21 +149,23 @@ describe('an HPA with a replica split', () => {
     const owned = buildHpa({}, { ownerReferences: [owner] });
 
     expect(listFindings([owned], { unit: 'pods' })).toMatchObject([{ allow: 'HorizontalPodAutoscaler/scaler' }]);
-    const [finding] = resolveIn([...HEALTHY_OBJECTS, owned], { unit: 'pods' }).findings;
+    const [finding] = resolveWorkloadFromObjects([...HEALTHY_OBJECTS, owned], { unit: 'pods' }).findings;
     expect(finding).toMatchObject({ severity: 'error', code: 'autoscaler' });
     expect(finding).not.toHaveProperty('allow');
   });
 
   test('rejects a replica split if the HPA is about to scale stable up', () => {
     expect(listFindings([buildHpa({ minReplicas: 5 })], { unit: 'pods' })).toMatchObject([
-      { rule: 'hpa-scaling-up', message: naming(3, 5) },
+      { rule: 'hpa-scaling-up', message: stringWithWordsInOrder(3, 5) },
     ]);
   });
 });
 
 test("copies no HPA for the user's own canary Deployment, which the rollout scales", () => {
-  const userCanary = deployment({ name: 'checkout-b', labels: { app: 'checkout-b' } });
-  const { target } = resolveIn([...HEALTHY_OBJECTS, userCanary, buildHpa()], { canaryDeployment: 'checkout-b' });
+  const userCanary = buildHealthyDeployment({ name: 'checkout-b', labels: { app: 'checkout-b' } });
+  const { target } = resolveWorkloadFromObjects([...HEALTHY_OBJECTS, userCanary, buildHpa()], {
+    canaryDeployment: 'checkout-b',
+  });
 
   expect(target).toMatchObject({ autoscaler: { fields: [{ was: 2, held: 3 }] }, companions: [] });
 });
@@ -219,7 +237,7 @@ describe("the canary's copy of the HPA", () => {
       buildScaleTargetSpec('checkout-canary'),
       {
         labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-        annotations: { [guard.wayBack.key]: guard.wayBack.value },
+        annotations: { [workloadGuard.wayBack.key]: workloadGuard.wayBack.value },
       },
       'checkout-canary',
     );
@@ -269,7 +287,7 @@ describe('a ScaledObject on stable', () => {
 
   test.each(['5', '1', 'many'])('rejects a ScaledObject that is paused at another replica count (%s)', (replicas) => {
     expect(listFindings([buildScaledObject({ 'autoscaling.keda.sh/paused-replicas': replicas })])).toMatchObject([
-      { rule: 'keda-paused-replicas', message: naming(`"${replicas}"`) },
+      { rule: 'keda-paused-replicas', message: stringWithWordsInOrder(`"${replicas}"`) },
     ]);
   });
 });

@@ -1,13 +1,19 @@
 import { expect, test } from 'vitest';
 import { parseDeployment } from '../../../../../src/workloads/deployment/read/shape.ts';
 import { checkContainersLeftBehind } from '../../../../../src/workloads/deployment/version/images.ts';
-import { deployment, naming, ofRule, resolveIn, service } from '../world.ts';
+import {
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildRuleMatcher,
+  resolveWorkloadFromObjects,
+  stringWithWordsInOrder,
+} from '../world.ts';
 
-const STABLE_SERVICE = service('checkout', { app: 'checkout' });
+const STABLE_SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 
 const listImageFindings = (image: string, initImage: string) => {
   const spec = { initContainers: [{ name: 'migrate', image: initImage }] };
-  const { findings, target } = resolveIn([deployment({ podSpec: spec }), STABLE_SERVICE], {
+  const { findings, target } = resolveWorkloadFromObjects([buildHealthyDeployment({ podSpec: spec }), STABLE_SERVICE], {
     images: [{ container: null, image }],
   });
   expect(target).not.toBeNull();
@@ -17,7 +23,7 @@ const listImageFindings = (image: string, initImage: string) => {
 test("warns about a container left on the released repository's old image, and shows the `image` input", () => {
   expect(listImageFindings('app:2', 'docker.io/library/app:1')).toMatchObject([
     {
-      ...ofRule('image-container-left-behind', 'migrate', 'docker.io/library/app:1'),
+      ...buildRuleMatcher('image-container-left-behind', 'migrate', 'docker.io/library/app:1'),
       advice: expect.stringMatching(/\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/),
     },
   ]);
@@ -26,10 +32,13 @@ test("warns about a container left on the released repository's old image, and s
 });
 
 test('suggests `kubectl set image` for a worker on the same image, but not for one behind a Service', () => {
-  const worker = deployment({ name: 'worker', podSpec: { containers: [{ name: 'jobs', image: 'app:1' }] } });
+  const worker = buildHealthyDeployment({
+    name: 'worker',
+    podSpec: { containers: [{ name: 'jobs', image: 'app:1' }] },
+  });
   const tenant = { name: 'other-tenant', labels: { app: 'other-tenant' } };
-  const tenantObjects = [deployment(tenant), service('other-tenant', tenant.labels)];
-  const { findings } = resolveIn([deployment(), STABLE_SERVICE, worker, ...tenantObjects]);
+  const tenantObjects = [buildHealthyDeployment(tenant), buildClusterIpService('other-tenant', tenant.labels)];
+  const { findings } = resolveWorkloadFromObjects([buildHealthyDeployment(), STABLE_SERVICE, worker, ...tenantObjects]);
 
   expect(findings).toMatchObject([
     {
@@ -43,28 +52,34 @@ test('suggests `kubectl set image` for a worker on the same image, but not for o
 
 test('reports many workers in one warning, with ten commands and a count of the rest', () => {
   const workers = Array.from({ length: 12 }, (_, index) =>
-    deployment({ name: `worker-${index}`, labels: { app: `worker-${index}` } }),
+    buildHealthyDeployment({ name: `worker-${index}`, labels: { app: `worker-${index}` } }),
   );
-  const [finding, ...others] = resolveIn([deployment(), STABLE_SERVICE, ...workers]).findings;
+  const [finding, ...others] = resolveWorkloadFromObjects([
+    buildHealthyDeployment(),
+    STABLE_SERVICE,
+    ...workers,
+  ]).findings;
 
   expect(others).toEqual([]);
-  expect(finding).toMatchObject(ofRule('image-worker-left-behind', 12));
+  expect(finding).toMatchObject(buildRuleMatcher('image-worker-left-behind', 12));
   expect(finding?.advice?.match(/^kubectl /gm)).toHaveLength(10);
   expect(finding?.advice).toMatch(/^# \D*2\D*$/m);
 });
 
 test('warns about a worker that has a port but no Service', () => {
-  const { findings } = resolveIn([
-    deployment(),
+  const { findings } = resolveWorkloadFromObjects([
+    buildHealthyDeployment(),
     STABLE_SERVICE,
-    deployment({ name: 'worker', labels: { app: 'worker' } }),
+    buildHealthyDeployment({ name: 'worker', labels: { app: 'worker' } }),
   ]);
 
-  expect(findings).toMatchObject([{ rule: 'image-worker-left-behind', message: naming('shop/worker') }]);
+  expect(findings).toMatchObject([
+    { rule: 'image-worker-left-behind', message: stringWithWordsInOrder('shop/worker') },
+  ]);
 });
 
 test.each(['app', 'app:latest', 'ghcr.io:443/acme/app:main'])('warns that the tag of %s is mutable', (image) => {
-  expect(listImageFindings(image, 'tools:1')).toMatchObject([ofRule('image-mutable-tag', image)]);
+  expect(listImageFindings(image, 'tools:1')).toMatchObject([buildRuleMatcher('image-mutable-tag', image)]);
 });
 
 test('does not warn about a mutable tag if the image has a digest', () => {
@@ -73,7 +88,7 @@ test('does not warn about a mutable tag if the image has a digest', () => {
 
 const buildDeploymentWithImages = (app: string, migrate: string) =>
   parseDeployment(
-    deployment({
+    buildHealthyDeployment({
       podSpec: { containers: [{ name: 'app', image: app }], initContainers: [{ name: 'migrate', image: migrate }] },
     }),
   );
@@ -91,7 +106,7 @@ test.each([
         buildDeploymentWithImages('app:1', 'app:1'),
         buildDeploymentWithImages(app, migrate).containers,
       ),
-    ).toMatchObject([ofRule('image-container-left-behind', name, image)]);
+    ).toMatchObject([buildRuleMatcher('image-container-left-behind', name, image)]);
   },
 );
 

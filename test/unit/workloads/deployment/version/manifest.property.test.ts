@@ -4,8 +4,17 @@ import type { KubeObject } from '../../../../../src/kube/objects/objects.ts';
 import type { Json } from '../../../../../src/util/units.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../src/workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../../../../src/workloads/deployment/read/shape.ts';
-import { aManifest } from '../../../../fakes/manifest.ts';
-import { created, deployment, labelsOf, resolveIn, type Strings, seeFor, service, targetIn } from '../world.ts';
+import { buildTestManifest } from '../../../../fakes/manifest.ts';
+import {
+  buildCacheForTarget,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  createPlannedCanaryObject,
+  getPodTemplateLabels,
+  type LabelMap,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+} from '../world.ts';
 
 const LABEL_KEYS = ['app', 'tier', 'version', 'app.kubernetes.io/name', 'example.com/track'];
 const LABEL_VALUES = ['', 'checkout', 'checkout-canary', 'web', '1.2.3'];
@@ -16,9 +25,9 @@ const generateLabels = (minLength: number) =>
     .chain((keys) =>
       fc.tuple(...keys.map((key) => fc.constantFrom(...LABEL_VALUES).map((value) => [key, value] as const))),
     )
-    .map((entries): Strings => Object.fromEntries(entries));
+    .map((entries): LabelMap => Object.fromEntries(entries));
 
-const pickLabelSubset = (labels: Strings): fc.Arbitrary<Strings> =>
+const pickLabelSubset = (labels: LabelMap): fc.Arbitrary<LabelMap> =>
   fc.subarray(Object.entries(labels), { minLength: 1 }).map((entries) => Object.fromEntries(entries));
 
 /** Tracking labels, which some Helm charts also put in pod templates. */
@@ -26,7 +35,7 @@ const TRACKING_LABELS = { 'argocd.argoproj.io/instance': 'shop', 'helm.sh/chart'
 
 interface GeneratedNamespace {
   readonly stable: KubeObject;
-  readonly next: Strings;
+  readonly next: LabelMap;
   readonly services: readonly KubeObject[];
   readonly others: readonly KubeObject[];
 }
@@ -40,20 +49,20 @@ const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = generateLabels(1).c
     .record({
       selected: pickLabelSubset(stableLabels),
       served: pickLabelSubset(stableLabels),
-      changed: fc.oneof(fc.constant<Strings>({}), generateLabels(1)),
+      changed: fc.oneof(fc.constant<LabelMap>({}), generateLabels(1)),
       selectors: fc.array(fc.oneof(pickLabelSubset(stableLabels), generateLabels(1)), { maxLength: 3 }),
       foreign: fc.array(generateLabels(1), { maxLength: 3 }),
     })
     .map(({ selected: matchLabels, served: serviceSelector, changed, selectors, foreign }) => ({
-      stable: deployment({ labels: stableLabels, selector: { matchLabels } }),
+      stable: buildHealthyDeployment({ labels: stableLabels, selector: { matchLabels } }),
       // The Service's labels are kept, because a promotion that would take its pods away is rejected.
       next: { ...stableLabels, ...changed, ...serviceSelector, ...matchLabels },
-      services: [serviceSelector, ...selectors].map((selector, index) => service(`s${index}`, selector)),
-      others: foreign.map((podLabels, index) => deployment({ name: `other${index}`, labels: podLabels })),
+      services: [serviceSelector, ...selectors].map((selector, index) => buildClusterIpService(`s${index}`, selector)),
+      others: foreign.map((podLabels, index) => buildHealthyDeployment({ name: `other${index}`, labels: podLabels })),
     })),
 );
 
-const buildPodTemplate = (next: Strings): Json => ({
+const buildPodTemplate = (next: LabelMap): Json => ({
   metadata: { labels: { ...next, ...TRACKING_LABELS } },
   spec: { containers: [{ name: 'app', image: 'app:2', env: [{ name: 'NEW', value: '1' }] }] },
 });
@@ -61,12 +70,15 @@ const buildPodTemplate = (next: Strings): Json => ({
 /** Plans the canary Deployment and Service. Skips a generated namespace in which the manifest would be rejected. */
 const createCanaryObjects = ({ stable, next, services, others }: GeneratedNamespace) => {
   const objects = [stable, ...services, ...others];
-  const version = { kind: 'manifest', manifest: aManifest(), template: buildPodTemplate(next) } as const;
-  const { target, findings } = resolveIn(objects, { version, service: 's0' });
+  const version = { kind: 'manifest', manifest: buildTestManifest(), template: buildPodTemplate(next) } as const;
+  const { target, findings } = resolveWorkloadFromObjects(objects, { version, service: 's0' });
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
-  const fullTarget = targetIn(objects, { version, service: 's0' });
-  const cache = seeFor(fullTarget, objects);
-  return { canary: created(cache, fullTarget, 'canary'), canaryService: created(cache, fullTarget, 'canary-service') };
+  const fullTarget = resolveTargetOrThrow(objects, { version, service: 's0' });
+  const cache = buildCacheForTarget(fullTarget, objects);
+  return {
+    canary: createPlannedCanaryObject(cache, fullTarget, 'canary'),
+    canaryService: createPlannedCanaryObject(cache, fullTarget, 'canary-service'),
+  };
 };
 
 const buildPropertyTestOptions = (seed: number) => ({ seed, numRuns: 100 });
@@ -77,12 +89,13 @@ describe('the canary of a manifest that changes pod labels', () => {
       fc.property(namespaceArbitrary, (generated) => {
         const { canary } = createCanaryObjects(generated);
         const { stable, next, services, others } = generated;
-        const canaryLabels = labelsOf(canary);
+        const canaryLabels = getPodTemplateLabels(canary);
 
         expect(
           services.filter(
             (candidate) =>
-              serviceSelectsLabels(candidate, labelsOf(stable)) && serviceSelectsLabels(candidate, canaryLabels),
+              serviceSelectsLabels(candidate, getPodTemplateLabels(stable)) &&
+              serviceSelectsLabels(candidate, canaryLabels),
           ),
         ).toEqual([]);
         expect(
@@ -101,9 +114,13 @@ describe('the canary of a manifest that changes pod labels', () => {
     fc.assert(
       fc.property(namespaceArbitrary, (generated) => {
         const { canary, canaryService } = createCanaryObjects(generated);
-        const otherPodLabels = [labelsOf(generated.stable), generated.next, ...generated.others.map(labelsOf)];
+        const otherPodLabels = [
+          getPodTemplateLabels(generated.stable),
+          generated.next,
+          ...generated.others.map(getPodTemplateLabels),
+        ];
 
-        expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
+        expect(serviceSelectsLabels(canaryService, getPodTemplateLabels(canary))).toBe(true);
         expect(otherPodLabels.filter((podLabels) => serviceSelectsLabels(canaryService, podLabels))).toEqual([]);
         expect(
           otherPodLabels.filter((podLabels) => matchesLabelSelector(parseDeployment(canary).selector, podLabels)),
@@ -120,7 +137,7 @@ describe('the canary of a manifest that changes pod labels', () => {
         const spec = canary['spec'] as { template: { spec: unknown } };
 
         expect(spec.template.spec).toMatchObject({ containers: [{ image: 'app:2', env: [{ name: 'NEW' }] }] });
-        expect(Object.keys(labelsOf(canary)).sort()).toEqual(Object.keys(generated.next).sort());
+        expect(Object.keys(getPodTemplateLabels(canary)).sort()).toEqual(Object.keys(generated.next).sort());
       }),
       buildPropertyTestOptions(20261204),
     );

@@ -4,33 +4,48 @@ import type { KubeObject } from '../../../../../src/kube/objects/objects.ts';
 import type { Manifest } from '../../../../../src/model/spec.ts';
 import type { Json } from '../../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
-import { aManifest, POD_TEMPLATE } from '../../../../fakes/manifest.ts';
-import { created, deployment, guard, ofRule, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
+import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../../../fakes/manifest.ts';
+import {
+  buildCacheForTarget,
+  buildCacheFromObjects,
+  buildCheckoutWorkloadRequest,
+  buildClusterIpService,
+  buildHealthyDeployment,
+  buildRuleMatcher,
+  createPlannedCanaryObject,
+  resolveTargetOrThrow,
+  resolveWorkloadFromObjects,
+  workloadGuard,
+} from '../world.ts';
 
-const SERVICE = service('checkout', { app: 'checkout' });
+const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const RESTART_ANNOTATION = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10:00:00Z' };
 
 const planManifestWrite = (objects: readonly KubeObject[], manifest: Manifest) => {
-  const workloadRequest = request({ version: { kind: 'manifest', manifest, template: null } });
-  return deploymentWorkload.offer(see(deploymentWorkload.discoveryReads(workloadRequest), objects), workloadRequest);
+  const workloadRequest = buildCheckoutWorkloadRequest({ version: { kind: 'manifest', manifest, template: null } });
+  return deploymentWorkload.offer(
+    buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), objects),
+    workloadRequest,
+  );
 };
 
-const buildManifestVersion = (template: Json) => ({ kind: 'manifest', manifest: aManifest(), template }) as const;
+const buildManifestVersion = (template: Json) =>
+  ({ kind: 'manifest', manifest: buildTestManifest(), template }) as const;
 const getPodTemplate = (object: KubeObject) => (object['spec'] as { template: Record<string, unknown> }).template;
 
 describe('the write that a manifest proposes', () => {
   test("patches only stable's pod template from a manifest, guarded by the template that was read", () => {
-    const stable = deployment();
-    const { write, findings } = planManifestWrite([stable, SERVICE], aManifest());
+    const stable = buildHealthyDeployment();
+    const { write, findings } = planManifestWrite([stable, SERVICE], buildTestManifest());
 
     expect(findings).toEqual([]);
     expect(write?.verb).toBe('patch');
     const patched = jsonpatch.applyPatch(structuredClone(stable), write?.body as never, true).newDocument;
-    expect(getPodTemplate(patched)).toEqual(POD_TEMPLATE);
+    expect(getPodTemplate(patched)).toEqual(MANIFEST_POD_TEMPLATE);
     expect({ ...patched, spec: null }).toEqual({ ...stable, spec: null });
     expect(() =>
       jsonpatch.applyPatch(
-        structuredClone(deployment({ templateAnnotations: { a: 'b' } })),
+        structuredClone(buildHealthyDeployment({ templateAnnotations: { a: 'b' } })),
         write?.body as never,
         true,
       ),
@@ -39,15 +54,15 @@ describe('the write that a manifest proposes', () => {
 
   test("keeps stable's `restartedAt` annotation, which the manifest lacks", () => {
     const { write } = planManifestWrite(
-      [deployment({ templateAnnotations: RESTART_ANNOTATION }), SERVICE],
-      aManifest(),
+      [buildHealthyDeployment({ templateAnnotations: RESTART_ANNOTATION }), SERVICE],
+      buildTestManifest(),
     );
 
     expect(JSON.stringify(write?.body)).toContain('"metadata":{"labels":{"app":"checkout"},"annotations":{"kubectl');
   });
 
   test("creates a missing Deployment from the manifest, in the release's namespace and without status", () => {
-    const manifest = aManifest();
+    const manifest = buildTestManifest();
     const withStatus = { ...manifest, deployment: { ...manifest.deployment, status: { replicas: 9 } } };
     const { write, findings } = planManifestWrite([SERVICE], withStatus);
 
@@ -60,16 +75,17 @@ describe('the write that a manifest proposes', () => {
     const selector = { matchLabels: { app: 'checkout', tier: 'web' } };
 
     expect(
-      planManifestWrite([deployment(), SERVICE], aManifest({ selector }, { namespace: 'prod' })).findings,
+      planManifestWrite([buildHealthyDeployment(), SERVICE], buildTestManifest({ selector }, { namespace: 'prod' }))
+        .findings,
     ).toMatchObject([
-      { where: 'k8s/checkout.yaml:4:3', ...ofRule('manifest-namespace-mismatch', 'prod', 'shop') },
+      { where: 'k8s/checkout.yaml:4:3', ...buildRuleMatcher('manifest-namespace-mismatch', 'prod', 'shop') },
       {
         where: 'k8s/checkout.yaml:6:3',
-        ...ofRule('manifest-selector-changed', 'app=checkout', 'app=checkout, tier=web'),
+        ...buildRuleMatcher('manifest-selector-changed', 'app=checkout', 'app=checkout, tier=web'),
       },
     ]);
-    expect(planManifestWrite([], aManifest({ replicas: 0 })).findings).toMatchObject([
-      { where: 'k8s/checkout.yaml:1:1', ...ofRule('manifest-zero-replicas') },
+    expect(planManifestWrite([], buildTestManifest({ replicas: 0 })).findings).toMatchObject([
+      { where: 'k8s/checkout.yaml:1:1', ...buildRuleMatcher('manifest-zero-replicas') },
     ]);
   });
 
@@ -80,11 +96,11 @@ describe('the write that a manifest proposes', () => {
       progressDeadlineSeconds: 90,
       minReadySeconds: null,
     };
-    const manifest = aManifest(spec);
+    const manifest = buildTestManifest(spec);
     const metadata = { name: 'checkout', labels: { team: 'shop' } };
     const labelled = { ...manifest, deployment: { ...manifest.deployment, metadata } };
 
-    expect(planManifestWrite([deployment(), SERVICE], labelled).findings).toMatchObject([
+    expect(planManifestWrite([buildHealthyDeployment(), SERVICE], labelled).findings).toMatchObject([
       {
         where: 'k8s/checkout.yaml:1',
         rule: 'manifest-unreleased-fields',
@@ -96,7 +112,7 @@ describe('the write that a manifest proposes', () => {
 
 describe("releasing a manifest's pod template", () => {
   const DEFAULTED_TEMPLATE = {
-    ...POD_TEMPLATE,
+    ...MANIFEST_POD_TEMPLATE,
     spec: {
       containers: [
         { name: 'app', image: 'app:2', ports: [{ containerPort: 8080 }] },
@@ -107,7 +123,7 @@ describe("releasing a manifest's pod template", () => {
   };
 
   test("releases the manifest's template with the API server's defaults, and lists its new images", () => {
-    const { target, findings } = resolveIn([deployment(), SERVICE], {
+    const { target, findings } = resolveWorkloadFromObjects([buildHealthyDeployment(), SERVICE], {
       version: buildManifestVersion(DEFAULTED_TEMPLATE),
     });
 
@@ -122,13 +138,16 @@ describe("releasing a manifest's pod template", () => {
 
   test("gives the manifest's template to both the canary and stable", () => {
     const fencedMetadata = {
-      labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value },
+      labels: {
+        [workloadGuard.holder.key]: workloadGuard.holder.value,
+        [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+      },
     };
-    const stable = deployment({ metadata: fencedMetadata });
-    const target = targetIn([stable, SERVICE], { version: buildManifestVersion(DEFAULTED_TEMPLATE) });
-    const cache = seeFor(target, [stable, SERVICE]);
-    const canary = getPodTemplate(created(cache, target, 'canary'));
-    const update = deploymentWorkload.plan(cache, target, { kind: 'update-stable' }, guard);
+    const stable = buildHealthyDeployment({ metadata: fencedMetadata });
+    const target = resolveTargetOrThrow([stable, SERVICE], { version: buildManifestVersion(DEFAULTED_TEMPLATE) });
+    const cache = buildCacheForTarget(target, [stable, SERVICE]);
+    const canary = getPodTemplate(createPlannedCanaryObject(cache, target, 'canary'));
+    const update = deploymentWorkload.plan(cache, target, { kind: 'update-stable' }, workloadGuard);
 
     expect(canary['spec']).toEqual(DEFAULTED_TEMPLATE.spec);
     const [patch] = update.ok ? update.value : [];
@@ -138,28 +157,30 @@ describe("releasing a manifest's pod template", () => {
 
   test('treats a manifest as unchanged only if stable runs its whole template and is ready', () => {
     const isUnchanged = (objects: readonly KubeObject[]): boolean => {
-      const workloadRequest = request({ version: buildManifestVersion(DEFAULTED_TEMPLATE) });
+      const workloadRequest = buildCheckoutWorkloadRequest({ version: buildManifestVersion(DEFAULTED_TEMPLATE) });
       return deploymentWorkload.isUnchanged(
-        see(deploymentWorkload.discoveryReads(workloadRequest), objects),
+        buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), objects),
         workloadRequest,
       );
     };
-    const running = deployment({ spec: { template: DEFAULTED_TEMPLATE } });
+    const running = buildHealthyDeployment({ spec: { template: DEFAULTED_TEMPLATE } });
 
     expect(isUnchanged([running])).toBe(true);
-    expect(isUnchanged([deployment({ spec: { template: DEFAULTED_TEMPLATE }, status: { readyReplicas: 2 } })])).toBe(
-      false,
-    );
-    expect(isUnchanged([deployment()])).toBe(false);
+    expect(
+      isUnchanged([buildHealthyDeployment({ spec: { template: DEFAULTED_TEMPLATE }, status: { readyReplicas: 2 } })]),
+    ).toBe(false);
+    expect(isUnchanged([buildHealthyDeployment()])).toBe(false);
   });
 
   test("rejects a manifest whose labels would take a Service's pods away", () => {
     const labels = { app: 'checkout', tier: 'web' };
-    const stable = deployment({ labels, selector: { matchLabels: { app: 'checkout' } } });
-    const findings = resolveIn([stable, service('checkout', labels)], {
+    const stable = buildHealthyDeployment({ labels, selector: { matchLabels: { app: 'checkout' } } });
+    const findings = resolveWorkloadFromObjects([stable, buildClusterIpService('checkout', labels)], {
       version: buildManifestVersion(DEFAULTED_TEMPLATE),
     }).findings;
 
-    expect(findings).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'checkout', 'tier=web')));
+    expect(findings).toContainEqual(
+      expect.objectContaining(buildRuleMatcher('template-labels-changed', 'checkout', 'tier=web')),
+    );
   });
 });
