@@ -7,7 +7,7 @@ import { startActionProcess } from '../src/action/start.ts';
 import { formatCount, formatDuration } from '../src/util/format.ts';
 import type { Scenario } from '../test/sandbox/app/scenario.ts';
 import { readExample } from '../test/sandbox/examples/folder.ts';
-import { EXAMPLE_COMMIT, runWithExample } from '../test/sandbox/examples/play.ts';
+import { EXAMPLE_COMMIT, runWithExample } from '../test/sandbox/examples/run-example.ts';
 import { buildPushEvent } from '../test/sandbox/github/events.ts';
 import { startVirtualTime } from '../test/sandbox/virtual/index.ts';
 

@@ -12,7 +12,6 @@ import {
   waitMs,
 } from './lifecycle.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
-import { expectCleanedUp, GOOD_IMAGE, inShop, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
 import {
   deployToStable,
   expectStatus,
@@ -21,7 +20,8 @@ import {
   readShopStableImage,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
 
 const HOTFIX_IMAGE = 'registry.example/checkout:1.4.9';
 

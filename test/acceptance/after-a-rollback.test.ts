@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { inControllerShop } from './followed.ts';
+import { inControllerShop } from './controller-shop.ts';
 import { BAD_IMAGE, GOOD_IMAGE, inShop } from './shop.ts';
 
 const ERRORS_BY_WORKLOAD_METRIC = `- name: errors

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { buildShopObjects } from '../sandbox/shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { expectCleanedUp, inShop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const ALB_PREFIX = 'alb.ingress.kubernetes.io/';
 const ACTION_ANNOTATION = `${ALB_PREFIX}actions.checkout`;

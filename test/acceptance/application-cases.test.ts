@@ -3,15 +3,15 @@ import { MAIL_KEY } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { BAD_IMAGE, expectClusterUntouched, GOOD_IMAGE, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, runCommandJob } from './steering.ts';
 import {
   expectWholeReleaseCleanedUp,
   inWholeReleaseShop,
   readSettingsVersion,
   WHOLE_RELEASE_MODES,
   type WholeReleaseMode,
-} from './whole.ts';
+} from './whole-release-shop.ts';
 
 const OLD_VERSIONS = ['1.4.1', '1.4.1', '1.4.1'];
 

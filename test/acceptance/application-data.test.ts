@@ -4,9 +4,9 @@ import { NEW_DATA_OBJECTS } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus, readSavedState, runCommandJob } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE } from './shop.ts';
-import { expectStatus, readSavedState, runCommandJob } from './steering.ts';
-import { expectWholeReleaseCleanedUp, inWholeReleaseShop, type WholeReleaseShop } from './whole.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop, type WholeReleaseShop } from './whole-release-shop.ts';
 
 const readDataObjectMetadata = ({ cluster }: WholeReleaseShop) =>
   NEW_DATA_OBJECTS.map(({ kind, metadata }) => cluster.get('v1', kind, 'shop', metadata.name)?.metadata);

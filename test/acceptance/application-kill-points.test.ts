@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { sampleCombinations } from '../many.ts';
+import { sampleCombinations } from '../case-sampling.ts';
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
+import { getRolloutEntries, readRouteWeights, readSavedState, runCommandJob } from './rollout-control.ts';
 import { GOOD_IMAGE } from './shop.ts';
-import { getRolloutEntries, readRouteWeights, readSavedState, runCommandJob } from './steering.ts';
 import {
   expectWholeReleaseCleanedUp,
   inWholeReleaseShop,
   WHOLE_RELEASE_MODES,
   type WholeReleaseMode,
   type WholeReleaseShop,
-} from './whole.ts';
+} from './whole-release-shop.ts';
 
 const OTHER_IMAGE = 'registry.example/checkout:1.4.3';
 const TEST_TIMEOUT_MS = 180_000;

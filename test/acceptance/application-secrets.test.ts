@@ -7,9 +7,9 @@ import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus } from './rollout-control.ts';
 import { expectClusterUntouched, GOOD_IMAGE, HEAD_SHA, inShop, type Shop } from './shop.ts';
-import { expectStatus } from './steering.ts';
-import { expectWholeReleaseCleanedUp, inWholeReleaseShop, readSettingsVersion } from './whole.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop, readSettingsVersion } from './whole-release-shop.ts';
 
 const PASSWORD = 'Zq7-made-up-41xV';
 const ON_PULL_REQUEST = { objects: [], github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } };

@@ -1,9 +1,9 @@
 // The sandbox's application has two Deployments, `checkout` and `worker`. In these tests, each is released by its own
 // job.
 import { describe, expect, test } from 'vitest';
+import { expectStatus, readSavedState } from './rollout-control.ts';
 import { GOOD_IMAGE } from './shop.ts';
-import { expectStatus, readSavedState } from './steering.ts';
-import { expectWholeReleaseCleanedUp, inWholeReleaseShop } from './whole.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop } from './whole-release-shop.ts';
 
 const WORKER_INPUTS = { deployment: 'worker', route: 'replicas', weights: '50' };
 

@@ -1,8 +1,8 @@
 // `npm test` runs these two whole releases. The other cases and the kill points run in `npm run test:slow`.
 import { expect, test } from 'vitest';
+import { expectStatus } from './rollout-control.ts';
 import { GOOD_IMAGE } from './shop.ts';
-import { expectStatus } from './steering.ts';
-import { expectWholeReleaseCleanedUp, inWholeReleaseShop } from './whole.ts';
+import { expectWholeReleaseCleanedUp, inWholeReleaseShop } from './whole-release-shop.ts';
 
 test.each(['apply', 'helm'] as const)(
   'a release with %s migrates once, and promotes the web Deployment, the worker and the config',

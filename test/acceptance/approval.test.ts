@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_APPROVAL, AWAITING_HUBOT_OR_MONA, REFUSED_ANONYMOUS } from './log-lines.ts';
-import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import {
   asActor,
   expectStatus,
@@ -12,7 +11,8 @@ import {
   runCommandJob,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 
 /** The first step needs an approval. */
 const APPROVAL_STEPS = {

@@ -3,6 +3,7 @@ import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, getFinalStepOutcome, runCommandJob, startShopRelease } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import {
   BAD_IMAGE,
@@ -14,7 +15,6 @@ import {
   inShop,
   onFirstMatchingLine,
 } from './shop.ts';
-import { expectStatus, getFinalStepOutcome, runCommandJob, startShopRelease } from './steering.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;

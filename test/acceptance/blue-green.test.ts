@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_100 } from './log-lines.ts';
+import { expectStatus, readShopStableImage, sendCommandByAnnotation, startShopRelease } from './rollout-control.ts';
 import {
   BAD_IMAGE,
   expectCleanedUp,
@@ -10,7 +11,6 @@ import {
   type Shop,
   STABLE_IMAGE,
 } from './shop.ts';
-import { expectStatus, readShopStableImage, sendCommandByAnnotation, startShopRelease } from './steering.ts';
 
 const BLUE_GREEN = { strategy: 'blue-green', weights: '', interval: '5s', 'keep-stable': '20s' } as const;
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { expectFinding } from './findings.ts';
+import { expectStatus, readRouteWeights } from './rollout-control.ts';
 import { expectCleanedUp, expectRejected, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
-import { expectStatus, readRouteWeights } from './steering.ts';
 
 /** Runs a release, and returns the canary's replica count at the start of each weight. */
 const runAndRecordCanarySizes = async (

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { AWAITING_STABLE, HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, readShopStableImage, runCommandJob } from './rollout-control.ts';
 import {
   cloneSpec,
   expectCleanedUp,
@@ -9,7 +10,6 @@ import {
   listWritesSince,
   onFirstMatchingLine,
 } from './shop.ts';
-import { expectStatus, readShopStableImage, runCommandJob } from './steering.ts';
 
 describe.concurrent('a run that is cancelled late', () => {
   test(

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { sampleEverySecond } from '../many.ts';
+import { sampleEverySecond } from '../case-sampling.ts';
+import { getFinalStepOutcome, listRecentVersions, readRouteWeights, readShopStableImage } from './rollout-control.ts';
 import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import { onFirstWriteInStage, TWO_WEIGHTS, WRITING_STAGES } from './stages.ts';
-import { getFinalStepOutcome, listRecentVersions, readRouteWeights, readShopStableImage } from './steering.ts';
 
 describe.concurrent('a run that is cancelled with a write in flight', () => {
   test.each(sampleEverySecond(WRITING_STAGES.filter(([, direction]) => direction === 'back')))(

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus, readShopStableImage } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import { cloneSpec, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop } from './shop.ts';
-import { expectStatus, readShopStableImage } from './steering.ts';
 
 type Spec = Readonly<Record<string, unknown>>;
 

@@ -7,9 +7,9 @@ import {
   GOOGLE_IDENTITY_PROVIDER,
 } from '../sandbox/clouds.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus } from './rollout-control.ts';
 import { startMockServerForTest } from './serve.ts';
 import { BAD_IMAGE, expectRejected, inShop, type Shop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const metrics = `
 - name: errors

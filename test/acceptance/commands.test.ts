@@ -1,15 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { HOLDING_WEIGHT, PAUSE_REQUESTED, REFUSED_OTHER_ROLLOUT, RESUME_REQUESTED } from './log-lines.ts';
-import type { Shop } from './shop.ts';
-import {
-  expectCleanedUp,
-  expectClusterUntouched,
-  filterApiCalls,
-  GOOD_IMAGE,
-  inShop,
-  listWeightOperations,
-  STABLE_IMAGE,
-} from './shop.ts';
 import {
   CHECKOUT_LOCK_NAME,
   expectStatus,
@@ -20,7 +10,17 @@ import {
   runCommandJob,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import type { Shop } from './shop.ts';
+import {
+  expectCleanedUp,
+  expectClusterUntouched,
+  filterApiCalls,
+  GOOD_IMAGE,
+  inShop,
+  listWeightOperations,
+  STABLE_IMAGE,
+} from './shop.ts';
 
 const PAUSE_MS = 3_000;
 const COMMAND_ANNOTATION = 'canary-rollout.github.io/command';

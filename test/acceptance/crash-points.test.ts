@@ -1,9 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { sampleEverySecond } from '../many.ts';
+import { sampleEverySecond } from '../case-sampling.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
-import type { ReleaseRun, Shop } from './shop.ts';
-import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
-import { onFirstWriteInStage, TWO_WEIGHTS, WRITING_STAGES } from './stages.ts';
 import {
   expectStatus,
   getRolloutEntries,
@@ -11,7 +8,10 @@ import {
   runCommandJob,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
+import { onFirstWriteInStage, TWO_WEIGHTS, WRITING_STAGES } from './stages.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;

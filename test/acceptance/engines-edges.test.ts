@@ -7,11 +7,12 @@ import {
   hashWorkloadTemplate,
   patchClusterObject,
   withMergePatch,
-} from '../sandbox/engines/player.ts';
+} from '../sandbox/engines/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './controller-shop.ts';
 import { expectFinding, listFindingRuleIds } from './findings.ts';
-import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './followed.ts';
 import { REFUSED_OTHER_RELEASE } from './log-lines.ts';
+import { expectStatus, getRolloutEntries, readShopStableImage } from './rollout-control.ts';
 import {
   BAD_IMAGE,
   expectCleanedUp,
@@ -20,7 +21,6 @@ import {
   GOOD_IMAGE,
   STABLE_IMAGE,
 } from './shop.ts';
-import { expectStatus, getRolloutEntries, readShopStableImage } from './steering.ts';
 
 describe('pre-flight checks under Flagger or Argo Rollouts', () => {
   test(

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { getWorkloadTemplate, patchClusterObject } from '../sandbox/engines/player.ts';
-import { type ControllerShop, inControllerShop, letTimePass } from './followed.ts';
+import { getWorkloadTemplate, patchClusterObject } from '../sandbox/engines/mock-controller.ts';
+import { type ControllerShop, inControllerShop, letTimePass } from './controller-shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE, STABLE_IMAGE } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const CONTROLLERS = ['Flagger', 'Argo'] as const;
 const NEXT_IMAGE = 'registry.example/checkout:1.4.3';

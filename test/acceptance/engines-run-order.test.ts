@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { getTemplateImage, patchClusterObject } from '../sandbox/engines/player.ts';
+import { getTemplateImage, patchClusterObject } from '../sandbox/engines/mock-controller.ts';
 import { buildPushEvent } from '../sandbox/github/events.ts';
-import { expectControllerRolloutEnded, inControllerShop, letTimePass } from './followed.ts';
+import { expectControllerRolloutEnded, inControllerShop, letTimePass } from './controller-shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const NEXT_IMAGE = 'registry.example/checkout:1.4.3';
 

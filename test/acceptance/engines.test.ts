@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { patchClusterObject } from '../sandbox/engines/player.ts';
+import { patchClusterObject } from '../sandbox/engines/mock-controller.ts';
 import { buildCommentEvent, buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { expectControllerRolloutEnded, inControllerShop, letTimePass, OTHER_HEAD_SHA } from './followed.ts';
+import { expectControllerRolloutEnded, inControllerShop, letTimePass, OTHER_HEAD_SHA } from './controller-shop.ts';
 import { FOLLOWING_CONTROLLER } from './log-lines.ts';
+import { expectStatus, getFinalStepOutcome, getRolloutEntries } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, getFinalStepOutcome, getRolloutEntries } from './steering.ts';
 
 const CONTROLLERS = (['Flagger', 'Argo', 'Argo with workloadRef'] as const).slice(
   0,

@@ -8,12 +8,12 @@ import { APP_SCENARIOS } from '../sandbox/app/scenarios.ts';
 import { simulateJobs } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { type Example, readExample } from '../sandbox/examples/folder.ts';
-import { EXAMPLE_COMMIT, EXAMPLE_IMAGE, runWithExample } from '../sandbox/examples/play.ts';
+import { EXAMPLE_COMMIT, EXAMPLE_IMAGE, runWithExample } from '../sandbox/examples/run-example.ts';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import { createMockHelm } from '../sandbox/helm.ts';
 import { registerMockProgram } from '../sandbox/virtual/programs.ts';
 import type { ResultOutput } from './shop.ts';
-import { getFirstContainerImage } from './whole.ts';
+import { getFirstContainerImage } from './whole-release-shop.ts';
 
 const OLD_IMAGE = 'ghcr.io/acme/checkout:1.4.1';
 

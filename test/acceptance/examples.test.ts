@@ -11,7 +11,7 @@ import {
   EXAMPLE_PULL_NUMBER,
   type RunningExample,
   runWithExample,
-} from '../sandbox/examples/play.ts';
+} from '../sandbox/examples/run-example.ts';
 import { buildCommentEvent, buildPushEvent } from '../sandbox/github/events.ts';
 import type { ResultOutput } from './shop.ts';
 

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import type { GitHubFault } from '../sandbox/github/index.ts';
 import { HOLDING_WEIGHT, RETRY_SCHEDULED } from './log-lines.ts';
+import { startShopRelease } from './rollout-control.ts';
 import { HEAD_SHA, inShop, type ReleaseRun, type Shop } from './shop.ts';
-import { startShopRelease } from './steering.ts';
 
 const MINUTE = 60_000;
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto', interval: '10s' };

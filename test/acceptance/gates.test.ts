@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { BAD_IMAGE, expectRejected, inShop, type Shop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const PODS_MATCHER = 'pod=~"{{pods}}"';
 const REQUESTS = `http_requests_total{${PODS_MATCHER}}`;

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { buildCommentEvent, buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
 import type { GitHubRequest, MockWorkflowRun } from '../sandbox/github/index.ts';
 import { FIRST_WORKFLOW_RUNNING, HOLDING_WEIGHT, SECOND_WORKFLOW_RUNNING } from './log-lines.ts';
+import { injectCanaryErrors, type RunningRelease, readRouteWeights, startShopRelease } from './rollout-control.ts';
 import { expectCleanedUp, HEAD_SHA, inShop, type ReleaseRun, type Shop, type ShopOptions } from './shop.ts';
-import { injectCanaryErrors, type RunningRelease, readRouteWeights, startShopRelease } from './steering.ts';
 
 const MINUTE = 60_000;
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto' };

@@ -11,9 +11,9 @@ import {
 } from '../sandbox/github/events.ts';
 import type { GitHubFault, GitHubRequest } from '../sandbox/github/index.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { startShopRelease } from './rollout-control.ts';
 import type { ReleaseRun } from './shop.ts';
 import { expectCleanedUp, HEAD_SHA, inShop } from './shop.ts';
-import { startShopRelease } from './steering.ts';
 
 const EVENT = buildPullRequestEvent({ number: 7, headSha: HEAD_SHA });
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto' };

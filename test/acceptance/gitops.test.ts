@@ -1,6 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
+import {
+  deployToStable,
+  expectPausedAtWeight,
+  expectStatus,
+  readShopStableImage,
+  runCommandJob,
+} from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import {
   cloneSpec,
@@ -11,7 +18,6 @@ import {
   STABLE_IMAGE,
   stripFencedBlocks,
 } from './shop.ts';
-import { deployToStable, expectPausedAtWeight, expectStatus, readShopStableImage, runCommandJob } from './steering.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 

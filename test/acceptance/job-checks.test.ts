@@ -6,6 +6,7 @@ import { finishJob } from '../sandbox/cluster/jobs.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
 import { JOB_RUNNING } from './log-lines.ts';
+import { expectStatus, readRouteWeights, readSavedState, runCommandJob, startShopRelease } from './rollout-control.ts';
 import {
   expectCleanedUp,
   expectClusterUntouched,
@@ -16,7 +17,6 @@ import {
   type ReleaseRun,
   type Shop,
 } from './shop.ts';
-import { expectStatus, readRouteWeights, readSavedState, runCommandJob, startShopRelease } from './steering.ts';
 
 const JOB_YAML = `
 apiVersion: batch/v1

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createScratchFolder } from '../sandbox/scratch.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { startShopRelease } from './rollout-control.ts';
 import { expectRejected, GOOD_IMAGE, inShop, type ReleaseRun } from './shop.ts';
-import { startShopRelease } from './steering.ts';
 
 const RUNNER_ENV = {
   GITHUB_ACTION_REPOSITORY: 'acme/canary-rollout',

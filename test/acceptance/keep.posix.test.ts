@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { HOLDING_WEIGHT } from './log-lines.ts';
-import { expectCleanedUp, GOOD_IMAGE, inShop } from './shop.ts';
 import {
   expectStatus,
   readLockHolder,
@@ -9,7 +8,8 @@ import {
   readShopStableImage,
   runCommandJob,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop } from './shop.ts';
 
 describe.concurrent('`on-cancel: keep`', () => {
   test(

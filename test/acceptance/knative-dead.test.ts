@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { expectKsvcCleanedUp, inKnativeShop, KSVC_INPUTS, readKsvcImage, readKsvcSpec } from './ksvc.ts';
+import { expectStatus, readSavedState, runCommandJob } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
 import { onFirstWriteInStage } from './stages.ts';
-import { expectStatus, readSavedState, runCommandJob } from './steering.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;

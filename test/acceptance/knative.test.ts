@@ -10,8 +10,8 @@ import {
   readKsvcSpec,
 } from './ksvc.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE, onFirstMatchingLine, type Shop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, runCommandJob } from './steering.ts';
 import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const LATENCY_METRIC = `- name: slow

@@ -1,10 +1,10 @@
 // Helpers for tests that span several releases: numbered workflow runs, pod evictions and halted promotions.
-import { patchClusterObject } from '../sandbox/engines/player.ts';
+import { patchClusterObject } from '../sandbox/engines/mock-controller.ts';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import type { ActionBundleOptions } from '../sandbox/runner/index.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { readRouteWeights, startShopRelease } from './rollout-control.ts';
 import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
-import { readRouteWeights, startShopRelease } from './steering.ts';
 
 export const LIFECYCLE_SHOP_OPTIONS = { rps: 50, prometheus: { scrapeIntervalMs: 3_000 } } as const;
 export const TWO_STEP_INPUTS = { weights: '20, 50', interval: '10s', drain: '5s', metrics: ERRORS_METRIC } as const;

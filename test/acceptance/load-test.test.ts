@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type DocumentedJob, getActionStepInputs, readDocsYamlBlocks } from '../sandbox/runner/workflow.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, readShopStableImage, startShopRelease } from './rollout-control.ts';
 import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE, type StepInputs } from './shop.ts';
-import { expectStatus, readShopStableImage, startShopRelease } from './steering.ts';
 
 const RECIPES = readDocsYamlBlocks<Partial<DocumentedJob> & { readonly load?: DocumentedJob }>('guides/smoke-tests.md');
 const backgroundStepJob = RECIPES.find(({ steps }) => steps?.some((step) => 'background' in step)) as DocumentedJob;

@@ -8,6 +8,15 @@ import { startTestHttpServer } from '../unit/system/http/server.ts';
 import { expectFinding, listFindingRuleIds } from './findings.ts';
 import { LONG_TIMEOUT, waitMs } from './lifecycle.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  expectStatus,
+  getRolloutEntries,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './rollout-control.ts';
 import { startMockServerForTest } from './serve.ts';
 import {
   expectCleanedUp,
@@ -21,15 +30,6 @@ import {
   STABLE_IMAGE,
   type StepInputs,
 } from './shop.ts';
-import {
-  expectStatus,
-  getRolloutEntries,
-  readSavedState,
-  readShopStableImage,
-  runCommandJob,
-  sendCommandByAnnotation,
-  startShopRelease,
-} from './steering.ts';
 
 const API_KEY = 'load-key-7f3c91d2e8';
 const UNDER_LOAD = /Analysing the canary under load/;

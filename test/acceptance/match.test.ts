@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_0, MATCH_STEP_OVER, SETTING_WEIGHT_20 } from './log-lines.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './rollout-control.ts';
 import { cloneSpec, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const MATCH_INPUTS = {

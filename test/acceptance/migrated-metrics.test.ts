@@ -6,7 +6,7 @@ import {
   buildArgoRolloutFixture,
   getMigratedConfig,
   migrateFromObjects,
-} from '../unit/migrate/translated.ts';
+} from '../unit/migrate/fixtures.ts';
 import { inShop } from './shop.ts';
 
 const migrateArgoMetric = (query: string, successCondition: string): string => {

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_0 } from './log-lines.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './rollout-control.ts';
 import { BAD_IMAGE, cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const MIRROR_INPUTS = {
   mirror: '50%',

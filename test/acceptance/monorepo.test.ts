@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Scenario } from '../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../sandbox/cluster/objects.ts';
 import { readExample } from '../sandbox/examples/folder.ts';
-import { type RunningExample, runWithExample } from '../sandbox/examples/play.ts';
+import { type RunningExample, runWithExample } from '../sandbox/examples/run-example.ts';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import { createScratchFolder } from '../sandbox/scratch.ts';
 

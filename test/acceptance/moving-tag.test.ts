@@ -4,9 +4,15 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding, listFindingRuleIds } from './findings.ts';
+import {
+  expectStatus,
+  injectCanaryErrors,
+  readShopStableImage,
+  runCommandJob,
+  startShopRelease,
+} from './rollout-control.ts';
 import type { ReleaseRun, Shop, ShopOptions } from './shop.ts';
 import { expectCleanedUp, expectClusterUntouched, filterApiCalls, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, injectCanaryErrors, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const LATEST_IMAGE = 'registry.example/checkout:latest';
 const LATEST_INPUTS = { image: LATEST_IMAGE } as const;

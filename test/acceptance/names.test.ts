@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildShopObjects } from '../sandbox/shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { expectCleanedUp, inShop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 /** This name has 60 characters. The API server truncates its pod names, and no suffix fits into a label value. */
 const LONG_APP_NAME = 'storefront-checkout-payments-and-loyalty-points-eu-central-1';

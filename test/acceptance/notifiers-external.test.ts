@@ -4,8 +4,8 @@ import {
   listSlackThreadTexts,
   type MockNotificationTargets,
   startMockNotificationTargets,
-} from '../sandbox/receivers.ts';
-import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './followed.ts';
+} from '../sandbox/notification-targets.ts';
+import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './controller-shop.ts';
 import { BAD_IMAGE, GOOD_IMAGE } from './shop.ts';
 
 const inControllerShopWithNotifiers = (

@@ -8,9 +8,10 @@ import {
   NOTIFICATION_FAILURE_MODES,
   NOTIFICATION_SECRETS,
   startMockNotificationTargets,
-} from '../sandbox/receivers.ts';
+} from '../sandbox/notification-targets.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { readSavedState, sendCommandByAnnotation, startShopRelease } from './rollout-control.ts';
 import {
   BAD_IMAGE,
   expectCleanedUp,
@@ -21,7 +22,6 @@ import {
   type ShopOptions,
   type StepInputs,
 } from './shop.ts';
-import { readSavedState, sendCommandByAnnotation, startShopRelease } from './steering.ts';
 
 interface NotifierSetup {
   readonly shop: Shop;

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_50 } from './log-lines.ts';
-import { BAD_IMAGE, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
 import {
   expectStatus,
   getRolloutEntries,
@@ -12,7 +11,8 @@ import {
   runCommandJob,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { BAD_IMAGE, expectCleanedUp, expectRejected, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
 
 const HOLD_INPUTS = { 'on-failure': 'hold', hold: '2m', metrics: ERRORS_METRIC, interval: '10s' } as const;
 const FAILING_INPUTS = { ...HOLD_INPUTS, image: BAD_IMAGE } as const;

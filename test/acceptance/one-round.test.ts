@@ -7,7 +7,7 @@ import { listGrantedRules, readExample } from '../sandbox/examples/folder.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectClusterUntouched, GOOD_IMAGE, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
 import { SHOP_WATCHDOG_INPUTS } from './watchdog-account.ts';
-import { inWholeReleaseShop, WHOLE_RELEASE_MODES } from './whole.ts';
+import { inWholeReleaseShop, WHOLE_RELEASE_MODES } from './whole-release-shop.ts';
 
 const metadata = { name: 'checkout', namespace: 'shop' };
 

@@ -2,13 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { installApplication, type WholeApp } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { patchClusterObject } from '../sandbox/engines/player.ts';
+import { patchClusterObject } from '../sandbox/engines/mock-controller.ts';
 import { buildShopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { buildCommandInputs, evictAppPods, LONG_TIMEOUT, waitMs } from './lifecycle.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, startShopRelease } from './rollout-control.ts';
 import { GOOD_IMAGE, inShop, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
-import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, startShopRelease } from './steering.ts';
 
 const metadata = { name: 'checkout', namespace: 'shop' };
 const [DEPLOYMENT = {}, SERVICE = {}, HTTP_ROUTE = {}] = buildShopObjects();

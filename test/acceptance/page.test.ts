@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import { getActionStepInputs, readDocumentedWorkflow } from '../sandbox/runner/workflow.ts';
-import { inControllerShop } from './followed.ts';
+import { inControllerShop } from './controller-shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE, HEAD_SHA, inShop, type StepInputs } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'canary-page-'));
 afterAll(() => rmSync(root, { recursive: true }));

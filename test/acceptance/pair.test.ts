@@ -2,6 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  expectStatus,
+  getFinalStepOutcome,
+  readShopStableImage,
+  runCommandJob,
+  startShopRelease,
+} from './rollout-control.ts';
 import type { Shop, ShopOptions, StepInputs } from './shop.ts';
 import {
   BAD_IMAGE,
@@ -13,7 +20,6 @@ import {
   inShop,
   STABLE_IMAGE,
 } from './shop.ts';
-import { expectStatus, getFinalStepOutcome, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 interface ObjectShape {
   readonly metadata: { readonly labels: Readonly<Record<string, string>> };

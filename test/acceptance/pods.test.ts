@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { inControllerShop, letTimePass } from './controller-shop.ts';
 import { expectFinding } from './findings.ts';
-import { inControllerShop, letTimePass } from './followed.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { BAD_IMAGE, expectRejected, GOOD_IMAGE, inShop, onFirstMatchingLine, type Shop } from './shop.ts';
-import { expectStatus, runCommandJob } from './steering.ts';
 
 const NO_METRICS_PROVIDER = { prometheus: '' } as const;
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_50_S } from './log-lines.ts';
+import { startShopRelease } from './rollout-control.ts';
 import type { ReleaseRun, Shop } from './shop.ts';
 import { BAD_IMAGE, expectCleanedUp, expectRejected, filterApiCalls, GOOD_IMAGE, inShop } from './shop.ts';
-import { startShopRelease } from './steering.ts';
 
 const API_VERSION_BY_KIND = {
   NetworkPolicy: 'networking.k8s.io/v1',

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_50, AWAITING_APPROVAL, STEPS_PASSED } from './log-lines.ts';
-import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
 import {
   expectStatus,
   readRouteWeights,
@@ -9,7 +8,8 @@ import {
   readShopStableImage,
   runCommandJob,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
 
 const PREVIEW_INPUTS = { preview: 'header x-canary=always' } as const;
 /** Users get the new version only after a tester has approved the preview. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_STABLE } from './log-lines.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './rollout-control.ts';
 import { expectCleanedUp, GOOD_IMAGE, inShop } from './shop.ts';
-import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const IN_PLACE_INPUTS = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
 

@@ -8,6 +8,7 @@ import {
   RETURNING_TRAFFIC,
   UPDATING_IN_PLACE,
 } from './log-lines.ts';
+import { expectStatus, readShopStableImage, startShopRelease } from './rollout-control.ts';
 import type { ReleaseRun, Shop } from './shop.ts';
 import {
   BAD_IMAGE,
@@ -20,7 +21,6 @@ import {
   listWeightOperations,
   STABLE_IMAGE,
 } from './shop.ts';
-import { expectStatus, readShopStableImage, startShopRelease } from './steering.ts';
 
 const IN_PLACE_INPUTS = { 'promote-at': 'last-step', weights: '20, 50', metrics: ERRORS_METRIC };
 /** Taking over from a dead run means watching its Lease for the full 30 s. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { patchClusterObject } from '../sandbox/engines/player.ts';
+import { patchClusterObject } from '../sandbox/engines/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import {
   buildCommandInputs,
@@ -14,7 +14,6 @@ import {
   waitMs,
 } from './lifecycle.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
-import { expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
 import {
   deployToStable,
   expectStatus,
@@ -24,7 +23,8 @@ import {
   readSavedState,
   readShopStableImage,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
 
 /** This is one second of traffic, because the watch reports lost pods immediately. */
 const MAX_LOST_REQUESTS = 50;

@@ -5,9 +5,9 @@ import type { RbacRule } from '../sandbox/cluster/access.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus } from './rollout-control.ts';
 import type { ReleaseRun, Shop } from './shop.ts';
 import { expectClusterUntouched, expectRejected, inShop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const describePermission = ({ verb, resource }: RbacGrant): string => `${verb} ${resource}`;
 

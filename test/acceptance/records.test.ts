@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { sampleEverySecond } from '../many.ts';
+import { sampleEverySecond } from '../case-sampling.ts';
 import { resolveImageId } from '../sandbox/cluster/behaviour.ts';
 import type { GitHubFault } from '../sandbox/github/index.ts';
 import { inKnativeShop, KSVC_INPUTS } from './ksvc.ts';
+import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { GOOD_IMAGE, inShop, type Shop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, runCommandJob } from './steering.ts';
 
 const RECORD_INPUTS = { 'deployment-record': 'true', environment: 'production', 'cluster-name': 'eu' };
 

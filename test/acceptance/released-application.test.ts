@@ -4,9 +4,9 @@ import { readReleasedSnapshot, restoreReleasedSnapshot } from '../released/snaps
 import { installApplication, type ReleaseMethod, type WholeApp } from '../sandbox/application.ts';
 import { getImageTag } from '../sandbox/cluster/behaviour.ts';
 import { buildShopObjects } from '../sandbox/shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { GOOD_IMAGE, inShop, openShop, type Shop } from './shop.ts';
-import { expectStatus } from './steering.ts';
-import { expectWholeReleaseCleanedUp, getFirstContainerImage, readSettingsVersion } from './whole.ts';
+import { expectWholeReleaseCleanedUp, getFirstContainerImage, readSettingsVersion } from './whole-release-shop.ts';
 
 /** Writes the release's files by installing the application in a second, temporary shop. */
 const writeApplicationFiles = async (via: ReleaseMethod): Promise<WholeApp> => {

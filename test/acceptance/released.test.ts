@@ -1,8 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readReleasedSnapshot, restoreReleasedSnapshot } from '../released/snapshot.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
-import type { ReleaseRun, Shop } from './shop.ts';
-import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import {
   expectStatus,
   getRolloutEntries,
@@ -11,7 +9,9 @@ import {
   readShopStableImage,
   runCommandJob,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;

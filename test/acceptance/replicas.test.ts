@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { asActor } from './rollout-control.ts';
 import type { Shop, ShopOptions } from './shop.ts';
 import {
   BAD_IMAGE,
@@ -10,7 +11,6 @@ import {
   inShop,
   STABLE_IMAGE,
 } from './shop.ts';
-import { asActor } from './steering.ts';
 
 const WORKER_SHOP: ShopOptions = { objects: buildShopObjects({ route: null }).slice(0, 1) };
 /** Builds a Deployment whose Service has a broader selector, so that it can select the canary's pods too. */

@@ -1,9 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_LOCK, HOLDING_50_S, HOLDING_WEIGHT } from './log-lines.ts';
+import {
+  expectStatus,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+  startShopRelease,
+} from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import { expectCleanedUp, filterApiCalls, GOOD_IMAGE, inShop, listWeightOperations, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, readSavedState, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const OTHER_IMAGE = 'registry.example/checkout:1.4.3';
 /** Taking over from a dead run means watching its Lease for the full 30 s. */

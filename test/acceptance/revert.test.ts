@@ -7,6 +7,13 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { buildShopObjects } from '../sandbox/shop.ts';
 import { buildCommandInputs, LONG_TIMEOUT, NEXT_IMAGE, waitMs } from './lifecycle.ts';
 import {
+  deployToStable,
+  expectStatus,
+  listRecentVersions,
+  readShopStableImage,
+  startShopRelease,
+} from './rollout-control.ts';
+import {
   expectCleanedUp,
   GOOD_IMAGE,
   inShop,
@@ -15,7 +22,6 @@ import {
   STABLE_IMAGE,
   type StepInputs,
 } from './shop.ts';
-import { deployToStable, expectStatus, listRecentVersions, readShopStableImage, startShopRelease } from './steering.ts';
 
 const UNTIL_PROMOTION_INPUTS = { until: 'promotion', 'ready-timeout': '1m' } as const;
 

@@ -3,9 +3,9 @@ import { parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, runCommandJob } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import { BAD_IMAGE, expectCleanedUp, expectRejected, filterApiCalls, GOOD_IMAGE, inShop } from './shop.ts';
-import { CHECKOUT_LOCK_NAME, expectStatus, readShopStableImage, runCommandJob } from './steering.ts';
 
 const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 const EDGE_ROUTE_INPUTS = { route: 'httproute/edge/checkout' } as const;

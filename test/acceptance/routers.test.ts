@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { ObservedSplit, RouterCase } from '../e2e/suites/routers/case.ts';
 import { ALL_ROUTER_CASES } from '../e2e/suites/routers/cases/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { expectStatus } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import { expectCleanedUp, inShop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 /** The routers whose resource kinds the sandbox serves. */
 const SANDBOX_ROUTERS = ['httproute-traefik', 'grpcroute', 'nginx', 'skipper', 'servicesplitter'];

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { runCommandJob } from './rollout-control.ts';
 import {
   expectRejected,
   GOOD_IMAGE,
@@ -11,7 +12,6 @@ import {
   type Shop,
   type StepInputs,
 } from './shop.ts';
-import { runCommandJob } from './steering.ts';
 
 const decodeEntities = (text: string): string =>
   text.replace(/&#(\d+);/g, (_, digits: string) => String.fromCodePoint(Number(digits))).replaceAll('\u200b', '');

@@ -9,7 +9,6 @@ import {
   waitMs,
 } from './lifecycle.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
-import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import {
   deployToStable,
   expectPausedAtWeight,
@@ -18,7 +17,8 @@ import {
   readSavedState,
   readShopStableImage,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 
 const FINISH_JOB = { job: 'finish' };
 const SECOND_ATTEMPT = { attempt: 2 };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { BAD_IMAGE, inShop, onFirstMatchingLine, type ReleaseRun, type Shop, type StepInputs } from './shop.ts';
-import { expectStatus, runCommandJob } from './steering.ts';
 
 const INPUTS: StepInputs = { metrics: ERRORS_METRIC, weights: '20', interval: '10s' };
 const app = { replicas: 2, templateAnnotations: { 'prometheus.io/port': '9102' } };

@@ -5,9 +5,9 @@ import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING_50_S } from './log-lines.ts';
+import { expectStatus, runCommandJob, startShopRelease } from './rollout-control.ts';
 import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
 import { BAD_IMAGE, expectCleanedUp, expectClusterUntouched, inShop } from './shop.ts';
-import { expectStatus, runCommandJob, startShopRelease } from './steering.ts';
 
 const COPY_NAME = 'checkout-metrics-canary';
 const METRICS_SERVICE_LABELS = { app: 'checkout', component: 'metrics' };

@@ -1,10 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { sampleEverySecond } from '../many.ts';
+import { sampleEverySecond } from '../case-sampling.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_100 } from './log-lines.ts';
-import { inSelectorShop, readCheckoutSelector, SELECTOR_INPUTS } from './selector-shop.ts';
-import { GOOD_IMAGE, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
-import { onFirstWriteInStage } from './stages.ts';
 import {
   expectStatus,
   getRolloutEntries,
@@ -12,7 +9,10 @@ import {
   runCommandJob,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import { inSelectorShop, readCheckoutSelector, SELECTOR_INPUTS } from './selector-shop.ts';
+import { GOOD_IMAGE, type ReleaseRun, type Shop, STABLE_IMAGE } from './shop.ts';
+import { onFirstWriteInStage } from './stages.ts';
 
 /** The Lease of a dead run takes 30s to expire. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;

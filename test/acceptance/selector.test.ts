@@ -7,6 +7,15 @@ import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding, listFindingRuleIds } from './findings.ts';
 import { waitMs } from './lifecycle.ts';
 import { AT_WEIGHT_0, AT_WEIGHT_100 } from './log-lines.ts';
+import {
+  deployToStable,
+  expectStatus,
+  getFinalStepOutcome,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './rollout-control.ts';
 import { inSelectorShop, listServedVersions, readCheckoutSelector, SELECTOR_INPUTS } from './selector-shop.ts';
 import {
   BAD_IMAGE,
@@ -19,15 +28,6 @@ import {
   STABLE_IMAGE,
   type StepInputs,
 } from './shop.ts';
-import {
-  deployToStable,
-  expectStatus,
-  getFinalStepOutcome,
-  readShopStableImage,
-  runCommandJob,
-  sendCommandByAnnotation,
-  startShopRelease,
-} from './steering.ts';
 import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const ANALYSED_INPUTS: StepInputs = { ...SELECTOR_INPUTS, metrics: ERRORS_METRIC };

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { CLUSTER_ADMIN_RULES, isAllowedByRbac, type RbacRule } from '../sandbox/cluster/access.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectStatus } from './rollout-control.ts';
 import { expectRejected, inShop, type ReleaseRun, type Shop } from './shop.ts';
-import { expectStatus } from './steering.ts';
 
 const parseMonitoringRoleRules = (yaml: string): readonly RbacRule[] =>
   parseAllDocuments(yaml)

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, startShopRelease } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import { expectCleanedUp, expectClusterUntouched, filterApiCalls, inShop, listWeightOperations } from './shop.ts';
-import { expectStatus, startShopRelease } from './steering.ts';
 
 /** A second HTTPRoute to stable's pods. */
 const ADMIN_ROUTE = {

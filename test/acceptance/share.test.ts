@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { RelabelRule } from '../sandbox/prometheus/relabel.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_25 } from './log-lines.ts';
+import { expectStatus, startShopRelease } from './rollout-control.ts';
 import { inShop, type Shop } from './shop.ts';
-import { expectStatus, startShopRelease } from './steering.ts';
 
 const WEIGHT_25_INPUTS = { weights: '25', interval: '10s', metrics: ERRORS_METRIC, scrape: 'off' } as const;
 const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
+import { expectStatus, listRecentVersions, readShopStableImage } from './rollout-control.ts';
 import {
   expectCleanedUp,
   findPatchedCanaryWeight,
@@ -10,7 +11,6 @@ import {
   type Shop,
   STABLE_IMAGE,
 } from './shop.ts';
-import { expectStatus, listRecentVersions, readShopStableImage } from './steering.ts';
 
 /** The inputs of a slow release, which stay in the workflow when `skip-analysis` is added. */
 const SLOW_RELEASE_INPUTS = {

@@ -1,6 +1,6 @@
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
+import { readSavedState } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
-import { readSavedState } from './steering.ts';
 
 /** True if a request changes anything other than the rollout's state and lock. */
 const isClusterChange = ({ verb, dryRun, resource }: AuditEntry): boolean =>

@@ -6,6 +6,13 @@ import { versionsByClient } from '../sandbox/traffic-report.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_50, HOLDING_WEIGHT } from './log-lines.ts';
 import {
+  expectStatus,
+  readShopStableImage,
+  runCommandJob,
+  sendCommandByAnnotation,
+  startShopRelease,
+} from './rollout-control.ts';
+import {
   BAD_IMAGE,
   cloneSpec,
   expectCleanedUp,
@@ -16,13 +23,6 @@ import {
   STABLE_IMAGE,
 } from './shop.ts';
 import { onFirstWriteInStage } from './stages.ts';
-import {
-  expectStatus,
-  readShopStableImage,
-  runCommandJob,
-  sendCommandByAnnotation,
-  startShopRelease,
-} from './steering.ts';
 import { setUpWatchdogAccount } from './watchdog-account.ts';
 
 const CLIENTS = 100;

@@ -1,8 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_STABLE, HOLDING_WEIGHT } from './log-lines.ts';
-import type { ReleaseRun, Shop } from './shop.ts';
-import { cloneSpec, expectCleanedUp, expectClusterUntouched, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import {
   deployToStable,
   expectPausedAtWeight,
@@ -17,7 +15,9 @@ import {
   runCommandJob,
   sendCommandByAnnotation,
   startShopRelease,
-} from './steering.ts';
+} from './rollout-control.ts';
+import type { ReleaseRun, Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, expectClusterUntouched, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 
 /** Taking over from a dead run means watching its Lease for the full 30 s. */
 const DEAD_RUN_TIMEOUT_MS = 180_000;

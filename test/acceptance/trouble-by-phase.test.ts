@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { sampleCombinations } from '../many.ts';
+import { sampleCombinations } from '../case-sampling.ts';
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { ClusterFault } from '../sandbox/cluster/server.ts';
 import type { PrometheusFault } from '../sandbox/prometheus/index.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { expectStatus, readSavedState, readShopStableImage } from './rollout-control.ts';
 import type { Shop } from './shop.ts';
 import { expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, readSavedState, readShopStableImage } from './steering.ts';
 
 /** The phase `committed` means past the point of no return. */
 const PHASES = ['preparing', 'progressing', 'promoting', 'committed'] as const;

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, startShopRelease } from './rollout-control.ts';
 import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
 import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, HEAD_SHA, inShop, STABLE_IMAGE } from './shop.ts';
-import { expectStatus, startShopRelease } from './steering.ts';
 
 const GITHUB_OPTIONS = { pulls: [{ number: 7, headSha: HEAD_SHA }] };
 const REPORTING_INPUTS: StepInputs = { comment: 'auto', 'commit-status': 'auto', metrics: ERRORS_METRIC };

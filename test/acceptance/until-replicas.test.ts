@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
+import { deployToStable, expectStatus, readSavedState, readShopStableImage, runCommandJob } from './rollout-control.ts';
 import type { Shop, ShopOptions } from './shop.ts';
 import {
   BAD_IMAGE,
@@ -11,7 +12,6 @@ import {
   inShop,
   STABLE_IMAGE,
 } from './shop.ts';
-import { deployToStable, expectStatus, readSavedState, readShopStableImage, runCommandJob } from './steering.ts';
 
 const [deployment, service] = buildShopObjects({ route: null }) as [{ readonly metadata: object }, object];
 const annotations = { 'argocd.argoproj.io/tracking-id': 'checkout:apps/Deployment:shop/checkout' };

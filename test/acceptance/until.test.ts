@@ -1,7 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import type { Shop } from './shop.ts';
-import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 import {
   CHECKOUT_LOCK_NAME,
   deployToStable,
@@ -12,7 +10,9 @@ import {
   readSavedState,
   readShopStableImage,
   runCommandJob,
-} from './steering.ts';
+} from './rollout-control.ts';
+import type { Shop } from './shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from './shop.ts';
 
 const UNTIL_20_INPUTS = { weights: '20, 60', until: '20' } as const;
 const UNTIL_PROMOTION_INPUTS = { until: 'promotion' } as const;

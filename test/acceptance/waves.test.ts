@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import { readDocumentedWorkflow, runDocumentedWorkflow } from '../sandbox/runner/workflow.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
+import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './rollout-control.ts';
 import {
   expectCleanedUp,
   expectClusterUntouched,
@@ -12,7 +13,6 @@ import {
   STABLE_IMAGE,
   type StepInputs,
 } from './shop.ts';
-import { expectStatus, readShopStableImage, runCommandJob, startShopRelease } from './steering.ts';
 
 const github = { pulls: [{ number: 7, headSha: HEAD_SHA }] };
 const event = buildPushEvent(HEAD_SHA);

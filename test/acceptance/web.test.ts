@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { expectStatus, readSavedState, runCommandJob } from './rollout-control.ts';
 import { startMockServerForTest } from './serve.ts';
 import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, type StepInputs } from './shop.ts';
-import { expectStatus, readSavedState, runCommandJob } from './steering.ts';
 
 const API_KEY = 'key-4f9a7c21e0b3';
 const COUNTED_METRIC = '- { name: errors, url: "/{{arm}}", requests: $.all, failures: $.failed }';

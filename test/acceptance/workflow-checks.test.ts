@@ -3,6 +3,13 @@ import { buildPullRequestEvent, buildPushEvent } from '../sandbox/github/events.
 import type { MockWorkflow, MockWorkflowRun } from '../sandbox/github/index.ts';
 import { HOLDING_WEIGHT, SECOND_SMOKE_TEST_RUNNING } from './log-lines.ts';
 import {
+  getFinalStepOutcome,
+  injectCanaryErrors,
+  readRouteWeights,
+  runCommandJob,
+  startShopRelease,
+} from './rollout-control.ts';
+import {
   expectCleanedUp,
   expectRejected,
   HEAD_SHA,
@@ -11,13 +18,6 @@ import {
   type Shop,
   type ShopOptions,
 } from './shop.ts';
-import {
-  getFinalStepOutcome,
-  injectCanaryErrors,
-  readRouteWeights,
-  runCommandJob,
-  startShopRelease,
-} from './steering.ts';
 
 const CHECKS = '- workflow: smoke-test.yml';
 const PUSH_TO_MAIN = buildPushEvent(HEAD_SHA);

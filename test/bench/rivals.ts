@@ -23,8 +23,13 @@ import { enterLinuxNamespace, isInLinuxNamespace } from '../e2e/stack/namespace.
 import { RIVAL_DEFINITIONS, startFlaggerAndArgoRollouts } from '../e2e/stack/rivals.ts';
 import { startStack } from '../e2e/stack/stack.ts';
 import { installRouterCrds, startDataPlanes } from '../e2e/suites/routers/definitions.ts';
+import {
+  defaultActionContender,
+  directScrapeContender,
+  mirroringContender,
+  prometheusOnlyContender,
+} from './rivals/action.ts';
 import { createArgoContender } from './rivals/argo.ts';
-import { withActionAnalysis } from './rivals/beside.ts';
 import {
   CONTENDER_RPS,
   type Contender,
@@ -34,12 +39,6 @@ import {
 import { flaggerContender } from './rivals/flagger.ts';
 import { startCpuLoadMeasurement } from './rivals/machine.ts';
 import {
-  defaultActionContender,
-  directScrapeContender,
-  mirroringContender,
-  prometheusOnlyContender,
-} from './rivals/ours.ts';
-import {
   BENCH_RELEASE_KINDS,
   type BenchReleaseKind,
   type ContenderResult,
@@ -48,6 +47,7 @@ import {
   formatContenderTable,
 } from './rivals/results.ts';
 import { type ContenderTraffic, startContenderTraffic } from './rivals/users.ts';
+import { withActionAnalysis } from './rivals/with-action-analysis.ts';
 
 const CONTENDERS: readonly Contender[] = [
   flaggerContender,

@@ -9,13 +9,13 @@ import { join } from 'node:path';
 import { runAction } from '../../src/action/program.ts';
 import { startActionProcess } from '../../src/action/start.ts';
 import { startVirtualTime, type VirtualEnvironment } from '../sandbox/virtual/index.ts';
+import { BENCH_PROVIDERS, type BenchProvider } from './sources/providers.ts';
 import {
   PROVIDER_BENCH_PLAN,
   PROVIDER_BENCH_RPS,
   type ProviderReleaseResult,
   runProviderBenchRelease,
 } from './sources/release.ts';
-import { BENCH_PROVIDERS, type BenchProvider } from './sources/ways.ts';
 
 const SEEDS = [1, 2, 3];
 

@@ -9,8 +9,8 @@ import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { asArray, asRecord } from '../../src/util/shape.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
+import { chooseCaseCount } from '../case-sampling.ts';
 import { applyJsonPatchLikeApiServer } from '../fakes/json-patch.ts';
-import { chooseCaseCount } from '../many.ts';
 import {
   buildFindingMatcher,
   createRouterDriver,

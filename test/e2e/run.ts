@@ -13,7 +13,7 @@ import { pinBundleCopy } from './harness/bundle.ts';
 import { createResultRecorder, type ResultRecorder } from './harness/claims.ts';
 import { startE2eGitHubMock } from './harness/github.ts';
 import { createE2eKubeClient } from './harness/kube.ts';
-import { runSuitesInParallel } from './harness/room.ts';
+import { runSuitesInParallel } from './harness/parallel-suites.ts';
 import type { SuiteContext } from './harness/shop.ts';
 import type { E2eSuite } from './harness/suite.ts';
 import { formatSuiteSummaryTable } from './harness/table.ts';

@@ -10,7 +10,7 @@ import {
   type ScheduledEvent,
   type TriggerPhase,
 } from './schedule.ts';
-import { listFaultNames } from './troubles.ts';
+import { listFaultNames } from './server-faults.ts';
 
 type Random = () => number;
 

@@ -4,14 +4,14 @@ import { describe, expect, test } from 'vitest';
 import { runAction } from '../../src/action/program.ts';
 import { startActionProcess } from '../../src/action/start.ts';
 import { startVirtualTime } from '../sandbox/virtual/index.ts';
+import type { ScheduleResult } from './check-schedule.ts';
+import { runAndCheckSchedule } from './check-schedule.ts';
 import { DEFECTS } from './defects.ts';
+import { describeSchedule } from './describe-schedule.ts';
 import { drawSchedule } from './draw.ts';
-import type { ScheduleResult } from './judge.ts';
-import { runAndCheckSchedule } from './judge.ts';
 import { applyDefect } from './plant.ts';
 import type { Schedule } from './schedule.ts';
 import { shrinkSchedule } from './shrink.ts';
-import { describeSchedule } from './words.ts';
 
 /** A small sample of seeds. `npm run explore` runs as many as there is time for. */
 const SEEDS = [30, 61];

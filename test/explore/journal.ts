@@ -1,7 +1,7 @@
 import type { Sandbox } from '../sandbox/index.ts';
 import type { TriggerPhase } from './schedule.ts';
 import { SHOP_NAMESPACE } from './shop.ts';
-import type { ObjectSnapshot } from './story.ts';
+import type { ObjectSnapshot } from './trace.ts';
 
 const STATE_CONFIGMAP = 'canary-rollout-checkout';
 /** These kinds change with every pod, and no invariant is about them. */

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
+import type { ScheduleResult } from './check-schedule.ts';
 import { DEFECTS, type Defect } from './defects.ts';
+import { describeSchedule } from './describe-schedule.ts';
 import { drawSchedule } from './draw.ts';
-import type { ScheduleResult } from './judge.ts';
 import { EXPLORE_HELP, type ExploreOptions, parseExploreOptions } from './options.ts';
 import { plantDefect } from './plant.ts';
 import type { Schedule } from './schedule.ts';
 import { shrinkSchedule } from './shrink.ts';
-import { describeSchedule } from './words.ts';
 import { type ExploreWorker, runOnWorkers } from './workers.ts';
 
 const PROGRAM_PATH = join(import.meta.dirname, '../../src/action/program.ts');

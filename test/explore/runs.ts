@@ -4,9 +4,9 @@ import { CLUSTER_ADMIN_RULES } from '../sandbox/cluster/access.ts';
 import { buildCommentEvent, buildPullRequestEvent } from '../sandbox/github/events.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import type { ActionBundleOptions, RunEvent, RunResult } from '../sandbox/runner/index.ts';
+import type { FaultableServers } from './server-faults.ts';
 import { PULL_HEAD_SHA, type ShopSandbox } from './shop.ts';
-import type { RunRecord } from './story.ts';
-import type { FaultableServers } from './troubles.ts';
+import type { RunRecord } from './trace.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /**

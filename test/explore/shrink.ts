@@ -1,4 +1,4 @@
-import type { ScheduleResult } from './judge.ts';
+import type { ScheduleResult } from './check-schedule.ts';
 import { BASIC_RELEASE_SHAPE, FAST_CONFIRMATION_MS, type Schedule, type ScheduledEvent } from './schedule.ts';
 
 type ScheduleRunner = (schedule: Schedule) => Promise<ScheduleResult>;

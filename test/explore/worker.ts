@@ -1,7 +1,7 @@
 // A worker process in virtual time, which receives schedules and replies with their results.
 import { dirname, join } from 'node:path';
 import { startVirtualTime } from '../sandbox/virtual/index.ts';
-import { runAndCheckSchedule } from './judge.ts';
+import { runAndCheckSchedule } from './check-schedule.ts';
 import type { WorkerRequest } from './workers.ts';
 
 type Program = () => Promise<void>;

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { ScheduleResult } from './judge.ts';
+import type { ScheduleResult } from './check-schedule.ts';
 import type { Schedule } from './schedule.ts';
 
 export interface WorkerRequest {

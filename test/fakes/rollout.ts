@@ -4,7 +4,7 @@ import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import { formatRate } from '../../src/util/format.ts';
 import type { VersionRole } from '../../src/util/units.ts';
-import { UNGATED_ROLLOUT_POLICY } from './conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from './rollout-policy.ts';
 
 /** Converts a UTC time such as `10:02:05` to a timestamp on 2026-03-01, the date of all fixtures. */
 export const toEpochMs = (time: string): number => Date.parse(`2026-03-01T${time}Z`);

@@ -1,5 +1,5 @@
 import type { Spec } from '../../src/model/spec.ts';
-import { UNGATED_ROLLOUT_POLICY } from './conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from './rollout-policy.ts';
 
 /** Builds the spec of a release with one image, one step and no metrics. */
 export const buildTestSpec = (changes: Partial<Spec> = {}): Spec => ({

@@ -5,8 +5,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/log-lines.ts';
+import { startShopRelease } from '../acceptance/rollout-control.ts';
 import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/shop.ts';
-import { startShopRelease } from '../acceptance/steering.ts';
 import { installApplication, type ReleaseMethod } from '../sandbox/application.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { takeReleasedSnapshot } from './snapshot.ts';

@@ -1,3 +1,3 @@
-import { registerScenarioPart } from './play.ts';
+import { registerScenarioPart } from './run-scenarios.ts';
 
 registerScenarioPart(0);

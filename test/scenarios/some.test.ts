@@ -1,3 +1,3 @@
-import { registerScenarioSample } from './play.ts';
+import { registerScenarioSample } from './run-scenarios.ts';
 
 registerScenarioSample();

@@ -1,7 +1,7 @@
 import { computeEvidenceScore } from '../../../src/analysis/evidence.ts';
 import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/analysis/verdict.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
-import { SIMULATED_ERROR_METRIC, simulateActionRelease } from './ours.ts';
+import { SIMULATED_ERROR_METRIC, simulateActionRelease } from './action-decider.ts';
 import { SIMULATED_STEP_SECONDS, SIMULATED_WEIGHTS, type SimulatedReleaseResult } from './ramp.ts';
 import { createSeededRandom } from './random.ts';
 import {

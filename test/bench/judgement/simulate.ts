@@ -1,7 +1,7 @@
 import type { Calibration } from '../../../src/model/plan.ts';
-import { calibrateFromHistory } from './calibrated.ts';
+import { simulateActionRelease } from './action-decider.ts';
+import { calibrateFromHistory } from './calibration.ts';
 import { computeCanaryErrorRate, DECIDER_NAMES, type DeciderName, type SimulationCell } from './cells.ts';
-import { simulateActionRelease } from './ours.ts';
 import type { SimulatedReleaseResult } from './ramp.ts';
 import { createSeededRandom, type SeededRandom } from './random.ts';
 import { simulateArgoRelease, simulateFlaggerRelease } from './rivals.ts';

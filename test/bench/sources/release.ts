@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { AWS_KEYS } from '../../sandbox/stores/usages.ts';
-import type { StartedBenchProvider } from './ways.ts';
+import type { StartedBenchProvider } from './providers.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 export const PROVIDER_BENCH_RPS = 20;

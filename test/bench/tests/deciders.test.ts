@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Calibration } from '../../../src/model/plan.ts';
-import { simulateActionRelease } from '../../bench/judgement/ours.ts';
 import { createSeededRandom } from '../../bench/judgement/random.ts';
 import { simulateArgoRelease, simulateFlaggerRelease } from '../../bench/judgement/rivals.ts';
 import { computeWaldLowerBound } from '../../bench/judgement/wald.ts';
 import type { TrafficSimulator } from '../../bench/judgement/world.ts';
+import { simulateActionRelease } from '../judgement/action-decider.ts';
 
 /**
  * Creates deterministic traffic of 1,000 requests/s. `canaryRatio` gives the canary's error rate at each second, and

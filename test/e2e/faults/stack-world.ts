@@ -2,13 +2,13 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
 import { type E2eCase, openCase } from '../harness/case.ts';
-import { type WeightWatch, watchWeights } from '../harness/journal.ts';
 import { getNumberAtPath, getStringAtPath } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
+import { expectNoLeftoverObjects } from '../harness/leftovers.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
-import { expectNoLeftoverObjects } from '../harness/remains.ts';
 import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
 import { listLostRequestsSince } from '../harness/traffic.ts';
+import { type WeightWatch, watchWeights } from '../harness/weight-watch.ts';
 import { API_URL, PROMETHEUS_URL } from '../stack/settings.ts';
 import type { FaultEnvironment, FaultRunHandle, FaultRunOutcome, FaultRunRequest } from './world.ts';
 

@@ -2,8 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RequestSender } from '../stack/senders.ts';
 import type { LoadReport } from '../stack/tally.ts';
 import { type ActionInputs, type ActionRun, formatLogTail, startAction } from './action.ts';
-import { clipWeightSpansAtWrites } from './held.ts';
-import { type WeightSpan, watchWeights } from './journal.ts';
 import { getArrayAtPath, getStringAtPath, type KubeObject } from './json.ts';
 import { apiPaths } from './kube.ts';
 import {
@@ -11,7 +9,7 @@ import {
   expectObjectUnchanged,
   type NamespaceSnapshot,
   takeNamespaceSnapshot,
-} from './remains.ts';
+} from './leftovers.ts';
 import { deployShop, type E2eShop, type SuiteContext, waitForPrometheusSamples } from './shop.ts';
 import {
   countLostRequests,
@@ -26,6 +24,8 @@ import {
   type UserTraffic,
   waitUntilAppResponds,
 } from './traffic.ts';
+import { clipWeightSpansAtWrites } from './weight-spans.ts';
+import { type WeightSpan, watchWeights } from './weight-watch.ts';
 
 export interface E2eCase {
   readonly shop: E2eShop;

@@ -1,11 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ActionInputs, type ActionRun, formatLogTail } from './action.ts';
 import { type CrashSite, resolveCrashSite } from './crash-points.ts';
-import type { Semaphore } from './gate.ts';
-import type { WeightWatch } from './journal.ts';
 import { getStringAtPath } from './json.ts';
 import { apiPaths } from './kube.ts';
-import { listSnapshotDifferences, takeNamespaceSnapshot } from './remains.ts';
+import { listSnapshotDifferences, takeNamespaceSnapshot } from './leftovers.ts';
 import {
   APP_NAME,
   buildQuickReleaseInputs,
@@ -14,8 +12,10 @@ import {
   type WatchedCase,
   withWatchedCase,
 } from './scene.ts';
+import type { Semaphore } from './semaphore.ts';
 import type { SuiteContext } from './shop.ts';
 import type { UserResponse } from './traffic.ts';
+import type { WeightWatch } from './weight-watch.ts';
 
 /** The rollout of a killed run, still under user traffic and waiting to be recovered. */
 export interface CrashedRollout extends WatchedCase {

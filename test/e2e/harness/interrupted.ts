@@ -1,8 +1,8 @@
 import { type ActionInputs, type ActionRun, formatLogTail, type RunningAction, startAction } from './action.ts';
 import { type E2eCase, openCase } from './case.ts';
-import { type WeightWatch, watchWeights } from './journal.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from './objects.ts';
 import { buildShortReleaseInputs, type SuiteContext } from './shop.ts';
+import { type WeightWatch, watchWeights } from './weight-watch.ts';
 
 export const NEW_VERSION = '2.0';
 export const NEW_VERSION_IMAGE = buildImageRef('checkout', NEW_VERSION);

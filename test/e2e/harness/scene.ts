@@ -4,9 +4,9 @@ import { deleteCostlyObjects } from './abandon.ts';
 import { type ActionInputs, type ActionRun, type RunningAction, startAction } from './action.ts';
 import { type E2eCase, openCase } from './case.ts';
 import { type CrashPoint, type CrashProxy, type ProcessFate, startCrashProxy } from './crash-proxy.ts';
-import { type WeightWatch, watchWeights } from './journal.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from './objects.ts';
 import { buildShortReleaseInputs, type SuiteContext } from './shop.ts';
+import { type WeightWatch, watchWeights } from './weight-watch.ts';
 
 export const APP_NAME = 'checkout';
 export const OLD_VERSION_IMAGE = buildImageRef(APP_NAME, '1.0');

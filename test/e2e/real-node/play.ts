@@ -2,8 +2,8 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { createResultRecorder, type ResultRecorder } from '../harness/claims.ts';
-import { createSemaphore } from '../harness/gate.ts';
 import { startE2eGitHubMock } from '../harness/github.ts';
+import { createSemaphore } from '../harness/semaphore.ts';
 import { formatAlignedTable } from '../harness/table.ts';
 import {
   countReleaseSteps,

@@ -1,5 +1,5 @@
 // Captures the report and the Slack message of a quick-start release that is rolled back. pictures.ts renders them.
-import { startMockNotificationTargets } from '../../sandbox/receivers.ts';
+import { startMockNotificationTargets } from '../../sandbox/notification-targets.ts';
 import { getValueAtPath } from '../harness/json.ts';
 import { expectReleaseOutcome } from './assertions.ts';
 import { PLATFORM_NAMESPACE } from './cluster.ts';

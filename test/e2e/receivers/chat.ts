@@ -1,5 +1,5 @@
 // Renders the messages that were sent to Slack as HTML, block by block.
-import type { MessageThread } from '../../sandbox/receivers.ts';
+import type { MessageThread } from '../../sandbox/notification-targets.ts';
 
 interface SlackElement {
   readonly type: string;

@@ -7,7 +7,6 @@ import {
   runActionOnStack,
 } from '../harness/case.ts';
 import { annotateStateWithCommand, COMMAND_ANNOTATION_KEY, getStateConfigMapPath } from '../harness/command.ts';
-import { createSemaphore } from '../harness/gate.ts';
 import {
   APP_OBJECT_NAMES,
   getCurrentWeight,
@@ -20,6 +19,7 @@ import {
 } from '../harness/interrupted.ts';
 import { getArrayAtPath, getStringAtPath, getValueAtPath } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
+import { createSemaphore } from '../harness/semaphore.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
 import type { E2eSuite } from '../harness/suite.ts';

@@ -1,12 +1,16 @@
 import { type CrashResult, type RecoveryMethod, runCrashCase } from '../harness/crash-case.ts';
-import { recoveryByNewImage, recoveryByNextRun, recoveryBySweep, recoveryByWatchdog } from '../harness/crash-nets.ts';
 import {
   buildCrashSiteByIndex,
   buildCrashSiteByStage,
   type CrashSite,
   listCrashSites,
 } from '../harness/crash-points.ts';
-import { createSemaphore } from '../harness/gate.ts';
+import {
+  recoveryByNewImage,
+  recoveryByNextRun,
+  recoveryBySweep,
+  recoveryByWatchdog,
+} from '../harness/crash-recovery.ts';
 import { buildImageRef } from '../harness/objects.ts';
 import {
   type CrashScenario,
@@ -14,6 +18,7 @@ import {
   OLD_VERSION_IMAGE,
   runUndisturbedScenario,
 } from '../harness/scene.ts';
+import { createSemaphore } from '../harness/semaphore.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import { formatMedianAndRange } from '../harness/statistics.ts';
 import type { E2eSuite } from '../harness/suite.ts';

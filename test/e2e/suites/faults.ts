@@ -10,8 +10,8 @@ import type { FaultPhase } from '../faults/moments.ts';
 import { openStackEnvironment } from '../faults/stack-world.ts';
 import { type FaultTableRow, formatFaultTable, formatFaultTableCell } from '../faults/table.ts';
 import { formatTrialDiagnostics, type TrialResult } from '../faults/trial.ts';
+import { pickSeededSample } from '../harness/random-sample.ts';
 import type { SuiteContext } from '../harness/shop.ts';
-import { pickSeededSample } from '../harness/some-of.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { createWordSeededRandom } from '../stack/random.ts';
 

@@ -1,12 +1,12 @@
 import { startAction } from '../harness/action.ts';
 import { expectClusterRestored, expectNoLostRequests, expectRunStatus, openCase } from '../harness/case.ts';
 import { waitWhileActionRuns } from '../harness/interrupted.ts';
-import { watchWeights } from '../harness/journal.ts';
 import { getArrayAtPath } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
 import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
+import { watchWeights } from '../harness/weight-watch.ts';
 
 const NEW_VERSION_TAG = '2.0';
 

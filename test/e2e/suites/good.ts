@@ -11,12 +11,12 @@ import {
   runActionOnStack,
   runActionWatchingWeights,
 } from '../harness/case.ts';
-import type { WeightSpan } from '../harness/journal.ts';
 import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
 import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
 import { buildShortReleaseInputs, HTTP_METRICS, type SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
+import type { WeightSpan } from '../harness/weight-watch.ts';
 import { buildPresetMetricsInput, expectTraefikPresetResults } from './presets.ts';
 
 const WEIGHTS = [5, 20, 50] as const;

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
 import { type E2eCase, expectRunStatus, openCase } from '../harness/case.ts';
-import { createSemaphore, type Semaphore } from '../harness/gate.ts';
 import { simulateIncident } from '../harness/incident.ts';
-import { watchWeights } from '../harness/journal.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { createSemaphore, type Semaphore } from '../harness/semaphore.ts';
 import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
 import { computeSampleMedian } from '../harness/statistics.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { formatAlignedTable } from '../harness/table.ts';
 import type { UserResponse } from '../harness/traffic.ts';
+import { watchWeights } from '../harness/weight-watch.ts';
 
 const APP = 'checkout';
 const RPS = 200;

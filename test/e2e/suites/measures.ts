@@ -11,7 +11,6 @@ import {
   runActionOnStack,
   runActionWatchingWeights,
 } from '../harness/case.ts';
-import type { WeightSpan } from '../harness/journal.ts';
 import { getArrayAtPath, getStringAtPath } from '../harness/json.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
 import { buildShortReleaseInputs, type SuiteContext } from '../harness/shop.ts';
@@ -20,10 +19,11 @@ import {
   SLOW_SCRAPE_SECONDS,
   startSlowPrometheus,
   waitForSlowPrometheusSamples,
-} from '../harness/slow-store.ts';
+} from '../harness/slow-prometheus.ts';
 import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { formatAlignedTable } from '../harness/table.ts';
+import type { WeightSpan } from '../harness/weight-watch.ts';
 
 const NAMESPACE = 'measures';
 

@@ -3,9 +3,9 @@ import { expectNoLostRequests, expectRunStatus, runActionOnStack } from '../harn
 import type { SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import { startUserTraffic, waitUntilAppResponds } from '../harness/traffic.ts';
+import { expectRouterObjectsRestored } from './routers/assertions.ts';
 import { getShopHost, type RouterCase, type RouterDataPlane } from './routers/case.ts';
 import { ALL_ROUTER_CASES } from './routers/cases/index.ts';
-import { expectRouterObjectsRestored } from './routers/claims.ts';
 import { installRouterCrds, startDataPlanes } from './routers/definitions.ts';
 import { buildRouterCaseInputs, deployRouterCase, snapshotRouterCase } from './routers/open.ts';
 

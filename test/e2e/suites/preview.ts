@@ -1,8 +1,8 @@
 import { deleteCostlyObjects } from '../harness/abandon.ts';
 import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
 import { expectNoLostRequests, expectRunStatus, ROUTE_SETTLE_MS, runActionOnStack } from '../harness/case.ts';
-import { createSemaphore } from '../harness/gate.ts';
 import { getArrayAtPath, getStringAtPath } from '../harness/json.ts';
+import { createSemaphore } from '../harness/semaphore.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 import {
@@ -12,9 +12,9 @@ import {
   type UserTraffic,
   waitUntilAppResponds,
 } from '../harness/traffic.ts';
+import { expectRouterObjectsRestored } from './routers/assertions.ts';
 import { getShopHost, type RouterCase, type RouterDataPlane } from './routers/case.ts';
 import { ALL_ROUTER_CASES } from './routers/cases/index.ts';
-import { expectRouterObjectsRestored } from './routers/claims.ts';
 import { installRouterCrds, startDataPlanes } from './routers/definitions.ts';
 import { buildRouterCaseInputs, deployRouterCase, type OpenedRouterCase, snapshotRouterCase } from './routers/open.ts';
 

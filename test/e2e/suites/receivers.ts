@@ -6,7 +6,7 @@ import {
   type MockNotificationTargets,
   NOTIFICATION_FAILURE_MODES,
   startMockNotificationTargets,
-} from '../../sandbox/receivers.ts';
+} from '../../sandbox/notification-targets.ts';
 import { deleteCostlyObjects } from '../harness/abandon.ts';
 import { type ActionInputs, type ActionRun, startAction } from '../harness/action.ts';
 import { expectClusterRestored, expectNoLostRequestsSince, expectRunStatus, openCase } from '../harness/case.ts';

@@ -10,6 +10,7 @@ import {
   runActionOnStack,
 } from '../harness/case.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
+import { pickSeededSample } from '../harness/random-sample.ts';
 import {
   applyQuickStartAccount,
   createAccountWithPermissions,
@@ -18,7 +19,6 @@ import {
   type RbacGrant,
 } from '../harness/roles.ts';
 import { buildShortReleaseInputs, createAccountKubeconfig, type SuiteContext } from '../harness/shop.ts';
-import { pickSeededSample } from '../harness/some-of.ts';
 import type { E2eSuite } from '../harness/suite.ts';
 
 const NAMESPACE = 'rights';

@@ -9,7 +9,6 @@ import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
 import { expectClusterRestored, expectNoLostRequests, expectRunStatus } from '../harness/case.ts';
 import { isLostRequest, waitAndListLeftovers } from '../harness/crash-case.ts';
 import { type CrashSite, listCrashSites } from '../harness/crash-points.ts';
-import { createSemaphore, type Semaphore } from '../harness/gate.ts';
 import {
   APP_OBJECT_NAMES,
   getCurrentWeight,
@@ -26,6 +25,7 @@ import {
   runUndisturbedScenario,
   withWatchedCase,
 } from '../harness/scene.ts';
+import { createSemaphore, type Semaphore } from '../harness/semaphore.ts';
 import type { SuiteContext } from '../harness/shop.ts';
 import { computeSampleMedian, formatMedianAndRange } from '../harness/statistics.ts';
 import type { E2eSuite } from '../harness/suite.ts';

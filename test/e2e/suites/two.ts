@@ -8,7 +8,6 @@ import {
   openCase,
   runActionOnStack,
 } from '../harness/case.ts';
-import { type WeightWatch, watchWeights } from '../harness/journal.ts';
 import type { KubeObject } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
@@ -20,6 +19,7 @@ import {
   type UserTraffic,
   waitUntilAppResponds,
 } from '../harness/traffic.ts';
+import { type WeightWatch, watchWeights } from '../harness/weight-watch.ts';
 
 const NAMESPACE = 'two';
 const APPS = ['cart', 'pay'] as const;

@@ -2,7 +2,6 @@ import { type ActionInputs, type ActionRun, type RunningAction, startAction } fr
 import { readAuditEvents, selectWriteEvents } from '../harness/audit.ts';
 import { type E2eCase, expectNoLostRequests, expectRunStatus, openCase } from '../harness/case.ts';
 import { getCurrentWeight, waitWhileActionRuns } from '../harness/interrupted.ts';
-import { type WeightWatch, watchWeights } from '../harness/journal.ts';
 import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
 import { apiPaths } from '../harness/kube.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
@@ -20,6 +19,7 @@ import {
   type WatchdogPod,
   watchdogInputs,
 } from '../harness/watchdog-pod.ts';
+import { type WeightWatch, watchWeights } from '../harness/weight-watch.ts';
 
 const APP = 'checkout';
 const STABLE_VERSION = '1.0';

@@ -14,7 +14,7 @@ import {
   patchClusterObject,
   reconcilePeriodically,
   withMergePatch,
-} from './player.ts';
+} from './mock-controller.ts';
 
 interface Status {
   readonly currentPodHash: string;

@@ -16,7 +16,7 @@ import {
   patchClusterObject,
   reconcilePeriodically,
   withMergePatch,
-} from './player.ts';
+} from './mock-controller.ts';
 
 interface Status {
   readonly phase: string;

@@ -4,7 +4,7 @@ import { text as readText } from 'node:stream/consumers';
 import type { Sandbox } from '../index.ts';
 import { mockCloudWatchApi } from './cloudwatch.ts';
 import { aggregateIntoBuckets, type MockProviderApi, type RecordedRequest } from './counting.ts';
-import { mockAzureMonitorApi, mockElasticsearchApi, mockLokiApi, mockSplunkApi } from './log-dialects.ts';
+import { mockAzureMonitorApi, mockElasticsearchApi, mockLokiApi, mockSplunkApi } from './log-providers.ts';
 import {
   mockDatadogApi,
   mockDynatraceApi,
@@ -13,7 +13,7 @@ import {
   mockInfluxDbApi,
   mockNewRelicApi,
   mockSignalFlowApi,
-} from './metric-dialects.ts';
+} from './metric-providers.ts';
 import { getProviderExample, PROVIDER_API_KEY } from './usages.ts';
 
 const MOCK_APIS: Readonly<Record<string, MockProviderApi>> = {

@@ -2,9 +2,9 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
-import type { TimerEntry } from './agenda.ts';
 import { ownerStorage, runAsOwner } from './owner.ts';
 import type { VirtualTime } from './time.ts';
+import type { TimerEntry } from './timer-queue.ts';
 
 type Callback = (...values: readonly unknown[]) => void;
 

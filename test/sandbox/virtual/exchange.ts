@@ -3,8 +3,8 @@
 import { EventEmitter } from 'node:events';
 import { type ClientRequest, type IncomingMessage, type Server, STATUS_CODES } from 'node:http';
 import { Readable } from 'node:stream';
-import type { ParsedHttpRequest } from './asked.ts';
-import { createServerSide, type ResponsePart, type ServerExchange } from './served.ts';
+import type { ParsedHttpRequest } from './request-args.ts';
+import { createServerSide, type ResponsePart, type ServerExchange } from './server-side.ts';
 import type { VirtualLink } from './socket.ts';
 
 export interface Destroyable {

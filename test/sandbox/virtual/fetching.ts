@@ -3,8 +3,8 @@
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Agent, type Dispatcher, fetch, setGlobalDispatcher } from 'undici';
+import type { installVirtualNetwork } from './network.ts';
 import { ownerStorage, type RunOwner } from './owner.ts';
-import type { installVirtualNetwork } from './wire.ts';
 
 type Connect = ReturnType<typeof installVirtualNetwork>['connect'];
 

@@ -1,12 +1,12 @@
 import { type RunScript, setScriptRunner } from '../runner/child.ts';
-import { installSeededRandomness, type SeededRandomness } from './chance.ts';
 import { installVirtualClock } from './clock.ts';
 import { installInMemoryFetch, warmUpFetch } from './fetching.ts';
 import { installSynchronousFileIo } from './files.ts';
+import { installVirtualNetwork, type VirtualNetwork } from './network.ts';
 import { installVirtualProcess } from './process.ts';
+import { installSeededRandomness, type SeededRandomness } from './randomness.ts';
 import { createInProcessRunner, type ProgramMain } from './run.ts';
 import { createVirtualTime, type VirtualTime } from './time.ts';
-import { installVirtualNetwork, type VirtualNetwork } from './wire.ts';
 
 /** Controls virtual time, which stays installed for the rest of this process. */
 export interface VirtualEnvironment {

@@ -1,5 +1,5 @@
-import { createTimerQueue, type TimerEntry, type TimerQueue } from './agenda.ts';
 import { ownerStorage, runWithoutOwner } from './owner.ts';
+import { createTimerQueue, type TimerEntry, type TimerQueue } from './timer-queue.ts';
 
 export interface PendingWorkCounter {
   begin(): void;

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { writeOutputs } from '../../../src/action/runner/outputs.ts';
 import { loadSavedRun, saveRunForPostStep } from '../../../src/action/runner/state.ts';
 import { buildActionOutputs } from '../../../src/report/result.ts';
-import { rolledBackRollout } from '../../fakes/stories.ts';
+import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
 
 const RUNNER_VARIABLES = ['GITHUB_OUTPUT', 'GITHUB_STATE', 'STATE_rollout'];
 

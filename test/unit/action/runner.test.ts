@@ -14,8 +14,8 @@ import { readRunContext } from '../../../src/github/context.ts';
 import { createCoalescingWriter } from '../../../src/github/latest-only.ts';
 import { createJobSummaryReporter, resolvePodLogsMode } from '../../../src/github/reporters.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
+import { promotedRollout, REPORT_FIXTURES } from '../../fakes/report-fixtures.ts';
 import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout, REPORT_FIXTURES } from '../../fakes/stories.ts';
 import { buildTestRunContext } from '../github/server.ts';
 
 afterEach(() => {

@@ -6,14 +6,14 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import {
   buildRolloutAtFirstWeight,
   getFirstMetricEvidence,
   getFirstMetricState,
   recordCounterTotals,
   withCurrentStep,
-} from '../rollout/folding.ts';
+} from '../rollout/metric-polls.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */

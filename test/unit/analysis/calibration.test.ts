@@ -3,7 +3,11 @@ import { calibrateMetric, computeMetricWeights } from '../../../src/analysis/cal
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { BucketSeries, Sample } from '../../../src/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
-import { type GeneratedHistoryOptions, generateCounterHistory, generateHistogramHistory } from '../rollout/past.ts';
+import {
+  type GeneratedHistoryOptions,
+  generateCounterHistory,
+  generateHistogramHistory,
+} from '../rollout/generated-history.ts';
 
 const COMMON_METRIC_FIELDS = {
   onNoData: 'wait',

@@ -4,9 +4,9 @@ import type { Sample, Series } from '../../../src/model/sample.ts';
 import { recordRolloutEvent } from '../../../src/rollout/machine/record.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Ms, VersionRole } from '../../../src/util/units.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { buildStatusWithInstances } from '../rollout/counting.ts';
-import { EMPTY_OBSERVATION } from '../rollout/folding.ts';
+import { EMPTY_OBSERVATION } from '../rollout/metric-polls.ts';
 import { buildThreeStepPlan } from '../rollout/plan.ts';
 import { createMulberry32Random } from '../rollout/random.ts';
 

@@ -5,8 +5,13 @@ import type { Sample, Series } from '../../../src/model/sample.ts';
 import type { Signals } from '../../../src/model/signals.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
-import { chooseCaseCount } from '../../many.ts';
-import { buildRolloutAtFirstWeight, getFirstMetricState, ROLLOUT_START, withCurrentStep } from '../rollout/folding.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
+import {
+  buildRolloutAtFirstWeight,
+  getFirstMetricState,
+  ROLLOUT_START,
+  withCurrentStep,
+} from '../rollout/metric-polls.ts';
 import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
 /** The seed is fixed, and fast-check prints it when a property fails. */

@@ -15,7 +15,7 @@ import {
 } from '../../../src/analysis/evidence.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import {
   computeExactScore,
   computeReferenceScore,

@@ -13,7 +13,7 @@ import {
   HISTORY_END,
   intervalsToCounterSample,
   type StableTrafficOptions,
-} from '../rollout/stable-past.ts';
+} from '../rollout/stable-history.ts';
 
 const BACKTEST_PLAN: BacktestPlan = {
   steps: [60_000, 60_000, 60_000, 60_000, 60_000].map((ms) => ({ ms })),

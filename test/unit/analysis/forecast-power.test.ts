@@ -14,7 +14,7 @@ import {
   CALIBRATED_ANALYSIS,
   COUNTED_ERROR_METRIC,
   drawPoissonCount,
-} from '../rollout/stable-past.ts';
+} from '../rollout/stable-history.ts';
 
 const SCHEDULE: ForecastSchedule = {
   steps: [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 })),

@@ -13,7 +13,7 @@ import {
   intervalsToCounterSample,
   intervalsToHistogramSample,
   type StableTrafficOptions,
-} from '../rollout/stable-past.ts';
+} from '../rollout/stable-history.ts';
 
 const LATENCY_METRIC: LatencySpec = {
   ...COUNTED_ERROR_METRIC,

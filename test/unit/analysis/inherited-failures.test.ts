@@ -7,7 +7,7 @@ import {
   ROLLOUT_START,
   withCurrentStep,
   withTrafficReturningToStable,
-} from '../rollout/folding.ts';
+} from '../rollout/metric-polls.ts';
 import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 const RANGE_QUERY_BY_WORKLOAD = 'max_over_time(p99{workload="{{deployment}}"}[5m])';

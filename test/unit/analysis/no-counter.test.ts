@@ -9,7 +9,7 @@ import {
   getFirstMetricState,
   ROLLOUT_START,
   withTrafficReturningToStable,
-} from '../rollout/folding.ts';
+} from '../rollout/metric-polls.ts';
 
 const SCRAPE_SECONDS = 15;
 /** The scrape times of 15 minutes, in seconds. */

@@ -9,7 +9,7 @@ import {
   getFirstMetricEvidence,
   ROLLOUT_START,
   withTrafficReturningToStable,
-} from '../rollout/folding.ts';
+} from '../rollout/metric-polls.ts';
 
 const toTimestamp = (seconds: number): number => ROLLOUT_START + seconds * 1_000;
 

@@ -10,14 +10,14 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
 import { listSimulationCells, SHORT_RUNS_PER_CELL } from '../../bench/judgement/cells.ts';
 import { simulateCell } from '../../bench/judgement/simulate.ts';
-import { LATENCY_HISTOGRAM_METRIC } from '../rollout/bench.ts';
 import {
   buildRolloutAtFirstWeight,
   getFirstMetricState,
   recordCounterTotals,
   recordLatencyTotals,
-} from '../rollout/folding.ts';
+} from '../rollout/metric-polls.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../rollout/verdict-builders.ts';
 
 const NO_HISTORY_CALIBRATION = { ...calibrateMetric(COUNTED_ERROR_METRIC, null, 1), part: 1 };
 

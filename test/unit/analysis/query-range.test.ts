@@ -10,7 +10,7 @@ import {
   getFirstMetricState,
   ROLLOUT_START,
   withTrafficReturningToStable,
-} from '../rollout/folding.ts';
+} from '../rollout/metric-polls.ts';
 import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 const WORKLOAD_SELECTOR = 'r{workload="{{deployment}}"}';

@@ -5,7 +5,7 @@ import type { CountedSpec } from '../../../src/model/spec.ts';
 import { runAnalysedRelease } from '../../bench/judgement/app/release.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
-import { generateCounterHistory } from '../rollout/past.ts';
+import { generateCounterHistory } from '../rollout/generated-history.ts';
 
 const ERRORS: CountedSpec = {
   ...{ kind: 'counted', name: 'errors', requests: 'a', failures: 'b', onNoData: 'wait', dryRun: false },

@@ -3,9 +3,9 @@ import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/evidence.ts';
 import { analyseMetrics, buildEvidenceSettings } from '../../../src/analysis/verdict.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
-import { DEFAULT_ANALYSIS_CONTEXT } from '../rollout/bench.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import { createMulberry32Random } from '../rollout/random.ts';
+import { DEFAULT_ANALYSIS_CONTEXT } from '../rollout/verdict-builders.ts';
 
 const WEIGHTS = [0.05, 0.1, 0.2, 0.5, 0.8];
 const POLLS_PER_STEP = 12;

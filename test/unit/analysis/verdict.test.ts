@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest';
 import type { AnalysisContext } from '../../../src/analysis/verdict.ts';
 import { formatEvidenceScore, getMetricCalibration } from '../../../src/analysis/verdict.ts';
 import type { MetricVerdict } from '../../../src/model/rollout.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import {
   computeVerdictsFromCounts,
   LATENCY_HISTOGRAM_METRIC,
   type MetricUnderAnalysis,
   type PollFailureCounts,
-} from '../rollout/bench.ts';
-import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
+} from '../rollout/verdict-builders.ts';
 
 type VerdictCase = readonly [
   title: string,

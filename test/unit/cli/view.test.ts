@@ -4,10 +4,10 @@ import type { Colorize } from '../../../src/cli/terminal.ts';
 import { renderRolloutView, renderStatusEntry } from '../../../src/cli/view.ts';
 import { getOutcomeStatus } from '../../../src/report/result.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
+import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { toEpochMs } from '../../fakes/rollout.ts';
-import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/stories.ts';
+import { OPEN_ROLLOUT_FIXTURES } from '../report/open-rollout-fixtures.ts';
 import { entriesInEveryState } from '../report/open-rollouts.ts';
-import { OPEN_ROLLOUT_FIXTURES } from '../report/stories.ts';
 
 const ALL_FIXTURES = { ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES };
 const withoutColour: Colorize = (_, text) => text;

@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkValueAgainstThresholds } from '../../../src/analysis/threshold.ts';
 import type { BoundQuery } from '../../../src/model/sample.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../providers/pods.ts';
 import { buildSamplesFromExposition, createInMemoryPrometheus } from '../providers/stores.ts';
-import { parseQueryMetric } from './gate.ts';
+import { parseQueryMetric } from './query-metric.ts';
 
 const PROPERTY_OPTIONS = { seed: 20_261_226, numRuns: chooseCaseCount(200, 2_000) };
 

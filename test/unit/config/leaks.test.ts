@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
 import { type ConfigResult, parseConfigToSpec, type RawConfigText } from '../../../src/config/read.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
 import { anyCredential, anyMangling, applyMangling, createLeakFinder } from './leaks.ts';
 

@@ -8,7 +8,7 @@ import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 import { formatDurationInput, parseDuration } from '../../../src/config/text/durations.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import { anyUnicodeString } from '../../any-characters.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
 
 const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: chooseCaseCount(200, 1_500) };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseQueryMetric } from './gate.ts';
+import { parseQueryMetric } from './query-metric.ts';
 import { VALID_PROMETHEUS_3_QUERIES, VALID_QUERIES } from './valid-queries.ts';
 
 describe('a valid query', () => {

@@ -5,7 +5,7 @@ import { classifyEventSender } from '../../../src/github/event-trust.ts';
 import { buildWorkflowRunEvent } from '../../sandbox/github/events.ts';
 import type { MockGitHub } from '../../sandbox/github/index.ts';
 import { buildGitHubUser } from '../../sandbox/github/people.ts';
-import { createSandboxGitHubClient, resetSandboxGitHub, startWarmedUpGitHub } from './commented.ts';
+import { createSandboxGitHubClient, resetSandboxGitHub, startWarmedUpGitHub } from './comment-fixtures.ts';
 import { buildTestRunContext } from './server.ts';
 
 const sandbox = {} as { github: MockGitHub };

@@ -16,7 +16,7 @@ import {
   postUserComment,
   resetSandboxGitHub,
   startWarmedUpGitHub,
-} from './commented.ts';
+} from './comment-fixtures.ts';
 import { buildTestRunContext } from './server.ts';
 
 const sandbox = {} as { github: MockGitHub };

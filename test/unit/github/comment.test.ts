@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { createGitHubClient } from '../../../src/github/client.ts';
 import { buildCommentMarker, createCommentReporter } from '../../../src/github/comment.ts';
+import { promotedRollout, REPORT_FIXTURES } from '../../fakes/report-fixtures.ts';
 import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout, REPORT_FIXTURES } from '../../fakes/stories.ts';
 import {
   buildTestRunContext,
   createBackgroundTimeouts,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isInterimStatusText, parseFailureOutcome, withoutDeploymentPrefix } from '../../../src/github/status-text.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
-import { ALL_NOTIFICATION_FIXTURES } from '../notifiers/world.ts';
+import { ALL_NOTIFICATION_FIXTURES } from '../notifiers/fixtures.ts';
 
 const classifyStatusDescription = (description: string): string => {
   const text = withoutDeploymentPrefix(description);

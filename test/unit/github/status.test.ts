@@ -3,8 +3,8 @@ import { createGitHubClient } from '../../../src/github/client.ts';
 import { resolvePullRequestHead } from '../../../src/github/context.ts';
 import { createCommitStatusReporter } from '../../../src/github/status.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
+import { promotedRollout, REPORT_FIXTURES, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout, REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
 import { buildTestRunContext, type ScriptedGitHub, startScriptedGitHub } from './server.ts';
 
 let server: ScriptedGitHub;

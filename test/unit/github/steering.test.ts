@@ -7,8 +7,8 @@ import { buildGitHubReporters } from '../../../src/github/reporters.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
 import { buildRejection } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
+import { promotedRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestPlan, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout } from '../../fakes/stories.ts';
 import {
   buildTestRunContext,
   createBackgroundTimeouts,

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { createGitHubClient } from '../../../src/github/client.ts';
 import { buildGitHubReporters } from '../../../src/github/reporters.ts';
+import { promotedRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout } from '../../fakes/stories.ts';
 import {
   buildTestRunContext,
   createBackgroundTimeouts,

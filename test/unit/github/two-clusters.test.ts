@@ -11,8 +11,8 @@ import { buildGitHubReporters } from '../../../src/github/reporters.ts';
 import { buildCommitStatusName } from '../../../src/github/status.ts';
 import { buildRejection } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
+import { promotedRollout, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout, rolledBackRollout } from '../../fakes/stories.ts';
 import {
   buildTestRunContext,
   createMockCommentStore,

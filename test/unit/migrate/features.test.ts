@@ -15,7 +15,7 @@ import {
   getMigratedConfig,
   getMigratedInputs,
   migrateFromObjects,
-} from './translated.ts';
+} from './fixtures.ts';
 
 const PAUSE_STEP = { pause: { duration: '2m' } };
 const WEIGHT_AND_PAUSE_STEPS = [{ setWeight: 20 }, PAUSE_STEP];

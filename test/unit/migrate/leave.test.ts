@@ -9,7 +9,7 @@ import {
   buildMigrationObject,
   buildSelectorAndTemplate,
   TEST_MIGRATION_REQUEST,
-} from './translated.ts';
+} from './fixtures.ts';
 
 /**
  * Renders the cutover script with its notes. The suites in test/e2e/suites/migrate/ run these scripts against the real

@@ -16,7 +16,7 @@ import {
   formatMigrationRows,
   getMigratedConfig,
   migrateFromObjects,
-} from './translated.ts';
+} from './fixtures.ts';
 
 const address = 'http://p.monitoring:9090';
 const analysis = { templates: [{ templateName: 'web' }] };

@@ -19,7 +19,7 @@ import {
   getMigratedConfig,
   getMigratedInputs,
   migrateFromObjects,
-} from './translated.ts';
+} from './fixtures.ts';
 
 describe('parseArgoCondition', () => {
   test.each([

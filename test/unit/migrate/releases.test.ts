@@ -18,7 +18,7 @@ import {
   migrateFromObjects,
   migrateFromYaml,
   TEST_MIGRATION_REQUEST,
-} from './translated.ts';
+} from './fixtures.ts';
 
 describe('migrating a Flagger Canary', () => {
   test.each([

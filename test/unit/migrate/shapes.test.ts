@@ -4,7 +4,7 @@ import { isMap, parseAllDocuments, visit } from 'yaml';
 import { ADAPTER_CATALOG } from '../../../src/bootstrap/configure.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { renderMigrationSummary } from '../../../src/migrate/print/report.ts';
-import { formatMigrationRows, getMigratedConfig, getMigratedInputs, migrateFromYaml } from './translated.ts';
+import { formatMigrationRows, getMigratedConfig, getMigratedInputs, migrateFromYaml } from './fixtures.ts';
 
 const SHAPES_FOLDER = `${import.meta.dirname}/shapes`;
 const readShapeFile = (name: string): string => readFileSync(`${SHAPES_FOLDER}/${name}.yaml`, 'utf8');

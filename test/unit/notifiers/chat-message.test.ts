@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type NotificationLine, toPlainTextLine } from '../../../src/model/notification.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
-import { ALL_NOTIFICATION_FIXTURES, NOTIFYING_RUN } from './world.ts';
+import { ALL_NOTIFICATION_FIXTURES, NOTIFYING_RUN } from './fixtures.ts';
 
 const run = { ...NOTIFYING_RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
 

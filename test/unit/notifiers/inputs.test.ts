@@ -4,7 +4,7 @@ import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../../../src/config/secrets/secrets.ts';
 import { createSecretFragmentRedactor } from '../../../src/util/redact.ts';
 import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from '../config/fixtures.ts';
-import { NOTIFIER_INPUT_VALUES } from './world.ts';
+import { NOTIFIER_INPUT_VALUES } from './fixtures.ts';
 
 const parseNotifierInputs = (inputs: Readonly<Record<string, string>>, text = '') => {
   const result = parseConfigToSpec(

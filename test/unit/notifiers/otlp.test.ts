@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { otlpMetricsTarget } from '../../../src/notifiers/otlp/metrics.ts';
 import { toProtobuf } from '../../../src/notifiers/otlp/protobuf.ts';
 import { otlpTracesTarget } from '../../../src/notifiers/otlp/traces.ts';
-import { OTLP_ENVIRONMENT, openTestNotifier } from './world.ts';
+import { OTLP_ENVIRONMENT, openTestNotifier } from './fixtures.ts';
 
 const exportTrace = async (environment: Readonly<Record<string, string>>) => {
   const notifier = openTestNotifier(otlpTracesTarget, { environment: { ...OTLP_ENVIRONMENT, ...environment } });

@@ -12,14 +12,14 @@ import { buildReportHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { createTextSpan } from '../../../src/report/notification/blocks.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
-import { buildHostileTextFixture } from '../../fakes/stories.ts';
+import { buildHostileTextFixture } from '../../fakes/report-fixtures.ts';
 import {
   ALL_NOTIFICATION_FIXTURES,
   buildFixtureNotification,
   NOTIFIER_INPUT_VALUES,
   NOTIFYING_RUN,
   openTestNotifier,
-} from './world.ts';
+} from './fixtures.ts';
 
 const NOTIFIED_FIXTURES = Object.values(ALL_NOTIFICATION_FIXTURES).filter(
   ({ situation, now }) => buildReleaseNotification(situation, NOTIFYING_RUN, now) !== null,

@@ -7,7 +7,7 @@ import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 import { buildSplitRoutePlan, mockSplitRouter, mockWorkload } from '../rollout/reconciler/adapters.ts';
-import { generatePodIntervals, intervalsToCounterSample } from '../rollout/stable-past.ts';
+import { generatePodIntervals, intervalsToCounterSample } from '../rollout/stable-history.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const HOUR = 3_600_000;

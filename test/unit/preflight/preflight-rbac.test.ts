@@ -6,7 +6,7 @@ import { runPreflight } from '../../../src/preflight/preflight.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
-import { buildSiblingSplitRoute, mockSiblingRouter } from '../rollout/reconciler/making.ts';
+import { buildSiblingSplitRoute, mockSiblingRouter } from '../rollout/reconciler/sibling-router.ts';
 import { buildPreflightInput } from './input.ts';
 
 const buildPermission = (group: string, resource: string, verbs: readonly string[]) => ({

@@ -8,9 +8,9 @@ import { validateMetrics } from '../../../src/preflight/validate-metrics.ts';
 import { formatCount } from '../../../src/util/format.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 import { stringWithFragments } from '../providers/findings.ts';
-import { LATENCY_HISTOGRAM_METRIC } from '../rollout/bench.ts';
 import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 import { createUnabortedSignal, mockWorkload } from '../rollout/reconciler/adapters.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../rollout/verdict-builders.ts';
 
 const NOW = 10_000_000;
 const LATENCY_METRIC = { ...LATENCY_HISTOGRAM_METRIC, name: 'slow' };

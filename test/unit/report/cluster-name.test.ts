@@ -6,10 +6,10 @@ import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../../../src/report/other-cluster.ts';
 import { buildActionOutputs } from '../../../src/report/result.ts';
 import type { ReportSubject } from '../../../src/report/subject.ts';
+import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { toEpochMs } from '../../fakes/rollout.ts';
-import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
-import { withClusterName } from './cluster-stories.ts';
-import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
+import { withClusterName } from './cluster-fixtures.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
 
 const NOW = toEpochMs('10:20:00');
 const formatStatusInCluster = (reportSubject: ReportSubject | undefined): string =>

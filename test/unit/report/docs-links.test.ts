@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { getActionSourceUrl, withDocsLinks } from '../../../src/report/docs-links.ts';
-import { REPORT_FIXTURES } from '../../fakes/stories.ts';
+import { REPORT_FIXTURES } from '../../fakes/report-fixtures.ts';
 
 const RUNNER_ENV = {
   GITHUB_SERVER_URL: 'https://git.example',

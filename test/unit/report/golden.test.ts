@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline, formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
-import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/stories.ts';
-import { buildHostileOpenFixtures, OPEN_ROLLOUT_FIXTURES } from './stories.ts';
-import { buildHostileWorkflowFixture } from './workflow-stories.ts';
+import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/report-fixtures.ts';
+import { buildHostileOpenFixtures, OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
+import { buildHostileWorkflowFixture } from './workflow-fixtures.ts';
 
 const HOSTILE_TEXT =
   'a|b `c` ```d <img src=x onerror=alert(1)> ::error::x ##[error]y\n# @mona #12 GH-3 https://evil.invalid/o/r/issues/1 [l](https://evil.invalid) **b** "];\u202egpj.exe\u200b -->';

@@ -3,7 +3,7 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import { renderHaltedRolloutAdvice } from '../../../src/report/halted.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import { buildThreeStepPlan } from '../rollout/plan.ts';
-import { knativeTarget } from '../routers/ksvc.ts';
+import { knativeTarget } from '../routers/knative-services.ts';
 
 const renderHaltedAdvice = (changes: Partial<Rollout>): string =>
   renderHaltedRolloutAdvice({

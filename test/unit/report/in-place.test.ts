@@ -5,8 +5,9 @@ import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeBypassTraffic } from '../../../src/rollout/machine/bypass-traffic.ts';
+import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
-import { promotedRollout, type ReportFixture } from '../../fakes/stories.ts';
+import { buildPlannedFixture } from './open-rollout-fixtures.ts';
 import {
   buildHaltedRollout,
   buildPlanWithPolicy,
@@ -14,7 +15,6 @@ import {
   toFinishedReportFixture,
   updatedStableStatus,
 } from './open-rollouts.ts';
-import { buildPlannedFixture } from './stories.ts';
 
 const plan = buildTestPlan({ promoteAt: 'last-step' });
 const halfTraffic = {

@@ -3,10 +3,10 @@ import { createConfigFinding, getInputPosition } from '../../../src/findings/pos
 import type { JournalEntry } from '../../../src/model/journal.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
+import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
 import { buildRecordedCommand, entriesInEveryState } from './open-rollouts.ts';
-import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
 const buildJournal = (lines: number, length: number): readonly JournalEntry[] =>
   Array.from({ length: lines }, (_, index) => ({

@@ -5,7 +5,7 @@ import type { ReasonCode } from '../../../src/model/reason.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { RolloutPolicy } from '../../../src/model/spec.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
-import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
+import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,
   buildTestObservation,
@@ -13,7 +13,7 @@ import {
   buildTestRollout,
   toEpochMs,
 } from '../../fakes/rollout.ts';
-import { promotedRollout, type ReportFixture } from '../../fakes/stories.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 
 /** Fixtures of open rollouts: paused, awaiting approval, orphaned or halted. */
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Target } from '../../../src/model/plan.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
+import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
-import { promotedRollout, type ReportFixture } from '../../fakes/stories.ts';
 import {
   buildHaltedRollout,
   readyCanaryStatus,

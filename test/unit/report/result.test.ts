@@ -10,10 +10,10 @@ import {
   getOutcomeExitCode,
   getOutcomeStatus,
 } from '../../../src/report/result.ts';
+import { promotedRollout, REPORT_FIXTURES, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { promotedRollout, REPORT_FIXTURES, rolledBackRollout } from '../../fakes/stories.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
 import { rolloutPausedAtPromotion, rolloutPausedAtWeight } from './open-rollouts.ts';
-import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
 const toFinishedOutcome = (rollout: Rollout): RunOutcome => ({ kind: 'finished', rollout });
 const buildRollbackOutcome = (code: 'cancelled' | 'aborted-by-user' | 'hold-expired'): RunOutcome =>

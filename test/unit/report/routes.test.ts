@@ -10,7 +10,7 @@ import type { MetricSpec } from '../../../src/model/spec.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
-import { REPORT_FIXTURES } from '../../fakes/stories.ts';
+import { REPORT_FIXTURES } from '../../fakes/report-fixtures.ts';
 
 type CountsByPath = Readonly<Record<string, readonly [requests: number, amount: number]>>;
 

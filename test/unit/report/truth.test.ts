@@ -3,10 +3,10 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
+import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestObservation, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
-import { rolledBackRollout } from '../../fakes/stories.ts';
+import { OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
 import { rolloutPausedAtWeight } from './open-rollouts.ts';
-import { OPEN_ROLLOUT_FIXTURES } from './stories.ts';
 
 const renderRunningComment = (rollout: Rollout): string =>
   renderPullRequestComment(

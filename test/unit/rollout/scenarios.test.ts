@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan, Target } from '../../../src/model/plan.ts';
-import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
-import { LATENCY_HISTOGRAM_METRIC } from './bench.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 import {
   AUTOSCALED_TARGET,
   buildThreeStepPlan,
@@ -12,7 +11,8 @@ import {
   P99_THRESHOLD_METRIC,
   POD_SPLIT_CAPABILITIES,
 } from './plan.ts';
-import { renderRolloutTranscript } from './script.ts';
+import { renderRolloutTranscript } from './transcript.ts';
+import { LATENCY_HISTOGRAM_METRIC } from './verdict-builders.ts';
 import type { WalkOptions } from './walk.ts';
 import { NO_SIMULATED_FAULTS, type SimulatedFaults } from './world.ts';
 

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 import { buildIngressPath, buildIngressWithRules, withIngressAnnotations } from './ingresses.ts';
-import { toSnapshotEntry } from './lists.ts';
+import { toSnapshotEntry } from './weighted-backends.ts';
 
 // Fixtures for an ALB Ingress whose path uses an action annotation, and for its Service.
 

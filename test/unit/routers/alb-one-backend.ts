@@ -9,7 +9,7 @@ import {
   readJsonAnnotation,
   withIngressAnnotations,
 } from './ingresses.ts';
-import { buildObjectForRef, toSnapshotEntry, withAnnotations } from './lists.ts';
+import { buildObjectForRef, toSnapshotEntry, withAnnotations } from './weighted-backends.ts';
 
 // Models how the AWS Load Balancer Controller serves a rule, from its source at 225f445 (3.5) and independently of the
 // adapter.

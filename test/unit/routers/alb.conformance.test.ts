@@ -7,7 +7,7 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import { createClusterSnapshot } from '../../conformance/world.ts';
 import { albOneBackend } from './alb-one-backend.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
 import {
   buildIngressPath,
   buildIngressRef,
@@ -16,6 +16,7 @@ import {
   readJsonAnnotation,
   withIngressAnnotations,
 } from './ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 import {
   type BackendListReader,
   buildObjectForRef,
@@ -23,8 +24,7 @@ import {
   createSplitReader,
   createUnownedFieldsReader,
   omitAnnotationKeys,
-} from './lists.ts';
-import { buildRouterTarget } from './routes.ts';
+} from './weighted-backends.ts';
 
 const ACTION_PREFIX = 'alb.ingress.kubernetes.io/actions.';
 const listActionKeys = (object: KubeObject): readonly string[] =>

@@ -5,8 +5,8 @@ import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
-import { buildObjectForRef, mapSnapshotObjects } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef, mapSnapshotObjects } from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'apisix.apache.org/v2',

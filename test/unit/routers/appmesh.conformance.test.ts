@@ -8,7 +8,7 @@ import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 import { appMeshVirtualRouterCrd } from '../../e2e/schemas/appmesh.ts';
-import { createCrdValidator } from './faults.ts';
+import { createCrdValidator } from './controller-validation.ts';
 import { buildRouterTarget } from './routes.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';

@@ -1,7 +1,7 @@
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import type { ClusterSnapshot } from '../../conformance/world.ts';
-import { buildObjectForRef, createSnapshotBuilder } from './lists.ts';
+import { buildObjectForRef, createSnapshotBuilder } from './weighted-backends.ts';
 
 /** Builders of Consul ServiceSplitters for tests. They are independent of the adapter under test. */
 

@@ -16,15 +16,15 @@ import {
   SPLITTER_REF,
   withSyncedCondition,
 } from './consul-splitters.ts';
-import { createCrdValidator } from './faults.ts';
+import { createCrdValidator } from './controller-validation.ts';
+import { buildRouterTarget } from './routes.ts';
 import {
   type BackendListReader,
   createSplitReader,
   createUnownedFieldsReader,
   mapSnapshotObjects,
   withSpecFields,
-} from './lists.ts';
-import { buildRouterTarget } from './routes.ts';
+} from './weighted-backends.ts';
 
 const CONSUL_SOURCE = 'github.com/hashicorp/consul 1.22.0, agent';
 const CONSUL_K8S_SOURCE = 'github.com/hashicorp/consul-k8s at a507b1d, control-plane';

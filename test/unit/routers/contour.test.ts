@@ -6,8 +6,8 @@ import { contourRouter } from '../../../src/routers/contour.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
 import { createRouterDriver } from '../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
-import { buildObjectForRef, mapSnapshotObjects, withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef, mapSnapshotObjects, withSpecFields } from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'projectcontour.io/v1',

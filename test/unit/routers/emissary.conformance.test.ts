@@ -7,7 +7,7 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { createClusterSnapshot } from '../../conformance/world.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
 import {
   buildMapping,
   buildMappingRef,

@@ -3,7 +3,6 @@ import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts'
 import { f5Router } from '../../../src/routers/f5/f5.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
-import { withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
 import {
   buildF5Split,
@@ -14,6 +13,7 @@ import {
   getF5Routes,
   VIRTUAL_SERVER_REF,
 } from './virtual-servers.ts';
+import { withSpecFields } from './weighted-backends.ts';
 
 const target = buildRouterTarget([VIRTUAL_SERVER_REF], { router: 'f5' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');

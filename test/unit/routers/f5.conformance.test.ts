@@ -7,7 +7,6 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
-import { createSplitReader, createUnownedFieldsReader, mapSnapshotObjects, withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
 import {
   buildF5Split,
@@ -23,6 +22,12 @@ import {
   VIRTUAL_SERVER_ROUTE_REF,
   withF5Routes,
 } from './virtual-servers.ts';
+import {
+  createSplitReader,
+  createUnownedFieldsReader,
+  mapSnapshotObjects,
+  withSpecFields,
+} from './weighted-backends.ts';
 
 // Models how the F5 NGINX Ingress Controller serves a route, from its source at 0eb3072 (5.5).
 

@@ -11,7 +11,6 @@ import {
   listPatchOperations,
   tryApplyRequest,
 } from '../../conformance/world.ts';
-import { mapSnapshotObjects, withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
 import {
   buildF5Split,
@@ -27,6 +26,7 @@ import {
   VIRTUAL_SERVER_REF,
   withF5Routes,
 } from './virtual-servers.ts';
+import { mapSnapshotObjects, withSpecFields } from './weighted-backends.ts';
 
 const target = buildRouterTarget([VIRTUAL_SERVER_REF], { router: 'f5' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');

@@ -9,6 +9,7 @@ import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.t
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { createRouterDriver } from '../../conformance/router-fixture.ts';
 import {
   type ClusterSnapshot,
@@ -17,9 +18,8 @@ import {
   tryApplyRequest,
   withUpdatedObject,
 } from '../../conformance/world.ts';
-import { chooseCaseCount } from '../../many.ts';
-import { buildObjectForRef } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 // Applies random external edits to a route's rules and backends during a rollout. Routes are read independently of the
 // adapters.

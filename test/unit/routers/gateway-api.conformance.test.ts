@@ -8,7 +8,7 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import { defineRouterMirrorTests } from '../../conformance/router-mirror.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
 import { httpRouteSettings } from './one-backend.ts';
 import {
   buildAcceptedRoutesSnapshot,

@@ -1,6 +1,6 @@
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
-import { withAnnotations } from './lists.ts';
+import { withAnnotations } from './weighted-backends.ts';
 
 // Builders and readers of Ingresses, for the tests of routers that are configured by annotations.
 

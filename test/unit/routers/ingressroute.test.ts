@@ -10,8 +10,8 @@ import {
   getSnapshotObject,
   readSnapshotIntoCache,
 } from '../../conformance/world.ts';
-import { buildObjectForRef } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'traefik.io/v1alpha1',

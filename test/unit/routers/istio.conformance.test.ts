@@ -6,7 +6,7 @@ import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
 import { virtualServiceSettings } from './one-backend.ts';
 import {
   buildIstioDestination,

@@ -17,8 +17,8 @@ import {
   LATEST_REVISION_TARGET,
   STABLE_REVISION,
   withReconciledKnativeStatus,
-} from './ksvc.ts';
-import { mapSnapshotObjects, withSpecFields } from './lists.ts';
+} from './knative-services.ts';
+import { mapSnapshotObjects, withSpecFields } from './weighted-backends.ts';
 
 const buildSnapshot = (traffic: unknown, metadata: object = {}): ClusterSnapshot =>
   createClusterSnapshot([{ ref: knativeServiceRef, object: buildKnativeService(traffic, { metadata }) }]);

@@ -17,7 +17,7 @@ import {
   OLD_KNATIVE_TEMPLATE,
   STABLE_REVISION,
   withReconciledKnativeStatus,
-} from './ksvc.ts';
+} from './knative-services.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };

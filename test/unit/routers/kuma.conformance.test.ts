@@ -8,7 +8,7 @@ import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 import { kumaMeshHttpRouteCrd, kumaMeshTcpRouteCrd } from '../../e2e/schemas/kuma.ts';
-import { createCrdValidator } from './faults.ts';
+import { createCrdValidator } from './controller-validation.ts';
 import {
   buildBackendByLabels,
   buildBackendByName,

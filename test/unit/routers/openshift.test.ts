@@ -12,8 +12,8 @@ import {
   tryApplyRequest,
   withUpdatedObject,
 } from '../../conformance/world.ts';
-import { buildObjectForRef, createSnapshotBuilder, withAnnotations, withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef, createSnapshotBuilder, withAnnotations, withSpecFields } from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'route.openshift.io/v1',

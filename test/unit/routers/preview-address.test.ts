@@ -15,8 +15,8 @@ import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
 import { buildIngressWithAction, STABLE_ONLY_ACTION } from './alb-ingresses.ts';
 import { buildIngressPath, buildIngressWithRules } from './ingresses.ts';
-import { buildObjectForRef } from './lists.ts';
-import { buildCheckoutRef } from './preview-opening.ts';
+import { buildCheckoutRef } from './preview-helpers.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 const stableBackend = { name: 'checkout', port: 80 };
 const glooRouteAction = { single: { kube: { ref: { name: 'checkout', namespace: 'shop' }, port: 80 } } };

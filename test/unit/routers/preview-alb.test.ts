@@ -14,7 +14,7 @@ import {
   openPreviewInSnapshot,
   rollBackPreview,
   withAnnotationRemoved,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
 
 const PREFIX = 'alb.ingress.kubernetes.io/';
 const PREVIEW_ACTION_NAME = 'canary-rollout-preview-checkout';

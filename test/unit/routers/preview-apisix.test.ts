@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
-import { buildObjectForRef } from './lists.ts';
 import {
   buildCheckoutRef,
   buildSameKindObjects,
@@ -10,7 +9,8 @@ import {
   getPreviewErrorsForSpec,
   HEADER_COHORT,
   openPreviewAndGetSpec,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 const ref = buildCheckoutRef('apisix.apache.org/v2', 'ApisixRoute');
 const backends = [{ serviceName: 'checkout', servicePort: 80 }];

@@ -3,7 +3,6 @@ import type { Cohort } from '../../../src/model/traffic.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
-import { buildObjectForRef } from './lists.ts';
 import {
   buildCheckoutRef,
   COOKIE_COHORT,
@@ -11,7 +10,8 @@ import {
   HEADER_COHORT,
   openPreviewInSnapshot,
   PREVIEW_COOKIE_PATTERN,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 const ref = buildCheckoutRef('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 const previewCondition = { header: { name: 'x-canary', exact: 'always' } };

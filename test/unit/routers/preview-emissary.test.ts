@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
-import { buildObjectForRef } from './lists.ts';
 import {
   buildCheckoutRef,
   buildSameKindObjects,
@@ -11,7 +10,8 @@ import {
   HEADER_COHORT,
   openPreviewAndGetSpec,
   PREVIEW_COOKIE_PATTERN,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 describe("the preview's Mapping", () => {
   const ref = buildCheckoutRef('getambassador.io/v3alpha1', 'Mapping');

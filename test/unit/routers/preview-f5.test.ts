@@ -3,7 +3,6 @@ import type { Cohort } from '../../../src/model/traffic.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';
 import { asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
-import { buildObjectForRef } from './lists.ts';
 import {
   buildCheckoutRef,
   COOKIE_COHORT,
@@ -12,7 +11,8 @@ import {
   isPreviewOpenInSnapshot,
   openPreviewInSnapshot,
   rollBackPreview,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 const ref = buildCheckoutRef('k8s.nginx.org/v1', 'VirtualServer');
 const upstreams = [

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { glooRouter } from '../../../src/routers/gloo.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
 import { glooRouteTableCrd, glooVirtualServiceCrd } from '../../e2e/schemas/gloo.ts';
-import { createCrdValidator } from './faults.ts';
+import { createCrdValidator } from './controller-validation.ts';
 import {
   buildGlooObject,
   buildKubeDestination,
@@ -21,7 +21,7 @@ import {
   HEADER_COHORT,
   openPreviewInSnapshot,
   PREVIEW_COOKIE_PATTERN,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
 
 const PREVIEW_ROUTE_NAME = 'canary-rollout-preview-checkout';
 const previewHeader = { name: 'x-canary', value: 'always' };

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { kumaRouter } from '../../../src/routers/kuma.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
 import { kumaMeshHttpRouteCrd } from '../../e2e/schemas/kuma.ts';
-import { createCrdValidator } from './faults.ts';
+import { createCrdValidator } from './controller-validation.ts';
 import {
   buildBackendByLabels,
   buildBackendByName,
@@ -18,7 +18,7 @@ import {
   HEADER_COHORT,
   openPreviewInSnapshot,
   PREVIEW_COOKIE_PATTERN,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
 
 const ref = buildKumaRouteRef();
 const buildPathMatch = (value: string) => ({ path: { type: 'PathPrefix', value } });

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
-import { buildObjectForRef } from './lists.ts';
 import {
   buildCheckoutRef,
   COOKIE_COHORT,
@@ -14,7 +13,8 @@ import {
   openPreviewInSnapshot,
   rollBackPreview,
   withAnnotationRemoved,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
+import { buildObjectForRef } from './weighted-backends.ts';
 
 describe("the preview's Ingress for Skipper", () => {
   const ref = buildCheckoutRef('networking.k8s.io/v1', 'Ingress', 'ingresses');

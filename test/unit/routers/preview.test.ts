@@ -11,7 +11,7 @@ import {
   listPreviewWrittenFields,
   openPreviewAndGetSpec,
   PREVIEW_COOKIE_PATTERN,
-} from './preview-opening.ts';
+} from './preview-helpers.ts';
 import { buildRouterTarget } from './routes.ts';
 
 test('Services that share a route each get their own preview route name', () => {

@@ -14,7 +14,7 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
 import { buildRouterTarget } from './routes.ts';
 
 const stableRef = createObjectRef(DEPLOYMENT, 'shop', 'checkout');

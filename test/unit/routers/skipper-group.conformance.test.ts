@@ -7,7 +7,8 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { createClusterSnapshot } from '../../conformance/world.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
+import { buildRouterTarget } from './routes.ts';
 import {
   type BackendListReader,
   buildObjectForRef,
@@ -15,8 +16,7 @@ import {
   createSplitReader,
   createUnownedFieldsReader,
   withSpecFields,
-} from './lists.ts';
-import { buildRouterTarget } from './routes.ts';
+} from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'zalando.org/v1',

@@ -19,6 +19,7 @@ import {
   readJsonAnnotation,
   withIngressAnnotations,
 } from './ingresses.ts';
+import { buildRouterTarget } from './routes.ts';
 import {
   type BackendListReader,
   createSnapshotBuilder,
@@ -26,8 +27,7 @@ import {
   createUnownedFieldsReader,
   omitAnnotationKeys,
   withSpecFields,
-} from './lists.ts';
-import { buildRouterTarget } from './routes.ts';
+} from './weighted-backends.ts';
 
 const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 

@@ -20,8 +20,8 @@ import {
   readJsonAnnotation,
   withIngressAnnotations,
 } from './ingresses.ts';
-import { buildObjectForRef, createSnapshotBuilder, withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef, createSnapshotBuilder, withSpecFields } from './weighted-backends.ts';
 
 const WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 

@@ -3,8 +3,8 @@ import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { smiRouter } from '../../../src/routers/smi.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { readSnapshotIntoCache } from '../../conformance/world.ts';
-import { buildObjectForRef, createSnapshotBuilder } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef, createSnapshotBuilder } from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'split.smi-spec.io/v1alpha4',

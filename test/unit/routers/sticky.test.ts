@@ -17,7 +17,7 @@ import {
   createClusterSnapshot,
   getSnapshotObject,
 } from '../../conformance/world.ts';
-import { buildCheckoutRef, HEADER_COHORT } from './preview-opening.ts';
+import { buildCheckoutRef, HEADER_COHORT } from './preview-helpers.ts';
 import {
   buildGatewayRoute,
   buildGrpcRouteRef,

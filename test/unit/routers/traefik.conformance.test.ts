@@ -7,7 +7,8 @@ import type { RouterFixture } from '../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../conformance/router-fixture.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
-import { listWeightViolations } from './faults.ts';
+import { listWeightViolations } from './controller-validation.ts';
+import { buildRouterTarget } from './routes.ts';
 import {
   type BackendListReader,
   buildObjectForRef,
@@ -17,8 +18,7 @@ import {
   toSnapshotEntry,
   type WeightedBackend,
   withSpecFields,
-} from './lists.ts';
-import { buildRouterTarget } from './routes.ts';
+} from './weighted-backends.ts';
 
 // Describes how adding the canary as a second Service affects the settings in Traefik's objects.
 

@@ -12,8 +12,8 @@ import {
   listPatchOperations,
   tryApplyRequest,
 } from '../../conformance/world.ts';
-import { buildObjectForRef, withSpecFields } from './lists.ts';
 import { buildRouterTarget } from './routes.ts';
+import { buildObjectForRef, withSpecFields } from './weighted-backends.ts';
 
 const ref: ObjectRef = {
   apiVersion: 'traefik.io/v1alpha1',

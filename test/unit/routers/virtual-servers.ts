@@ -6,7 +6,12 @@ import {
   getSnapshotObject,
   withUpdatedObject,
 } from '../../conformance/world.ts';
-import { type BackendListReader, buildObjectForRef, type WeightedBackend, withSpecFields } from './lists.ts';
+import {
+  type BackendListReader,
+  buildObjectForRef,
+  type WeightedBackend,
+  withSpecFields,
+} from './weighted-backends.ts';
 
 // Builds VirtualServers, and reads them as F5's controller does, independently of the adapter under test.
 

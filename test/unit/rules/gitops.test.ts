@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { downgradeAllowedErrors } from '../../../src/findings/allow.ts';
 import { createObjectRef, HORIZONTAL_POD_AUTOSCALER } from '../../../src/kube/objects/objects.ts';
 import { gitopsCheck } from '../../../src/rules/gitops/gitops.ts';
-import { UNGATED_ROLLOUT_POLICY } from '../../fakes/conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 import { buildThreeStepPlan } from '../rollout/plan.ts';
 import { buildRuleMatcher, stringWithWordsInOrder } from '../workloads/deployment/world.ts';
 import {
@@ -19,7 +19,7 @@ import {
   HELM_RELEASE_METADATA,
   KUSTOMIZATION_METADATA,
   MANAGED_DEPLOYMENT_FIELDS,
-} from './owned.ts';
+} from './gitops-objects.ts';
 
 type OwnerMetadata = Parameters<typeof buildOwnedDeployment>[0];
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bindPlaceholders, findPlaceholders, findUnclosedPlaceholders } from '../../../src/model/placeholders.ts';
 import { anyUnicodeString } from '../../any-characters.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 
 const PLACEHOLDER_VALUES = {
   namespace: 'shop',

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePercentEncoding } from '../../../src/util/percent-encoding.ts';
 import { createSecretFragmentRedactor, createSecretRedactor } from '../../../src/util/redact.ts';
-import { chooseCaseCount } from '../../many.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 
 const PROPERTY_OPTIONS = { seed: 20_261_218, numRuns: chooseCaseCount(300, 2_000) };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runSuitesInParallel } from '../room.ts';
+import { runSuitesInParallel } from '../parallel-suites.ts';
 import type { E2eSuite } from '../suite.ts';
 
 const buildSuite = (name: string, releases?: number): E2eSuite => ({

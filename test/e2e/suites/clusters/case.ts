@@ -7,10 +7,10 @@ import {
 } from '../../harness/action.ts';
 import { readAuditEvents, selectWriteEvents } from '../../harness/audit.ts';
 import { type E2eCase, expectRunStatus, expectStablePromoted } from '../../harness/case.ts';
-import type { Semaphore } from '../../harness/gate.ts';
 import type { KubeObject } from '../../harness/json.ts';
+import { expectNoLeftoverObjects } from '../../harness/leftovers.ts';
 import { buildImageRef } from '../../harness/objects.ts';
-import { expectNoLeftoverObjects } from '../../harness/remains.ts';
+import type { Semaphore } from '../../harness/semaphore.ts';
 import {
   buildShortReleaseInputs,
   deployShop,

@@ -1,8 +1,8 @@
 import { expectNoLostRequests, expectRunStatus, expectStablePromoted, runActionOnStack } from '../../harness/case.ts';
 import type { KubeObject } from '../../harness/json.ts';
 import { apiPaths } from '../../harness/kube.ts';
+import { expectNoLeftoverObjects } from '../../harness/leftovers.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../../harness/objects.ts';
-import { expectNoLeftoverObjects } from '../../harness/remains.ts';
 import { buildShortReleaseInputs, waitForPrometheusSamples } from '../../harness/shop.ts';
 import {
   countLostRequests,

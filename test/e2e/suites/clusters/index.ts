@@ -1,11 +1,10 @@
 import { deleteCostlyObjects } from '../../harness/abandon.ts';
 import type { SuiteAssertions } from '../../harness/claims.ts';
-import { createSemaphore } from '../../harness/gate.ts';
+import { createSemaphore } from '../../harness/semaphore.ts';
 import type { SuiteContext } from '../../harness/shop.ts';
 import type { E2eSuite } from '../../harness/suite.ts';
 import { formatAlignedTable } from '../../harness/table.ts';
 import { autoscalingCases } from './autoscaling.ts';
-import { neighbourCases } from './beside.ts';
 import type { ClusterCase, ClusterCaseContext, ClusterCaseOutcome } from './case.ts';
 import { consulClusterCases } from './consul.ts';
 import { controllerCases } from './controllers.ts';
@@ -13,11 +12,12 @@ import { installCommonCrds, STUBBED_KINDS_NOTE } from './crds.ts';
 import { gitopsClusterCases } from './gitops.ts';
 import { manifestClusterCases } from './manifest.ts';
 import { monitorCases } from './monitors.ts';
+import { multipleRejectionCases } from './multiple-rejections.ts';
+import { neighbourCases } from './neighbours.ts';
 import { pairCases } from './pair.ts';
 import { bypassAndCapacityCases } from './paths.ts';
 import { policyCases } from './policies.ts';
 import { sameSelectorCases } from './same-selectors.ts';
-import { multipleRejectionCases } from './together.ts';
 import { unreadablePolicyCases } from './unread.ts';
 import { workloadCases } from './workload.ts';
 

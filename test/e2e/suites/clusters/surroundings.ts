@@ -3,8 +3,8 @@ import type { SuiteAssertions } from '../../harness/claims.ts';
 import { getValueAtPath, type KubeObject } from '../../harness/json.ts';
 import { CUSTOM_KINDS, getCollectionPath, NEIGHBOUR_KINDS } from '../../harness/kinds.ts';
 import type { ApiPath } from '../../harness/kube.ts';
+import { type NamespaceSnapshot, SNAPSHOT_KINDS, takeNamespaceSnapshot } from '../../harness/leftovers.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService } from '../../harness/objects.ts';
-import { type NamespaceSnapshot, SNAPSHOT_KINDS, takeNamespaceSnapshot } from '../../harness/remains.ts';
 import type { E2eShop, SuiteContext } from '../../harness/shop.ts';
 
 /** The kinds that a release may change, and the kinds of the objects around it. */

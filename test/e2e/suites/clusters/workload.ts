@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../harness/json.ts';
+import { admissionCases } from './admission.ts';
 import {
   type ClusterCase,
   type ClusterCaseContext,
@@ -7,7 +8,6 @@ import {
   runRejectionCase,
   runReleaseCase,
 } from './case.ts';
-import { admissionCases } from './room.ts';
 import {
   buildCheckoutServiceAndRoute,
   buildCheckoutWithOverrides,

@@ -5,8 +5,8 @@ import { formatSharePercent, isShareWithinTolerance } from '../../harness/traffi
 import { PROXY_HOST, type ProxyCase } from './case.ts';
 import { F5_PROXY_CASES, F5_SPLIT_SENSITIVE_CASES } from './f5-cases.ts';
 import { buildOpenShiftProxyCases } from './openshift-cases.ts';
-import { type ProxyCaseResult, type ProxyStepTraffic, runProxyCase } from './play.ts';
 import { createSelfSignedKeyPair, readProxyVersion } from './programs.ts';
+import { type ProxyCaseResult, type ProxyStepTraffic, runProxyCase } from './run-case.ts';
 import type { SteadyResponse } from './users.ts';
 
 /** The number of steady requests that a case counts at each weight. */

@@ -1,7 +1,7 @@
 import { deleteCostlyObjects } from '../../harness/abandon.ts';
 import type { ActionRun } from '../../harness/action.ts';
 import type { Measurement, SuiteAssertions } from '../../harness/claims.ts';
-import { createSemaphore, type Semaphore } from '../../harness/gate.ts';
+import { createSemaphore, type Semaphore } from '../../harness/semaphore.ts';
 import type { SuiteContext } from '../../harness/shop.ts';
 import type { E2eSuite } from '../../harness/suite.ts';
 import type { RouterCase } from './case.ts';

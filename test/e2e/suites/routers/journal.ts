@@ -1,7 +1,7 @@
-import type { WeightSpan } from '../../harness/journal.ts';
 import type { KubeObject } from '../../harness/json.ts';
 import { getCollectionPath, getQualifiedKindName } from '../../harness/kinds.ts';
 import type { E2eKubeClient } from '../../harness/kube.ts';
+import type { WeightSpan } from '../../harness/weight-watch.ts';
 import type { ObservedSplit, RouterCase } from './case.ts';
 
 /** The traffic splits between one write and the next. */

@@ -1,12 +1,12 @@
 import type { ActionInputs, ActionRun } from '../../harness/action.ts';
 import { getCollectionPath, getQualifiedKindName } from '../../harness/kinds.ts';
 import type { ApiPath } from '../../harness/kube.ts';
+import { type NamespaceSnapshot, SNAPSHOT_KINDS, takeNamespaceSnapshot } from '../../harness/leftovers.ts';
 import { buildImageRef } from '../../harness/objects.ts';
-import { type NamespaceSnapshot, SNAPSHOT_KINDS, takeNamespaceSnapshot } from '../../harness/remains.ts';
 import { buildShortReleaseInputs, deployShop, type E2eShop, type SuiteContext } from '../../harness/shop.ts';
 import { type RouterCase, STABLE_NAME } from './case.ts';
 import { type SplitJournal, watchRouterSplits } from './journal.ts';
-import { type MockRouterController, startMockRouterController } from './player.ts';
+import { type MockRouterController, startMockRouterController } from './mock-controller.ts';
 
 /** A router case's shop, with its objects as they were before the release. */
 export interface OpenedRouterCase {

@@ -6,7 +6,6 @@ import {
   expectTrafficSplits,
   runActionOnStack,
 } from '../../harness/case.ts';
-import { clipWeightSpansAtWrites } from '../../harness/held.ts';
 import { buildImageRef } from '../../harness/objects.ts';
 import { type SuiteContext, waitForPrometheusSamples } from '../../harness/shop.ts';
 import {
@@ -19,8 +18,9 @@ import {
   type UserTraffic,
   waitUntilAppResponds,
 } from '../../harness/traffic.ts';
+import { clipWeightSpansAtWrites } from '../../harness/weight-spans.ts';
+import { expectAtomicWeightChanges, expectRouterObjectsRestored, expectStrictlyValidatedWrites } from './assertions.ts';
 import { getShopHost, type RouterCase, type RouterDataPlane, STABLE_NAME } from './case.ts';
-import { expectAtomicWeightChanges, expectRouterObjectsRestored, expectStrictlyValidatedWrites } from './claims.ts';
 import {
   buildRouterCaseInputs,
   deployRouterCase,

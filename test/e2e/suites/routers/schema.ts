@@ -6,8 +6,8 @@ import { annotateStateWithCommand, getStateConfigMapPath } from '../../harness/c
 import { getStringAtPath } from '../../harness/json.ts';
 import { buildImageRef } from '../../harness/objects.ts';
 import type { SuiteContext } from '../../harness/shop.ts';
+import { expectAtomicWeightChanges, expectRouterObjectsRestored, expectStrictlyValidatedWrites } from './assertions.ts';
 import { type RouterCase, STABLE_NAME } from './case.ts';
-import { expectAtomicWeightChanges, expectRouterObjectsRestored, expectStrictlyValidatedWrites } from './claims.ts';
 import { computeCommonCanaryShare, type SplitJournal } from './journal.ts';
 import {
   buildRouterCaseInputs,

@@ -3,7 +3,12 @@ import { describe, expect, test } from 'vitest';
 import type { WatchEvent } from '../../../../src/ports/cluster.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';
 import { annotateStateConfigMap, STATE_CONFIG_MAP_REF, withCustomWatch } from '../../rollout/state/store-fixture.ts';
-import { listenForCommands, setUpRunningRollout, TEST_COMMAND_ANNOTATION, waitEventLoopTurns } from './listening.ts';
+import {
+  listenForCommands,
+  setUpRunningRollout,
+  TEST_COMMAND_ANNOTATION,
+  waitEventLoopTurns,
+} from './command-listener.ts';
 
 const { signal } = new AbortController();
 

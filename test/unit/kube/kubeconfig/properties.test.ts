@@ -6,7 +6,7 @@ import { listKubeconfigSecrets } from '../../../../src/config/secrets/kubeconfig
 import { listInputSecrets } from '../../../../src/config/secrets/secrets.ts';
 import { loadKubeconfig } from '../../../../src/kube/kubeconfig/load.ts';
 import { classifyKubeconfigInput } from '../../../../src/kube/kubeconfig/text.ts';
-import { chooseCaseCount } from '../../../many.ts';
+import { chooseCaseCount } from '../../../case-sampling.ts';
 
 const PROPERTY_OPTIONS = { seed: 20_261_219, numRuns: 1_000 };
 /** This many consecutive characters of a credential count as a leak. */

@@ -13,7 +13,7 @@ import {
   MANAGED_DEPLOYMENT_FIELDS,
   MANAGED_REPLICAS_FIELD,
   MANAGED_ROUTE_FIELDS,
-} from '../../rules/owned.ts';
+} from '../../rules/gitops-objects.ts';
 
 const IMAGE_PATH = ['f:spec', 'f:template', 'f:spec', 'f:containers', 'k:{"name":"app"}', 'f:image'];
 const CONFIG_SYNC = { annotations: { 'configmanagement.gke.io/managed': 'enabled' } };

@@ -1,8 +1,8 @@
 import { createAuthenticators } from '../../../../src/providers/auth/index.ts';
 import { createPrometheusProvider } from '../../../../src/providers/prometheus/index.ts';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
+import { chooseCaseCount } from '../../../case-sampling.ts';
 import { defineSeriesProviderConformanceTests } from '../../../conformance/metric-source.ts';
-import { chooseCaseCount } from '../../../many.ts';
 import { buildOidcEnv, createMockCloudAuth } from '../../../sandbox/clouds.ts';
 import { startTestHttpServer } from '../../system/http/server.ts';
 import { CONFORMANCE_QUERIES, clusterWithoutProxy, createScriptedPrometheusHandler } from '../prometheus/server.ts';

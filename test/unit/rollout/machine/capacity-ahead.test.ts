@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/model/plan.ts';
-import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/conduct.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 import { runSimulatedRollout, type WalkOptions } from '../walk.ts';
 import { NO_SIMULATED_FAULTS, type SimulatedFaults } from '../world.ts';

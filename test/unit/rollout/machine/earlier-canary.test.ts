@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Sample, Series } from '../../../../src/model/sample.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
-import { buildRolloutAtFirstWeight, getFirstMetricState, ROLLOUT_START, withCurrentStep } from '../folding.ts';
+import { buildRolloutAtFirstWeight, getFirstMetricState, ROLLOUT_START, withCurrentStep } from '../metric-polls.ts';
 import { COUNTED_ERROR_METRIC } from '../plan.ts';
 
 const DATADOG_PROVIDER = { name: 'datadog', bucketMs: 60_000, delayMs: 20_000, requests: 1 };

@@ -3,7 +3,6 @@ import type { Plan } from '../../../../src/model/plan.ts';
 import type { Rollout } from '../../../../src/model/rollout.ts';
 import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
-import { LATENCY_HISTOGRAM_METRIC } from '../bench.ts';
 import { buildStatusWithInstances } from '../counting.ts';
 import {
   buildErrorCounterSample,
@@ -16,7 +15,7 @@ import {
   recordCounterTotals,
   withCurrentStep,
   withTrafficReturningToStable,
-} from '../folding.ts';
+} from '../metric-polls.ts';
 import {
   buildThreeStepPlan,
   COUNTED_ERROR_METRIC,
@@ -24,6 +23,7 @@ import {
   P99_THRESHOLD_METRIC,
   POD_SPLIT_CAPABILITIES,
 } from '../plan.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../verdict-builders.ts';
 
 /** Records polls five seconds apart, starting from counters at zero. */
 const recordPolls = (

@@ -5,7 +5,7 @@ import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts'
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { computeObservedShare } from '../../../../src/rollout/machine/step-gate.ts';
 import { buildStatusWithInstances } from '../counting.ts';
-import { EMPTY_OBSERVATION } from '../folding.ts';
+import { EMPTY_OBSERVATION } from '../metric-polls.ts';
 import { buildThreeStepPlan } from '../plan.ts';
 
 const START = 100_000;

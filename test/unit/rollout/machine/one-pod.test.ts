@@ -9,7 +9,7 @@ import {
   EMPTY_OBSERVATION,
   getFirstMetricState,
   ROLLOUT_START,
-} from '../folding.ts';
+} from '../metric-polls.ts';
 
 const NOW = ROLLOUT_START + 15_000;
 

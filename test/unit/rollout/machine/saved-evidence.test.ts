@@ -12,7 +12,7 @@ import {
   ROLLOUT_START,
   recordCounterTotals,
   withCurrentStep,
-} from '../folding.ts';
+} from '../metric-polls.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../plan.ts';
 import { CHECKOUT_STATE_BOUNDS, roundTripRollout, SAVED_STATE_HOLDER } from '../state/store-fixture.ts';
 

@@ -14,7 +14,7 @@ import {
   getFirstMetricState,
   ROLLOUT_START,
   withCurrentStep,
-} from '../folding.ts';
+} from '../metric-polls.ts';
 import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../plan.ts';
 
 const INSTANT_METRIC: MeasuredSpec = { ...P99_THRESHOLD_METRIC, query: 'max(queue_length{pod=~"{{pods}}"})' };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
-import { buildRolloutAtFirstWeight, ROLLOUT_START, recordCounterTotals, withCurrentStep } from '../folding.ts';
+import { buildRolloutAtFirstWeight, ROLLOUT_START, recordCounterTotals, withCurrentStep } from '../metric-polls.ts';
 
 const HOUR = 3_600_000;
 

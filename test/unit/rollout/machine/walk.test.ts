@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/model/plan.ts';
-import { chooseCaseCount } from '../../../many.ts';
+import { chooseCaseCount } from '../../../case-sampling.ts';
 import { deepFreeze, listBrokenFinalInvariants, listBrokenInvariants } from '../invariants.ts';
 import {
   AUTOSCALED_TARGET,
@@ -11,7 +11,7 @@ import {
   POD_SPLIT_CAPABILITIES,
 } from '../plan.ts';
 import { createMulberry32Random } from '../random.ts';
-import { formatTranscriptTurn } from '../script.ts';
+import { formatTranscriptTurn } from '../transcript.ts';
 import { runSimulatedRollout, type WalkResult } from '../walk.ts';
 import { NO_SIMULATED_FAULTS, type SimulatedFaults } from '../world.ts';
 

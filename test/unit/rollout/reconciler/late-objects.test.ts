@@ -22,7 +22,12 @@ import {
   OWN_FENCING_ANNOTATIONS,
   reconcilerFencingGuard,
 } from './adapters.ts';
-import { buildSiblingRoutePlan, buildSiblingSplitRoute, mockSiblingRouter, SIBLING_ROUTE_REF } from './making.ts';
+import {
+  buildSiblingRoutePlan,
+  buildSiblingSplitRoute,
+  mockSiblingRouter,
+  SIBLING_ROUTE_REF,
+} from './sibling-router.ts';
 
 // In these tests, a run that lost its lock had sent a create request. It arrives after the next run (token-1) has
 // claimed all objects.

@@ -24,7 +24,12 @@ import {
   reconcilerFencingGuard,
   SPLIT_ROUTE_REF,
 } from './adapters.ts';
-import { buildSiblingRoutePlan, buildSiblingSplitRoute, mockSiblingRouter, SIBLING_ROUTE_REF } from './making.ts';
+import {
+  buildSiblingRoutePlan,
+  buildSiblingSplitRoute,
+  mockSiblingRouter,
+  SIBLING_ROUTE_REF,
+} from './sibling-router.ts';
 
 const createClusterWithRoute = (...siblingRoutes: readonly KubeObject[]): FakeCluster =>
   createFakeCluster({

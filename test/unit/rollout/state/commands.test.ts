@@ -9,7 +9,7 @@ import {
   TEST_COMMAND_BY_ANNOTATION,
   TEST_COMMAND_ID_ANNOTATION,
   waitEventLoopTurns,
-} from '../../kube/client/listening.ts';
+} from '../../kube/client/command-listener.ts';
 import { annotateLikeKubectl, annotateStateConfigMap, STATE_CONFIG_MAP_REF, withCustomWatch } from './store-fixture.ts';
 
 const { signal } = new AbortController();

@@ -7,7 +7,7 @@ import {
   TEST_COMMAND_BY_ANNOTATION,
   TEST_COMMAND_ID_ANNOTATION,
   waitEventLoopTurns,
-} from '../../kube/client/listening.ts';
+} from '../../kube/client/command-listener.ts';
 import {
   annotateStateConfigMap,
   createStateStoreFixture,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/model/rollout.ts';
-import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/conduct.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
+import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 import { createStateStoreFixture, firstRunHolder, STATE_CONFIG_MAP_REF } from './store-fixture.ts';
 
 const { signal } = new AbortController();

@@ -19,7 +19,7 @@ import {
   shStartApiServer,
   shStopApiServer,
   type WatchdogScriptResult,
-} from './world.ts';
+} from './script-runner.ts';
 
 const HTTP_ROUTE_ID = 'httproutes.v1.gateway.networking.k8s.io-checkout';
 const GRPC_ROUTE_ID = 'grpcroutes.v1.gateway.networking.k8s.io-checkout-grpc';

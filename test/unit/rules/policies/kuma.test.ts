@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { buildShopObject } from '../../workloads/deployment/world.ts';
-import { runClusterCheck } from '../around.ts';
+import { runClusterCheck } from '../run-cluster-check.ts';
 
 const buildKumaPolicy = (kind: string, plural: string, spec: unknown): KubeObject =>
   buildShopObject({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'one', { spec });

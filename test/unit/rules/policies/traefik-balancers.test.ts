@@ -7,8 +7,8 @@ import {
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
 import { checkTraefikSharedBalancers } from '../../../../src/rules/policies/services.ts';
-import { buildObjectForRef } from '../../routers/lists.ts';
 import { buildRouterTarget } from '../../routers/routes.ts';
+import { buildObjectForRef } from '../../routers/weighted-backends.ts';
 
 const INGRESS_ROUTE_KIND = { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes' };
 const TRAEFIK_SERVICE_KIND = { ...INGRESS_ROUTE_KIND, kind: 'TraefikService', plural: 'traefikservices' };

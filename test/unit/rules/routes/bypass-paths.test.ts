@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { bypassPathsCheck } from '../../../../src/rules/routes/bypass-paths.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { buildClusterIpService, buildShopObject } from '../../workloads/deployment/world.ts';
-import { runClusterCheck, summarizeFindings } from '../around.ts';
+import { runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };

@@ -4,7 +4,7 @@ import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
 import { consulRegistrationCheck } from '../../../../src/rules/routes/consul.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { buildHealthyDeployment, buildShopObject, type LabelMap } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 const buildConsulObject = (kind: string, name: string, spec: object = {}): KubeObject =>
   buildShopObject({ apiVersion: 'consul.hashicorp.com/v1alpha1', kind, plural: `${kind.toLowerCase()}s` }, name, {

@@ -5,7 +5,7 @@ import { routers } from '../../../../src/routers/index.ts';
 import { skipperRouter } from '../../../../src/routers/skipper/skipper.ts';
 import { bypassPathsCheck } from '../../../../src/rules/routes/bypass-paths.ts';
 import { buildShopObject } from '../../workloads/deployment/world.ts';
-import { runClusterCheck } from '../around.ts';
+import { runClusterCheck } from '../run-cluster-check.ts';
 
 /**
  * Builds a route spec that sends traffic to the named Service. A null weight makes it the only backend, without a

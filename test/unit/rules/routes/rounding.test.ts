@@ -3,7 +3,7 @@ import { downgradeAllowedErrors } from '../../../../src/findings/allow.ts';
 import { roundingCheck } from '../../../../src/rules/routes/rounding.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
-import { buildGitopsContext } from '../owned.ts';
+import { buildGitopsContext } from '../gitops-objects.ts';
 
 const buildStep = (weight: number) => ({ weight, intervalMs: 1_000, approval: false });
 const checkFirstWeight = (weight: number, plan = {}) =>

@@ -14,7 +14,7 @@ import {
   stringWithWordsInOrder,
   type WorkloadRequestOverrides,
 } from '../../workloads/deployment/world.ts';
-import { runClusterCheck } from '../around.ts';
+import { runClusterCheck } from '../run-cluster-check.ts';
 
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
 

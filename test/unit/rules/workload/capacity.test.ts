@@ -3,7 +3,7 @@ import { type KubeObject, NODE, POD, RESOURCE_QUOTA } from '../../../../src/kube
 import { capacityCheck } from '../../../../src/rules/workload/capacity.ts';
 import { POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
 import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 /**
  * Stable runs 4 pods that each request half a CPU and 256 MiB. The plan adds 4 canary pods, and 1 surge pod while

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, NODE } from '../../../../src/kube/objects/objects.ts';
 import { hostPortsCheck } from '../../../../src/rules/workload/host-ports.ts';
 import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 const READY_STATUS = { conditions: [{ type: 'Ready', status: 'True' }] };
 

@@ -11,7 +11,7 @@ import {
   buildOwnedReplicaSet,
   resolveTargetOrThrow,
 } from '../../workloads/deployment/world.ts';
-import { summarizeFindings } from '../around.ts';
+import { summarizeFindings } from '../run-cluster-check.ts';
 
 const buildGatedDeployment = (conditionType: string): KubeObject => {
   const stable = buildHealthyDeployment();

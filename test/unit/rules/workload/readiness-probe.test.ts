@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readinessProbeCheck } from '../../../../src/rules/workload/readiness-probe.ts';
 import { buildHealthyDeployment, buildRuleMatcher } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 const PROBE = { httpGet: { path: '/healthz', port: 8080 } };
 const APP = { name: 'app', image: 'app:1', ports: [{ name: 'http', containerPort: 8080 }] };

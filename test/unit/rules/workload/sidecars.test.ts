@@ -10,7 +10,7 @@ import {
   resolveWorkloadFromObjects,
   stringWithWordsInOrder,
 } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck } from '../around.ts';
+import { type ClusterCheckSetup, runClusterCheck } from '../run-cluster-check.ts';
 
 type Containers = readonly Record<string, unknown>[];
 interface PodSpec {

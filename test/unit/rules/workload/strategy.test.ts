@@ -7,7 +7,7 @@ import { strategyCheck } from '../../../../src/rules/workload/strategy.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
 import { buildHealthyDeployment, buildRuleMatcher } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../around.ts';
+import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 const runStrategyCheck = (stable: ReturnType<typeof buildHealthyDeployment>, setup: ClusterCheckSetup = {}) =>
   runClusterCheck(strategyCheck, { stable, spec: { readyTimeoutMs: 60_000 }, ...setup });

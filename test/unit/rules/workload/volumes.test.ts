@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ResourceKind } from '../../../../src/kube/objects/objects.ts';
 import { volumesCheck } from '../../../../src/rules/workload/volumes.ts';
 import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../workloads/deployment/world.ts';
-import { runClusterCheck, summarizeFindings } from '../around.ts';
+import { runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
 
 const PVC_KIND: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
 

@@ -13,7 +13,6 @@ import {
   buildShopObject,
   resolveWorkloadFromObjects,
 } from '../../workloads/deployment/world.ts';
-import { runClusterCheck } from '../around.ts';
 import {
   ARGO_ROUTE_METADATA,
   buildGitopsCache,
@@ -21,7 +20,8 @@ import {
   buildOwnedDeployment,
   buildOwnedRoute,
   KUSTOMIZATION_METADATA,
-} from '../owned.ts';
+} from '../gitops-objects.ts';
+import { runClusterCheck } from '../run-cluster-check.ts';
 
 test('workload findings are worded as in the golden file', async () => {
   const stable = buildHealthyDeployment({ spec: { strategy: { type: 'Recreate' } } });

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../../src/workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { chooseCaseCount } from '../../../many.ts';
+import { chooseCaseCount } from '../../../case-sampling.ts';
 import { parseLabelSelector } from '../../../sandbox/cluster/selectors.ts';
 import {
   buildCacheForTarget,

@@ -19,7 +19,7 @@ import {
   NEW_KNATIVE_TEMPLATE,
   OLD_KNATIVE_TEMPLATE,
   STABLE_REVISION,
-} from '../../routers/ksvc.ts';
+} from '../../routers/knative-services.ts';
 import { buildRuleMatcher, stringWithWordsInOrder } from '../deployment/world.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');

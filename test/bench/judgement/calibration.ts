@@ -1,0 +1,16 @@
+import { calibrateMetric } from '../../../src/analysis/calibration.ts';
+import type { Calibration } from '../../../src/model/plan.ts';
+import type { Sample } from '../../../src/model/sample.ts';
+import { SIMULATED_ERROR_METRIC } from './action-decider.ts';
+import { getSimulatedStepWeight } from './ramp.ts';
+import { countSimulatedCanaryPods } from './world.ts';
+
+/** Calibrates the simulated error-rate metric from stable's history, as pre-flight does. */
+export const calibrateFromHistory = (getHistory: (metric: string) => Sample): Calibration => ({
+  ...calibrateMetric(
+    SIMULATED_ERROR_METRIC,
+    getHistory(SIMULATED_ERROR_METRIC.name),
+    countSimulatedCanaryPods(getSimulatedStepWeight(0)),
+  ),
+  part: 1,
+});

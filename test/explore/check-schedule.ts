@@ -1,0 +1,58 @@
+import { createHash } from 'node:crypto';
+import type { VirtualEnvironment } from '../sandbox/virtual/index.ts';
+import { findInvariantViolations, type InvariantViolation } from './invariants/index.ts';
+import { runSchedule } from './run-schedule.ts';
+import type { Schedule } from './schedule.ts';
+import type { RunRecord, ScheduleTrace } from './trace.ts';
+import { getRunStatusOutput, listWeightChanges } from './trace-queries.ts';
+
+/** The result of running a schedule, with the invariants that it violated. */
+export interface ScheduleResult {
+  readonly schedule: Schedule;
+  readonly broken: readonly InvariantViolation[];
+  /** A hash of the whole trace, which is always the same for the same schedule. */
+  readonly hash: string;
+  readonly ended: string;
+  /** The timeline of events, followed by each run's log. */
+  readonly lines: readonly string[];
+}
+
+const hashTrace = (trace: ScheduleTrace): string =>
+  createHash('sha256')
+    .update(JSON.stringify({ ...trace, moments: [...trace.moments] }))
+    .digest('hex')
+    .slice(0, 12);
+
+const describeRunOutcome = (run: RunRecord): string => {
+  const interruption = run.interrupted === null ? '' : ` after a ${run.interrupted.how}`;
+  return `${run.name} (${run.command}) ${getRunStatusOutput(run) || 'said nothing'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
+};
+
+const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
+  // Formats a time as the logs do, but with tenths of a second.
+  const formatTime = (ms: number): string => new Date(ms).toISOString().slice(11, 21);
+  const weightChanges = listWeightChanges(trace).map(({ at: when, to, byHand }) => ({
+    when,
+    text: `the canary has ${Math.round(to * 1000) / 10} %${byHand ? ', by hand' : ''}`,
+  }));
+  const events = trace.happened.map(({ at: when, act }) => ({ when, text: JSON.stringify(act) }));
+  const moments = [...trace.moments].map(([moment, when]) => ({ when, text: moment }));
+  return [...moments, ...weightChanges, ...events]
+    .sort((a, b) => a.when - b.when)
+    .map(({ when, text }) => `${formatTime(when)}  ${text}`);
+};
+
+export const runAndCheckSchedule = async (virtual: VirtualEnvironment, schedule: Schedule): Promise<ScheduleResult> => {
+  const trace = await runSchedule(virtual, schedule);
+  const runs = [...trace.runs, ...trace.rescues];
+  return {
+    schedule,
+    broken: findInvariantViolations(trace),
+    hash: hashTrace(trace),
+    ended: runs.map(describeRunOutcome).join('; '),
+    lines: [
+      ...formatTimeline(trace),
+      ...runs.flatMap((run) => [`--- ${describeRunOutcome(run)} ${run.image}`, ...run.log.split('\n')]),
+    ],
+  };
+};

@@ -1,0 +1,152 @@
+import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
+import { hasBadVersion, type NewVersionBehaviour, type ReleaseShape } from '../schedule.ts';
+import { getImageForBehaviour, SHOP_STABLE_IMAGE } from '../shop.ts';
+import type { ScheduleTrace } from '../trace.ts';
+import {
+  formatElapsedSeconds,
+  getObjectAtTime,
+  getRunStatusOutput,
+  getSnapshotImage,
+  isClusterReachable,
+  isEveryGateResumed,
+  listDisturbances,
+  listFiredEvents,
+  listObjectSnapshots,
+  listWeightChanges,
+  schedulesAnyChange,
+} from '../trace-queries.ts';
+import { findFirstViolation, type Invariant } from './invariant.ts';
+
+/** The kinds of metrics that detect each bad version. A version that never becomes ready is detected without any. */
+const DETECTING_METRICS: Readonly<Record<NewVersionBehaviour, readonly ReleaseShape['metrics'][]>> = {
+  good: [],
+  'fails half': ['counted', 'scrape', 'query'],
+  // With so few requests this error rate may go undetected, so no invariant requires a rollback.
+  'fails a fifth': [],
+  slow: ['latency'],
+  crashes: ['counted', 'scrape', 'query', 'latency', 'none'],
+};
+
+const isFaultDetectable = ({ schedule: { app, shape } }: ScheduleTrace): boolean =>
+  DETECTING_METRICS[app].includes(shape.metrics);
+
+const badVersionIsNeverPromoted: Invariant = {
+  says: 'a version that fails far more than stable is never promoted',
+  brokenBy: (trace) => {
+    if (!isFaultDetectable(trace) || schedulesAnyChange(trace.schedule, 'incident')) return null;
+    const image = getImageForBehaviour(trace.schedule.app);
+    const version = listObjectSnapshots(trace, 'Deployment', 'checkout').find(
+      ({ object }) => getSnapshotImage(object) === image,
+    );
+    return version === undefined ? null : `stable was updated to ${image}`;
+  },
+};
+
+/** Allows for a scrape, a query, a few failures as evidence, and the rollback itself. */
+const MAX_ROLLBACK_DELAY_MS = 7_000;
+
+const badVersionLosesTrafficQuickly: Invariant = {
+  says: 'a version that fails half of its requests loses its traffic within seconds',
+  brokenBy: (trace) => {
+    const { schedule, users } = trace;
+    const hasOnlyCommands = listDisturbances(schedule).every(({ kind }) => kind === 'command');
+    if (schedule.app !== 'fails half' || !isFaultDetectable(trace) || !hasOnlyCommands || !isClusterReachable(schedule))
+      return null;
+    const failures = users.filter(({ code, version }) => code >= 500 && version !== null && version.includes('bad'));
+    const [firstFailureAt, lastFailureAt] = [failures[0]?.at ?? 0, failures.at(-1)?.at ?? 0];
+    const minWeight = Math.min(...schedule.shape.weights.filter((weight) => weight > 0));
+    const allowedMs = MAX_ROLLBACK_DELAY_MS * (minWeight < 20 ? 2 : 1);
+    return lastFailureAt - firstFailureAt <= allowedMs
+      ? null
+      : `users met its failures for ${formatElapsedSeconds(lastFailureAt - firstFailureAt)}`;
+  },
+};
+
+const goodVersionIsPromoted: Invariant = {
+  says: 'a good version without any trouble is promoted',
+  brokenBy: ({ schedule, runs }) => {
+    if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || listDisturbances(schedule).length > 0) return null;
+    const outcomes = runs.map((run) => `${getRunStatusOutput(run)} (${run.outputs['reason-code']})`);
+    return runs.some((run) => getRunStatusOutput(run) === 'promoted') ? null : `it ended as ${outcomes.join(', ')}`;
+  },
+};
+
+/** These faults may end a release. A 422 is permanent, and a token that keeps getting 401 is as good as none. */
+const FATAL_FAULTS: readonly string[] = ['422', '401'];
+const MAX_SHORT_FAULT_MS = 5_000;
+
+const goodVersionSurvivesShortFaults: Invariant = {
+  says: 'a good version is promoted through short trouble with servers, and any with GitHub',
+  brokenBy: ({ schedule, runs }) => {
+    const acts = listDisturbances(schedule);
+    const isShort = acts.every(
+      (act) =>
+        act.kind === 'trouble' &&
+        (act.side === 'github' || (act.forMs <= MAX_SHORT_FAULT_MS && !FATAL_FAULTS.includes(act.fault))),
+    );
+    if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || acts.length !== 1 || !isShort) return null;
+    const [run] = runs;
+    const isDone = runs.some((candidate) => getRunStatusOutput(candidate) === 'promoted');
+    return isDone || run === undefined ? null : `it ended as ${getRunStatusOutput(run)}: ${run.outputs['reason']}`;
+  },
+};
+
+const goodVersionIsNotBlamed: Invariant = {
+  says: 'a version that fails no more than stable is not blamed for its failures',
+  brokenBy: ({ schedule, runs, users }) => {
+    if (hasBadVersion(schedule)) return null;
+    return findFirstViolation(runs, (run) => {
+      if (run.outputs['reason-code'] !== 'metric-failed') return null;
+      const requestsDuringRun = users.filter(({ at }) => at >= run.startedAt && at <= run.endedAt);
+      const computeErrorRate = (isStable: boolean): number => {
+        const requests = requestsDuringRun.filter(
+          ({ service, version }) =>
+            (schedule.shape.route === 'selector'
+              ? version === getImageTag(SHOP_STABLE_IMAGE)
+              : service === 'shop/checkout') === isStable,
+        );
+        return requests.filter(({ code }) => code >= 500).length / Math.max(1, requests.length);
+      };
+      return computeErrorRate(false) > computeErrorRate(true) ? null : `${run.name}: ${run.outputs['reason']}`;
+    });
+  },
+};
+
+const NO_DATA_FAULTS: readonly string[] = ['down', 'stall', '401', '429', 'broken JSON', 'NaN', 'missing arm'];
+
+const noWeightIncreaseWithoutMetrics: Invariant = {
+  says: 'no weight grows while nothing can be judged',
+  brokenBy: (trace) => {
+    const { schedule } = trace;
+    const usesMetricsProvider = schedule.shape.metrics === 'counted' || schedule.shape.metrics === 'query';
+    if (
+      !usesMetricsProvider ||
+      listFiredEvents(trace, 'command').length > 0 ||
+      listFiredEvents(trace, 'run').length > 0
+    )
+      return null;
+    const changes = listWeightChanges(trace).filter(({ byHand }) => !byHand);
+    const outages = listFiredEvents(trace, 'trouble').filter(
+      ({ act }) => act.side === 'metrics' && NO_DATA_FAULTS.includes(act.fault),
+    );
+    return findFirstViolation(changes, ({ at, from, to }) => {
+      const since = changes.findLast((change) => change.at < at)?.at ?? 0;
+      const isBeforePromotion =
+        getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', at)) === SHOP_STABLE_IMAGE;
+      if (!(to > from && from > 0) || !isBeforePromotion) return null;
+      const coveringOutage = outages.find((outage) => outage.at <= since && outage.at + outage.act.forMs >= at);
+      return coveringOutage === undefined
+        ? null
+        : `from ${from * 100} % to ${to * 100} % while the store was ${coveringOutage.act.fault}`;
+    });
+  },
+};
+
+export const ANALYSIS_INVARIANTS: readonly Invariant[] = [
+  badVersionIsNeverPromoted,
+  badVersionLosesTrafficQuickly,
+  goodVersionIsPromoted,
+  goodVersionSurvivesShortFaults,
+  goodVersionIsNotBlamed,
+  noWeightIncreaseWithoutMetrics,
+];

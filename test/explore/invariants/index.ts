@@ -1,0 +1,39 @@
+import type { ScheduleTrace } from '../trace.ts';
+import { ANALYSIS_INVARIANTS } from './analysis.ts';
+import { APPLICATION_INVARIANTS } from './application.ts';
+import { COMMAND_INVARIANTS } from './commands.ts';
+import { EARLY_EXPOSURE_INVARIANTS } from './early-exposure.ts';
+import type { Invariant } from './invariant.ts';
+import { LIFECYCLE_INVARIANTS } from './lifecycle.ts';
+import { LOAD_INVARIANTS } from './load.ts';
+import { OUTCOME_INVARIANTS } from './outcomes.ts';
+import { REPORT_INVARIANTS } from './reports.ts';
+import { STICKY_INVARIANTS } from './sticky.ts';
+import { WEIGHT_INVARIANTS } from './weights.ts';
+import { LOCK_INVARIANTS } from './writers.ts';
+
+/** The invariants that are checked against every trace. */
+export const INVARIANTS: readonly Invariant[] = [
+  ...ANALYSIS_INVARIANTS,
+  ...WEIGHT_INVARIANTS,
+  ...EARLY_EXPOSURE_INVARIANTS,
+  ...LOAD_INVARIANTS,
+  ...STICKY_INVARIANTS,
+  ...LOCK_INVARIANTS,
+  ...COMMAND_INVARIANTS,
+  ...LIFECYCLE_INVARIANTS,
+  ...APPLICATION_INVARIANTS,
+  ...REPORT_INVARIANTS,
+  ...OUTCOME_INVARIANTS,
+];
+
+export interface InvariantViolation {
+  readonly says: string;
+  readonly seen: string;
+}
+
+export const findInvariantViolations = (trace: ScheduleTrace): readonly InvariantViolation[] =>
+  INVARIANTS.flatMap(({ says, brokenBy }) => {
+    const violation = brokenBy(trace);
+    return violation === null ? [] : [{ says, seen: violation }];
+  });

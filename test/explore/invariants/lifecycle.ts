@@ -1,0 +1,107 @@
+// Invariants for the promotion phase, and for the identity and order of workflow runs.
+
+import { getImageForBehaviour } from '../shop.ts';
+import type { RunRecord, ScheduleTrace } from '../trace.ts';
+import {
+  formatElapsedSeconds,
+  getCanaryShareAtTime,
+  getDeploymentCounts,
+  getObjectAtTime,
+  getRunStatusOutput,
+  getSnapshotImage,
+  isClusterReachable,
+  listFiredEvents,
+  SHOP_CANARY_NAME,
+  targetsManagedObject,
+} from '../trace-queries.ts';
+import { findFirstViolation, type Invariant } from './invariant.ts';
+
+const countReadyPods = (trace: ScheduleTrace, name: string, at: number): number =>
+  getDeploymentCounts(getObjectAtTime(trace, 'Deployment', name, at)).readyReplicas ?? 0;
+
+/** By this time even the slowest router has confirmed the previous weight, and the failover weight has been written. */
+const FAILOVER_MS = 8_000;
+
+const emptyCanaryFailsOver: Invariant = {
+  says: 'users do not stay on a canary without pods while stable has some',
+  brokenBy: (trace) => {
+    const [run] = trace.runs;
+    if (run === undefined || !isClusterReachable(trace.schedule)) return null;
+    return findFirstViolation(listFiredEvents(trace, 'change'), ({ at, act }) => {
+      const deadline = at + FAILOVER_MS;
+      if (act.what !== 'canary evicted' || deadline >= (run.interrupted?.at ?? run.endedAt)) return null;
+      const isStranded =
+        countReadyPods(trace, SHOP_CANARY_NAME, deadline) === 0 && countReadyPods(trace, 'checkout', deadline) > 0;
+      const share = getCanaryShareAtTime(trace, deadline);
+      return isStranded && share > 0
+        ? `it still had ${share * 100} % ${formatElapsedSeconds(FAILOVER_MS)} later`
+        : null;
+    });
+  },
+};
+
+const movedTagIsNotPromoted: Invariant = {
+  says: 'a tag that was pushed again during the steps is not promoted',
+  brokenBy: (trace) => {
+    const [run] = trace.runs;
+    const moved = listFiredEvents(trace, 'change').find(({ act }) => act.what === 'tag moved');
+    if (run === undefined || moved === undefined || getRunStatusOutput(run) !== 'promoted') return null;
+    const isDuringSteps =
+      countReadyPods(trace, SHOP_CANARY_NAME, moved.at) > 0 &&
+      getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', moved.at)) !== run.image;
+    return isDuringSteps ? `${run.name} promoted it` : null;
+  },
+};
+
+/** A command in the ConfigMap counts as a write too, because the run that holds the lock would obey it. */
+const describeFirstWrite = ({ writes }: ScheduleTrace, { name }: RunRecord): string | null => {
+  const call = writes.find(
+    (write) =>
+      write.user === name && write.code < 300 && (targetsManagedObject(write) || write.resource === 'configmaps'),
+  );
+  return call === undefined ? null : `${name}: ${call.verb} ${call.resource} ${call.name}`;
+};
+
+/** True if a newer run's rollout was open, or had been promoted, before this job began. */
+const isOvertakenByNewerRun = (trace: ScheduleTrace, { startedAt, endedAt }: RunRecord): boolean => {
+  const isRolloutOpen = (at: number): boolean =>
+    getObjectAtTime(trace, 'ConfigMap', 'canary-rollout-checkout', at) !== null;
+  const isPromoted = trace.runs.some(
+    (run) => !run.isOlder && getRunStatusOutput(run) === 'promoted' && run.endedAt < startedAt,
+  );
+  return isPromoted || (isRolloutOpen(startedAt) && isRolloutOpen(Math.min(endedAt, startedAt + 500)));
+};
+
+const olderRunDoesNotInterfere: Invariant = {
+  says: 'a job of an older run neither replaces nor steers the release of a newer one',
+  brokenBy: (trace) => {
+    const older = trace.runs.filter(({ isOlder }) => isOlder);
+    return findFirstViolation(older, (run) =>
+      isOvertakenByNewerRun(trace, run) ? describeFirstWrite(trace, run) : null,
+    );
+  },
+};
+
+const rerunStopsAtGate: Invariant = {
+  says: 'a re-run does not pass the gate at which its first attempt ended',
+  brokenBy: (trace) => {
+    const { schedule, runs } = trace;
+    if (schedule.shape.until === null || listFiredEvents(trace, 'command').length > 0) return null;
+    if (listFiredEvents(trace, 'run').some(({ act }) => act.as !== 're-run')) return null;
+    const rerun = runs.find((run, index) => index > 0 && run.image === getImageForBehaviour(schedule.app));
+    const hasPassedGate =
+      rerun !== undefined &&
+      ['promoted', 'halted'].includes(getRunStatusOutput(rerun)) &&
+      runs[0]?.outputs['status'] === 'paused';
+    return hasPassedGate && listFiredEvents(trace, 'change').length === 0
+      ? `${rerun.name} ended as ${getRunStatusOutput(rerun)}`
+      : null;
+  },
+};
+
+export const LIFECYCLE_INVARIANTS: readonly Invariant[] = [
+  emptyCanaryFailsOver,
+  movedTagIsNotPromoted,
+  olderRunDoesNotInterfere,
+  rerunStopsAtGate,
+];

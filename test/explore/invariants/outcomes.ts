@@ -1,0 +1,246 @@
+import { listScheduledActions, type Schedule } from '../schedule.ts';
+import { RECOVERY_IMAGE } from '../shop.ts';
+import type { RunRecord, ScheduleTrace } from '../trace.ts';
+import {
+  formatElapsedSeconds,
+  getCanaryShareAtTime,
+  getObjectAtTime,
+  getRunStatusOutput,
+  getSnapshotImage,
+  getStableUpdateTime,
+  hasCanaryBackendAtTime,
+  isClusterReachable,
+  listDisturbances,
+  listFiredEvents,
+  listObjectSnapshots,
+  listWeightChanges,
+  schedulesAnyChange,
+  targetsManagedObject,
+} from '../trace-queries.ts';
+import { findFirstViolation, type Invariant } from './invariant.ts';
+
+const listAllRuns = ({ runs, rescues }: ScheduleTrace): readonly RunRecord[] => [...runs, ...rescues];
+
+/** Allows a minute each for the lock, for pods and for people, plus the run's own duration. */
+const MAX_RUN_DURATION_MS = 240_000;
+
+const runsEndInTime: Invariant = {
+  says: 'every run ends by itself, in time',
+  brokenBy: (trace) => {
+    const faultMs = listScheduledActions(trace.schedule, 'trouble').reduce((sum, { forMs }) => sum + forMs, 0);
+    return findFirstViolation(listAllRuns(trace), ({ name, isTooLong, startedAt, endedAt }) => {
+      const durationMs = endedAt - startedAt;
+      return !isTooLong && durationMs <= MAX_RUN_DURATION_MS + faultMs
+        ? null
+        : `${name} took ${formatElapsedSeconds(durationMs)}`;
+    });
+  },
+};
+
+const noInternalErrors: Invariant = {
+  says: 'no run ends with an internal error',
+  brokenBy: (trace) =>
+    findFirstViolation(listAllRuns(trace), ({ name, everything }) => {
+      const line = everything.split('\n').find((candidate) => /internal error|UnhandledPromise/i.test(candidate));
+      return line === undefined ? null : `${name}: ${line}`;
+    }),
+};
+
+const noRequestIsLost: Invariant = {
+  says: 'no request of a user is lost on its way',
+  brokenBy: ({ schedule, users }) => {
+    // A request that is in flight when a pod dies is lost, rollout or not.
+    if (schedulesAnyChange(schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
+    const lost = users.filter((request) => request.lost !== null);
+    const [firstLost] = lost;
+    return firstLost === undefined
+      ? null
+      : `${lost.length} of ${users.length}, the first for ${firstLost.service}: ${firstLost.lost}`;
+  },
+};
+
+const FINAL_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
+
+const finishedRolloutLeavesNothing: Invariant = {
+  says: 'a rollout that says it is over has left nothing behind',
+  brokenBy: ({ runs, open, schedule }) => {
+    // The next release has to delete a canary that is kept.
+    if (schedule.shape.holdsFailed && runs.some((run) => getRunStatusOutput(run) === 'rolled-back')) return null;
+    const isOver = runs.every((run) => run.interrupted === null && FINAL_STATUSES.includes(getRunStatusOutput(run)));
+    const isWarned = runs.some(({ outputs }) => !/"warnings":\[\]/.test(outputs['result'] ?? ''));
+    return isOver && !isWarned && open.length > 0 ? open.join(', ') : null;
+  },
+};
+
+const nextReleaseRecovers: Invariant = {
+  says: 'the next release always comes to a healthy end and leaves nothing behind',
+  brokenBy: (trace) => {
+    const { rescues, remains, versions, happened } = trace;
+    if (remains.length > 0) return `left behind: ${remains.join(', ')}`;
+    const last = rescues.at(-1);
+    const image = getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', versions.at(-1)?.at ?? 0));
+    if (last === undefined || image === RECOVERY_IMAGE) return null;
+    // An event whose phase the first release never reached can hit the recovery release, which is then rightly rolled
+    // back.
+    const wasChangedExternally = happened.some(({ at, act }) => act.kind === 'change' && at >= last.startedAt);
+    if (wasChangedExternally && getRunStatusOutput(last) === 'rolled-back') return null;
+    return `${last.name} ended as ${getRunStatusOutput(last)}, and stable runs ${image}`;
+  },
+};
+
+const parsePercentAsShare = (text: string | undefined): number => Number(text) / 100;
+
+/** Compares a run's outputs with the cluster at the time that the run ended. Returns null if they agree. */
+const findOutputMismatch = (trace: ScheduleTrace, run: RunRecord): string | null => {
+  const { outputs, endedAt, image } = run;
+  const stable = getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', endedAt));
+  const weight = getCanaryShareAtTime(trace, endedAt);
+  const reportedWeight = parsePercentAsShare(outputs['final-weight']);
+  switch (getRunStatusOutput(run)) {
+    case 'promoted':
+      if (image !== '' && stable !== image) return `promoted, and stable runs ${stable}`;
+      return weight === 0 && reportedWeight === 1
+        ? null
+        : `promoted, final weight ${reportedWeight * 100}, and the route has ${weight * 100} %`;
+    case 'rolled-back':
+    case 'aborted':
+      if (image !== '' && stable === image) return `${getRunStatusOutput(run)}, and stable runs ${stable}`;
+      return weight === 0 && reportedWeight === 0
+        ? null
+        : `${getRunStatusOutput(run)}, final weight ${reportedWeight * 100}, and the route has ${weight * 100} %`;
+    case 'rejected': {
+      const write = trace.writes.find(
+        (call) => call.user === run.name && targetsManagedObject(call) && call.code < 300,
+      );
+      return write === undefined ? null : `rejected, and it had written ${write.resource} ${write.name}`;
+    }
+    default:
+      return null;
+  }
+};
+
+const outputsMatchCluster: Invariant = {
+  says: 'the outputs say the same as the cluster',
+  brokenBy: (trace) => {
+    if (listFiredEvents(trace, 'run').length > 0 || schedulesAnyChange(trace.schedule, 'weights edited')) return null;
+    return findFirstViolation(listAllRuns(trace), (run) => {
+      const mismatch = findOutputMismatch(trace, run);
+      return mismatch === null ? null : `${run.name} says ${mismatch}`;
+    });
+  },
+};
+
+const EXIT_CODE_BY_STATUS: Readonly<Record<string, number>> = {
+  promoted: 0,
+  unchanged: 0,
+  paused: 0,
+  accepted: 0,
+  'rolled-back': 1,
+  halted: 1,
+  rejected: 1,
+};
+
+const exitCodeMatchesStatus: Invariant = {
+  says: 'the step fails exactly when the release does',
+  brokenBy: (trace) =>
+    findFirstViolation(listAllRuns(trace), (run) => {
+      const expected = EXIT_CODE_BY_STATUS[getRunStatusOutput(run)];
+      if (expected === undefined || run.interrupted !== null || run.code === expected) return null;
+      return `${run.name} ended as ${getRunStatusOutput(run)} with exit ${run.code}`;
+    }),
+};
+
+/** A cancelled run sends its rollback request within 300 ms. The rest allows for network latency. */
+export const MAX_CANCEL_DELAY_MS = 400;
+
+/**
+ * True if the API server is reachable and there is exactly one disturbance other than server faults, such as a cancel
+ * or a kill.
+ */
+export const hasSingleInterruption = (schedule: Schedule): boolean => {
+  const interruptions = listDisturbances(schedule).filter(({ kind }) => kind !== 'trouble');
+  return interruptions.length === 1 && isClusterReachable(schedule);
+};
+
+const cancelReturnsTraffic: Invariant = {
+  says: 'a run that is cancelled returns all traffic at once',
+  brokenBy: (trace) => {
+    const { schedule, runs } = trace;
+    const at = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted.at : null;
+    if (at === null || !hasSingleInterruption(schedule) || schedule.shape.onCancel === 'keep') return null;
+    if (schedule.shape.route === 'replicas' || at + MAX_CANCEL_DELAY_MS >= getStableUpdateTime(trace)) return null;
+    const remainingShare = getCanaryShareAtTime(trace, at + MAX_CANCEL_DELAY_MS);
+    return remainingShare === 0
+      ? null
+      : `the canary still had ${remainingShare * 100} % ${MAX_CANCEL_DELAY_MS} ms later`;
+  },
+};
+
+const postStepCleansUp: Invariant = {
+  says: 'where the machine lives on, the post step ends what the main step began',
+  brokenBy: (trace) => {
+    const { schedule, open, runs } = trace;
+    const [run] = runs;
+    const hasPost = listFiredEvents(trace, 'kill').some(({ act }) => act.hasPost) || run?.interrupted?.how === 'cancel';
+    if (run?.interrupted == null || !hasPost || !hasSingleInterruption(schedule)) return null;
+    if (schedule.shape.onCancel === 'keep' || run.interrupted.at >= getStableUpdateTime(trace) - 1_000) return null;
+    return open.length === 0 ? null : `left behind: ${open.join(', ')}`;
+  },
+};
+
+const ROUTE_CHANGES: readonly string[] = ['weights edited', 'entry removed'];
+const WORKLOAD_CHANGES: readonly string[] = ['template edited', 'stable shrunk', 'canary deleted'];
+/** The poll interval of five seconds, plus time for the requests. */
+const MAX_DETECTION_MS = 7_000;
+
+/** A route change is detected before the next weight is written. After the last weight, only a poll can detect it. */
+const canDetectRouteChange = (trace: ScheduleTrace, at: number): boolean => {
+  const until = getStableUpdateTime(trace);
+  const isWritten = listWeightChanges(trace).some((change) => !change.byHand && change.at > at && change.at < until);
+  return hasCanaryBackendAtTime(trace, at - 1) && (isWritten || at + MAX_DETECTION_MS < until);
+};
+
+const canDetectWorkloadChange = (trace: ScheduleTrace, at: number): boolean =>
+  getCanaryShareAtTime(trace, at - 1) > 0 &&
+  at < getStableUpdateTime(trace) &&
+  listWeightChanges(trace).every((change) => change.byHand || change.at <= at || change.at > at + MAX_DETECTION_MS);
+
+const externalChangeEndsRollout: Invariant = {
+  says: 'what others change under a rollout ends it, and is not written over',
+  brokenBy: (trace) => {
+    const { schedule, runs } = trace;
+    const [run] = runs;
+    const wasPromotedByCommand = listFiredEvents(trace, 'command').some(({ act }) => act.word === 'promote');
+    const wasReleasedAgain = trace.runs.some(({ name, image }) => name !== run?.name && image === run?.image);
+    if (
+      run === undefined ||
+      wasPromotedByCommand ||
+      wasReleasedAgain ||
+      !isClusterReachable(schedule) ||
+      schedule.shape.route === 'replicas'
+    )
+      return null;
+    const isUpdated = listObjectSnapshots(trace, 'Deployment', 'checkout').some(
+      ({ object }) => getSnapshotImage(object) === run.image,
+    );
+    return findFirstViolation(listFiredEvents(trace, 'change'), ({ at, act: { what } }) => {
+      const isDetectable = ROUTE_CHANGES.includes(what)
+        ? canDetectRouteChange(trace, at)
+        : WORKLOAD_CHANGES.includes(what) && canDetectWorkloadChange(trace, at);
+      return isDetectable && isUpdated ? `${what}, and it was promoted` : null;
+    });
+  },
+};
+
+export const OUTCOME_INVARIANTS: readonly Invariant[] = [
+  noInternalErrors,
+  noRequestIsLost,
+  runsEndInTime,
+  outputsMatchCluster,
+  exitCodeMatchesStatus,
+  cancelReturnsTraffic,
+  postStepCleansUp,
+  externalChangeEndsRollout,
+  finishedRolloutLeavesNothing,
+  nextReleaseRecovers,
+];

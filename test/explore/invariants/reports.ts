@@ -1,0 +1,82 @@
+import { listScheduledActions } from '../schedule.ts';
+import type { RunRecord, ScheduleTrace } from '../trace.ts';
+import { getRunStatusOutput } from '../trace-queries.ts';
+import { findFirstViolation, type Invariant } from './invariant.ts';
+
+const noSecretIsShown: Invariant = {
+  says: 'no secret is ever shown',
+  brokenBy: ({ runs, rescues, comments, statuses, versions, secrets }) => {
+    const texts = [
+      ...[...runs, ...rescues].map(({ name, everything }) => [name, everything] as const),
+      ...comments.map(({ id, body }) => [`comment ${id}`, body] as const),
+      ...statuses.map(({ description }) => ['the commit status', description] as const),
+      ...versions.map(({ kind, name, object }) => [`${kind} ${name}`, JSON.stringify(object)] as const),
+    ];
+    const leakLocation = findFirstViolation(texts, ([location, text]) =>
+      secrets.some((secret) => text.includes(secret)) ? location : null,
+    );
+    return (
+      leakLocation ??
+      findFirstViolation(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`))
+    );
+  },
+};
+
+const secretsAreMasked: Invariant = {
+  says: 'every secret is masked for whatever else prints it',
+  brokenBy: ({ runs, schedule, secrets }) => {
+    const [password = ''] = secrets;
+    if (schedule.shape.metrics === 'scrape') return null;
+    return findFirstViolation(runs, ({ name, masks, interrupted }) =>
+      interrupted !== null || masks.some((mask) => mask.includes(password)) ? null : `${name} did not mask ${password}`,
+    );
+  },
+};
+
+const gitHubCallsMatchContract: Invariant = {
+  says: 'GitHub is asked as it describes itself',
+  brokenBy: ({ violations }) => violations[0] ?? null,
+};
+
+const stripMarkdown = (text: string): string => text.replaceAll(/[`*]|&nbsp;|&#8203;/g, '').replaceAll(/\s+/g, ' ');
+
+const COMMIT_STATE_BY_STATUS: Readonly<Record<string, string>> = {
+  promoted: 'success',
+  paused: 'pending',
+  'rolled-back': 'failure',
+  aborted: 'failure',
+  halted: 'failure',
+};
+
+/** Returns the run only if it ended undisturbed, no other run reports on the same commit, and GitHub was reachable. */
+const findSoleReportingRun = ({ schedule, runs, rescues }: ScheduleTrace): RunRecord | null => {
+  const isGitHubReachable =
+    listScheduledActions(schedule, 'trouble').every(({ side }) => side !== 'github') && schedule.latency.spikes === 0;
+  const [run] = runs;
+  if (!isGitHubReachable || runs.length !== 1 || rescues.length > 0 || run === undefined || run.interrupted !== null)
+    return null;
+  return getRunStatusOutput(run) in COMMIT_STATE_BY_STATUS ? run : null;
+};
+
+const reportsAgree: Invariant = {
+  says: 'the log’s last line, the commit status and the comment say the same',
+  brokenBy: (trace) => {
+    const run = findSoleReportingRun(trace);
+    if (run === null) return null;
+    const status = trace.statuses.at(-1);
+    const comment = stripMarkdown(trace.comments.find(({ body }) => body.startsWith('<!--'))?.body ?? '');
+    if (status?.state !== COMMIT_STATE_BY_STATUS[getRunStatusOutput(run)])
+      return `${getRunStatusOutput(run)}, and the commit is ${status?.state}`;
+    const lastLine = stripMarkdown(run.lastLine.replace(/…$/, ''));
+    if (status?.description !== run.lastLine.replace(/^\S+ /, ''))
+      return `"${status?.description}" is not "${run.lastLine}"`;
+    return comment.includes(lastLine) ? null : `the comment does not say "${run.lastLine}"`;
+  },
+};
+
+export const REPORT_INVARIANTS: readonly Invariant[] = [
+  noSecretIsShown,
+  secretsAreMasked,
+  gitHubCallsMatchContract,
+  reportsAgree,
+];

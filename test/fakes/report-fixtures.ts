@@ -1,0 +1,423 @@
+import { createConfigFinding } from '../../src/findings/position.ts';
+import type { JournalEntry } from '../../src/model/journal.ts';
+import type { RunOutcome } from '../../src/model/outcome.ts';
+import type { Rollout } from '../../src/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
+import type { PodNote } from '../../src/ports/reporter.ts';
+import { FIRST_RELEASE_FIXTURES } from './first-release-fixtures.ts';
+import {
+  buildErrorStepMetric,
+  buildLatencyStepMetric,
+  buildStepRecord,
+  buildTestObservation,
+  buildTestPlan,
+  buildTestRollout,
+  toEpochMs,
+} from './rollout.ts';
+
+/** The input of a report: a running rollout or the outcome of a run, and the time at which the report is rendered. */
+export interface ReportFixture {
+  readonly situation: { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
+  readonly now: number;
+  readonly journal?: readonly JournalEntry[];
+  readonly pods?: readonly PodNote[];
+}
+
+const buildRunningFixture = (rollout: Rollout, now = '10:04:39'): ReportFixture => ({
+  situation: { kind: 'running', rollout },
+  now: toEpochMs(now),
+});
+const buildFinishedFixture = (rollout: Rollout, extras: Partial<ReportFixture> = {}): ReportFixture => ({
+  situation: { kind: 'finished', rollout },
+  now: rollout.finishedAt ?? 0,
+  ...extras,
+});
+
+const buildJournalEntry = (
+  time: string,
+  group: string,
+  text: string,
+  level: JournalEntry['level'] = 'info',
+): JournalEntry => ({
+  at: toEpochMs(time),
+  group,
+  level,
+  text,
+});
+
+export const SAMPLE_JOURNAL: readonly JournalEntry[] = [
+  buildJournalEntry('10:02:00', 'prepare', 'checked 24 rights, 9 planned writes and 2 metrics; all fine'),
+  buildJournalEntry('10:02:01', 'prepare', 'created Service shop/checkout-canary'),
+  buildJournalEntry('10:02:01', 'prepare', 'created Deployment shop/checkout-canary with 1 pod'),
+  buildJournalEntry('10:02:10', 'step 1 of 5: 5%', 'weight 5% written to httproute/checkout'),
+  buildJournalEntry('10:02:15', 'step 1 of 5: 5%', 'errors 0.08% · 0.09%, p99 212 ms · 208 ms', 'info'),
+];
+
+const failedErrorMetric = buildErrorStepMetric([31, 1204], [4, 4811], {
+  verdict: 'failed',
+  explanation:
+    'canary 2.6% (31/1,204), stable 0.083% (4/4,811) since step 3. Evidence score over a million; rollback threshold 30',
+});
+
+const rolledBackTraffic = {
+  wanted: toWeightOnlyTraffic(0),
+  verified: toWeightOnlyTraffic(0),
+  rung: 'V1',
+  firstAt: toEpochMs('10:02:10'),
+  wayBackSentAt: toEpochMs('10:04:24') + 450,
+  wayBackDoneAt: toEpochMs('10:04:25') + 20,
+  wayBackRefusals: 0,
+} as const;
+
+export const rolledBackRollout = buildTestRollout({
+  phase: 'rolled-back',
+  steps: [
+    buildStepRecord(500, '10:02:10'),
+    buildStepRecord(1000, '10:03:12'),
+    buildStepRecord(2000, '10:04:14', {
+      endedAt: toEpochMs('10:04:24') + 420,
+      heldMs: 10_400,
+      verdict: 'failed',
+      metrics: [failedErrorMetric, buildLatencyStepMetric(0.214, 0.209)],
+    }),
+  ],
+  traffic: rolledBackTraffic,
+  reason: { code: 'metric-failed', text: `errors: ${failedErrorMetric.explanation}`, metric: 'errors' },
+  observation: buildTestObservation(),
+  finishedAt: toEpochMs('10:04:58'),
+});
+
+const failedLatencyMetric = buildLatencyStepMetric(0.812, 0.209, {
+  verdict: 'failed',
+  explanation: 'canary value 812 ms exceeds the threshold of 500 ms',
+});
+
+const promotedSteps = [
+  buildStepRecord(500, '10:02:10'),
+  buildStepRecord(1000, '10:03:12'),
+  buildStepRecord(2000, '10:04:14', { observedShare: 1970 }),
+  buildStepRecord(5000, '10:05:16', {
+    metrics: [buildErrorStepMetric([5, 5000], [5, 5010]), buildLatencyStepMetric(0.211, 0.21)],
+  }),
+  buildStepRecord(8000, '10:06:18', {
+    observedShare: null,
+    metrics: [buildErrorStepMetric([6, 8000], [2, 2000]), buildLatencyStepMetric(0.21, null)],
+  }),
+];
+
+export const promotedRollout = buildTestRollout({
+  phase: 'promoted',
+  steps: promotedSteps,
+  traffic: { ...rolledBackTraffic, wayBackSentAt: null, wayBackDoneAt: null },
+  committedAt: toEpochMs('10:07:30'),
+  reason: { code: 'completed', text: 'The new version serves all traffic.', metric: null },
+  observation: buildTestObservation(),
+  finishedAt: toEpochMs('10:08:12'),
+});
+
+const subject = { namespace: 'shop', deployment: 'checkout', images: ['ghcr.io/acme/checkout:1.4.2'] };
+
+const ROLE_YAML = `apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: canary-rollout
+  namespace: shop
+rules:
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get, patch]
+`;
+
+const podNotes: readonly PodNote[] = [
+  {
+    pod: 'checkout-canary-7d9f6-abcde',
+    state: 'CrashLoopBackOff, 4 restarts, last exit 1',
+    lines: [
+      'starting checkout 1.4.2',
+      '\u001b[31mpanic\u001b[0m: no such table: ```orders```',
+      '<img src=x onerror=alert(1)>',
+    ],
+  },
+];
+
+export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  ...FIRST_RELEASE_FIXTURES,
+  running: { ...buildRunningFixture(buildTestRollout()), journal: SAMPLE_JOURNAL },
+  preparing: buildRunningFixture(
+    buildTestRollout({
+      phase: 'preparing',
+      steps: [],
+      step: -1,
+      traffic: { ...buildTestRollout().traffic, verified: null, firstAt: null },
+    }),
+    '10:02:05',
+  ),
+  'held-no-data': buildRunningFixture(
+    buildTestRollout({
+      steps: [
+        buildStepRecord(500, '10:02:10'),
+        buildStepRecord(1000, '10:03:12', {
+          endedAt: null,
+          heldMs: 12_000,
+          verdict: 'running',
+          observedShare: null,
+          metrics: [
+            buildErrorStepMetric([0, 0], [8, 9000], { verdict: 'pending' }),
+            buildLatencyStepMetric(null, 0.208),
+          ],
+        }),
+      ],
+      waits: [{ kind: 'no-data', metric: 'errors', since: toEpochMs('10:03:25'), why: 'no data from the canary' }],
+    }),
+    '10:03:40',
+  ),
+  'held-too-few-requests': buildRunningFixture(
+    buildTestRollout({
+      steps: [
+        buildStepRecord(500, '10:02:10', {
+          endedAt: null,
+          verdict: 'running',
+          metrics: [buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending' }), buildLatencyStepMetric(0.2, 0.2)],
+        }),
+      ],
+      waits: [
+        {
+          kind: 'evidence',
+          metric: 'errors',
+          why: 'errors: the canary had 7 of the 20 requests that a step needs',
+        },
+      ],
+    }),
+    '10:03:40',
+  ),
+  'rolling-back': buildRunningFixture(
+    {
+      ...rolledBackRollout,
+      phase: 'rolling-back',
+      finishedAt: null,
+      traffic: { ...rolledBackTraffic, verified: null, wayBackDoneAt: null },
+    },
+    '10:04:24',
+  ),
+  'rolled-back-counted': buildFinishedFixture(rolledBackRollout, { journal: SAMPLE_JOURNAL }),
+  'rolled-back-measured': buildFinishedFixture({
+    ...rolledBackRollout,
+    plan: buildTestPlan({ metrics: buildTestPlan().metrics.slice(1) }),
+    metrics: rolledBackRollout.metrics.slice(1),
+    steps: [
+      buildStepRecord(500, '10:02:10', {
+        endedAt: toEpochMs('10:02:40'),
+        heldMs: 29_000,
+        verdict: 'failed',
+        metrics: [failedLatencyMetric],
+      }),
+    ],
+    reason: { code: 'metric-failed', text: `p99: ${failedLatencyMetric.explanation}`, metric: 'p99' },
+  }),
+  'canary-never-ready': buildFinishedFixture(
+    {
+      ...rolledBackRollout,
+      steps: [],
+      step: -1,
+      traffic: { ...rolledBackTraffic, firstAt: null, wayBackSentAt: null, wayBackDoneAt: null },
+      reason: {
+        code: 'canary-not-ready',
+        text: 'The canary did not become ready within 5m: CrashLoopBackOff on 1 of 1 pods',
+        metric: null,
+      },
+      finishedAt: toEpochMs('10:07:10'),
+    },
+    { pods: podNotes },
+  ),
+  promoted: buildFinishedFixture(promotedRollout, { journal: SAMPLE_JOURNAL }),
+  'promoted-with-warnings': buildFinishedFixture({
+    ...promotedRollout,
+    warnings: ['interval 5s is below 10s: few metrics are sampled that often', 'httproute/checkout has no `timeouts`'],
+  }),
+  'halted-promoting': buildFinishedFixture({
+    ...promotedRollout,
+    phase: 'halted',
+    reopensAs: 'promoting',
+    reason: {
+      code: 'promote-failed',
+      text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
+      metric: null,
+    },
+    traffic: { ...promotedRollout.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
+    observation: buildTestObservation({
+      stable: {
+        ...buildTestObservation().stable,
+        ready: 2,
+        replicas: 3,
+        rolledOut: false,
+        template: 'new',
+        problem: 'ImagePullBackOff on 1 of 3 pods',
+      } as never,
+      canary: { ...buildTestObservation().stable, uid: 'u2' } as never,
+    }),
+  }),
+  'aborted-by-cancel': buildFinishedFixture({
+    ...rolledBackRollout,
+    steps: rolledBackRollout.steps.map((step, index) =>
+      index === 2 ? { ...step, verdict: 'aborted', metrics: promotedSteps[2]?.metrics ?? [] } : step,
+    ),
+    reason: { code: 'cancelled', text: 'The workflow run was cancelled.', metric: null },
+  }),
+  'rejected-by-config': {
+    now: toEpochMs('10:02:00'),
+    situation: {
+      kind: 'rejected',
+      reason: { code: 'invalid-config', text: '3 mistakes in the configuration', metric: null },
+      subject,
+      findings: [
+        createConfigFinding(
+          'invalid-steps',
+          { file: 'weights', line: null, column: null, path: '' },
+          '`10, 5`: weights must rise; did you mean `5, 10`?',
+        ),
+        createConfigFinding(
+          'invalid-metric',
+          { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]' },
+          'unknown key `max-incerase`; did you mean `max-increase`?',
+        ),
+        createConfigFinding(
+          'invalid-metric',
+          { file: '.github/canary.yml', line: 15, column: 12, path: 'metrics[1].query' },
+          'unknown placeholder `{{pod}}`; known: `{{pods}}`, `{{namespace}}`',
+        ),
+      ],
+    },
+  },
+  'rejected-by-findings': {
+    now: toEpochMs('10:02:00'),
+    situation: {
+      kind: 'rejected',
+      reason: {
+        code: 'forbidden',
+        text: 'A right is missing in the cluster: `patch` `httproutes` in `shop`',
+        metric: null,
+      },
+      subject,
+      findings: [
+        {
+          rule: 'stable-not-ready',
+          severity: 'warning',
+          code: 'stable-not-healthy',
+          message: 'stable has one replica only',
+          where: 'Deployment shop/checkout',
+          advice: 'two or more survive a node',
+        },
+        {
+          rule: 'rbac-missing',
+          severity: 'error',
+          code: 'forbidden',
+          message: 'may not `patch` `httproutes.gateway.networking.k8s.io` in `shop`; this Role allows it:',
+          where: 'HTTPRoute shop/checkout',
+          advice: ROLE_YAML,
+        },
+      ],
+    },
+  },
+  'lock-held': {
+    now: toEpochMs('10:02:00'),
+    situation: {
+      kind: 'rejected',
+      reason: { code: 'lock-held', text: 'another rollout has held the lock since 10:01 UTC (run 811)', metric: null },
+      findings: [],
+      subject,
+    },
+  },
+  unchanged: {
+    now: toEpochMs('10:02:00'),
+    situation: {
+      kind: 'unchanged',
+      findings: [],
+      reason: {
+        code: 'already-running',
+        text: 'stable already runs `ghcr.io/acme/checkout:1.4.2` and is ready',
+        metric: null,
+      },
+      subject,
+    },
+  },
+  planned: {
+    now: toEpochMs('10:02:00'),
+    situation: {
+      kind: 'planned',
+      reason: { code: 'planned', text: 'The plan was made and nothing was written.', metric: null },
+      details: {
+        plan: buildTestPlan(),
+        findings: [
+          {
+            rule: 'route-delegates',
+            severity: 'warning',
+            code: 'route-unsupported',
+            message: 'the route has no `timeouts`',
+            where: 'HTTPRoute shop/checkout',
+            advice: null,
+          },
+        ],
+        durationMs: 372_000,
+        touches: [
+          { object: 'Service shop/checkout-canary', action: 'create', fields: [] },
+          {
+            object: 'HTTPRoute shop/checkout',
+            action: 'patch',
+            fields: ['/spec/rules/0/backendRefs', '/metadata/annotations'],
+          },
+        ],
+        role: ROLE_YAML,
+        watchdogRole: null,
+        peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
+        foresight: null,
+      },
+    },
+  },
+};
+
+/** Builds a report fixture in which every untrusted text, such as a name or a log line, is `hostileText`. */
+export const buildHostileTextFixture = (hostileText: string): ReportFixture => {
+  const plan = buildTestPlan();
+  const target = {
+    ...plan.target,
+    namespace: hostileText,
+    deployment: hostileText,
+    canaryDeployment: hostileText,
+    canaryService: hostileText,
+    router: hostileText,
+    routes: plan.target.routes.map((route) => ({ ...route, kind: hostileText, name: hostileText })),
+    images: [{ container: hostileText, image: hostileText }],
+  };
+  const metrics = plan.metrics.map((metric) =>
+    metric.kind === 'counted'
+      ? { ...metric, name: `${hostileText}1`, requests: hostileText, failures: hostileText }
+      : { ...metric, name: `${hostileText}2`, query: hostileText, unit: hostileText },
+  );
+  const step = buildStepRecord(500, '10:02:10', {
+    verdict: 'failed',
+    metrics: [
+      buildErrorStepMetric([3, 10], [1, 20], { name: `${hostileText}1`, verdict: 'failed', explanation: hostileText }),
+      buildLatencyStepMetric(1.5, 1, { name: `${hostileText}2`, unit: hostileText, explanation: hostileText }),
+    ],
+  });
+  const rollout = buildTestRollout({
+    phase: 'halted',
+    plan: buildTestPlan({
+      target,
+      metrics,
+      fromImages: [{ container: hostileText, image: `${hostileText}0` }],
+      run: { ...plan.run, id: hostileText, url: hostileText },
+    }),
+    steps: [step],
+    reason: { code: 'promote-failed', text: hostileText, metric: null },
+    observation: buildTestObservation({
+      stable: { ...buildTestObservation().stable, imageIds: [hostileText], problem: hostileText } as never,
+    }),
+    warnings: [hostileText],
+    finishedAt: toEpochMs('10:05:00'),
+  });
+  return buildFinishedFixture(rollout, {
+    journal: [{ at: toEpochMs('10:02:00'), group: hostileText, level: 'error', text: hostileText }],
+    pods: [{ pod: hostileText, state: hostileText, lines: [hostileText, hostileText] }],
+  });
+};

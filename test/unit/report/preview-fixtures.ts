@@ -1,0 +1,48 @@
+import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import type { ReportFixture } from '../../fakes/report-fixtures.ts';
+import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
+import { buildPlanWithPolicy, toRunningReportFixture } from './open-rollouts.ts';
+
+const cohort = { kind: 'header', name: 'x-canary', value: 'always' } as const;
+const previewWorkload = {
+  deployment: 'preview-checkout',
+  service: 'preview-checkout',
+  relabel: { app: 'preview-checkout' },
+};
+const previewStep = { asked: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
+const previewTraffic = { ...toWeightOnlyTraffic(0), cohort };
+
+/** A rollout that waits at weight 0, so that testers can try the preview before any user gets the new version. */
+const rolloutAwaitingPreviewApproval = buildTestRollout({
+  plan: buildPlanWithPolicy(
+    {},
+    {
+      target: { ...buildTestPlan().target, preview: { cohort, own: previewWorkload, address: 'shop.example/pay' } },
+      steps: [previewStep, ...buildTestPlan().steps],
+    },
+  ),
+  step: 0,
+  steps: [buildStepRecord(0, '10:02:10', { endedAt: null, verdict: 'running', metrics: [], observedShare: null })],
+  traffic: { ...buildTestRollout().traffic, wanted: previewTraffic, verified: previewTraffic, firstAt: null },
+  approval: { step: 0, since: toEpochMs('10:03:10'), by: null },
+  waits: [{ kind: 'approval', since: toEpochMs('10:03:10') }],
+});
+
+export const previewPlan = rolloutAwaitingPreviewApproval.plan;
+
+export const PREVIEW_FIXTURES: Readonly<Record<string, ReportFixture>> = {
+  'preview-open': toRunningReportFixture(rolloutAwaitingPreviewApproval, '10:04:39'),
+  'preview-by-cookie': toRunningReportFixture(
+    {
+      ...rolloutAwaitingPreviewApproval,
+      plan: {
+        ...rolloutAwaitingPreviewApproval.plan,
+        target: {
+          ...rolloutAwaitingPreviewApproval.plan.target,
+          preview: { cohort: { ...cohort, kind: 'cookie', name: 'canary' }, own: null },
+        },
+      },
+    },
+    '10:04:39',
+  ),
+};
