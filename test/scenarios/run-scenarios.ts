@@ -1,9 +1,10 @@
 // Runs scenarios in the sandbox, each with a cluster, user traffic, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
+import { virtualAction } from '../virtual-world.ts';
 import { type ClusterScenario, listScenarioFiles, loadScenario } from './load.ts';
 import { expectScenarioOutput, runScenarioStep } from './step.ts';
 
@@ -89,15 +90,19 @@ const registerScenarioTest = (file: string): void => {
 /** Each part has its own test file, so that the parts run in parallel. */
 const PART_COUNT = 4;
 
+/** Each scenario starts at the same time and with the same seed, so that its recording depends on no other. */
+const registerScenarioTests = (files: readonly string[]): void => {
+  beforeEach(() => virtualAction.restart(1));
+  for (const file of files) registerScenarioTest(file);
+};
+
 export const registerScenarioPart = (part: number): void =>
-  listScenarioFiles()
-    .filter((_, index) => index % PART_COUNT === part)
-    .forEach(registerScenarioTest);
+  registerScenarioTests(listScenarioFiles().filter((_, index) => index % PART_COUNT === part));
 
 /** The approximate number of scenarios that `npm test` runs, regardless of the total. */
 const SAMPLE_SIZE = 12;
 
 export const registerScenarioSample = (): void =>
-  listScenarioFiles()
-    .filter((_, index, files) => index % Math.ceil(files.length / SAMPLE_SIZE) === 0)
-    .forEach(registerScenarioTest);
+  registerScenarioTests(
+    listScenarioFiles().filter((_, index, files) => index % Math.ceil(files.length / SAMPLE_SIZE) === 0),
+  );
