@@ -75,7 +75,7 @@ describe.concurrent('the `checks` input', () => {
 
       await expectRolledBack(shop, release, /\/healthz: got status 500, expected 200 to 399/);
       expect(countTrafficShifts(shop)).toBe(0);
-      expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
+      expect(shop.traffic.report().versions['1.4.2']).toBeUndefined();
       expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     }),
   );

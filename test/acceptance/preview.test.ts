@@ -47,7 +47,7 @@ const testWithTraffic = (name: string, body: (shop: Shop) => Promise<void>): voi
   );
 
 describe.concurrent('a preview', () => {
-  testWithTraffic('shows testers the new version, and no user meets it before its first weight', async (shop) => {
+  testWithTraffic('serves the new version to testers, and to no user before the first weight', async (shop) => {
     const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
     await release.said(AWAITING_APPROVAL);
     const stop = shop.traffic.start({ rps: 20, target: 'httproute/preview-checkout' });
@@ -72,7 +72,7 @@ describe.concurrent('a preview', () => {
     expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
   });
 
-  testWithTraffic('is no evidence: whatever testers break, the users decide', async (shop) => {
+  testWithTraffic('does not count failures of preview requests against the canary', async (shop) => {
     const release = startShopRelease(shop, {
       ...PREVIEW_INPUTS,
       weights: '50',
@@ -92,7 +92,7 @@ describe.concurrent('a preview', () => {
     expect(ended.result.harm.canaryFailures).toBe(0);
   });
 
-  testWithTraffic('is closed at once when the release is aborted, before anybody met it', async (shop) => {
+  testWithTraffic('`abort` removes the preview before any user has reached the canary', async (shop) => {
     const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
     await release.said(AWAITING_APPROVAL);
     await runCommandJob(shop, 'abort');
@@ -103,7 +103,7 @@ describe.concurrent('a preview', () => {
     expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
   });
 
-  testWithTraffic('does not spare the canary the judgement when it is promoted at weight 0', async (shop) => {
+  testWithTraffic('`promote` at weight 0 still analyses the canary with traffic', async (shop) => {
     const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
     await release.said(AWAITING_APPROVAL);
     await runCommandJob(shop, 'promote');
@@ -113,7 +113,7 @@ describe.concurrent('a preview', () => {
     expect(ended.stdout).toMatch(/Canary weight is 50% \(.*\)\. Analysing the canary once before skipping/);
   });
 
-  testWithTraffic('stays open when the job ends at weight 0, until another job lets the users in', async (shop) => {
+  testWithTraffic('keeps the preview when the job ends at weight 0, until another job resumes', async (shop) => {
     const paused = await shop.release({ ...PREVIEW_INPUTS, weights: '0, 50', until: '0' });
     const previewRouteSpec = cloneSpec(shop.object('HTTPRoute', 'preview-checkout'));
     const resumed = await runCommandJob(shop, 'resume');
@@ -125,7 +125,7 @@ describe.concurrent('a preview', () => {
     expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
   });
 
-  testWithTraffic('of a runner that died is removed by the sweep', async (shop) => {
+  testWithTraffic('a sweep removes the preview of a dead runner', async (shop) => {
     const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
     await release.said(AWAITING_APPROVAL);
     const killedRun = await release.die();

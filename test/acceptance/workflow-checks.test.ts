@@ -93,7 +93,7 @@ describe.concurrent('a workflow check', () => {
         await expectRolledBack(shop, release, /Check failed: workflow smoke-test\.yml failed: /);
         expect(release.outputs['reason']).toContain(runUrl);
         expect(release.result.reason).toContain(runUrl);
-        expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
+        expect(shop.traffic.report().versions['1.4.2']).toBeUndefined();
         expect(release.result.harm.canaryRequests ?? 0).toBe(0);
       },
     ),

@@ -208,7 +208,8 @@ describe("the e2e suite's router cases", () => {
 
   test('suites/routers/definitions.ts installs each official CRD that the stack does not have', () => {
     const [, folders = ''] =
-      /^const FOLDERS = \[(.*)\]/m.exec(readRepositoryFile('test/e2e/suites/routers/definitions.ts')) ?? [];
+      /^const OFFICIAL_CRD_FOLDERS = \[(.*)\]/m.exec(readRepositoryFile('test/e2e/suites/routers/definitions.ts')) ??
+      [];
     const installedByStack = ['gateway-api', 'traefik'];
     const official = STACK_ROUTER_ROWS.filter(
       ({ schema, router }) => schema.startsWith('official') && !installedByStack.includes(router),

@@ -144,9 +144,9 @@ describe('a counter that decreased', () => {
 
   test('keeps a counter decrease unresolved if the pod poll began before it or read no pods', () => {
     const podPolls = [
-      { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 3_100 },
-      { seen: buildStatusWithInstances(null), seenAt: 3_200 },
-      { seen: null, seenAt: 0 },
+      { podStatus: buildStatusWithInstances({ a: 'uid/1/' }), podStatusAt: 3_100 },
+      { podStatus: buildStatusWithInstances(null), podStatusAt: 3_200 },
+      { podStatus: null, podStatusAt: 0 },
     ];
     const doubtsByPoll = podPolls.map(
       (podPoll) =>
@@ -160,7 +160,7 @@ describe('a counter that decreased', () => {
   });
 
   test('counts all of a pod’s counters from zero if the pod restarted', () => {
-    const podPoll = { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
+    const podPoll = { podStatus: buildStatusWithInstances({ a: 'uid/1/' }), podStatusAt: 3_200, now: 8_100 };
     const [, , afterPodPoll] = countSamplesInOrder(
       [[before], [after, decreaseOptions], [after, podPoll]],
       buildStateWithInstances({ a: 'uid/0/' }),
@@ -173,8 +173,8 @@ describe('a counter that decreased', () => {
 
   test('attributes a slight decrease to a lagging Prometheus replica, even if the pod restarts then', () => {
     const slightlyLower = buildPodCounterSample({ a: [[[3_000, 57]], [[3_000, 5]]] });
-    const podPoll = { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
-    const laterPodPoll = { seen: buildStatusWithInstances({ a: 'uid/1/' }), seenAt: 9_200, now: 13_100 };
+    const podPoll = { podStatus: buildStatusWithInstances({ a: 'uid/1/' }), podStatusAt: 3_200, now: 8_100 };
+    const laterPodPoll = { podStatus: buildStatusWithInstances({ a: 'uid/1/' }), podStatusAt: 9_200, now: 13_100 };
     const low = buildPodCounterSample({ a: [[[9_000, 3]], [[9_000, 1]]] });
     const counted = countSamplesInOrder(
       [
@@ -196,7 +196,7 @@ describe('a counter that decreased', () => {
     ['is gone', buildStateWithInstances({ a: 'uid/0/' }), {}],
     ['was never looked at before', EMPTY_ERROR_METRIC_STATE, { a: 'uid/1/' }],
   ])('ignores and reports a counter decrease if the pod %s', (_, metric, lives) => {
-    const podPoll = { seen: buildStatusWithInstances(lives), seenAt: 3_200, now: 8_100 };
+    const podPoll = { podStatus: buildStatusWithInstances(lives), podStatusAt: 3_200, now: 8_100 };
     const counted = countSamplesInOrder([[before], [after, decreaseOptions], [after, podPoll]], metric);
 
     expect(sumAnalysedReadings(counted[2])).toEqual([]);
@@ -204,7 +204,7 @@ describe('a counter that decreased', () => {
   });
 
   test('resumes counting once a decreased counter exceeds its previous maximum', () => {
-    const podPoll = { seen: buildStatusWithInstances({ a: 'uid/0/' }), seenAt: 3_200, now: 8_100 };
+    const podPoll = { podStatus: buildStatusWithInstances({ a: 'uid/0/' }), podStatusAt: 3_200, now: 8_100 };
     const later = buildPodCounterSample({
       a: [
         [

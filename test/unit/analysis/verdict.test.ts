@@ -431,7 +431,7 @@ describe('robustness of verdicts', () => {
       'All failures were on checkout-canary-1, one of 3 pods',
     );
     for (const label of ['', 'a\n::error::b', '<b>', 'p'.repeat(300)])
-      expect(explainFailuresOnPod(label)).not.toContain('all failures');
+      expect(explainFailuresOnPod(label)).not.toContain('All failures');
   });
 
   test('uses the default calibration for a metric that has none, even one named `constructor`', () => {

@@ -93,7 +93,10 @@ describe('dispatching a check workflow', () => {
     });
     await workflows.start(buildRunRequest());
 
-    expect(await workflows.poll(buildRunRequest(), null)).toMatchObject({ run: null, waitsFor: /run-name/ });
+    expect(await workflows.poll(buildRunRequest(), null)).toMatchObject({
+      run: null,
+      waitsFor: expect.stringMatching(/run-name/),
+    });
   });
 });
 

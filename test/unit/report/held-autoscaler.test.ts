@@ -39,7 +39,7 @@ test('a halted rollout reports that the autoscaler stays pinned, and its origina
 
   expect(comment).toContain('HorizontalPodAutoscaler `checkout` stays pinned until the rollout ends');
   expect(comment).toContain('`minReplicas` at `5` (before: `2`)');
-  expect(renderHaltedComment({})).not.toContain('stays held');
+  expect(renderHaltedComment({})).not.toContain('stays pinned');
 });
 
 test('manual cleanup deletes the copies, and restores the autoscaler’s bounds before it deletes the state', () => {
@@ -100,7 +100,7 @@ test('a rollout paused by `until` also reports that the autoscaler stays pinned'
   expect(renderComment(toFinishedReportFixture({ ...rolloutPausedAtWeight, plan }))).toContain(
     '`checkout` stays pinned until the rollout ends',
   );
-  expect(renderComment(toFinishedReportFixture(rolloutPausedAtWeight))).not.toContain('stays held');
+  expect(renderComment(toFinishedReportFixture(rolloutPausedAtWeight))).not.toContain('stays pinned');
 });
 
 test('manual cleanup deletes the router’s canary Ingress before the canary Deployment', () => {

@@ -165,7 +165,7 @@ describe('traffic of a Knative Service', () => {
 
     expect(knativeRouter.current(toCache(object), knativeTarget, original)).toMatchObject({
       ok: false,
-      problem: /another revision has 10%/,
+      problem: expect.stringMatching(/another revision has 10%/),
     });
     expect(knativeRouter.plan(toCache(object), knativeTarget, toWeightOnlyTraffic(500), guard, original)).toMatchObject(
       {

@@ -173,7 +173,7 @@ describe('reading objects into the cache', () => {
       createUnabortedSignal(),
     );
 
-    expect(read).toMatchObject({ kind: 'read', seen: { objects: new Map([[expect.any(String), null]]) } });
+    expect(read).toMatchObject({ kind: 'read', cache: { objects: new Map([[expect.any(String), null]]) } });
   });
 
   test('fails the whole read if one object cannot be read', async () => {

@@ -288,7 +288,7 @@ describe('releasing the previous version', () => {
     });
     expect(getProgress(buildStableWithImage('app:2', 'debug'))).toMatchObject({
       kind: 'pending',
-      waitingFor: /endpoints/,
+      waitingFor: expect.stringMatching(/endpoints/),
     });
   });
 

@@ -101,7 +101,8 @@ describe('creating and removing copied resources', () => {
       metadata: { name: 'one-canary', namespace: WORKLOAD_NAMESPACE },
     });
     expect(Object.keys(stored ?? {}).sort()).toEqual(['apiVersion', 'kind', 'metadata', 'spec']);
-    expect(Object.keys(stored?.metadata ?? {})).not.toEqual(expect.arrayContaining(['ownerReferences', 'finalizers']));
+    expect(stored?.metadata).not.toHaveProperty('ownerReferences');
+    expect(stored?.metadata).not.toHaveProperty('finalizers');
   });
 
   test("refuses to create a copy outside the rollout's namespace", () => {
