@@ -24,12 +24,14 @@ describe('discoverAppCounters', () => {
       failures: 'client_api_http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", http_code=~"5.."}',
       histogram: 'client_api_http_request_duration_ms_bucket{namespace="{{namespace}}", pod=~"{{pods}}"}',
       unit: 'ms',
-      isServed: true,
+      countsIncomingRequests: true,
     });
   });
 
   test("does not treat a counter named after another service as the app's served requests", async () => {
-    expect(await discoverFromSeries(['payments_requests_total', { code: '200' }])).toMatchObject([{ isServed: false }]);
+    expect(await discoverFromSeries(['payments_requests_total', { code: '200' }])).toMatchObject([
+      { countsIncomingRequests: false },
+    ]);
   });
 
   test.each([
