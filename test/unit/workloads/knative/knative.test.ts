@@ -171,7 +171,7 @@ describe('stages of a Knative release', () => {
       ),
     ).toMatchObject({
       ok: false,
-      problem: expect.stringMatching(/would give a new revision all traffic/),
+      problem: expect.stringMatching(/latestRevision: true/),
     });
   });
 
